@@ -278,6 +278,11 @@ kvass:
   # Generate scrape configurations for all tenant control planes. `prometheus.yml` must set `scrape_config_files:
   # [/tenants/*.yml]`; with `operator`, kvass adds that.
   tenants: false
+  # Which series of tenants are kept, such as `{set: Minimal}`; see docs/guides/monitor-tenants.md. Empty keeps all.
+  tenantMetrics: {}
+  # Requests and limits of the container that generates the tenants' jobs.
+  tenantsResources:
+    requests: {cpu: 10m, memory: 32Mi}
 
 # The read-only web UI. Viewers sign in with a Kubernetes token; see docs/guides/console.md.
 console:

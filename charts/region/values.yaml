@@ -133,6 +133,19 @@ kvass:
   # Number of shards. Set it to 0 if the `metapilot` chart sets `kvass.maxShards`; otherwise each upgrade removes the
   # shards that the coordinator added.
   shards: 2
+  # Copies of each shard, from 1 to 3, each on another node. Add the StatefulSets `prometheus-b` and `prometheus-c` to
+  # `kvass.statefulSets` of the `metapilot` chart. With replicas, Thanos deduplicates by `penalty`.
+  replicas: 1
+  # Number or percentage of the shards' pods that may be evicted at once. Above 1, that can be all replicas of a shard.
+  maxUnavailable: 1
+  # Where the shards and Thanos run.
+  placement:
+    # Labels that their nodes must have.
+    nodeSelector: {}
+    # Taints that they tolerate.
+    tolerations: []
+    # Their PriorityClass.
+    priorityClassName: ""
   # Secret with the token shared with the coordinator, in the key `token`.
   tokenSecret: kvass
   # The unsharded `prometheus.yml`. The default external label `shard` is removed if `thanos` or `remoteWrite` is used.
@@ -146,7 +159,7 @@ kvass:
       enabled: false
       # Do not verify the kubelets' certificates. Needed where they are self-signed, as kubeadm's are by default.
       insecureSkipVerify: false
-    # Metapilot's controllers and the coordinator, for the alerts and dashboards.
+    # Metapilot's controllers, the coordinator and the shards, for the alerts and dashboards.
     metapilot:
       # Add the jobs.
       enabled: false
@@ -239,6 +252,10 @@ kvass:
     egress: []
   # Volume of each shard. An empty `class` uses the default StorageClass.
   storage: {class: "", size: 50Gi}
+  # Requests and limits of each kvass sidecar.
+  sidecarResources:
+    requests: {cpu: 50m, memory: 128Mi}
+    limits: {}
   # Requests and limits of each Prometheus container.
   resources:
     requests: {cpu: 500m, memory: 2Gi}

@@ -64,6 +64,7 @@ func run(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
+	found.Kubeconfig = o.kubeconfig
 	client, err := o.access.Client()
 	if err != nil {
 		return err
@@ -72,9 +73,6 @@ func run(ctx context.Context, o *options) error {
 		Discovery: found, Estimator: estimate.New(ctx, log, o.estimate), Shards: provider, HTTP: client, Log: log, Registry: registry,
 		LastGood: o.lastGoodStore(kube),
 	})
-	if err := c.Follow(ctx, o.config); err != nil {
-		return err
-	}
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
 		return err
@@ -82,10 +80,14 @@ func run(ctx context.Context, o *options) error {
 	log.Info("Listening", "address", listener.Addr())
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go found.Run(ctx)
-	go c.Run(ctx)
 	failed := make(chan error, 2)
 	go func() { failed <- o.access.Serve(ctx, listener, web.Handler(c, registry, o.access.Guard)) }()
+	// Parsing the jobs of a large fleet takes longer than a liveness probe waits, so the server starts first.
+	if err := c.Follow(ctx, o.config); err != nil {
+		return err
+	}
+	go found.Run(ctx)
+	go c.Run(ctx)
 	go func() { failed <- campaign(ctx, candidate, c, log) }()
 	return <-failed
 }

@@ -106,6 +106,9 @@ func (o *options) policyFlags(f *pflag.FlagSet) {
 	f.Float64Var(&o.Cap.Series, "cap.series", 750_000, "Capacity of a shard in series. 0 means unlimited.")
 	f.Float64Var(&o.Cap.Samples, "cap.samples", 0, "Capacity of a shard in samples per second. 0 means unlimited.")
 	f.Float64Var(&o.Cap.Bytes, "cap.bytes", 0, "Capacity of a shard in scraped bytes per second. 0 means unlimited.")
+	f.Float64Var(&o.targetShare, "cap.target-ratio", 0.9,
+		"Fraction of --cap.series that one target may have. It becomes the sample_limit of jobs that set none. "+
+			"0 means unlimited.")
 	f.IntVar(&o.Policy.Min, "shards.min", defaults.Min, "Minimum number of shards when autoscaling.")
 	f.IntVar(&o.Policy.Max, "shards.max", 0, "Maximum number of shards. 0 disables shard autoscaling.")
 	f.Float64Var(&o.Policy.High, "load.high", defaults.High,

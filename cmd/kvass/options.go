@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/metapilot/metapilot/kvass/assign"
@@ -20,6 +21,8 @@ type options struct {
 	estimate estimate.Options
 	access   wire.Access
 	view     string
+
+	targetShare float64
 
 	shardsFile     string
 	sets           []string
@@ -46,7 +49,10 @@ func (o *options) check() error {
 		return errors.New("--shards.interval must be greater than 0")
 	case o.estimate.AtOnce < 1:
 		return errors.New("--probe.concurrency must be at least 1")
+	case !(o.targetShare >= 0 && o.targetShare <= 1):
+		return fmt.Errorf("invalid --cap.target-ratio %v: expected a ratio from 0 to 1, such as 0.5", o.targetShare)
 	}
+	o.SampleLimit = uint(min(max(o.targetShare*o.Cap.Series, 0), math.MaxInt32))
 	o.View, o.Doubt, o.estimate.Bytes = assign.View(o.view), o.hold.For, o.Cap.Bytes > 0
 	return errors.Join(o.source(), o.shares(), o.access.Check(o.listen))
 }

@@ -71,6 +71,7 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 		{Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")},
 		{Region, values(t, "{stage: kvass, kvass: {image: a, networkPolicy: {enabled: true}}}")},
 		{Region, values(t, shardPolicies)},
+		{Region, values(t, replicatedShards)},
 		{Region, values(t, thanosShards)},
 		{Region, values(t, operatorShards)},
 		{Metapilot, values(t, operatorLeader)},

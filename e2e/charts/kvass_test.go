@@ -22,6 +22,8 @@ const (
 	operatorShards = "{stage: kvass, kvass: {image: a, thanos: {enabled: true}, " + operatorValues + "}}"
 	operatorLeader = "{images: {repository: a}, kvass: {enabled: true, tokenSecret: a, statefulSets: [a], tenants: true, " +
 		"env: [{name: AWS_REGION, value: r}], serviceAccountAnnotations: {example.org/role: discovery}, " + operatorValues + "}}"
+	replicatedShards = "{stage: kvass, kvass: {image: a, replicas: 2, maxUnavailable: 10%, thanos: {enabled: true}, " +
+		"placement: {nodeSelector: {pool: monitoring}, tolerations: [{key: a, operator: Exists}], priorityClassName: high}}}"
 	queryClients = `{images: {repository: a}, monitoring: {queryURL: "http://thanos-query:9090", ruleConfigMap: true, dashboards: true}}`
 	thanosShards = `
 stage: kvass
@@ -92,7 +94,7 @@ func (m manifest) mounts(container string) map[string]corev1.VolumeSource {
 func TestShardConfigIsValid(t *testing.T) {
 	text := manifestsOf(t, Region, thanosShards)["ConfigMap prometheus"].Data["prometheus.yml"]
 	f, err := config.Again("prometheus.yml", []byte(text), nil)
-	if err != nil || len(f.Warnings) > 0 || len(f.Jobs) != 3 {
+	if err != nil || len(f.Warnings) > 0 || len(f.Jobs) != 4 {
 		t.Fatalf("got %v and %+v for:\n%s", err, f, text)
 	}
 	if _, err := f.Rewrite("/shard"); err != nil {
@@ -181,6 +183,7 @@ func TestConflictingShardValuesAreRejected(t *testing.T) {
 		"thanos: {enabled: true}, config: {rule_files: [a]}":           "move the rules to kvass.thanos.ruler",
 		"operator: {prometheus: a}, remoteWrite: [{url: a}]":           "have no effect with kvass.operator.prometheus",
 		"operator: {prometheus: a}, jobs: {cadvisor: {enabled: true}}": "have no effect with kvass.operator.prometheus",
+		"replicas: 2, remoteWrite: [{url: a}]":                         "kvass.replicas must be 1",
 		"remoteWrite: [{name: a}]":                                     "missing property 'url'",
 		"thanos: {ruler: {alertmanagers: ['alertmanager:9093']}}":      "/kvass/thanos/ruler/alertmanagers/0",
 	} {
@@ -197,5 +200,21 @@ func TestShardsRenderWithoutNewValues(t *testing.T) {
 		"args: null, containers: null, volumes: null, volumeMounts: null, repository: null}}"
 	if !reflect.DeepEqual(manifestsOf(t, Region, old), manifestsOf(t, Region, "{stage: kvass, kvass: {image: a}}")) {
 		t.Error("the manifests differ from those with the defaults")
+	}
+}
+
+func TestShardsHaveReplicasAndPlacement(t *testing.T) {
+	all := manifestsOf(t, Region, replicatedShards)
+	for _, name := range []string{"StatefulSet prometheus", "StatefulSet prometheus-b", "StatefulSet thanos-ruler", "Deployment thanos-query"} {
+		pod := all[name].Spec.Template.Spec
+		if pod.NodeSelector["pool"] != "monitoring" || len(pod.Tolerations) != 1 || pod.PriorityClassName != "high" {
+			t.Fatalf("%s lacks the placement", name)
+		}
+	}
+	if all["PodDisruptionBudget prometheus"].Kind == "" || all["StatefulSet prometheus-b"].Spec.Template.Spec.Affinity == nil {
+		t.Error("the replicas of a shard can go down together")
+	}
+	if args := all["Deployment thanos-query"].Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--deduplication.func=penalty") {
+		t.Errorf("Thanos would count the samples of both replicas: %q", args)
 	}
 }

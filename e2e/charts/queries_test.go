@@ -41,11 +41,14 @@ var prometheusVersion = flag.String("prometheus-version", "v3.14.0", `Prometheus
 const queriedNamespace = "tc-demo"
 
 // TestScalerReadsWhatPrometheusScrapes runs the cluster-scaler's queries on a real Prometheus, which scrapes a real API
-// server, a real etcd and a stand-in for cAdvisor, with the region chart's intervals and filters.
+// server, a real etcd and a stand-in for cAdvisor, with the region chart's intervals and filters and the Minimal set.
+// The tenant alerts and dashboard are checked against the same series.
 func TestScalerReadsWhatPrometheusScrapes(t *testing.T) {
 	t.Parallel() // It waits for more than a minute of samples.
+	queryLog := filepath.Join(t.TempDir(), "queries.json")
 	polling := promclient.Polling{
-		Client: startPrometheus(t, scrapeConfig(t, serveTargets(t))), Matchers: `cluster="one"`, Period: 2 * time.Second, BatchSize: 500,
+		Client:   startPrometheus(t, scrapeConfig(t, serveTargets(t), queryLog)),
+		Matchers: `cluster="one"`, Period: 2 * time.Second, BatchSize: 500,
 	}
 	// Direct scrapes cannot succeed: there is no Secret, no Node, and no pod address.
 	nothing := fake.NewFakeClient()
@@ -84,6 +87,8 @@ func TestScalerReadsWhatPrometheusScrapes(t *testing.T) {
 	if strings.Contains(twice, "429s") {
 		t.Errorf("a target that is scraped twice has the reading %q", twice)
 	}
+	mustBeInMinimalSet(t, tenantQueries(t, queryLog))
+	mustFindScrapedSeries(t, polling.Client)
 }
 
 // runningSource is a source of the cluster-scaler, with the pods that it has reported as under pressure.
@@ -188,7 +193,7 @@ func writeCAdvisor(w io.Writer, started time.Time) {
 }
 
 // scrapeConfig is the region chart's prometheus.yml with static targets, labeled as kvass labels those of tenants.
-func scrapeConfig(t *testing.T, address string) []byte {
+func scrapeConfig(t *testing.T, address, queryLog string) []byte {
 	var config struct {
 		Global map[string]any   `json:"global"`
 		Jobs   []map[string]any `json:"scrape_configs"`
@@ -201,6 +206,8 @@ func scrapeConfig(t *testing.T, address string) []byte {
 	if len(config.Jobs) != 1 {
 		t.Fatalf("the chart has the jobs %v", config.Jobs)
 	}
+	config.Global["query_log_file"] = queryLog
+	_, filters := minimalJobs(t)
 	static := func(labels map[string]string) []any {
 		labels["cluster"] = "one"
 		return []any{map[string]any{"targets": []string{address}, "labels": labels}}
@@ -211,10 +218,14 @@ func scrapeConfig(t *testing.T, address string) []byte {
 	config.Jobs[0]["static_configs"] = static(map[string]string{})
 	for i, pod := range []string{"calm", "rejecting", "etcd-0", "scraped-twice", "scraped-twice"} {
 		labels := map[string]string{"job": "kube-apiserver", "namespace": queriedNamespace, "pod": pod, "instance": fmt.Sprint(i)}
+		labels["fleet"], labels["tenant"] = "prod", "demo"
+		filter := filters[0]
 		if pod == "etcd-0" {
-			labels["job"] = "etcd"
+			labels["job"], filter = "etcd", filters[1]
 		}
-		config.Jobs = append(config.Jobs, map[string]any{"job_name": fmt.Sprint(i), "metrics_path": "/" + pod, "static_configs": static(labels)})
+		config.Jobs = append(config.Jobs, map[string]any{
+			"job_name": fmt.Sprint(i), "metrics_path": "/" + pod, "static_configs": static(labels), "metric_relabel_configs": filter,
+		})
 	}
 	text, err := yaml.Marshal(config)
 	if err != nil {

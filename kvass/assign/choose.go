@@ -11,9 +11,9 @@ import (
 type room uint8
 
 const (
-	enough   room = iota // it stays below Policy.High
-	indebted             // so it does but for series that have left, and are in memory for some hours still
-	bearable             // it is over its cap, as far as can be borne until there are more shards
+	enough       room = iota // it stays below Policy.High
+	fitsButStale             // so it does but for series that have left, and are in memory for some hours still
+	bearable                 // it is over its cap, as far as can be borne until there are more shards
 	full
 )
 
@@ -27,12 +27,12 @@ const (
 // room that a shard has for a load, and what it then had of its cap, memory of what has left included.
 func (d *decision) room(s *shard, l Load) (room, float64) {
 	with := s.with(l)
-	held := max(with, (s.has.Series+s.debt+l.Series)*s.per.Series)
+	held := max(with, (s.has.Series+s.stale+l.Series)*s.per.Series)
 	switch {
 	case held <= d.High:
 		return enough, held
 	case with <= d.High && held <= brink:
-		return indebted, held
+		return fitsButStale, held
 	case held <= brink:
 		return bearable, held
 	}

@@ -8,7 +8,7 @@ import (
 // Decide where each target is scraped. What comes first wins: every target has a shard, no shard is over its cap, few series move, the fullest shard has little
 // load, there are few shards.
 func Decide(f *Fleet, p *Policy) Plan {
-	d := look(f, p)
+	d := newDecision(f, p)
 	d.budgets()
 	d.shrink()
 	d.separate()
@@ -16,26 +16,26 @@ func Decide(f *Fleet, p *Policy) Plan {
 	d.relieve()
 	d.even()
 	d.grow()
-	d.tell()
+	d.noteTargets()
 	return d.plan
 }
 
 // decision is a plan while it is made. What is by target has the place of Fleet.Targets, what is by shard that of Fleet.Shards.
 type decision struct {
 	*Policy
-	f       *Fleet
-	plan    Plan
-	shards  []shard
-	kinds   []kind // of targets
-	tenants tenants
-	zones   map[string]int32 // numbers of those that shards have; 0 for others
-	waits   []item           // new targets, and those whose shards are lost
-	left    []item           // that need a shard more than there is
-	free    int              // moves that the budget allows still
-	deaf    bool             // most shards do not answer: that is a broken network rather than so many dead servers, and no lack of shards
-	order   []int32          // shards by what they hold, the least first
-	victim  int              // shard that is emptied; None if there is none
-	fills   bool             // only shards that have targets get more: one that is emptied into an empty one would be emptied for ever
+	f           *Fleet
+	plan        Plan
+	shards      []shard
+	kinds       []kind // of targets
+	tenants     tenants
+	zones       map[string]int32 // numbers of those that shards have; 0 for others
+	waits       []item           // new targets, and those whose shards are lost
+	left        []item           // that need a shard more than there is
+	free        int              // moves that the budget allows still
+	partitioned bool             // most shards do not answer: that is a broken network rather than so many dead servers, and no lack of shards
+	order       []int32          // shards by what they hold, the least first
+	victim      int              // shard that is emptied; None if there is none
+	fills       bool             // only shards that have targets get more: one that is emptied into an empty one would be emptied for ever
 }
 
 // item is a target and what it weighs.
@@ -52,7 +52,7 @@ func heaviest(a, b item) int {
 	return cmp.Compare(a.target, b.target)
 }
 
-func look(f *Fleet, p *Policy) *decision {
+func newDecision(f *Fleet, p *Policy) *decision {
 	d := &decision{
 		Policy: p, f: f, free: p.Moves, victim: None, zones: map[string]int32{},
 		shards: make([]shard, len(f.Shards)), order: make([]int32, len(f.Shards)),
@@ -63,7 +63,7 @@ func look(f *Fleet, p *Policy) *decision {
 		d.shards[n], d.order[n] = newShard(&f.Shards[n]), int32(n)
 		d.shards[n].zone = d.number(f.Shards[n].Zone)
 	}
-	d.deaf = deaf(f.Shards)
+	d.partitioned = partitioned(f.Shards)
 	largest := d.largest()
 	for i := range f.Targets {
 		d.find(i, &largest)
@@ -86,6 +86,13 @@ func (d *decision) number(zone string) int32 {
 // find a target where it was, or among those that have no shard.
 func (d *decision) find(i int, largest *shard) {
 	t := &d.f.Targets[i]
+	if t.Isolated {
+		s := &d.shards[t.On]
+		s.take(t.Load)
+		s.kind, s.owner, s.open, s.isolated = own, i, false, true
+		d.kinds[i], d.plan.On[i] = own, t.On
+		return
+	}
 	weight, has := largest.share(t.Load), d.f.has(t.On)
 	if weight > d.High || has && d.shards[t.On].share(t.Load) > d.High { // series that change all the time make its shard's cap smaller, and would do so elsewhere
 		d.kinds[i] = own
@@ -97,7 +104,7 @@ func (d *decision) find(i int, largest *shard) {
 	}
 	s := &d.shards[t.On]
 	s.take(t.Load)
-	if d.kinds[i] == own && (s.owner == None || weight > largest.share(d.f.Targets[s.owner].Load)) {
+	if d.kinds[i] == own && !s.isolated && (s.owner == None || weight > largest.share(d.f.Targets[s.owner].Load)) {
 		s.kind, s.owner = own, i
 	}
 }
@@ -130,8 +137,8 @@ func (d *decision) place() {
 	}
 }
 
-// deaf says that more than half of the shards that have ever answered do not.
-func deaf(shards []Shard) bool {
+// partitioned reports whether more than half of the shards that have ever responded are unreachable.
+func partitioned(shards []Shard) bool {
 	silent, known := 0, 0
 	for i := range shards {
 		switch shards[i].State {
@@ -150,17 +157,17 @@ func deaf(shards []Shard) bool {
 // get what those have that do not: it would kill one after the other.
 func (d *decision) cover(it item) int {
 	k := d.kinds[it.target]
-	to := d.choose(int(it.target), k, indebted)
+	to := d.choose(int(it.target), k, fitsButStale)
 	if to != None {
 		return to
 	}
 	d.left = append(d.left, it)
-	if !d.more() && !d.deaf {
+	if !d.more() && !d.partitioned {
 		if to = d.choose(int(it.target), k, full); to == None {
 			to = d.choose(int(it.target), anything, full)
 		}
 	} else if k == quarantine {
-		to = d.choose(int(it.target), common, indebted)
+		to = d.choose(int(it.target), common, fitsButStale)
 	} else if k == common {
 		to = d.choose(int(it.target), common, bearable)
 	}
@@ -192,7 +199,7 @@ func (d *decision) put(i, to int) {
 // move a target to a shard that has room, and say whether there is one. When the budget of moves is spent, it stays for now.
 func (d *decision) move(i int, why Why) bool {
 	from := d.plan.On[i]
-	to := d.choose(i, d.kinds[i], indebted)
+	to := d.choose(i, d.kinds[i], fitsButStale)
 	if to == None {
 		return false
 	}

@@ -26,7 +26,7 @@ func Example() {
 
 	holdings, _ := assign.Locate(fleet, reports)
 	plan := assign.Decide(fleet, &policy)
-	orders := assign.Hand(&plan, holdings, assign.Dedup)
+	orders := assign.Handover(&plan, holdings, assign.Dedup)
 
 	for _, m := range plan.Moves {
 		fmt.Printf("target %d: shard %d -> %d, %s\n", fleet.Targets[m.Target].Key, m.From, m.To, m.Why)

@@ -25,7 +25,9 @@ type Shard struct {
 	Name string
 	Zone string // empty if that does not matter
 	Cap  Load   // by which loads are measured; 0 is no cap
-	// Debt are series of targets that left, which are in memory until it is truncated.
+	// StaleSeries belong to targets that have left, and stay in memory until the head block is truncated.
+	StaleSeries float64
+	// Debt is the former name of StaleSeries. The larger of the two counts.
 	Debt  float64
 	State State
 	// Saved says that nothing is lost when it goes: no samples that wait, no blocks that are nowhere else, and nothing for so long that retention has passed.
@@ -57,6 +59,9 @@ type Target struct {
 	From int
 	Up   bool
 	Back time.Time // when it came back from a shard that could not scrape it as well; zero if it never did. Locate corrects it
+	// Isolated keeps the target on the shard On even if that is lost, and moves all other targets off that shard. The
+	// caller sets both after Locate, for a target that is suspected of crashing shards.
+	Isolated bool
 }
 
 // state of a shard by its number. One that is not there is lost.

@@ -4,12 +4,15 @@ import "fmt"
 
 func (d *decision) note(n Note) { d.plan.Notes = append(d.plan.Notes, n) }
 
-// tell what people should know of targets.
-func (d *decision) tell() {
+// noteTargets warns about isolated, oversized and unassigned targets.
+func (d *decision) noteTargets() {
 	waiting := 0
 	for i, on := range d.plan.On {
 		if on == None {
 			waiting++
+		} else if d.f.Targets[i].Isolated {
+			d.note(Note{Why: Isolated, Shard: on, Target: i, Says: "target is isolated on this shard, because two " +
+				"shards crashed while scraping it; reduce its metrics, or set sample_limit and body_size_limit in its job"})
 		} else if d.kinds[i] == own {
 			load := d.f.Targets[i].Load
 			d.note(Note{Why: Oversized, Shard: on, Target: i, Says: fmt.Sprintf(

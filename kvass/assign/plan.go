@@ -58,6 +58,7 @@ const (
 	OverBudget Why = "OverBudget" // a tenant has more series than it may
 	Waiting    Why = "Waiting"    // targets that no shard has yet
 	MoveFailed Why = "MoveFailed" // a shard could not scrape what it was given as well as the one before
+	Isolated   Why = "Isolated"   // a target is suspected of crashing shards
 	MaxShards  Why = "MaxShards"  // more shards are needed than there may be
 )
 

@@ -49,10 +49,10 @@ func TestChoiceIsNearlyTheBest(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 300 {
 		f, p := drawn(r)
-		d := look(f, p)
+		d := newDecision(f, p)
 		d.budgets()
 		for i := range f.Targets {
-			got := d.choose(i, d.kinds[i], indebted)
+			got := d.choose(i, d.kinds[i], fitsButStale)
 			best, lowest := d.slowChoice(i)
 			if (got == None) != (best == None) {
 				t.Fatalf("seed %d: target %d gets shard %d, and %d has room", seed, i, got, best)
@@ -74,7 +74,7 @@ func (d *decision) slowChoice(i int) (best int, lowest float64) {
 	for n := range d.shards {
 		s := &d.shards[n]
 		room, load := d.room(s, d.f.Targets[i].Load)
-		if s.takes(d.kinds[i]) && n != d.plan.On[i] && (room <= indebted || d.kinds[i] == own) && load < lowest {
+		if s.takes(d.kinds[i]) && n != d.plan.On[i] && (room <= fitsButStale || d.kinds[i] == own) && load < lowest {
 			best, lowest = n, load
 		}
 	}

@@ -26,6 +26,8 @@ func (d *decision) separate() {
 		why := Oversized
 		if d.kinds[it.target] == quarantine || d.quarantined(int(it.target)) {
 			why = OverBudget
+		} else if d.shards[d.plan.On[it.target]].isolated {
+			why = Isolated
 		}
 		if !d.move(int(it.target), why) {
 			d.left = append(d.left, it)
@@ -37,6 +39,9 @@ func (d *decision) separate() {
 
 func (d *decision) misplaced(i, on int) bool {
 	s := &d.shards[on]
+	if s.isolated {
+		return !d.f.Targets[i].Isolated
+	}
 	return d.f.Shards[on].State == Answers && s.kind != d.kinds[i] || s.kind == own && s.owner != i
 }
 

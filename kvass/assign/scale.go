@@ -116,7 +116,7 @@ func (d *decision) fits(k kind, gone int) bool {
 		has = has.plus(s.has)
 		if n != gone {
 			if d.shards[gone].count > 0 { // an empty one is not needed for memory that frees itself
-				has.Series += s.debt
+				has.Series += s.stale
 			}
 			limit = limit.plus(d.f.Shards[n].Cap)
 		}
@@ -132,6 +132,9 @@ func (d *decision) fits(k kind, gone int) bool {
 
 // packs says whether each target of a shard finds room on the others: one that is large may not, though all have room together.
 func (d *decision) packs(victim int) bool {
+	if d.shards[victim].isolated {
+		return false
+	}
 	try := *d
 	try.shards, try.order = slices.Clone(d.shards), slices.Clone(d.order)
 	try.shards[victim].open, try.fills = false, victim != len(d.shards)-1
@@ -139,7 +142,7 @@ func (d *decision) packs(victim int) bool {
 		if on != victim {
 			continue
 		}
-		to := try.choose(i, d.kinds[i], indebted)
+		to := try.choose(i, d.kinds[i], fitsButStale)
 		if to == None {
 			return false
 		}
@@ -166,7 +169,7 @@ func (d *decision) grow() {
 		}
 	}
 	need := n
-	if !d.deaf {
+	if !d.partitioned {
 		need = max(n, n-starting+d.pack())
 	}
 	if need > d.Max && need > n {

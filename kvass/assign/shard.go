@@ -19,7 +19,7 @@ type shard struct {
 	per   Load    // one by its cap; 0 is no cap
 	has   Load    // of the targets that it has by the plan
 	extra Load    // of these, what it has only until there are more shards
-	debt  float64 // series in its memory of targets that it has no longer
+	stale float64 // series in its memory of targets that it has no longer
 	held  float64 // share of its cap that these and its targets are
 	zone  int32   // number of its zone; None if that does not matter
 	count int     // targets
@@ -27,7 +27,8 @@ type shard struct {
 	owner int  // of an own shard: its target
 	open  bool // for more targets
 	// reserve shards are empty, and get something only if others have no room for it.
-	reserve bool
+	reserve  bool
+	isolated bool // It has isolated targets.
 }
 
 func newShard(s *Shard) shard {
@@ -38,7 +39,8 @@ func newShard(s *Shard) shard {
 		return 1 / limit
 	}
 	one := shard{
-		per: Load{Series: per(s.Cap.Series), Samples: per(s.Cap.Samples), Bytes: per(s.Cap.Bytes)}, debt: s.Debt, zone: None, owner: None, open: s.State == Answers,
+		per:   Load{Series: per(s.Cap.Series), Samples: per(s.Cap.Samples), Bytes: per(s.Cap.Bytes)},
+		stale: max(s.StaleSeries, s.Debt), zone: None, owner: None, open: s.State == Answers,
 	}
 	one.weigh()
 	return one
@@ -77,11 +79,11 @@ func (s *shard) take(l Load) {
 
 // drop a target. Its series stay in memory until that is truncated.
 func (s *shard) drop(l Load) {
-	s.has, s.count, s.debt = s.has.minus(l), s.count-1, s.debt+l.Series
+	s.has, s.count, s.stale = s.has.minus(l), s.count-1, s.stale+l.Series
 	s.weigh()
 }
 
-func (s *shard) weigh() { s.held = max(s.load(), (s.has.Series+s.debt)*s.per.Series) }
+func (s *shard) weigh() { s.held = max(s.load(), (s.has.Series+s.stale)*s.per.Series) }
 
 // takes says whether a target of the kind may be put beside what the shard has.
 func (s *shard) takes(k kind) bool {

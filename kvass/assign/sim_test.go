@@ -172,7 +172,7 @@ func (s *sim) look() {
 		s.Error("two replicas have two plans")
 	}
 	s.checkPlan(f, &plan)
-	orders := Hand(&plan, holdings, s.view)
+	orders := Handover(&plan, holdings, s.view)
 	s.remember(f, &plan)
 	missed, troubled := make([]bool, len(s.shards)), s.step < s.fleet.steps/2
 	for n, m := range s.shards {

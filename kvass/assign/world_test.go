@@ -127,7 +127,7 @@ func (w *world) observe() (*Fleet, [][]Report) {
 		m.head = slices.DeleteFunc(m.head, func(d departed) bool { return w.now.Sub(d.at) > w.trunc })
 		s := m.Shard
 		for _, d := range m.head {
-			s.Debt += d.series
+			s.StaleSeries += d.series
 		}
 		f.Shards = append(f.Shards, s)
 		for _, r := range m.replicas {
@@ -149,7 +149,7 @@ func (w *world) look() (*Fleet, *Plan, Orders) {
 	holdings, notes := Locate(f, reports)
 	plan := Decide(f, &w.policy)
 	plan.Notes = append(notes, plan.Notes...)
-	orders := Hand(&plan, holdings, w.view)
+	orders := Handover(&plan, holdings, w.view)
 	w.remember(f, &plan)
 	for n, m := range w.shards {
 		for r := range m.replicas {

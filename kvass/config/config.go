@@ -35,17 +35,21 @@ type File struct {
 	Jobs []*config.ScrapeConfig
 	// Warnings are for people: fields that this version does not know, and what means something else on shards than in one Prometheus.
 	Warnings []string
-	// Blind says that a job has a service discovery that this version does not know: its targets are lacking.
+	// Blind is true if Unsupported is not empty. It remains for compatibility.
 	Blind bool
 	// Unsupported are the names of the jobs with such a service discovery.
 	Unsupported []string
+	// Global is the global section, with defaults filled in.
+	Global config.GlobalConfig
+	// Patterns are those of scrape_config_files, resolved against the directory of Path.
+	Patterns []string
 
 	text      []byte // Raw, as the Loader prepared it
 	templated bool   // The text was written for a config reloader.
 
-	own      int                    // how many of Jobs are in Raw; they come first
-	seen     map[string]os.FileInfo // before the files were read, by path
-	patterns []string               // of scrape_config_files, from where they are sought
+	own  int                    // how many of Jobs are in Raw; they come first
+	seen map[string]os.FileInfo // before the files were read, by path
+	glob func(pattern string) ([]string, error)
 }
 
 // Part is a file of scrape configurations.
@@ -98,6 +102,16 @@ func (l Loader) FromText(path string, raw []byte) (_ *File, err error) {
 	return f, f.parse(l, f.readParts)
 }
 
+// ParseJobs parses one file of scrape_config_files. The result has that file's jobs and warnings.
+func ParseJobs(path string, raw []byte, global config.GlobalConfig) (_ *File, err error) {
+	defer strange(path, &err)
+	f := &File{Path: path}
+	if err := f.add(path, raw, global); err != nil {
+		return nil, err
+	}
+	return f, f.unique()
+}
+
 // parse the main file, and the others as they are given.
 func (f *File) parse(l Loader, others func(*config.Config) error) error {
 	if err := l.prepare(f); err != nil {
@@ -109,6 +123,10 @@ func (f *File) parse(l Loader, others func(*config.Config) error) error {
 	}
 	c.SetDirectory(filepath.Dir(f.Path))
 	f.Jobs, f.own, f.Names = c.ScrapeConfigs, len(c.ScrapeConfigs), names(c.ScrapeConfigs)
+	f.Global, f.Patterns, f.glob = c.GlobalConfig, c.ScrapeConfigFiles, l.Glob
+	if f.glob == nil {
+		f.glob = filepath.Glob
+	}
 	f.warnLocal(f.Path, f.Jobs)
 	f.reviewRules(f.Path, f.Jobs)
 	if err := others(c); err != nil {
@@ -143,8 +161,8 @@ func strange(path string, err *error) {
 // Same says whether a file and its parts are as they were read, without reading them again: with a part for each of thousands of tenants that takes seconds.
 func (f *File) Same() bool {
 	parts := 0
-	for _, pattern := range f.patterns {
-		found, _ := filepath.Glob(pattern) // it was tried before
+	for _, pattern := range f.Patterns {
+		found, _ := f.glob(pattern) // it was tried before
 		parts += len(found)
 	}
 	if parts != len(f.Parts) {
@@ -194,9 +212,8 @@ func (f *File) load() (c *config.Config, err error) {
 
 // readParts reads the files that scrape_config_files names.
 func (f *File) readParts(c *config.Config) error {
-	f.patterns = c.ScrapeConfigFiles
-	for _, pattern := range f.patterns {
-		paths, err := filepath.Glob(pattern)
+	for _, pattern := range f.Patterns {
+		paths, err := f.glob(pattern)
 		if err != nil {
 			return fmt.Errorf("%s: scrape_config_files: invalid glob pattern %q: %w", f.Path, pattern, err)
 		}

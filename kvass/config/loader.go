@@ -22,6 +22,8 @@ type Loader struct {
 	ExpandEnv bool
 	// ScrapeConfigFiles become the scrape_config_files of a main file that has none.
 	ScrapeConfigFiles []string
+	// Glob lists the files to read for a pattern of scrape_config_files. The default is [filepath.Glob].
+	Glob func(pattern string) ([]string, error)
 }
 
 // maxDecompressed bounds the memory that a corrupt file can take. A Secret holds 1 MiB, or about 50 MiB of jobs.

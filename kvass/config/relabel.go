@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -26,7 +27,23 @@ func rules(job *config.ScrapeConfig) (all []string) {
 	if slices.ContainsFunc(job.RelabelConfigs, takesJob) {
 		all = append(all, fmt.Sprintf(`{source_labels: [%s], regex: ".+", target_label: job, replacement: ""}`, Jobless))
 	}
+	// Prometheus 2 overwrites discovered __param_ labels with the job's params, but not relabeled ones.
+	for _, name := range slices.Sorted(maps.Keys(job.Params)) {
+		if label := model.ParamLabelPrefix + name; model.LegacyValidation.IsValidLabelName(label) && mayWrite(job, label) {
+			all = append(all, fmt.Sprintf(`{source_labels: [%s], regex: "(.+)", target_label: %s}`, CopyPrefix+label, label))
+		}
+	}
 	return all
+}
+
+// CopyPrefix is the prefix of a copy of a target's __param_ label, from which a rule restores the label.
+const CopyPrefix = "__meta_kvass"
+
+// mayWrite reports whether a job's relabel_configs can set the label.
+func mayWrite(job *config.ScrapeConfig, label string) bool {
+	return slices.ContainsFunc(job.RelabelConfigs, func(r *relabel.Config) bool {
+		return r.TargetLabel == label || r.Action == relabel.LabelMap || strings.Contains(r.TargetLabel, "$")
+	})
 }
 
 // takesJob says whether a rule can leave a target without the label job.

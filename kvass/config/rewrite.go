@@ -65,21 +65,53 @@ func TargetsFile(folder, job string) string {
 //
 // In each job, the discovery goes, and relabel_configs with it, which were applied to the targets already. target_limit is 0, as it is one over all shards.
 func (f *File) Rewrite(folder string) (parts []Part, err error) {
+	return f.RewriteFor(Shard{Folder: folder})
+}
+
+// Shard describes the shard that a configuration is rewritten for.
+type Shard struct {
+	Folder string
+	// SampleLimit becomes the sample_limit of the jobs that have none. 0 adds no limit.
+	SampleLimit uint
+	// Include is a pattern to add to scrape_config_files, if the configuration has that field.
+	Include string
+}
+
+// RewriteJobs rewrites one file of scrape_config_files. It also returns the file's jobs and warnings. The jobs are
+// not validated against the global section.
+func RewriteJobs(path string, raw []byte, shard Shard) (rewritten []byte, f *File, err error) {
+	defer strange(path, &err)
+	f = &File{Path: path}
+	if f.Jobs, err = f.decodeJobs(Part{Path: path, Raw: raw}); err != nil {
+		return nil, nil, err
+	}
+	if rewritten, err = rewrite(Part{Path: path, Raw: raw, jobs: f.Jobs}, shard, nil); err != nil {
+		return nil, nil, err
+	}
+	return rewritten, f, f.check([]Part{{Path: path, Raw: rewritten}}, shard.Folder)
+}
+
+// RewriteFor is [File.Rewrite] with more settings.
+func (f *File) RewriteFor(shard Shard) (parts []Part, err error) {
 	defer strange(f.Path, &err)
+	folder := shard.Folder
 	var names []string
 	for _, part := range f.Parts {
 		name, err := f.other(part.Path)
 		if err != nil {
 			return nil, err
 		}
-		raw, err := rewrite(part, folder, nil)
+		raw, err := rewrite(part, shard, nil)
 		if err != nil {
 			return nil, err
 		}
 		path := filepath.Join(folder, name)
 		parts, names = append(parts, Part{Path: path, Raw: raw}), append(names, strconv.Quote(path))
 	}
-	raw, err := rewrite(Part{Path: f.Path, Raw: f.text, jobs: f.Jobs[:f.own]}, folder, names)
+	if shard.Include != "" {
+		names = append(names, strconv.Quote(shard.Include))
+	}
+	raw, err := rewrite(Part{Path: f.Path, Raw: f.text, jobs: f.Jobs[:f.own]}, shard, names)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +120,7 @@ func (f *File) Rewrite(folder string) (parts []Part, err error) {
 }
 
 // rewrite one file. Names are those of the rewritten parts.
-func rewrite(p Part, folder string, names []string) ([]byte, error) {
+func rewrite(p Part, shard Shard, names []string) ([]byte, error) {
 	d, err := parse(p.Raw)
 	if err != nil || d.root == nil || d.root.Kind != yaml.MappingNode {
 		return p.Raw, err
@@ -102,7 +134,7 @@ func rewrite(p Part, folder string, names []string) ([]byte, error) {
 		key, value := d.root.Content[i].Value, d.root.Content[i+1]
 		switch key {
 		case "scrape_configs":
-			err = e.jobs(p, value, folder)
+			err = e.jobs(p, value, shard)
 		case "global":
 			e.unlimited(value)
 		case "scrape_config_files":
@@ -128,12 +160,12 @@ func (e *edit) unlimited(n *yaml.Node) {
 // limit of a job's targets is one over all shards.
 const limit = "target_limit"
 
-func (e *edit) jobs(p Part, list *yaml.Node, folder string) error {
+func (e *edit) jobs(p Part, list *yaml.Node, shard Shard) error {
 	for i, job := range list.Content {
 		if job.Kind != yaml.MappingNode || i >= len(p.jobs) {
 			return fmt.Errorf("%s:%d: a job cannot be a YAML alias: list its fields or merge them with <<", p.Path, job.Line)
 		}
-		e.job(job, p.jobs[i], folder)
+		e.job(job, p.jobs[i], shard)
 	}
 	return nil
 }
@@ -144,10 +176,14 @@ func applied(key string) bool {
 }
 
 // job gets its targets from a file, which is named where its first discovery was.
-func (e *edit) job(m *yaml.Node, c *config.ScrapeConfig, folder string) {
-	found := []string{fmt.Sprintf("file_sd_configs: [{files: [%s]}]", strconv.Quote(TargetsFile(folder, c.JobName)))}
+func (e *edit) job(m *yaml.Node, c *config.ScrapeConfig, shard Shard) {
+	found := []string{fmt.Sprintf("file_sd_configs: [{files: [%s]}]", strconv.Quote(TargetsFile(shard.Folder, c.JobName)))}
 	if all := rules(c); len(all) > 0 {
 		found = append(found, "relabel_configs: ["+strings.Join(all, ", ")+"]")
+	}
+	explicit := slices.ContainsFunc(entries(m, nil), func(field entry) bool { return field.key.Value == "sample_limit" })
+	if shard.SampleLimit > 0 && c.SampleLimit == 0 && !explicit {
+		found = append(found, fmt.Sprintf("sample_limit: %d", shard.SampleLimit))
 	}
 	named := false
 	for i := 0; i < len(m.Content); i += 2 {
@@ -194,7 +230,7 @@ func inherits(n *yaml.Node) bool {
 func (f *File) check(parts []Part, folder string) error {
 	var jobs []*config.ScrapeConfig
 	for _, part := range parts {
-		found, err := jobsOf(part)
+		found, err := new(File).decodeJobs(part)
 		if err != nil {
 			return fmt.Errorf("%s cannot be rewritten for a shard; "+
 				"use the block style of the Prometheus documentation: %w", f.Path, err)
@@ -218,14 +254,14 @@ func (f *File) check(parts []Part, folder string) error {
 	return nil
 }
 
-// jobsOf a rewritten file.
-func jobsOf(part Part) ([]*config.ScrapeConfig, error) {
+// decodeJobs returns the jobs of a file without defaults, and adds its warnings to f.
+func (f *File) decodeJobs(part Part) ([]*config.ScrapeConfig, error) {
 	text, err := only(part.Raw, "scrape_configs")
 	if err != nil {
 		return nil, err
 	}
 	var c config.ScrapeConfigs
-	err = (&File{}).understand(part.Path, text, func(text []byte) error {
+	err = f.understand(part.Path, text, func(text []byte) error {
 		c = config.ScrapeConfigs{}
 		return strict.UnmarshalStrict(text, &c)
 	})

@@ -41,9 +41,9 @@ func (c *churn) lasting(now time.Time) float64 {
 	return least
 }
 
-// burden a shard with what lasts: its cap is smaller by that, and its debt, which goes by itself, is the rest. It is a share of its targets' series, as those that are taken
-// away take their churn along: else it would be relieved again and again until its memory is truncated.
-func (c *Coordinator) burden(now time.Time, s *assign.Shard, first *said) {
+// applyChurn lowers a shard's capacity by its lasting churn, and leaves only the remainder as stale series. Churn is a
+// fraction of the live series, because targets take it along when they move.
+func (c *Coordinator) applyChurn(now time.Time, s *assign.Shard, first *replicaState) {
 	known := c.churns[s.Name]
 	if known == nil {
 		known = &churn{}
@@ -52,15 +52,15 @@ func (c *Coordinator) burden(now time.Time, s *assign.Shard, first *said) {
 	if first.state == nil || first.state.Server.Head < 0 {
 		return
 	}
-	live := float64(first.state.Server.Head) - s.Debt
+	live := float64(first.state.Server.Head) - s.StaleSeries
 	if first.reached {
 		share := 0.0 // without targets, nothing is truncated, and nothing changes
 		if live > 0 {
-			share = s.Debt / live
+			share = s.StaleSeries / live
 		}
 		known.note(now, share)
 	}
 	lasting := known.lasting(now)
 	s.Cap.Series *= max(1/(1+lasting), smallest)
-	s.Debt = max(s.Debt-lasting*live, 0)
+	s.StaleSeries = max(s.StaleSeries-lasting*live, 0)
 }

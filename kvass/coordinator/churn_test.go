@@ -20,8 +20,8 @@ func TestChurnRelievesAShard(t *testing.T) {
 		c, _ := w.coordinate(t.Context(), t)
 		time.Sleep(5 * time.Hour)
 		a, b := c.View().Shards[0], c.View().Shards[1]
-		if a.Cap.Series != b.Cap.Series/2 || a.Debt > 0 || a.Targets > 7 || a.Targets+b.Targets != 20 {
-			t.Errorf("got %d targets, a cap of %v and a debt of %v, and beside it %d targets and a cap of %v", a.Targets, a.Cap.Series, a.Debt, b.Targets, b.Cap.Series)
+		if a.Cap.Series != b.Cap.Series/2 || a.StaleSeries > 0 || a.Targets > 7 || a.Targets+b.Targets != 20 {
+			t.Errorf("got %d targets, a cap of %v and a debt of %v, and beside it %d targets and a cap of %v", a.Targets, a.Cap.Series, a.StaleSeries, b.Targets, b.Cap.Series)
 		}
 	})
 }
@@ -29,9 +29,9 @@ func TestChurnRelievesAShard(t *testing.T) {
 // TestWhatLastsIsNoDebt: series that change all the time make the cap smaller, those of targets that left are gone after some hours.
 func TestWhatLastsIsNoDebt(t *testing.T) {
 	type step struct {
-		hours      float64 // for which the shard is looked at each minute
-		live, head float64
-		cap, debt  float64 // at the end
+		hours            float64 // for which the shard is looked at each minute
+		live, head       float64
+		cap, staleSeries float64 // at the end
 	}
 	const away = -1 // nobody hears the shard
 	for name, steps := range map[string][]step{
@@ -45,17 +45,17 @@ func TestWhatLastsIsNoDebt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c, now := New(Options{}, Deps{Registry: prometheus.NewRegistry()}), time.Unix(1e9, 0)
 			for n, step := range steps {
-				s, one := assign.Shard{}, said{state: &wire.State{}, reached: step.head != away}
+				s, one := assign.Shard{}, replicaState{state: &wire.State{}, reached: step.head != away}
 				if step.head == away {
 					step.head = 600
 				}
 				one.state.Server.Head = int64(step.head)
 				for end := now.Add(time.Duration(step.hours * float64(time.Hour))); now.Before(end); now = now.Add(time.Minute) {
-					s = assign.Shard{Name: "a", Cap: assign.Load{Series: 1000}, Debt: step.head - step.live}
-					c.burden(now, &s, &one)
+					s = assign.Shard{Name: "a", Cap: assign.Load{Series: 1000}, StaleSeries: step.head - step.live}
+					c.applyChurn(now, &s, &one)
 				}
-				if got := float64(int(s.Cap.Series + 0.5)); got != step.cap || s.Debt != step.debt {
-					t.Errorf("step %d: the cap is %v and the debt %v, not %v and %v", n, s.Cap.Series, s.Debt, step.cap, step.debt)
+				if got := float64(int(s.Cap.Series + 0.5)); got != step.cap || s.StaleSeries != step.staleSeries {
+					t.Errorf("step %d: the cap is %v and the debt %v, not %v and %v", n, s.Cap.Series, s.StaleSeries, step.cap, step.staleSeries)
 				}
 			}
 		})

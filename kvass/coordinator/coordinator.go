@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/coordinator/estimate"
 	"github.com/metapilot/metapilot/kvass/coordinator/lead"
 	"github.com/metapilot/metapilot/kvass/coordinator/shards"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
@@ -45,6 +46,8 @@ type Options struct {
 	Kept string
 	// Loader reads the configuration. It is a pointer so that Options stay comparable; nil has the defaults.
 	Loader *config.Loader
+	// SampleLimit is the sample_limit of jobs that have none. 0 means unlimited.
+	SampleLimit uint
 }
 
 // Deps are what a coordinator works with.
@@ -70,19 +73,20 @@ type Coordinator struct {
 	list    atomic.Pointer[roster]
 	passed  chan struct{} // sent to after a pass
 	scaling atomic.Bool
-	told    atomic.Pointer[configured]
+	config  atomic.Pointer[activeConfig]
 	scaled  atomic.Pointer[string] // why the last scaling failed; empty if it did not
 
 	// What follows belongs to the goroutine of Run.
-	began  time.Time
-	placed map[wire.Key]placed // by series: an edited interval moves nothing
-	known  map[wire.Key]bool   // targets that were planned
-	pulled map[string]*pulled  // by name of the shard
-	churns map[string]*churn   // also by that
-	spare  assign.Spare
-	moves  []Move
-	asked  int  // for so many shards, and they are not there yet; 0 if none is lacking
-	ready  bool // a plan was made
+	began   time.Time
+	placed  map[wire.Key]placed // by series: an edited interval moves nothing
+	known   map[wire.Key]bool   // targets that were planned
+	pulled  map[string]*pulled  // by name of the shard
+	churns  map[string]*churn   // also by that
+	crashes crashTracker
+	spare   assign.Spare
+	moves   []Move
+	asked   int  // for so many shards, and they are not there yet; 0 if none is lacking
+	ready   bool // a plan was made
 }
 
 // roster is the shards as they were listed last.
@@ -104,10 +108,11 @@ func New(o Options, d Deps) *Coordinator {
 	c := &Coordinator{
 		Options: o, Deps: d, peers: newPeers(d.HTTP), metrics: newMetrics(d.Registry), passed: make(chan struct{}, 1),
 		placed: map[wire.Key]placed{}, known: map[wire.Key]bool{}, pulled: map[string]*pulled{}, churns: map[string]*churn{},
+		crashes: crashTracker{suspects: map[wire.Key]*suspect{}},
 	}
 	c.view.Store(&View{Set: &discovery.Set{}, Waits: "the coordinator is starting"})
 	c.scaled.Store(new(string))
-	c.told.Store(&configured{File: &config.File{}})
+	c.config.Store(&activeConfig{File: &config.File{}, all: &jobfiles.Snapshot{}})
 	return c
 }
 
@@ -128,7 +133,7 @@ func (c *Coordinator) Lead(ctx context.Context, term *lead.Term) {
 	defer end()
 	c.Log.Info("Started leading", "epoch", term.Epoch())
 	c.term.Store(&tenure{Term: term, end: end, answered: time.Now()})
-	c.peers.tell()
+	c.peers.notify()
 	<-ctx.Done()
 	c.term.Store(nil)
 	c.Log.Info("Stopped leading", "epoch", term.Epoch())
@@ -185,7 +190,7 @@ func (c *Coordinator) watch(ctx context.Context) {
 		c.peers.forget(now.shards)
 		c.peers.read(ctx, now.shards)
 		read := time.Now() // before others are told: the pass that follows may begin at once, and there may be no other
-		c.peers.tell()
+		c.peers.notify()
 		for c.View().At.Before(read) {
 			select {
 			case <-ctx.Done():
@@ -201,41 +206,42 @@ func (c *Coordinator) watch(ctx context.Context) {
 	}
 }
 
-// pass looks, decides, acts and tells once.
+// pass observes, decides, acts and reports once.
 func (c *Coordinator) pass(ctx context.Context, now time.Time) {
-	l := c.look(now)
-	if l.waits = c.waits(l); l.waits != "" {
-		c.tell(l, &assign.Plan{On: slices.Repeat([]int{assign.None}, len(l.set.Targets))}, nil)
+	obs := c.observe(now)
+	if obs.waits = c.waits(obs); obs.waits != "" {
+		c.report(obs, &assign.Plan{On: slices.Repeat([]int{assign.None}, len(obs.set.Targets))}, nil)
 		return
 	}
 	c.ready = true
-	holdings, notes := assign.Locate(&l.fleet, l.reports)
-	l.forsake()
-	plan := assign.Decide(&l.fleet, l.policy)
+	holdings, notes := assign.Locate(&obs.fleet, obs.reports)
+	obs.discountLost()
+	c.isolate(obs)
+	plan := assign.Decide(&obs.fleet, obs.policy)
 	plan.Notes = append(notes, plan.Notes...)
-	orders := assign.Hand(&plan, holdings, c.Options.View)
-	if term := c.term.Load(); term != nil && c.assert(ctx, term, l) {
-		c.order(ctx, term, l, orders)
-		c.scale(ctx, l, plan.Shards)
+	orders := assign.Handover(&plan, holdings, c.Options.View)
+	if term := c.term.Load(); term != nil && c.checkLeadership(ctx, term, obs) {
+		c.order(ctx, term, obs, orders)
+		c.scale(ctx, obs, plan.Shards)
 	}
-	c.remember(l, &plan, orders)
-	c.tell(l, &plan, orders)
+	c.recordPlan(obs, &plan, orders)
+	c.report(obs, &plan, orders)
 }
 
 // waits is why no plan is made yet. The first one has to know what there is: it would give up, or move, what it does not see.
-func (c *Coordinator) waits(l *look) string {
+func (c *Coordinator) waits(obs *observation) string {
 	if c.ready {
 		return ""
 	}
 	switch {
-	case l.roster == nil:
+	case obs.roster == nil:
 		return "the shards have not been listed yet"
-	case len(l.roster.shards) == 0 && l.roster.problem != "":
-		return l.roster.problem
-	case c.told.Load().Path == "":
+	case len(obs.roster.shards) == 0 && obs.roster.problem != "":
+		return obs.roster.problem
+	case c.config.Load().Path == "":
 		return "the configuration has not been loaded yet"
-	case l.set.Silent() && l.now.Sub(c.began) < c.Patience:
+	case obs.set.Silent() && obs.now.Sub(c.began) < c.Patience:
 		return "service discovery has not returned results for all jobs yet"
 	}
-	return l.unheard()
+	return obs.pendingShard()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/metapilot/metapilot/kvass/coordinator/shards"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
 
 // exported series of a coordinator with one shard that has moved a target.
@@ -26,8 +27,9 @@ func exported(t *testing.T) []labels.Labels {
 	m := newMetrics(registry)
 	m.moves.WithLabelValues("ShardLost").Inc()
 	m.reportUndiscovered([]string{"custom"}, nil)
+	m.reportConfig(&activeConfig{all: &jobfiles.Snapshot{}}, &View{})
 	now := time.Now()
-	m.tell(&View{At: now}, &View{At: now.Add(time.Second), Leads: true, Shards: []Shard{{Shard: shards.Shard{Name: "a"}}}}, nil)
+	m.report(&View{At: now}, &View{At: now.Add(time.Second), Leads: true, Shards: []Shard{{Shard: shards.Shard{Name: "a"}}}}, nil)
 	families, err := registry.Gather()
 	if err != nil {
 		t.Fatal(err)

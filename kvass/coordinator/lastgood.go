@@ -6,11 +6,13 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/google/renameio/v2"
 
 	"github.com/metapilot/metapilot/kvass/config"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
 
 // Store keeps the last good configuration across restarts. The data may contain secrets.
@@ -81,10 +83,10 @@ func (c *Coordinator) saveLastGood(f *config.File) bool {
 }
 
 // loadLastGood returns nil if no usable configuration was saved.
-func (c *Coordinator) loadLastGood(ctx context.Context, path string) *config.File {
+func (c *Coordinator) loadLastGood(ctx context.Context, loader *config.Loader, path string) *config.File {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	f, err := load(ctx, c.store(), c.Loader, path)
+	f, err := load(ctx, c.store(), loader, path)
 	if err != nil {
 		c.Log.Error("Failed to load the last good configuration", "error", err)
 		return nil
@@ -104,5 +106,10 @@ func load(ctx context.Context, store Store, loader *config.Loader, path string) 
 	if saved.PartsOmitted {
 		return loader.FromText(path, saved.Raw)
 	}
+	// Earlier releases saved generated files too.
+	saved.Parts = slices.DeleteFunc(saved.Parts, func(part config.Part) bool {
+		jobs, err := jobfiles.GeneratedJobs(part.Raw)
+		return err == nil && len(jobs) > 0
+	})
 	return loader.Again(path, saved.Raw, saved.Parts)
 }

@@ -55,16 +55,16 @@ func TestShardsThatRefuseTheTokenAreAlive(t *testing.T) {
 // TestEditsMoveNothing that say how a job is scraped, also where the coordinator that begins has never seen what its shards know.
 func TestEditsMoveNothing(t *testing.T) {
 	for name, tc := range map[string]struct {
-		edited         string // of the job
+		configVersions string // of the job
 		restart, older bool
 	}{
-		"interval":                         {edited: "scrape_interval: 20s", restart: true},
-		"interval, told by older sidecars": {edited: "scrape_interval: 20s", restart: true, older: true},
-		"path":                             {edited: "metrics_path: /other", restart: true},
-		"scheme":                           {edited: "scheme: https", restart: true},
-		"params":                           {edited: "params: {module: [other]}", restart: true},
-		"params, while it runs":            {edited: "params: {module: [other]}"},
-		"params, while it runs and older sidecars": {edited: "params: {module: [other]}", older: true},
+		"interval":                         {configVersions: "scrape_interval: 20s", restart: true},
+		"interval, told by older sidecars": {configVersions: "scrape_interval: 20s", restart: true, older: true},
+		"path":                             {configVersions: "metrics_path: /other", restart: true},
+		"scheme":                           {configVersions: "scheme: https", restart: true},
+		"params":                           {configVersions: "params: {module: [other]}", restart: true},
+		"params, while it runs":            {configVersions: "params: {module: [other]}"},
+		"params, while it runs and older sidecars": {configVersions: "params: {module: [other]}", older: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func TestEditsMoveNothing(t *testing.T) {
 				c, _ := w.coordinate(ctx, t)
 				time.Sleep(time.Minute)
 				before, key := w.scraped(), c.View().Set.Targets[0].Key
-				w.configure(t, twenty()+"  "+tc.edited+"\n")
+				w.configure(t, twenty()+"  "+tc.configVersions+"\n")
 				if tc.restart {
 					stop()
 					c, _ = w.coordinate(t.Context(), t)
@@ -205,15 +205,15 @@ func TestLeaderWhomNobodyAnswers(t *testing.T) {
 		}
 		expect("no shards", time.Hour, 0)
 		w.list("a", "b")
-		expect("two that start", isolated-10*time.Second, 0)
+		expect("two that start", partitionTimeout-10*time.Second, 0)
 		w.now(connect, "a")
 		expect("one is there", time.Hour, 0)
 		w.now(estrange, "a")
 		expect("it answers, though not as it should", time.Hour, 0)
 		w.now(cut)
-		expect("none answers, for some seconds", isolated-10*time.Second, 0)
+		expect("none answers, for some seconds", partitionTimeout-10*time.Second, 0)
 		expect("for a minute", 20*time.Second, 1)
-		expect("nor in the next term", isolated-15*time.Second, 1)
+		expect("nor in the next term", partitionTimeout-15*time.Second, 1)
 		expect("for a minute", 20*time.Second, 2)
 	})
 }

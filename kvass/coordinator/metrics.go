@@ -1,25 +1,32 @@
 package coordinator
 
 import (
+	"regexp"
+	"strings"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
+	"github.com/metapilot/metapilot/kvass/wire"
 )
 
 // metrics of a coordinator. Target-seconds are how long targets were in a state, added up: a gap that is over by the next scrape shows all the same.
 type metrics struct {
-	targets   *prometheus.GaugeVec
-	seconds   *prometheus.CounterVec
-	duplicate prometheus.Counter
-	moves     *prometheus.CounterVec
-	shards    *prometheus.GaugeVec
-	load      *prometheus.GaugeVec
-	series    *prometheus.GaugeVec
-	debt      *prometheus.GaugeVec
-	took      prometheus.Histogram
-	leads     prometheus.Gauge
-	notes     prometheus.Gauge
+	targets     *prometheus.GaugeVec
+	seconds     *prometheus.CounterVec
+	duplicate   prometheus.Counter
+	moves       *prometheus.CounterVec
+	shards      *prometheus.GaugeVec
+	load        *prometheus.GaugeVec
+	series      *prometheus.GaugeVec
+	staleSeries *prometheus.GaugeVec
+	took        prometheus.Histogram
+	leads       prometheus.Gauge
+	notes       prometheus.Gauge
 
+	down         *prometheus.GaugeVec
+	isolated     prometheus.Gauge
+	configErrors *prometheus.GaugeVec
 	undiscovered *prometheus.GaugeVec
 	reported     map[undiscoveredJob]bool // the series of undiscovered
 }
@@ -39,11 +46,11 @@ func newMetrics(r prometheus.Registerer) *metrics {
 			Namespace: "metapilot_kvass", Name: "duplicate_target_seconds_total",
 			Help: "Time that targets were assigned to more than one shard, summed over targets.",
 		}),
-		moves:  counter("moves_total", "Number of targets moved to another shard, by reason.", "reason"),
-		shards: gauge("shards", "Number of shards by state: present, wanted (desired), lost (unreachable).", "state"),
-		load:   gauge("shard_load_ratio", "Utilization of a shard's capacity: the highest of series, samples and bytes.", "shard"),
-		series: gauge("shard_series", "Number of series of the targets assigned to a shard.", "shard"),
-		debt:   gauge("shard_debt_series", "Number of stale series still in a shard's head block.", "shard"),
+		moves:       counter("moves_total", "Number of targets moved to another shard, by reason.", "reason"),
+		shards:      gauge("shards", "Number of shards by state: present, wanted (desired), lost (unreachable).", "state"),
+		load:        gauge("shard_load_ratio", "Utilization of a shard's capacity: the highest of series, samples and bytes.", "shard"),
+		series:      gauge("shard_series", "Number of series of the targets assigned to a shard.", "shard"),
+		staleSeries: gauge("shard_debt_series", "Number of stale series still in a shard's head block.", "shard"),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: "metapilot_kvass", Name: "plan_duration_seconds",
 			Help:    "Time taken to compute the target assignment.",
@@ -51,20 +58,25 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		}),
 		leads: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "leader", Help: "1 if this coordinator is the leader, 0 otherwise."}),
 		notes: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "notes", Help: "Number of warnings on the status page."}),
+		down: gauge("targets_down", "Number of targets whose last scrape failed, by reason: "+
+			"Limit (too many samples or bytes), Other.", "reason"),
+		isolated: prometheus.NewGauge(prometheus.GaugeOpts{
+			Namespace: "metapilot_kvass", Name: "targets_isolated",
+			Help: "Number of targets that are isolated because two shards crashed while scraping them.",
+		}),
+		configErrors: gauge("config_errors", "Number of configurations that are not in use as written, by source: "+
+			"main (the user's files), generated (files of generated jobs), shard (replicas that report an error).", "source"),
 		undiscovered: gauge("job_undiscovered", "1 for a job whose targets cannot be discovered, by reason: "+
 			"Unsupported (unknown service discovery), NoResponse (a provider has not responded yet).", "scrape_job", "reason"),
 	}
-	r.MustRegister(m.targets, m.seconds, m.duplicate, m.moves, m.shards, m.load, m.series, m.debt, m.took, m.leads, m.notes,
-		m.undiscovered)
+	r.MustRegister(m.targets, m.seconds, m.duplicate, m.moves, m.shards, m.load, m.series, m.staleSeries, m.took, m.leads, m.notes,
+		m.undiscovered, m.down, m.isolated, m.configErrors)
 	return m
 }
 
-// tell of a view, and of the time since the one before.
-func (m *metrics) tell(before, v *View, holders []uint8) {
-	stages := map[Stage]float64{Uncovered: 0, Planned: 0, Ordered: 0, Confirmed: 0}
-	for i := range v.On {
-		stages[v.Stage(i)]++
-	}
+// report updates the metrics from a view, and adds the time since the previous one to the counters.
+func (m *metrics) report(before, v *View, holders []uint8) {
+	stages := m.countTargets(v)
 	twice := 0.0
 	for _, n := range holders {
 		if n > 1 {
@@ -87,19 +99,59 @@ func (m *metrics) tell(before, v *View, holders []uint8) {
 	}
 	m.notes.Set(float64(len(v.Notes)))
 	m.took.Observe(v.Took.Seconds())
-	m.tellShards(v)
+	m.reportShards(v)
 }
 
-func (m *metrics) tellShards(v *View) {
+// limitError matches the scrape errors of Prometheus and vmagent for sample_limit and the size of a response.
+var limitError = regexp.MustCompile(`(sample|body size) limit exceeded|exceeds (sample_limit|-promscrape.maxScrapeSize)`)
+
+// countTargets reports the failing targets, and returns the number of targets in each stage.
+func (m *metrics) countTargets(v *View) map[Stage]float64 {
+	stages := map[Stage]float64{Uncovered: 0, Planned: 0, Ordered: 0, Confirmed: 0}
+	var limited, other float64
+	for i := range v.On {
+		p := v.planned(i)
+		stages[p.Stage]++
+		switch {
+		case p.Status == nil || p.Status.Health != wire.Down:
+		case strings.Contains(p.Status.Error, "exceed") && limitError.MatchString(p.Status.Error):
+			limited++
+		default:
+			other++
+		}
+	}
+	m.down.WithLabelValues("Limit").Set(limited)
+	m.down.WithLabelValues("Other").Set(other)
+	return stages
+}
+
+func (m *metrics) reportConfig(active *activeConfig, v *View) {
+	var main, replicas float64
+	if active.problem != "" {
+		main = 1
+	}
+	for i := range v.Shards {
+		for _, r := range v.Shards[i].Replicas {
+			if r.State != nil && r.State.Config.Problem != "" {
+				replicas++
+			}
+		}
+	}
+	m.configErrors.WithLabelValues("main").Set(main)
+	m.configErrors.WithLabelValues("generated").Set(float64(len(active.all.Errors)))
+	m.configErrors.WithLabelValues("shard").Set(replicas)
+}
+
+func (m *metrics) reportShards(v *View) {
 	m.load.Reset()
 	m.series.Reset()
-	m.debt.Reset()
+	m.staleSeries.Reset()
 	lost := 0.0
 	for i := range v.Shards {
 		s := &v.Shards[i]
 		m.load.WithLabelValues(s.Name).Set(s.Full())
 		m.series.WithLabelValues(s.Name).Set(s.Load.Series)
-		m.debt.WithLabelValues(s.Name).Set(s.Debt)
+		m.staleSeries.WithLabelValues(s.Name).Set(s.StaleSeries)
 		if s.Lost {
 			lost++
 		}

@@ -8,18 +8,20 @@ import (
 	"github.com/metapilot/metapilot/kvass/assign"
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 	"github.com/metapilot/metapilot/kvass/coordinator/shards"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// isolated is for how long a leader goes on whom no sidecar answers: a standby may reach them.
-const isolated = time.Minute
+// partitionTimeout is how long a leader continues while no sidecar responds. A standby may still reach them.
+const partitionTimeout = time.Minute
 
-// assert that shards can be led: they answer, and the epoch is later than those that they have from others. The lease or the file that counts them may have been deleted.
-func (c *Coordinator) assert(ctx context.Context, term *tenure, l *look) bool {
-	if !l.silent() {
-		term.answered = l.now
+// checkLeadership ends the term if no shard is reachable. It also raises the epoch above those of the shards, because
+// the Lease or file that counts epochs may have been deleted.
+func (c *Coordinator) checkLeadership(ctx context.Context, term *tenure, obs *observation) bool {
+	if !obs.silent() {
+		term.answered = obs.now
 	}
-	if l.now.Sub(term.answered) >= isolated {
+	if obs.now.Sub(term.answered) >= partitionTimeout {
 		c.Log.Error("Giving up leadership: no sidecar has responded for a minute; check the network to the shards")
 		term.end()
 		return false
@@ -27,7 +29,7 @@ func (c *Coordinator) assert(ctx context.Context, term *tenure, l *look) bool {
 	if term.followed.Load() {
 		return true
 	}
-	for _, replicas := range l.said {
+	for _, replicas := range obs.replicas {
 		for _, r := range replicas {
 			if r.state == nil {
 				continue
@@ -42,21 +44,21 @@ func (c *Coordinator) assert(ctx context.Context, term *tenure, l *look) bool {
 	return true
 }
 
-// silent says that there are sidecars, and that none has answered when it was asked last.
-func (l *look) silent() bool {
-	all := slices.Concat(l.said...)
-	return len(all) > 0 && !slices.ContainsFunc(all, func(s said) bool { return !s.silent })
+// silent reports whether there are sidecars and none responded to its last request.
+func (obs *observation) silent() bool {
+	all := slices.Concat(obs.replicas...)
+	return len(all) > 0 && !slices.ContainsFunc(all, func(s replicaState) bool { return !s.silent })
 }
 
-// order each replica what it does not do yet.
-func (c *Coordinator) order(ctx context.Context, term *tenure, l *look, orders assign.Orders) {
-	for i, shard := range l.roster.shards {
+// order sends each reachable replica the changes to its assignment.
+func (c *Coordinator) order(ctx context.Context, term *tenure, obs *observation, orders assign.Orders) {
+	for i, shard := range obs.roster.shards {
 		for r, url := range shard.Replicas {
-			s := &l.said[i][r]
+			s := &obs.replicas[i][r]
 			if !s.reached || s.told {
 				continue
 			}
-			o := l.change(term.Epoch(), s, orders[i][r])
+			o := obs.change(term.Epoch(), s, orders[i][r])
 			if o == nil {
 				continue
 			}
@@ -67,42 +69,65 @@ func (c *Coordinator) order(ctx context.Context, term *tenure, l *look, orders a
 	}
 }
 
-// change of what a replica has into what it should have; nil if there is none. A new leader says so also if there is nothing else to say: only then does the
-// replica refuse the one before.
-func (l *look) change(epoch int64, s *said, want []int) *wire.Order {
+// change returns the order that gives a replica the wanted targets, or nil if none is needed. A new leader always sends
+// one, so that the replica rejects the previous leader.
+func (obs *observation) change(epoch int64, s *replicaState, want []int) *wire.Order {
 	o, has := following(epoch, s)
+	var files map[string]*jobfiles.File
+	if s.state.AcceptsFiles {
+		files, o.SampleLimit = obs.files, obs.sampleLimit
+	}
 	for _, i := range want {
-		t := &l.set.Targets[i]
+		t := &obs.set.Targets[i]
 		for len(has) > 0 && has[0].Key < t.Key {
-			has = l.drop(o, has)
+			has = obs.drop(o, has)
 		}
-		if l.due(t, has) {
-			o.Add = append(o.Add, t.Wire())
+		if file := files[t.Job.JobName]; obs.due(t, file, has) {
+			addTarget(o, t.Wire(), file)
 		}
 		if len(has) > 0 && has[0].Key == t.Key {
 			has = has[1:]
 		}
 	}
 	for len(has) > 0 {
-		has = l.drop(o, has)
+		has = obs.drop(o, has)
 	}
-	if len(o.Add)+len(o.Remove) == 0 && s.state.Epoch == epoch && s.state.Generation > 0 && !s.state.Waits {
+	if changesNothing(o, s.state) {
 		return nil
 	}
 	return o
 }
 
-// due tells whether a replica has to be told of a target, where has begins with that or a later one. One that it has is told again when another key lasts: the next coordinator goes
-// by what shards say.
-func (l *look) due(t *discovery.Target, has []wire.Status) bool {
+func changesNothing(o *wire.Order, state *wire.State) bool {
+	return len(o.Add)+len(o.Remove) == 0 && o.Epoch == state.Epoch && o.SampleLimit == state.SampleLimit &&
+		state.Generation > 0 && !state.Waits
+}
+
+// addTarget adds a target to an order, with the file of its job unless that is nil.
+func addTarget(o *wire.Order, t wire.Target, file *jobfiles.File) {
+	if file != nil {
+		if o.Files == nil {
+			o.Files = map[string]string{}
+		}
+		t.File, t.FileHash, o.Files[file.Path] = file.Path, file.Hash, file.Text
+	}
+	o.Add = append(o.Add, t)
+}
+
+// due reports whether a target must be sent: the replica lacks it, or has an outdated job file or lasting key. has must
+// start at the target's key or a later one.
+func (obs *observation) due(t *discovery.Target, file *jobfiles.File, has []wire.Status) bool {
 	if len(has) == 0 || has[0].Key != t.Key {
-		return !l.leaving[t.Key]
+		return !obs.leaving[t.Key]
+	}
+	if file != nil && has[0].FileHash != file.Hash {
+		return true
 	}
 	return has[0].Job != "" && has[0].Lasting != t.Series // an older sidecar tells neither
 }
 
-// following is an order without targets after the one that a replica has, and what that has.
-func following(epoch int64, s *said) (o *wire.Order, has []wire.Status) {
+// following returns an empty successor of the replica's order, and the targets that it is based on.
+func following(epoch int64, s *replicaState) (o *wire.Order, has []wire.Status) {
 	o = &wire.Order{Epoch: epoch, Generation: 1}
 	if s.state.Epoch == epoch {
 		o.Generation = s.state.Generation + 1
@@ -116,23 +141,24 @@ func following(epoch int64, s *said) (o *wire.Order, has []wire.Status) {
 	return o, s.state.Targets
 }
 
-// drop the first of what a replica has. One that was never known stays as long as there may be service discoveries of its job that know it. One that was, and is no more, has been
-// given up by its own job, or is scraped in another way.
-func (l *look) drop(o *wire.Order, has []wire.Status) []wire.Status {
+// drop removes the first target of has, and returns the rest. A target that this coordinator has never seen stays while
+// service discovery may still report it.
+func (obs *observation) drop(o *wire.Order, has []wire.Status) []wire.Status {
 	first := &has[0]
-	if l.known[first.Key] || l.sure && !l.set.SilentOn(first.Job) || l.set.Find(first.Key) != nil || l.set.Successor(first) >= 0 {
+	complete := obs.discoverySettled || first.FileHash != 0 // The first result for a tenant's job has all its pods.
+	if obs.known[first.Key] || complete && !obs.set.SilentOn(first.Job) || obs.set.Find(first.Key) != nil || obs.set.Successor(first) >= 0 {
 		o.Remove = append(o.Remove, first.Key)
 	}
 	return has[1:]
 }
 
-// answered deals with refusals. All other errors show in the replica's state.
+// answered handles rejected orders. Other errors appear in the replica's state.
 func (c *Coordinator) answered(term *tenure, one *peer, err error) {
 	one.lock.Lock()
 	if wire.Refused(err, wire.OtherBase) {
-		one.said.refused++
+		one.current.refused++
 	} else {
-		one.said.refused = 0
+		one.current.refused = 0
 	}
 	one.lock.Unlock()
 	switch {
@@ -145,19 +171,19 @@ func (c *Coordinator) answered(term *tenure, one *peer, err error) {
 	}
 }
 
-// scale to the number of shards that the plan asks for, also when there are so many and some lack replicas: one of several sets was not scaled as the others were.
-func (c *Coordinator) scale(ctx context.Context, l *look, n int) {
-	partial := c.Policy.Max > 0 && slices.ContainsFunc(l.roster.shards, func(s shards.Shard) bool { return s.Partial })
-	if n == len(l.roster.shards) && !partial {
+// scale sets the number of shards. It also does so if the number is right but some shards lack replicas.
+func (c *Coordinator) scale(ctx context.Context, obs *observation, n int) {
+	partial := c.Policy.Max > 0 && slices.ContainsFunc(obs.roster.shards, func(s shards.Shard) bool { return s.Partial })
+	if n == len(obs.roster.shards) && !partial {
 		c.asked = 0
 		c.scaled.Store(new(string))
 		return
 	}
-	if l.roster.problem != "" || !c.scaling.CompareAndSwap(false, true) {
+	if obs.roster.problem != "" || !c.scaling.CompareAndSwap(false, true) {
 		return
 	}
 	if c.asked != n {
-		c.Log.Info("Scaling shards", "from", len(l.roster.shards), "to", n)
+		c.Log.Info("Scaling shards", "from", len(obs.roster.shards), "to", n)
 		c.asked = n
 	}
 	go func() {

@@ -14,16 +14,16 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-func state(epoch, generation int64, keys ...wire.Key) *said {
+func state(epoch, generation int64, keys ...wire.Key) *replicaState {
 	s := &wire.State{Epoch: epoch, Generation: generation}
 	for _, key := range keys {
 		s.Targets = append(s.Targets, wire.Status{Key: key})
 	}
-	return &said{state: s}
+	return &replicaState{state: s}
 }
 
 // of a job are the targets that a replica has.
-func of(job string, s *said) *said {
+func of(job string, s *replicaState) *replicaState {
 	for i := range s.state.Targets {
 		s.state.Targets[i].Job = job
 	}
@@ -39,7 +39,7 @@ func TestOrdersAreChanges(t *testing.T) {
 	}
 	set.Targets[2].Series = 7 // no shard was told yet
 	for name, tc := range map[string]struct {
-		said                        *said
+		said                        *replicaState
 		want                        []int
 		silent                      int
 		early                       bool     // the coordinator has just begun
@@ -65,7 +65,7 @@ func TestOrdersAreChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			set.Jobs[0].Silent = tc.silent
-			o := (&look{set: set, sure: !tc.early, known: map[wire.Key]bool{tc.known: true}}).change(5, tc.said, tc.want)
+			o := (&observation{set: set, discoverySettled: !tc.early, known: map[wire.Key]bool{tc.known: true}}).change(5, tc.said, tc.want)
 			if (o == nil) != tc.none {
 				t.Fatalf("got %+v, want one: %v", o, !tc.none)
 			}
@@ -92,10 +92,10 @@ func keysOf(targets []wire.Target) (keys []wire.Key) {
 // TestAnotherIntervalMovesNothing: the target has another key, and the same series.
 func TestAnotherIntervalMovesNothing(t *testing.T) {
 	c := New(Options{}, Deps{Registry: prometheus.NewRegistry()})
-	looked := func(key, series wire.Key) *look {
-		l := &look{set: &discovery.Set{Targets: []discovery.Target{{Key: key, Series: series}}}, loads: make([]estimate.Load, 1)}
-		c.targets(l)
-		return l
+	looked := func(key, series wire.Key) *observation {
+		obs := &observation{set: &discovery.Set{Targets: []discovery.Target{{Key: key, Series: series}}}, loads: make([]estimate.Load, 1)}
+		c.targets(obs)
+		return obs
 	}
 	c.place(looked(1, 7), &assign.Plan{On: []int{2}})
 	if on := looked(2, 7).fleet.Targets[0].On; on != 2 {
@@ -109,9 +109,9 @@ func TestAnotherIntervalMovesNothing(t *testing.T) {
 // TestWhatStillLeavesIsNotBegun: another shard's server scrapes the target yet, maybe in a way that was edited since.
 func TestWhatStillLeavesIsNotBegun(t *testing.T) {
 	job := &config.ScrapeConfig{JobName: "a"}
-	l := &look{set: &discovery.Set{Targets: []discovery.Target{{Key: 10, Series: 1, Job: job}, {Key: 20, Series: 2, Job: job}, {Key: 30, Series: 3, Job: job}}}}
-	l.wait([]wire.Status{{Key: 10, Lasting: 1}, {Key: 99, Lasting: 2}, {Key: 98, Lasting: 9}, {Key: 97}})
-	if added := keysOf(l.change(5, state(0, 0), []int{0, 1, 2}).Add); !slices.Equal(added, []wire.Key{30}) {
+	obs := &observation{set: &discovery.Set{Targets: []discovery.Target{{Key: 10, Series: 1, Job: job}, {Key: 20, Series: 2, Job: job}, {Key: 30, Series: 3, Job: job}}}}
+	obs.wait([]wire.Status{{Key: 10, Lasting: 1}, {Key: 99, Lasting: 2}, {Key: 98, Lasting: 9}, {Key: 97}})
+	if added := keysOf(obs.change(5, state(0, 0), []int{0, 1, 2}).Add); !slices.Equal(added, []wire.Key{30}) {
 		t.Errorf("%v are begun, want 30 alone: 10 is scraped by another shard, and 20 in another way", added)
 	}
 }

@@ -29,12 +29,12 @@ type peer struct {
 	// talk is held during a request: of two at once, the older answer could come last.
 	talk sync.Mutex
 
-	lock sync.Mutex
-	said said
+	lock    sync.Mutex
+	current replicaState
 }
 
-// said is what is known of a replica. What it points to is never changed.
-type said struct {
+// replicaState is what is known of a replica. What it points to is never changed.
+type replicaState struct {
 	state   *wire.State // last; nil if there was none
 	heard   time.Time   // when its server was ready last, as far as is known; zero if it never was
 	there   time.Time   // since when it may have been ready without being heard: the coordinator's start, for those that were there then
@@ -48,53 +48,53 @@ type said struct {
 	refused int           // orders, one after the other, because of their base
 }
 
-func (p *peer) last() said {
+func (p *peer) last() replicaState {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	return p.said
+	return p.current
 }
 
 // assume that the replica was there before the coordinator: it may scrape, so that it is not new but lost if it never answers.
 func (p *peer) assume(there time.Time) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	if p.said.there.IsZero() {
-		p.said.there = there
+	if p.current.there.IsZero() {
+		p.current.there = there
 	}
 }
 
 func (p *peer) hear(state *wire.State, err error) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	told := p.said.told
-	p.said.reached, p.said.told, p.said.problem = err == nil, false, ""
-	p.said.silent = err != nil && !errors.As(err, new(*wire.Problem))
+	told := p.current.told
+	p.current.reached, p.current.told, p.current.problem = err == nil, false, ""
+	p.current.silent = err != nil && !errors.As(err, new(*wire.Problem))
 	if err != nil {
-		p.said.problem = err.Error()
+		p.current.problem = err.Error()
 		if wire.Refused(err, wire.Unauthorized) {
-			p.said.deny(time.Now())
+			p.current.deny(time.Now())
 		}
-		if told && !p.said.silent { // it has refused the order; one whose answer is lost may be followed
-			p.said.held = holds(p.said.state)
+		if told && !p.current.silent { // it has refused the order; one whose answer is lost may be followed
+			p.current.held = holds(p.current.state)
 		}
 		return
 	}
-	p.said.leaving, p.said.denied = nil, time.Time{}
+	p.current.leaving, p.current.denied = nil, time.Time{}
 	state.Targets = slices.DeleteFunc(state.Targets, func(s wire.Status) bool {
 		if s.Leaving {
-			p.said.leaving = append(p.said.leaving, s)
+			p.current.leaving = append(p.current.leaving, s)
 		}
 		return s.Leaving
 	})
-	p.said.state, p.said.held = state, holds(state)
+	p.current.state, p.current.held = state, holds(state)
 	if state.Server.Ready {
-		p.said.heard = time.Now()
+		p.current.heard = time.Now()
 	}
-	p.said.problem = cmp.Or(state.Server.Problem, state.Config.Problem)
+	p.current.problem = cmp.Or(state.Server.Problem, state.Config.Problem)
 }
 
 // deny the token. Whoever does so is alive, and may have been ready ever since.
-func (s *said) deny(now time.Time) {
+func (s *replicaState) deny(now time.Time) {
 	if s.denied.IsZero() {
 		s.denied = now
 	}
@@ -127,14 +127,14 @@ func (p *peer) expect(o *wire.Order) {
 	for i := range o.Add {
 		added[i] = assign.Held{Key: uint64(o.Add[i].Key), Since: time.Now()}
 	}
-	p.said.held, p.said.told = assign.Join(p.said.held, added), true
+	p.current.held, p.current.told = assign.Join(p.current.held, added), true
 }
 
 // waits says that it scrapes nothing: it has started anew, and was not told anything since.
-func (s *said) waits() bool { return s.state != nil && s.state.Waits && !s.told }
+func (s *replicaState) waits() bool { return s.state != nil && s.state.Waits && !s.told }
 
 // ready tells whether the replica answers and scrapes.
-func (s *said) ready() bool { return s.reached && s.state.Server.Ready }
+func (s *replicaState) ready() bool { return s.reached && s.state.Server.Ready }
 
 // peers are the sidecars of all shards, by address.
 type peers struct {
@@ -197,7 +197,7 @@ func (p *peers) send(ctx context.Context, one *peer, o *wire.Order, done func(er
 	}
 	one.expect(o)
 	go func() {
-		defer p.tell()
+		defer p.notify()
 		defer one.talk.Unlock()
 		done(p.ask(ctx, one, sendTimeout, func(ctx context.Context) (*wire.State, error) { return one.client.Order(ctx, o) }))
 	}()
@@ -213,7 +213,7 @@ func (p *peers) ask(ctx context.Context, one *peer, timeout time.Duration, reque
 	return err
 }
 
-func (p *peers) tell() {
+func (p *peers) notify() {
 	select {
 	case p.changed <- struct{}{}:
 	default:

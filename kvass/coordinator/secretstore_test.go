@@ -20,7 +20,7 @@ import (
 )
 
 // startInNewPod starts a coordinator that shares only the store with earlier ones.
-func startInNewPod(t *testing.T, store Store, main, part string) (*configured, error) {
+func startInNewPod(t *testing.T, store Store, main, part string) (*activeConfig, error) {
 	t.Helper()
 	directory := t.TempDir()
 	for name, text := range map[string]string{"prometheus.yml": main, "part.yml": part} {
@@ -35,7 +35,7 @@ func startInNewPod(t *testing.T, store Store, main, part string) (*configured, e
 	}
 	c := New(Options{}, Deps{Discovery: found, HTTP: http.DefaultClient, Log: log, Registry: registry, LastGood: store})
 	err = c.Follow(t.Context(), filepath.Join(directory, "prometheus.yml"))
-	return c.told.Load(), err
+	return c.config.Load(), err
 }
 
 func TestLastGoodConfigurationOutlivesThePod(t *testing.T) {

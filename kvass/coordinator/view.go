@@ -24,25 +24,27 @@ type View struct {
 	Loads []estimate.Load // by place in Set.Targets
 	On    []int           // number of the shard that each is planned for, by place in Set.Targets; assign.None if there is none
 	// Shards that there are, and how many there should be.
-	Shards []Shard
-	Wanted int
-	Notes  []string
-	Blind  bool   // there are targets that are not in Set, because a job has a service discovery that is not known
-	Moves  []Move // the latest, oldest first
-	Took   time.Duration
+	Shards     []Shard
+	Wanted     int
+	Notes      []string
+	Incomplete bool   // Set lacks targets, because a job has an unsupported service discovery.
+	Blind      bool   // the former name of Incomplete
+	Moves      []Move // the latest, oldest first
+	Took       time.Duration
 }
 
 // Shard as it is planned and as it says that it is.
 type Shard struct {
 	shards.Shard
-	Targets  int   // planned
-	Given    []int // what its first replica has to scrape now, by place in Set.Targets
-	Load     assign.Load
-	Cap      assign.Load
-	Debt     float64 // series of targets that left
-	Lost     bool
-	Replicas []Replica
-	assumed  Replica // in the place of those of a shard without a sidecar
+	Targets     int   // planned
+	Given       []int // what its first replica has to scrape now, by place in Set.Targets
+	Load        assign.Load
+	Cap         assign.Load
+	StaleSeries float64 // of targets that have left
+	Debt        float64 // the former name of StaleSeries
+	Lost        bool
+	Replicas    []Replica
+	assumed     Replica // in the place of those of a shard without a sidecar
 }
 
 // Full is the largest share of a cap that is used.
@@ -53,7 +55,7 @@ func (s *Shard) Full() float64 {
 		}
 		return load / limit
 	}
-	return max(share(s.Load.Series+s.Debt, s.Cap.Series), share(s.Load.Samples, s.Cap.Samples), share(s.Load.Bytes, s.Cap.Bytes))
+	return max(share(s.Load.Series+s.StaleSeries, s.Cap.Series), share(s.Load.Samples, s.Cap.Samples), share(s.Load.Bytes, s.Cap.Bytes))
 }
 
 // Replica of a shard, as it was heard last.

@@ -38,11 +38,12 @@ type world struct {
 
 // node is a Prometheus with its sidecar.
 type node struct {
-	cut      bool // nobody reaches it
-	stranger bool // it knows another token
-	churns   bool // its memory has twice the series of its targets, all the time
-	ended    bool // its server does not run
-	older    bool // its sidecar tells neither the jobs of targets nor what lasts of them
+	cut      bool              // nobody reaches it
+	stranger bool              // it knows another token
+	churns   bool              // its memory has twice the series of its targets, all the time
+	ended    bool              // its server does not run
+	older    bool              // its sidecar tells neither the jobs of targets nor what lasts of them
+	files    map[string]string // all that it was sent
 	state    wire.State
 	held     map[wire.Key]given
 }
@@ -85,7 +86,7 @@ func (w *world) list(names ...string) {
 	maps.DeleteFunc(w.all, func(name string, _ *node) bool { return !slices.Contains(names, name) })
 	for _, name := range names {
 		if w.all[name] == nil {
-			w.all[name] = &node{cut: true, held: map[wire.Key]given{}}
+			w.all[name] = &node{cut: true, held: map[wire.Key]given{}, files: map[string]string{}}
 		}
 	}
 }
@@ -145,6 +146,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 func (n *node) State() *wire.State {
 	s := n.state
 	s.Server = wire.Server{Kind: "prometheus", Ready: !n.ended, Head: int64(len(n.held)) * (100 + estimate.Own)}
+	s.Server.Started, s.AcceptsFiles = n.state.Server.Started, !n.older
 	if n.churns {
 		s.Server.Head *= 2
 	}
@@ -152,7 +154,7 @@ func (n *node) State() *wire.State {
 		one := n.held[key]
 		status := wire.Status{Key: key, Series: wire.SeriesOf(one.Job, one.Labels), Health: wire.Up, Since: one.since, Scraped: time.Now(), Samples: 100, Kept: 100}
 		if !n.older {
-			status.Job, status.Lasting = one.Job, one.Lasting
+			status.Job, status.Lasting, status.FileHash = one.Job, one.Lasting, one.FileHash
 		}
 		s.Targets = append(s.Targets, status)
 	}
@@ -161,6 +163,7 @@ func (n *node) State() *wire.State {
 
 func (n *node) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 	n.state.Epoch, n.state.Generation = o.Epoch, o.Generation
+	maps.Copy(n.files, o.Files)
 	for _, key := range o.Remove {
 		delete(n.held, key)
 	}

@@ -18,7 +18,7 @@ type left struct {
 }
 
 // note what was held and is not in the next order any more.
-func (l leaving) note(places map[place]wire.Key, was, next *held, now time.Time) {
+func (l leaving) note(places map[place]wire.Key, was, next *assignment, now time.Time) {
 	for at, key := range places {
 		if t := was.Targets[key]; next.Targets[key] == nil && t != nil {
 			told := t.status(key)

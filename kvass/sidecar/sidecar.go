@@ -3,6 +3,7 @@
 //
 //	the user's file  -> rewritten configuration -> /-/reload     only when the user edits it
 //	order            -> one file of targets for each job          which Prometheus follows by itself
+//	                 -> the generated jobs of these targets       reloaded when they change
 //	state            <- /api/v1/targets, a query, /metrics
 //
 // It owns the folder that Prometheus reads. It never scrapes, never stands between Prometheus and its targets, and what it wrote goes on without it.
@@ -22,6 +23,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/metapilot/metapilot/kvass/config"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
@@ -44,22 +46,34 @@ type Sidecar struct {
 	server  *server
 	started time.Time
 
-	lock    sync.Mutex
-	held    *held
-	places  map[place]wire.Key // of the targets in their files
-	left    leaving
-	waits   bool            // for an order, before anything is scraped
-	config  wire.Config     // that is in use
-	jobs    map[string]bool // of it, and whether they name their instances themselves
-	parts   []string        // paths of the files that were written for it; nil if an older one is in use
-	file    *config.File    // as it was read last; nil if it cannot be read. It belongs to the goroutine of Run
-	names   string          // hash of those of the jobs that were written last
-	trial   trial           // of what was written last
-	refused time.Time       // when that was given up last
-	missed  int             // how often there was no server to read it
-	unread  error           // why the server has not read what was written; nil if it has
-	stale   error           // why files of targets are not as ordered; nil if they are
-	seen    reading
+	lock       sync.Mutex
+	assignment *assignment
+	places     map[place]wire.Key // of the targets in their files
+	left       leaving
+	waits      bool            // for an order, before anything is scraped
+	config     wire.Config     // that is in use
+	jobs       map[string]bool // of it, and whether they name their instances themselves
+	parts      []string        // paths of the files that were written for it; nil if an older one is in use
+	file       *config.File    // as it was read last; nil if it cannot be read. It belongs to the goroutine of Run
+	trial      trial           // of what was written last
+	refused    time.Time       // when that was given up last
+	missed     int             // how often there was no server to read it
+	unread     error           // why the server has not read what was written; nil if it has
+	stale      error           // why files of targets are not as ordered; nil if they are
+	seen       reading
+
+	generatedJobs    map[string]bool // like jobs, for the generated files
+	generatedProblem string
+
+	// The rest belongs to the goroutine of Run.
+	index       jobfiles.Index
+	loader      *config.Loader // skips generated files
+	generated   *generatedFiles
+	settings    *settings
+	installed   *config.File // written last
+	active      *config.File // written last and no longer on trial; nil if that was before a restart
+	sampleLimit uint         // in the written configuration
+	nextReload  time.Time
 }
 
 // New sidecar that goes on with the order that was followed last.
@@ -76,27 +90,40 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
-	h, err := load[held](filepath.Join(folder, orderFile))
-	if err != nil {
-		return nil, err
-	}
-	last, err := load[trial](filepath.Join(folder, triedFile))
+	h, err := load[assignment](filepath.Join(folder, orderFile))
 	if err != nil {
 		return nil, err
 	}
 	s := &Sidecar{
-		Options: o, log: log, server: server, started: time.Now().UTC(), held: h, left: leaving{}, unread: errUnread,
+		Options: o, log: log, server: server, started: time.Now().UTC(), assignment: h, left: leaving{}, unread: errUnread,
 		seen: reading{server: wire.Server{Head: -1}}, refused: time.Now(),
 	}
-	if err := s.recall(last); err != nil {
+	if err := s.loadState(); err != nil {
 		return nil, err
 	}
 	s.waits = h.Alone && len(h.Targets) > 0 && !s.server.runs()
-	s.adopt(s.Loader.Read(o.Config))
+	s.loader = s.index.Exclude(*s.Loader)
+	s.adopt(s.loader.Read(o.Config))
 	if s.places == nil { // the last good one is in use
 		s.reuse()
 	}
+	s.syncGenerated()
 	return s, nil
+}
+
+// loadState reads what an earlier run has saved about the configuration.
+func (s *Sidecar) loadState() (err error) {
+	if s.settings, err = load[settings](filepath.Join(s.Folder, settingsFile)); err != nil {
+		return err
+	}
+	if s.generated, err = newGeneratedFiles(s.Folder, s.write); err != nil {
+		return err
+	}
+	last, err := load[trial](filepath.Join(s.Folder, triedFile))
+	if err != nil {
+		return err
+	}
+	return s.recall(last)
 }
 
 // unled is how long a shard that must not share targets waits for an order: without a coordinator it goes on with what it had.
@@ -115,7 +142,7 @@ const (
 // that is busy with other things a look takes long for no fault of its own.
 const (
 	editInterval = 2 * time.Second
-	lookInterval = 2 * time.Second
+	pollInterval = 2 * time.Second
 	longestRest  = 10 * time.Second
 	busy         = 50
 )
@@ -124,8 +151,8 @@ const (
 func (s *Sidecar) Run(ctx context.Context) {
 	edits := time.NewTicker(editInterval)
 	defer edits.Stop()
-	look := time.NewTimer(0)
-	defer look.Stop()
+	poll := time.NewTimer(0)
+	defer poll.Stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -136,11 +163,11 @@ func (s *Sidecar) Run(ctx context.Context) {
 				s.resume()
 				s.lock.Unlock()
 			}
-			s.follow(ctx)
-		case <-look.C:
+			s.reconcile(ctx)
+		case <-poll.C:
 			begun := time.Now()
-			s.look(ctx)
-			look.Reset(min(max(lookInterval, busy*time.Since(begun)), longestRest))
+			s.poll(ctx)
+			poll.Reset(min(max(pollInterval, busy*time.Since(begun)), longestRest))
 		}
 	}
 }
@@ -149,18 +176,18 @@ func (s *Sidecar) Run(ctx context.Context) {
 func (s *Sidecar) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	next, problem := s.held.follow(o, time.Now().UTC())
+	next, problem := s.assignment.follow(o, time.Now().UTC())
 	if problem != nil {
 		return nil, problem
 	}
-	if next != s.held {
+	if next != s.assignment {
 		if err := s.save(orderFile, next); err != nil {
-			return nil, &wire.Problem{Reason: wire.Failed, Message: err.Error(), Epoch: s.held.Epoch, Generation: s.held.Generation}
+			return nil, &wire.Problem{Reason: wire.Failed, Message: err.Error(), Epoch: s.assignment.Epoch, Generation: s.assignment.Generation}
 		}
 		s.log.Info("Applying target assignment", "epoch", o.Epoch, "generation", o.Generation,
 			"added", len(o.Add), "removed", len(o.Remove), "targets", len(next.Targets))
-		s.left.note(s.places, s.held, next, time.Now())
-		s.held = next
+		s.left.note(s.places, s.assignment, next, time.Now())
+		s.assignment = next
 		s.place()
 	}
 	s.resume()
@@ -197,11 +224,16 @@ func (s *Sidecar) State() *wire.State {
 
 func (s *Sidecar) state() *wire.State {
 	state := &wire.State{
-		Shard: s.Name, Started: s.started, Epoch: s.held.Epoch, Generation: s.held.Generation, Config: s.config, Server: s.seen.server,
-		Targets: s.left.join(s.seen.statuses(s.held, s.places)), Waits: s.waits,
+		Shard: s.Name, Started: s.started, Epoch: s.assignment.Epoch, Generation: s.assignment.Generation, Config: s.config, Server: s.seen.server,
+		Targets: s.left.join(s.seen.statuses(s.assignment, s.places)), Waits: s.waits,
+		AcceptsFiles: true, SampleLimit: s.assignment.SampleLimit,
 	}
-	if len(s.held.Targets) == 0 {
-		if state.Idle = s.held.Emptied; state.Idle.IsZero() { // its order was lost, and what the server has may be of it
+	state.Config.Problem = cmp.Or(state.Config.Problem, s.generatedProblem)
+	if errors.Is(s.unread, errRefused) {
+		state.Config.Problem = cmp.Or(state.Config.Problem, s.unread.Error())
+	}
+	if len(s.assignment.Targets) == 0 {
+		if state.Idle = s.assignment.Emptied; state.Idle.IsZero() { // its order was lost, and what the server has may be of it
 			state.Idle = s.started
 		}
 	}

@@ -28,7 +28,7 @@ type place struct{ job, group, address string }
 
 // render the files of targets in a folder, and where each target is in them. Old says that Prometheus is older than 3.0, which refuses files with names of
 // labels that have other characters than letters, digits and _. Named are the jobs that name their instances themselves.
-func render(h *held, folder string, old bool, named map[string]bool) (files map[string][]byte, places map[place]wire.Key, err error) {
+func render(h *assignment, folder string, old bool, named map[string]bool) (files map[string][]byte, places map[place]wire.Key, err error) {
 	places = map[place]wire.Key{}
 	all := map[string]map[string]*group{}
 	for _, key := range h.keys() {
@@ -48,6 +48,7 @@ func render(h *held, folder string, old bool, named map[string]bool) (files map[
 			if t.Labels[model.JobLabel] == "" {
 				labels[config.Jobless] = "true"
 			}
+			copyParams(labels)
 			g = &group{Labels: labels}
 			all[path][id] = g
 		}
@@ -64,6 +65,15 @@ func render(h *held, folder string, old bool, named map[string]bool) (files map[
 		}
 	}
 	return files, places, nil
+}
+
+// copyParams adds the labels from which a rewritten job restores relabeled URL parameters.
+func copyParams(labels map[string]string) {
+	for name, value := range labels {
+		if strings.HasPrefix(name, model.ParamLabelPrefix) && model.LegacyValidation.IsValidLabelName(name) {
+			labels[config.CopyPrefix+name] = value
+		}
+	}
 }
 
 // write groups sorted, so that the same targets are the same bytes.

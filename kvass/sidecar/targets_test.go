@@ -25,7 +25,7 @@ import (
 func TestPrometheusScrapesWhatWasOrdered(t *testing.T) {
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for range 200 {
-		h := &held{Targets: map[wire.Key]*target{}}
+		h := &assignment{Targets: map[wire.Key]*target{}}
 		for range random.IntN(50) {
 			job, labels := anyTarget(random)
 			h.Targets[wire.KeyOf(job, labels)] = &target{Job: job, Labels: labels}
@@ -155,7 +155,7 @@ func TestAddressesWithoutAPort(t *testing.T) {
 
 // TestOldPrometheusReadsTheFile: before 3.0 it refuses a file for one name that has a dot.
 func TestOldPrometheusReadsTheFile(t *testing.T) {
-	h := &held{Targets: map[wire.Key]*target{1: {Job: "a", Labels: map[string]string{
+	h := &assignment{Targets: map[wire.Key]*target{1: {Job: "a", Labels: map[string]string{
 		"__address__": "10.0.0.1:80", "service.name": "x", "__param_match[]": "{}", "__param_module": "m", "zone": "z",
 	}}}}
 	files, _, err := render(h, "", true, nil)

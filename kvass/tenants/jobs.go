@@ -8,11 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"text/template"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
 
 // Secret with the certificate that may read metrics of a tenant and nothing else; the master-operator makes it in each tenant's namespace
@@ -24,8 +26,9 @@ var text string
 
 var jobsTemplate = template.Must(template.New("jobs").Parse(text))
 
-// jobs that scrape a tenant's control plane, as a file for scrape_config_files. A Secret that Prometheus could not use is an error: it would refuse all jobs.
-func jobs(s *corev1.Secret) ([]byte, error) {
+// Render returns the file of scrape jobs for the tenant that a Secret belongs to. An invalid certificate is an error,
+// because Prometheus would reject all jobs for it.
+func Render(s *corev1.Secret, metrics Metrics) ([]byte, error) {
 	ca, cert, key := s.Data[corev1.ServiceAccountRootCAKey], s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey]
 	_, err := tls.X509KeyPair(cert, key)
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(ca) {
@@ -40,5 +43,18 @@ func jobs(s *corev1.Secret) ([]byte, error) {
 		"Home": s.Namespace, "Tenant": strconv.Quote(s.Labels[v1alpha1.TenantLabel]), "Fleet": strconv.Quote(s.Labels[v1alpha1.FleetLabel]),
 		"CA": strconv.Quote(string(ca)), "Cert": strconv.Quote(string(cert)), "Key": strconv.Quote(string(key)),
 	})
-	return out.Bytes(), err
+	if err != nil {
+		return nil, err
+	}
+	file := jobfiles.TenantHeader + out.String()
+	selection := metrics.selection(s.Labels[v1alpha1.FleetLabel], s.Labels[v1alpha1.TenantLabel])
+	for _, job := range []string{apiServerJob, othersJob} {
+		fields, err := selection.jobFields(job)
+		if err != nil {
+			return nil, err
+		}
+		first := "- job_name: " + s.Namespace + "/" + job + "\n"
+		file = strings.Replace(file, first, first+fields, 1)
+	}
+	return []byte(file), nil
 }

@@ -13,128 +13,117 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"time"
+	"strings"
 
 	"github.com/google/renameio/v2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
-	"k8s.io/client-go/informers"
+	coreinformers "k8s.io/client-go/informers/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
 
-// Folder of scrape configurations.
+// Folder is a directory with one file of scrape jobs for each tenant.
 type Folder struct {
-	Path string
-	Log  *slog.Logger
-
-	faults map[string]string // last said, by namespace
+	Path    string
+	Log     *slog.Logger
+	Metrics Metrics
 }
 
-// together is how long a change waits for others: each makes every Prometheus read its configuration anew.
-const together = time.Second
-
-// Follow the tenants until the context ends, or until all are written once.
+// Follow writes the files of all tenants. Unless once is set, it then updates those that change until the context ends.
 func (f *Folder) Follow(ctx context.Context, client kubernetes.Interface, once bool) error {
-	if err := errors.Join(os.MkdirAll(f.Path, 0o700), f.own()); err != nil {
-		return err
-	}
-	// The Secrets are asked for by name, so that no other can be read with the same right.
-	factory := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTweakListOptions(func(o *metav1.ListOptions) {
-		o.FieldSelector = fields.OneTermEqualSelector(metav1.ObjectNameField, Secret).String()
-		o.LabelSelector = v1alpha1.TenantLabel
-	}))
-	secrets := factory.Core().V1().Secrets()
-	changed := make(chan struct{}, 1)
-	changes := func() {
-		select {
-		case changed <- struct{}{}:
-		default:
-		}
-	}
-	if _, err := secrets.Informer().AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc: func(any) { changes() }, UpdateFunc: func(any, any) { changes() }, DeleteFunc: func(any) { changes() },
-	}); err != nil {
-		return err
-	}
-	factory.StartWithContext(ctx)
-	if !cache.WaitForCacheSync(ctx.Done(), secrets.Informer().HasSynced) {
-		return ctx.Err()
-	}
-	for {
-		if err := f.write(secrets.Informer().GetStore().List()); err != nil || once {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-changed:
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(together):
-		}
-	}
-}
-
-// mark is how a file begins that was written here. No other is removed or overwritten.
-const mark = "# Written by kvass tenants, and removed with its tenant.\n"
-
-// own says what is wrong with a folder that has configurations of others.
-func (f *Folder) own() error {
-	there, err := filepath.Glob(filepath.Join(f.Path, "*.yml"))
-	for _, path := range there {
-		raw, problem := os.ReadFile(path)
-		if err = errors.Join(err, problem); problem == nil && !bytes.HasPrefix(raw, []byte(mark)) {
-			return fmt.Errorf("%s was not written by kvass tenants, which deletes files that belong to no tenant; "+
-				"set --output-dir to a dedicated directory", path)
-		}
-	}
-	return err
-}
-
-// write the jobs of all tenants that there are, and remove those of others. A tenant whose certificate cannot be used keeps the jobs that it has.
-func (f *Folder) write(secrets []any) error {
-	there, err := filepath.Glob(filepath.Join(f.Path, "*.yml"))
+	existing, err := f.existing()
 	if err != nil {
 		return err
 	}
-	gone, faults := map[string]bool{}, map[string]string{}
-	for _, path := range there {
-		gone[path] = true
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	// Selecting by name lets RBAC deny all other Secrets.
+	secrets := coreinformers.NewFilteredSecretInformer(client, metav1.NamespaceAll, 0, nil, func(o *metav1.ListOptions) {
+		o.FieldSelector = fields.OneTermEqualSelector(metav1.ObjectNameField, Secret).String()
+		o.LabelSelector = v1alpha1.TenantLabel
+	})
+	queue := workqueue.NewTyped[string]() // of namespaces
+	context.AfterFunc(ctx, queue.ShutDown)
+	handler, err := secrets.AddEventHandler(enqueueNamespace(queue))
+	if err != nil {
+		return err
 	}
-	for _, one := range secrets {
-		s := one.(*corev1.Secret)
-		path := filepath.Join(f.Path, s.Namespace+".yml")
-		delete(gone, path)
-		raw, err := jobs(s)
-		if err != nil {
-			faults[s.Namespace] = err.Error()
-			if f.faults[s.Namespace] != err.Error() {
-				f.Log.Error("Failed to update the scrape configuration of a tenant", "error", err)
-			}
-			continue
+	go secrets.RunWithContext(ctx)
+	if !cache.WaitForCacheSync(ctx.Done(), handler.HasSynced) {
+		return ctx.Err()
+	}
+	for _, namespace := range existing {
+		queue.Add(namespace)
+	}
+	f.Log.Info("Writing tenant scrape configurations", "folder", f.Path, "tenants", len(secrets.GetStore().ListKeys()))
+	if once {
+		queue.ShutDown() // Queued items are still returned.
+	}
+	for {
+		namespace, done := queue.Get()
+		if done {
+			return nil
 		}
-		if err := put(path, append([]byte(mark), raw...)); err != nil {
+		object, _, _ := secrets.GetStore().GetByKey(namespace + "/" + Secret) // An informer's store does not fail.
+		secret, _ := object.(*corev1.Secret)
+		if err := f.write(namespace, secret); err != nil {
 			return err
 		}
+		queue.Done(namespace)
 	}
-	f.faults = faults
-	for path := range gone {
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	f.Log.Info("Updated tenant scrape configurations", "folder", f.Path, "tenants", len(secrets), "gone", len(gone))
-	return nil
 }
 
-func put(path string, raw []byte) error {
+func enqueueNamespace(queue workqueue.TypedInterface[string]) cache.ResourceEventHandler {
+	add := func(object any) {
+		if name, err := cache.DeletionHandlingObjectToName(object); err == nil {
+			queue.Add(name.Namespace)
+		}
+	}
+	return cache.ResourceEventHandlerFuncs{AddFunc: add, DeleteFunc: add, UpdateFunc: func(_, object any) { add(object) }}
+}
+
+// existing creates the directory, and returns the namespaces that have a file in it. Any other file is an error.
+func (f *Folder) existing() (namespaces []string, err error) {
+	if err := os.MkdirAll(f.Path, 0o700); err != nil {
+		return nil, err
+	}
+	paths, err := filepath.Glob(filepath.Join(f.Path, "*.yml"))
+	for _, path := range paths {
+		raw, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.HasPrefix(raw, []byte(jobfiles.TenantHeader)) {
+			return nil, fmt.Errorf("%s was not written by kvass tenants, which deletes files that belong to no tenant; "+
+				"set --output-dir to a dedicated directory", path)
+		}
+		namespaces = append(namespaces, strings.TrimSuffix(filepath.Base(path), ".yml"))
+	}
+	return namespaces, err
+}
+
+// write updates a tenant's file, or removes it if secret is nil. With an invalid certificate, the file stays as it is.
+func (f *Folder) write(namespace string, secret *corev1.Secret) error {
+	path := filepath.Join(f.Path, namespace+".yml")
+	if secret == nil {
+		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	raw, err := Render(secret, f.Metrics)
+	if err != nil {
+		f.Log.Error("Failed to update the scrape configuration of a tenant", "error", err)
+		return nil
+	}
 	if had, err := os.ReadFile(path); err == nil && bytes.Equal(had, raw) {
 		return nil
 	}
-	return renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(filepath.Dir(path)))
+	return renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(f.Path))
 }

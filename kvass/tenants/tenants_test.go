@@ -70,7 +70,7 @@ func read(t *testing.T, folder string) (map[string]*promconfig.ScrapeConfig, err
 func written(t *testing.T, s *corev1.Secret) map[string]*promconfig.ScrapeConfig {
 	t.Helper()
 	folder := Folder{Path: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
-	if err := folder.write([]any{s}); err != nil {
+	if err := folder.write(s.Namespace, s); err != nil {
 		t.Fatal(err)
 	}
 	jobs, err := read(t, folder.Path)

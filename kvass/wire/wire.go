@@ -22,6 +22,10 @@ type Order struct {
 	Add []Target `json:"add,omitempty"`
 	// Alone says that no target may have two scrapers: after a start of its server, the shard scrapes nothing before it has got an order.
 	Alone bool `json:"alone,omitempty"`
+	// Files has the text of each Target.File in Add. A shard keeps a file while one of its targets names it.
+	Files map[string]string `json:"files,omitempty"`
+	// SampleLimit is the sample_limit for jobs that have none. 0 means unlimited.
+	SampleLimit uint `json:"sampleLimit,omitempty"`
 }
 
 // Target is one endpoint as a job of the user's configuration scrapes it.
@@ -33,6 +37,10 @@ type Target struct {
 	Labels map[string]string `json:"labels"`
 	// Lasting is a key that stays when the user edits how the job scrapes its targets. The shard tells it with the target's Status. 0 if the coordinator is older than that.
 	Lasting Key `json:"lasting,omitzero"`
+	// File names the entry of Order.Files that defines the job, and FileHash its version. Both are empty for a job that
+	// the shard reads from its own configuration.
+	File     string `json:"file,omitempty"`
+	FileHash Key    `json:"fileHash,omitzero"`
 }
 
 // State is what a shard says of itself.
@@ -48,6 +56,10 @@ type State struct {
 	Waits bool `json:"waits,omitempty"`
 	// Idle is since when it has no targets; zero if it has some.
 	Idle time.Time `json:"idle,omitzero"`
+	// AcceptsFiles is false for a sidecar that is too old for Order.Files and Order.SampleLimit.
+	AcceptsFiles bool `json:"acceptsFiles,omitempty"`
+	// SampleLimit is that of the current order.
+	SampleLimit uint `json:"sampleLimit,omitempty"`
 }
 
 // Config is the user's configuration as the shard has it.
@@ -109,6 +121,8 @@ type Status struct {
 	// Samples of a scrape, before and after the job's metric_relabel_configs; negative if not known.
 	Samples int64 `json:"samples"`
 	Kept    int64 `json:"kept"`
+	// FileHash is that of the Target.
+	FileHash Key `json:"fileHash,omitzero"`
 }
 
 // Problem is why a request was refused.

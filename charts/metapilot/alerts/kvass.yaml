@@ -71,6 +71,7 @@ groups:
       or label_replace(sum by (instance) (increase(prometheus_sd_dns_lookup_failures_total[10m])), "mechanism", "dns", "", "")
       or label_replace(sum by (instance) (increase(prometheus_sd_file_read_errors_total[10m])), "mechanism", "file", "", "")
       or label_replace(sum by (instance) (increase(prometheus_sd_kubernetes_failures_total[10m])), "mechanism", "kubernetes", "", "")
+      or label_replace(sum by (instance) (increase(metapilot_kvass_pod_watch_failures_total[10m])), "mechanism", "tenants", "", "")
       ) > 0
       and on (instance) metapilot_kvass_leader == 1
     for: 15m
@@ -81,3 +82,51 @@ groups:
         Service discovery {{ $labels.mechanism }} keeps failing{{ with $labels.config }} for job {{ . }}{{ end }}.
       description: Known targets are still scraped, but changes to them are missed.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassdiscoveryfailing
+  - alert: KvassConfigInvalid
+    expr: >-
+      metapilot_kvass_config_errors > 0
+      and on (instance) metapilot_kvass_leader == 1
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        A Prometheus configuration is invalid or was rejected ({{ $labels.source }}).
+      description: The last good version is in use. Other tenants are still added and removed.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassconfiginvalid
+  - alert: KvassShardOverCapacity
+    expr: >-
+      metapilot_kvass_shard_load_ratio > 1.1
+      and on (instance) metapilot_kvass_leader == 1
+    for: 30m
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        Shard {{ $labels.shard }} is over its capacity.
+      description: It has been more than 10% over for 30 minutes, and may run out of memory.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardovercapacity
+  - alert: KvassTargetsOverLimit
+    expr: >-
+      metapilot_kvass_targets_down{reason="Limit"} > 0
+      and on (instance) metapilot_kvass_leader == 1
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        Targets that exceed their sample or size limit: {{ $value }}.
+      description: Their scrapes fail, and none of their series is stored.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsoverlimit
+  - alert: KvassTargetsIsolated
+    expr: >-
+      metapilot_kvass_targets_isolated > 0
+      and on (instance) metapilot_kvass_leader == 1
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: >-
+        Targets that are isolated because two shards crashed with them: {{ $value }}.
+      description: They stay on the second shard, and are not scraped while it is down.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsisolated

@@ -11,3 +11,10 @@ clusterScaler:
   resources:
     requests: {cpu: 200m, memory: 160Mi}
     limits: {memory: 512Mi}
+# For the Prometheus shards, see docs/operations/capacity.md.
+kvass:
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+  tenantsResources:
+    requests: {cpu: 10m, memory: 64Mi}

@@ -13,3 +13,10 @@ clusterScaler:
   resources:
     requests: {cpu: 250m, memory: 384Mi}
     limits: {memory: 1Gi}
+# For the Prometheus shards, see docs/operations/capacity.md.
+kvass:
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+  tenantsResources:
+    requests: {cpu: 10m, memory: 96Mi}

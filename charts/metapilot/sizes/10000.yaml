@@ -17,3 +17,10 @@ clusterScaler:
   resources:
     requests: {cpu: 500m, memory: 2Gi}
     limits: {memory: 3Gi}
+# For the Prometheus shards, see docs/operations/capacity.md.
+kvass:
+  resources:
+    requests: {cpu: 500m, memory: 1Gi}
+    limits: {memory: 2Gi}
+  tenantsResources:
+    requests: {cpu: 10m, memory: 256Mi}

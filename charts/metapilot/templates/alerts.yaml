@@ -2,7 +2,7 @@
 {{- $groups := list }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
   "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
-  "gateways" .Values.masterOperator
+  "gateways" .Values.masterOperator "tenants" .Values.masterOperator "kvass-shards" .Values.kvass
   "controllers" (dict "enabled" (or .Values.masterOperator.enabled .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
 {{- if $values.enabled }}
 {{- $groups = concat $groups (printf "alerts/%s.yaml" $program | $.Files.Get | fromYaml).groups }}

@@ -16,7 +16,7 @@ data:
 {{- end }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
   "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
-  "gateways" .Values.masterOperator
+  "gateways" .Values.masterOperator "tenants" .Values.masterOperator
   "controllers" (dict "enabled" (or .Values.masterOperator.enabled .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
 {{- if $values.enabled }}
 {{- $dashboard := printf "dashboards/%s.json" $program | $.Files.Get | fromJson }}

@@ -31,6 +31,8 @@
 {{- end }}
 {{- $init := list }}
 {{- if .tenants }}
+{{- /* Keeps a tenant's targets together, so that fewer shards load its jobs. */}}
+{{- $args = append $args "--label.tenant=tenant" }}
 {{- $volumes = append $volumes (dict "name" "tenants" "emptyDir" dict) }}
 {{- $mounts = append $mounts (dict "name" "tenants" "mountPath" "/tenants" "readOnly" true) }}
 {{- $init = include "metapilot.tenants" (dict "root" $ "image" "kvass" "values" .) | fromYamlArray }}
@@ -84,7 +86,7 @@ subjects:
   namespace: {{ $.Release.Namespace }}
 {{- if .tenants }}
 ---
-# Only the client certificates for scraping tenants. The shards need this role too.
+# Only the client certificates for scraping tenants.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -140,6 +142,10 @@ coordinator starts, which would otherwise treat missing tenants as deleted.
 */}}
 {{- define "metapilot.tenants" }}
 {{- range $name, $args := dict "first-tenants" (list "tenants" "--folder=/tenants" "--once") "tenants" (list "tenants" "--folder=/tenants") }}
+{{- with $.values.tenantMetrics }}
+{{- /* Kubernetes expands $(NAME) in args and turns $$ into $. */}}
+{{- $args = append $args (printf "--metrics=%s" (toRawJson . | replace "$" "$$")) }}
+{{- end }}
 - name: {{ $name }}
   image: {{ include "metapilot.image" $ }}
   imagePullPolicy: {{ $.root.Values.images.pullPolicy }}
@@ -147,7 +153,7 @@ coordinator starts, which would otherwise treat missing tenants as deleted.
   {{- if eq $name "tenants" }}
   restartPolicy: Always
   {{- end }}
-  resources: {requests: {cpu: 10m, memory: 32Mi}}
+  resources: {{ $.values.tenantsResources | default (dict "requests" (dict "cpu" "10m" "memory" "32Mi")) | toJson }}
   securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
   volumeMounts: [{name: tenants, mountPath: /tenants}]
 {{- end }}

@@ -13,6 +13,15 @@ imagePullSecrets:
 {{- end }}
 {{- end }}
 
+{{- /* The fields of a pod that kvass.placement sets. Takes the kvass values. */}}
+{{- define "region.placement" -}}
+{{- range $field, $value := .placement }}
+{{- if $value }}
+{{ $field }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- /* The unsharded prometheus.yml: kvass.config with what other values add. Takes the chart's context. */}}
 {{- define "region.prometheusConfig" -}}
 {{- $kvass := .Values.kvass }}
@@ -87,6 +96,17 @@ imagePullSecrets:
   - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
   - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
 {{- end }}
+- job_name: metapilot-shards
+  kubernetes_sd_configs:
+  - role: pod
+    namespaces: {names: [{{ $.Release.Namespace | quote }}]}
+    selectors: [{role: pod, label: "app.kubernetes.io/part-of=metapilot-region,app.kubernetes.io/name=prometheus"}]
+  relabel_configs:
+  - {source_labels: [__meta_kubernetes_pod_container_port_name, __meta_kubernetes_pod_phase], regex: "prometheus;Running", action: keep}
+  - {source_labels: [__meta_kubernetes_namespace], target_label: namespace}
+  - {source_labels: [__meta_kubernetes_pod_name], target_label: pod}
+  metric_relabel_configs: # a shard has series for each of its tenants' jobs
+  - {source_labels: [__name__], regex: "process_.+|prometheus_(build|config|remote_storage|tsdb)_.+", action: keep}
 {{- end }}
 {{- end }}
 

@@ -26,6 +26,10 @@ spec:
   ingress:
   - from: [{podSelector: {{ $coordinator }}}]
     ports: [{port: 9090}, {port: 9095}]
+  {{- if dig "jobs" "metapilot" "enabled" false $.Values.kvass }}
+  - from: [{podSelector: {{ $shards }}}]
+    ports: [{port: 9090}]
+  {{- end }}
   {{- if $thanos }}
   - from: [{podSelector: {{ $query }}}]
     ports: [{port: 10901}]

@@ -15,6 +15,10 @@
 {{- $volumes = concat $files.volumes $volumes }}
 {{- $mounts = concat $files.mounts $mounts }}
 {{- end }}
+{{- $replicas := int (.replicas | default 1) }}
+{{- if and (gt $replicas 1) .remoteWrite }}
+{{- fail "kvass.replicas must be 1 with kvass.remoteWrite, because replicas would write the same series twice" }}
+{{- end }}
 {{- $labels := include "region.labels" (dict "root" $) }}
 {{- $select := "{app.kubernetes.io/name: prometheus, app.kubernetes.io/part-of: metapilot-region}" }}
 {{- $safe := include "region.containerSecurity" . }}
@@ -46,8 +50,6 @@ metadata:
   labels:
     {{- $labels | nindent 4 }}
 rules:
-# Only the client certificates for scraping tenants.
-- {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 {{- if or $operator (dig "jobs" "cadvisor" "enabled" false .) }}
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
@@ -85,10 +87,27 @@ spec:
   - {name: grpc, port: 10901}
   {{- end }}
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: prometheus
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- $labels | nindent 4 }}
+spec:
+  maxUnavailable: {{ .maxUnavailable | default 1 }}
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector: {matchLabels: {{ $select }}}
+{{- range $i, $name := slice (list "prometheus" "prometheus-b" "prometheus-c") 0 $replicas }}
+{{- with $.Values.kvass }}
+{{- /* Selectors are immutable, so the first StatefulSet has no label of its own. Pods are told apart by their owner. */}}
+{{- $own := $select }}
+{{- if $i }}{{ $own = replace "}" (printf ", app.kubernetes.io/component: %s}" $name) $select }}{{ end }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: prometheus
+  name: {{ $name }}
   namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
@@ -98,29 +117,28 @@ spec:
   {{- end }}
   serviceName: prometheus
   podManagementPolicy: Parallel
-  selector: {matchLabels: {{ $select }}}
+  selector: {matchLabels: {{ $own }}}
   template:
     metadata:
-      labels: {{ $select }}
+      labels: {{ $own }}
     spec:
       serviceAccountName: prometheus
       {{- include "region.podSecurity" . | nindent 6 }}
+      {{- include "region.placement" . | indent 6 }}
+      {{- if gt $replicas 1 }}
+      # The replicas of a shard have the same ordinal.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - {topologyKey: kubernetes.io/hostname, matchLabelKeys: [apps.kubernetes.io/pod-index], labelSelector: {matchLabels: {{ $select }}}}
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - weight: 100
+            podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, matchLabelKeys: [apps.kubernetes.io/pod-index], labelSelector: {matchLabels: {{ $select }}}}
+      {{- end }}
       # Linux limits inotify instances per user and node, and all shards run as the same user.
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $select }}}}
       initContainers:
-      # Writes all tenants' scrape configurations before Prometheus starts.
-      - name: first-tenants
-        image: {{ $image }}
-        args: [tenants, --folder=/tenants, --once]
-        securityContext: {{ $safe }}
-        volumeMounts: [{name: tenants, mountPath: /tenants}]
-      - name: tenants
-        image: {{ $image }}
-        restartPolicy: Always
-        args: [tenants, --folder=/tenants]
-        securityContext: {{ $safe }}
-        volumeMounts: [{name: tenants, mountPath: /tenants}]
       # Writes to the persistent volume, so that a replacement pod starts with the last valid configuration even if
       # the ConfigMap is invalid.
       - name: sidecar
@@ -141,9 +159,9 @@ spec:
         env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
         {{- end }}
         startupProbe: {tcpSocket: {port: 9095}, periodSeconds: 1, failureThreshold: 60}
+        resources: {{ toJson (.sidecarResources | default dict) }}
         securityContext: {{ $safe }}
         volumeMounts:
-        - {name: tenants, mountPath: /tenants}
         - {name: config, mountPath: /etc/prometheus{{ if $operator }}/config{{ end }}}
         - {name: token, mountPath: /etc/kvass}
         - {name: data, mountPath: /data}
@@ -187,7 +205,6 @@ spec:
       {{- end }}
       {{- include "region.items" .containers | indent 6 }}
       volumes:
-      - {name: tenants, emptyDir: {}}
       {{- if $operator }}
       - {name: config, secret: {secretName: {{ printf "prometheus-%s" $operator | quote }}}}
       {{- else }}
@@ -203,5 +220,7 @@ spec:
       storageClassName: {{ . | quote }}
       {{- end }}
       resources: {requests: {storage: {{ .storage.size }}}}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -34,6 +34,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       {{- include "region.podSecurity" .Values.kvass | nindent 6 }}
+      {{- include "region.placement" .Values.kvass | indent 6 }}
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $select }}}}
       containers:
@@ -48,7 +49,7 @@ spec:
         - --store.sd-dns-interval=5s
         - --query.replica-label=prometheus_replica
         - --query.replica-label=ruler_replica
-        - --deduplication.func={{ $thanos.query.deduplication }}
+        - --deduplication.func={{ gt (int .Values.kvass.replicas) 1 | ternary "penalty" $thanos.query.deduplication }}
         {{- include "region.items" $thanos.query.args | indent 8 }}
         ports: [{name: http, containerPort: 9090}]
         readinessProbe: {httpGet: {path: /-/ready, port: http}, periodSeconds: 5}

@@ -56,6 +56,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       {{- include "region.podSecurity" .Values.kvass | nindent 6 }}
+      {{- include "region.placement" .Values.kvass | indent 6 }}
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $select }}}}
       containers:

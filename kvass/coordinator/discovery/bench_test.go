@@ -21,11 +21,11 @@ func BenchmarkSentAgain(b *testing.B) {
 		return groups
 	}
 	w := newWorld(0)
-	w.job.hear(w.reader, sent())
+	w.job.update(w.reader, sent())
 	for b.Loop() {
 		b.StopTimer()
 		again := sent()
 		b.StartTimer()
-		w.job.hear(w.reader, again)
+		w.job.update(w.reader, again)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/config"
 	"github.com/prometheus/prometheus/discovery"
 	"github.com/prometheus/prometheus/discovery/targetgroup"
@@ -32,11 +33,11 @@ type Set struct {
 }
 
 // Successor is the place of the target that a shard has by a key that is not there: its job was edited. -1 if there is none, or if the shard does not tell what stays.
-func (s *Set) Successor(told *wire.Status) int {
-	if told.Lasting != 0 {
-		return s.series.find(told.Lasting, s.Targets, func(t *Target) wire.Key { return t.Series })
+func (s *Set) Successor(status *wire.Status) int {
+	if status.Lasting != 0 {
+		return s.series.find(status.Lasting, s.Targets, func(t *Target) wire.Key { return t.Series })
 	}
-	return s.timed.find(told.Series, s.Targets, func(t *Target) wire.Key { return t.timed })
+	return s.timed.find(status.Series, s.Targets, func(t *Target) wire.Key { return t.timed })
 }
 
 // places of targets by another key than theirs; made when somebody asks.
@@ -83,14 +84,22 @@ func (s *Set) same(before *Set) bool {
 
 // Discovery finds targets.
 type Discovery struct {
-	manager *discovery.Manager
-	hold    Hold
-	changed chan struct{}
-	set     atomic.Pointer[Set]
+	// Kubeconfig is for discovering the pods of tenants. If it is empty, the in-cluster configuration is used. Set it
+	// before the first call of Apply.
+	Kubeconfig string
 
-	lock   sync.Mutex
-	jobs   map[string]*job
-	reader *reader
+	ctx           context.Context // ends the watches
+	watchFailures prometheus.Counter
+	manager       *discovery.Manager
+	hold          Hold
+	changed       chan struct{}
+	set           atomic.Pointer[Set]
+
+	lock    sync.Mutex
+	jobs    map[string]*job
+	reader  *reader
+	watches []*podWatch
+	managed map[string]*config.ScrapeConfig // the jobs that the manager discovers
 }
 
 // pace is how long changes may be collected before they are told. That of Prometheus is 5 s; a target should be on its way to a shard after 2 s.
@@ -106,44 +115,136 @@ func New(ctx context.Context, log *slog.Logger, registry prometheus.Registerer, 
 	if manager == nil {
 		return nil, errors.New("failed to start service discovery; see the log for the cause")
 	}
-	d := &Discovery{manager: manager, hold: hold, changed: make(chan struct{}, 1), jobs: map[string]*job{}, reader: newReader()}
+	d := &Discovery{
+		ctx: ctx, manager: manager, hold: hold, changed: make(chan struct{}, 1), reader: newReader(),
+		watchFailures: prometheus.NewCounter(prometheus.CounterOpts{
+			Namespace: "metapilot_kvass", Name: "pod_watch_failures_total",
+			Help: "Number of failed attempts to list or watch the pods of tenants.",
+		}),
+	}
 	d.set.Store(&Set{})
-	return d, nil
+	return d, registry.Register(d.watchFailures)
 }
 
-// Apply a configuration. Providers that stay go on, and so do the targets of jobs that stay.
+// Apply replaces the jobs. Unchanged jobs keep their providers and their targets.
 func (d *Discovery) Apply(jobs []*config.ScrapeConfig) error {
-	wanted := make(map[string]discovery.Configs, len(jobs))
-	for _, c := range jobs {
-		wanted[c.JobName] = make(discovery.Configs, len(c.ServiceDiscoveryConfigs))
-		for i, sd := range c.ServiceDiscoveryConfigs {
-			wanted[c.JobName][i] = provider{sd}
+	managed, changed := d.setJobs(jobs)
+	if !changed {
+		return nil
+	}
+	wanted := make(map[string]discovery.Configs, len(managed))
+	for name, c := range managed {
+		for _, sd := range c.ServiceDiscoveryConfigs {
+			wanted[name] = append(wanted[name], provider{sd})
 		}
 	}
-	d.edit(jobs)
 	return d.manager.ApplyConfig(wanted)
 }
 
-func (d *Discovery) edit(jobs []*config.ScrapeConfig) {
+// setJobs returns the jobs that need Prometheus's manager, and whether they have changed.
+func (d *Discovery) setJobs(jobs []*config.ScrapeConfig) (managed map[string]*config.ScrapeConfig, changed bool) {
 	d.lock.Lock()
 	defer d.lock.Unlock()
-	had := d.jobs
-	d.jobs = make(map[string]*job, len(jobs))
+	previous, watched := d.jobs, map[*podWatch]bool{}
+	d.jobs, managed = make(map[string]*job, len(jobs)), map[string]*config.ScrapeConfig{}
 	for _, c := range jobs {
-		j := had[c.JobName]
+		j := previous[c.JobName]
 		if j == nil {
 			j = &job{}
 		}
-		j.edit(time.Now(), c)
-		d.jobs[c.JobName] = j
+		if j.edit(time.Now(), c) {
+			d.connect(j)
+		}
+		if j.managed {
+			managed[c.JobName] = j.config
+		}
+		d.jobs[c.JobName], watched[j.pods] = j, true
 	}
+	d.watches = slices.DeleteFunc(d.watches, func(w *podWatch) bool {
+		if !watched[w] {
+			w.stop()
+		}
+		return !watched[w]
+	})
+	changed = !maps.Equal(managed, d.managed)
+	d.managed = managed
+	d.readPods()
 	d.publish()
+	return managed, changed
+}
+
+// connect chooses the source of a new or changed job's targets. Tenants' pods and static targets bypass the manager,
+// which compares all providers pairwise on every change.
+func (d *Discovery) connect(j *job) {
+	j.pods, j.err, j.managed = nil, nil, false
+	if sd := tenantDiscovery(j.config); sd != nil {
+		j.namespace = sd.NamespaceDiscovery.Names[0]
+		j.pods, j.err = d.podWatchFor(*sd)
+		return
+	}
+	var groups []*targetgroup.Group
+	for _, sd := range j.config.ServiceDiscoveryConfigs {
+		static, ok := sd.(discovery.StaticConfig)
+		if !ok {
+			j.managed = true
+			return
+		}
+		groups = slices.Concat(groups, static, whole())
+	}
+	j.update(d.reader, groups)
+	j.settle(time.Now(), d.hold)
+}
+
+// readPods updates the tenants' jobs that are new or whose pods have changed, and reports whether there were any.
+func (d *Discovery) readPods() (updated bool) {
+	for _, w := range d.watches {
+		if !w.informer.HasSynced() {
+			continue
+		}
+		changed := w.takeChanged()
+		for _, j := range d.jobs {
+			if j.pods == w && (j.silent > 0 || changed[j.namespace]) {
+				j.update(d.reader, w.groups(j.namespace))
+				j.settle(time.Now(), d.hold)
+				updated = true
+			}
+		}
+	}
+	return updated
+}
+
+// releaseReused ends a job's removal delay if a discovered target has the URL of one that is pending removal. The
+// address has a new owner then, whose series must not be stored under the old owner's labels.
+func (d *Discovery) releaseReused() {
+	pending, addresses := map[string][]*job{}, map[string]bool{}
+	for _, j := range d.jobs {
+		if j.shrunk.IsZero() {
+			continue
+		}
+		for _, t := range missing(j.has, j.discovered) {
+			url := t.URL()
+			pending[url], addresses[t.Labels.Get(model.AddressLabel)] = append(pending[url], j), true
+		}
+	}
+	if len(pending) == 0 {
+		return
+	}
+	for _, j := range d.jobs {
+		for _, t := range j.discovered {
+			if !addresses[t.Labels.Get(model.AddressLabel)] {
+				continue
+			}
+			for _, owner := range pending[t.URL()] {
+				owner.settle(time.Now(), Hold{})
+			}
+		}
+	}
 }
 
 // Run until the context ends.
 func (d *Discovery) Run(ctx context.Context) {
 	go func() { _ = d.manager.Run() }() // its error is that of the context
-	tick := time.NewTicker(time.Second) // what is held is let go by time
+	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
 		select {
@@ -153,37 +254,38 @@ func (d *Discovery) Run(ctx context.Context) {
 			if !more {
 				return
 			}
-			d.hear(groups)
+			d.update(groups)
 		case <-tick.C:
-			d.lapse()
+			d.tick()
 		}
 	}
 }
 
-func (d *Discovery) hear(groups map[string][]*targetgroup.Group) {
+func (d *Discovery) update(groups map[string][]*targetgroup.Group) {
 	d.lock.Lock()
 	defer d.lock.Unlock()
 	for name, j := range d.jobs {
-		if said, ok := groups[name]; ok {
-			j.hear(d.reader, said)
+		if discovered, ok := groups[name]; ok && d.managed[name] != nil {
+			j.update(d.reader, discovered)
 			j.settle(time.Now(), d.hold)
 		}
 	}
 	d.publish()
 }
 
-func (d *Discovery) lapse() {
+// tick applies changes of pods, and ends the removal delays that have expired.
+func (d *Discovery) tick() {
 	d.lock.Lock()
 	defer d.lock.Unlock()
-	lapsed := false
+	now, changed := time.Now(), d.readPods()
 	for _, j := range d.jobs {
-		j.heard(time.Now())
-		if !j.shrunk.IsZero() && time.Since(j.shrunk) >= d.hold.For {
-			j.settle(time.Now(), d.hold)
-			lapsed = true
+		j.expireEdit(now)
+		if !j.shrunk.IsZero() && now.Sub(j.shrunk) >= d.hold.For {
+			j.settle(now, d.hold)
+			changed = true
 		}
 	}
-	if lapsed {
+	if changed {
 		d.publish()
 	}
 }
@@ -203,10 +305,11 @@ func (d *Discovery) Release(name string) bool {
 }
 
 func (d *Discovery) publish() {
-	s := &Set{}
+	d.releaseReused()
+	s := &Set{Targets: make([]Target, 0, len(d.Set().Targets)+100), Jobs: make([]Job, 0, len(d.jobs))}
 	for _, name := range slices.Sorted(maps.Keys(d.jobs)) {
 		j := d.jobs[name]
-		s.Jobs = append(s.Jobs, j.tell(d.hold))
+		s.Jobs = append(s.Jobs, j.status(d.hold))
 		s.Targets = append(s.Targets, j.has...)
 	}
 	s.Targets = sorted(s.Targets)

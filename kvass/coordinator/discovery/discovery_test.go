@@ -117,3 +117,30 @@ func TestNoFileIsAnAnswer(t *testing.T) {
 		t.Errorf("a broken file is taken for an answer: %+v", d.Set().Jobs)
 	}
 }
+
+func TestReusedAddressEndsTheRemovalDelay(t *testing.T) {
+	dir := t.TempDir()
+	write := func(job, targets string) {
+		if err := os.WriteFile(filepath.Join(dir, job+".yml"), []byte("[{targets: ["+targets+"]}]"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("a", "p1, p2, p3, p4, p5")
+	write("b", "")
+	d := run(t)
+	job := func(name string) string {
+		return fmt.Sprintf("- {job_name: %s, file_sd_configs: [{files: [%s/%[1]s.yml]}]}\n", name, dir)
+	}
+	if err := d.Apply(read(t, "scrape_configs:\n"+job("a")+job("b")).Jobs); err != nil {
+		t.Fatal(err)
+	}
+	wait(t, d, "five targets", func(s *discovery.Set) bool { return !s.Silent() && len(s.Targets) == 5 })
+	time.Sleep(3 * time.Second) // Removals right after Apply are never delayed.
+	write("a", "")
+	wait(t, d, "their removal", func(s *discovery.Set) bool { return s.Jobs[0].Targets == s.Jobs[0].Held })
+	write("b", "p3")
+	s := wait(t, d, "the new owner", func(s *discovery.Set) bool { return s.Jobs[1].Targets == 1 })
+	if len(s.Targets) != 1 {
+		t.Errorf("the old owner's targets remain: %+v", s.Jobs)
+	}
+}

@@ -35,17 +35,22 @@ type Job struct {
 
 // job keeps what it takes to follow the targets of one.
 type job struct {
-	config *config.ScrapeConfig
-	read   map[*targetgroup.Group]group // providers send new groups, and never change those that they have sent
-	said   []Target                     // by providers, last time
-	has    []Target                     // said, and those that are not given up yet
-	silent int
+	config     *config.ScrapeConfig
+	read       map[*targetgroup.Group]group // providers send new groups, and never change those that they have sent
+	discovered []Target                     // the last result of the providers
+	has        []Target                     // discovered, or pending removal
+	silent     int
 	// edited is when the user changed the job, until what follows from that has been heard: then it may shrink.
 	edited   time.Time
 	released bool // by somebody who knows that silent providers have nothing to say
 	shrunk   time.Time
 	held     int
 	beyond   int
+
+	managed   bool      // by Prometheus's discovery manager
+	pods      *podWatch // nil unless the job is a tenant's
+	namespace string    // of the tenant
+	err       error     // why the pod watch could not start
 }
 
 type group struct {
@@ -54,14 +59,21 @@ type group struct {
 	err     error
 }
 
-// edit gives the job another configuration. What the user changes is meant, however many targets go.
-func (j *job) edit(now time.Time, c *config.ScrapeConfig) {
-	if reflect.DeepEqual(j.config, c) {
-		return
+// edit sets the job's configuration, and reports whether it has changed. Removals that follow from it are not delayed.
+func (j *job) edit(now time.Time, c *config.ScrapeConfig) bool {
+	if j.config == c || reflect.DeepEqual(j.config, c) {
+		return false
 	}
 	j.edited, j.released = now, false
 	j.config, j.read = c, nil
 	j.silent = providers(c)
+	return true
+}
+
+// reportsDeletions is true if all of a job's targets come from Kubernetes. A failing watch keeps its last result, so
+// a target disappears only if its object does.
+func reportsDeletions(c *config.ScrapeConfig) bool {
+	return !slices.ContainsFunc(c.ServiceDiscoveryConfigs, func(sd discovery.Config) bool { return sd.Name() != "kubernetes" })
 }
 
 // providers is how many a job has; the manager runs equal ones once.
@@ -75,11 +87,11 @@ func providers(c *config.ScrapeConfig) int {
 	return len(different)
 }
 
-// hear what the providers say now.
-func (j *job) hear(r *reader, groups []*targetgroup.Group) {
+// update relabels the groups that the providers report now.
+func (j *job) update(r *reader, groups []*targetgroup.Group) {
 	read := make(map[*targetgroup.Group]group, len(groups))
 	var before map[string]*targetgroup.Group
-	j.said, j.silent = nil, providers(j.config)
+	j.discovered, j.silent = nil, providers(j.config)
 	for _, g := range groups {
 		if g.Source == answered {
 			j.silent--
@@ -93,16 +105,16 @@ func (j *job) hear(r *reader, groups []*targetgroup.Group) {
 			known = j.follow(r, before[g.Source], g)
 		}
 		read[g] = known
-		j.said = append(j.said, known.targets...)
+		j.discovered = append(j.discovered, known.targets...)
 	}
 	if j.silent <= 0 || j.released {
 		j.silent = 0
 	}
-	j.read, j.said = read, sorted(j.said)
+	j.read, j.discovered = read, sorted(j.discovered)
 }
 
-// heard forgets an edit that has had its effect. For a moment after it, the manager may still send what was found before.
-func (j *job) heard(now time.Time) {
+// expireEdit ends the exemption of an edit from the removal delay. The manager may send older results for a moment.
+func (j *job) expireEdit(now time.Time) {
 	if j.silent == 0 && now.Sub(j.edited) > 2*pace {
 		j.edited = time.Time{}
 	}
@@ -134,13 +146,14 @@ func readGroup(r *reader, c *config.ScrapeConfig, g *targetgroup.Group) group {
 	return group{targets, len(g.Targets) - len(targets) - len(errs), errors.Join(errs...)}
 }
 
-// settle what the job has, of what is said and what it had. Only how many there are less makes doubtful: with other labels, the same ones are new.
+// settle decides which vanished targets are kept for now. Only a fall in their number counts, because a label change
+// replaces all targets.
 func (j *job) settle(now time.Time, hold Hold) {
-	gone := missing(j.has, j.said)
+	gone := missing(j.has, j.discovered)
 	switch {
 	case j.silent > 0: // whether they are gone is not known
-		gone = unlike(gone, j.said)
-	case !j.edited.IsZero() || !hold.doubts(len(j.has)-len(j.said), len(j.has)):
+		gone = unlike(gone, j.discovered)
+	case !j.edited.IsZero() || reportsDeletions(j.config) || !hold.applies(len(j.has)-len(j.discovered), len(j.has)):
 		gone, j.shrunk = nil, time.Time{}
 	case j.shrunk.IsZero():
 		j.shrunk = now
@@ -148,9 +161,9 @@ func (j *job) settle(now time.Time, hold Hold) {
 		gone, j.shrunk = nil, time.Time{}
 	}
 	j.held = len(gone)
-	j.has = j.said
+	j.has = j.discovered
 	if len(gone) > 0 {
-		j.has = sorted(slices.Concat(j.said, gone))
+		j.has = sorted(slices.Concat(j.discovered, gone))
 	}
 	j.limit()
 }
@@ -178,30 +191,33 @@ func missing(had, has []Target) []Target {
 	return gone
 }
 
-// unlike are those of gone whose series none of said has: others were edited, and are there under another key.
-func unlike(gone, said []Target) []Target {
+// unlike returns the targets of gone that were not rediscovered under another key after an edit.
+func unlike(gone, discovered []Target) []Target {
 	if len(gone) == 0 {
 		return nil
 	}
-	there := make(map[wire.Key]bool, len(said))
-	for i := range said {
-		there[said[i].Series] = true
+	there := make(map[wire.Key]bool, len(discovered))
+	for i := range discovered {
+		there[discovered[i].Series] = true
 	}
 	return slices.DeleteFunc(gone, func(t Target) bool { return there[t.Series] })
 }
 
-func (j *job) tell(hold Hold) Job {
-	told := Job{Name: j.config.JobName, Targets: len(j.has), Silent: j.silent, Held: j.held, Beyond: j.beyond}
+func (j *job) status(hold Hold) Job {
+	status := Job{Name: j.config.JobName, Targets: len(j.has), Silent: j.silent, Held: j.held, Beyond: j.beyond}
 	if !j.shrunk.IsZero() {
-		told.Until = j.shrunk.Add(hold.For)
+		status.Until = j.shrunk.Add(hold.For)
+	}
+	if j.err != nil {
+		status.Problem = "watching pods: " + j.err.Error()
 	}
 	for _, g := range j.read {
-		told.Dropped += g.dropped
-		if g.err != nil && (told.Problem == "" || g.err.Error() < told.Problem) {
-			told.Problem = g.err.Error()
+		status.Dropped += g.dropped
+		if g.err != nil && (status.Problem == "" || g.err.Error() < status.Problem) {
+			status.Problem = g.err.Error()
 		}
 	}
-	return told
+	return status
 }
 
 // Hold is when a job that shrinks is not believed at once: an empty answer of a broken provider would end the monitoring of all that it knew.
@@ -211,7 +227,9 @@ type Hold struct {
 	For   time.Duration // after which it is believed all the same
 }
 
-func (h Hold) doubts(less, had int) bool { return less > h.Few && float64(less) > h.Share*float64(had) }
+func (h Hold) applies(less, had int) bool {
+	return less > h.Few && float64(less) > h.Share*float64(had)
+}
 
 // Problems that people should know, of all jobs.
 func (s *Set) Problems() []string {

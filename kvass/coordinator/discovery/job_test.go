@@ -33,7 +33,7 @@ func (w *world) edit(limit uint, interval string) {
 }
 
 // hear n targets, after so much time. Providers that have not said all are silent.
-func (w *world) hear(after time.Duration, n int, all bool) string {
+func (w *world) update(after time.Duration, n int, all bool) string {
 	w.now = w.now.Add(after)
 	g := &targetgroup.Group{Source: "a"}
 	for i := range n {
@@ -43,8 +43,8 @@ func (w *world) hear(after time.Duration, n int, all bool) string {
 	if all {
 		groups = append(groups, whole()...)
 	}
-	w.job.heard(w.now)
-	w.job.hear(w.reader, groups)
+	w.job.expireEdit(w.now)
+	w.job.update(w.reader, groups)
 	w.job.settle(w.now, Hold{Share: 0.3, Few: 3, For: time.Minute})
 	return fmt.Sprintf("%d targets, %d held, %d silent", len(w.job.has), w.job.held, w.job.silent)
 }
@@ -79,7 +79,7 @@ func TestTargetsAreGivenUpOnlyWhenThatIsSure(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(0)
 			for i, s := range steps {
-				if got := w.hear(s.after, s.n, s.all); got != s.want {
+				if got := w.update(s.after, s.n, s.all); got != s.want {
 					t.Fatalf("step %d: got %s, want %s", i, got, s.want)
 				}
 			}
@@ -90,22 +90,22 @@ func TestTargetsAreGivenUpOnlyWhenThatIsSure(t *testing.T) {
 // TestEditsAreMeant: all targets of the job are other ones with another interval, and nothing is held. Later losses are doubted again.
 func TestEditsAreMeant(t *testing.T) {
 	w := newWorld(0)
-	w.hear(0, 100, true)
+	w.update(0, 100, true)
 	w.now = w.now.Add(time.Minute)
 	w.edit(0, "30s")
-	if got, want := w.hear(0, 100, true), "100 targets, 0 held, 0 silent"; got != want {
+	if got, want := w.update(0, 100, true), "100 targets, 0 held, 0 silent"; got != want {
 		t.Errorf("after the edit: got %s, want %s", got, want)
 	}
-	if got, want := w.hear(time.Minute, 10, true), "100 targets, 90 held, 0 silent"; got != want {
+	if got, want := w.update(time.Minute, 10, true), "100 targets, 90 held, 0 silent"; got != want {
 		t.Errorf("a minute later: got %s, want %s", got, want)
 	}
 }
 
 func TestTargetLimitIsOfAllShards(t *testing.T) {
 	w := newWorld(10)
-	w.hear(0, 100, true)
+	w.update(0, 100, true)
 	first := w.job.has
-	w.hear(time.Minute, 99, true)
+	w.update(time.Minute, 99, true)
 	if len(w.job.has) != 10 || w.job.beyond != 89 || w.job.has[0].Key != first[0].Key {
 		t.Errorf("got %d targets and %d beyond, want the same 10 and 89", len(w.job.has), w.job.beyond)
 	}

@@ -91,7 +91,7 @@ func (r *reader) target(job *config.ScrapeConfig, all labels.Labels) Target {
 	r.scratch.Reset()
 	var class maphash.Hash
 	class.SetSeed(r.seed)
-	_, _ = class.WriteString(job.JobName) // hashes never fail
+	_, _ = class.WriteString(className(job, all)) // hashes never fail
 	all.Range(func(l labels.Label) {
 		if !passed(job, l) {
 			return
@@ -118,6 +118,19 @@ func (r *reader) target(job *config.ScrapeConfig, all labels.Labels) Target {
 	return t
 }
 
+// className is the job's name, except that the same component of all tenants with similar filters is one class. A new
+// tenant then needs no probes.
+func className(job *config.ScrapeConfig, all labels.Labels) string {
+	if _, ok := tenantNamespace(job); !ok {
+		return job.JobName
+	}
+	name := "/" + all.Get(model.JobLabel)
+	for _, rule := range job.MetricRelabelConfigs {
+		name += "/" + string(rule.Action)
+	}
+	return name
+}
+
 // common tells whether a label says how the job scrapes all its targets. What a target has of its own, such as the param "target" of a probe, tells it from others.
 func common(job *config.ScrapeConfig, l labels.Label) bool {
 	switch l.Name {
@@ -134,6 +147,8 @@ func common(job *config.ScrapeConfig, l labels.Label) bool {
 func passed(job *config.ScrapeConfig, l labels.Label) bool {
 	switch l.Name {
 	case model.AddressLabel, model.SchemeLabel, model.MetricsPathLabel, model.ScrapeIntervalLabel, model.ScrapeTimeoutLabel:
+		return true
+	case "__tenant_id__", "__stream_parse__", "__series_limit__", "__sample_limit__": // vmagent's settings for one target
 		return true
 	case "__convert_classic_histograms_to_nhcb__":
 		return l.Value != fmt.Sprint(job.ConvertClassicHistogramsToNHCBEnabled())

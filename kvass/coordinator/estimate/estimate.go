@@ -7,6 +7,7 @@ package estimate
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -56,6 +57,9 @@ type Estimator struct {
 	lock    sync.Mutex
 	known   map[wire.Key]Load // by series: told by a shard, or found by a probe
 	classes map[uint64]*class
+
+	tracked  map[wire.Key]measurement // by series
+	inFlight int                      // probes that Track has started
 }
 
 // class of targets that are alike.
@@ -77,7 +81,7 @@ const Own = 5
 func New(ctx context.Context, log *slog.Logger, o Options) *Estimator {
 	return &Estimator{
 		options: o, prober: newProber(ctx, log, o), changed: make(chan struct{}, 1),
-		known: map[wire.Key]Load{}, classes: map[uint64]*class{},
+		known: map[wire.Key]Load{}, classes: map[uint64]*class{}, tracked: map[wire.Key]measurement{},
 	}
 }
 
@@ -86,12 +90,13 @@ func (e *Estimator) Changed() <-chan struct{} { return e.changed }
 
 // Learn what a shard tells of a target. One that is down has the load that it had: it may be back at any time.
 func (e *Estimator) Learn(t *discovery.Target, s *wire.Status) {
-	if s.Health != wire.Up || s.Kept < 0 {
+	kept := Kept(t, s)
+	if s.Health != wire.Up || kept < 0 {
 		return
 	}
 	e.lock.Lock()
 	defer e.lock.Unlock()
-	series := float64(s.Kept + Own)
+	series := float64(kept + Own)
 	load := Load{assign.Load{Series: series, Samples: series / t.Interval.Seconds()}, Shard}
 	if c := e.classes[t.Class]; c != nil {
 		load.Bytes = load.Samples * c.perSample
@@ -163,6 +168,10 @@ func (e *Estimator) found(t *discovery.Target, found Load, ok bool) {
 	if ok && found.Samples > 0 {
 		c.perSample = found.Bytes / found.Samples
 	}
+	e.notify()
+}
+
+func (e *Estimator) notify() {
 	select {
 	case e.changed <- struct{}{}:
 	default:
@@ -171,7 +180,7 @@ func (e *Estimator) found(t *discovery.Target, found Load, ok bool) {
 
 // forget what is known of targets that are long gone, now and then.
 func (e *Estimator) forget(targets []discovery.Target) {
-	if len(e.known) <= 2*len(targets)+1000 {
+	if max(len(e.known), len(e.tracked)) <= 2*len(targets)+1000 {
 		return
 	}
 	kept := make(map[wire.Key]Load, len(targets))
@@ -181,6 +190,7 @@ func (e *Estimator) forget(targets []discovery.Target) {
 		}
 	}
 	e.known = kept
+	maps.DeleteFunc(e.tracked, func(series wire.Key, _ measurement) bool { return kept[series].Source == "" })
 }
 
 // guesses by what is known of others.

@@ -146,3 +146,17 @@ scrape_configs:
 	}
 	return targets, 0, 1
 }
+
+func TestTrackedTargetIsProbedWhenItsHintChanges(t *testing.T) {
+	targets, alive, _ := aliveAndDead(t)
+	e := estimate.New(t.Context(), slog.New(slog.DiscardHandler), estimate.Options{AtOnce: 1, Body: 1 << 20})
+	for minute, hint := range []int64{1000, 2000} {
+		e.Learn(&targets[alive], &wire.Status{Health: wire.Up, Kept: 1})
+		e.Track(time.Now().Add(time.Duration(minute)*time.Minute), &targets[alive], hint)
+		select {
+		case <-e.Changed():
+		case <-time.After(time.Minute):
+		}
+		is(t, "after a probe", e.Loads(time.Now(), targets[alive:alive+1])[0], estimate.Probe, 105)
+	}
+}

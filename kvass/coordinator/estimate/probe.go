@@ -29,6 +29,9 @@ import (
 // jitter spreads probes: those of a new job would all start in the same moment.
 const jitter = 100 * time.Millisecond
 
+// maxClients bounds the cache of HTTP clients, which would otherwise keep the jobs of deleted tenants.
+const maxClients = 256
+
 // prober scrapes single targets, as their jobs would.
 type prober struct {
 	ctx   context.Context
@@ -96,6 +99,9 @@ func (p *prober) client(c *config.ScrapeConfig) (*http.Client, error) {
 		return client, nil
 	}
 	client, err := commonconfig.NewClientFromConfig(c.HTTPClientConfig, c.JobName, commonconfig.WithKeepAlivesDisabled())
+	if len(p.clients) >= maxClients {
+		clear(p.clients)
+	}
 	if err == nil {
 		p.clients[c] = client
 	}

@@ -98,3 +98,67 @@ tests:
         summary: Service discovery dns keeps failing.
         description: Known targets are still scraped, but changes to them are missed.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassdiscoveryfailing
+- name: an invalid configuration
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_kvass_leader{instance="a"}', values: '1x40'}
+  - {series: 'metapilot_kvass_config_errors{instance="a", source="main"}', values: '1x40'}
+  - {series: 'metapilot_kvass_config_errors{instance="a", source="shard"}', values: '0x37 1x3'}
+  alert_rule_test:
+  - alertname: KvassConfigInvalid
+    eval_time: 40m
+    exp_alerts:
+    - exp_labels: {severity: warning, instance: a, source: main}
+      exp_annotations:
+        summary: >-
+          A Prometheus configuration is invalid or was rejected (main).
+        description: The last good version is in use. Other tenants are still added and removed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassconfiginvalid
+- name: a full shard is not over capacity
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_kvass_leader{instance="a"}', values: '1x40'}
+  - {series: 'metapilot_kvass_shard_load_ratio{instance="a", shard="p-0"}', values: '1.3x40'}
+  - {series: 'metapilot_kvass_shard_load_ratio{instance="a", shard="p-1"}', values: '1x40'}
+  alert_rule_test:
+  - alertname: KvassShardOverCapacity
+    eval_time: 40m
+    exp_alerts:
+    - exp_labels: {severity: warning, instance: a, shard: p-0}
+      exp_annotations:
+        summary: >-
+          Shard p-0 is over its capacity.
+        description: It has been more than 10% over for 30 minutes, and may run out of memory.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardovercapacity
+- name: targets over their limit
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_kvass_leader{instance="a"}', values: '1x40'}
+  - {series: 'metapilot_kvass_targets_down{instance="a", reason="Limit"}', values: '2x40'}
+  - {series: 'metapilot_kvass_targets_down{instance="a", reason="Other"}', values: '5x40'}
+  alert_rule_test:
+  - alertname: KvassTargetsOverLimit
+    eval_time: 40m
+    exp_alerts:
+    - exp_labels: {severity: warning, instance: a, reason: Limit}
+      exp_annotations:
+        summary: >-
+          Targets that exceed their sample or size limit: 2.
+        description: Their scrapes fail, and none of their series is stored.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsoverlimit
+- name: isolated targets
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_kvass_leader{instance="a"}', values: '1x40'}
+  - {series: 'metapilot_kvass_targets_isolated{instance="a"}', values: '1x40'}
+  - {series: 'metapilot_kvass_targets_isolated{instance="standby"}', values: '1x40'}
+  alert_rule_test:
+  - alertname: KvassTargetsIsolated
+    eval_time: 40m
+    exp_alerts:
+    - exp_labels: {severity: critical, instance: a}
+      exp_annotations:
+        summary: >-
+          Targets that are isolated because two shards crashed with them: 1.
+        description: They stay on the second shard, and are not scraped while it is down.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsisolated

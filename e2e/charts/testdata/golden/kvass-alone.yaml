@@ -44,7 +44,7 @@ metadata:
     helm.sh/chart: metapilot-0.2.0
 type: Opaque
 ---
-# Only the client certificates for scraping tenants. The shards need this role too.
+# Only the client certificates for scraping tenants.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -248,6 +248,7 @@ spec:
           - --shards.namespace=metapilot-system
           - --shards.statefulset=prometheus
           - --config.last-good-secret=metapilot-system/kvass-last-good
+          - --label.tenant=tenant
         ports:
         - name: web
           containerPort: 9096
@@ -382,8 +383,78 @@ spec:
         "mechanism", "consul", "", "") or label_replace(sum by (instance) (increase(prometheus_sd_dns_lookup_failures_total[10m])),
         "mechanism", "dns", "", "") or label_replace(sum by (instance) (increase(prometheus_sd_file_read_errors_total[10m])),
         "mechanism", "file", "", "") or label_replace(sum by (instance) (increase(prometheus_sd_kubernetes_failures_total[10m])),
-        "mechanism", "kubernetes", "", "") ) > 0 and on (instance) metapilot_kvass_leader
+        "mechanism", "kubernetes", "", "") or label_replace(sum by (instance) (increase(metapilot_kvass_pod_watch_failures_total[10m])),
+        "mechanism", "tenants", "", "") ) > 0 and on (instance) metapilot_kvass_leader
         == 1
+      for: 15m
+      labels:
+        severity: warning
+    - alert: KvassConfigInvalid
+      annotations:
+        description: The last good version is in use. Other tenants are still added
+          and removed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassconfiginvalid
+        summary: A Prometheus configuration is invalid or was rejected ({{ $labels.source
+          }}).
+      expr: metapilot_kvass_config_errors > 0 and on (instance) metapilot_kvass_leader
+        == 1
+      for: 10m
+      labels:
+        severity: warning
+    - alert: KvassShardOverCapacity
+      annotations:
+        description: It has been more than 10% over for 30 minutes, and may run out
+          of memory.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardovercapacity
+        summary: Shard {{ $labels.shard }} is over its capacity.
+      expr: metapilot_kvass_shard_load_ratio > 1.1 and on (instance) metapilot_kvass_leader
+        == 1
+      for: 30m
+      labels:
+        severity: warning
+    - alert: KvassTargetsOverLimit
+      annotations:
+        description: Their scrapes fail, and none of their series is stored.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsoverlimit
+        summary: 'Targets that exceed their sample or size limit: {{ $value }}.'
+      expr: metapilot_kvass_targets_down{reason="Limit"} > 0 and on (instance) metapilot_kvass_leader
+        == 1
+      for: 5m
+      labels:
+        severity: warning
+    - alert: KvassTargetsIsolated
+      annotations:
+        description: They stay on the second shard, and are not scraped while it is
+          down.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsisolated
+        summary: 'Targets that are isolated because two shards crashed with them: {{
+          $value }}.'
+      expr: metapilot_kvass_targets_isolated > 0 and on (instance) metapilot_kvass_leader
+        == 1
+      for: 1m
+      labels:
+        severity: critical
+  - name: kvass-shards
+    rules:
+    - alert: KvassShardStorageFailing
+      annotations:
+        description: WAL writes or compactions are failing. The volume may be full.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardstoragefailing
+        summary: Shard {{ $labels.pod }} cannot write to its volume.
+      expr: sum by (pod) (increase(prometheus_tsdb_wal_writes_failed_total{job="metapilot-shards"}[15m]))
+        > 0 or sum by (pod) (increase(prometheus_tsdb_compactions_failed_total{job="metapilot-shards"}[15m]))
+        > 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: KvassShardRemoteWriteFailing
+      annotations:
+        description: Samples have been rejected or retried for 15 minutes.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardremotewritefailing
+        summary: Remote write of shard {{ $labels.pod }} is failing.
+      expr: sum by (pod) (rate(prometheus_remote_storage_samples_failed_total{job="metapilot-shards"}[5m]))
+        > 0 or sum by (pod) (rate(prometheus_remote_storage_samples_retried_total{job="metapilot-shards"}[5m]))
+        > 0
       for: 15m
       labels:
         severity: warning

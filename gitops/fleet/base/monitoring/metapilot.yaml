@@ -13,4 +13,5 @@ spec:
       tokenSecret: kvass
       statefulSets: [prometheus]
       tenants: true
+      tenantMetrics: {set: Minimal, sampleLimit: 20000}
       kubernetesDiscovery: true

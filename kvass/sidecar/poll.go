@@ -22,8 +22,8 @@ type reading struct {
 	sampled time.Time
 }
 
-// look at the server.
-func (s *Sidecar) look(ctx context.Context) {
+// poll reads the state of the server and its targets.
+func (s *Sidecar) poll(ctx context.Context) {
 	s.lock.Lock()
 	next := s.seen
 	s.lock.Unlock()
@@ -89,7 +89,7 @@ func (r *reading) old() bool {
 }
 
 // statuses of the targets that are held.
-func (r *reading) statuses(h *held, places map[place]wire.Key) []wire.Status {
+func (r *reading) statuses(h *assignment, places map[place]wire.Key) []wire.Status {
 	found := make(map[wire.Key]active, len(r.targets))
 	for at, t := range r.targets {
 		if key, ours := places[at]; ours {

@@ -2,10 +2,10 @@ package sidecar
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,42 +15,13 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/metapilot/metapilot/kvass/config"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// follow the user's file and orders as far as they are not followed yet.
-func (s *Sidecar) follow(ctx context.Context) {
-	f, err := s.file, error(nil)
-	if f == nil || !f.Same() {
-		f, err = s.Loader.Read(s.Config)
-	}
-	if s.file = f; err != nil {
-		s.file = nil
-	}
-	s.lock.Lock()
-	s.adopt(f, err)
-	if s.stale != nil {
-		s.place()
-	}
-	unread := s.unread
-	s.lock.Unlock()
-	if unread != nil && s.reload(ctx) { // Prometheus scrapes what it refuses for its rules, until it has read the last good one again
-		s.reload(ctx)
-	}
-}
-
-// reload the server, and say whether the last good configuration is back by that.
-func (s *Sidecar) reload(ctx context.Context) bool {
-	err := s.server.reload(ctx) // without the lock: it may take minutes
-	s.lock.Lock()
-	defer s.lock.Unlock()
-	s.reloaded(err)
-	return errors.Is(err, errRefused) && s.parts == nil
-}
-
 const (
-	// again is after how long a configuration that the server refused is tried once more: a rule file may have been mended since, which is none of its bytes.
-	again = 5 * time.Minute
+	// retryInterval is how often a rejected configuration is tried again, since a rule file may have been fixed.
+	retryInterval = 5 * time.Minute
 	// patient is after how long that is done without a server that runs: a new version of it may refuse the last good one, too.
 	patient = 15 * time.Minute
 	// missing is how often there may be no server to read a configuration before that is given up. Kubernetes waits up to five minutes until it starts a container again.
@@ -100,19 +71,19 @@ func (s *Sidecar) adopt(f *config.File, err error) {
 	s.place()
 }
 
-// settled says that there is nothing to try: the file is in use, or the server has refused it. Such a one is tried again while the server runs, and can refuse it, also if
-// tenants' files have come or gone meanwhile: that does not mend what the user wrote.
+// settled reports whether the file is in use, or was rejected and is not due for a retry. Retries prefer a running
+// server, which can reject the file instead of exiting.
 func (s *Sidecar) settled(f *config.File) bool {
 	if s.trial.Hash == s.config.Hash || !bytes.Equal(f.Raw, s.trial.Text) {
 		return f.Hash == s.trial.Hash
 	}
 	since := time.Since(s.refused)
-	return f.Hash == s.trial.Hash && since < again || since < patient && !s.server.runs()
+	return f.Hash == s.trial.Hash && since < retryInterval || since < patient && !s.server.runs()
 }
 
 // install a configuration for the server to read.
 func (s *Sidecar) install(f *config.File) error {
-	parts, err := f.Rewrite(s.Folder)
+	parts, err := s.rewrite(f)
 	if err != nil {
 		return err
 	}
@@ -133,9 +104,14 @@ func (s *Sidecar) install(f *config.File) error {
 		return err
 	}
 	s.log.Info("Wrote the shard configuration", "file", f.Path, "jobs", len(f.Jobs))
-	s.unread, s.trial.Hash, s.trial.Text = errUnread, f.Hash, f.Raw
+	s.requestReload()
+	s.trial.Hash, s.trial.Text = f.Hash, f.Raw
+	s.installed, s.sampleLimit = f, s.assignment.SampleLimit
+	if len(s.trial.Good) == 0 { // There is nothing to roll back to.
+		s.active = f
+	}
 	s.config.Hash, s.config.Problem = f.Hash, ""
-	s.jobs, s.names, s.parts = jobsOf(f), f.Names, nil
+	s.jobs, s.parts = jobsOf(f), nil
 	for _, part := range parts {
 		s.parts = append(s.parts, part.Path)
 	}
@@ -175,8 +151,8 @@ func (s *Sidecar) reloaded(err error) {
 		s.unread, s.trial.Good = nil, nil
 		s.log.Info("Prometheus loaded the configuration")
 		if s.parts != nil {
-			s.config.Jobs, s.config.Refused = s.names, false
-			s.tidy()
+			s.active, s.config.Jobs, s.config.Refused = s.installed, s.installed.Names, false
+			s.removeObsolete()
 		}
 		return
 	}
@@ -186,7 +162,7 @@ func (s *Sidecar) reloaded(err error) {
 		refused = s.missed >= missing
 	}
 	if refused && len(s.trial.Good) > 0 {
-		s.giveUp(err)
+		s.rollBack(err)
 		return
 	}
 	if said := fmt.Errorf("%w: %w", errUnread, err); said.Error() != s.unread.Error() {
@@ -195,8 +171,8 @@ func (s *Sidecar) reloaded(err error) {
 	}
 }
 
-// giveUp what was written, and put the last good configuration back.
-func (s *Sidecar) giveUp(err error) {
+// rollBack restores the last good configuration.
+func (s *Sidecar) rollBack(err error) {
 	if !errors.Is(err, errRefused) {
 		err = fmt.Errorf("the server does not start with this configuration; see its log: %w", err)
 	}
@@ -217,7 +193,7 @@ func (s *Sidecar) giveUp(err error) {
 // reuse the configuration that is on the disk.
 func (s *Sidecar) reuse() {
 	if s.jobs == nil {
-		if f, err := config.Read(filepath.Join(s.Folder, config.Main)); err == nil {
+		if f, err := new(jobfiles.Index).Exclude(config.Loader{}).Read(filepath.Join(s.Folder, config.Main)); err == nil {
 			s.jobs, s.config.Jobs = jobsOf(f), f.Names
 		}
 	}
@@ -237,9 +213,8 @@ func (s *Sidecar) restore(files []config.Part) error {
 	return nil
 }
 
-// tidy removes files that the configuration has no more, and those of the last one: they hold certificates of tenants that are gone. That is when the server has read the new one, for
-// until then the last one may come back.
-func (s *Sidecar) tidy() {
+// removeObsolete deletes the files of earlier configurations. Call it only after the server has loaded the new one.
+func (s *Sidecar) removeObsolete() {
 	there, err := filepath.Glob(filepath.Join(s.Folder, config.Others))
 	for _, path := range there {
 		if !slices.Contains(s.parts, path) {
@@ -256,16 +231,19 @@ func (s *Sidecar) tidy() {
 
 // place the targets in their files. Without an order, files that are there stay: they are of an order that was lost.
 func (s *Sidecar) place() {
-	now := s.held
+	now := s.assignment
 	if s.waits {
-		now = &held{}
+		now = &assignment{}
 	}
-	wanted, places, err := render(now, s.Folder, s.seen.old(), s.jobs)
+	jobs := map[string]bool{}
+	maps.Copy(jobs, s.generatedJobs)
+	maps.Copy(jobs, s.jobs)
+	wanted, places, err := render(now, s.Folder, s.seen.old(), jobs)
 	if err != nil {
 		s.stale = err
 		return
 	}
-	for job := range s.jobs {
+	for job := range jobs {
 		if path := config.TargetsFile(s.Folder, job); wanted[path] == nil {
 			wanted[path] = []byte("[]")
 		}
@@ -281,14 +259,14 @@ func (s *Sidecar) put(wanted map[string][]byte) error {
 	there, err := filepath.Glob(filepath.Join(s.Folder, "targets-*.json"))
 	for path, raw := range wanted {
 		had, missing := os.ReadFile(path)
-		if missing == nil && (s.held.Generation == 0 || bytes.Equal(had, raw)) {
+		if missing == nil && (s.assignment.Generation == 0 || bytes.Equal(had, raw)) {
 			continue
 		}
 		err = errors.Join(err, s.write(path, raw))
 	}
 	there = slices.DeleteFunc(there, func(path string) bool { return wanted[path] != nil })
 	for _, path := range there {
-		if s.held.Generation > 0 && s.config.Problem == "" {
+		if s.assignment.Generation > 0 && s.config.Problem == "" {
 			err = errors.Join(err, os.Remove(path))
 		}
 	}

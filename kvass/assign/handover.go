@@ -1,6 +1,6 @@
 package assign
 
-// View is how people look at what shards have, and so what must not happen while a target moves.
+// View is how the shards' data is queried, which decides how targets are handed over.
 type View string
 
 // Views.
@@ -14,11 +14,14 @@ const (
 // Orders are the targets, by place in Fleet.Targets and in this order, that each replica of each shard has to scrape now.
 type Orders [][][]int
 
-// Hand out a plan. Each look goes on from what replicas hold, so nothing has to be remembered:
+// Hand is the former name of [Handover].
+func Hand(plan *Plan, h *Holdings, view View) Orders { return Handover(plan, h, view) }
+
+// Handover returns the next step towards a plan. It continues from what the replicas hold, and so needs no state:
 //
-//	Dedup    the new shard begins; it has scraped the target, no worse than the old one; the old one ends. Replicas do so one after another
-//	Single   the old shard ends; it says so, or is lost; the new one begins
-func Hand(plan *Plan, h *Holdings, view View) Orders {
+//	Dedup    the old shard stops once the new one has scraped the target, one replica at a time
+//	Single   the new shard starts once the old one has stopped or is lost
+func Handover(plan *Plan, h *Holdings, view View) Orders {
 	orders := make(Orders, len(h.reports))
 	for shard, replicas := range h.reports {
 		orders[shard] = make([][]int, len(replicas))
@@ -33,12 +36,12 @@ func Hand(plan *Plan, h *Holdings, view View) Orders {
 		if view == Single && len(old) > 0 && h.last(i).shard != on {
 			continue // the old ones end first, also if the new one has it still, as one does that was lost and is back
 		}
-		h.hand(orders, i, on, old, view)
+		h.handOver(orders, i, on, old, view)
 	}
 	return orders
 }
 
-// keep a target that nobody else has room for with those that have it: a server that is not ready may scrape all the same.
+// keep leaves an unassigned target with the replicas that have it. A server that is not ready may still scrape.
 func (h *Holdings) keep(orders Orders, i int) {
 	for n := h.first[i]; n != None; n = h.all[n].next {
 		one := &h.all[n]
@@ -46,8 +49,8 @@ func (h *Holdings) keep(orders Orders, i int) {
 	}
 }
 
-// hand out one target, which others than its shard may have still.
-func (h *Holdings) hand(orders Orders, i, on int, old []*holding, view View) {
+// handOver adds a target to the orders of its new shard, and of the old replicas that cannot stop yet.
+func (h *Holdings) handOver(orders Orders, i, on int, old []*holding, view View) {
 	ready, sure := h.progress(i, on)
 	for replica := range orders[on] {
 		if len(old) == 0 || h.held(i, on, replica) != nil || view == Dedup && replica <= ready {
@@ -64,7 +67,7 @@ func (h *Holdings) hand(orders Orders, i, on int, old []*holding, view View) {
 	}
 }
 
-// elsewhere are the replicas that have a target and belong to other shards than it does, but for those that do not scrape it.
+// elsewhere appends the replicas of other shards that still scrape a target.
 func (h *Holdings) elsewhere(i, on int, all []*holding) []*holding {
 	for n := h.first[i]; n != None; n = h.all[n].next {
 		if one := &h.all[n]; one.shard != on && !h.gone(one) {
@@ -74,7 +77,8 @@ func (h *Holdings) elsewhere(i, on int, all []*holding) []*holding {
 	return all
 }
 
-// progress of a move: how many replicas of the new shard have confirmed it, from the first on and without those that do not answer, and whether any has.
+// progress returns how many leading replicas of the new shard have confirmed a move or are unreachable, and whether any
+// has confirmed it.
 func (h *Holdings) progress(i, on int) (ready int, sure bool) {
 	before := h.before(i, on)
 	if before == nil {
@@ -93,7 +97,7 @@ func (h *Holdings) progress(i, on int) (ready int, sure bool) {
 	return ready, sure
 }
 
-// held is what a replica says of a target, and nil if it does not have it.
+// held returns a replica's report on a target, or nil if it does not have the target.
 func (h *Holdings) held(i, shard, replica int) *Held {
 	for n := h.first[i]; n != None; n = h.all[n].next {
 		if one := &h.all[n]; one.shard == shard && one.replica == replica {

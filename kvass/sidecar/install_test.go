@@ -29,7 +29,7 @@ func TestFilesOfTenantsThatAreGone(t *testing.T) {
 	folder, tenants := t.TempDir(), t.TempDir()
 	tenant := func(name string) string { return filepath.Join(tenants, name+".yml") }
 	for _, name := range []string{"a", "b", "c"} {
-		if err := os.WriteFile(tenant(name), fmt.Appendf(nil, "scrape_configs: [{job_name: %s/x, basic_auth: {username: u, password: of-%s}}]\n", name, name), 0o600); err != nil {
+		if err := os.WriteFile(tenant(name), fmt.Appendf(nil, "scrape_configs: [{job_name: %s-x, basic_auth: {username: u, password: of-%s}}]\n", name, name), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -41,7 +41,7 @@ func TestFilesOfTenantsThatAreGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.follow(t.Context())
+	s.reconcile(t.Context())
 	before := written(t, folder)
 	if len(before) != 3 {
 		t.Fatalf("3 tenants have the files %v", before)
@@ -51,12 +51,12 @@ func TestFilesOfTenantsThatAreGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	code = http.StatusServiceUnavailable
-	s.follow(t.Context())
+	s.reconcile(t.Context())
 	if got := written(t, folder); len(got) != 3 {
 		t.Errorf("Prometheus has not read the new configuration, and of the last one there are %v", got)
 	}
 	code = http.StatusOK
-	s.follow(t.Context())
+	s.reconcile(t.Context())
 	got := written(t, folder)
 	if len(got) != 2 || got["a"] != nil || !os.SameFile(got["b"], before["b"]) || !os.SameFile(got["c"], before["c"]) {
 		t.Errorf("got %v, want those of b and c as they were", got)
@@ -85,7 +85,7 @@ func (s *strict) edit(job string) {
 // tenant comes, with a file of its own.
 func (s *strict) tenant(name string) {
 	s.Helper()
-	if err := os.WriteFile(filepath.Join(filepath.Dir(s.Config), "tenant-"+name+".yml"), fmt.Appendf(nil, "scrape_configs: [{job_name: %s/x}]\n", name), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(filepath.Dir(s.Config), "tenant-"+name+".yml"), fmt.Appendf(nil, "scrape_configs: [{job_name: %s-x}]\n", name), 0o600); err != nil {
 		s.Fatal(err)
 	}
 }
@@ -154,7 +154,7 @@ func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 			server := &strict{T: t, Options: Options{Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server"}, vmagent: vmagent}
 			server.edit("a")
 			s := server.start()
-			s.follow(t.Context())
+			s.reconcile(t.Context())
 			good := s.State().Config.Hash
 			server.edit("bb")
 			for _, step := range []struct {
@@ -166,15 +166,15 @@ func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 				{away: true, want: "bb"},
 				{after: time.Second, away: true, tenant: "t", want: "bb"},
 				{after: time.Second, broken: true, want: "a"},
-				{after: again, broken: true, want: "a"},
+				{after: retryInterval, broken: true, want: "a"},
 				{after: time.Second, broken: true, away: true, starts: true, want: "a"},
-				{after: again, broken: true, away: true, want: "a"},
+				{after: retryInterval, broken: true, away: true, want: "a"},
 				{after: time.Second, broken: true, want: "a"},
-				{after: again, broken: true, dies: true, want: "bb"},
+				{after: retryInterval, broken: true, dies: true, want: "bb"},
 				{after: time.Second, broken: true, away: true, starts: true, want: "a"},
 				{after: time.Second, broken: true, away: true, tenant: "u", want: "a"},
 				{after: time.Second, broken: true, want: "a"},
-				{after: again - 10*time.Second, want: "a"}, // vmagent needs some to say that it has read the last good one
+				{after: retryInterval - 10*time.Second, want: "a"}, // vmagent needs some to say that it has read the last good one
 				{after: 10 * time.Second, want: "bb"},
 				{after: time.Second, away: true, starts: true, want: "bb"},
 			} {
@@ -186,7 +186,7 @@ func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 				if step.starts {
 					s = server.start()
 				}
-				s.follow(t.Context())
+				s.reconcile(t.Context())
 				told := s.State().Config
 				if got := server.used(); got != step.want || (told.Problem == "") != (got == "bb") || (told.Hash == good) != (got == "a") {
 					t.Errorf("vmagent %t, %+v: job %s is used, and %+v is said", vmagent, step, got, told)
@@ -203,14 +203,14 @@ func TestServerThatDoesNotStart(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			server := &strict{T: t, Options: Options{Config: filepath.Join(t.TempDir(), "user.yml"), Folder: t.TempDir(), Server: "http://server"}}
 			server.edit("a")
-			server.start().follow(t.Context())
+			server.start().reconcile(t.Context())
 			server.edit("bb")
 			server.broken, server.busy = true, true
 			s := server.start()
 			pass := func(d time.Duration) {
 				for range d / editInterval {
 					time.Sleep(editInterval)
-					s.follow(t.Context())
+					s.reconcile(t.Context())
 				}
 			}
 			expect := func(when, want string) {
@@ -233,10 +233,10 @@ func TestServerThatDoesNotStart(t *testing.T) {
 			s = server.start()
 			expect("the sidecar is new after that", "a")
 			server.away = false
-			pass(again + time.Minute)
+			pass(retryInterval + time.Minute)
 			expect("it runs, and refuses", "a")
 			server.broken = false
-			pass(again + time.Minute)
+			pass(retryInterval + time.Minute)
 			expect("all is well", "bb")
 			server.edit("a")
 			pass(time.Minute)
@@ -258,10 +258,10 @@ func TestJobsOfTheLastGoodConfiguration(t *testing.T) {
 		if _, problem := s.Order(order); problem != nil {
 			t.Fatal(problem)
 		}
-		s.follow(t.Context())
+		s.reconcile(t.Context())
 		good := s.State().Config.Jobs
 		server.edit("bb")
-		s.follow(t.Context())
+		s.reconcile(t.Context())
 		if _, err := os.Stat(config.TargetsFile(server.Folder, "a")); err != nil || good == "" || s.State().Config.Jobs != good {
 			t.Errorf("%v; jobs were %q, and are %q", err, good, s.State().Config.Jobs)
 		}

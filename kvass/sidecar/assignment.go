@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,27 +14,35 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// held is the order that a shard follows, as its file keeps it.
-type held struct {
+// assignment is the result of all orders so far, as it is saved. It is immutable.
+type assignment struct {
 	Epoch      int64                `json:"epoch"`
 	Leader     string               `json:"leader,omitempty"`
 	Generation int64                `json:"generation"`
 	Targets    map[wire.Key]*target `json:"targets"`
 	Alone      bool                 `json:"alone,omitempty"`  // no other shard may scrape them meanwhile
 	Emptied    time.Time            `json:"emptied,omitzero"` // since when there are none
+
+	Files       map[string]string `json:"files,omitempty"` // that the targets name
+	SampleLimit uint              `json:"sampleLimit,omitempty"`
 }
 
 type target struct {
 	Job    string            `json:"job"`
 	Labels map[string]string `json:"labels"`
 	Since  time.Time         `json:"since"` // it was ordered
-	// Lasting is wire.Target's.
-	Lasting wire.Key `json:"lasting,omitzero"`
+	// The rest is as in wire.Target.
+	File     string   `json:"file,omitempty"`
+	FileHash wire.Key `json:"fileHash,omitzero"`
+	Lasting  wire.Key `json:"lasting,omitzero"`
 }
 
 // status of the target, as long as nothing is known of its scrapes.
 func (t *target) status(key wire.Key) wire.Status {
-	return wire.Status{Key: key, Job: t.Job, Lasting: t.Lasting, Series: wire.SeriesOf(t.Job, t.Labels), Health: wire.Unknown, Samples: -1, Kept: -1}
+	return wire.Status{
+		Key: key, Job: t.Job, Lasting: t.Lasting, Series: wire.SeriesOf(t.Job, t.Labels), FileHash: t.FileHash,
+		Health: wire.Unknown, Samples: -1, Kept: -1,
+	}
 }
 
 // load what was kept in a file; an empty one if there is none.
@@ -53,7 +62,7 @@ func load[T any](path string) (*T, error) {
 }
 
 // follow an order. What is held stays as it is; the result is new, or the same if the order was followed before.
-func (h *held) follow(o *wire.Order, now time.Time) (*held, *wire.Problem) {
+func (h *assignment) follow(o *wire.Order, now time.Time) (*assignment, *wire.Problem) {
 	if p := h.refuse(o); p != nil {
 		p.Epoch, p.Generation = h.Epoch, h.Generation
 		return nil, p
@@ -61,7 +70,7 @@ func (h *held) follow(o *wire.Order, now time.Time) (*held, *wire.Problem) {
 	if o.Epoch == h.Epoch && o.Generation == h.Generation {
 		return h, nil
 	}
-	next := &held{Epoch: o.Epoch, Leader: o.Leader, Generation: o.Generation, Alone: o.Alone, Targets: map[wire.Key]*target{}}
+	next := &assignment{Epoch: o.Epoch, Leader: o.Leader, Generation: o.Generation, Alone: o.Alone, Targets: map[wire.Key]*target{}}
 	if o.Base > 0 {
 		maps.Copy(next.Targets, h.Targets)
 	}
@@ -73,7 +82,15 @@ func (h *held) follow(o *wire.Order, now time.Time) (*held, *wire.Problem) {
 		if had := h.Targets[t.Key]; had != nil {
 			since = had.Since
 		}
-		next.Targets[t.Key] = &target{Job: t.Job, Labels: t.Labels, Since: since, Lasting: t.Lasting}
+		next.Targets[t.Key] = &target{
+			Job: t.Job, Labels: t.Labels, Since: since, Lasting: t.Lasting, File: t.File, FileHash: t.FileHash,
+		}
+	}
+	next.SampleLimit, next.Files = o.SampleLimit, map[string]string{}
+	for _, t := range next.Targets {
+		if text := cmp.Or(o.Files[t.File], h.Files[t.File]); text != "" {
+			next.Files[t.File] = text
+		}
 	}
 	if len(next.Targets) == 0 {
 		if next.Emptied = h.Emptied; next.Emptied.IsZero() {
@@ -84,7 +101,7 @@ func (h *held) follow(o *wire.Order, now time.Time) (*held, *wire.Problem) {
 }
 
 // refuse orders that come too late, are changes of something else, or cannot be followed.
-func (h *held) refuse(o *wire.Order) *wire.Problem {
+func (h *assignment) refuse(o *wire.Order) *wire.Problem {
 	switch {
 	case o.Epoch < h.Epoch:
 		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf("stale epoch %d: this shard follows the leader of epoch %d", o.Epoch, h.Epoch)}
@@ -104,7 +121,7 @@ func (h *held) refuse(o *wire.Order) *wire.Problem {
 }
 
 // continues says whether an order can follow what is held. The same order may come again: its answer was lost.
-func (h *held) continues(o *wire.Order) bool {
+func (h *assignment) continues(o *wire.Order) bool {
 	if o.Epoch == h.Epoch && o.Generation <= h.Generation {
 		return o.Generation == h.Generation
 	}
@@ -116,4 +133,4 @@ func (h *held) continues(o *wire.Order) bool {
 }
 
 // keys of the targets, sorted.
-func (h *held) keys() []wire.Key { return slices.Sorted(maps.Keys(h.Targets)) }
+func (h *assignment) keys() []wire.Key { return slices.Sorted(maps.Keys(h.Targets)) }

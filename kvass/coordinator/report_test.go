@@ -21,7 +21,7 @@ func TestMovesFinish(t *testing.T) {
 		w.list("a", "b")
 		w.now(connect)
 		for range 10 * 60 {
-			c.peers.tell()
+			c.peers.notify()
 			time.Sleep(shortest)
 		}
 		if all := w.scraped(); len(all["a"])+len(all["b"]) != 20 || len(all["b"]) < 9 {

@@ -13,7 +13,7 @@ import (
 
 // TestOrders gives one shard the orders of testdata/orders.txt, one after the other.
 func TestOrders(t *testing.T) {
-	h, now := &held{}, time.Unix(0, 0).UTC()
+	h, now := &assignment{}, time.Unix(0, 0).UTC()
 	datadriven.RunTest(t, "testdata/orders.txt", func(t *testing.T, d *datadriven.TestData) string {
 		now = now.Add(time.Minute)
 		o := &wire.Order{}

@@ -1,0 +1,108 @@
+package coordinator
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/kvass/assign"
+	"github.com/metapilot/metapilot/kvass/coordinator/estimate"
+	"github.com/metapilot/metapilot/kvass/wire"
+)
+
+const (
+	// crashMemory is how long a crash counts against the targets that the shard had.
+	crashMemory = time.Hour
+	// probation is how long a shard must run with isolated targets before they are released.
+	probation = 15 * time.Minute
+)
+
+// crashTracker keeps failover from carrying the cause of a crash from shard to shard. A target that was on two
+// crashing shards is isolated: it stays on the second one, and the other targets leave.
+type crashTracker struct {
+	crashed  map[string]bool       // by shard name, in the last pass
+	suspects map[wire.Key]*suspect // by series
+}
+
+// suspect is a target that was on a shard when that crashed.
+type suspect struct {
+	shard    string
+	lastDown time.Time
+	series   float64 // before the first crash
+	isolated bool
+}
+
+// crashed reports whether the server has stopped responding while its sidecar kept running, as after an OOM kill. A
+// rollout or a node failure takes the sidecar down too, and a new sidecar does not know the server's start time.
+func (s *replicaState) crashed() bool {
+	return s.reached && !s.state.Server.Ready && !s.state.Server.Started.IsZero()
+}
+
+// record blames the targets of each shard that has been lost to a crash since the last pass.
+func (c *crashTracker) record(obs *observation) {
+	maps.DeleteFunc(c.suspects, func(_ wire.Key, s *suspect) bool { return obs.now.Sub(s.lastDown) > crashMemory })
+	crashed := map[string]bool{}
+	for n, shard := range obs.fleet.Shards {
+		replica := slices.IndexFunc(obs.replicas[n], func(s replicaState) bool { return s.crashed() })
+		if shard.State != assign.Lost || replica < 0 {
+			continue
+		}
+		crashed[shard.Name] = true
+		if c.crashed[shard.Name] {
+			continue
+		}
+		for i := range obs.statuses(&obs.replicas[n][replica]) {
+			s := c.suspects[obs.set.Targets[i].Series]
+			if s == nil {
+				s = &suspect{shard: shard.Name, series: obs.loads[i].Series}
+				c.suspects[obs.set.Targets[i].Series] = s
+			}
+			s.isolated = s.isolated || s.shard != shard.Name
+			s.shard, s.lastDown = shard.Name, obs.now
+		}
+	}
+	c.crashed = crashed
+}
+
+// isolated returns the indexes of the isolated targets by shard. It releases those whose shard is gone, unreachable
+// or stable again.
+func (c *crashTracker) isolated(obs *observation) map[int][]int {
+	byShard := map[int][]int{}
+	for i := range obs.set.Targets {
+		s := c.suspects[obs.set.Targets[i].Series]
+		if s == nil || !s.isolated {
+			continue
+		}
+		n := slices.IndexFunc(obs.fleet.Shards, func(shard assign.Shard) bool { return shard.Name == s.shard })
+		if n >= 0 && slices.ContainsFunc(obs.replicas[n], func(r replicaState) bool { return r.reached && !r.ready() }) {
+			s.lastDown = obs.now
+		}
+		s.isolated = n >= 0 && obs.now.Sub(s.lastDown) < probation
+		if s.isolated {
+			byShard[n] = append(byShard[n], i)
+		}
+	}
+	return byShard
+}
+
+// isolate marks the isolated targets for the planner. They are probed, because a crashing shard reports no sizes. If
+// one has grown enough to explain the crashes, those that have not are released.
+func (c *Coordinator) isolate(obs *observation) {
+	c.crashes.record(obs)
+	for n, targets := range c.crashes.isolated(obs) {
+		grown := func(i int) bool {
+			return obs.loads[i].Series > max(2*c.crashes.suspects[obs.set.Targets[i].Series].series, c.Cap.Series/4)
+		}
+		explained := slices.ContainsFunc(targets, grown)
+		for _, i := range targets {
+			t := &obs.set.Targets[i]
+			if explained && obs.loads[i].Source == estimate.Probe && !grown(i) {
+				c.crashes.suspects[t.Series].isolated = false
+				continue
+			}
+			c.Estimator.Track(obs.now, t, 0)
+			obs.fleet.Targets[i].On, obs.fleet.Targets[i].Isolated = n, true
+			obs.isolated++
+		}
+	}
+}

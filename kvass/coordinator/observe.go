@@ -1,0 +1,267 @@
+package coordinator
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/kvass/assign"
+	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
+	"github.com/metapilot/metapilot/kvass/coordinator/estimate"
+	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
+	"github.com/metapilot/metapilot/kvass/wire"
+)
+
+// observation is the input of one pass: the discovered targets, the state of the shards, and the planner's view of
+// both.
+type observation struct {
+	now      time.Time
+	waits    string // why no plan can be made yet
+	roster   *roster
+	replicas [][]replicaState // by shard; empty for a shard without a sidecar
+
+	set      *discovery.Set
+	loads    []estimate.Load   // by index in set
+	holders  []uint8           // number of shards that have each target
+	unsized  [][]int           // by shard: scraped targets whose size it does not report
+	leaving  map[wire.Key]bool // targets that their old shard still scrapes, in single mode
+	known    map[wire.Key]bool // targets of earlier plans
+	isolated int               // number of isolated targets
+	// discoverySettled means that a target which no provider reports can be removed.
+	discoverySettled bool
+
+	files       map[string]*jobfiles.File // of tenants, by job name
+	sampleLimit uint
+
+	fleet   assign.Fleet
+	reports [][]assign.Report
+	policy  *assign.Policy
+}
+
+func (c *Coordinator) observe(now time.Time) *observation {
+	obs := &observation{now: now, set: c.Discovery.Set(), roster: c.list.Load(), known: c.known}
+	obs.discoverySettled = now.Sub(c.began) >= c.Doubt && !c.config.Load().refused
+	obs.files, obs.sampleLimit = c.config.Load().all.Tenants, c.SampleLimit
+	obs.fleet = assign.Fleet{Now: now, Spare: c.spare}
+	obs.holders = make([]uint8, len(obs.set.Targets))
+	if obs.roster != nil {
+		c.observeShards(obs)
+	}
+	obs.loads = c.Estimator.Loads(now, obs.set.Targets)
+	for i := range obs.unsized {
+		for _, place := range obs.unsized[i] {
+			obs.fleet.Shards[i].StaleSeries -= obs.loads[place].Series
+		}
+		obs.fleet.Shards[i].StaleSeries = max(obs.fleet.Shards[i].StaleSeries, 0)
+		if len(obs.replicas[i]) > 0 {
+			c.applyChurn(now, &obs.fleet.Shards[i], &obs.replicas[i][0])
+		}
+	}
+	obs.deferProbing()
+	c.targets(obs)
+	obs.policy = &c.Policy
+	if c.Policy.Max == 0 {
+		given := c.Policy
+		given.Min, given.Max = len(obs.fleet.Shards), len(obs.fleet.Shards)
+		obs.policy = &given
+	}
+	return obs
+}
+
+// observeShards converts the last state of each replica into the planner's shards and reports.
+func (c *Coordinator) observeShards(obs *observation) {
+	obs.replicas, obs.unsized = make([][]replicaState, len(obs.roster.shards)), make([][]int, len(obs.roster.shards))
+	for i, shard := range obs.roster.shards {
+		s := assign.Shard{Name: shard.Name, Zone: shard.Zone, Cap: c.Cap}
+		reports := make([]assign.Report, len(shard.Replicas))
+		has := false
+		for r, url := range shard.Replicas {
+			if !c.ready {
+				c.peers.at(url).assume(c.began)
+			}
+			one := c.peers.at(url).last()
+			obs.replicas[i] = append(obs.replicas[i], one)
+			reports[r] = assign.Report{Heard: one.heard, Answers: one.ready(), Waits: one.waits(), Holds: c.observeTargets(obs, &one, i, r == 0)}
+			if one.heard.IsZero() {
+				reports[r].Heard = one.there
+			}
+			has = has || len(one.held) > 0
+			if c.Options.View == assign.Single && obs.now.Sub(one.heard) < assign.Patience {
+				obs.wait(one.leaving)
+			}
+			if r == 0 {
+				s.StaleSeries = staleSeries(one.state)
+			}
+		}
+		if len(shard.Replicas) == 0 {
+			reports = []assign.Report{c.pull(shard.Name).report(obs.now)}
+			c.trackWithoutSidecar(obs, reports[0].Holds)
+		}
+		s.Saved = !has && c.saved(obs.now, obs.replicas[i])
+		obs.fleet.Shards, obs.reports = append(obs.fleet.Shards, s), append(obs.reports, reports)
+	}
+}
+
+// wait records the targets that a server still scrapes after their removal, also under the keys that they have after an
+// edit of their job.
+func (obs *observation) wait(leaving []wire.Status) {
+	for i := range leaving {
+		if obs.leaving == nil {
+			obs.leaving = map[wire.Key]bool{}
+		}
+		obs.leaving[leaving[i].Key] = true
+		if at := obs.set.Successor(&leaving[i]); at >= 0 {
+			obs.leaving[obs.set.Targets[at].Key] = true
+		}
+	}
+}
+
+// observeTargets passes a replica's target sizes to the estimator, and returns its targets under their current keys.
+// Only the first replica of a shard counts as a holder.
+func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, shard int, first bool) []assign.Held {
+	var renamed []assign.Held
+	for at, s := range obs.statuses(replica) {
+		t := &obs.set.Targets[at]
+		if replica.ready() {
+			c.Estimator.Learn(t, s)
+		}
+		if first && replica.ready() {
+			c.trackOnAgent(obs.now, t, s, &replica.state.Server)
+		}
+		if t.Key != s.Key {
+			renamed = append(renamed, holding(t.Key, s))
+		}
+		if first {
+			obs.holders[at]++
+		}
+		if first && s.Kept < 0 && !s.Scraped.IsZero() {
+			obs.unsized[shard] = append(obs.unsized[shard], at)
+		}
+	}
+	return assign.Join(replica.held, renamed)
+}
+
+// trackOnAgent probes a target whose size the server cannot report. vmagent counts its samples before
+// metric_relabel_configs, and Prometheus Agent only the series of all targets.
+func (c *Coordinator) trackOnAgent(now time.Time, t *discovery.Target, s *wire.Status, server *wire.Server) {
+	if server.Kind != "prometheus" && s.Health == wire.Up && estimate.Kept(t, s) < 0 {
+		c.Estimator.Track(now, t, max(s.Samples, server.Head))
+	}
+}
+
+// trackWithoutSidecar probes the targets of a shard that reports nothing.
+func (c *Coordinator) trackWithoutSidecar(obs *observation, holds []assign.Held) {
+	for _, held := range holds {
+		if t := obs.set.Find(wire.Key(held.Key)); t != nil && held.Up {
+			c.Estimator.Track(obs.now, t, 0)
+		}
+	}
+}
+
+// statuses yields a replica's last target statuses with their indexes in the set. Both are sorted by key.
+func (obs *observation) statuses(replica *replicaState) iter.Seq2[int, *wire.Status] {
+	return func(yield func(int, *wire.Status) bool) {
+		if replica.state == nil {
+			return
+		}
+		targets, at := obs.set.Targets, 0
+		for i := range replica.state.Targets {
+			s := &replica.state.Targets[i]
+			n, ok := slices.BinarySearchFunc(targets[at:], s.Key, func(t discovery.Target, key wire.Key) int { return cmp.Compare(t.Key, key) })
+			at += n
+			place := at
+			if !ok {
+				place = obs.set.Successor(s)
+			}
+			if place >= 0 && !yield(place, s) {
+				return
+			}
+		}
+	}
+}
+
+// discountLost stops counting lost shards as holders of their targets.
+func (obs *observation) discountLost() {
+	for i := range obs.fleet.Shards {
+		if obs.fleet.Shards[i].State == assign.Lost && len(obs.replicas[i]) > 0 {
+			for at := range obs.statuses(&obs.replicas[i][0]) {
+				obs.holders[at]--
+			}
+		}
+	}
+}
+
+// staleSeries returns the series in a server's head block that belong to no target of known size.
+func staleSeries(state *wire.State) float64 {
+	if state == nil || state.Server.Head < 0 {
+		return 0
+	}
+	left := state.Server.Head
+	for i := range state.Targets {
+		if state.Targets[i].Kept >= 0 {
+			left -= state.Targets[i].Kept + estimate.Own
+		}
+	}
+	return float64(left)
+}
+
+// saved reports whether an empty shard is known to be removable without losing data.
+func (c *Coordinator) saved(now time.Time, replicas []replicaState) bool {
+	for _, r := range replicas {
+		switch {
+		case r.state == nil || !r.ready() || r.state.Server.Pending > 0:
+			return false
+		case r.state.Server.Kind != "prometheus": // Agents store only pending samples.
+		case r.state.Server.Unsaved != nil && *r.state.Server.Unsaved, r.state.Idle.IsZero(), now.Sub(r.state.Idle) < c.Retention:
+			return false
+		}
+	}
+	return len(replicas) > 0
+}
+
+// deferProbing leaves out the unassigned targets that wait for a size probe.
+func (obs *observation) deferProbing() {
+	if !slices.ContainsFunc(obs.loads, func(one estimate.Load) bool { return one.Source == estimate.Waiting }) {
+		return // Copying a large fleet takes as long as planning it.
+	}
+	kept := &discovery.Set{Jobs: obs.set.Jobs}
+	var loads []estimate.Load
+	var holders []uint8
+	for i := range obs.loads {
+		if obs.loads[i].Source != estimate.Waiting || obs.holders[i] > 0 {
+			kept.Targets, loads, holders = append(kept.Targets, obs.set.Targets[i]), append(loads, obs.loads[i]), append(holders, obs.holders[i])
+		}
+	}
+	obs.set, obs.loads, obs.holders = kept, loads, holders
+}
+
+func (c *Coordinator) targets(obs *observation) {
+	obs.fleet.Targets = make([]assign.Target, len(obs.set.Targets))
+	for i := range obs.set.Targets {
+		t := &obs.set.Targets[i]
+		p, ok := c.placed[t.Series]
+		if !ok {
+			p.on, p.from = assign.None, assign.None
+		}
+		obs.fleet.Targets[i] = assign.Target{Key: uint64(t.Key), Load: obs.loads[i].Load, Interval: t.Interval, On: p.on, Moved: p.moved, From: p.from, Up: p.up, Back: p.back}
+		if c.Tenant != "" {
+			obs.fleet.Targets[i].Tenant = t.Labels.Get(c.Tenant)
+		}
+		if c.Zone != "" {
+			obs.fleet.Targets[i].Zone = t.Labels.Get(c.Zone)
+		}
+	}
+}
+
+// pendingShard describes a shard that may still report its targets for the first time, if there is one.
+func (obs *observation) pendingShard() string {
+	for i, replicas := range obs.replicas {
+		for _, r := range replicas {
+			if r.heard.IsZero() && obs.now.Sub(r.there) < assign.Patience {
+				return "shard " + obs.roster.shards[i].Name + " is not ready yet: " + cmp.Or(r.problem, "waiting for its first response")
+			}
+		}
+	}
+	return ""
+}

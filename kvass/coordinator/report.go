@@ -1,0 +1,128 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/kvass/assign"
+	"github.com/metapilot/metapilot/kvass/wire"
+)
+
+// moveHistory is the number of moves that the status page can show.
+const moveHistory = 1000
+
+// recordPlan stores the plan for the next pass, so that moves in progress are not planned again.
+func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders assign.Orders) {
+	c.spare = plan.Spare
+	for _, m := range plan.Moves {
+		t := &obs.set.Targets[m.Target]
+		if p, ok := c.placed[t.Series]; ok && p.on == m.To {
+			continue // it is under way
+		}
+		move := Move{At: obs.now, Key: t.Key, Target: t.URL(), To: obs.fleet.Shards[m.To].Name, Why: string(m.Why)}
+		if m.From < len(obs.fleet.Shards) {
+			move.From = obs.fleet.Shards[m.From].Name
+		}
+		c.moves = append(c.moves, move)
+		c.metrics.moves.WithLabelValues(move.Why).Inc()
+	}
+	c.moves = c.moves[max(0, len(c.moves)-moveHistory):]
+	c.place(obs, plan)
+	for i, shard := range obs.roster.shards {
+		if len(shard.Replicas) > 0 || c.term.Load() == nil {
+			continue
+		}
+		keys := make([]wire.Key, len(orders[i][0]))
+		for n, place := range orders[i][0] {
+			keys[n] = obs.set.Targets[place].Key
+		}
+		c.pull(shard.Name).give(obs.now, keys)
+	}
+}
+
+// place stores the shard of each target. Removed targets are kept for a while, so that one that returns goes to the
+// shard with its series.
+func (c *Coordinator) place(obs *observation, plan *assign.Plan) {
+	if len(c.placed) > 2*len(plan.On)+1000 {
+		c.placed, c.known = make(map[wire.Key]placed, len(plan.On)), make(map[wire.Key]bool, len(plan.On))
+	}
+	for i, on := range plan.On {
+		t := &obs.fleet.Targets[i]
+		now := placed{on: on, from: t.From, moved: t.Moved, up: t.Up, back: t.Back}
+		if t.On != assign.None && on != t.On {
+			now.moved = obs.now
+		}
+		c.placed[obs.set.Targets[i].Series], c.known[obs.set.Targets[i].Key] = now, true
+	}
+}
+
+// report publishes the result of a pass to the API and the metrics.
+func (c *Coordinator) report(obs *observation, plan *assign.Plan, orders assign.Orders) {
+	active := c.config.Load()
+	v := &View{
+		At: obs.now, Waits: obs.waits, Set: obs.set, Loads: obs.loads, On: plan.On, Wanted: plan.Shards, Moves: c.moves[:len(c.moves):len(c.moves)],
+		Shards: c.shardsOf(obs, plan, orders), Notes: c.notes(obs, plan), Incomplete: len(active.all.Unsupported) > 0, Took: time.Since(obs.now),
+	}
+	v.Blind = v.Incomplete
+	if term := c.term.Load(); term != nil {
+		v.Leads, v.Epoch = true, term.Epoch()
+	}
+	c.metrics.report(c.view.Swap(v), v, obs.holders)
+	c.metrics.reportUndiscovered(active.all.Unsupported, obs.set.Jobs)
+	c.metrics.reportConfig(active, v)
+	c.metrics.isolated.Set(float64(obs.isolated))
+}
+
+func (c *Coordinator) shardsOf(obs *observation, plan *assign.Plan, orders assign.Orders) []Shard {
+	all := make([]Shard, len(obs.fleet.Shards))
+	for i := range all {
+		s := &obs.fleet.Shards[i]
+		all[i] = Shard{
+			Shard: obs.roster.shards[i], Cap: s.Cap, StaleSeries: s.StaleSeries, Debt: s.StaleSeries, Lost: s.State == assign.Lost,
+		}
+		if orders != nil {
+			all[i].Given = orders[i][0]
+		}
+		if len(obs.replicas[i]) == 0 {
+			all[i].assumed = Replica{State: c.pull(all[i].Name).state()}
+		}
+		for r, one := range obs.replicas[i] {
+			all[i].Replicas = append(all[i].Replicas, Replica{URL: all[i].Shard.Replicas[r], State: one.state, Heard: one.heard, Problem: one.problem})
+		}
+	}
+	for i, on := range plan.On {
+		if on != assign.None {
+			all[on].Targets++
+			all[on].Load.Series += obs.loads[i].Series
+			all[on].Load.Samples += obs.loads[i].Samples
+			all[on].Load.Bytes += obs.loads[i].Bytes
+		}
+	}
+	return all
+}
+
+func (c *Coordinator) notes(obs *observation, plan *assign.Plan) []string {
+	active := c.config.Load()
+	all := slices.Concat(active.all.Warnings, active.all.Errors)
+	if active.problem != "" {
+		all = append(all, active.problem)
+	}
+	if obs.roster != nil && obs.roster.problem != "" {
+		all = append(all, obs.roster.problem)
+	}
+	if problem := *c.scaled.Load(); problem != "" {
+		all = append(all, problem)
+	}
+	for _, n := range plan.Notes {
+		says := n.Says
+		if n.Target != assign.None {
+			says = fmt.Sprintf("%s: %s", obs.set.Targets[n.Target].URL(), says)
+		}
+		if n.Shard != assign.None {
+			says = fmt.Sprintf("shard %s: %s", obs.fleet.Shards[n.Shard].Name, says)
+		}
+		all = append(all, says)
+	}
+	return append(all, obs.set.Problems()...)
+}

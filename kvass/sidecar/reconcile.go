@@ -1,0 +1,141 @@
+package sidecar
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"reflect"
+	"time"
+
+	"github.com/metapilot/metapilot/kvass/config"
+)
+
+// reloadBackoff is the pause between reloads that fail for a cause that the sidecar cannot roll back.
+const reloadBackoff = 30 * time.Second
+
+// reconcile brings the server's configuration up to date with the user's files and the assignment.
+func (s *Sidecar) reconcile(ctx context.Context) {
+	f, err := s.file, error(nil)
+	if f == nil || !f.Same() {
+		f, err = s.loader.Read(s.Config)
+	}
+	s.file = f
+	if err != nil {
+		s.file = nil
+	}
+	s.lock.Lock()
+	s.adopt(f, err)
+	if s.stale != nil {
+		s.place()
+	}
+	s.lock.Unlock()
+	// A rejected reload may have been applied in part, so each rollback is followed by another: one for the user's
+	// configuration, and one for generated files.
+	for range 3 {
+		if !s.syncGenerated() || !s.reload(ctx) {
+			return
+		}
+	}
+}
+
+// requestReload records that files have changed. The caller must hold the lock.
+func (s *Sidecar) requestReload() { s.unread, s.nextReload = errUnread, time.Time{} }
+
+// reload reloads the server, and reports whether a rejected change was rolled back.
+func (s *Sidecar) reload(ctx context.Context) bool {
+	err := s.server.reload(ctx) // It may take minutes, so the lock is not held.
+	s.lock.Lock()
+	onTrial := len(s.trial.Good) > 0
+	s.reloaded(err)
+	s.lock.Unlock()
+	if err == nil {
+		s.generated.markLoaded()
+	}
+	if !errors.Is(err, errRefused) {
+		return false
+	}
+	if onTrial || s.generated.findRejected(func() error { return s.server.reload(ctx) }) {
+		return true
+	}
+	s.nextReload = time.Now().Add(reloadBackoff)
+	return false
+}
+
+// syncGenerated updates the generated files, and reports whether a reload is due. It parses and writes them without
+// the lock, so that the coordinator's requests do not wait.
+func (s *Sidecar) syncGenerated() bool {
+	s.lock.Lock()
+	err := s.applySettings()
+	d := demand{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.seen.server.Ready}
+	s.lock.Unlock()
+	d.entries = s.index.Generated(s.settings.Patterns)
+	if !s.settings.GlobalSampleLimit {
+		d.sampleLimit = d.assignment.SampleLimit
+	}
+	changed, failed := s.generated.sync(d)
+	jobs := s.generated.jobs()
+
+	s.lock.Lock()
+	defer s.lock.Unlock()
+	problem := ""
+	if err := cmp.Or(err, failed); err != nil {
+		problem = err.Error()
+	}
+	if problem != "" && problem != s.generatedProblem {
+		s.log.Error("Failed to apply a file of generated jobs", "error", problem)
+	}
+	s.generatedProblem = problem
+	if !maps.Equal(jobs, s.generatedJobs) {
+		s.generatedJobs = jobs
+		s.place()
+	}
+	if changed {
+		s.requestReload()
+	}
+	return s.unread != nil && !time.Now().Before(s.nextReload)
+}
+
+// settings are what generated files need from the user's configuration. They are saved, because that may be invalid
+// at the next start.
+type settings struct {
+	Patterns          []string `json:"patterns"`
+	GlobalSampleLimit bool     `json:"globalSampleLimit"`
+}
+
+const settingsFile = "settings.json"
+
+// applySettings takes the settings from the configuration in use, and rewrites that if the assignment has another
+// sample limit. The caller must hold the lock.
+func (s *Sidecar) applySettings() error {
+	f := s.active
+	if f == nil {
+		return nil
+	}
+	if next := (&settings{f.Patterns, f.Global.SampleLimit > 0}); !reflect.DeepEqual(next, s.settings) {
+		if err := s.save(settingsFile, next); err != nil {
+			return err
+		}
+		s.settings = next
+	}
+	if s.sampleLimit == s.assignment.SampleLimit || f.Hash != s.config.Hash {
+		return nil
+	}
+	parts, err := s.rewrite(f)
+	if err != nil {
+		return err
+	}
+	if err := s.restore(parts); err != nil {
+		return err
+	}
+	s.sampleLimit = s.assignment.SampleLimit
+	s.requestReload()
+	return nil
+}
+
+func (s *Sidecar) rewrite(f *config.File) ([]config.Part, error) {
+	return f.RewriteFor(config.Shard{
+		Folder: s.Folder, SampleLimit: s.assignment.SampleLimit, Include: filepath.Join(s.Folder, generatedPattern),
+	})
+}
