@@ -171,7 +171,8 @@ type fleet struct {
 	address string // of the coordinator
 	flags   []string
 	lead    *program
-	binary  string // of Prometheus; empty for the oldest supported version
+	binary  string                                // of Prometheus; empty for the oldest supported version
+	launch  func(config, address string) *program // starts a server, if set
 }
 
 // member is a Prometheus and its sidecar.
@@ -235,6 +236,10 @@ func (f *fleet) run(s *member) {
 // scrape by a shard's Prometheus.
 func (f *fleet) scrape(s *member) {
 	f.t.Helper()
+	if f.launch != nil {
+		s.prometheus = f.launch(filepath.Join(s.folder, "prometheus.yml"), s.server)
+		return
+	}
 	all, err := programs()
 	if err != nil {
 		f.t.Fatal(err)

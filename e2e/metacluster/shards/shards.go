@@ -90,6 +90,29 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, namespac
 	})
 }
 
+// AddThanos adds the chart's Thanos to shards that run, and switches tenants to the Minimal set of metrics. The ruler
+// is left out, because its reloader is not among the components.
+func AddThanos(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, namespace string, thanos component.Built) error {
+	if err := c.Load(ctx, r, thanos); err != nil {
+		return err
+	}
+	h, err := install.NewHelm(ctx, c, r)
+	if err != nil {
+		return err
+	}
+	region := shards(c.Images, map[string]any{"global": map[string]any{"scrape_interval": "10s"}})
+	region["kvass"].(map[string]any)["jobs"] = map[string]any{"metapilot": map[string]any{"enabled": true}}
+	region["kvass"].(map[string]any)["thanos"] = map[string]any{
+		"enabled": true, "image": thanos.ImageRef(), "query": map[string]any{"replicas": 1}, "ruler": map[string]any{"replicas": 0},
+	}
+	if err := h.Upgrade(ctx, namespace, prometheus, charts.Region, region); err != nil {
+		return err
+	}
+	metapilot := leader(c.Images)
+	metapilot["kvass"].(map[string]any)["tenantMetrics"] = map[string]any{"set": "Minimal"}
+	return h.Upgrade(ctx, namespace, coordinator, charts.Metapilot, metapilot)
+}
+
 // Remove what Run has made outside of its namespace.
 func Remove(ctx context.Context, c *cluster.Cluster, namespace string) error {
 	_, err := kubectl(ctx, c, "delete", "clusterrole,clusterrolebinding", "--ignore-not-found", namespace+":kubelets", "metapilot:prometheus", "metapilot:kvass", "metapilot:kvass-tenants")
@@ -109,7 +132,7 @@ func leader(images map[string]string) map[string]any {
 	none := map[string]any{"enabled": false}
 	return map[string]any{"masterOperator": none, "workloadRecommender": none, "clusterScaler": none, "kvass": map[string]any{
 		"enabled": true, "image": images[component.Kvass], "replicas": 1, "configMap": "prometheus", "tokenSecret": "kvass", "statefulSets": []any{"prometheus"},
-		"tenants": true, "kubernetesDiscovery": true, "args": []any{"--label.tenant=tenant"},
+		"tenants": true, "kubernetesDiscovery": true,
 	}}
 }
 

@@ -25,7 +25,8 @@ var all = []string{"prometheus-0", "prometheus-1"}
 
 func TestMain(m *testing.M) { scenario.Main(m) }
 
-func TestEachProgramOfATenantIsScrapedByOneShard(t *testing.T) {
+// withShards starts a scenario with two shards and a coordinator in its namespace.
+func withShards(t *testing.T) *scenario.Scenario {
 	var s *scenario.Scenario
 	t.Cleanup(func() { // after that of the scenario, which asks what the programs were refused by their roles
 		if s == nil {
@@ -42,6 +43,11 @@ func TestEachProgramOfATenantIsScrapedByOneShard(t *testing.T) {
 	if _, err := shards.Run(s.Context(), s.Cluster, progress.New(&said), s.Namespace); err != nil {
 		t.Fatalf("%v\n%s", err, said.String())
 	}
+	return s
+}
+
+func TestEachProgramOfATenantIsScrapedByOneShard(t *testing.T) {
+	s := withShards(t)
 	tc := hosted.New(s, "scraped", "")
 	s.Kubectl("delete", "pod", eachByOne(tc))
 	eachByOne(tc)

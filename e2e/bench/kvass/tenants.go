@@ -1,0 +1,181 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/kvass/wire"
+)
+
+const (
+	tenantsPerShard = 250
+	// shardCapacity leaves a fifth free. A target has its own series and the five that Prometheus adds.
+	shardCapacity = tenantsPerShard * podsPerTenant * 6 * 5 / 4
+	// addedTenants are created in one window, which is a multiple of the scrape interval.
+	addedTenants = 5
+	window       = time.Minute
+)
+
+// installation is kvass tenants, a coordinator and one real shard. The other shards are simulated.
+type installation struct {
+	*processes
+	meta        *metaCluster
+	coordinator string
+	othersFull  atomic.Bool
+}
+
+// fleetCost is what one size of fleet costs.
+type fleetCost struct {
+	started, final        map[string]usage
+	files, watches        float64
+	idleCores, addSeconds float64
+}
+
+func (c fleetCost) shardMiB() float64 { return c.started["sidecar"].mib + c.started["prometheus"].mib }
+
+// tenantCosts measures the generated jobs of 1,000 and 10,000 tenants.
+func tenantCosts(kvass string) ([]bench.Row, error) {
+	store, storeErr := component.NewStore()
+	c, err := component.Find(component.Prometheus, "v3.14.0")
+	if err := errors.Join(storeErr, err); err != nil {
+		return nil, err
+	}
+	built, err := store.Build(context.Background(), c, filepath.Join(os.TempDir(), "bench-kvass-build.log"))
+	if err != nil {
+		return nil, err
+	}
+	small, err := measureFleet(kvass, built.Path(c.Name), 1000, false)
+	if err != nil {
+		return nil, err
+	}
+	large, err := measureFleet(kvass, built.Path(c.Name), 10_000, true)
+	if err != nil {
+		return nil, err
+	}
+	const base = "1,000 tenants"
+	return []bench.Row{
+		bench.AtMost("add_tenant_cpu_seconds_10k", "s", large.addSeconds, 1,
+			"kvass tenants, coordinator, sidecar and Prometheus: a minute with 5 new tenants minus one with none, divided by 5"),
+		bench.AtMost("shard_overhead_ratio_10x", "", large.shardMiB()/small.shardMiB(), 1.2, "shard_mib_10k over its baseline"),
+		bench.AtMost("coordinator_mib_10k", "MiB", large.final["coordinator"].mib, 1024,
+			"peak RSS, with the soft limit that the chart's default of 1Gi gives").Beside(base, small.final["coordinator"].mib),
+		bench.Plain("shard_mib_10k", "MiB", large.shardMiB(),
+			"peak RSS of sidecar and Prometheus with the targets of 250 tenants, one series each").Beside(base, small.shardMiB()),
+		bench.Plain("shard_tenant_files_10k", "", large.files, "tenants whose credentials that shard holds").Beside(base, small.files),
+		bench.Plain("generator_mib_10k", "MiB", large.final["tenants"].mib, "peak RSS of kvass tenants").Beside(base, small.final["tenants"].mib),
+		bench.Plain("coordinator_start_cpu_seconds_10k", "s", large.started["coordinator"].seconds,
+			"until all targets are scraped").Beside(base, small.started["coordinator"].seconds),
+		bench.Plain("coordinator_idle_cores_10k", "", large.idleCores, "mean of a minute without changes"),
+		bench.Plain("pod_watches_10k", "", large.watches, "open at the API server").Beside(base, small.watches),
+	}, nil
+}
+
+func measureFleet(kvass, prometheus string, n int64, grow bool) (cost fleetCost, err error) {
+	in := &installation{coordinator: freeAddress()}
+	if in.meta, err = newMetaCluster(); err != nil {
+		return cost, err
+	}
+	defer in.meta.close()
+	in.meta.tenants.Store(n)
+	var simulated strings.Builder
+	for i := range n/tenantsPerShard - 1 {
+		s := httptest.NewServer(wire.Handler(&simShard{full: &in.othersFull, targets: map[wire.Key]wire.Status{}}))
+		defer s.Close()
+		fmt.Fprintf(&simulated, "- {name: simulated-%d, replicas: [%q]}\n", i, s.URL)
+	}
+	if in.processes, err = newProcesses(); err != nil {
+		return cost, err
+	}
+	defer in.stop(&err)
+	if err := in.install(kvass, prometheus, simulated.String()); err != nil {
+		return cost, err
+	}
+	if cost.started, err = in.usage(); err != nil {
+		return cost, err
+	}
+	cost.final, cost.files, cost.watches = cost.started, in.shardFiles(), float64(in.meta.podWatches.Load())
+	if grow {
+		err = in.measureGrowth(&cost)
+	}
+	return cost, err
+}
+
+// install starts the processes with the charts' flags, and waits until all targets are scraped.
+func (in *installation) install(kvass, prometheus, simulated string) error {
+	const config = "global: {scrape_interval: 30s}\nscrape_config_files: [%s/*.yml]\n"
+	sidecar, server := freeAddress(), freeAddress()
+	generate := []string{"tenants", "--kubeconfig=kubeconfig", "--metrics={set: Minimal}"}
+	if err := errors.Join(
+		in.write("prometheus.yml", fmt.Sprintf(config, "tenants")), in.write("shard.yml", fmt.Sprintf(config, "not-mounted")),
+		in.write("shards.yml", fmt.Sprintf("shards:\n- {name: real, replicas: ['http://%s']}\n%s", sidecar, simulated)),
+		in.write("kubeconfig", fmt.Sprintf("current-context: a\ncontexts: [{name: a, context: {cluster: a}}]\n"+
+			"clusters: [{name: a, cluster: {server: %q}}]\n", in.meta.plain.URL)),
+		in.start("sidecar", kvass, "sidecar", "--config.file=shard.yml", "--web.listen-address="+sidecar, "--prometheus.url=http://"+server),
+		in.start("tenants", kvass, append(generate, "--once")...),
+	); err != nil {
+		return err
+	}
+	_, err := awaitBody(http.DefaultClient, "http://"+sidecar+"/v1/state", "shard")
+	if err := errors.Join(err,
+		in.start("prometheus", prometheus, "--config.file=shard/prometheus.yml", "--web.enable-lifecycle", "--web.listen-address="+server),
+		in.running["tenants"].Wait(), in.start("tenants", kvass, generate...),
+		in.start("coordinator", "env", "GOMEMLIMIT=921MiB", kvass, "coordinator", "--kubeconfig=kubeconfig", "--shards.file=shards.yml",
+			"--label.tenant=tenant", "--web.listen-address="+in.coordinator, fmt.Sprint("--cap.series=", shardCapacity), "--probe.default-series=6"),
+	); err != nil {
+		return err
+	}
+	return in.awaitScraped()
+}
+
+func (in *installation) awaitScraped() error {
+	body, err := awaitBody(http.DefaultClient, "http://"+in.coordinator+"/metrics",
+		fmt.Sprintf("metapilot_kvass_targets{stage=\"confirmed\"} %d\n", in.meta.tenants.Load()*podsPerTenant))
+	if err == nil && !bytes.Contains(body, []byte(`metapilot_kvass_targets_down{reason="Other"} 0`)) {
+		return errors.New("some scrapes fail")
+	}
+	return err
+}
+
+func (in *installation) shardFiles() float64 {
+	files, _ := filepath.Glob(filepath.Join(in.dir, "shard", "jobs-*.yml")) // The pattern is valid.
+	return float64(len(files))
+}
+
+func (in *installation) measureGrowth(cost *fleetCost) error {
+	in.othersFull.Store(true)
+	time.Sleep(window)
+	idle, err := in.usage()
+	if err != nil {
+		return err
+	}
+	files := in.shardFiles()
+	for range addedTenants {
+		in.meta.tenants.Add(1)
+		time.Sleep(window / addedTenants)
+	}
+	if cost.final, err = in.usage(); err != nil {
+		return err
+	}
+	for name, after := range cost.final {
+		atRest := idle[name].seconds - cost.started[name].seconds
+		each := (after.seconds - idle[name].seconds - atRest) / addedTenants
+		fmt.Printf("%s: %.2f CPU s a minute at rest, %.2f for a new tenant, peak %.0f MiB\n", name, atRest, each, after.mib)
+		cost.addSeconds += each
+	}
+	cost.idleCores = (idle["coordinator"].seconds - cost.started["coordinator"].seconds) / window.Seconds()
+	if added := in.shardFiles() - files; added != addedTenants {
+		return fmt.Errorf("the real shard loaded %v of %d new tenants in time", added, addedTenants)
+	}
+	return in.awaitScraped()
+}
