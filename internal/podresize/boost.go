@@ -73,6 +73,11 @@ func Boost(
 	return expiresIn, client.IgnoreNotFound(advanceBoost(ctx, c, pod, container, want, hasSize))
 }
 
+// EndBoost returns a boosted container to the CPU request that it had before.
+func EndBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string) error {
+	return client.IgnoreNotFound(endBoost(ctx, c, pod, container, BoostedFrom(pod, container)))
+}
+
 // advanceBoost takes the next step towards the wanted boost. A request rises only while no other resize is under way.
 func advanceBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, want boostNote, hasSize bool) error {
 	last, boosted := boostOf(pod, container)

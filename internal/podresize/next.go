@@ -2,6 +2,7 @@ package podresize
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -134,7 +135,7 @@ func missed(pod *corev1.Pod, container string) bool {
 
 // resizable is how a pod gets a size that differs from its own.
 func resizable(pod *corev1.Pod, c *corev1.Container, status *corev1.ContainerStatus, want corev1.ResourceRequirements) (Step, string) {
-	switch why := notInPlace(c.Resources, want); {
+	switch why := notInPlace(pod, c, want); {
 	case pod.Spec.NodeName == "":
 		return Recreate, "it was never scheduled with its old size"
 	case why != "":
@@ -164,10 +165,13 @@ func startsAsItWas(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 	return end.FinishedAt.Sub(before.FinishedAt.Time) > forgiven || last != nil && last.Ended == before.ContainerID
 }
 
-// notInPlace is why a container cannot get a size where it is; empty if it can. Kubernetes keeps a pod's QoS class.
-func notInPlace(have, want corev1.ResourceRequirements) string {
-	if guaranteed(have) != guaranteed(want) || bestEffort(have) != bestEffort(want) {
-		return "an in-place resize would change the pod's QoS class"
+// notInPlace returns why the API server would reject a resize of a container, or "".
+func notInPlace(pod *corev1.Pod, c *corev1.Container, want corev1.ResourceRequirements) string {
+	for _, inClass := range [...]func(corev1.ResourceRequirements) bool{guaranteed, bestEffort} {
+		keepsPodOut := func(other corev1.Container) bool { return other.Name != c.Name && !inClass(other.Resources) }
+		if inClass(c.Resources) != inClass(want) && !slices.ContainsFunc(slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers), keepsPodOut) {
+			return "an in-place resize would change the pod's QoS class"
+		}
 	}
 	return ""
 }

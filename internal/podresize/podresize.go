@@ -10,9 +10,7 @@ import (
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // Annotation on a pod tells of its last resize, in JSON. It is written just after the resize: an annotation that is written just before it costs up
@@ -100,17 +98,6 @@ func limit(pod *corev1.Pod, container string) int64 {
 		return c.Resources.Limits.Memory().Value()
 	}
 	return 0
-}
-
-// Template returns the pod template of a Deployment or StatefulSet.
-func Template(workload client.Object) *corev1.PodTemplateSpec {
-	switch w := workload.(type) {
-	case *appsv1.StatefulSet:
-		return &w.Spec.Template
-	case *appsv1.Deployment:
-		return &w.Spec.Template
-	}
-	return &corev1.PodTemplateSpec{}
 }
 
 // Container is the pod's container or native sidecar of the name; nil if it has none.

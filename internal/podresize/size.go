@@ -31,7 +31,7 @@ func overlay(base, size corev1.ResourceRequirements) corev1.ResourceRequirements
 	merge := func(lists ...corev1.ResourceList) corev1.ResourceList {
 		merged := corev1.ResourceList{}
 		for _, list := range lists {
-			for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
+			for _, name := range sizedResources {
 				if amount := list[name]; !amount.IsZero() {
 					merged[name] = amount.DeepCopy()
 				}
@@ -46,7 +46,7 @@ func overlay(base, size corev1.ResourceRequirements) corev1.ResourceRequirements
 func Describe(size corev1.ResourceRequirements) string {
 	var parts []string
 	add := func(kind string, list corev1.ResourceList) {
-		for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
+		for _, name := range sizedResources {
 			if amount := list[name]; !amount.IsZero() {
 				parts = append(parts, fmt.Sprintf("%s.%s=%s", kind, name, &amount))
 			}

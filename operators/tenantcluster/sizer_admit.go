@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -188,9 +187,8 @@ func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
 
 // candidateOwner returns a copy of the workload for trying a size: the admission policy leaves its dry runs alone.
 func (c *sizedComponent) candidateOwner() client.Object {
-	owner := c.owner.DeepCopyObject().(client.Object)
-	metav1.SetMetaDataAnnotation(&podresize.Template(owner).ObjectMeta, plan.SizeCheckAnnotation, "true")
-	if container := templateContainer(owner, c.container); container != nil && !c.ownTemplate {
+	owner := podresize.Candidate(c.owner)
+	if container := podresize.TemplateContainer(owner, c.container); container != nil && !c.ownTemplate {
 		delete(container.Resources.Limits, corev1.ResourceCPU) // the only amount that a size may leave unset
 	}
 	return owner

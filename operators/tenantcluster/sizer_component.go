@@ -125,7 +125,7 @@ func (s *Sizer) loadAuxiliary(ctx context.Context, tc *v1alpha1.TenantCluster) (
 		if c.owner, err = workloadOf(ctx, s.Client, a.namespace, a.Deployment); err != nil {
 			return nil, err
 		}
-		if templateContainer(c.owner, c.container) == nil { // A sidecar that was just enabled has no template yet.
+		if podresize.TemplateContainer(c.owner, c.container) == nil { // A sidecar that was just enabled has no template yet.
 			c.owner = nil
 		}
 		all = append(all, c)
@@ -138,16 +138,11 @@ func (s *Sizer) loadAuxiliary(ctx context.Context, tc *v1alpha1.TenantCluster) (
 func addSiblingSizes(all []*sizedComponent) {
 	for _, c := range all {
 		for _, sibling := range all {
-			if container := templateContainer(c.owner, sibling.container); container != nil && sibling.container != c.container {
+			if container := podresize.TemplateContainer(c.owner, sibling.container); container != nil && sibling.container != c.container {
 				container.Resources = sibling.stored.Size.Requirements()
 			}
 		}
 	}
-}
-
-// templateContainer points into the workload's template; nil if that has no such container.
-func templateContainer(workload client.Object, name string) *corev1.Container {
-	return podresize.Container(&corev1.Pod{Spec: podresize.Template(workload).Spec}, name)
 }
 
 // initialSize is what new pods have been getting in a namespace without annotations: what the ConfigMap of an earlier
