@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -153,7 +154,7 @@ func addProfileUsage(h *report.History, profiles []v1alpha1.WorkloadProfile) boo
 	profileOf := func(workload string) int {
 		return slices.IndexFunc(profiles, func(p v1alpha1.WorkloadProfile) bool { return p.Spec.TargetRef.Name == workload })
 	}
-	i := profileOf(h.Component)
+	i := profileOf(cmp.Or(h.Workload, h.Component))
 	if i < 0 { // A sidecar is part of kube-apiserver's profile.
 		i = profileOf(auxiliary.WorkloadOf(h.Component))
 	}

@@ -1,6 +1,7 @@
 package scaler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,6 +42,7 @@ type result struct {
 // act executes the decisions. A failure of one component does not stop the others.
 func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation) ([]result, error) {
 	results := make([]result, len(e.decisions))
+	disrupted := map[string]*bool{} // by workload
 	var errs []error
 	for _, i := range executionOrder(ctx, e.decisions) {
 		d, res := &e.decisions[i], &results[i]
@@ -59,10 +61,12 @@ func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *eva
 		res.state.Boosts = d.boosts
 		if c := d.observation.Component; c.Workload != nil {
 			var resizeErr error
-			res.recheck, resizeErr = r.resizePods(ctx, c, &res.state)
+			disrupted[c.WorkloadName] = cmp.Or(disrupted[c.WorkloadName], new(false))
+			res.recheck, resizeErr = r.resizePods(ctx, c, &res.state, disrupted[c.WorkloadName])
 			err = errors.Join(err, resizeErr)
 		}
-		if err = errors.Join(err, r.publishTargetExceedance(ctx, d.observation)); err != nil {
+		err = errors.Join(err, r.publishTargetExceedance(ctx, e.target, d.observation))
+		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", d.input.Component, err))
 		}
 	}
@@ -119,11 +123,14 @@ func (r *Reconciler) execute(
 	return res, r.history.SetStatus(ctx, rec, applied)
 }
 
-// apply writes the planned size to TenantCluster.spec.sizing, or to the pod template of a plain workload.
+// apply writes the planned size to TenantCluster.spec.sizing, or to the namespace or pod template of a plain workload.
 func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, liveTenant actuator.Reading) error {
 	c := d.observation.Component
+	if c.Stored != nil {
+		return r.store(ctx, c, &d.plan)
+	}
 	if c.Workload != nil {
-		generation, err := r.workloadActuator().Apply(ctx, c.Workload, c.Container, convert.ResourcesToAPI(d.plan.To))
+		generation, err := r.workloadActuator(c).Apply(ctx, c.Workload, c.Container, convert.ResourcesToAPI(d.plan.To))
 		if err == nil {
 			r.writes.Record(c.Workload.GetUID(), generation)
 		}
@@ -134,6 +141,17 @@ func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, l
 	generation, err := r.tenantActuator().Apply(ctx, liveTenant, c.Name, sizingChange(&d.plan, d.input.Now))
 	if err == nil {
 		r.writes.Record(t.Tenant.UID, generation)
+	}
+	return err
+}
+
+func (r *Reconciler) store(ctx context.Context, c *target.Component, p *model.Plan) error {
+	from, to := convert.Requirements(convert.ResourcesToAPI(p.From)), convert.Requirements(convert.ResourcesToAPI(p.To))
+	ns, err := c.Stored.Store(ctx, client.WithFieldOwner(r.Client, actuator.Owner), c.Container, from, to)
+	if apierrors.IsForbidden(err) {
+		return fmt.Errorf("%w; bind the ClusterRole metapilot:cluster-scaler-pods to the cluster-scaler in this namespace", err)
+	} else if err == nil {
+		r.writes.RecordStored(c, ns)
 	}
 	return err
 }
@@ -164,15 +182,20 @@ func stateAfter(d *decision) model.Observed {
 	return state
 }
 
-// resizePods brings the pods of a plain workload to the size that the scaler gave its template, and boosts them. It
+// resizePods brings the pods of a plain workload to the size that the scaler gave it, and boosts them. It
 // also gives up the field ownership that earlier releases took.
 func (r *Reconciler) resizePods(
-	ctx context.Context, c *target.Component, state *model.Observed,
+	ctx context.Context, c *target.Component, state *model.Observed, disrupted *bool,
 ) (recheck time.Duration, err error) {
-	workloads, size := r.workloadActuator(), convert.ResourcesToAPI(state.Size)
-	if observe.SizedByScaler(state) {
-		workloads.Rescue = model.IsRescue(state.Carried.Source)
-		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, size, state.Carried.At)
+	workloads, size := r.workloadActuator(c), convert.ResourcesToAPI(state.Size)
+	want, sized := size, observe.SizedByScaler(state)
+	if c.Stored != nil { // The owner rolls out the other amounts.
+		stored, keys := c.Stored.Of(c.Container)
+		want, sized = convert.ResourcesToAPI(convert.SizeFromRequirements(&stored)), len(keys) > 0
+	}
+	if sized && c.ReportOnly == "" {
+		workloads.Rescue, workloads.Disrupted = model.IsRescue(state.Carried.Source), disrupted
+		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, want, state.Carried.At)
 	}
 	boosts := convert.BoostsToAPI(state.Boosts)
 	for _, pod := range c.Pods {
@@ -191,6 +214,6 @@ func (r *Reconciler) tenantActuator() actuator.Tenant {
 	return actuator.Tenant{Client: r.Client, Live: r.Live}
 }
 
-func (r *Reconciler) workloadActuator() actuator.Workload {
-	return actuator.Workload{Client: r.Client, Clock: r.Clock}
+func (r *Reconciler) workloadActuator(c *target.Component) actuator.Workload {
+	return actuator.Workload{Client: r.Client, Clock: r.Clock, PodsOnly: c.Stored != nil}
 }

@@ -126,4 +126,13 @@ func boostsPlainWorkloadInPlace(t *testing.T, s *slowWorld) {
 	if s.get(t, d); d.Generation != 2 || s.status(t, "busy", "busy").DeclaredCPU.String() != "100m" {
 		t.Errorf("the Deployment has generation %d, want only the rescue's change: %+v", d.Generation, s.status(t, "busy", "busy"))
 	}
+
+	s.meter.uses(pod, "120m", "200Mi")
+	awaitCPU("200m")
+	s.looks(t, pod, 2)
+	s.remove(t, object("ClusterScaler", "busy"))
+	eventually(t, func() string {
+		s.get(t, pod)
+		return differs("the size without a ClusterScaler", pod.Spec.Containers[0].Resources.Requests.Cpu().String(), "100m")
+	})
 }

@@ -68,7 +68,8 @@ func (r *Reconciler) decide(
 			return nil, err
 		}
 		if plan.NeedsFleetState(&d.input, &d.plan) {
-			if nodes, err = r.replanWithFleetState(ctx, d, t, nodes); err != nil {
+			nodes, err = r.replanWithFleetState(ctx, d, t, nodes)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -96,7 +97,8 @@ func (r *Reconciler) decideBoosts(
 	}
 	o := d.input
 	o.Size, o.Pods = sizes[i], slices.Clone(o.Pods)
-	if o.Admission, err = r.observer.Admission(ctx, observations, sizes, i); err != nil {
+	o.Admission, err = r.observer.Admission(ctx, observations, sizes, i)
+	if err != nil {
 		return err
 	}
 	d.boosts, err = r.lender.Lend(ctx, &o, d.observation.Component.Container, func() []model.Boost {
@@ -132,7 +134,8 @@ func (r *Reconciler) replanWithFleetState(
 	ctx context.Context, d *decision, t *target.Target, nodes []model.Node,
 ) (_ []model.Node, err error) {
 	if nodes == nil {
-		if nodes, err = r.observer.Nodes(ctx, t); err != nil {
+		nodes, err = r.observer.Nodes(ctx, t)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -196,7 +199,7 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 		if c.Workload == nil || !d.plan.Acts() || isRollback {
 			return nil
 		}
-		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
+		rejected, err := r.workloadActuator(c).Preflight(ctx, c.SizedWorkload(), c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
 		if err != nil { // quotas and LimitRanges are accounted for, and each pod deletion has its own check
 			ctrl.LoggerFrom(ctx).Error(err, "Admission dry run failed; applying the size without it", "component", c.Name)
 		}

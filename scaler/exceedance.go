@@ -3,17 +3,20 @@ package scaler
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
 // publishTargetExceedance passes the policy's target to the workload-recommender, through the component's profile.
-func (r *Reconciler) publishTargetExceedance(ctx context.Context, obs *observe.Observation) error {
-	// The containers of a workload share its profile, and the one that it is named after sets the target.
-	if obs.Profile == nil || obs.Profile.Spec.TargetRef.Name != obs.Component.Name ||
+func (r *Reconciler) publishTargetExceedance(ctx context.Context, t *target.Target, obs *observe.Observation) error {
+	// The containers of a workload share its profile, and the first one sets the target.
+	first := slices.IndexFunc(t.Components, func(c target.Component) bool { return c.WorkloadName == obs.Component.WorkloadName })
+	if obs.Profile == nil || t.Components[first].Name != obs.Component.Name ||
 		obs.Profile.Spec.PolicyTargetExceedance == obs.Policy.TargetExceedance {
 		return nil
 	}

@@ -18,10 +18,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/vpa"
 	"github.com/metapilot/metapilot/scaler/fleet"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
+	"github.com/metapilot/metapilot/scaler/internal/cleanup"
+	"github.com/metapilot/metapilot/scaler/internal/discovery"
 	"github.com/metapilot/metapilot/scaler/internal/enqueue"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
@@ -50,13 +53,17 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		return err
 	}
 
+	vpas, err := vpa.NewWatcher(m.GetConfig())
+	if err != nil {
+		return err
+	}
 	mapper := enqueue.NewMapper(r.Client, index, r.Clock)
 	resync := enqueue.NewResync(mapper, r.Sources)
 	profiles := observe.NewProfiles(r.Client, installed.WorkloadProfile)
 	sizes := sizemodel.New(r.Sizes, r.Client, index, profiles, r.Clock)
 	r.cpu = enqueue.NewCPULimiter(runtime.GOMAXPROCS(0))
 	r.writes = target.NewWrites(r.Clock)
-	r.targets = target.NewResolver(r.Client, index, r.writes, r.Clock, installed.ScalingPolicy)
+	r.targets = target.NewResolver(r.Client, index, r.writes, vpas, r.Clock, installed.ScalingPolicy)
 	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
 	r.observer.SizeInTemplate = r.SizeInTemplate
 	r.budgets = budget.NewTracker(r.Budget.policy())
@@ -64,7 +71,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.history = history.NewStore(r.Client, r.Clock, r.Records, resync.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)
 	r.reporter = telemetry.NewReporter(r.Recorder)
-	if r.lender, err = observe.NewLender(ctx, m.GetCache()); err != nil {
+	r.lender, err = observe.NewLender(ctx, m.GetCache())
+	if err != nil {
 		return err
 	}
 	scheduler, err := budget.NewScheduler(ctx, r.budgets, m.GetCache(), installed.ScalingPolicy, r.Clock, r.Recorder)
@@ -72,15 +80,16 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		return err
 	}
 
-	errs := []error{telemetry.AddIndex(ctx, m.GetFieldIndexer()), m.Add(sizes), m.Add(scheduler)}
+	errs := []error{telemetry.AddIndex(ctx, m.GetFieldIndexer()), m.Add(sizes), m.Add(scheduler), m.Add(vpas)}
 	listStorms := overload.New(r.Client, r.Live, r.Recorder, r.Clock, r.targets, r.history)
-	errs = append(errs, listStorms.SetupWithManager(m, mapper.ForTenant))
+	errs = append(errs, listStorms.SetupWithManager(m, mapper.ForTenant), cleanup.Setup(m, index, r.targets, vpas))
 	for _, s := range r.Sources {
 		start := func(ctx context.Context) error { return s.Start(ctx, resync.Trigger) }
 		errs = append(errs, m.Add(manager.RunnableFunc(start)))
 	}
 	if installed.ScalingPolicy {
-		errs = append(errs, policystatus.New(r.Client, index, r.Clock).SetupWithManager(m))
+		errs = append(errs, policystatus.New(r.Client, index, r.Clock).SetupWithManager(m),
+			discovery.New(r.Client, r.Recorder, installed.WorkloadProfile).SetupWithManager(m))
 	} else {
 		ctrl.Log.WithName("policies").Info("The ScalingPolicy CRD is not installed, so only ClusterScaler settings " +
 			"apply; install it and restart the cluster-scaler to use policies")
@@ -88,6 +97,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	gate := target.NewGate(r.Client)
 	b := watches(m, mapper, installed).
 		WatchesRawSource(resync.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).
+		WatchesRawSource(vpas.Source(mapper.ForWorkload)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
 	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
 }
@@ -104,8 +114,8 @@ func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) 
 		Watches(&v1alpha1.ClusterScaler{}, mapTo(mapper.ForCompetitor), when(specChanged)).
 		Watches(&v1alpha1.TenantCluster{}, mapTo(mapper.ForTenant)).
 		Watches(&corev1.Pod{}, mapper.Pods()).
-		Watches(&appsv1.Deployment{}, mapTo(mapper.ForWorkload)).
-		Watches(&appsv1.StatefulSet{}, mapTo(mapper.ForWorkload)).
+		Watches(&appsv1.Deployment{}, mapTo(mapper.ForNamed)).
+		Watches(&appsv1.StatefulSet{}, mapTo(mapper.ForNamed)).
 		Watches(&corev1.ResourceQuota{}, mapTo(mapper.ForNamespace), when(admission.Changed)).
 		Watches(&corev1.LimitRange{}, mapTo(mapper.ForNamespace), when(admission.Changed)).
 		Watches(&autoscalingv2.HorizontalPodAutoscaler{}, mapTo(mapper.ForWorkload), when(hpaChanged)).

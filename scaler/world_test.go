@@ -55,6 +55,7 @@ type world struct {
 	lag            *lag
 	stop           func()
 	sizeInTemplate bool
+	extraSource    func(ctrl.Manager) source.Source                              // nil for none
 	shard          *twoshards.Shard                                              // nil for no shards
 	also           func(ctrl.Manager, events.EventRecorder) events.EventRecorder // what else a scaler runs; nil for nothing
 }
@@ -145,6 +146,9 @@ func (w *world) start() {
 		Client: w.lag, Live: m.GetAPIReader(), Recorder: recorder, Clock: w.clock,
 		Sources: []source.Source{oom.Source{}, w.meter}, Budget: scaler.Budget{Moves: 5, Within: 10 * time.Minute}, Workers: 4, Records: 100_000,
 		SizeInTemplate: w.sizeInTemplate,
+	}
+	if w.extraSource != nil {
+		r.Sources = append(r.Sources, w.extraSource(m))
 	}
 	if r.Sizes, err = sizetable.Default(); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,10 @@ images:
   # Names of image pull Secrets in the release namespace.
   pullSecrets: []
 
+# Autoscale the control planes of another operator: install no master-operator, and let the cluster-scaler resize pods in
+# all namespaces, but not write workloads or read Secrets. See docs/guides/other-operators.md.
+autopilotOnly: false
+
 # Settings for the pods of all components.
 pods:
   # Name of a PriorityClass.

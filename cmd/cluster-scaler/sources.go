@@ -105,7 +105,9 @@ func (w *wiring) pressure() (source.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pressure.New(w.cluster.GetCache(), systemOOMs, clock.RealClock{}), nil
+	s := pressure.New(w.cluster.GetCache(), systemOOMs, clock.RealClock{})
+	s.Stops, err = pressure.ContainerStops(w.cluster.GetConfig())
+	return s, err
 }
 
 // kubelets are asked about throttling and memory reclaim.

@@ -147,6 +147,7 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 	t.Run("Prometheus", func(t *testing.T) { testPrometheus(t, run) })
 	t.Run("young tenant", func(t *testing.T) { testYoungTenant(t, run, env) })
 	t.Run("override during a rollout", func(t *testing.T) { testOverrideDuringRollout(t, run, c) })
+	t.Run("another operator's control plane", func(t *testing.T) { testOtherOperator(t, run, c) })
 }
 
 func testTables(t *testing.T, run runner) {

@@ -2,6 +2,7 @@
 package savings
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -15,7 +16,8 @@ import (
 )
 
 const (
-	remedy = "set savings.enabled=true in the metapilot chart, and remove any scaling or packing mode other than Auto"
+	remedy          = "set savings.enabled=true in the metapilot chart, and remove any scaling or packing mode other than Auto"
+	workloadsRemedy = "set mode.up and mode.down to Auto in the ScalingPolicy, and turn off any VerticalPodAutoscaler for them"
 	// minNodes keeps the three members of an etcd apart.
 	minNodes = 3
 )
@@ -50,16 +52,18 @@ type Fleet struct {
 	unused                 Sum
 	requested, allocatable amounts
 	nodes                  int
+	hasTenants             bool // among the components in unused
 }
 
 type amounts struct{ milliCPU, memory, pods int64 }
 
-// AddScaler counts the running components of a tenant. It ignores plain workloads, which are never packed.
+// AddScaler counts the running components of a control plane. It ignores workloads that are sized in their template.
 func (f *Fleet) AddScaler(cs *v1alpha1.ClusterScaler) {
+	counted := map[string]bool{} // workloads, whose containers share pods
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		pods := int64(c.Replicas)
-		if len(cs.Spec.Workloads) > 0 || c.Hibernated || pods == 0 {
+		if len(cs.Spec.Workloads) > 0 && c.Declared == nil || c.Hibernated || pods == 0 {
 			continue
 		}
 		if cpu := c.Size.Requests.CPU; cpu != nil {
@@ -68,13 +72,21 @@ func (f *Fleet) AddScaler(cs *v1alpha1.ClusterScaler) {
 		if memory := c.Size.Requests.Memory; memory != nil {
 			f.requested.memory += pods * memory.Value()
 		}
-		if aux, _ := auxiliary.Parse(c.Name); !aux.Sidecar {
+		if workload := cmp.Or(cs.Spec.WorkloadComponent(c.Name).Workload, auxiliary.WorkloadOf(c.Name)); !counted[workload] {
+			counted[workload] = true
 			f.requested.pods += pods
 		}
-		if cs.Status.Mode != (v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}) || !c.Packed {
+		if !isSaving(cs, c) {
 			f.unused.Add(c, pods)
+			f.hasTenants = f.hasTenants || c.Declared == nil
 		}
 	}
+}
+
+// isSaving reports whether scale-down is on, and for a tenant also packing.
+func isSaving(cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent) bool {
+	auto := cs.Status.Mode == v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}
+	return auto && c.ReportOnly == "" && (c.Packed || c.Declared != nil)
 }
 
 // AddNodes counts the schedulable nodes. Without any, the report has no number of nodes.
@@ -108,6 +120,9 @@ func (f *Fleet) Report() *v1alpha1.ReportUnusedSavings {
 	}
 	r := &v1alpha1.ReportUnusedSavings{Components: u.components, Measured: u.measured, Remedy: remedy}
 	r.Message = "scale-down or packing is off for " + render.Count(u.components, "component")
+	if !f.hasTenants {
+		r.Message, r.Remedy = "scale-down is off for "+render.Count(u.components, "component"), workloadsRemedy
+	}
 	if u.measured == 0 {
 		r.Message += "; the cost is not known yet, because none has enough usage history"
 		return r

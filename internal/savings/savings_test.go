@@ -17,10 +17,15 @@ func TestFleetReport(t *testing.T) {
 		known = young + ", leastRequests: {cpu: 1, memory: 3Gi}"
 	)
 	for name, c := range map[string]struct{ status, node, want string }{
-		"on":              {"mode: {up: Auto, down: Auto}, components: [{packed: true, " + known + "}]", "", ""},
-		"hibernated":      {"components: [{hibernated: true, " + known + "}]", "", ""},
-		"not packed":      {"mode: {up: Auto, down: Auto}, components: [{" + known + "}]", "", "costs 30.0 cores and 10.0 GiB"},
-		"dry run":         {"components: [{packed: true, " + known + "}]", "", "costs 30.0 cores and 10.0 GiB"},
+		"on":                     {"mode: {up: Auto, down: Auto}, components: [{packed: true, " + known + "}]", "", ""},
+		"hibernated":             {"components: [{hibernated: true, " + known + "}]", "", ""},
+		"not packed":             {"mode: {up: Auto, down: Auto}, components: [{" + known + "}]", "", "costs 30.0 cores and 10.0 GiB"},
+		"dry run":                {"components: [{packed: true, " + known + "}]", "", "costs 30.0 cores and 10.0 GiB"},
+		"another operator's, on": {"mode: {up: Auto, down: Auto}, components: [{declared: {}, " + known + "}]", "", ""},
+		"another operator's, beside a VPA": {
+			"mode: {up: Auto, down: Auto}, components: [{declared: {}, reportOnly: a VPA, " + known + "}]", "",
+			"scale-down is off for 1 component, which costs 30.0 cores and 10.0 GiB",
+		},
 		"no history":      {"components: [{" + young + "}]", "", "not known yet, because none has enough usage history"},
 		"partly known":    {"components: [{" + young + "}, {" + known + "}]", "", "10.0 GiB; the cost of 1 of them is not known yet"},
 		"CPU binds":       {"components: [{" + known + "}]", "cpu: 4, memory: 64Gi, pods: 110", "about 7 nodes"},
@@ -32,6 +37,9 @@ func TestFleetReport(t *testing.T) {
 			var cs v1alpha1.ClusterScaler
 			if err := yaml.UnmarshalStrict([]byte("{"+c.status+"}"), &cs.Status); err != nil {
 				t.Fatal(err)
+			}
+			if cs.Status.Components[0].Declared != nil {
+				cs.Spec.Workloads = []v1alpha1.WorkloadRef{{Name: "etcd"}}
 			}
 			fleet.AddScaler(&cs)
 			if c.node != "" {

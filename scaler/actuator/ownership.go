@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/podresize"
 )
 
 // ReleaseContainers gives up the containers that an earlier release owns through its field managers
@@ -43,7 +45,7 @@ func (a Workload) ReleaseContainers(ctx context.Context, live client.Reader, cac
 		return err
 	}
 	if err := a.Client.Patch(ctx, workload, client.RawPatch(types.MergePatchType, raw), client.FieldOwner(Owner)); err != nil {
-		return fmt.Errorf("releasing the containers of %s %s: %w", kindOf(cached), client.ObjectKeyFromObject(cached), err)
+		return fmt.Errorf("releasing the containers of %s %s: %w", podresize.Kind(cached), client.ObjectKeyFromObject(cached), err)
 	}
 	return nil
 }

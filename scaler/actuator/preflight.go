@@ -26,17 +26,23 @@ type Refusal struct {
 func (a Workload) Preflight(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources,
 ) (*Refusal, error) {
-	kind, want := kindOf(workload), Requirements(size)
+	kind, want := podresize.Kind(workload), Requirements(size)
+	if a.PodsOnly {
+		return a.preflightPod(ctx, pods, podresize.Replacement{Owner: workload, Container: container, Size: want})
+	}
 	written, err := a.patch(ctx, workload, container, size, client.DryRunAll)
 	if why := refusal(err); why != "" {
 		return &Refusal{Message: fmt.Sprintf("admission rejected the new size in the %s: %s", kind, why)}, nil
 	} else if err != nil {
 		return nil, err
 	}
-	if c := podresize.Container(&corev1.Pod{Spec: Template(written).Spec}, container); c != nil && !podresize.Matches(c.Resources, want) {
+	if c := podresize.TemplateContainer(written, container); c != nil && !podresize.Matches(c.Resources, want) {
 		return rewritten(kind, c.Resources), nil
 	}
-	next := podresize.Replacement{Owner: written, Container: container, Size: want}
+	return a.preflightPod(ctx, pods, podresize.Replacement{Owner: written, Container: container, Size: want})
+}
+
+func (a Workload) preflightPod(ctx context.Context, pods []*corev1.Pod, next podresize.Replacement) (*Refusal, error) {
 	why, err := podresize.CheckSize(ctx, a.Client, pods, 1, next)
 	if why != "" {
 		return &Refusal{Message: "admission would reject a pod of the new size: " + why}, nil
@@ -45,7 +51,7 @@ func (a Workload) Preflight(
 	}
 	// Other requests are harmless, and some platforms set them in every pod. A lower memory limit defeats a rescue.
 	admitted, err := podresize.AdmittedSize(ctx, a.Client, next)
-	if admitted != nil && admitted.Limits.Memory().Cmp(*want.Limits.Memory()) < 0 {
+	if admitted != nil && admitted.Limits.Memory().Cmp(*next.Size.Limits.Memory()) < 0 {
 		return rewritten("pod", *admitted), nil
 	}
 	return nil, err

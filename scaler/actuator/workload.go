@@ -1,6 +1,7 @@
 package actuator
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,6 +32,10 @@ type Workload struct {
 	Rescue bool
 	// BoostedFrom is the template's CPU request while Resize gives the pods a larger one. No pod is replaced for that.
 	BoostedFrom *resource.Quantity
+	// PodsOnly is set if admission gives new pods their size, and the template has another one.
+	PodsOnly bool
+	// Disrupted, if set, is shared by the containers of a workload, so that only one of them has a pod deleted.
+	Disrupted *bool
 }
 
 // Apply writes the size into the template and returns the generation that has it. The workload's controller replaces
@@ -44,7 +49,7 @@ func (a Workload) Apply(ctx context.Context, workload client.Object, container s
 		err = fmt.Errorf("%w; bind the ClusterRole metapilot:cluster-scaler-workloads to the cluster-scaler in this namespace", err)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("writing the size of %s %s: %w", kindOf(workload), client.ObjectKeyFromObject(workload), err)
+		return 0, fmt.Errorf("writing the size of %s %s: %w", podresize.Kind(workload), client.ObjectKeyFromObject(workload), err)
 	}
 	return written.GetGeneration(), nil
 }
@@ -77,13 +82,16 @@ func (a Workload) Settle(ctx context.Context, workload client.Object, container 
 	return err
 }
 
-// Resize gives pods the size that their template has had since the given time: in place where that works, and otherwise
+// Resize gives pods the size that new ones have been getting since the given time: in place where that works, and otherwise
 // by deleting them, one at a time, never a member that the others need, and only if the replacement is admitted. It
 // returns when to call it again; zero if only a change of a pod matters.
 func (a Workload) Resize(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources, since time.Time,
 ) (again time.Duration, problem error) {
-	next := podresize.Replacement{Owner: workload, Container: container, Size: Requirements(size), Since: since, KeepGracePeriod: !a.Rescue}
+	next := podresize.Replacement{
+		Owner: workload, Container: container, Size: Requirements(size), Since: since,
+		KeepGracePeriod: !a.Rescue, SizedByAdmission: a.PodsOnly,
+	}
 	if a.BoostedFrom != nil {
 		next.Size.Requests[corev1.ResourceCPU] = *a.BoostedFrom
 	}
@@ -102,10 +110,10 @@ func (a Workload) Resize(
 	for range Replicas(workload) - len(members) {
 		members = append(members, disruption.Member{Ending: true}) // until its pod is there
 	}
-	restart := disruption.Next(members).Restart
-	if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.Name == restart }); i >= 0 {
-		_, err := podresize.Replace(ctx, a.Client, pods[i], next, now)
-		problem = errors.Join(problem, err)
+	restart, disrupted := disruption.Next(members).Restart, cmp.Or(a.Disrupted, new(false))
+	if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.Name == restart }); i >= 0 && !*disrupted {
+		deleted, err := podresize.Replace(ctx, a.Client, pods[i], next, now)
+		*disrupted, problem = deleted, errors.Join(problem, err)
 	}
 	return again, problem
 }
@@ -117,13 +125,6 @@ func benefits(pod *corev1.Pod, next podresize.Replacement, now time.Time) bool {
 
 // Template returns the pod template of a Deployment or StatefulSet.
 func Template(workload client.Object) *corev1.PodTemplateSpec { return podresize.Template(workload) }
-
-func kindOf(workload client.Object) string {
-	if _, ok := workload.(*appsv1.StatefulSet); ok {
-		return "StatefulSet"
-	}
-	return "Deployment"
-}
 
 // reference returns an empty object of the workload's kind and name.
 func reference(workload client.Object) client.Object {

@@ -2,6 +2,7 @@ package estimator
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
@@ -17,6 +18,8 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 	switch {
 	case len(kills) == 0 && !p.OOM:
 		return abstain(model.Memory, disabled("sources.oom"))
+	case p.OOM && o.Size.Limits.Memory == 0 && len(o.Kills) > 0:
+		return unlimited(o, p)
 	case killedByNode(o) && newest(kills, o.Size.Limits.Memory) < 0:
 		return abstain(model.Memory, "the node ran out of memory, so a larger limit would not help")
 	case len(kills) == 0:
@@ -42,6 +45,25 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 		Says: fmt.Sprintf("%s %s (escalation step %d): scaling to %d%% of %s",
 			last.Pod, last.Describe(), level, factor, model.Short(model.Memory, base)),
 	}
+}
+
+// unlimited raises the request of a container without a limit. It is killed when its node runs out of memory, and the
+// kernel first chooses those that exceed their request most. The factor does not escalate, because a request reserves
+// memory on the node.
+func unlimited(o *model.Observed, p *model.Policy) model.Proposal {
+	for _, k := range slices.Backward(o.Kills) {
+		handled := k.Request < o.Size.Requests.Memory || model.IsRescue(o.Carried.Source) && k.At.Before(o.Carried.At)
+		if handled || k.Limit > 0 || k.Cause == model.Evicted || o.Now.Sub(k.At) > p.RepeatWithin {
+			continue
+		}
+		base := max(k.Request, k.Used, peak(o.Pods, model.Memory), o.Profile.Memory.Target, model.Least.Memory)
+		return model.Proposal{
+			Resource: model.Memory, Value: base / 100 * p.Factors[0], Proven: base, Urgent: true,
+			Source: model.OOMSource, Signal: k.At, Pod: k.Pod,
+			Says: fmt.Sprintf("%s %s: raising the request to %d%% of %s", k.Pod, k.Describe(), p.Factors[0], model.Short(model.Memory, base)),
+		}
+	}
+	return abstain(model.Memory, "the container has no memory limit, and no recent OOM kill at its current request")
 }
 
 // newest is where the last kill at the decided limit or above it is; negative if there is none.

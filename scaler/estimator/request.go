@@ -44,12 +44,16 @@ func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
 		return model.Amounts{}
 	}
 	onPackedNodes := *o
-	onPackedNodes.Packed = true
+	onPackedNodes.Packed = o.Packed || !o.PodsOnly
 	least := func(r model.Resource) int64 {
 		if s := Shrinks(&onPackedNodes, p, r); s.Needs*100 < o.Size.Steered(r)*s.Below {
 			return s.Worth
 		}
 		return o.Size.Requests.Of(r)
 	}
-	return model.Amounts{CPU: max(least(model.CPU), p.Min.CPU, o.Override.Of(model.CPU)), Memory: least(model.MemoryRequest)}
+	memory := least(model.MemoryRequest)
+	if o.Size.Limits.Memory == 0 {
+		memory = max(least(model.Memory), p.Min.Memory, o.Override.Of(model.Memory))
+	}
+	return model.Amounts{CPU: max(least(model.CPU), p.Min.CPU, o.Override.Of(model.CPU)), Memory: memory}
 }

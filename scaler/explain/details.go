@@ -75,10 +75,16 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full by heldField.
 		status = ""
 	}
+	var template string
+	if c.Declared != nil {
+		template = FormatSize(*c.Declared) + " (set by the workload's owner; only pods are resized)"
+	}
 	fields := []render.Field{
 		field("Size", FormatSize(c.Size)),
+		field("Template", template),
 		field("Boost", e.formatBoosts(c)),
 		field("Mode", mode),
+		field("Report only", c.ReportOnly),
 		field("Override", FormatOverride(FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
 		field("Resizing", c.Waits),
@@ -128,6 +134,10 @@ func (e *Explanation) Mode(component string) v1alpha1.ScalingMode {
 		case v.Field == "mode.down":
 			mode.Down = v1alpha1.ModeType(v.Value)
 		}
+	}
+	reportOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == component && c.ReportOnly != "" }
+	if mode.Up == v1alpha1.ModeAuto && slices.ContainsFunc(e.Scaler.Status.Components, reportOnly) {
+		mode.Up = v1alpha1.ModeDryRun
 	}
 	return mode
 }
@@ -256,9 +266,9 @@ func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
 
 func (e *Explanation) killField(k *v1alpha1.OOMKill) render.Field {
 	age := FormatAge(k.Time.Time, e.Now)
-	if k.Cause == "" {
+	if k.Cause == "" && k.Limit > 0 && !k.Unlabeled {
 		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s (its memory limit)", age, k.Pod, model.Short(model.Memory, k.Limit)))
 	}
-	kill := model.Kill{Limit: k.Limit, Cause: model.KillCause(k.Cause), Used: k.Used}
+	kill := convert.KillFromAPI(*k)
 	return field("Out of memory", fmt.Sprintf("%s ago, %s %s", age, k.Pod, kill.Describe()))
 }

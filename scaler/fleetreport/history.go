@@ -76,7 +76,9 @@ func (r Reader) Histories(
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		all = append(all, report.History{
-			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name, Container: target.PartOf(&cs, c.Name).Container, Size: plan.SizeOf(c.Size), Records: records[c.Name],
+			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name,
+			Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(&cs, c.Name).Container,
+			Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
 	if m != nil && len(all) > 0 && home != "" {

@@ -105,7 +105,7 @@ func (p Prometheus) Used(ctx context.Context, home string, from, to time.Time, s
 	for ; from.Before(to); from = from.Add(mostPoints * step) {
 		part := make([]report.History, len(all))
 		for i := range all {
-			part[i] = report.History{Component: all[i].Component, Container: all[i].Container}
+			part[i] = report.History{Component: all[i].Component, Workload: all[i].Workload, Container: all[i].Container}
 		}
 		end := timeutil.Earlier(from.Add(mostPoints*step), to)
 		err := p.measure(ctx, questions(home, step)[:2], queryRange{Start: from.Add(step), End: end, Step: step}, part)
@@ -195,8 +195,8 @@ func owner(all []report.History, pod, container string) int {
 	best := -1
 	for i := range all {
 		h := &all[i]
-		suffix, named := strings.CutPrefix(pod, h.Component+"-")
-		if !named && h.Container == h.Component { // A sidecar's pods are named after kube-apiserver.
+		suffix, named := strings.CutPrefix(pod, cmp.Or(h.Workload, h.Component)+"-")
+		if !named && h.Workload == "" && h.Container == h.Component { // A sidecar's pods are named after kube-apiserver.
 			suffix, named = strings.CutPrefix(pod, auxiliary.WorkloadOf(h.Component)+"-")
 		}
 		fits := named && podSuffix.MatchString(suffix) && (h.Container == "" || h.Container == container)

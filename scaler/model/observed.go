@@ -14,6 +14,7 @@ type Observed struct {
 	Target     string // identifies what the component belongs to
 	Quorum     bool   // its pods are members of a quorum
 	Replaced   bool   // writing its size replaces its pods
+	PodsOnly   bool   // another operator owns its pod template, whose size is Initial
 	Resizable  bool   // although Replaced, its running pods can get a CPU boost that is not written
 	Replicas   int    // how many pods it should have; 0 if that is not known
 	Asked      int    // how many the user asks for at least, where their number is decided
@@ -260,6 +261,8 @@ type Kill struct {
 	Limit     int64 // bytes at which it was killed
 	Cause     KillCause
 	Used      int64 // bytes that it was last seen to use, where Cause rests on that
+	Request   int64 // bytes that it requested, if it had no limit
+	Unlabeled bool  // the runtime reported only exit code 137
 }
 
 // Node is where pods may run.

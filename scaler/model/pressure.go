@@ -21,14 +21,21 @@ func (k *Kill) AtLimit() bool { return k.Cause == "" || k.Cause == ExitAtLimit }
 
 // Describe says what happened, to follow the pod's name in a sentence.
 func (k *Kill) Describe() string {
+	const unexplained = " (exit code 137 that no probe, eviction or deletion explains)"
 	limit, used := Short(Memory, k.Limit), Short(Memory, k.Used)
-	switch k.Cause {
-	case ExitAtLimit:
+	switch {
+	case k.Cause == ExitAtLimit:
 		return "was terminated while using " + used + " of its " + limit + " limit"
-	case Evicted:
+	case k.Cause == Evicted:
 		return "was evicted for node memory pressure while using " + used
-	case NodeOOM:
+	case k.Unlabeled && k.Limit == 0:
+		return "was killed without a memory limit" + unexplained
+	case k.Limit == 0:
+		return "was OOM-killed without a memory limit"
+	case k.Cause == NodeOOM:
 		return "was OOM-killed below its " + limit + " limit because its node ran out of memory"
+	case k.Unlabeled:
+		return "was killed at " + limit + unexplained
 	}
 	return "was OOM-killed at " + limit
 }

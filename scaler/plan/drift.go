@@ -23,7 +23,7 @@ func restore(o *model.Observed) *draft {
 func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && grows(o, &p, model.Memory) })
 	before := &o.Carried.To
-	if i < 0 || o.Yields.IsZero() || before.Limits.Memory <= proposals[i].Value {
+	if i < 0 || o.Yields.IsZero() || o.Size.Limits.Memory == 0 || before.Limits.Memory <= proposals[i].Value {
 		return nil
 	}
 	again := proposals[i]
@@ -41,6 +41,10 @@ func (d *draft) yield() model.Verdict {
 		if until = o.Drift.Backoff; !o.Now.Before(until) {
 			return passed
 		}
+	}
+	if o.PodsOnly {
+		return model.Verdict{Held: true, Until: until, Says: "the workload's owner changed the size, which is kept for an hour " +
+			"unless the container runs out of memory"}
 	}
 	return model.Verdict{Held: true, Until: until, Says: o.Foreign + " overwrote the size set by the ClusterScaler; " +
 		"remove the container's resources from the manifest that " + o.Foreign + " applies to restore the autoscaled size"}

@@ -12,6 +12,9 @@ func guardStep(d *draft) model.Verdict {
 		return passed
 	}
 	from, wanted := d.o.Size.Steered(d.resource), d.value
+	if from == 0 { // a first request
+		return passed
+	}
 	switch d.decision {
 	case model.Up:
 		d.value = min(d.value, round(d.resource, from*d.step/100))

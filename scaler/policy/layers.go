@@ -72,10 +72,11 @@ func (l *Layers) voices(component string) []voice {
 	return special(all, nil, spec.Components, l.entryName(spec.Components, component))
 }
 
-// entryName lets a tenant's dedicated etcd use the entry for etcd, in a list that has none for it.
+// entryName lets a dedicated etcd use the entry for etcd, in a list that has none for it.
 func (l *Layers) entryName(named []v1alpha1.NamedComponentPolicy, component string) string {
 	resource, _ := v1alpha1.EtcdComponent(component)
-	if resource == "" || len(l.cs.Spec.Workloads) > 0 ||
+	withoutRole := func(w v1alpha1.WorkloadRef) bool { return w.Name == component && w.Containers == nil }
+	if resource == "" || slices.ContainsFunc(l.cs.Spec.Workloads, withoutRole) ||
 		slices.ContainsFunc(named, func(c v1alpha1.NamedComponentPolicy) bool { return c.Name == component }) {
 		return component
 	}

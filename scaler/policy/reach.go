@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,6 +20,11 @@ func Reaches(p *v1alpha1.ScalingPolicy, cs *v1alpha1.ClusterScaler) bool {
 func Unheard(p *v1alpha1.ScalingPolicy) (reason, says string) {
 	if _, err := metav1.LabelSelectorAsSelector(p.Spec.Selector); err != nil {
 		return "BadSelector", fmt.Sprintf("spec.selector is invalid, so the policy matches nothing: %v", err)
+	}
+	for i, w := range cmp.Or(p.Spec.Discovery, &v1alpha1.Discovery{}).Workloads {
+		if _, err := metav1.LabelSelectorAsSelector(&w.Selector); err != nil {
+			return "BadSelector", fmt.Sprintf("spec.discovery.workloads[%d].selector is invalid, so discovery is suspended: %v", i, err)
+		}
 	}
 	if p.Spec.Fleet != nil && (p.Namespace != v1alpha1.SystemNamespace || p.Spec.Selector != nil) {
 		return "FleetNotHeard", "spec.fleet is ignored here; move it to a ScalingPolicy without a selector in namespace " +

@@ -51,8 +51,8 @@ func with(have map[string]bool, cs *v1alpha1.ClusterScaler, components []string)
 	if have == nil {
 		have = map[string]bool{}
 	}
-	for i := range cs.Spec.Workloads {
-		have[cs.Spec.Workloads[i].Name] = true
+	for _, c := range cs.Spec.WorkloadComponents() {
+		have[c.Name] = true
 	}
 	if len(cs.Spec.Workloads) == 0 {
 		for _, name := range components {

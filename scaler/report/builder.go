@@ -226,6 +226,8 @@ func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 		p.each(func(l *line) { l.failed++ })
 	case s.Decision == v1alpha1.DecisionHold:
 		b.hold(guardOf(r)).written++
+	case s.DryRun && model.IsRescue(s.Source):
+		p.each(func(l *line) { l.dryRunRescues++ })
 	case s.DryRun, r.Status.Phase == "", r.Status.Phase == v1alpha1.PhaseDecided: // not done, or not yet
 	default:
 		b.done(p, r)

@@ -29,6 +29,10 @@ func fleetDocument(r *v1alpha1.FleetReport) *render.Document {
 		d.Fields, d.Tables = append(d.Fields, nodeCosts(s.NodeGroups)...), append(d.Tables, nodeUsageTables(s.NodeGroups)...)
 		d.Fields = append(d.Fields, packingFields(s.NodeGroups)...)
 	}
+	if n := s.Total.DryRunRescues; n > 0 {
+		rescues := render.Count(n, "emergency scale-up") + " would have been applied with mode.up Auto"
+		d.Fields = append(d.Fields, render.Field{Name: "Rescues", Value: rescues})
+	}
 	if u := s.UnusedSavings; u != nil {
 		d.Fields = append(d.Fields, render.Field{Name: "Savings", Value: u.Message + "; " + u.Remedy})
 	}

@@ -15,6 +15,7 @@ import (
 // History is what is known of one component over the time of a report.
 type History struct {
 	Namespace, Tenant, Scaler, Component string
+	Workload                             string     // that its pods are named after; empty for the component
 	Container                            string     // that is scaled; empty if that is not known
 	Size                                 model.Size // now
 	Records                              []*v1alpha1.ScalingRecord

@@ -17,6 +17,7 @@ type line struct {
 	requested                                   model.Size
 	done, would, held                           change
 	regrets, escalated, degraded, failed, kills int
+	dryRunRescues                               int
 }
 
 func newLine(name string) *line { return &line{name: name, seen: map[*tenant]bool{}} }
@@ -33,6 +34,7 @@ func (l *line) api() v1alpha1.ReportLine {
 		Name: short(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.InAPI(l.requested),
 		Done: l.done.api(), Would: l.would.api(), Held: l.held.api(),
 		Regrets: int32(l.regrets), Escalated: int32(l.escalated), Degraded: int32(l.degraded), Failed: int32(l.failed), OOMKills: int32(l.kills),
+		DryRunRescues: int32(l.dryRunRescues),
 	}
 }
 

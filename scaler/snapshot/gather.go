@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -182,9 +183,9 @@ func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, c
 	asked := make([]report.History, len(cs.Status.Components))
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		asked[i] = report.History{Component: c.Name, Container: target.PartOf(cs, c.Name).Container}
+		asked[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(cs, c.Name).Container}
 		s.Components = append(s.Components, componentOf(h, cs, c, in.past[pastKey{cs.Name, c.Name, c.TargetUID}]))
-		s.Components[i].Initial = in.initial[componentKey{s.Tenant, c.Name}]
+		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), in.initial[componentKey{s.Tenant, c.Name}])
 	}
 	if g.Usage != nil && at.namespace != "" && len(asked) > 0 {
 		err := g.Usage.Used(ctx, at.namespace, h.From, h.To, h.Step(), asked)

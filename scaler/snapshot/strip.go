@@ -20,6 +20,7 @@ func scalerOf(cs *v1alpha1.ClusterScaler) *Scaler {
 func policyOf(p *v1alpha1.ScalingPolicy) Policy {
 	one := Policy{Namespace: p.Namespace, Name: p.Name, Spec: *p.Spec.DeepCopy()}
 	silence(one.Spec.Pause)
+	one.Spec.Discovery = nil // the snapshot has the ClusterScalers that it created
 	for i := range one.Spec.Freezes {
 		one.Spec.Freezes[i].Reason = paused
 	}

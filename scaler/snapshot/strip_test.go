@@ -75,6 +75,7 @@ func TestOnlyNamesAndWordsOfOursAreInASnapshot(t *testing.T) {
 	}{
 		{scalerOf(&cs), slices.Concat(windows, modes, []string{
 			"ObjectMeta.Labels", "ObjectMeta.Name", "ObjectMeta.Namespace", "Spec.TenantCluster.Name", "Spec.Workloads.Container", "Spec.Workloads.Kind", "Spec.Workloads.Name",
+			"Spec.Workloads.Containers.Name", "Spec.Workloads.Containers.Role",
 		})},
 		{policyOf(&p), slices.Concat(windows, modes, []string{
 			"ObjectMeta.Name", "ObjectMeta.Namespace", "Spec.Fleet.GroupBy", "Spec.Fleet.Groups.Name", "Spec.Freezes.Schedule", "Spec.Freezes.TimeZone",

@@ -67,3 +67,12 @@ func Started(pod *corev1.Pod, container string) time.Time {
 	}
 	return pod.CreationTimestamp.Time
 }
+
+// OOMKill describes the end of a container for lack of memory.
+func OOMKill(pod *corev1.Pod, container string, k podresize.Kill) model.Kill {
+	kill := model.Kill{Pod: pod.Name, Container: k.Container, At: k.At, Limit: k.Limit}
+	if c := podresize.Container(pod, container); c != nil && k.Limit == 0 {
+		kill.Request = c.Resources.Requests.Memory().Value()
+	}
+	return kill
+}

@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- if or .Values.monitoring.alerts .Values.monitoring.ruleConfigMap }}
 {{- $groups := list }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender

@@ -32,6 +32,7 @@ spec:
     resourceRules:
     - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [create], namespaces: ["*"]}
     - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, patch], namespaces: ["*"]}
+    - {apiGroups: [""], resources: [namespaces], verbs: [patch], namespaces: ["*"]}
     - {apiGroups: [""], resources: [pods, pods/resize], verbs: [create, patch, delete], namespaces: ["*"]}
   # The master-operator tries the size in a dry run, stores it on the namespace, and resizes or replaces the pods.
   - subjects:

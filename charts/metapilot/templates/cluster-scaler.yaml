@@ -23,44 +23,54 @@ metadata:
   name: metapilot:cluster-scaler
   {{- include "metapilot.labels" $program | nindent 2 }}
 rules:
-- {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch]}
+# The writes are for spec.discovery of ScalingPolicies.
+- {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/status, scalingrecords/status, scalingpolicies/status], verbs: [get, update, patch]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/finalizers], verbs: [update]}
 - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [get, list, watch, create, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles, scalingpolicies], verbs: [get, list, watch]}
-# For the target exceedance of a policy.
-- {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [patch]}
+# For the target exceedance of a policy, and for discovered workloads.
+- {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [create, patch]}
 # For FleetReports.
 - {apiGroups: [metapilot.io], resources: [nodegroups], verbs: [list]}
-- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch{{ if not $.Values.autopilotOnly }}, patch{{ end }}]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
-- {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [list, watch]}
+- {apiGroups: [""], resources: [namespaces, resourcequotas, limitranges], verbs: [list, watch]}
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
+- {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods, nodes], verbs: [get, list]}
+{{- if not $.Values.autopilotOnly }}
 # Only the client certificates for probing tenants and scraping their API servers.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
-# SystemOOM events distinguish a node-wide OOM kill from one at a container's limit.
+{{- end }}
+# Events distinguish an OOM kill at a container's limit from a node-wide one, and from a kill after a failed probe.
 - {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 {{- include "metapilot.binding" $program }}
+{{- range $role, $everywhere := dict "cluster-scaler-workloads" .workloads "cluster-scaler-pods" $.Values.autopilotOnly }}
 ---
 # Needed only for plain workloads; the master-operator resizes tenant pods. A RoleBinding grants it in one namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: metapilot:cluster-scaler-workloads
+  name: metapilot:{{ $role }}
   {{- include "metapilot.labels" $program | nindent 2 }}
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
+# For the sizes of new pods. An admission policy denies every other change.
+- {apiGroups: [""], resources: [namespaces], verbs: [patch]}
+{{- if eq $role "cluster-scaler-workloads" }}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [patch]}
-{{- if .workloads }}
+{{- end }}
+{{- if $everywhere }}
 ---
-{{- include "metapilot.binding" (merge (dict "name" "cluster-scaler-workloads" "account" "cluster-scaler") $program) }}
+{{- include "metapilot.binding" (merge (dict "name" $role "account" "cluster-scaler") $program) }}
+{{- end }}
 {{- end }}
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.

@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- if .Values.monitoring.dashboards }}
 {{- with .Values.monitoring.queryURL }}
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- with .Values.masterOperator }}
 {{- if .enabled }}
 {{- $args := list (printf "--image-repository=%s" .tenantImages.repository) (printf "--sizing-policy=%s" (include "metapilot.sizing" $)) }}

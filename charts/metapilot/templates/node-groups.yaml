@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- if .Values.masterOperator.enabled }}
 {{- $program := dict "root" . "name" "master-operator" }}
 # Below every ordinary pod, but not below the -10 under which cluster-autoscaler adds no node.

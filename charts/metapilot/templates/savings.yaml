@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- if and .Values.savings.enabled .Values.clusterScaler.enabled }}
 # The weakest policy there can be, so that a mode set anywhere else wins. Only this namespace reaches the whole fleet.
 apiVersion: metapilot.io/v1alpha1

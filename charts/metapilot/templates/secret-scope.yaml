@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- /* "true" if the master-operator may access Secrets only in fleet and tenant namespaces. */}}
 {{- define "metapilot.narrowed" -}}
 {{- if or .Values.masterOperator.fleetNamespaces .Values.masterOperator.labeledFleetNamespaces }}true{{ end -}}

@@ -1,3 +1,4 @@
+{{- include "metapilot.autopilotOnly" . }}
 {{- /*
 "true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator and
 the cluster-scaler get the result as a flag.

@@ -95,9 +95,9 @@ func (t *target) owns(pod *corev1.Pod) bool {
 	if pod.Namespace != t.scaler.Namespace {
 		return false
 	}
-	owner := metav1.GetControllerOfNoCopy(pod)
-	return owner != nil && (owner.Kind == "StatefulSet" && owner.Name == t.component.Name ||
-		owner.Kind == "ReplicaSet" && owner.Name == t.component.Name+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+	owner, workload := metav1.GetControllerOfNoCopy(pod), t.scaler.Spec.WorkloadComponent(t.component.Name).Workload
+	return owner != nil && (owner.Kind == "StatefulSet" && owner.Name == workload ||
+		owner.Kind == "ReplicaSet" && owner.Name == workload+"-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
 }
 
 // blocked reports whether the scaler would grow the component now if its nodes had the capacity.

@@ -72,7 +72,7 @@ func Setup(ctx context.Context, m ctrl.Manager, installed Installed) (toolscache
 		return nil, err
 	}
 	kinds := []client.Object{
-		&corev1.Node{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}, &v1alpha1.TenantCluster{},
+		&corev1.Node{}, &corev1.Namespace{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}, &v1alpha1.TenantCluster{},
 		&corev1.ResourceQuota{}, &corev1.LimitRange{}, &autoscalingv2.HorizontalPodAutoscaler{},
 	}
 	if installed.WorkloadProfile {

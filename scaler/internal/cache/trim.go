@@ -2,6 +2,7 @@ package cache
 
 import (
 	"bytes"
+	"maps"
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -11,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
@@ -33,6 +35,8 @@ func Trim(obj any) (any, error) {
 		return admission.Trim(o)
 	case *autoscalingv2.HorizontalPodAutoscaler:
 		return hpa.Trim(o)
+	case *corev1.Namespace:
+		maps.DeleteFunc(o.Annotations, func(key, _ string) bool { return !podresize.IsStoredSize(key) })
 	case *v1alpha1.WorkloadProfile:
 		trimProfile(o)
 	case *v1alpha1.ScalingRecord:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -42,10 +43,21 @@ func (m *Mapper) ForTenant(_ context.Context, o client.Object) []reconcile.Reque
 	return requestsFor(m.index.ForTenant(client.ObjectKeyFromObject(o)))
 }
 
-// ForWorkload maps an object to all ClusterScalers of plain workloads in its namespace. There are too few of them to be
-// worth narrowing down.
+// ForWorkload maps an object to all ClusterScalers of plain workloads in its namespace.
 func (m *Mapper) ForWorkload(_ context.Context, o client.Object) []reconcile.Request {
 	return requestsFor(m.index.ForWorkloads(o.GetNamespace()))
+}
+
+// ForNamed is ForWorkload for a workload, and for its pods and profile, which are named after it. It skips the discovered
+// ClusterScalers of other workloads, because one namespace may have hundreds.
+func (m *Mapper) ForNamed(_ context.Context, o client.Object) []reconcile.Request {
+	const keptLength = 58 // of the prefix of a generated name
+	named := func(w v1alpha1.WorkloadRef) bool {
+		return strings.Contains(o.GetName(), w.Name[:min(len(w.Name), keptLength)])
+	}
+	return requestsFor(slices.DeleteFunc(m.index.ForWorkloads(o.GetNamespace()), func(cs *v1alpha1.ClusterScaler) bool {
+		return cs.Annotations[v1alpha1.DiscoveredByAnnotation] != "" && !slices.ContainsFunc(cs.Spec.Workloads, named)
+	}))
 }
 
 // ForLabels maps a pod or WorkloadProfile by its tenant labels. Without them it belongs to a plain workload, or
@@ -55,7 +67,7 @@ func (m *Mapper) ForLabels(ctx context.Context, o client.Object) []reconcile.Req
 	if tenant.Name != "" {
 		return requestsFor(m.index.ForTenant(tenant))
 	}
-	requests := m.ForWorkload(ctx, o)
+	requests := m.ForNamed(ctx, o)
 	for _, name := range auxiliary.TenantsOf(o.GetLabels()) {
 		requests = append(requests, requestsFor(m.index.ForTenant(types.NamespacedName{Namespace: o.GetNamespace(), Name: name}))...)
 	}

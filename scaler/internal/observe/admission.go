@@ -38,7 +38,7 @@ func admissionComponent(obs *Observation, size model.Size) admission.Component {
 		a.Surge = c.Kind == "Deployment" && (c.Auxiliary == nil || c.Auxiliary.Backup == "")
 		return a
 	}
-	a.Template = &actuator.Template(c.Workload).Spec
+	a.Template = &actuator.Template(c.SizedWorkload()).Spec
 	if d, ok := c.Workload.(*appsv1.Deployment); ok {
 		a.Surge = admission.NeedsSurge(d, a.Replicas)
 	}

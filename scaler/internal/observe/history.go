@@ -47,13 +47,13 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		}
 		o.Kills = mergeKills(o.Kills, r.Spec.Kills)
 	}
-	if obs.Component.Workload != nil {
+	if obs.Component.SizedInTemplate() {
 		// Release 0.2 recorded a boost as the size, although the template lacked it.
 		o.Carried.To.Requests.CPU = min(o.Carried.To.Requests.CPU, cmp.Or(o.Carried.BoostedFrom, o.Carried.To.Requests.CPU))
 		o.Initial.Requests.CPU = obs.declaredCPU()
 	}
 	o.DateChanges()
-	if o.Carried.To == o.Size {
+	if o.Carried.To == o.Size || obs.Component.ReportOnly != "" {
 		return
 	}
 	if increased(convert.SizeFromAPI(obs.Previous.Size), o.Size) { // a manual scale-up also starts the cooldown
@@ -61,6 +61,9 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 	}
 	if obs.Component.Workload != nil && o.Carried.Stored {
 		o.Drift = drift.Of(obs.Component.TemplateSize, o.Carried.To, records, o.Now)
+		if o.PodsOnly { // An operator that removes resources has not handed them over.
+			o.Drift = model.Drift{}
+		}
 		obs.yieldToOtherManager()
 	}
 }

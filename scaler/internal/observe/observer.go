@@ -84,7 +84,7 @@ func (r *Observer) Observe(
 	for i := range all {
 		c, obs := &t.Components[i], &all[i]
 		*obs = newObservation(cs, t, c, now)
-		obs.Observed.Replaced = obs.Observed.Replaced || r.SizeInTemplate
+		obs.Observed.Replaced = c.SizedInTemplate() || c.Workload == nil && r.SizeInTemplate
 		candidates := profiles
 		if c.Namespace != home { // a backup agent, or a migration's target
 			if candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName)); err != nil {
@@ -126,16 +126,23 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 	if previous.Hibernated {
 		idle.Resume(now)
 	}
+	policy, override := t.Layers.Of(c.Name).Policy, convert.OverrideFromAPI(cs, c.Name, now)
+	if c.ReportOnly != "" {
+		override = model.Override{}
+		if policy.Up == model.Auto { // The stricter mode also applies to scale-downs.
+			policy.Up = model.DryRun
+		}
+	}
 	return Observation{
 		Component: c,
-		Policy:    t.Layers.Of(c.Name).Policy,
+		Policy:    policy,
 		Previous:  previous,
 		Observed: model.Observed{
 			Now: now, Component: c.Name, Target: string(c.UID), Born: c.Created,
-			Quorum: c.Quorum, Size: c.Size, Initial: c.Initial, Replicas: c.Replicas, Replaced: c.Workload != nil,
+			Quorum: c.Quorum, Size: c.Size, Initial: c.Initial, Replicas: c.Replicas, PodsOnly: c.Stored != nil,
 			Resizable: c.Resizable, Foreign: c.ForeignManager, Restarted: c.RestartedAt, Restarting: c.Restarting(now),
 			Stuck: t.Immutable, Windows: t.Maintenance, Freeze: t.Freeze,
-			Override: convert.OverrideFromAPI(cs, c.Name, now),
+			Override: override,
 			Kills:    mergeKills(nil, previous.Kills),
 			Grown:    convert.TimeFromAPI(previous.Grown),
 			Shrunk:   convert.TimeFromAPI(previous.Shrunk),
@@ -187,7 +194,7 @@ func (r *Observer) addAutoscalers(ctx context.Context, all []Observation) error 
 	}
 	for i := range all {
 		c := all[i].Component
-		all[i].Observed.HPA = hpa.Find(list.Items, c.Kind, c.Name, c.Container)
+		all[i].Observed.HPA = hpa.Find(list.Items, c.Kind, c.WorkloadName, c.Container)
 	}
 	return nil
 }

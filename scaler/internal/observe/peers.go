@@ -5,7 +5,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// addPeers tells a tenant's API server about a rescued etcd, and its main etcd about a rescued API server.
+// addPeers tells an API server about a rescued etcd, and its main etcd about a rescued API server.
 func addPeers(all []Observation) {
 	for i := range all {
 		o := &all[i].Observed

@@ -127,7 +127,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{Client: c, T: t, clock: clocktesting.NewFakePassiveClock(time.Now()), metrics: server.URL}
 	index, err := target.NewIndex(toolscache.NewIndexer(toolscache.MetaNamespaceKeyFunc, toolscache.Indexers{}))
 	check(t, err)
-	w.controller = New(w, w, &events.FakeRecorder{}, w.clock, target.NewResolver(c, index, target.NewWrites(w.clock), w.clock, true),
+	w.controller = New(w, w, &events.FakeRecorder{}, w.clock, target.NewResolver(c, index, target.NewWrites(w.clock), nil, w.clock, true),
 		history.NewStore(w, w.clock, 1000, func() int { return 1 }))
 	w.controller.tenants = w
 	w.window, w.hits = listcost.NewWindow(w.clock.Now()), map[string]int64{}

@@ -46,6 +46,8 @@ func (r *Reconciler) withStatus(p *v1alpha1.ScalingPolicy, finding *policy.Findi
 
 func readyMessage(p *v1alpha1.ScalingPolicy, selected int) string {
 	switch {
+	case selected == 0 && p.Spec.Discovery != nil:
+		return "spec.discovery has found no control plane yet; check its selectors, containers and groupByLabel, and this policy's events"
 	case selected == 0 && p.Spec.Selector != nil:
 		return "the selector matches no ClusterScaler, so the policy has no effect yet"
 	case selected == 0:

@@ -57,10 +57,14 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		LastRecord:    cmp.Or(c.Record, obs.Previous.LastRecord),
 		Waits:         record.Missing(state),
 		UsageUnknown:  state.Metrics,
+		ReportOnly:    obs.Component.ReportOnly,
 		Autoscaler:    hpa.Describe(state.HPA),
 	}
 	if len(s.Boosts) > 0 && !s.Boosts[0].DryRun {
 		s.BoostedFrom = s.Size.Requests.CPU
+	}
+	if state.PodsOnly {
+		s.Declared = new(convert.SizeToAPI(state.Initial))
 	}
 	if obs.Component.Workload != nil {
 		s.DeclaredCPU = convert.SizeToAPI(state.Initial).Requests.CPU

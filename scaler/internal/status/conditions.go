@@ -112,7 +112,7 @@ func blockedEmergency(components []Component) (reason, message string) {
 func foreignWriter(components []Component) string {
 	for _, c := range components {
 		switch o := c.State; {
-		case o.Foreign == "" || c.Plan.Acts():
+		case o.Foreign == "" || o.PodsOnly || c.Plan.Acts():
 		case !o.Yields.IsZero():
 			return fmt.Sprintf("%s: %s overwrote the autoscaled size, so only emergency scale-ups and overrides are "+
 				"applied until %s; remove the container's resources from the manifest that %[2]s applies to restore "+

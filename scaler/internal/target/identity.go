@@ -82,19 +82,18 @@ func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
 			Told: component == APIServer,
 		}
 	}
-	part := Part{Replaced: true}
-	named := func(w v1alpha1.WorkloadRef) bool { return w.Name == component }
-	if i := slices.IndexFunc(cs.Spec.Workloads, named); i >= 0 {
-		part.Kind, part.Container = cs.Spec.Workloads[i].Kind, cs.Spec.Workloads[i].Container
+	ref := cs.Spec.WorkloadComponent(component)
+	podsOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == component && c.Declared != nil }
+	return Part{
+		Kind: ref.Kind, Container: ref.Container, Replaced: !ref.PodsOnly && !slices.ContainsFunc(cs.Status.Components, podsOnly),
+		Quorum: ref.Kind == kindStatefulSet && isEtcd(component, ref.Container),
 	}
-	part.Quorum = part.Kind == kindStatefulSet && isEtcd(component, part.Container)
-	return part
 }
 
 // WorkloadName returns the name of the workload that runs one component of a ClusterScaler.
 func WorkloadName(cs *v1alpha1.ClusterScaler, component string) string {
 	if TenantOf(cs) == "" {
-		return component
+		return cmp.Or(cs.Spec.WorkloadComponent(component).Workload, component)
 	}
 	return auxiliary.WorkloadOf(component)
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/vpa"
 	"github.com/metapilot/metapilot/scaler/calendar"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -24,15 +25,16 @@ type Resolver struct {
 	calendar          *calendar.Calendar
 	writes            *Writes
 	policiesInstalled bool
+	vpas              *vpa.Watcher
 }
 
 // NewResolver returns a Resolver. It reads ScalingPolicies only if their CRD is installed.
 func NewResolver(
-	cache client.Reader, index Index, writes *Writes, clock clock.PassiveClock, policiesInstalled bool,
+	cache client.Reader, index Index, writes *Writes, vpas *vpa.Watcher, clock clock.PassiveClock, policiesInstalled bool,
 ) *Resolver {
 	return &Resolver{
 		cache: cache, index: index, writes: writes, clock: clock, calendar: calendar.New(),
-		policiesInstalled: policiesInstalled,
+		policiesInstalled: policiesInstalled, vpas: vpas,
 	}
 }
 
@@ -46,6 +48,9 @@ func (r *Resolver) Resolve(ctx context.Context, cs *v1alpha1.ClusterScaler) (*Ta
 	policies, err := r.listPolicies(ctx, cs.Namespace)
 	if err != nil {
 		return nil, fmt.Errorf("listing ScalingPolicies: %w", err)
+	}
+	if fault := orphaned(cs, policies); fault.Reason != "" {
+		t = &Target{Fault: fault}
 	}
 	t.Layers = policy.For(plan.Defaults(), cs, policies)
 	t.Maintenance, t.MaintenanceError = r.calendar.Maintenance(t.Layers, now)
@@ -66,6 +71,19 @@ func (r *Resolver) find(ctx context.Context, cs *v1alpha1.ClusterScaler, now tim
 		return r.findWorkloads(ctx, cs, now)
 	}
 	return r.findTenant(ctx, cs, now)
+}
+
+// orphaned stops a discovered ClusterScaler that has lost its policy, and with it a mode such as DryRun.
+func orphaned(cs *v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy) Fault {
+	creator := cs.Annotations[v1alpha1.DiscoveredByAnnotation]
+	applies := func(p v1alpha1.ScalingPolicy) bool {
+		return p.Namespace+"/"+p.Name == creator && policy.Reaches(&p, cs)
+	}
+	if creator == "" || slices.ContainsFunc(policies, applies) {
+		return Fault{}
+	}
+	return Fault{ReasonPolicyNotFound, "ScalingPolicy " + creator + " created this ClusterScaler but no longer selects it; " +
+		"restore the policy or delete the ClusterScaler"}
 }
 
 // listPolicies returns the ScalingPolicies of Metapilot's own namespace and of the given one.

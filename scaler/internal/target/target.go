@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -39,11 +40,13 @@ type Fault struct{ Reason, Message string }
 
 // Reasons of faults. They become reasons of the Stalled condition.
 const (
-	ReasonTargetNotFound    = "TargetNotFound"
-	ReasonTargetTaken       = "TargetTaken"
-	ReasonTargetOfTenant    = "TargetOfTenant"
-	ReasonContainerNotFound = "ContainerNotFound"
-	ReasonUnknownComponent  = "UnknownComponent"
+	ReasonTargetNotFound     = "TargetNotFound"
+	ReasonTargetTaken        = "TargetTaken"
+	ReasonTargetOfTenant     = "TargetOfTenant"
+	ReasonContainerNotFound  = "ContainerNotFound"
+	ReasonDuplicateComponent = "DuplicateComponent"
+	ReasonPolicyNotFound     = "PolicyNotFound"
+	ReasonUnknownComponent   = "UnknownComponent"
 )
 
 // ComponentNames returns the names of the components that were found.
@@ -58,7 +61,7 @@ func (t *Target) ComponentNames() []string {
 // Component is one scaled container, in all pods of a workload.
 type Component struct {
 	Name         string
-	WorkloadName string // the same as Name, except for a sidecar
+	WorkloadName string // several components may share one workload
 	Namespace    string
 	Kind         string // of its workload
 	Container    string
@@ -82,6 +85,20 @@ type Component struct {
 	Workload     client.Object
 	TemplateSize model.Size // as written in the pod template, without defaults
 	Resizable    bool       // its container keeps running when its CPU is resized
+	ReportOnly   string     // why nothing may be changed, whatever the mode; or ""
+	// Stored is set if the template must not be written. Initial is then the template's size.
+	Stored *podresize.StoredSizes
+}
+
+// SizedInTemplate reports whether the component is a plain workload whose pod template the scaler writes.
+func (c *Component) SizedInTemplate() bool { return c.Workload != nil && c.Stored == nil }
+
+// SizedWorkload returns a plain workload whose template has the sizes that new pods get.
+func (c *Component) SizedWorkload() client.Object {
+	if c.Stored != nil {
+		return c.Stored.Applied()
+	}
+	return c.Workload
 }
 
 // restartTimeout is how long a restart may take before another one can be requested.

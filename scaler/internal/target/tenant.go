@@ -122,9 +122,9 @@ func (r *Resolver) followMigration(ctx context.Context, c *Component, tc *v1alph
 	if !isEtcd || name == resource.ClusterName(tc.Name) {
 		return nil
 	}
-	target, err := r.findWorkload(ctx, tc.Namespace, v1alpha1.WorkloadRef{Kind: kindStatefulSet, Name: name, Container: Etcd})
+	ref := v1alpha1.WorkloadComponent{Name: c.Name, Kind: kindStatefulSet, Workload: name, Container: Etcd}
+	target, err := r.findWorkload(ctx, tc.Namespace, ref)
 	if err == nil && target.Container != "" && target.Workload.GetLabels()[v1alpha1.EtcdClusterLabel] == name {
-		target.Name = c.Name
 		*c = target
 	}
 	return client.IgnoreNotFound(err)

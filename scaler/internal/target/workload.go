@@ -23,9 +23,17 @@ import (
 
 // findWorkloads resolves plain workloads. One that is missing is a fault, and the others are still managed.
 func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
-	t := &Target{}
+	t, ns := &Target{}, &corev1.Namespace{}
+	if err := r.cache.Get(ctx, client.ObjectKey{Name: cs.Namespace}, ns, client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
 	var names []string
-	for _, ref := range cs.Spec.Workloads {
+	for _, ref := range cs.Spec.WorkloadComponents() {
+		if slices.Contains(names, ref.Name) {
+			t.Fault = Fault{ReasonDuplicateComponent, fmt.Sprintf("%s %s is not scaled, because another component is "+
+				"also named %s; use each role only once in a control plane", ref.Kind, ref.Workload, ref.Name)}
+			continue
+		}
 		names = append(names, ref.Name)
 		c, err := r.findWorkload(ctx, cs.Namespace, ref)
 		switch {
@@ -39,10 +47,13 @@ func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler
 			t.Fault = Fault{ReasonContainerNotFound, fmt.Sprintf(
 				"%s %s has no container %q; set the container in spec.workloads to one of its containers or "+
 					"native sidecars",
-				ref.Kind, ref.Name, ref.Container)}
+				ref.Kind, ref.Workload, ref.Container)}
 		default:
+			if err := r.addOwnership(&c, ref, ns); err != nil {
+				return nil, err
+			}
 			t.Components = append(t.Components, c)
-			t.CacheStale = r.writes.CacheIsStale(c.Workload) || t.CacheStale
+			t.CacheStale = r.writes.CacheIsStale(c.Workload) || r.writes.isStale(c.UID, versionOf(ns)) || t.CacheStale
 		}
 	}
 	t.Fault = cmp.Or(unknownComponent(cs, names, now), t.Fault)
@@ -51,9 +62,9 @@ func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler
 
 // explainMissing returns the fault for a workload that is not in the cache. Either it does not exist, or it belongs to a
 // tenant, which the labels of its pods reveal.
-func (r *Resolver) explainMissing(ctx context.Context, namespace string, ref v1alpha1.WorkloadRef) (Fault, error) {
+func (r *Resolver) explainMissing(ctx context.Context, namespace string, ref v1alpha1.WorkloadComponent) (Fault, error) {
 	var pods corev1.PodList
-	ofComponent := client.MatchingLabels{v1alpha1.ComponentLabel: ref.Name}
+	ofComponent := client.MatchingLabels{v1alpha1.ComponentLabel: ref.Workload}
 	if err := r.cache.List(ctx, &pods, client.InNamespace(namespace), ofComponent, client.UnsafeDisableDeepCopy); err != nil {
 		return Fault{}, err
 	}
@@ -62,18 +73,18 @@ func (r *Resolver) explainMissing(ctx context.Context, namespace string, ref v1a
 			return Fault{ReasonTargetOfTenant, fmt.Sprintf(
 				"%s %s belongs to TenantCluster %s in namespace %s; remove it from spec.workloads and create a "+
 					"ClusterScaler in that namespace with spec.tenantCluster",
-				ref.Kind, ref.Name, l[v1alpha1.TenantLabel], l[v1alpha1.FleetLabel])}, nil
+				ref.Kind, ref.Workload, l[v1alpha1.TenantLabel], l[v1alpha1.FleetLabel])}, nil
 		}
 	}
 	return Fault{ReasonTargetNotFound, fmt.Sprintf(
 		"%s %s not found in namespace %s; create it or remove it from spec.workloads",
-		ref.Kind, ref.Name, namespace)}, nil
+		ref.Kind, ref.Workload, namespace)}, nil
 }
 
 // findWorkload returns a component without a container if the workload lacks the referenced one. The workload and its
 // pods are deep copies, because the actuator patches them.
-func (r *Resolver) findWorkload(ctx context.Context, namespace string, ref v1alpha1.WorkloadRef) (Component, error) {
-	workload, podSelector, err := r.getWorkload(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, ref.Kind)
+func (r *Resolver) findWorkload(ctx context.Context, namespace string, ref v1alpha1.WorkloadComponent) (Component, error) {
+	workload, podSelector, err := r.getWorkload(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Workload}, ref.Kind)
 	if err != nil {
 		return Component{}, err
 	}
@@ -92,7 +103,7 @@ func (r *Resolver) findWorkload(ctx context.Context, namespace string, ref v1alp
 	}
 	size := convert.SizeFromRequirements(&container.Resources)
 	return Component{
-		Name: ref.Name, WorkloadName: ref.Name, Namespace: namespace, Kind: ref.Kind, Container: container.Name,
+		Name: ref.Name, WorkloadName: ref.Workload, Namespace: namespace, Kind: ref.Kind, Container: container.Name,
 		UID:          workload.GetUID() + "/" + types.UID(container.Name),
 		Created:      workload.GetCreationTimestamp().Time,
 		Quorum:       ref.Kind == kindStatefulSet && isEtcd(ref.Name, container.Name),

@@ -1,9 +1,11 @@
 package target
 
 import (
+	"strconv"
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -35,13 +37,29 @@ func (w *Writes) Record(uid types.UID, generation int64) {
 
 // CacheIsStale reports whether a cached object predates the scaler's last write to it.
 func (w *Writes) CacheIsStale(cached client.Object) bool {
-	value, found := w.last.Load(cached.GetUID())
+	return w.isStale(cached.GetUID(), cached.GetGeneration())
+}
+
+// RecordStored remembers the namespace as it was after a component's size was stored in it.
+func (w *Writes) RecordStored(c *Component, ns *corev1.Namespace) { w.Record(c.UID, versionOf(ns)) }
+
+// versionOf stands in for the generation that a namespace lacks.
+func versionOf(ns *corev1.Namespace) int64 {
+	version, err := strconv.ParseInt(ns.ResourceVersion, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return version
+}
+
+func (w *Writes) isStale(uid types.UID, generation int64) bool {
+	value, found := w.last.Load(uid)
 	if !found {
 		return false
 	}
-	if last := value.(write); cached.GetGeneration() < last.generation && w.clock.Since(last.at) < staleCacheTimeout {
+	if last := value.(write); generation < last.generation && w.clock.Since(last.at) < staleCacheTimeout {
 		return true
 	}
-	w.last.CompareAndDelete(cached.GetUID(), value)
+	w.last.CompareAndDelete(uid, value)
 	return false
 }

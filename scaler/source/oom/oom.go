@@ -31,7 +31,7 @@ func (Source) Look(c source.Component, o *model.Observed) {
 	for _, pod := range c.Pods {
 		for _, k := range podresize.Kills(pod, c.Container) {
 			if !known[k.Container] {
-				o.Kills = append(o.Kills, model.Kill{Pod: pod.Name, Container: k.Container, At: k.At, Limit: k.Limit})
+				o.Kills = append(o.Kills, source.OOMKill(pod, c.Container, k))
 			}
 		}
 	}

@@ -1,5 +1,5 @@
-// Package pressure finds the memory failures that a container's status does not call an OOM kill (exits near the limit
-// and evictions), and marks the OOM kills that were caused by the node and not by the container's limit.
+// Package pressure finds the memory failures that a container's status does not call an OOM kill (exits near the limit,
+// unexplained exits with code 137, evictions), and marks the OOM kills that the node caused and not the container's limit.
 //
 // It runs after the sources oom and utilization, whose kills and samples it needs. Pressure on a running container is
 // judged by the estimator, from the samples of the sources utilization and kubelets.
@@ -23,13 +23,18 @@ import (
 
 // Source remembers recent evictions, OOM kills and memory shortages of nodes.
 type Source struct {
+	// Stops supplies the events of ContainerStops. Without it, exit code 137 alone is no kill. Set it before Start.
+	Stops toolscache.ListerWatcher
+
 	informers  cache.Informers
 	systemOOMs toolscache.ListerWatcher
 	clock      clock.WithTicker
 
-	mu        sync.RWMutex
-	evictions map[string]map[types.UID]eviction // by namespace and pod
-	nodes     map[string]*node
+	mu         sync.RWMutex
+	evictions  map[string]map[types.UID]eviction // by namespace and pod
+	nodes      map[string]*node
+	stops      map[containerKey]stops
+	stopsKnown bool // the events have been listed
 }
 
 var _ source.Source = (*Source)(nil)
@@ -38,7 +43,7 @@ var _ source.Source = (*Source)(nil)
 func New(informers cache.Informers, systemOOMs toolscache.ListerWatcher, clock clock.WithTicker) *Source {
 	return &Source{
 		informers: informers, systemOOMs: systemOOMs, clock: clock,
-		evictions: map[string]map[types.UID]eviction{}, nodes: map[string]*node{},
+		evictions: map[string]map[types.UID]eviction{}, nodes: map[string]*node{}, stops: map[containerKey]stops{},
 	}
 }
 
@@ -63,18 +68,27 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 
 // classify judges one termination by the container's last sample before it; used is zero if there is none.
 func (s *Source) classify(c *source.Component, o *model.Observed, pod *corev1.Pod, end *corev1.ContainerStateTerminated, used int64) {
+	if indexOf(o.Kills, end.ContainerID) < 0 && end.Reason != oomKilled && !stopping(pod) {
+		limit := podresize.LimitAt(pod, c.Container, end)
+		k := source.OOMKill(pod, c.Container, podresize.Kill{Container: end.ContainerID, At: end.FinishedAt.Time, Limit: limit})
+		switch {
+		// Any exit code counts: after a failed liveness probe a container ends with 137 only if it outlasts its grace period.
+		case model.NearLimit(used, limit, c.NearLimitPercent):
+			k.Cause, k.Used = model.ExitAtLimit, used
+		case s.unexplainedKill(pod, c.Container, end, o.Now):
+			k.Unlabeled = true
+		default:
+			return
+		}
+		o.Kills = append(o.Kills, k)
+	}
 	if i := indexOf(o.Kills, end.ContainerID); i >= 0 {
-		if k := &o.Kills[i]; k.Cause == "" && s.nodes[pod.Spec.NodeName].killed(pod.Namespace, k, used) {
+		switch k := &o.Kills[i]; {
+		case k.Limit == 0:
+			k.Used = max(k.Used, used)
+		case k.Cause == "" && s.nodes[pod.Spec.NodeName].killed(pod.Namespace, k, used):
 			k.Cause, k.Used = model.NodeOOM, used
 		}
-		return
-	}
-	// Any exit code counts: after a failed liveness probe a container ends with 137 only if it outlasts its grace period.
-	limit := podresize.LimitAt(pod, c.Container, end)
-	if end.Reason != oomKilled && !stopping(pod) && model.NearLimit(used, limit, c.NearLimitPercent) {
-		o.Kills = append(o.Kills, model.Kill{
-			Pod: pod.Name, Container: end.ContainerID, At: end.FinishedAt.Time, Limit: limit, Cause: model.ExitAtLimit, Used: used,
-		})
 	}
 }
 

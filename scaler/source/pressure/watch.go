@@ -15,6 +15,8 @@ import (
 	"k8s.io/client-go/rest"
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // retention is how long evidence is kept. A kill that was classified by it stays so in the ClusterScaler's status.
@@ -23,12 +25,21 @@ const retention = 30 * time.Minute
 // SystemOOMs lists and watches the events by which kubelets report the kernel's global OOM killer. Events about nodes
 // are in the default namespace.
 func SystemOOMs(config *rest.Config) (toolscache.ListerWatcher, error) {
+	return events(config, metav1.NamespaceDefault, "Node", "SystemOOM")
+}
+
+// ContainerStops lists and watches the events by which kubelets announce that they stop a container.
+func ContainerStops(config *rest.Config) (toolscache.ListerWatcher, error) {
+	return events(config, metav1.NamespaceAll, "Pod", reasonKilling)
+}
+
+func events(config *rest.Config, namespace, kind, reason string) (toolscache.ListerWatcher, error) {
 	c, err := corev1client.NewForConfig(config)
 	if err != nil {
 		return nil, err
 	}
-	selector := fields.SelectorFromSet(fields.Set{"involvedObject.kind": "Node", "reason": "SystemOOM"})
-	return toolscache.NewListWatchFromClient(c.RESTClient(), "events", metav1.NamespaceDefault, selector), nil
+	selector := fields.SelectorFromSet(fields.Set{"involvedObject.kind": kind, "reason": reason})
+	return toolscache.NewListWatchFromClient(c.RESTClient(), "events", namespace, selector), nil
 }
 
 // Start collects evidence until the context ends. The pod changes that it sees trigger a reconcile by themselves.
@@ -43,10 +54,13 @@ func (s *Source) Start(ctx context.Context, _ func()) error {
 			return fmt.Errorf("watching %T for memory pressure: %w", kind, err)
 		}
 	}
-	_, events := toolscache.NewInformerWithOptions(toolscache.InformerOptions{
+	_, systemOOMs := toolscache.NewInformerWithOptions(toolscache.InformerOptions{
 		ListerWatcher: s.systemOOMs, ObjectType: &corev1.Event{}, Handler: handler,
 	})
-	go events.RunWithContext(ctx)
+	go systemOOMs.RunWithContext(ctx)
+	if s.Stops != nil {
+		go s.watchStops(ctx, handler)
+	}
 	ticker := s.clock.NewTicker(retention)
 	defer ticker.Stop()
 	for {
@@ -68,6 +82,10 @@ func (s *Source) observe(object any) {
 	case *corev1.Node:
 		s.observeNode(o)
 	case *corev1.Event:
+		if o.Reason == reasonKilling {
+			s.observeStop(o)
+			return
+		}
 		n := s.node(o.InvolvedObject.Name)
 		n.systemOOMs = append(n.systemOOMs, o.LastTimestamp.Time)
 	}
@@ -82,6 +100,7 @@ func (s *Source) observePod(pod *corev1.Pod) {
 	}
 	for _, status := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
 		for _, end := range terminations(pod, status.Name) {
+			s.observeExit(containerKey{pod.UID, status.Name}, end)
 			if end.Reason != oomKilled {
 				continue
 			}
@@ -120,6 +139,7 @@ func (s *Source) prune(before time.Time) {
 		maps.DeleteFunc(byPod, func(_ types.UID, e eviction) bool { return e.at.Before(before) })
 		return len(byPod) == 0
 	})
+	maps.DeleteFunc(s.stops, func(_ containerKey, known stops) bool { return timeutil.Later(known.last, known.exited).Before(before) })
 	maps.DeleteFunc(s.nodes, func(_ string, n *node) bool {
 		n.systemOOMs = slices.DeleteFunc(n.systemOOMs, before.After)
 		maps.DeleteFunc(n.oomKills, func(_ string, at time.Time) bool { return at.Before(before) })

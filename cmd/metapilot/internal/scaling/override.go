@@ -221,7 +221,7 @@ func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 			}
 		}
 	}
-	for _, w := range cs.Spec.Workloads {
+	for _, w := range cs.Spec.WorkloadComponents() {
 		names = append(names, w.Name)
 	}
 	return names
@@ -231,6 +231,9 @@ func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes string) {
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
+		if c.Name == o.Name && c.ReportOnly != "" {
+			notes += "Note: the override is not applied: " + c.ReportOnly + "\n"
+		}
 		if c.Name == o.Name && (exceeds(c.Size.Limits.Memory, o.Memory) || exceeds(c.Size.Requests.CPU, o.CPU)) {
 			notes += fmt.Sprintf("Note: an override never lowers a size; the current size is %s\n", explain.FormatSize(c.Size))
 		}

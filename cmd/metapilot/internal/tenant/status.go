@@ -31,7 +31,9 @@ func StatusCommand(o *cli.Options) *cobra.Command {
 
 ETCD is the number of ready etcd members. REQUESTS and USAGE are CPU and memory, summed over the
 control plane's pods. USAGE needs the metrics API. STATUS is the first line of metapilot explain.
-JSON and YAML output has the TenantClusters.`,
+JSON and YAML output has the TenantClusters.
+
+Control planes that another operator runs are listed by their ClusterScalers, in a second table.`,
 		Example: `  # List the tenants of all namespaces
   metapilot status -A
 
@@ -62,7 +64,7 @@ func runStatus(cmd *cobra.Command, o *cli.Options, args []string) (cli.Result, e
 	}
 	i := slices.IndexFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Name == args[0] })
 	if i < 0 {
-		return cli.Result{}, cli.TenantNotFound(namespace, args[0])
+		return workloadsResult(cmd.Context(), o, c, client.ObjectKey{Namespace: namespace, Name: args[0]})
 	}
 	tc := &tenants[i]
 	pods, err := readPods(cmd.Context(), c, tc)
@@ -97,9 +99,10 @@ func tenantsResult(
 			ready = condition.Status
 		}
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
-			requests.String(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), verdicts.line(tc))
+			requests.String(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(verdicts.of(tc)))
 	}
-	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { out.Table("", &table) }}, nil
+	others := verdicts.workloadsTable(o)
+	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { writeTables(out, &table, others) }}, nil
 }
 
 func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.Headline, pods []podSummary) {
@@ -129,9 +132,10 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.
 
 // verdicts gives tenants the headline that explain and the console give them.
 type verdicts struct {
-	scalers  map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
-	rules    map[client.ObjectKey][]v1alpha1.ScalingRecord // by ClusterScaler
-	downtime map[string]time.Duration                      // of the cluster-scaler, by shard
+	scalers   map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
+	rules     map[client.ObjectKey][]v1alpha1.ScalingRecord // by ClusterScaler
+	downtime  map[string]time.Duration                      // of the cluster-scaler, by shard
+	workloads []*v1alpha1.ClusterScaler                     // those without a TenantCluster
 	// unreadable is why a verdict may be incomplete.
 	unreadable error
 }
@@ -149,12 +153,18 @@ func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespac
 	v.unreadable = cli.EachPage(ctx, c, "ClusterScalers", namespace, &scalers, func() {
 		for i := range scalers.Items {
 			cs := &scalers.Items[i]
+			if len(cs.Spec.Workloads) > 0 {
+				v.workloads = append(v.workloads, cs.DeepCopy())
+			}
 			key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
 			if other := v.scalers[key]; other == nil || explain.TakesPrecedence(cs, other) {
 				v.scalers[key] = cs.DeepCopy()
 			}
 		}
 	})
+	if shard := shardlease.ShardOf(nil); len(v.workloads) > 0 {
+		v.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard)
+	}
 	if v.unreadable == nil && slices.ContainsFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Spec.APIGateway != nil }) {
 		v.unreadable = v.readRules(ctx, c, namespace)
 	}
@@ -188,9 +198,8 @@ func (v *verdicts) of(tc *v1alpha1.TenantCluster) *explain.Headline {
 	return h
 }
 
-// line is empty for a healthy tenant.
-func (v *verdicts) line(tc *v1alpha1.TenantCluster) string {
-	h := v.of(tc)
+// statusLine is empty for a healthy tenant.
+func statusLine(h *explain.Headline) string {
 	if h.Severity == explain.Healthy {
 		return ""
 	}

@@ -1,0 +1,80 @@
+package tenant
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/shardlease"
+	"github.com/metapilot/metapilot/scaler/explain"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+func (v *verdicts) ofWorkloads(cs *v1alpha1.ClusterScaler) *explain.Headline {
+	return (&explain.Explanation{Scaler: cs, Now: time.Now(), Downtime: v.downtime[shardlease.ShardOf(nil)]}).Headline()
+}
+
+// workloadsTable lists the ClusterScalers that have no TenantCluster.
+func (v *verdicts) workloadsTable(o *cli.Options) *render.Table {
+	table := &render.Table{Columns: []render.Column{
+		{Name: "Control plane"}, {Name: "Up"}, {Name: "Down"}, {Name: "Components"}, {Name: "Requests"}, {Name: "Age"},
+		cli.BelowColumn("Status"),
+	}}
+	for _, cs := range v.workloads {
+		if !o.Selects(cs.Labels) {
+			continue
+		}
+		var requests resources
+		for i := range cs.Status.Components {
+			c := &cs.Status.Components[i]
+			each, pods := plan.SizeOf(c.Size).Requests, int64(c.Replicas)
+			requests.add(resources{millicores: pods * each.CPU, bytes: pods * each.Memory, known: true})
+		}
+		table.Add(cs.Namespace+"/"+cs.Name, string(cs.Status.Mode.Up), string(cs.Status.Mode.Down), fmt.Sprint(len(cs.Status.Components)),
+			requests.String(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(v.ofWorkloads(cs)))
+	}
+	return table
+}
+
+// writeTables leaves out an empty table, unless both are empty.
+func writeTables(out *render.Text, tenants, others *render.Table) {
+	switch {
+	case len(others.Rows) == 0:
+		out.Table("", tenants)
+		return
+	case len(tenants.Rows) > 0:
+		out.Table("", tenants)
+		out.Blank()
+	}
+	out.Table("", others)
+}
+
+// workloadsResult shows the components of one ClusterScaler that has no TenantCluster.
+func workloadsResult(ctx context.Context, o *cli.Options, c client.Client, key client.ObjectKey) (cli.Result, error) {
+	v := readVerdicts(ctx, o, c, key.Namespace, nil)
+	i := slices.IndexFunc(v.workloads, func(cs *v1alpha1.ClusterScaler) bool { return cs.Name == key.Name })
+	if i < 0 {
+		return cli.Result{}, cli.TenantNotFound(key.Namespace, key.Name)
+	}
+	cs, verdict := v.workloads[i], v.ofWorkloads(v.workloads[i])
+	table := render.Table{Empty: "No components found.", Columns: []render.Column{
+		{Name: "Component"}, {Name: "Workload"}, {Name: "Pods"}, cli.WrappedColumn("Size"),
+	}}
+	for i := range cs.Status.Components {
+		component := &cs.Status.Components[i]
+		ref := cs.Spec.WorkloadComponent(component.Name)
+		table.Add(component.Name, ref.Kind+"/"+ref.Workload, fmt.Sprint(component.Replicas), explain.FormatSize(component.Size))
+	}
+	return cli.Result{Data: cli.WithKind(cs), Text: func(out *render.Text) {
+		out.Fields("", cli.Field("Control plane", cs.Namespace+"/"+cs.Name), cli.Field("Status", verdict.Summary),
+			cli.Field("Reason", verdict.Reason), cli.Field("Remedy", verdict.Remedy))
+		out.Blank()
+		out.Table("", &table)
+	}}, nil
+}

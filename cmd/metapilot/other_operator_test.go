@@ -1,0 +1,50 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+const otherOperatorsControlPlane = `
+{apiVersion: v1, kind: Namespace, metadata: {name: kamaji}}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: ClusterScaler
+metadata: {name: shop, namespace: kamaji}
+spec: {workloads: [{kind: Deployment, name: shop, containers: [{name: server, role: APIServer}]}]}
+status:
+  mode: {up: Auto, down: DryRun}
+  components:
+  - name: kube-apiserver
+    replicas: 2
+    reportOnly: VerticalPodAutoscaler shop resizes this container
+    size: {requests: {cpu: 2, memory: 2Gi}}
+    declared: {requests: {cpu: 2, memory: 1Gi}}
+    leastRequests: {cpu: 500m, memory: 1Gi}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: ScalingRecord
+metadata: {name: shop-1, namespace: kamaji}
+spec:
+  {scaler: shop, component: kube-apiserver, decision: Up, dryRun: true, source: oom, reason: killed, seenAt: "NOW", decidedAt: "NOW",
+   from: {requests: {memory: 2Gi}}, to: {requests: {memory: 3Gi}}}
+`
+
+func testOtherOperator(t *testing.T, run runner, c client.Client) {
+	create(t, c, otherOperatorsControlPlane)
+	for args, wants := range map[string][]string{
+		"status -A":              {"eu-1-general/checkout", "kamaji/shop"},
+		"status -n kamaji shop":  {"kube-apiserver", "Deployment/shop"},
+		"explain -n kamaji shop": {"only pods are resized", "VerticalPodAutoscaler shop", "up DryRun"},
+		"report -n kamaji":       {"1 emergency scale-up would", "costs 3.0 cores and 2.0 GiB"},
+	} {
+		stdout, _ := run(t, args)
+		for _, want := range wants {
+			if !strings.Contains(stdout, want) {
+				t.Errorf("metapilot %s does not print %q:\n%s", args, want, stdout)
+			}
+		}
+	}
+}

@@ -1,0 +1,139 @@
+// Package cleanup removes what no ClusterScaler stands behind any more: sizes stored in namespaces, and CPU boosts of
+// plain workloads. It needs no finalizers, so nothing is stuck when Metapilot is down or uninstalled.
+package cleanup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/vpa"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+)
+
+type cleaner struct {
+	client  client.Client
+	index   target.Index
+	targets *target.Resolver
+}
+
+// Setup registers two controllers, whose requests are namespaces.
+func Setup(m ctrl.Manager, index target.Index, targets *target.Resolver, vpas *vpa.Watcher) error {
+	c := &cleaner{client: m.GetClient(), index: index, targets: targets}
+	toNamespace := handler.EnqueueRequestsFromMapFunc(namespaceOf)
+	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
+	sizes := ctrl.NewControllerManagedBy(m).Named("stored-size-cleanup").For(&corev1.Namespace{}).
+		WatchesRawSource(vpas.Source(namespaceOf))
+	for _, kind := range []client.Object{&v1alpha1.ClusterScaler{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}} {
+		sizes.Watches(kind, toNamespace, specChanged)
+	}
+
+	lostComponent := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		return !componentsOf(e.ObjectNew).IsSuperset(componentsOf(e.ObjectOld))
+	}}
+	atStartup := predicate.Funcs{UpdateFunc: func(event.UpdateEvent) bool { return false }}
+	boosts := ctrl.NewControllerManagedBy(m).Named("boost-cleanup").
+		For(&corev1.Namespace{}, builder.WithPredicates(atStartup)).
+		Watches(&v1alpha1.ClusterScaler{}, toNamespace, builder.WithPredicates(lostComponent))
+	return errors.Join(sizes.Complete(inDefaultShard(c.removeSizes)), boosts.Complete(inDefaultShard(c.endBoosts)))
+}
+
+func namespaceOf(_ context.Context, o client.Object) []reconcile.Request {
+	return []reconcile.Request{{NamespacedName: client.ObjectKey{Name: o.GetNamespace()}}}
+}
+
+func componentsOf(cs client.Object) sets.Set[types.UID] {
+	uids, components := sets.New[types.UID](), cs.(*v1alpha1.ClusterScaler).Status.Components
+	for i := range components {
+		uids.Insert(components[i].TargetUID)
+	}
+	return uids
+}
+
+func inDefaultShard(clean func(ctx context.Context, namespace string) error) reconcile.Func {
+	return func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+		if !shard.From(ctx).IsDefault() {
+			return reconcile.Result{}, nil
+		}
+		return reconcile.Result{}, client.IgnoreNotFound(clean(ctx, request.Name))
+	}
+}
+
+// removeSizes also keeps the label by which the admission policy selects the namespace. Running pods keep their sizes.
+func (c *cleaner) removeSizes(ctx context.Context, namespace string) error {
+	var before corev1.Namespace
+	err := c.client.Get(ctx, client.ObjectKey{Name: namespace}, &before)
+	if err != nil || len(before.Annotations) == 0 { // The cache keeps only those with sizes.
+		return err
+	}
+	keep, err := c.targets.StoredKeys(ctx, &before)
+	if err != nil {
+		return err
+	}
+	obsolete := map[string]any{}
+	for key := range before.Annotations {
+		if podresize.IsStoredSize(key) && !keep.Has(key) {
+			obsolete[key] = nil
+		}
+	}
+	var label *string
+	if len(keep) > 0 {
+		label = new("true")
+	}
+	if len(obsolete) == 0 && (label == nil || before.Labels[podresize.WorkloadsLabel] == *label) {
+		return nil
+	}
+	// A diff of the trimmed object would remove everybody's annotations together with the last size.
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
+		"resourceVersion": before.ResourceVersion, "annotations": obsolete, "labels": map[string]any{podresize.WorkloadsLabel: label},
+	}})
+	if err != nil {
+		return err
+	}
+	return c.client.Patch(ctx, &before, client.RawPatch(types.MergePatchType, patch))
+}
+
+func (c *cleaner) endBoosts(ctx context.Context, namespace string) error {
+	var pods corev1.PodList
+	err := c.client.List(ctx, &pods, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		if pod.Labels[v1alpha1.FleetLabel] != "" || auxiliary.BackupOf(pod.Labels) != "" {
+			continue // The master-operator ends these boosts.
+		}
+		for container := range podresize.Boosts(pod) {
+			if !c.isGranted(pod, container) {
+				err = errors.Join(err, podresize.EndBoost(ctx, c.client, pod, container))
+			}
+		}
+	}
+	return err
+}
+
+func (c *cleaner) isGranted(pod *corev1.Pod, container string) bool {
+	grants := func(s v1alpha1.ScaledComponent) bool {
+		return strings.HasSuffix(string(s.TargetUID), "/"+container) &&
+			slices.ContainsFunc(s.Boosts, func(b v1alpha1.Boost) bool { return b.Pod == pod.Name })
+	}
+	return slices.ContainsFunc(c.index.All(), func(cs *v1alpha1.ClusterScaler) bool {
+		return cs.Namespace == pod.Namespace && slices.ContainsFunc(cs.Status.Components, grants)
+	})
+}
