@@ -3,6 +3,7 @@ package rival
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 )
@@ -24,6 +25,11 @@ const (
 // VerticalPodAutoscaler has the workload's name.
 func Attach(ctx context.Context, c *cluster.Cluster, mode Mode, namespace, kind, name string) error {
 	return c.Apply(ctx, namespace, autoscaler(mode, kind, name))
+}
+
+// AttachOwner is Attach for a custom resource with a scale subresource. VPA refuses a workload that has such an owner.
+func AttachOwner(ctx context.Context, c *cluster.Cluster, mode Mode, namespace, apiVersion, kind, name string) error {
+	return c.Apply(ctx, namespace, strings.Replace(autoscaler(mode, kind, name), "apps/v1", apiVersion, 1))
 }
 
 // autoscaler writes down what VPA would take anyway: CPU and memory, requests and limits, of all containers. minReplicas is the exception: by

@@ -10,14 +10,18 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench/rival"
 )
 
 // options are the flags.
 type options struct {
-	kills  int           // of each component, that ours is measured by
-	storms int           // of each side
-	limit  time.Duration // of one storm: who has not survived it by then has not
-	vpa    bool
+	kills   int           // of each component, that ours is measured by
+	storms  int           // of each side
+	limit   time.Duration // of one storm: who has not survived it by then has not
+	vpa     bool
+	vpaMode string
+	peer    string // a checkout of Kamaji
 }
 
 func main() {
@@ -26,6 +30,8 @@ func main() {
 	flag.IntVar(&o.storms, "storms", 3, "storms that each side has to survive")
 	flag.DurationVar(&o.limit, "limit", 8*time.Minute, "how long a storm lasts at most")
 	flag.BoolVar(&o.vpa, "vpa", true, "measure VPA, too; its loops take minutes")
+	flag.StringVar(&o.vpaMode, "vpa-mode", string(rival.InPlaceOrRecreate), "VPA's updateMode: InPlaceOrRecreate or Recreate")
+	flag.StringVar(&o.peer, "peer", "", "absolute path of a Kamaji checkout; if set, measure the rescue of its control planes instead")
 	flag.Parse()
 	if o.kills < 1 || o.storms < 1 {
 		fmt.Fprintf(os.Stderr, "bench-scaler: -kills %d -storms %d: give at least 1 of each\n", o.kills, o.storms)

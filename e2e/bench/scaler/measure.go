@@ -25,6 +25,9 @@ func measure(ctx context.Context, o options) error {
 		return err
 	}
 	b := &bencher{c: c, client: client, o: o}
+	if o.peer != "" {
+		return b.measureKamaji(ctx, checkout)
+	}
 	if err := c.Apply(ctx, namespace, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}\n"); err != nil {
 		return err
 	}

@@ -49,7 +49,7 @@ func (b *bencher) survival(ctx context.Context) ([]bench.Row, error) {
 
 func rowsOf(ours, theirs []ordeal, o options) []bench.Row {
 	how := fmt.Sprintf("mean of %d list storms, each until nothing of etcd and the API server was killed for %s, %s at most", o.storms, calm, o.limit)
-	rows := []bench.Row{bench.Plain("storms_survived_percent", "%", survived(ours), "of the same; VPA v1.7.3 with its defaults, but minReplicas 1, for an etcd of one member")}
+	rows := []bench.Row{bench.Plain("storms_survived_percent", "%", survived(ours), "of the same; VPA v1.7.3 in mode "+o.vpaMode+" with its defaults, but minReplicas 1, for an etcd of one member")}
 	if len(theirs) == 0 {
 		return append(rows, bench.Plain("storm_kills", "", mean(ours, deaths), how), bench.Plain("storm_unavailable_seconds", "s", mean(ours, outage), how))
 	}
@@ -143,13 +143,13 @@ func (b *bencher) endure(ctx context.Context, name, policy string) (o ordeal, er
 	return o, errors.Join(err, back(), t.remove(ctx))
 }
 
-// handOver has VPA replace pods, which is its default mode. In place, it meets kubernetes/kubernetes#138760: it resizes containers that are down,
+// handOver attaches VPA. In place, it can meet kubernetes/kubernetes#138760: it resizes containers that are down,
 // their cgroups keep the old limit, and they are killed for ever (kubernetes/autoscaler#9829).
 //
 // The tenant's workloads are taken from Metapilot, which would set their sizes back.
 func (t *tenant) handOver(ctx context.Context) (back func() error, err error) {
 	for kind, name := range map[string]string{"StatefulSet": "etcd", "Deployment": "kube-apiserver"} {
-		if err := rival.Attach(ctx, t.b.c, rival.Recreate, t.home, kind, name); err != nil {
+		if err := rival.Attach(ctx, t.b.c, rival.Mode(t.b.o.vpaMode), t.home, kind, name); err != nil {
 			return nil, err
 		}
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os/exec"
@@ -29,10 +30,11 @@ type bencher struct {
 
 // tenant is one that is measured.
 type tenant struct {
-	b      *bencher
-	name   string
-	home   string // namespace in which it runs
-	config *rest.Config
+	b        *bencher
+	name     string
+	home     string // namespace in which it runs
+	config   *rest.Config
+	selector string // of its pods, if they lack Metapilot's labels
 }
 
 // make makes a tenant with a ClusterScaler, or without one if the policy is empty.
@@ -122,10 +124,11 @@ func (l *living) get() []string {
 }
 
 func (l *living) follow(ctx context.Context, t *tenant, component string) {
+	selector := cmp.Or(t.selector, "metapilot.io/component="+component)
 	ticker := time.NewTicker(200 * time.Millisecond)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
-		list, err := t.b.client.CoreV1().Pods(t.home).List(ctx, metav1.ListOptions{LabelSelector: "metapilot.io/component=" + component, Limit: 10})
+		list, err := t.b.client.CoreV1().Pods(t.home).List(ctx, metav1.ListOptions{LabelSelector: selector, Limit: 10})
 		if err == nil {
 			var uids []string
 			for _, p := range list.Items {
