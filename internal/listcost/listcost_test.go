@@ -7,6 +7,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 )
 
@@ -75,5 +76,15 @@ func TestTraces(t *testing.T) {
 	}
 	if err != nil || fmt.Sprint(log.Clients) != fmt.Sprint(want) {
 		t.Errorf("got %v, %v; want %v", log, err, want)
+	}
+}
+
+func TestTracesWithOtherLineEnds(t *testing.T) {
+	want, _ := ReadTraces(strings.NewReader(traces), Seen{})
+	for _, end := range []string{"\r", "\r\n"} {
+		got, err := ReadTraces(iotest.OneByteReader(strings.NewReader(strings.ReplaceAll(traces, "\n", end))), Seen{})
+		if err != nil || fmt.Sprint(got.Clients) != fmt.Sprint(want.Clients) {
+			t.Errorf("with %q: got %v, %v; want %v", end, got.Clients, err, want.Clients)
+		}
 	}
 }

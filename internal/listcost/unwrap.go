@@ -86,7 +86,7 @@ type object struct {
 func unwrap(r io.Reader, into entries, nesting, bufferBytes int) error {
 	u := &unwrapper{entries: into, nesting: nesting, stringAt: -1}
 	defer u.close()
-	lines := bufio.NewReaderSize(r, bufferBytes)
+	lines := bufio.NewReaderSize(&lineFeeds{from: r}, bufferBytes)
 	for atStart := true; ; {
 		line, err := lines.ReadSlice('\n')
 		u.line(line, atStart)

@@ -86,3 +86,14 @@ func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.N
 	}
 	return nil, nil
 }
+
+// Sets reports whether the file has a field, or the part of the spec that it belongs in.
+func (o Object) Sets(path string) bool {
+	node, all := o.Node, steps(path)
+	for i, step := range all {
+		if _, node = childOf(node, step, 0); node == nil {
+			return i > 1 && i == len(all)-1
+		}
+	}
+	return true
+}

@@ -7,6 +7,9 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
 
 	apiserverv1 "k8s.io/apiserver/pkg/apis/apiserver/v1"
 	"k8s.io/apiserver/pkg/storage/value"
@@ -24,8 +27,8 @@ type decrypter map[string][]value.Transformer
 // parseEncryptionConfig quotes nothing of the file, which holds keys.
 func parseEncryptionConfig(text []byte) (decrypter, error) {
 	var config apiserverv1.EncryptionConfiguration
-	if yaml.UnmarshalStrict(text, &config) != nil || config.Kind != "EncryptionConfiguration" {
-		return nil, errors.New("it is not a valid EncryptionConfiguration")
+	if err := yaml.UnmarshalStrict(text, &config); err != nil || config.Kind != "EncryptionConfiguration" {
+		return nil, errors.New("it is not a valid EncryptionConfiguration" + positionOf(err, text))
 	}
 	d := decrypter{}
 	for _, resource := range config.Resources {
@@ -102,4 +105,28 @@ func (d decrypter) decrypt(ctx context.Context, key, stored []byte) ([]byte, boo
 
 func hasStorageEncoding(plain []byte) bool {
 	return bytes.HasPrefix(plain, []byte("k8s\x00")) || bytes.HasPrefix(plain, []byte(`{"`)) || bytes.HasPrefix(plain, []byte("\xd9\xd9\xf7"))
+}
+
+var parserPosition = regexp.MustCompile(`line (\d+):|unknown field "(.*)"|struct field \S*\.(\w+) of type`)
+
+// positionOf returns the place that a parser's error is about, without any of the text.
+func positionOf(err error, text []byte) string {
+	match := parserPosition.FindStringSubmatch(fmt.Sprint(err))
+	switch {
+	case match == nil:
+		return ""
+	case match[1] != "":
+		return "; check the syntax in line " + match[1]
+	}
+	var lines []string
+	key := regexp.MustCompile(`(^|\W)` + regexp.QuoteMeta(match[2]+match[3]) + `["']?\s*[:,}]`)
+	for i, line := range strings.Split(string(text), "\n") {
+		if key.MatchString(line) {
+			lines = append(lines, strconv.Itoa(i+1))
+		}
+	}
+	if len(lines) == 0 {
+		return ""
+	}
+	return "; check the name, type and indentation of the field in line " + strings.Join(lines, " or ")
 }

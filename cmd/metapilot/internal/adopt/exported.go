@@ -57,11 +57,7 @@ func (a *options) readExport(ctx context.Context, s *source) error {
 			return err
 		}
 	}
-	base, err := readTenantManifest(filepath.Join(a.exportDir, manifestFile))
-	if err != nil {
-		return err
-	}
-	if err := s.setManifest(base, a.overrides); err != nil {
+	if err := s.setManifest(object{}, filepath.Join(a.exportDir, manifestFile), a.overrides); err != nil {
 		return err
 	}
 	spec, err := s.spec()

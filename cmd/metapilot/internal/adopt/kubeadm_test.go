@@ -158,6 +158,12 @@ func TestKubeadmSource(t *testing.T) {
 		"node a has the pod range 192.168.1.0/25, which is outside 10.244.0.0/16":  func(f *fixture) { f.remove(kubeadmConfigKey); f.override("{version: v1.35.4}") },
 		"spec.version cannot be v1.36.3":                                           func(f *fixture) { f.override("{version: v1.36.3}") },
 		"serviceCIDRs cannot be 10.96.0.0/16":                                      func(f *fixture) { f.override("{network: {serviceCIDRs: null}}") },
+		"tenant.yaml:4: etcd: unknown field":                                       func(f *fixture) { f.override("{replicas: 2}\netcd: {members: 3}") },
+		"tenant.yaml:5: spec.members: unknown field":                               func(f *fixture) { f.override("\n  etcd:\n  members: 3") },
+		"tenant.yaml:3: spec.replicas: expected integer":                           func(f *fixture) { f.override(`{replicas: "2"}`) },
+		"tenant.yaml:3: spec.etcd.members: ":                                       func(f *fixture) { f.override("{etcd: {members: 2}}") },
+		"tenant.yaml:4: metadata.team":                                             func(f *fixture) { f.override("{}\nmetadata: {team: a}") },
+		"of the field in line 2":                                                   func(f *fixture) { f.write("enc.yaml", "kind: EncryptionConfiguration\nproviders: []") },
 		"spec.encryption cannot be combined":                                       func(f *fixture) { f.override("{encryption: {}}") },
 	} {
 		t.Run("", func(t *testing.T) {

@@ -1,10 +1,13 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -79,7 +82,7 @@ func (s *source) addSnapshot(ctx context.Context, file string, resource v1alpha1
 }
 
 // readTenantManifest reads a file with one TenantCluster, which may be incomplete.
-func readTenantManifest(file string) (object, error) {
+func readTenantManifest(file string) (*manifest.Object, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
@@ -88,29 +91,54 @@ func readTenantManifest(file string) (object, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(objects) != 1 || objects[0].GetKind() != "TenantCluster" {
-		return nil, fmt.Errorf("%s must hold one object of kind TenantCluster", file)
+	if len(objects) != 1 || objects[0].GroupVersionKind() != tenantKind {
+		return nil, fmt.Errorf("%s must hold one object with apiVersion %s and kind TenantCluster", file, v1alpha1.GroupVersion)
 	}
-	return objects[0].Object, nil
+	return &objects[0], nil
 }
 
-// setManifest merges the user's file, if there is one, over what the source gives.
-func (s *source) setManifest(base object, overridesFile string) error {
-	if overridesFile != "" {
-		overrides, err := readTenantManifest(overridesFile)
+var tenantKind = v1alpha1.GroupVersion.WithKind("TenantCluster")
+
+// setManifest merges files over what the source gives. It skips an empty name.
+func (s *source) setManifest(base object, files ...string) error {
+	var layers []*manifest.Object
+	for _, file := range files {
+		if file == "" {
+			continue
+		}
+		layer, err := readTenantManifest(file)
 		if err != nil {
 			return err
 		}
-		merge(base, overrides)
+		merge(base, layer.Object)
+		layers = append(layers, layer)
 	}
 	given := &unstructured.Unstructured{Object: base}
 	s.manifest = &unstructured.Unstructured{Object: object{"spec": base["spec"]}}
-	s.manifest.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantCluster"))
-	s.manifest.SetNamespace(s.key.Namespace)
-	s.manifest.SetName(s.key.Name)
+	for _, o := range []*unstructured.Unstructured{given, s.manifest} {
+		o.SetGroupVersionKind(tenantKind)
+		o.SetNamespace(s.key.Namespace)
+		o.SetName(s.key.Name)
+	}
 	s.manifest.SetLabels(given.GetLabels())
 	s.manifest.SetAnnotations(given.GetAnnotations())
-	return unstructured.SetNestedField(s.manifest.Object, string(v1alpha1.InitialDataRestore), "spec", "initialData")
+	err := unstructured.SetNestedField(s.manifest.Object, string(v1alpha1.InitialDataRestore), "spec", "initialData")
+	return cmp.Or(validateLayers(given, layers), err)
+}
+
+// validateLayers reports what the API server would reject, in the last file that sets it. What comes from the source
+// cluster is checked later, with more specific advice.
+func validateLayers(merged *unstructured.Unstructured, layers []*manifest.Object) error {
+	problems, err := manifest.Validate(merged, nil)
+	for _, p := range problems {
+		for _, layer := range slices.Backward(layers) {
+			if layer.Sets(p.Field) {
+				err = errors.Join(err, &manifest.Error{File: layer.File, Line: layer.LineOf(p.Field), Message: p.String()})
+				break
+			}
+		}
+	}
+	return err
 }
 
 // merge applies a JSON merge patch: objects are merged, null removes a field, and anything else replaces it.
