@@ -24,6 +24,6 @@ func addFindings(r *report.Report, findings []rendered.Finding, unrendered map[s
 			held = fmt.Sprintf("the tenant %s/%s, which is in a snapshot but is rendered nowhere", namespace, unrendered[namespace])
 		}
 		r.Red = append(r.Red, fmt.Sprintf("not assessed: %s changes, and may hold %s: %s; "+
-			"make it renderable, or list its path in .metapilotignore in an earlier change", f.Subject, held, f.Reason))
+			"%s, or list %s in .metapilotignore in an earlier change", f.Subject, held, f.Reason, f.Remedy, cmp.Or(f.File, "its path")))
 	}
 }

@@ -36,17 +36,20 @@ const tenantKind = "TenantCluster"
 
 // transition is what becomes of one of Metapilot's objects. The objects have their defaults.
 type transition struct {
-	kind      string
-	key       objectKey
-	old, next *unstructured.Unstructured // Nil if the revision lacks it.
-	deletion  string                     // Why it is deleted from the cluster, even if the new revision has it.
-	kept      bool                       // It leaves Git, but stays in the cluster.
+	kind        string
+	key         objectKey
+	old, next   *unstructured.Unstructured // Nil if the revision lacks it.
+	deletion    string                     // Why it is deleted from the cluster, even if the new revision has it.
+	relocatedBy *rendered.Object           // The owner that leaves it behind for another cluster.
+	kept        bool                       // It leaves Git, but stays in the cluster.
 }
 
 // buildInventories finds what the cluster holds before and after the change.
 func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 	f.before, f.after = newInventory(), newInventory()
 	oldObjects, newObjects := metapilotObjects(old), metapilotObjects(next)
+	addCounterparts(oldObjects, newObjects, f.owners.Successor)
+	addCounterparts(newObjects, oldObjects, f.owners.Predecessor)
 	all := maps.Clone(oldObjects)
 	maps.Copy(all, newObjects)
 	for _, key := range sortedKeys(all) {
@@ -59,6 +62,7 @@ func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 		}
 		for _, o := range oldObjects[key] {
 			t.deletion = cmp.Or(t.deletion, f.owners.Deletion(o))
+			t.relocatedBy = cmp.Or(t.relocatedBy, f.owners.Relocation(o))
 		}
 		before, after := f.resolve(t, first(oldObjects[key]), first(newObjects[key]))
 		if before != nil && after != nil && before != after && t.deletion == "" && manifest.Change(before, after) != nil {
@@ -257,3 +261,13 @@ func namespacesWithPolicyChanges(before, after *inventory) map[string]bool {
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// addCounterparts completes one revision with the objects that it has in the same cluster, but in a cell of another
+// group. That happens when the copies of a cell in several clusters begin or cease to differ.
+func addCounterparts(from, to map[string][]*rendered.Object, counterpart func(*rendered.Object) *rendered.Object) {
+	for key, definitions := range from {
+		if other := counterpart(definitions[0]); to[key] == nil && other != nil {
+			to[key] = []*rendered.Object{other}
+		}
+	}
+}

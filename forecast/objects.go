@@ -19,6 +19,9 @@ func (f *comparison) compareObjects() {
 		switch {
 		case t.deletion != "":
 			f.addDeletion(t)
+		case t.relocatedBy != nil && (t.kind == tenantKind || t.kind == "EtcdCluster"):
+			f.addOutcome(t, "moves to another cluster with "+t.relocatedBy.String(),
+				outcome{effect.Disrupted, "it starts there without its data, and keeps running unmanaged in the old one"})
 		case t.kept:
 			f.addKept(t)
 		case t.old == nil:

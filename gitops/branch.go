@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
 // Branch is a change on a branch of its own. Files that are checked out and what is staged are left alone.
@@ -28,7 +30,7 @@ func (b *Branch) Write(ctx context.Context, folder string) error {
 	if err != nil {
 		return err
 	}
-	top := checkout(folder)
+	top := source.Checkout(folder)
 	inside, err := filepath.Rel(top, folder)
 	if err != nil {
 		return err
@@ -57,7 +59,7 @@ func (b *Branch) Write(ctx context.Context, folder string) error {
 
 // before is the commit that the branch has now; empty if there is none. One of somebody else is not written over.
 func (b *Branch) before(ctx context.Context, top string) (string, error) {
-	said, err := git(ctx, top, "for-each-ref", "--format=%(objectname) %(contents)", "refs/heads/"+b.Name)
+	said, err := source.Git(ctx, top, "for-each-ref", "--format=%(objectname) %(contents)", "refs/heads/"+b.Name)
 	if err != nil {
 		return "", err
 	}

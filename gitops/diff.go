@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
+	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/redact"
 	"github.com/metapilot/metapilot/internal/rendered"
 )
@@ -27,6 +28,8 @@ type Change struct {
 // Diff compares two fleets by cell, kind and name. It omits an object that may be missing from one of them only because
 // something fails to render there.
 func Diff(before, after *Fleet) (all []Change) {
+	aligned := after.compareWith(before)
+	before, after = aligned.Before, aligned.After
 	comparison := rendered.Compare(describeAll(before.Cells), describeAll(after.Cells))
 	pairs := map[string]*[2]Cell{}
 	for i, f := range []*Fleet{before, after} {
@@ -55,10 +58,11 @@ func knownChanges(comparison *rendered.Comparison, before, after *Cell) (known [
 		unknown := false
 		if o := old[c.Old]; c.New == nil && o != nil {
 			successor := comparison.Successor(o)
-			unknown = comparison.HiddenBy(o) != nil || successor != nil && successor.Invalid
+			unknown = comparison.HiddenBy(o) != nil || isInvalid(successor)
 			c.kept = successor == nil && comparison.Deletion(o) == ""
 		} else if o := next[c.New]; c.Old == nil && o != nil {
-			unknown = comparison.RevealedBy(o) != nil
+			predecessor := comparison.Predecessor(o)
+			unknown = comparison.RevealedBy(o) != nil || isInvalid(predecessor)
 		}
 		if !unknown {
 			known = append(known, c)
@@ -66,6 +70,8 @@ func knownChanges(comparison *rendered.Comparison, before, after *Cell) (known [
 	}
 	return known
 }
+
+func isInvalid(o *rendered.Object) bool { return o != nil && o.Invalid }
 
 func byManifest(c *Cell) map[*unstructured.Unstructured]*rendered.Object {
 	objects := map[*unstructured.Unstructured]*rendered.Object{}
@@ -86,7 +92,7 @@ func (f *Fleet) secrets(onlyUsed bool) redact.Secrets {
 		}
 	}
 	if f.repo != nil {
-		f.repo.usedSecrets.Range(func(key, _ any) bool {
+		f.repo.UsedSecrets.Range(func(key, _ any) bool {
 			if o := key.(*unstructured.Unstructured); o.GetKind() == "Secret" {
 				secrets.Add(o, true)
 			}
@@ -101,13 +107,13 @@ func withoutMoves(all []Change, regions regionPlacements) (kept []Change) {
 	removed, moved := map[string][]int{}, map[int]bool{}
 	for i := range all {
 		if c := &all[i]; c.New == nil {
-			key := identity(c.Old, c.Namespace)
+			key := build.Identity(c.Old, c.Namespace)
 			removed[key] = append(removed[key], i)
 		}
 	}
 	for i := range all {
 		if c := &all[i]; c.Old == nil {
-			from := removed[identity(c.New, c.Namespace)]
+			from := removed[build.Identity(c.New, c.Namespace)]
 			j := slices.IndexFunc(from, func(j int) bool {
 				return !moved[j] && !regions.separate(all[j].Region, c.Region) && reflect.DeepEqual(all[j].Old, c.New)
 			})
@@ -130,9 +136,9 @@ func changes(before, after Cell) (all []Change) {
 	note := func(c Cell, set func(*Change, *unstructured.Unstructured)) {
 		for _, o := range c.Objects {
 			namespace := cmp.Or(o.GetNamespace(), c.Namespace)
-			key := o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + nameOf(o)
+			key := o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + build.NameOf(o)
 			if byKey[key] == nil {
-				byKey[key] = &Change{Cell: c.Name, Region: c.Region, Kind: o.GetKind(), Namespace: namespace, Name: nameOf(o)}
+				byKey[key] = &Change{Cell: c.Name, Region: c.Region, Kind: o.GetKind(), Namespace: namespace, Name: build.NameOf(o)}
 			}
 			set(byKey[key], o)
 		}

@@ -10,4 +10,7 @@
 //	regions/<region>/         cells: a product in a region
 //	charts/                   the charts that HelmReleases install
 //	clusters/<meta cluster>/  the Flux Kustomizations of a meta cluster
+//
+// This package finds the roots of a revision and groups objects into cells. Below internal, source reads the files,
+// build has the shared model, kustomize, helm, flux and argocd render, and review judges what they cannot.
 package gitops

@@ -11,115 +11,117 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/flux"
+	"github.com/metapilot/metapilot/gitops/internal/review"
 	"github.com/metapilot/metapilot/internal/rendered"
 )
-
-// defaultNamespace is where kubectl puts an object that has none.
-const defaultNamespace = "default"
 
 // draft is a cell of one meta cluster, before its HelmReleases are rendered.
 type draft struct {
 	Cell
-	cluster  *cluster
+	cluster  *build.Cluster
 	layered  bool // It follows the fleet layout's rules for layers of values.
-	written  []object
-	releases []*release
+	written  []build.Object
+	releases []*flux.Release
 	details  rendered.Cell
 	invalid  map[int]bool // Indexes of the origins that the cluster would reject.
 }
 
 // fail records a mistake in the cell as a whole.
 func (d *draft) fail(err error) {
-	f := newFailure(err)
+	f := build.NewFailure(err)
 	f.Key, f.Subject, f.Suspect = d.Name+" "+lineNumber.ReplaceAllString(err.Error(), ""), "cell "+d.Name, true
 	f.Scopes = []string{rendered.CellScope(d.Name)}
 	for i := range d.written {
-		f.Paths = append(f.Paths, d.written[i].file)
+		f.Paths = append(f.Paths, d.written[i].File)
 	}
 	d.addGap(f)
 }
 
 var lineNumber = regexp.MustCompile(`:\d+`)
 
-func (d *draft) addGap(f failure) {
-	if f.isMistake() {
+func (d *draft) addGap(f build.Failure) {
+	if f.IsMistake() {
 		f.Cell, d.Err = d.Name, errors.Join(d.Err, f.Err)
 	}
 	d.details.Gaps = append(d.details.Gaps, &f.Gap)
 }
 
 // draftsOf groups a cluster's objects and failures by cell.
-func (r *repository) draftsOf(c *cluster) (all []*draft) {
+func (r *renderer) draftsOf(c *build.Cluster) (all []*draft) {
 	byName := map[string]*draft{}
 	draftOf := func(cell Cell) *draft {
 		if byName[cell.Name] == nil {
-			cell.files = &r.source
+			cell.files = &r.Files
 			byName[cell.Name] = &draft{Cell: cell, cluster: c, invalid: map[int]bool{}}
 			all = append(all, byName[cell.Name])
 		}
 		return byName[cell.Name]
 	}
-	for _, o := range c.objects {
+	for _, o := range c.Objects {
+		o.Cluster = cmp.Or(o.Cluster, c)
 		cell, layered := r.cellOf(c, &o)
 		d := draftOf(cell)
 		d.written, d.layered = append(d.written, o), layered
-		for _, scope := range o.via {
+		for _, scope := range o.Via {
 			if !slices.Contains(d.scopes, scope) {
 				d.scopes = append(d.scopes, scope)
 			}
 		}
 	}
-	for _, f := range c.failures {
+	for _, f := range c.Failures {
+		review.TraceFailure(r.Repository, &f)
 		for _, cell := range r.failedCells(c, f) {
 			d := draftOf(cell)
-			if d.addGap(f); f.isMistake() {
+			if d.addGap(f); f.IsMistake() {
 				d.failedScopes = append(d.failedScopes, cell.failedScopes...)
 			}
 		}
 	}
-	if base := byName[baseFolder]; base != nil && base.Err != nil && r.fleetLayout {
+	if base := byName[baseFolder]; base != nil && base.Err != nil && r.FleetLayout {
 		withoutBase(all)
 	}
 	return all
 }
 
-func (r *repository) cellOf(c *cluster, o *object) (cell Cell, layered bool) {
+func (r *renderer) cellOf(c *build.Cluster, o *build.Object) (cell Cell, layered bool) {
 	namespace := o.GetNamespace()
-	if isRelease(o) {
-		namespace = cmp.Or(stringAt(o, "spec", "targetNamespace"), namespace)
+	if build.IsRelease(o) {
+		namespace = cmp.Or(build.StringAt(o, "spec", "targetNamespace"), namespace)
 	} else if o.GetKind() == "Namespace" {
 		namespace = o.GetName()
 	}
-	if r.fleetLayout {
+	if r.FleetLayout {
 		if cell = fleetCell(o, namespace); cell.Name != "" {
 			return cell, true
 		}
 	}
-	namespace = cmp.Or(namespace, defaultNamespace)
-	return Cell{Name: c.name + "/" + namespace, Region: c.name, Namespace: namespace, placement: c.placement}, false
+	namespace = cmp.Or(namespace, build.DefaultNamespace)
+	return Cell{Name: c.Name + "/" + namespace, Region: c.Name, Namespace: namespace, placement: c.Placement}, false
 }
 
-func (r *repository) failedCells(c *cluster, f failure) []Cell {
-	if r.fleetLayout {
+func (r *renderer) failedCells(c *build.Cluster, f build.Failure) []Cell {
+	if r.FleetLayout {
 		if cells := r.failedFleetCells(f); len(cells) > 0 {
 			return cells
 		}
 	}
-	cell := Cell{Name: c.name, Region: c.name, failedScopes: f.Scopes}
-	if f.name != "" {
-		cell.Name += "/" + f.name
+	cell := Cell{Name: c.Name, Region: c.Name, failedScopes: f.Scopes}
+	if f.Name != "" {
+		cell.Name += "/" + f.Name
 	}
 	return []Cell{cell}
 }
 
 // render installs the draft's releases and validates all objects.
-func (d *draft) render(r *repository) {
+func (d *draft) render(r *renderer) {
 	if d.layered {
 		d.identifyLayers()
 	}
 	for i := range d.written {
 		switch o := &d.written[i]; {
-		case isRelease(o):
+		case build.IsRelease(o):
 			d.install(r, o)
 		case !d.layered || !isLayer(o):
 			d.origins = append(d.origins, *o)
@@ -127,112 +129,111 @@ func (d *draft) render(r *repository) {
 	}
 	for i := range d.origins {
 		d.check(r, i)
+		d.origins[i].Origin.Settings = flux.HiddenSettings(r.Repository, &d.origins[i])
 	}
 }
 
 // check validates an object. One with unknown values is not at fault, but may be impossible to assess.
-func (d *draft) check(r *repository, index int) {
+func (d *draft) check(r *renderer, index int) {
 	o := &d.origins[index]
-	err := r.validate(o)
-	o.unknown = cmp.Or(o.unknown, unknownAsWritten(o, err))
-	if err == nil && (o.unknown == nil || !isOurs(o)) {
+	err := r.Check(o)
+	o.Unknown = cmp.Or(o.Unknown, unknownAsWritten(o, err))
+	if err == nil && (o.Unknown == nil || !build.IsOurs(o)) {
 		return
 	}
-	f := objectFailure(o, err)
-	if o.unknown != nil {
-		f.Err, f.Class, f.Partial = o.opaqueAt("", "%s", o.unknown.reason), rendered.Opaque, err == nil
-		if f.Inputs += o.unknown.inputs; f.Partial {
-			f.Inputs = o.unknown.inputs
+	f := build.ObjectFailure(o, err)
+	if o.Unknown != nil {
+		f.Err, f.Class, f.Partial = o.OpaqueAt(build.CommitValues, "", "%s", o.Unknown.Reason), rendered.Opaque, err == nil
+		f.Remedy = build.CommitValues
+		if f.Inputs += o.Unknown.Inputs; f.Partial {
+			f.Inputs = o.Unknown.Inputs
 		}
 	}
-	f.assign(o.scope())
+	f.Assign(o.Scope())
 	d.invalid[index] = err != nil
 	d.addGap(f)
 }
 
 // unknownAsWritten is for an object that a tool outside the repository decrypts or fills in.
-func unknownAsWritten(o *object, invalid error) *unknownValues {
+func unknownAsWritten(o *build.Object, invalid error) *build.UnknownValues {
 	switch {
-	case isEncrypted(o):
-		return &unknownValues{reason: "it is encrypted"}
-	case invalid != nil && o.origin.Owner == nil && strings.Contains(invalid.Error(), "${"):
-		return &unknownValues{reason: "nothing in this repository substitutes its variables"}
+	case build.IsEncrypted(o):
+		return &build.UnknownValues{Reason: "it is encrypted"}
+	case invalid != nil && o.Origin.Owner == nil && strings.Contains(invalid.Error(), "${"):
+		return &build.UnknownValues{Reason: "nothing in this repository substitutes its variables"}
 	}
 	return nil
 }
 
 // install adds a release and its objects. A release that is rendered is shown without its values, which show in those.
-func (d *draft) install(r *repository, o *object) {
+func (d *draft) install(r *renderer, o *build.Object) {
 	built, err := d.buildRelease(r, o)
 	if err != nil {
-		built = result{failures: []failure{newFailure(err)}}
+		built = build.Result{Failures: []build.Failure{build.NewFailure(err)}}
 	}
-	for i := range built.objects {
-		if inner := &built.objects[i]; isDeployer(inner) || isRelease(inner) {
-			f := objectFailure(inner, cmp.Or(r.skipError(inner), inner.opaqueAt("", "it is part of the chart of HelmRelease %s", o.GetName())))
-			f.Evidence = r.evidenceOf(inner)
-			built.failures = append(built.failures, f)
+	for i := range built.Objects {
+		inner := &built.Objects[i]
+		inner.Cluster = cmp.Or(o.Target, o.Cluster)
+		if build.IsDeployer(inner) || build.IsRelease(inner) {
+			f := build.ObjectFailure(inner, cmp.Or(r.skipError(inner), inner.OpaqueAt(build.CommitOutput, "", "it is part of the chart of HelmRelease %s", o.GetName())))
+			f.Owner, f.Inputs = inner, ""
+			built.Failures = append(built.Failures, f)
 		}
 	}
-	d.cluster.adopt(o, built.objects)
-	r.attribute(d.cluster, o, built.failures)
-	for _, f := range built.failures {
-		f.assign(o.scope())
+	o.Cluster.Adopt(o, built.Objects)
+	built.Attribute(o)
+	for _, f := range built.Failures {
+		f.Assign(o.Scope())
+		review.TraceFailure(r.Repository, &f)
 		d.addGap(f)
 	}
 	shown := *o
-	if !slices.ContainsFunc(built.failures, func(f failure) bool { return !f.isMistake() }) {
+	if !slices.ContainsFunc(built.Failures, func(f build.Failure) bool { return !f.IsMistake() }) {
 		shown.Unstructured = o.DeepCopy()
 		unstructured.RemoveNestedField(shown.Object, "spec", "values")
 	}
-	d.origins = append(append(d.origins, shown), built.objects...)
+	d.origins = append(append(d.origins, shown), built.Objects...)
 }
 
-func (d *draft) buildRelease(r *repository, o *object) (result, error) {
+func (d *draft) buildRelease(r *renderer, o *build.Object) (build.Result, error) {
 	if err := r.skipError(o); err != nil {
-		return result{}, err
+		return build.Result{}, err
 	}
-	hr, err := decode(*o)
+	hr, err := flux.DecodeRelease(*o)
 	if err != nil {
-		return result{}, err
+		return build.Result{}, err
 	}
-	d.releases = append(d.releases, &release{hr, o})
-	return r.install(d.cluster, &release{hr, o})
+	d.releases = append(d.releases, &flux.Release{HelmRelease: hr, Origin: o})
+	return flux.Install(r.Repository, o.Cluster, &flux.Release{HelmRelease: hr, Origin: o})
 }
-
-// identity distinguishes the objects of one cluster. The namespace is for an object that has none.
-func identity(o *unstructured.Unstructured, namespace string) string {
-	if namespace = cmp.Or(o.GetNamespace(), namespace); unnamespaced[o.GetKind()] {
-		namespace = ""
-	}
-	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + nameOf(o)
-}
-
-// nameOf returns the name of an object, or the prefix of a hook whose name is generated.
-func nameOf(o *unstructured.Unstructured) string { return cmp.Or(o.GetName(), o.GetGenerateName()) }
 
 // claimObjects fills in the cells of one cluster. Two definitions of an object would overwrite each other, which is
 // harmless only for equal copies of a foreign kind, such as a Namespace.
 func claimObjects(drafts []*draft) {
 	type claim struct {
-		*object
+		*build.Object
 		cell string
 	}
 	claims := map[string]claim{}
 	for _, d := range drafts {
 		for i := range d.origins {
 			o := &d.origins[i]
-			key := identity(o.Unstructured, d.Namespace)
-			first, taken := claims[key]
+			key := build.Identity(o.Unstructured, d.Namespace)
+			inCluster, inRegion := "cluster "+o.Cluster.Name+" "+key, "region "+d.Region+" "+key
+			first, taken := claims[inCluster]
+			if !taken && build.IsOurs(o) { // A region is forecast as one cluster.
+				first, taken = claims[inRegion]
+			}
 			switch {
-			case d.invalid[i] && o.unknown == nil:
+			case d.invalid[i] && o.Unknown == nil:
 			case !taken:
-				claims[key], d.Objects = claim{o, d.Name}, append(d.Objects, o.Unstructured)
-			case isOurs(o) || !reflect.DeepEqual(first.Object, o.Object):
-				where, _ := first.at()
-				f := objectFailure(o, o.errorAt("", "%s %s/%s is also defined at %s, in cell %s; remove one definition",
+				claims[inCluster], claims[inRegion] = claim{o, d.Name}, claim{o, d.Name}
+				d.Objects = append(d.Objects, o.Unstructured)
+			case build.IsOurs(o) || !reflect.DeepEqual(first.Unstructured, o.Unstructured):
+				where, _ := first.At()
+				f := build.ObjectFailure(o, o.ErrorAt("", "%s %s/%s is also defined at %s, in cell %s; remove one definition",
 					o.GetKind(), cmp.Or(o.GetNamespace(), d.Namespace), o.GetName(), where, first.cell))
-				f.assign(o.scope())
+				f.Assign(o.Scope())
 				d.addGap(f)
 			}
 			d.describe(i)
@@ -241,7 +242,8 @@ func claimObjects(drafts []*draft) {
 }
 
 func (d *draft) describe(index int) {
-	described := d.cluster.describe(&d.origins[index], d.Namespace)
+	o := &d.origins[index]
+	described := o.Cluster.Describe(o, d.Namespace)
 	described.Scopes, described.Invalid = append(described.Scopes, rendered.CellScopes(d.Name)...), d.invalid[index]
 	d.details.Objects = append(d.details.Objects, described)
 }
@@ -249,25 +251,20 @@ func (d *draft) describe(index int) {
 // claimReleases requires a Helm release for each HelmRelease of one cluster. Two that share one would take turns in
 // removing what the other has installed.
 func claimReleases(drafts []*draft) {
-	claims := map[string]*release{}
+	claims := map[string]*flux.Release{}
 	for _, d := range drafts {
 		for _, r := range d.releases {
 			key := r.GetStorageNamespace() + "/" + r.GetReleaseName()
+			if r.Origin.Target != nil {
+				key += " in " + r.Origin.Target.Name
+			}
 			if claims[key] == nil {
 				claims[key] = r
 				continue
 			}
-			where, _ := r.origin.at("spec", "releaseName")
+			where, _ := r.Origin.At("spec", "releaseName")
 			d.fail(fmt.Errorf("%s: HelmReleases %s and %s both use the Helm release %s and would overwrite each other; "+
 				"set storageNamespace: %s", where, claims[key].Name, r.Name, key, r.GetReleaseNamespace()))
 		}
 	}
-}
-
-// unnamespaced kinds that charts bring: an object of theirs is one for the whole meta cluster.
-var unnamespaced = map[string]bool{
-	"Namespace": true, "ClusterRole": true, "ClusterRoleBinding": true, "CustomResourceDefinition": true, "PriorityClass": true, "StorageClass": true, "APIService": true,
-	"MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true, "ValidatingAdmissionPolicy": true, "ValidatingAdmissionPolicyBinding": true,
-	"MutatingWebhookConfiguration": true, "ValidatingWebhookConfiguration": true,
-	"PersistentVolume": true, "IngressClass": true, "RuntimeClass": true, "CSIDriver": true, "ClusterIssuer": true,
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"golang.org/x/tools/txtar"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
 // example is gitops/fleet with the charts of this checkout, in memory.
@@ -96,7 +98,7 @@ func TestScenarios(t *testing.T) {
 			default:
 				d.Fatalf(t, "there is no command %s", d.Cmd)
 			}
-			return outcome(before, tree)
+			return outcome(t, before, tree)
 		})
 	})
 }
@@ -118,7 +120,7 @@ func edit(t *testing.T, tree fstest.MapFS, d *datadriven.TestData) {
 	tree[file] = &fstest.MapFile{Data: []byte(text)}
 }
 
-func outcome(before *Fleet, tree fs.FS) string {
+func outcome(t *testing.T, before *Fleet, tree fs.FS) string {
 	after, err := Render(tree)
 	if err != nil {
 		return err.Error() + "\n"
@@ -133,7 +135,7 @@ func outcome(before *Fleet, tree fs.FS) string {
 			fmt.Fprintln(&out, "warning:", warning)
 		}
 	}
-	for _, c := range Diff(before, after) {
+	for _, c := range checkedDiff(t, before, after) {
 		out.WriteString(c.String())
 	}
 	return out.String()
@@ -177,7 +179,7 @@ func FuzzLayer(f *testing.F) {
 			return
 		}
 		for _, c := range fleet.Cells {
-			for _, wrong := range split(c.Err) {
+			for _, wrong := range build.SplitErrors(c.Err) {
 				if says := wrong.Error(); !errors.Is(wrong, errNoBase) && !strings.Contains(says, ".yaml") {
 					t.Errorf("%s: does not say where: %s", path.Base(c.Name), says)
 				}

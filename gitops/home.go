@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+	"sync"
 )
 
 // Home is a place where a policy for a cell can be added. It has either Values or Folder.
@@ -21,9 +22,9 @@ func (c *Cell) Homes() (homes []Home) {
 		if c.origins[i].GetKind() != "ClusterScaler" {
 			continue
 		}
-		for _, home := range c.origins[i].homes {
-			if !slices.Contains(homes, home) {
-				homes = append(homes, home)
+		for _, home := range c.origins[i].Homes {
+			if !slices.Contains(homes, Home(home)) {
+				homes = append(homes, Home(home))
 			}
 		}
 	}
@@ -33,9 +34,9 @@ func (c *Cell) Homes() (homes []Home) {
 // Editable returns a file by the name that a [Home] has for it, which may lead out of the tree's folder to the rest of
 // its Git repository. It also returns the name of the file itself, if the name is that of a link. A missing file is nil.
 func (t *Tree) Editable(name string) (target string, text []byte, err error) {
-	s := newSource(t)
-	target = s.resolve(name)
-	if text, err = s.readBytes(target); errors.Is(err, fs.ErrNotExist) {
+	s := sourceFor(t)
+	target = s.Resolve(name)
+	if text, err = s.ReadBytes(target); errors.Is(err, fs.ErrNotExist) {
 		return target, nil, nil
 	}
 	return target, text, err
@@ -43,7 +44,7 @@ func (t *Tree) Editable(name string) (target string, text []byte, err error) {
 
 // Preview renders the tree with some files added or replaced.
 func (t *Tree) Preview(files map[string][]byte) (*Fleet, error) {
-	s := newSource(t)
-	s.edits = files
-	return renderSource(s, &Fleet{})
+	s := sourceFor(t)
+	s.Edits = files
+	return renderSource(s, &sync.Map{}, assumptions{})
 }

@@ -10,6 +10,11 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/flux"
+	"github.com/metapilot/metapilot/gitops/internal/review"
+	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
 // Folders of the fleet layout.
@@ -22,11 +27,11 @@ const (
 
 // hasFleetLayout distinguishes it from a kustomize base whose overlays are in a folder named regions, and from a
 // repository for Argo CD.
-func (r *repository) hasFleetLayout() bool {
-	if !r.isDir(baseFolder) || r.isUsed(baseFolder) || r.anyObject(r.manifests, isApplication) {
+func (r *renderer) hasFleetLayout() bool {
+	if !r.IsDir(baseFolder) || r.IsUsed(baseFolder) || r.AnyObject(r.Manifests, build.IsApplication) {
 		return false
 	}
-	return r.isDir(regionsFolder) && r.isDir(chartsFolder) || r.isDir(chartsFolder+"/region") && r.exists(baseFolder+"/metapilot.yaml")
+	return r.IsDir(regionsFolder) && r.IsDir(chartsFolder) || r.IsDir(chartsFolder+"/region") && r.Exists(baseFolder+"/metapilot.yaml")
 }
 
 // partOf returns the folder of the layout that a file or folder belongs to: base, regions/NAME or clusters/NAME. A
@@ -39,94 +44,94 @@ func partOf(name string) (folder, part string) {
 		return folder, ""
 	case folder != regionsFolder && folder != clusterFolder || part == "":
 		return "", ""
-	case !nested && isYAML(part):
+	case !nested && source.IsYAML(part):
 		part = strings.TrimSuffix(part, path.Ext(part))
 	}
 	return folder, part
 }
 
 // partOfObject goes by the folder that was built, or by the object's own file if that folder has several regions.
-func partOfObject(o *object) (folder, part string) {
-	if folder, part = partOf(o.entry); folder != "" || o.entry != regionsFolder && o.entry != "." {
+func partOfObject(o *build.Object) (folder, part string) {
+	if folder, part = partOf(o.Entry); folder != "" || o.Entry != regionsFolder && o.Entry != "." {
 		return folder, part
 	}
-	return partOf(o.file)
+	return partOf(o.File)
 }
 
 // deployFleet follows each meta cluster's folder. Without any, it builds base and regions as Flux would.
-func (r *repository) deployFleet() (deployments []*deployment) {
-	s := r.withSourceIgnore("")
-	folders, _ := r.list(clusterFolder) // The folder is optional.
+func (r *renderer) deployFleet() (deployments []*deployment) {
+	s := r.WithSourceIgnore("")
+	folders, _ := r.List(clusterFolder) // The folder is optional.
 	for _, folder := range folders {
-		if r.isDir(folder) && !isHidden(folder) && !r.isUsed(folder) {
-			deployments = append(deployments, r.deploy(folder, r.buildFolder(s, folder, nil)))
+		if r.IsDir(folder) && !source.IsHidden(folder) && !r.IsUsed(folder) {
+			deployments = append(deployments, r.deployCluster(folder))
 		}
 	}
 	if slices.ContainsFunc(deployments, func(d *deployment) bool { return len(d.seen) > 0 }) {
 		return deployments
 	}
-	built := r.buildFolder(s, baseFolder, nil)
-	if r.isDir(regionsFolder) {
-		regions := r.buildFolder(s, regionsFolder, nil)
-		built.merge(regions)
+	built := flux.BuildFolder(r.Repository, s, baseFolder, nil)
+	if r.IsDir(regionsFolder) {
+		regions := flux.BuildFolder(r.Repository, s, regionsFolder, nil)
+		built.Merge(regions)
 	}
-	return append(deployments, r.deploy(".", built))
+	return append(deployments, r.newDeployment(".").follow(built))
 }
 
 // unappliedParts returns a cluster with the regions, or the base, that no other one gets. Flux prunes those, so they
 // are an error, unless a failure may be the cause.
-func (r *repository) unappliedParts(clusters []*cluster) (rest *cluster, pruned bool) {
-	rest, pruned = newCluster(""), true
-	rest.fallback = newCluster("")
+func (r *renderer) unappliedParts(clusters []*build.Cluster) (rest *build.Cluster, pruned bool) {
+	rest, pruned = build.NewCluster(""), true
+	rest.Fallback = build.NewCluster("")
 	applied := map[string]bool{}
 	for _, c := range clusters {
-		rest.fallback.index(c.objects)
-		for i := range c.objects {
-			applied[path.Join(partOfObject(&c.objects[i]))] = true
+		rest.Fallback.Index(c.Objects)
+		for i := range c.Objects {
+			applied[path.Join(partOfObject(&c.Objects[i]))] = true
 		}
-		for _, f := range slices.DeleteFunc(slices.Clone(c.failures), failure.isRemote) {
-			folder, part := partOf(f.entry)
-			applied[cmp.Or(path.Join(folder, part), f.entry)] = true
+		for _, f := range slices.DeleteFunc(slices.Clone(c.Failures), r.appliesNothingHere) {
+			folder, part := partOf(f.Entry)
+			applied[cmp.Or(path.Join(folder, part), f.Entry)] = true
 			pruned = pruned && (folder == baseFolder || folder == regionsFolder)
 		}
 	}
 	for _, name := range append([]string{baseFolder}, r.regionEntries()...) {
-		if !applied[path.Join(partOf(name))] && !applied[path.Dir(name)] && !r.isUsed(name) {
-			rest.addResult(r.buildPart(name))
+		if !applied[path.Join(partOf(name))] && !applied[path.Dir(name)] && !r.IsUsed(name) {
+			rest.AddResult(r.buildPart(name))
 		}
 	}
 	for _, c := range clusters {
-		c.fallback = newCluster("")
-		c.fallback.index(rest.objects)
+		c.Fallback = build.NewCluster("")
+		c.Fallback.Index(rest.Objects)
 	}
 	return rest, pruned
 }
 
-func (r *repository) buildPart(name string) (built result) {
-	s := r.withSourceIgnore("")
-	if r.isDir(name) {
-		return r.buildFolder(s, name, nil)
+func (r *renderer) buildPart(name string) (built build.Result) {
+	s := r.WithSourceIgnore("")
+	if r.IsDir(name) {
+		return flux.BuildFolder(r.Repository, s, name, nil)
 	}
-	if s.exists(name) {
-		built.addFile(r, name, regionsFolder)
+	if s.Exists(name) {
+		built.AddFile(r.Repository, name, regionsFolder)
 	}
 	return built
 }
 
 // regionEntries returns the folders and files in regions that may be a region.
-func (r *repository) regionEntries() []string {
-	names, _ := r.list(regionsFolder) // A new repository has no regions.
+func (r *renderer) regionEntries() []string {
+	names, _ := r.List(regionsFolder) // A new repository has no regions.
 	return slices.DeleteFunc(names, func(name string) bool {
-		return isHidden(name) || isKustomizationFile(name) || !r.isDir(name) && !isYAML(name)
+		return source.IsHidden(name) || source.IsKustomizationFile(name) || !r.IsDir(name) && !source.IsYAML(name)
 	})
 }
 
-func (r *repository) prunedError(d *draft) error {
+func (r *renderer) prunedError(d *draft) error {
 	folder := baseFolder
 	if d.Region != "" {
 		folder = path.Join(regionsFolder, d.Region)
 	}
-	if file := r.kustomizationFile(regionsFolder); file != "" && d.Region != "" {
+	if file := r.KustomizationFile(regionsFolder); file != "" && d.Region != "" {
 		return fmt.Errorf("%s leaves out %s, so Flux would prune its objects; add it to resources, or delete the region", file, folder)
 	}
 	return fmt.Errorf("no Kustomization in %s applies %s, so Flux would prune its objects; add one with path: ./%s",
@@ -134,7 +139,7 @@ func (r *repository) prunedError(d *draft) error {
 }
 
 // fleetCell returns the cell of an object by the layout. It has no name for an object from any other folder.
-func fleetCell(o *object, namespace string) Cell {
+func fleetCell(o *build.Object, namespace string) Cell {
 	switch folder, part := partOfObject(o); folder {
 	case baseFolder, regionsFolder:
 		return Cell{Name: cmp.Or(part, folder) + "/" + strings.TrimPrefix(namespace, part+"-"), Region: part, Namespace: namespace}
@@ -145,9 +150,9 @@ func fleetCell(o *object, namespace string) Cell {
 }
 
 // failedFleetCells returns the cells that stand for a failure by the layout.
-func (r *repository) failedFleetCells(f failure) (cells []Cell) {
-	entries := []string{f.entry}
-	if f.entry == regionsFolder {
+func (r *renderer) failedFleetCells(f build.Failure) (cells []Cell) {
+	entries := []string{f.Entry}
+	if f.Entry == regionsFolder {
 		entries = r.regionEntries()
 	}
 	for _, entry := range entries {
@@ -166,7 +171,7 @@ var errNoBase = fmt.Errorf("%s cannot be read", baseFolder)
 
 func withoutBase(drafts []*draft) {
 	for _, d := range drafts {
-		if d.Region == "" || !slices.ContainsFunc(d.written, func(o object) bool { return isRelease(&o) || isLayer(&o) }) {
+		if d.Region == "" || !slices.ContainsFunc(d.written, func(o build.Object) bool { return build.IsRelease(&o) || isLayer(&o) }) {
 			continue
 		}
 		if !d.bare() && d.Err == nil {
@@ -178,13 +183,13 @@ func withoutBase(drafts []*draft) {
 
 // bare reports whether the draft has only layers of values, which make no cell.
 func (d *draft) bare() bool {
-	return d.Err == nil && !slices.ContainsFunc(d.written, func(o object) bool { return !isLayer(&o) })
+	return d.Err == nil && !slices.ContainsFunc(d.written, func(o build.Object) bool { return !isLayer(&o) })
 }
 
 // layerKinds are in the order of increasing precedence.
 var layerKinds = []string{"product", "version", "environment", "region"}
 
-func isLayer(o *object) bool { return o.GetKind() == "ConfigMap" && layerKind(o.GetName()) >= 0 }
+func isLayer(o *build.Object) bool { return o.GetKind() == "ConfigMap" && layerKind(o.GetName()) >= 0 }
 
 func layerKind(name string) int {
 	kind, _, _ := strings.Cut(name, "-")
@@ -206,7 +211,7 @@ func (d *draft) identifyLayers() {
 				continue
 			}
 			_, value, _ := strings.Cut(name, "-")
-			where, _ := o.at("spec", "valuesFrom", strconv.Itoa(i))
+			where, _ := o.At("spec", "valuesFrom", strconv.Itoa(i))
 			switch {
 			case kind < last:
 				d.fail(fmt.Errorf("%s: %s would override the %s layer; list layers in the order %s",
@@ -232,11 +237,18 @@ func mergeCopies(drafts []*draft) (kept []*draft) {
 			other.scopes, other.failedScopes = append(other.scopes, d.scopes...), append(other.failedScopes, d.failedScopes...)
 			continue
 		default:
-			if d.Name += "@" + d.cluster.name; d.Region != "" {
-				d.Region += "@" + d.cluster.name
+			if d.Name += "@" + d.cluster.Name; d.Region != "" {
+				d.Region += "@" + d.cluster.Name
 			}
 		}
 		kept = append(kept, d)
 	}
 	return kept
+}
+
+// appliesNothingHere reports whether a failure is an owner whose files are all outside this repository.
+func (r *renderer) appliesNothingHere(f build.Failure) bool {
+	review.TraceFailure(r.Repository, &f)
+	return !f.IsMistake() && f.Entry == "" &&
+		!slices.ContainsFunc(f.Evidence, func(name string) bool { return r.Exists(name) || strings.Contains(name, "*") })
 }

@@ -4,15 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-)
 
-// placement is what a repository shows about the meta cluster of a region.
-type placement int
-
-const (
-	anyCluster   placement = iota // A folder of manifests or a region of the fleet layout, which may share its cluster.
-	ownCluster                    // An overlay or a Flux cluster. Its name is that of a folder, and may change.
-	namedCluster                  // The destination of an Application, or the kubeConfig of a Kustomization.
+	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
 // Move is a Metapilot object that leaves one region and enters another.
@@ -44,7 +37,7 @@ func regionsByObject(cells []Cell) map[string][]string {
 	for i := range cells {
 		c := &cells[i]
 		for _, o := range c.Objects {
-			if c.Region != "" && isOurs(&object{Unstructured: o}) {
+			if c.Region != "" && build.IsOurs(&build.Object{Unstructured: o}) {
 				key := o.GetKind() + " " + cmp.Or(o.GetNamespace(), c.Namespace) + "/" + o.GetName()
 				regions[key] = append(regions[key], c.Region)
 			}
@@ -54,11 +47,11 @@ func regionsByObject(cells []Cell) map[string][]string {
 }
 
 // regionPlacements holds the regions of two revisions.
-type regionPlacements [2]map[string]placement
+type regionPlacements [2]map[string]build.Placement
 
 func compareRegions(before, after []Cell) (p regionPlacements) {
 	for i, cells := range [][]Cell{before, after} {
-		p[i] = map[string]placement{}
+		p[i] = map[string]build.Placement{}
 		for j := range cells {
 			p[i][cells[j].Region] = max(p[i][cells[j].Region], cells[j].placement)
 		}
@@ -70,8 +63,8 @@ func compareRegions(before, after []Cell) (p regionPlacements) {
 // folders are if they exist side by side, which rules out a rename.
 func (p regionPlacements) separate(from, to string) bool {
 	old, next := p[0][from], p[1][to]
-	if from == to || old == anyCluster || next == anyCluster {
+	if from == to || old == build.AnyCluster || next == build.AnyCluster {
 		return false
 	}
-	return old == namedCluster || next == namedCluster || p[0][to] != anyCluster || p[1][from] != anyCluster
+	return old == build.NamedCluster || next == build.NamedCluster || p[0][to] != build.AnyCluster || p[1][from] != build.AnyCluster
 }

@@ -8,6 +8,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apiserver/pkg/cel/environment"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/flux"
 )
 
 // TestNewRegion: the regions of the example are what init-region writes, but for their tenants.
@@ -72,10 +75,10 @@ func TestUsageIsWaitedForOnce(t *testing.T) {
 func TestFailedReleasesAreTriedAgain(t *testing.T) {
 	for _, c := range render(t, example(t)).Cells {
 		for _, o := range c.Objects {
-			if !isRelease(&object{Unstructured: o}) {
+			if !build.IsRelease(&build.Object{Unstructured: o}) {
 				continue
 			}
-			hr, err := decode(object{Unstructured: o})
+			hr, err := flux.DecodeRelease(build.Object{Unstructured: o})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -157,7 +160,7 @@ func TestUnreadyTenantDoesNotRollBackItsCell(t *testing.T) {
 		if o.Region == "" {
 			continue
 		}
-		hr, err := decode(object{Unstructured: o.Objects[0]})
+		hr, err := flux.DecodeRelease(build.Object{Unstructured: o.Objects[0]})
 		if err != nil || hr.GetInstall().GetRetry(false) == nil || hr.GetUpgrade().GetRetry(false) == nil {
 			t.Errorf("a failed release of cell %s is remediated instead of retried: %v", o.Name, err)
 		}

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -12,6 +15,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"golang.org/x/tools/txtar"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
 // TestRepositories renders repositories without the fleet layout:
@@ -28,13 +33,15 @@ func TestRepositories(t *testing.T) {
 			if d.Cmd == "repository" {
 				tree = withFiles(fstest.MapFS{}, d.Input)
 				before = render(t, tree)
+				checkEmptyChange(t, tree, before)
 				return summary(before, Diff(&Fleet{}, before))
 			}
 			after, err := RenderAfter(withFiles(tree, d.Input), before)
 			if err != nil {
 				return err.Error()
 			}
-			return summary(after, Diff(before, after))
+			checkEmptyChange(t, withFiles(tree, d.Input), after)
+			return summary(after, checkedDiff(t, before, render(t, withFiles(tree, d.Input))))
 		})
 	})
 }
@@ -73,14 +80,14 @@ func summary(f *Fleet, changes []Change) string {
 		fmt.Fprintf(&out, "%s: %s %s/%s", c.Cell, c.Kind, c.Namespace, c.Name)
 		if c.New == nil {
 			out.WriteString(" removed")
-		} else if isOurs(&object{Unstructured: c.New}) {
+		} else if build.IsOurs(&build.Object{Unstructured: c.New}) {
 			text, _ := yaml.Marshal(map[string]any{"labels": c.New.GetLabels(), "spec": c.New.Object["spec"]})
 			out.WriteString(" " + strings.TrimPrefix(strings.Join(strings.Fields(string(text)), " "), "labels: null "))
 		}
 		out.WriteString("\n")
 	}
 	for _, c := range f.Cells {
-		for _, err := range split(c.Err) {
+		for _, err := range build.SplitErrors(c.Err) {
 			fmt.Fprintf(&out, "error in %s: %v\n", c.Name, err)
 		}
 	}
@@ -88,4 +95,46 @@ func summary(f *Fleet, changes []Change) string {
 		fmt.Fprintln(&out, "warning:", warning)
 	}
 	return out.String()
+}
+
+func checkEmptyChange(t *testing.T, tree fs.FS, f *Fleet) {
+	t.Helper()
+	if changes := Diff(f, render(t, tree)); len(changes) > 0 {
+		t.Errorf("an empty change gives\n%s", summary(&Fleet{}, changes))
+	}
+}
+
+// checkedDiff requires that the reverse change has the reverse diff, and that an empty one has none.
+func checkedDiff(t *testing.T, before, after *Fleet) []Change {
+	t.Helper()
+	forward, reverse := Diff(before, after), Diff(after, before)
+	if !slices.EqualFunc(forward, reverse, func(a, b Change) bool {
+		return a.Cell == b.Cell && a.Name == b.Name && (a.Kind == "Secret" || text(a.Old) == text(b.New) && text(a.New) == text(b.Old))
+	}) {
+		t.Errorf("the change gives\n%sbut its reverse\n%s", summary(&Fleet{}, forward), summary(&Fleet{}, reverse))
+	}
+	if len(Diff(after, after)) > 0 {
+		t.Error("an empty change is not empty")
+	}
+	return forward
+}
+
+func TestKustomizePrintsNoNotices(t *testing.T) {
+	stderr := os.Stderr
+	captured, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer captured.Close()
+	os.Stderr = captured
+	defer func() { os.Stderr = stderr }()
+	f := render(t, withFiles(fstest.MapFS{}, `-- prod/kustomization.yaml --
+resources: [../base]
+-- base/kustomization.yaml --
+commonLabels: {team: a}
+configMapGenerator: [{name: a}]
+`))
+	if printed, _ := os.ReadFile(captured.Name()); len(printed) > 0 || f.Rendered() != 1 || os.Stderr != captured {
+		t.Errorf("rendering gives %v, and prints %q", f.Err(), printed)
+	}
 }

@@ -5,15 +5,16 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/kustomize/api/types"
 
-	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/flux"
+	"github.com/metapilot/metapilot/gitops/internal/kustomize"
+	"github.com/metapilot/metapilot/gitops/internal/source"
 	"github.com/metapilot/metapilot/internal/units"
 )
 
@@ -22,44 +23,78 @@ type root struct {
 	folder     string
 	files      []string // Its manifests, or the resources of its kustomization.
 	kustomized bool
-	chart      bool // It is rendered with its default values.
+	chart      bool
+	values     string // For a chart, a file that is used on top of its default values.
 }
 
-// findRoots returns the candidates. Those that the previous revision applied only as a part of something else are
-// left out: they have been removed from it, not turned into roots.
-func (r *repository) findRoots(previous *Fleet) []root {
-	roots := r.kustomizationRoots()
+// entries returns the names by which something else would refer to the root.
+func (k root) entries() []string {
+	if k.kustomized || k.chart {
+		return []string{k.folder}
+	}
+	return k.files
+}
+
+// name is its folder. Each values file of a chart stands for a cluster of its own.
+func (k root) name() string {
+	return cmp.Or(strings.TrimSuffix(k.values, path.Ext(k.values)), k.folder)
+}
+
+// findRoots returns the kustomizations and folders of manifests that no kustomization refers to.
+func (r *renderer) findRoots() []root {
+	roots := slices.DeleteFunc(r.kustomizationRoots(), func(k root) bool { return r.IsUsed(k.folder) })
 	loose := map[string][]string{}
-	for _, name := range r.manifests {
-		folder := path.Dir(name)
-		covered := slices.ContainsFunc(r.kustomizations, func(k string) bool { return within(name, k) })
-		if !covered && !r.isUsed(name) && (!previous.used[name] || previous.roots[folder]) {
-			loose[folder] = append(loose[folder], name)
+	for _, name := range r.Manifests {
+		covered := slices.ContainsFunc(r.Kustomizations, func(k string) bool { return source.Within(name, k) })
+		if !covered && !r.IsUsed(name) {
+			loose[path.Dir(name)] = append(loose[path.Dir(name)], name)
 		}
 	}
-	roots = slices.DeleteFunc(roots, func(k root) bool {
-		return r.isUsed(k.folder) || previous.used[k.folder] && !previous.roots[k.folder]
-	})
 	for folder, files := range loose {
 		roots = append(roots, root{folder: folder, files: files})
 	}
 	slices.SortFunc(roots, func(a, b root) int { return cmp.Compare(a.folder, b.folder) })
-	return roots
+	for _, folder := range r.ChartFolders {
+		r.candidates[folder] = true
+	}
+	for _, k := range roots {
+		for _, entry := range k.entries() {
+			r.candidates[entry] = true
+		}
+	}
+	return r.withoutOmitted(roots)
+}
+
+func (r *renderer) withoutOmitted(roots []root) (kept []root) {
+	if r.assumed.omits == nil {
+		return roots
+	}
+	for _, k := range roots {
+		folder := cmp.Or(r.bootstrapFolder(k), k.folder)
+		entries := slices.DeleteFunc(slices.Clone(k.entries()), func(entry string) bool { return r.assumed.omits(folder, entry) })
+		if !k.kustomized && !k.chart {
+			k.files = entries
+		}
+		if len(entries) > 0 {
+			kept = append(kept, k)
+		}
+	}
+	return kept
 }
 
 // kustomizationRoots returns all kustomizations but components, and marks what they refer to as used.
-func (r *repository) kustomizationRoots() (roots []root) {
-	for _, folder := range r.kustomizations {
-		file, found := r.kustomizationFile(folder), root{folder: folder, kustomized: true}
-		if k, err := r.readKustomization(file); err == nil { // Building it reports the error.
-			refs := r.offline().references(file, k)
-			for _, name := range refs.names {
-				for _, alias := range []string{name, r.resolve(name)} {
-					r.used.Store(alias, true)
+func (r *renderer) kustomizationRoots() (roots []root) {
+	for _, folder := range r.Kustomizations {
+		file, found := r.KustomizationFile(folder), root{folder: folder, kustomized: true}
+		if k, err := kustomize.Read(&r.Files, file); err == nil { // Building it reports the error.
+			refs := kustomize.ReferencesOf(r.Offline(), file, k)
+			for _, name := range refs.Names {
+				for _, alias := range []string{name, r.Resolve(name)} {
+					r.Used.Store(alias, true)
 					r.referred[alias] = true
 				}
 			}
-			if found.files = refs.resources; k.Kind == types.ComponentKind {
+			if found.files = refs.Resources; k.Kind == types.ComponentKind {
 				continue
 			}
 		}
@@ -68,70 +103,64 @@ func (r *repository) kustomizationRoots() (roots []root) {
 	return roots
 }
 
-func (r *repository) anyObject(files []string, matches func(*object) bool) bool {
-	return slices.ContainsFunc(files, func(name string) bool {
-		return slices.ContainsFunc(r.file(name).objects, func(o object) bool { return matches(&o) })
-	})
-}
-
-func (r *repository) buildRoot(k root) (built result) {
+func (r *renderer) buildRoot(k root) (built build.Result) {
 	switch {
 	case k.kustomized:
-		return r.kustomize(&r.source, k.folder, nil)
+		return kustomize.Build(r.Repository, &r.Files, k.folder, nil)
 	case k.chart:
-		return r.buildWithDefaults(k.folder)
+		return r.buildChartRoot(k)
 	}
-	defer built.tolerateTemplates(r)
+	defer built.TolerateTemplates(r.Repository)
 	for _, name := range k.files {
-		r.read.Store(name, true)
-		built.addFile(r, name, k.folder)
+		r.Read.Store(name, true)
+		built.AddFile(r.Repository, name, k.folder)
 	}
 	return built
 }
 
 // bootstrapFolder returns the folder that flux bootstrap was evidently given for a root, or the empty string.
-func (r *repository) bootstrapFolder(k root) string {
+func (r *renderer) bootstrapFolder(k root) string {
 	switch {
-	case !r.anyObject(k.files, isFluxKustomization):
+	case !r.AnyObject(k.files, build.IsFluxKustomization):
 		return ""
-	case path.Base(k.folder) == bootstrapSource && r.exists(path.Join(k.folder, "gotk-sync.yaml")):
+	case path.Base(k.folder) == flux.BootstrapSource && r.Exists(path.Join(k.folder, "gotk-sync.yaml")):
 		return path.Dir(k.folder)
-	case path.Base(path.Dir(k.folder)) == clusterFolder, r.exists(path.Join(k.folder, bootstrapSource, "gotk-sync.yaml")):
+	case path.Base(path.Dir(k.folder)) == clusterFolder, r.Exists(path.Join(k.folder, flux.BootstrapSource, "gotk-sync.yaml")):
 		return k.folder
 	}
 	return ""
 }
 
 // deployRoots follows the roots that have deployers, and drops those that another one applies.
-func (r *repository) deployRoots(roots []root) (deployments []*deployment) {
-	all, reaches := r.used, map[*deployment]*sync.Map{}
+func (r *renderer) deployRoots(roots []root) (deployments []*deployment) {
+	all, reaches := r.Used, map[*deployment]*sync.Map{}
 	for _, k := range roots {
 		bootstrap := r.bootstrapFolder(k)
 		if slices.ContainsFunc(deployments, func(d *deployment) bool { return d.folder == bootstrap }) {
 			continue
 		}
-		r.used = &sync.Map{}
+		r.Used = &sync.Map{}
 		var d *deployment
 		if bootstrap != "" {
-			d = r.deploy(bootstrap, r.buildFolder(r.withSourceIgnore(""), bootstrap, nil))
-			d.cluster(regionName(bootstrap)).bootstrapped = true
+			d = r.deployCluster(bootstrap)
+			d.entries = k.entries()
 		} else {
-			d = r.deploy(k.folder, r.buildRoot(k))
+			d = r.deployRoot(k)
 		}
-		d.files, deployments, reaches[d] = r.entryFiles(k), append(deployments, d), r.used
-		r.used.Range(func(name, _ any) bool { all.Store(name, true); return true })
+		d.files, deployments, reaches[d] = r.entryFiles(k), append(deployments, d), r.Used
+		r.Used.Range(func(name, _ any) bool { all.Store(name, true); return true })
 	}
-	r.used = all
+	r.Used = all
 	return outermost(deployments, reaches)
 }
 
 // entryFiles returns the files by which another deployment would apply a root. The resources of a kustomization are
 // not among them, because the overlays of several clusters share those.
-func (r *repository) entryFiles(k root) []string {
+func (r *renderer) entryFiles(k root) []string {
 	if k.kustomized {
-		return []string{r.kustomizationFile(k.folder)}
+		return []string{r.KustomizationFile(k.folder)}
 	}
-	return slices.DeleteFunc(slices.Clone(k.files), func(name string) bool { return !r.anyObject([]string{name}, isDeployer) })
+	return slices.DeleteFunc(slices.Clone(k.files), func(name string) bool { return !r.AnyObject([]string{name}, build.IsDeployer) })
 }
 
 // outermost returns the deployments that no other one applies. Of two that apply each other, the first stays.
@@ -156,10 +185,10 @@ func outermost(deployments []*deployment, reaches map[*deployment]*sync.Map) (ke
 
 // deployAll renders a repository without the fleet layout. If Flux or Argo CD apply any of its folders, only what they
 // apply counts. Otherwise each root does.
-func (r *repository) deployAll(roots []root) []*deployment {
+func (r *renderer) deployAll(roots []root) []*deployment {
 	var deployers, others []root
 	for _, k := range roots {
-		if r.anyObject(k.files, isDeployer) {
+		if r.AnyObject(k.files, build.IsDeployer) {
 			deployers = append(deployers, k)
 		} else {
 			others = append(others, k)
@@ -168,7 +197,7 @@ func (r *repository) deployAll(roots []root) []*deployment {
 	deployments := r.deployRoots(deployers)
 	isLocal := func(d *deployment) bool { return d.local }
 	if !slices.ContainsFunc(deployments, isLocal) {
-		deployments = append(deployments, r.deployEach(r.chartRoots(r.makesApplications))...)
+		deployments = append(deployments, r.deployEach(r.withoutOmitted(r.chartRoots(r.makesApplications)))...)
 	}
 	if slices.ContainsFunc(deployments, isLocal) {
 		return deployments
@@ -176,22 +205,22 @@ func (r *repository) deployAll(roots []root) []*deployment {
 	if deployments = append(deployments, r.deployEach(others)...); len(deployments) > 0 {
 		return deployments
 	}
-	return r.deployEach(r.chartRoots(func(string) bool { return true }))
+	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true })))
 }
 
 // deployEach follows roots that no deployer is known to apply.
-func (r *repository) deployEach(roots []root) (deployments []*deployment) {
-	shared := newCluster("") // Separate folders may well be applied to the same cluster.
+func (r *renderer) deployEach(roots []root) (deployments []*deployment) {
+	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {
-		if r.isUsed(k.folder) && !k.chart {
+		if r.IsUsed(k.folder) && !k.chart {
 			continue
 		}
-		d := r.deploy(k.folder, r.buildRoot(k))
+		d := r.deployRoot(k)
 		for _, c := range d.clusters {
-			shared.index(c.objects)
-			c.fallback = shared
-			if !k.kustomized && !k.chart && c.placement != namedCluster {
-				c.placement = anyCluster
+			shared.Index(c.Objects)
+			c.Fallback = shared
+			if !k.kustomized && !k.chart && c.Placement != build.NamedCluster {
+				c.Placement = build.AnyCluster
 			}
 		}
 		deployments = append(deployments, d)
@@ -199,93 +228,71 @@ func (r *repository) deployEach(roots []root) (deployments []*deployment) {
 	return deployments
 }
 
-// chartRoots returns the selected charts that nothing installs.
-func (r *repository) chartRoots(selected func(folder string) bool) (roots []root) {
-	for _, folder := range r.chartFolders {
-		if !r.isRead(folder) && selected(folder) {
-			roots = append(roots, root{folder: folder, chart: true})
-		}
-	}
-	return roots
-}
-
-var applicationKind = regexp.MustCompile(`(?m)^kind: "?Application(Set)?"?\s*$`)
-
-// makesApplications reports whether a chart is an app of apps.
-func (r *repository) makesApplications(chart string) bool {
-	return r.anyText(path.Join(chart, "templates"), applicationKind.Match)
-}
-
-func (r *repository) buildWithDefaults(folder string) (built result) {
-	r.guessed = append(r.guessed, folder)
-	c, err := r.chart(folder)
-	if err != nil {
-		built.add(folder, nil, err)
-		return built
-	}
-	owner := &object{Unstructured: &unstructured.Unstructured{}, place: place{file: path.Join(folder, "Chart.yaml")}, entry: folder}
-	owner.SetKind("chart")
-	owner.SetName(folder)
-	built = (&installation{owner: owner, chart: c, name: "release-name", namespace: defaultNamespace}).build()
-	for i := range built.failures {
-		built.failures[i].entry = folder
-	}
-	return built
-}
-
 // clustersOf merges the deployments' clusters that have the same name.
-func (r *repository) clustersOf(deployments []*deployment) (all []*cluster) {
-	byName := map[string]*cluster{}
+func (r *renderer) clustersOf(deployments []*deployment) (all []*build.Cluster) {
+	byName := map[string]*build.Cluster{}
 	for _, d := range deployments {
 		for _, name := range slices.Sorted(maps.Keys(d.clusters)) {
 			if c := d.clusters[name]; byName[name] == nil {
 				all, byName[name] = append(all, c), c
 			} else {
-				byName[name].addResult(c.result)
+				byName[name].AddResult(c.Result)
+				c.Configs = byName[name].Configs // Its objects still refer to it.
 			}
 		}
 	}
 	return all
 }
 
-func isOurs(o *object) bool {
-	return strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/")
-}
-
 // appliedFiles returns the files that the clusters' objects come from, with links resolved.
-func (r *repository) appliedFiles(clusters []*cluster) map[string]bool {
+func (r *renderer) appliedFiles(clusters []*build.Cluster) map[string]bool {
 	names, resolved := map[string]bool{}, map[string]bool{}
 	for _, c := range clusters {
-		for _, o := range c.objects {
-			for _, name := range append([]string{o.file}, o.patches...) {
+		for _, o := range c.Objects {
+			for _, name := range append([]string{o.File}, o.Patches...) {
 				names[name] = true
 			}
 		}
 	}
 	for name := range names {
-		resolved[r.resolve(name)] = true
+		resolved[r.Resolve(name)] = true
 	}
 	return resolved
 }
 
 // warnOfUnapplied names the manifests and charts that may matter to tenants but are in no cell.
-func (r *repository) warnOfUnapplied(clusters []*cluster) {
-	if slices.ContainsFunc(clusters, func(c *cluster) bool { return slices.ContainsFunc(c.failures, failure.isMistake) }) {
+func (r *renderer) warnOfUnapplied(clusters []*build.Cluster) {
+	if slices.ContainsFunc(clusters, func(c *build.Cluster) bool { return slices.ContainsFunc(c.Failures, build.Failure.IsMistake) }) {
 		return // What the failed parts would apply is unknown.
 	}
 	applied := r.appliedFiles(clusters)
-	matters := func(o *object) bool { return isOurs(o) || isRelease(o) || isDeployer(o) }
+	matters := func(o *build.Object) bool { return build.IsOurs(o) || build.IsRelease(o) || build.IsDeployer(o) }
 	var names []string
-	for _, name := range r.manifests {
-		if !applied[r.resolve(name)] && (r.file(name).err != nil && !r.isUsed(name) || r.anyObject([]string{name}, matters)) {
+	for _, name := range r.Manifests {
+		if !applied[r.Resolve(name)] && (r.File(name).Err != nil && !r.IsUsed(name) || r.AnyObject([]string{name}, matters)) {
 			names = append(names, name)
 		}
 	}
-	if !r.fleetLayout {
-		names = append(names, slices.DeleteFunc(slices.Clone(r.chartFolders), r.isUsed)...)
+	if !r.FleetLayout {
+		names = append(names, slices.DeleteFunc(slices.Clone(r.ChartFolders), r.IsUsed)...)
 	}
 	if len(names) > 0 {
 		r.warnings = append(r.warnings, fmt.Sprintf(
 			"not rendered, because no kustomization, Flux object or Argo CD Application applies them: %s", units.Abridge(names, 10, ", ")))
 	}
+}
+
+// containers are folder names that group environments and so do not identify one.
+var containers = []string{".", "..", "overlays", "overlay", "clusters", "environments", "envs", "regions"}
+
+// regionName turns the path of a root folder into a name, such as shop-prod for shop/overlays/prod.
+func regionName(folder string) string {
+	steps := slices.DeleteFunc(strings.Split(folder, "/"), func(step string) bool { return slices.Contains(containers, step) })
+	switch {
+	case len(steps) > 0:
+		return strings.Join(steps, "-")
+	case folder == ".":
+		return "main"
+	}
+	return path.Base(folder)
 }

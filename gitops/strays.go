@@ -4,11 +4,12 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/kustomize/api/types"
 
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/kustomize"
 	"github.com/metapilot/metapilot/internal/rendered"
 )
 
@@ -16,27 +17,28 @@ import (
 // in the UI, so the strays that a change touches are rendered for its review.
 
 // strayRoots returns the kustomizations, charts and manifests that rendering has not read, except the unlisted ones.
-func (r *repository) strayRoots(unlisted func(name string) bool) (roots []root) {
-	for _, folder := range r.kustomizations {
-		file := r.kustomizationFile(folder)
-		if r.isRead(file) || r.referred[folder] || unlisted(folder) {
+func (f *Fleet) strayRoots(unlisted func(name string) bool) (roots []root) {
+	r := f.repo
+	for _, folder := range r.Kustomizations {
+		file := r.KustomizationFile(folder)
+		if r.IsRead(file) || r.referred[folder] || unlisted(folder) {
 			continue
 		}
-		if k, err := r.readKustomization(file); err != nil || k.Kind != types.ComponentKind {
+		if k, err := kustomize.Read(&r.Files, file); err != nil || k.Kind != types.ComponentKind {
 			roots = append(roots, root{folder: folder, kustomized: true})
 		}
 	}
 	roots = append(roots, r.looseStrays(unlisted)...)
-	if r.fleetLayout {
+	if r.FleetLayout {
 		return roots
 	}
-	return append(roots, r.chartRoots(func(folder string) bool { return r.anyText(folder, definesMetapilot.Match) })...)
+	return append(roots, r.chartRoots(func(folder string) bool { return f.reach.LeadsToMetapilot(folder) })...)
 }
 
-func (r *repository) looseStrays(unlisted func(name string) bool) (roots []root) {
+func (r *renderer) looseStrays(unlisted func(name string) bool) (roots []root) {
 	loose := map[string][]string{}
-	for _, name := range r.manifests {
-		if !r.isRead(name) && !r.isRead(r.resolve(name)) && !r.referred[name] && !unlisted(name) {
+	for _, name := range r.Manifests {
+		if !r.IsRead(name) && !r.IsRead(r.Resolve(name)) && !r.referred[name] && !unlisted(name) {
 			loose[path.Dir(name)] = append(loose[path.Dir(name)], name)
 		}
 	}
@@ -46,58 +48,62 @@ func (r *repository) looseStrays(unlisted func(name string) bool) (roots []root)
 	return roots
 }
 
-// unlisted selects the files and folders of a revision that a kustomization lists only in the other one. They are
+// unlistedIn selects the files and folders of a revision that a kustomization lists only in the other one. They are
 // removed or added there, and are no roots. A folder that only gets its kustomization has been applied as it was.
-func (v *review) unlisted(revision int) func(name string) bool {
+func unlistedIn(fleets [2]*Fleet, side int) func(name string) bool {
 	return func(name string) bool {
-		return v.repos[1-revision].referred[name] && (revision == 1 || v.repos[0].kustomizationFile(path.Dir(name)) != "")
+		return fleets[1-side].repo.referred[name] && (side == 1 || fleets[0].repo.KustomizationFile(path.Dir(name)) != "")
 	}
 }
 
 // filesOf returns the files that a root is built from.
-func (r *repository) filesOf(k root) []string {
-	switch {
-	case k.kustomized:
-		return r.reach(r.kustomizationFile(k.folder))
-	case k.chart:
-		return r.reach(k.folder)
+func (f *Fleet) filesOf(k root) []string {
+	if k.kustomized {
+		return f.reach.Inputs(f.repo.KustomizationFile(k.folder))
 	}
-	return k.files
+	return f.reach.Inputs(k.entries()...)
 }
 
-// renderStrays renders the strays of two revisions that the change touches. With all, it adds the others that define
-// Metapilot's objects.
-func (v *review) renderStrays(all bool) (fleets [2]*Fleet) {
+// renderStrays renders the strays of two revisions that the change touches. If it deletes a Namespace, it may touch
+// all that define Metapilot's objects.
+func renderStrays(applied [2]*Fleet, changed []string) [2]*Fleet {
+	strays := renderStraysWith(applied, func(_ *Fleet, name string) bool { return slices.Contains(changed, name) })
+	if losesNamespace(applied[0], applied[1]) || losesNamespace(strays[0], strays[1]) {
+		strays = renderStraysWith(applied, func(f *Fleet, name string) bool {
+			return slices.Contains(changed, name) || build.DefinesMetapilot.Match(f.repo.Text(name))
+		})
+	}
+	narrowStrays(strays, applied)
+	return strays
+}
+
+func renderStraysWith(applied [2]*Fleet, selects func(f *Fleet, file string) bool) (strays [2]*Fleet) {
 	var roots [2][]root
 	selected := map[string]bool{}
-	for i, r := range v.repos {
-		roots[i] = r.strayRoots(v.unlisted(i))
+	for i, f := range applied {
+		roots[i] = f.strayRoots(unlistedIn(applied, i))
 		for _, k := range roots[i] {
-			selected[k.folder] = selected[k.folder] || slices.ContainsFunc(r.filesOf(k), func(name string) bool {
-				return v.isChanged(name) || all && definesMetapilot.Match(r.text(name))
-			})
+			selected[k.folder] = selected[k.folder] || slices.ContainsFunc(f.filesOf(k), func(name string) bool { return selects(f, name) })
 		}
 	}
-	for i, r := range v.repos {
-		s := &repository{
-			source: r.source, files: r.files, builds: r.builds, used: &sync.Map{}, excludes: r.excludes,
-			ownURLs: r.ownURLs, gitRepositories: r.gitRepositories, stateless: r.stateless, installed: r.installed,
-		}
-		fleets[i] = s.finish(s.clustersOf(s.deployEach(slices.DeleteFunc(roots[i], func(k root) bool { return !selected[k.folder] }))))
+	for i, f := range applied {
+		r := newRenderer(f.repo.Fork(), assumptions{})
+		strays[i] = r.finish(r.clustersOf(r.deployEach(slices.DeleteFunc(roots[i], func(k root) bool { return !selected[k.folder] }))))
 	}
-	return fleets
+	return strays
 }
 
 // narrowStrays keeps Metapilot's objects, except those that the rendered revisions account for: ones that start or stop
 // being applied, and ones that only a stray owner applies a second time.
 func narrowStrays(strays, applied [2]*Fleet) {
-	counts := [2]map[string]int{countKeys(applied[0]), countKeys(applied[1])}
+	counts := [2]map[string]int{countObjects(applied[0]), countObjects(applied[1])}
 	for i, f := range strays {
 		for j := range f.Cells {
 			c := &f.Cells[j]
 			described := c.described()
 			described.Objects = slices.DeleteFunc(described.Objects, func(o *rendered.Object) bool {
-				return counts[0][o.Key] != counts[1][o.Key] || o.Owner != nil && counts[i][o.Key] > 0
+				toggled := applied[1-i].repo.IsRead(o.File) && !applied[i].repo.IsRead(o.File)
+				return toggled || counts[0][o.Key] != counts[1][o.Key] || o.Owner != nil && counts[i][o.Key] > 0
 			})
 			kept := byManifest(c)
 			c.Err, c.Objects = nil, slices.DeleteFunc(c.Objects, func(u *unstructured.Unstructured) bool { return kept[u] == nil || !kept[u].IsMetapilot() })
@@ -105,7 +111,7 @@ func narrowStrays(strays, applied [2]*Fleet) {
 	}
 }
 
-func countKeys(f *Fleet) map[string]int {
+func countObjects(f *Fleet) map[string]int {
 	counts := map[string]int{}
 	for _, c := range describeAll(f.Cells) {
 		for _, o := range c.Objects {
@@ -113,4 +119,45 @@ func countKeys(f *Fleet) map[string]int {
 		}
 	}
 	return counts
+}
+
+func losesNamespace(before, after *Fleet) bool {
+	old := describeAll(before.Cells)
+	comparison := rendered.Compare(old, describeAll(after.Cells))
+	return slices.ContainsFunc(old, func(c *rendered.Cell) bool {
+		return slices.ContainsFunc(c.Objects, func(o *rendered.Object) bool { return o.GetKind() == "Namespace" && comparison.Deletion(o) != "" })
+	})
+}
+
+// mergeCells adds the cells of strays. One whose name is taken gets a suffix.
+func mergeCells(applied, strays []Cell) []Cell {
+	all := slices.Clone(applied)
+	for _, c := range strays {
+		if slices.ContainsFunc(applied, func(other Cell) bool { return other.Name == c.Name }) {
+			c.Name += " (not applied)"
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// adoptStrays gives the strays that a single unrendered Kustomization deploys to that owner, whose rules then decide
+// whether they are pruned.
+func adoptStrays(strays, applied *Fleet) {
+	objects, owners := rendered.Objects(describeAll(strays.Cells)), map[string][]*rendered.Object{}
+	if len(objects) == 0 {
+		return
+	}
+	for _, c := range describeAll(applied.Cells) {
+		for _, g := range c.Gaps {
+			for _, name := range applied.reach.Inputs(g.Deploys...) {
+				owners[name] = append(owners[name], g.Owner)
+			}
+		}
+	}
+	for _, o := range objects {
+		if all := owners[o.File]; o.Owner == nil && len(all) == 1 && all[0] != nil && all[0].GetKind() == "Kustomization" {
+			o.Owner = all[0]
+		}
+	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	lua "github.com/yuin/gopher-lua"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
 // tool returns a program that make has built.
@@ -32,17 +34,17 @@ func compareWithTool(t *testing.T, f *Fleet, cell, program string, args ...strin
 	if err != nil || f.Err() != nil {
 		t.Fatalf("%s: %v; rendering: %v", program, err, f.Err())
 	}
-	printed, err := parse(program, out)
+	printed, err := build.Parse(program, out)
 	if err != nil || len(printed) == 0 {
 		t.Fatalf("%s printed %d objects: %v", program, len(printed), err)
 	}
 	want, got := map[string]any{}, map[string]any{}
 	for _, o := range printed {
-		want[identity(o.Unstructured, "")] = o.Object
+		want[build.Identity(o.Unstructured, "")] = o.Object
 	}
 	for _, o := range f.Cells[slices.IndexFunc(f.Cells, func(c Cell) bool { return c.Name == cell })].Objects {
 		if o.GetKind() != "HelmRelease" {
-			got[identity(o, "")] = o.Object
+			got[build.Identity(o, "")] = o.Object
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
 // repositoryWith files, in a folder below that of Git.
@@ -18,7 +20,7 @@ func repositoryWith(t *testing.T, files map[string]string) (folder string) {
 		write(t, filepath.Join(folder, name), text)
 	}
 	for _, args := range [][]string{{"init", "--quiet"}, {"add", "."}} {
-		if _, err := git(t.Context(), top, args...); err != nil {
+		if _, err := source.Git(t.Context(), top, args...); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -39,7 +41,7 @@ func write(t *testing.T, name, text string) {
 func commit(t *testing.T, folder string) {
 	t.Helper()
 	t.Setenv("GIT_COMMITTER_DATE", "2026-01-02T03:04:05Z")
-	if _, err := git(t.Context(), folder, "-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "--quiet", "--all", "--message", "a"); err != nil {
+	if _, err := source.Git(t.Context(), folder, "-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "--quiet", "--all", "--message", "a"); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -76,7 +78,7 @@ func TestLinks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := git(t.Context(), folder, "add", "."); err != nil {
+	if _, err := source.Git(t.Context(), folder, "add", "."); err != nil {
 		t.Fatal(err)
 	}
 	commit(t, folder)

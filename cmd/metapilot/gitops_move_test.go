@@ -43,7 +43,7 @@ func TestReportOnMovedTenants(t *testing.T) {
 		{"to another Flux cluster", fluxCluster("test") + fluxCluster("prod") + "-- clusters/test/shop.yaml --" + movedTenant,
 			"mv clusters/test/shop.yaml clusters/prod", 3, append(deleted, "2 objects changed")},
 		{"to another Argo CD destination", argoApplication,
-			"sed 's/name: test/name: prod/' apps/shop.yaml > new; mv new apps/shop.yaml", 3, append(deleted, "3 objects changed")},
+			"sed 's/name: test/name: prod/' apps/shop.yaml > new; mv new apps/shop.yaml", 3, []string{"moves to another cluster", "New tenants: 1", "3 objects changed"}},
 		{"renamed overlay", overlays, "mv overlays/test overlays/staging", 0,
 			[]string{"0 objects changed", "moved from test to staging", "TenantCluster fleet/shop"}},
 		{"to another plain folder", "-- a/shop.yaml --" + movedTenant + "-- b/ns.yaml --" + otherObject, "mv a/shop.yaml b", 0,

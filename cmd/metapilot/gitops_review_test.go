@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,7 +35,11 @@ func TestReviews(t *testing.T) {
 				return maskedLines(st, folder, args)
 			}
 			d.MaybeScanArgs(st, "args", &args)
-			return reportSummary(st, folder, args...)
+			summary := reportSummary(st, folder, args...)
+			if len(args) == 0 {
+				checkReversal(st, folder, d.Pos, summary)
+			}
+			return summary
 		})
 	})
 }
@@ -141,4 +147,37 @@ func TestUnreadBlobsMayBeMissing(t *testing.T) {
 	expectGitops(t, folder, 3, []string{"report", "--fail-on", "risk", "start", "HEAD"}, "hibernates")
 	script(t, folder, fmt.Sprintf(remove, "tenants/shop.yaml"))
 	expectGitops(t, folder, 2, []string{"report", "start", "HEAD"}, "git cannot read the object")
+}
+
+// checkReversal commits a change, and requires that nothing is reported after it and the opposite for its reverse.
+func checkReversal(t *testing.T, folder, position, forward string) {
+	t.Helper()
+	script(t, folder, "git add --all; git commit --quiet --allow-empty --message change")
+	if empty := reportSummary(t, folder); !strings.HasPrefix(empty, "exit 0") || !strings.HasSuffix(empty, "no known impact\n") {
+		t.Errorf("%s: an empty change gives\n%s", position, empty)
+	}
+	reverse := reportSummary(t, folder, "HEAD..HEAD~1")
+	const (
+		comes = `Created (\S+):`
+		goes  = `(?:Deleted (\S+):.*(?:is deleted|\))$|\w+ (\S+): TenantCluster (?:leaves Git|moves to another cluster))`
+	)
+	opposites := [][2]string{{`diff (.*)`, `diff (.*)`}, {`Restarted (.*?):`, `Restarted (.*?):`}, {comes, goes}, {goes, comes}}
+	// What is invalid or unknown has no effect to reverse, and a hook is deleted although it stays in Git.
+	if both := forward + reverse; strings.Contains(both, "exit 2") || strings.Contains(both, "hook") {
+		opposites = opposites[:1]
+	}
+	for _, pair := range opposites {
+		if !slices.Equal(captures(pair[0], forward), captures(pair[1], reverse)) {
+			t.Errorf("%s: the change gives\n%sbut its reverse\n%s", position, forward, reverse)
+			return
+		}
+	}
+}
+
+func captures(line, summary string) (all []string) {
+	for _, match := range regexp.MustCompile(`(?m)^`+line).FindAllStringSubmatch(summary, -1) {
+		all = append(all, strings.Join(match[1:], ""))
+	}
+	slices.Sort(all)
+	return all
 }

@@ -166,3 +166,6 @@ func describeType(e *field.Error) string {
 		return fmt.Sprintf("expected %s, got %v", expected, e.BadValue)
 	}
 }
+
+// HasValidMetadata reports whether [Validate] finds no problem in the metadata.
+func HasValidMetadata(object *unstructured.Unstructured) bool { return len(checkMetadata(object)) == 0 }

@@ -111,3 +111,6 @@ func (c *Comparison) RevealedBy(o *Object) *Gap { return c.old.gapFor(o, c.next)
 
 // Gaps returns the gap with a key in each revision. Either may be nil.
 func (c *Comparison) Gaps(key string) (old, next *Gap) { return c.old.gaps[key], c.next.gaps[key] }
+
+// Predecessor returns what an object of the new revision is in the old one, or nil.
+func (c *Comparison) Predecessor(o *Object) *Object { return c.old.counterpart(o, c.next) }

@@ -49,10 +49,8 @@ func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
 	rules := rulesOf(owner)
 	prunes := rules.prunes(owner, o) || rules.prunes(nextOwner, o)
 	switch {
-	case next == nil && c.HiddenBy(o) != nil:
+	case next == nil && (c.HiddenBy(o) != nil || c.takesAlong(o, owner, nextOwner)):
 		return ""
-	case next == nil && c.movesToOtherCluster(o, nextOwner):
-		return fmt.Sprintf("%s moves it to another cluster, where it starts empty", owner)
 	case next == nil:
 		return when(prunes, "%s prunes it", owner)
 	case sameOwner(o, next):
@@ -61,10 +59,25 @@ func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
 	return when(prunes, "%s may prune it before its new owner applies it", owner)
 }
 
-func (c *Comparison) movesToOtherCluster(o, owner *Object) bool {
-	return slices.ContainsFunc(c.next.byKey[o.Key], func(other *Object) bool {
-		return sameOwner(o, other) && other.Owner.Cluster.Name == owner.Cluster.Name && len(c.old.copies(other)) == 0
-	})
+// retargets reports whether an owner is pointed at another cluster. It cannot delete anything in the old one then.
+func retargets(old, next *Object) bool { return old.Target != next.Target }
+
+// takesAlong reports whether an owner applies an object to its new cluster. It may still prune any other in the old one.
+func (c *Comparison) takesAlong(o, owner, nextOwner *Object) bool {
+	return retargets(owner, nextOwner) && slices.ContainsFunc(c.next.byKey[o.Key], func(other *Object) bool { return sameOwner(o, other) })
+}
+
+// Relocation returns the owner that leaves an object of the old revision behind for another cluster, or nil.
+func (c *Comparison) Relocation(o *Object) *Object {
+	if c.Successor(o) != nil {
+		return nil
+	}
+	for owner := o.Owner; owner != nil; owner = owner.Owner {
+		if next := c.Successor(owner); next != nil && slices.ContainsFunc(c.old.copies(owner), func(old *Object) bool { return retargets(old, next) }) {
+			return owner
+		}
+	}
+	return nil
 }
 
 // leavesOrphan reports whether an object leaves the folder of an owner that is no longer in Git but keeps running.
@@ -91,8 +104,12 @@ func (c *Comparison) deletionWithContainer(o *Object) string {
 	if o.IsMetapilot() {
 		keys = append(keys, crdKey(o.GetKind()))
 	}
+	cluster := o.Cluster
+	if o.Owner != nil && o.Owner.Target != "" && !cluster.Named { // Its owner is known, but not rendered.
+		cluster = Cluster{Name: o.Owner.Target, Named: true}
+	}
 	for _, key := range keys {
-		for _, container := range c.containers(key, o.Cluster) {
+		for _, container := range c.containers(key, cluster) {
 			if reason := c.Deletion(container); reason != "" && container != o {
 				return fmt.Sprintf("its %s %s is deleted: %s", container.GetKind(), container.GetName(), reason)
 			}

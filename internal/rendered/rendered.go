@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"io/fs"
 	"strings"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -58,8 +59,14 @@ type Origin struct {
 	Folder, Branch string
 	// Chart is the name of the chart that has produced the object.
 	Chart string
+	// ChartFiles are its folder and the files with its values.
+	ChartFiles []string
 	// Untracked is true for a chart's hooks and for the files in its crds folder, which are not part of a Helm release.
 	Untracked bool
+	// Target is the cluster that the object itself applies others to. It is empty for its own.
+	Target string
+	// Settings decide which files the object itself applies, and where, but are not rendered. The keys describe them.
+	Settings map[string]string
 }
 
 // Tools is a set of deployment tools.
@@ -95,11 +102,14 @@ const (
 // Gap is a part of a revision that is not rendered.
 type Gap struct {
 	// Key is the same for the same gap in another revision.
-	Key   string
-	Class Class
-	Err   error
+	Key    string
+	Class  Class
+	Err    error
+	Remedy Remedy
 	// Subject is the object or file that cannot be rendered, and File is where it is written.
 	Subject, File string
+	// Owner would apply its objects. It is nil if that is not known.
+	Owner *Object
 	// Cell is the cell that fails because of a mistake.
 	Cell string
 	// Scopes are those whose objects it may hold.
@@ -107,9 +117,12 @@ type Gap struct {
 	// Namespace is where its objects go, if that is known.
 	Namespace string
 
-	// Inputs and the content of Paths determine its objects.
+	// Inputs and the content of Paths determine its objects. In all of its paths, * stands for any text.
 	Inputs string
 	Paths  []string
+	// Deploys are the folders that it applies. Transforms is true if it passes values, patches or variables to them.
+	Deploys    []string
+	Transforms bool
 	// Evidence are the files and folders that show what it may hold.
 	Evidence []string
 	// Suspect is true if its manifest shows that it may hold Metapilot's objects.
@@ -147,6 +160,9 @@ func Plain(name, region, namespace string, objects []*unstructured.Unstructured,
 // Finding is a part of a change that is not assessed.
 type Finding struct {
 	Subject, Reason string
+	Remedy          Remedy
+	// File is the path by which it can be excluded.
+	File string
 	// Suspect is true if it may hold Metapilot's objects.
 	Suspect bool
 	// Inert is true if it is known to define no tenant, whatever else is missing from the repository.
@@ -170,4 +186,29 @@ type Remote interface {
 	Repository(url, ref string) (fs.FS, error)
 	// File returns the content of an HTTP URL.
 	File(url string) ([]byte, error)
+}
+
+// Remedy is what a user can do to have something reviewed, as an imperative.
+type Remedy string
+
+// Options are shared by the revisions that one command renders.
+type Options struct {
+	// Remote is nil unless remote charts and bases are rendered.
+	Remote Remote
+	// Builds caches results by a digest of all their inputs. It may be nil.
+	Builds *sync.Map
+}
+
+// Objects returns those of all cells.
+func Objects(cells []*Cell) (all []*Object) {
+	for _, c := range cells {
+		all = append(all, c.Objects...)
+	}
+	return all
+}
+
+// AppliesTo reports whether the gap's objects go to a namespace, at least those that name no other.
+func (g *Gap) AppliesTo(namespace string) bool {
+	return g.Namespace == namespace || g.Owner != nil && namespace == cmp.Or(g.Owner.specString("targetNamespace"),
+		g.Owner.specString("destination", "namespace"), g.Owner.specString("template", "spec", "destination", "namespace"))
 }

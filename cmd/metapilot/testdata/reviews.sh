@@ -67,3 +67,20 @@ flux() {
 	tenant shop "$@" >tenants/shop.yaml
 	namespace fleet >tenants/namespace.yaml
 }
+
+# bootstrap CLUSTER writes what flux bootstrap does.
+bootstrap() {
+	mkdir -p "clusters/$1/flux-system"
+	echo 'resources: [gotk-sync.yaml]' >"clusters/$1/flux-system/kustomization.yaml"
+	{
+		object source.toolkit.fluxcd.io/v1 GitRepository flux-system flux-system "url: $url"
+		echo ---
+		kustomization flux-system "./clusters/$1"
+	} >"clusters/$1/flux-system/gotk-sync.yaml"
+}
+
+# spoke NAMESPACE SECRET is a HelmRelease that installs charts/shops through a kubeconfig.
+spoke() { release shops charts/shops 'targetNamespace: fleet' "kubeConfig: {secretRef: {name: $2}}" | sed "s/ namespace: fleet/ namespace: $1/"; }
+
+# only_if VALUE FILE makes a template depend on a value.
+only_if() { sed -i -e "1i{{- if .Values.$1 }}" -e '$a{{- end }}' "$2"; }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
@@ -22,6 +23,7 @@ type repositoryOptions struct {
 	folder, cacheFolder string
 	fetch               bool
 	cache               *remote.Cache
+	builds              sync.Map
 }
 
 // Command returns metapilot gitops.

@@ -78,7 +78,7 @@ func renderCommand(ro *repositoryOptions) *cobra.Command {
 			if err := cmp.Or(cli.CheckFormat(filter.format, renderFormats), filter.parse(cmd)); err != nil {
 				return err
 			}
-			r, err := ro.render(cmd.Context(), name, &gitops.Fleet{})
+			r, err := ro.render(cmd.Context(), name)
 			if err != nil {
 				return err
 			}
@@ -226,6 +226,8 @@ func diffCommand(ro *repositoryOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			comparison := (*private.Of(after.Fleet))(before.Fleet)
+			before.Fleet, after.Fleet = comparison.Before, comparison.After
 			changes := []changedObject{}
 			for _, c := range gitops.Diff(before.Fleet, after.Fleet) {
 				if filter.matches(c.Old, c.Namespace) || filter.matches(c.New, c.Namespace) {
@@ -238,7 +240,7 @@ func diffCommand(ro *repositoryOptions) *cobra.Command {
 			if err = errors.Join(err, complete(info, before.Fleet, " before"), complete(info, after.Fleet, " after")); err == nil {
 				return nil
 			}
-			review, reviewErr := (*private.Of(after.Fleet))(cmd.Context(), before.Fleet)
+			review, reviewErr := comparison.Review(cmd.Context())
 			if reviewErr != nil {
 				return reviewErr
 			}

@@ -158,13 +158,14 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	if err != nil {
 		return nil, err
 	}
-	review, err := (*private.Of(next.Fleet))(ctx, old.Fleet)
+	comparison := (*private.Of(next.Fleet))(old.Fleet)
+	review, err := comparison.Review(ctx)
 	if err != nil {
 		return nil, err
 	}
 	before, after := review.Before, review.After
 	r := &report.Report{
-		Old: old.describe(), New: next.describe(), Expected: len(next.Cells), Rendered: next.Rendered(),
+		Old: old.describe(), New: next.describe(), Expected: len(comparison.After.Cells), Rendered: comparison.After.Rendered(),
 		Red: review.Errors, Warnings: append(warnings, review.Warnings...), Unknown: review.Caveats,
 		Effects: []report.Effect{}, Manifests: []report.Manifest{},
 	}

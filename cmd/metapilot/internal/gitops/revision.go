@@ -46,18 +46,19 @@ func (ro *repositoryOptions) open(ctx context.Context, name string) (*gitops.Tre
 			return nil, fmt.Errorf("invalid --remote-cache: %w", err)
 		}
 	}
-	*private.Of(tree) = ro.cache
+	private.Of(tree).Remote = ro.cache
 	return tree, nil
 }
 
 // render returns an empty fleet together with gitops.ErrNoManifests.
-func (ro *repositoryOptions) render(ctx context.Context, name string, previous *gitops.Fleet) (*revision, error) {
+func (ro *repositoryOptions) render(ctx context.Context, name string) (*revision, error) {
 	tree, err := ro.open(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	r := &revision{name: name, tree: tree}
-	r.Fleet, err = gitops.RenderAfter(tree, previous)
+	private.Of(tree).Builds = &ro.builds
+	r.Fleet, err = gitops.Render(tree)
 	if err != nil && name != "" {
 		err = fmt.Errorf("revision %s: %w", name, err)
 	}
@@ -126,12 +127,12 @@ func (ro *repositoryOptions) renderBoth(cmd *cobra.Command, args []string) (befo
 	}
 	if len(args) == 0 && gitops.Unborn(ctx, ro.folder) {
 		before = &revision{Fleet: &gitops.Fleet{}, name: "no commit yet", tree: &gitops.Tree{}}
-	} else if before, err = ro.render(ctx, r.from, &gitops.Fleet{}); err != nil && !errors.Is(err, gitops.ErrNoManifests) {
+	} else if before, err = ro.render(ctx, r.from); err != nil && !errors.Is(err, gitops.ErrNoManifests) {
 		return nil, nil, nil, err
 	}
 	before.name = cmp.Or(r.label, before.name)
 	hadNone := err != nil || before.tree.FS == nil
-	after, err = ro.render(ctx, r.to, before.Fleet)
+	after, err = ro.render(ctx, r.to)
 	if errors.Is(err, gitops.ErrNoManifests) && (!hadNone || len(after.OtherFiles) > 0) {
 		err = nil
 	}

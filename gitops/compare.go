@@ -1,0 +1,158 @@
+package gitops
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// assumptions settle what the files of a revision leave open. A revision is rendered without any. A comparison gives
+// both of its sides the same ones, so that only a change of the files makes them differ.
+type assumptions struct {
+	excludes  func(name string, isDir bool) bool // If set, it replaces .metapilotignore.
+	unskipped map[string]bool                    // The scopes of owners whose skip annotation is ignored.
+	qualified bool                               // The name of a kubeconfig's cluster starts with that of its hub.
+	omits     func(folder, entry string) bool    // If set, it selects what is not applied by itself.
+	adopted   map[string]bool                    // Roots that may go to the cluster of any other.
+}
+
+// comparison is two revisions under the same assumptions.
+type comparison struct {
+	Before, After *Fleet
+
+	excluded []string // Metapilot's objects that the new revision takes out of review.
+	err      error
+}
+
+func (f *Fleet) compareWith(before *Fleet) *comparison {
+	if before.standalone == nil || f.standalone == nil {
+		return &comparison{Before: before, After: f}
+	}
+	c := &comparison{Before: before.standalone, After: f.standalone}
+	if len(c.Before.Cells) > 0 { // The first manifests may bring their exclusions with them.
+		c.alignSettings()
+		c.alignRoots()
+	}
+	old, next := *c.Before, *c.After
+	old.standalone, next.standalone = nil, nil
+	c.Before, c.After = &old, &next
+	return c
+}
+
+func (c *comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
+	again, err := renderSource(f.repo.Files, f.repo.Builds, assumed)
+	if again == nil {
+		c.err = err
+		return f
+	}
+	return again
+}
+
+// alignSettings keeps only the exclusions that both revisions have, so that a change cannot exclude itself.
+func (c *comparison) alignSettings() {
+	old, next := c.Before.repo, c.After.repo
+	assumed := assumptions{
+		excludes:  func(name string, isDir bool) bool { return old.Excludes(name, isDir) && next.Excludes(name, isDir) },
+		unskipped: toggledSkips(c.Before, c.After), qualified: old.ambiguous || next.ambiguous,
+	}
+	if len(assumed.unskipped) == 0 && old.ambiguous == next.ambiguous && bytes.Equal(old.Text(source.ExclusionFile), next.Text(source.ExclusionFile)) {
+		return
+	}
+	standalone := c.After
+	c.Before, c.After = c.renderWith(c.Before, assumed), c.renderWith(c.After, assumed)
+	c.excluded = objectsMissingFrom(standalone, c.After)
+}
+
+// objectsMissingFrom returns Metapilot's objects that a root applies only in the full rendering of a revision.
+func objectsMissingFrom(partial, full *Fleet) (missing []string) {
+	visible := map[[2]string]bool{}
+	for _, o := range rendered.Objects(describeAll(partial.Cells)) {
+		visible[[2]string{o.Scopes[0], o.Key}] = true
+	}
+	for _, o := range rendered.Objects(describeAll(full.Cells)) {
+		if o.IsMetapilot() && !visible[[2]string{o.Scopes[0], o.Key}] {
+			missing = append(missing, o.String())
+		}
+	}
+	return missing
+}
+
+// toggledSkips returns the scopes of the owners that get or lose the skip annotation.
+func toggledSkips(before, after *Fleet) map[string]bool {
+	skipped, toggled := map[string]bool{}, map[string]bool{}
+	for _, o := range before.origins() {
+		skipped[o.Scope()] = isSkipped(o)
+	}
+	for _, o := range after.origins() {
+		if was, existed := skipped[o.Scope()]; existed && was != isSkipped(o) {
+			toggled[o.Scope()] = true
+		}
+	}
+	return toggled
+}
+
+// alignRoots drops a root if the other revision shows that it is not applied by itself, such as a base that loses or
+// gets its only overlay.
+func (c *comparison) alignRoots() {
+	old, next := c.Before.repo, c.After.repo
+	if folders := next.rootsDeniedBy(old); len(folders) > 0 {
+		assumed := next.assumed
+		assumed.omits = old.deniesRoot
+		c.After = c.renderWith(c.After, assumed)
+	}
+	if folders := old.rootsDeniedBy(next); len(folders) > 0 {
+		assumed := old.assumed
+		assumed.adopted = map[string]bool{}
+		for _, folder := range folders {
+			assumed.adopted[folder] = slices.ContainsFunc(old.roots[folder], next.IsUsed) && !c.isOnlyEnabled(folder)
+		}
+		assumed.omits = func(folder, entry string) bool { return !assumed.adopted[folder] && next.deniesRoot(folder, entry) }
+		c.Before = c.renderWith(c.Before, assumed)
+	}
+}
+
+func (r *renderer) deniesRoot(folder, entry string) bool {
+	_, isRoot := r.roots[folder]
+	return !isRoot && (r.IsUsed(entry) || r.candidates[entry])
+}
+
+func (r *renderer) rootsDeniedBy(other *renderer) (folders []string) {
+	for folder, entries := range r.roots {
+		if slices.ContainsFunc(entries, func(entry string) bool { return other.deniesRoot(folder, entry) }) {
+			folders = append(folders, folder)
+		}
+	}
+	return folders
+}
+
+// isOnlyEnabled reports whether an existing root starts to apply the unchanged files of another one. Otherwise that
+// one may have been applied by hand until now, and the changes to its objects count.
+func (c *comparison) isOnlyEnabled(folder string) bool {
+	old, next := c.Before.repo, c.After.repo
+	applied := map[string]bool{}
+	for _, o := range c.After.origins() {
+		if _, existed := old.roots[o.RootFolder()]; existed {
+			applied[o.File] = true
+		}
+	}
+	return !slices.ContainsFunc(c.Before.origins(), func(o *build.Object) bool {
+		files := append([]string{o.File}, o.Patches...)
+		for _, l := range o.Layers {
+			files = append(files, l.File)
+		}
+		changed := func(name string) bool { return !bytes.Equal(old.Text(name), next.Text(name)) }
+		return o.RootFolder() == folder && (!applied[o.File] || slices.ContainsFunc(files, changed))
+	})
+}
+
+func (f *Fleet) origins() (all []*build.Object) {
+	for i := range f.Cells {
+		for j := range f.Cells[i].origins {
+			all = append(all, &f.Cells[i].origins[j])
+		}
+	}
+	return all
+}

@@ -1,0 +1,188 @@
+package gitops
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/gitops/internal/argocd"
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/flux"
+)
+
+// maxNesting limits Kustomizations and Applications that apply further ones.
+const maxNesting = 20
+
+// deployment is everything that one root folder leads to.
+type deployment struct {
+	repo     *renderer
+	folder   string
+	entries  []string // See root.entries.
+	files    []string // See entryFiles.
+	prefix   string   // For the names of its destinations, if it is one of several guesses.
+	clusters map[string]*build.Cluster
+	pending  []pendingDeployer
+	seen     map[string]bool
+	local    bool // A deployer applies files of this repository.
+}
+
+type pendingDeployer struct {
+	build.Object
+	cluster *build.Cluster
+}
+
+func (r *renderer) newDeployment(folder string) *deployment {
+	return &deployment{repo: r, folder: folder, clusters: map[string]*build.Cluster{}, seen: map[string]bool{}}
+}
+
+func (r *renderer) deployRoot(k root) *deployment {
+	d := r.newDeployment(k.name())
+	if k.values == "" {
+		d.entries = k.entries()
+	} else {
+		d.prefix = regionName(d.folder) + "-"
+	}
+	return d.follow(r.buildRoot(k))
+}
+
+// deployCluster follows a folder that Flux is bootstrapped with.
+func (r *renderer) deployCluster(folder string) *deployment {
+	d := r.newDeployment(folder)
+	d.cluster(regionName(folder)).Bootstrapped = true
+	return d.follow(flux.BuildFolder(r.Repository, r.WithSourceIgnore(""), folder, nil))
+}
+
+// follow applies the Kustomizations and Applications among a root's objects, and those that they apply.
+func (d *deployment) follow(built build.Result) *deployment {
+	home := d.cluster(regionName(d.folder))
+	if d.repo.assumed.adopted[d.folder] {
+		home.Placement = build.AnyCluster
+	}
+	home.Index(built.Objects)
+	d.add(home, d.selfManaged(home, built), []string{d.folder}, "")
+	for settled := false; len(d.pending) > 0; {
+		settled = !d.applyPending(settled)
+	}
+	return d
+}
+
+// applyPending reports whether it made progress. Until the clusters are settled, a Kustomization whose variables are
+// missing is put back.
+func (d *deployment) applyPending(settled bool) (progress bool) {
+	pending := d.pending
+	d.pending = nil
+	for _, p := range pending {
+		p.cluster.Settled = settled
+		if d.apply(p.cluster, &p.Object) {
+			progress = true
+		} else {
+			d.pending = append(d.pending, p)
+		}
+	}
+	return progress
+}
+
+// selfManaged returns the root folder as its own Flux Kustomization builds it, if it has one.
+func (d *deployment) selfManaged(home *build.Cluster, built build.Result) build.Result {
+	for _, o := range built.Objects {
+		if !build.IsFluxKustomization(&o) || d.repo.FromRoot(build.StringAt(&o, "spec", "path")) != d.folder {
+			continue
+		}
+		home.Settled = true
+		if own, err := flux.Apply(d.repo.Repository, home, &o); err == nil {
+			d.seen[deployerKey(home, &o)], d.local = true, true
+			home.Adopt(&o, own.Objects)
+			return own
+		}
+	}
+	return built
+}
+
+func (d *deployment) cluster(name string) *build.Cluster {
+	if d.clusters[name] == nil {
+		d.clusters[name] = build.NewCluster(name)
+		d.clusters[name].Placement = build.OwnCluster
+	}
+	return d.clusters[name]
+}
+
+// deployerKey identifies a deployer. An Application may get its namespace only when it applies itself.
+func deployerKey(c *build.Cluster, o *build.Object) string {
+	if build.IsFluxKustomization(o) {
+		return c.Name + " " + build.Identity(o.Unstructured, "")
+	}
+	return fmt.Sprint(c.Name, o.GetKind(), o.GetName(), o.Object["spec"])
+}
+
+// add gives a cluster what the last scope of via applies. The name is for the cell of its failures.
+func (d *deployment) add(c *build.Cluster, built build.Result, via []string, name string) {
+	for i := range built.Failures {
+		built.Failures[i].Assign(via[len(via)-1])
+		built.Failures[i].Name = name
+	}
+	applied := map[build.Place]bool{}
+	for i := range built.Objects {
+		o := &built.Objects[i]
+		o.Origin.Target = destinationOf(o)
+		o.Via, o.Cluster, applied[o.Place] = via, c, o.Root != nil && o.Layers == nil
+		if build.IsDeployer(o) && !d.seen[deployerKey(c, o)] {
+			d.seen[deployerKey(c, o)], d.pending = true, append(d.pending, pendingDeployer{*o, c})
+		}
+	}
+	// The root folder's own objects only bootstrap a deployer that applies the same manifests.
+	home := d.cluster(regionName(d.folder))
+	home.Objects = slices.DeleteFunc(home.Objects, func(o build.Object) bool { return len(o.Via) == 1 && applied[o.Place] })
+	c.AddResult(built)
+}
+
+// apply returns false if the deployer has to wait for others.
+func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
+	built, destination, err := d.build(c, o)
+	if errors.Is(err, flux.ErrNotAppliedYet) && !c.Settled {
+		return false
+	}
+	if err != nil {
+		built = build.Result{Failures: []build.Failure{build.NewFailure(err)}}
+	}
+	d.local = d.local || built.Local
+	if destination != "" {
+		destination = d.prefix + destination
+		d.cluster(destination).Placement = build.NamedCluster
+	}
+	c.Adopt(o, built.Objects)
+	built.Attribute(o)
+	d.add(d.cluster(cmp.Or(destination, c.Name)), built, o.Inner(), strings.ToLower(o.GetKind())+"/"+o.GetName())
+	return true
+}
+
+func (d *deployment) build(c *build.Cluster, o *build.Object) (built build.Result, destination string, err error) {
+	switch err = d.repo.skipError(o); {
+	case err != nil:
+	case len(o.Via) > maxNesting:
+		err = o.ErrorAt("", "%s %s is nested more than %d levels deep; check whether it applies itself", o.GetKind(), o.GetName(), maxNesting)
+	case build.IsFluxKustomization(o):
+		built, err = flux.Apply(d.repo.Repository, c, o)
+		return built, d.repo.targetOf(c, o), err
+	case build.IsApplication(o):
+		return argocd.Apply(d.repo.Repository, o)
+	case build.IsApplicationSet(o):
+		return argocd.ApplySet(d.repo.Repository, o), "", nil
+	default:
+		err = o.OpaqueAt(build.CommitOutput, "", "its templates are not expanded")
+	}
+	return built, "", err
+}
+
+// skipError returns an error if the object has the skip annotation.
+func (r *renderer) skipError(o *build.Object) error {
+	if !isSkipped(o) || r.assumed.unskipped[o.Scope()] {
+		return nil
+	}
+	return build.Skipped(o.ErrorAt("", "%s %s is not rendered, because it has the annotation %s", o.GetKind(), o.GetName(), build.SkipAnnotation))
+}
+
+func isSkipped(o *build.Object) bool {
+	return build.StringAt(o, "metadata", "annotations", build.SkipAnnotation) == "true"
+}

@@ -1,0 +1,180 @@
+package argocd
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+)
+
+// sourceInputs returns a source as it is written, with the revisions of those that it may take values from.
+func (b *argoBuild) sourceInputs(s *argoSource) map[string]any {
+	written, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...)
+	if all, isList := written.([]any); isList {
+		index, _ := strconv.Atoi(s.field[2])
+		written = all[index]
+	}
+	refs := sha256.New() // Their URLs say nothing about what this source holds.
+	for _, other := range b.spec.Sources {
+		if other.Ref != "" {
+			fmt.Fprintln(refs, other.Ref, source.NormalURL(other.RepoURL), other.TargetRevision)
+		}
+	}
+	return map[string]any{"name": b.owner.GetName(), "source": written, "destination": b.spec.Destination, "refs": refs.Sum(nil)}
+}
+
+// Footprint returns what an Application would read, or those that an ApplicationSet may generate.
+func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
+	spec, _ := o.Object["spec"].(map[string]any)
+	b := argoBuild{Repository: r, owner: o}
+	if build.IsApplicationSet(o) {
+		p = generatorFootprint(r, spec)
+		spec, _, _ = unstructured.NestedMap(spec, "template", "spec")
+	}
+	_ = build.Convert(spec, &b.spec) // A placeholder may have the wrong type. The other fields are still decoded.
+	for _, s := range b.spec.sources() {
+		for _, folder := range possiblePaths(o, s.Path) {
+			s.Path = folder
+			own := b.sourceFootprint(&s)
+			p.Reads, p.Deploys, p.Resembles = append(p.Reads, own.Reads...), append(p.Deploys, own.Deploys...), append(p.Resembles, own.Resembles...)
+			p.Transforms = p.Transforms || own.Transforms
+		}
+	}
+	return p
+}
+
+// generatorFootprint returns the files of Git generators, and what a set deploys instead of its template's path.
+func generatorFootprint(r *build.Repository, spec map[string]any) (p build.Footprint) {
+	build.VisitStrings("", spec["generators"], func(field, value string) {
+		switch overrides := strings.Contains(field, ".template.spec.source"); {
+		case strings.HasSuffix(field, ".git.files.path"):
+			p.Reads = append(p.Reads, r.FromRoot(build.ToPattern(value)))
+		case overrides && strings.HasSuffix(field, ".path"):
+			p.Deploys = append(p.Deploys, r.FromRoot(build.ToPattern(value)))
+		case overrides:
+			p.Transforms = true
+		}
+	})
+	patch, _ := spec["templatePatch"].(string)
+	for _, name := range build.PathsIn([]byte(patch)) {
+		p.Deploys = append(p.Deploys, r.FromRoot(name))
+	}
+	p.Transforms = p.Transforms || strings.Contains(patch, "source")
+	return p
+}
+
+var leadingParameter = regexp.MustCompile(`^\{\{\s*\.?([\w.]+)\s*\}\}`)
+
+// possiblePaths replaces a parameter at the start of a path by the values that the generators give it. Without that,
+// the path could be any folder.
+func possiblePaths(set *build.Object, template string) (paths []string) {
+	match := leadingParameter.FindStringSubmatch(template)
+	if match == nil {
+		return []string{template}
+	}
+	name, rest := strings.TrimSuffix(match[1], ".path"), template[len(match[0]):]
+	generators, _, _ := unstructured.NestedFieldNoCopy(set.Object, "spec", "generators")
+	build.VisitStrings("", generators, func(field, value string) {
+		switch fromFiles := strings.HasSuffix(field, ".git.files.path"); {
+		case fromFiles && name == "path":
+			paths = append(paths, path.Dir(value)+rest)
+		case fromFiles, strings.HasSuffix(field, ".elementsYaml"), strings.Contains(field, ".plugin."): // These may set any parameter.
+			paths = append(paths, template)
+		case name == "path" && strings.HasSuffix(field, ".git.directories.path"), strings.HasSuffix(field, ".elements."+match[1]),
+			strings.HasPrefix(match[1], "values.") && strings.HasSuffix(field, "."+match[1]):
+			paths = append(paths, value+rest)
+		}
+	})
+	if len(paths) == 0 {
+		return []string{template}
+	}
+	return paths
+}
+
+func (b *argoBuild) sourceFootprint(s *argoSource) (p build.Footprint) {
+	folder := b.FromRoot(build.ToPattern(s.Path))
+	local, referenced := b.valuePatterns(s, folder)
+	switch {
+	case s.Chart != "":
+		p.Resembles = b.ChartsNamed(s.Chart)
+	case s.Ref == "" || s.Path != "":
+		p = build.Footprint{Reads: local, Deploys: b.possibleFolders(s, folder), Transforms: s.Helm != nil || s.Kustomize != nil || s.Plugin != nil}
+		for _, name := range cmp.Or(s.Kustomize, &argoKustomize{}).Components {
+			p.Reads = append(p.Reads, b.joinPattern(folder, build.ToPattern(name)))
+		}
+		p.Reads = append(p.Reads, b.pluginInputs(s, folder)...)
+		p = b.FootprintAt(p, b.mayBeOwn(s.RepoURL), pinnedRevision.MatchString(s.TargetRevision))
+	}
+	p.Reads = append(p.Reads, referenced...)
+	return p
+}
+
+// possibleFolders narrows the pattern of a Helm source to charts, because Argo CD fails on any other folder.
+func (b *argoBuild) possibleFolders(s *argoSource, folder string) []string {
+	if unlessEmpty(s.Helm) == nil || !strings.Contains(folder, "*") {
+		return []string{folder}
+	}
+	pattern := build.CompilePattern(folder)
+	return slices.DeleteFunc(slices.Clone(b.ChartFolders), func(chart string) bool { return !pattern.MatchString(chart) })
+}
+
+func (b *argoBuild) mayBeOwn(url string) bool { return build.ToPattern(url) != url || b.IsOwnURL(url) }
+
+var relativePath = regexp.MustCompile(`\.\./[\w./*-]+`)
+
+// pluginInputs returns the folder of a plugin, of which it may read anything, and what its parameters name outside it.
+func (b *argoBuild) pluginInputs(s *argoSource, folder string) (patterns []string) {
+	if s.Plugin != nil && !strings.Contains(folder, "*") {
+		patterns = append(patterns, folder)
+	}
+	build.VisitStrings("", s.Plugin, func(_, value string) {
+		for _, name := range relativePath.FindAllString(build.ToPattern(value), -1) {
+			patterns = append(patterns, b.joinPattern(folder, name))
+		}
+	})
+	return patterns
+}
+
+// secretsScheme is what helm-secrets puts before the name of a file. It may include the name of a key.
+var secretsScheme = regexp.MustCompile(`^secrets[\w+-]*://(.*\?)?`)
+
+// valuePatterns returns the values files in a source's own repository, and those that it takes from other sources here.
+func (b *argoBuild) valuePatterns(s *argoSource, folder string) (local, referenced []string) {
+	h := cmp.Or(s.Helm, &argoHelm{})
+	names := slices.Clone(h.ValueFiles)
+	for _, parameter := range h.FileParameters {
+		names = append(names, parameter.Path)
+	}
+	for _, name := range names {
+		name = secretsScheme.ReplaceAllString(name, "")
+		first, rest, _ := strings.Cut(name, "/")
+		switch i := slices.IndexFunc(b.spec.Sources, func(s argoSource) bool { return "$"+s.Ref == first }); {
+		case i >= 0:
+			if from := b.spec.Sources[i]; b.mayBeOwn(from.RepoURL) && !pinnedRevision.MatchString(from.TargetRevision) {
+				referenced = append(referenced, b.FromRoot(build.ToPattern(rest)))
+			}
+		case first == "":
+			local = append(local, b.FromRoot(build.ToPattern(rest)))
+		case strings.Contains(name, "../") || !strings.Contains(folder, "*"): // Any other affects only the chart that it is in.
+			local = append(local, b.joinPattern(folder, build.ToPattern(name)))
+		}
+	}
+	return local, referenced
+}
+
+// joinPattern resolves a name in a folder whose depth may be unknown.
+func (b *argoBuild) joinPattern(folder, name string) string {
+	if i := strings.LastIndex(name, "../"); i >= 0 && strings.Contains(folder, "*") {
+		return "*" + name[i+len("../"):]
+	}
+	return b.Join(folder, name)
+}

@@ -1,0 +1,141 @@
+package argocd
+
+import (
+	"encoding/json"
+	"net/url"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"sigs.k8s.io/kustomize/api/types"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+)
+
+// application has the fields of an Argo CD Application's spec that affect what it applies.
+type application struct {
+	Source         *argoSource  `json:"source"`
+	Sources        []argoSource `json:"sources"`
+	SourceHydrator struct {
+		DrySource *argoSource `json:"drySource"`
+	} `json:"sourceHydrator"`
+	Destination struct {
+		Name      string `json:"name"`
+		Server    string `json:"server"`
+		Namespace string `json:"namespace"`
+	} `json:"destination"`
+}
+
+type argoSource struct {
+	RepoURL        string         `json:"repoURL"`
+	TargetRevision string         `json:"targetRevision"`
+	Path           string         `json:"path"`
+	Chart          string         `json:"chart"`
+	Ref            string         `json:"ref"`
+	Plugin         map[string]any `json:"plugin"`
+	Helm           *argoHelm      `json:"helm"`
+	Kustomize      *argoKustomize `json:"kustomize"`
+	Directory      *argoDirectory `json:"directory"`
+
+	field []string      // Its path in the Application.
+	files *source.Files // Its repository.
+}
+
+type argoDirectory struct {
+	Recurse bool   `json:"recurse"`
+	Include string `json:"include"`
+	Exclude string `json:"exclude"`
+}
+
+type argoHelm struct {
+	ReleaseName             string         `json:"releaseName"`
+	Namespace               string         `json:"namespace"`
+	ValueFiles              []string       `json:"valueFiles"`
+	IgnoreMissingValueFiles bool           `json:"ignoreMissingValueFiles"`
+	Values                  string         `json:"values"`
+	ValuesObject            map[string]any `json:"valuesObject"`
+	SkipCRDs                bool           `json:"skipCrds"`
+	SkipSchemaValidation    bool           `json:"skipSchemaValidation"`
+	Parameters              []struct {
+		Name        string `json:"name"`
+		Value       string `json:"value"`
+		ForceString bool   `json:"forceString"`
+	} `json:"parameters"`
+	FileParameters []struct {
+		Name string `json:"name"`
+		Path string `json:"path"`
+	} `json:"fileParameters"`
+}
+
+type argoKustomize struct {
+	NamePrefix              string            `json:"namePrefix"`
+	NameSuffix              string            `json:"nameSuffix"`
+	Namespace               string            `json:"namespace"`
+	Images                  []string          `json:"images"`
+	CommonLabels            map[string]string `json:"commonLabels"`
+	LabelWithoutSelector    bool              `json:"labelWithoutSelector"`
+	LabelIncludeTemplates   bool              `json:"labelIncludeTemplates"`
+	CommonAnnotations       map[string]string `json:"commonAnnotations"`
+	Patches                 []types.Patch     `json:"patches"`
+	Components              []string          `json:"components"`
+	IgnoreMissingComponents bool              `json:"ignoreMissingComponents"`
+	Replicas                []struct {
+		Name  string      `json:"name"`
+		Count json.Number `json:"count"`
+	} `json:"replicas"`
+}
+
+// sources returns the source of the hydrator, or else spec.sources, or else spec.source.
+func (a *application) sources() []argoSource {
+	if dry := a.SourceHydrator.DrySource; dry != nil {
+		dry.field = []string{"spec", "sourceHydrator", "drySource"}
+		return []argoSource{*dry}
+	}
+	if len(a.Sources) == 0 && a.Source != nil {
+		a.Source.field = []string{"spec", "source"}
+		return []argoSource{*a.Source}
+	}
+	for i := range a.Sources {
+		a.Sources[i].field = []string{"spec", "sources", strconv.Itoa(i)}
+	}
+	return a.Sources
+}
+
+// cluster returns the name of the destination, which is empty for Argo CD's own cluster.
+func (a *application) cluster() string {
+	name := a.Destination.Name
+	if server, err := url.Parse(a.Destination.Server); name == "" && err == nil {
+		name = strings.ReplaceAll(server.Host, ":", "-")
+	}
+	if name == "in-cluster" || strings.HasPrefix(name, "kubernetes.default") {
+		return ""
+	}
+	return strings.ReplaceAll(name, "/", "-")
+}
+
+// unlessEmpty drops options that set nothing, as Argo CD does before it chooses the tool.
+func unlessEmpty[T any](options *T) *T {
+	if options == nil || reflect.ValueOf(*options).IsZero() {
+		return nil
+	}
+	return options
+}
+
+// Destination names the cluster of an Application. It is empty for Argo CD's own.
+func Destination(o *build.Object) string {
+	var spec application
+	_ = o.DecodeSpec(&spec) // Apply reports an invalid spec.
+	return spec.cluster()
+}
+
+// VisitGitSources visits the repository and path of each source of an Application that is no remote chart.
+func VisitGitSources(o *build.Object, visit func(url, path string)) {
+	var spec application
+	_ = o.DecodeSpec(&spec) // Apply reports an invalid spec.
+	for _, s := range spec.sources() {
+		if s.Chart == "" {
+			visit(s.RepoURL, s.Path)
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package build
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// Cluster is what one meta cluster gets.
+type Cluster struct {
+	Result
+	Name      string
+	Placement Placement
+	Configs   map[string]Object // ConfigMaps, Secrets and Flux sources, by kind, namespace and name.
+	Fallback  *Cluster          // Has the configs of the parts of a repository whose cluster is unknown.
+	Settled   bool              // No further configs are expected.
+
+	Bootstrapped bool // Flux applies its root folder.
+}
+
+// NewCluster returns an empty cluster.
+func NewCluster(name string) *Cluster { return &Cluster{Name: name, Configs: map[string]Object{}} }
+
+// Index records the objects that others may refer to.
+func (c *Cluster) Index(objects []Object) {
+	for _, o := range objects {
+		if kind := o.GetKind(); kind == "ConfigMap" || kind == "Secret" || o.is("source.toolkit.fluxcd.io", kind) {
+			c.Configs[kind+" "+o.GetNamespace()+"/"+o.GetName()] = o
+		}
+		if kind := o.GetKind(); kind == "SealedSecret" || kind == "ExternalSecret" {
+			c.Configs[SecretProducer+" "+o.GetNamespace()+"/"+cmp.Or(StringAt(&o, "spec", "target", "name"), o.GetName())] = o
+		}
+		for _, name := range ArtifactNames(&o) {
+			c.Configs[ExternalArtifact+" "+o.GetNamespace()+"/"+name] = o
+		}
+	}
+}
+
+// AddResult adds what has been built.
+func (c *Cluster) AddResult(built Result) {
+	c.Index(built.Objects)
+	c.Objects, c.Failures = append(c.Objects, built.Objects...), append(c.Failures, built.Failures...)
+}
+
+// Config finds a ConfigMap, a Secret or a Flux source.
+func (c *Cluster) Config(kind, namespace, name string) (Object, bool) {
+	o, found := c.Configs[kind+" "+namespace+"/"+name]
+	if !found && c.Fallback != nil {
+		return c.Fallback.Config(kind, namespace, name)
+	}
+	return o, found
+}
+
+// Alternatives lists the objects that a wrong name may mean: those with the same first word, or else all.
+func (c *Cluster) Alternatives(kind, namespace, name string) string {
+	word, _, _ := strings.Cut(name, "-")
+	var all, similar []string
+	for _, key := range slices.Sorted(maps.Keys(c.Configs)) {
+		if other, here := strings.CutPrefix(key, kind+" "+namespace+"/"); here {
+			all = append(all, other)
+			if strings.HasPrefix(other, word+"-") {
+				similar = append(similar, other)
+			}
+		}
+	}
+	if len(all) == 0 {
+		return "add it to this repository"
+	}
+	return "available: " + cmp.Or(strings.Join(similar, ", "), strings.Join(all, ", "))
+}
+
+// Describe returns an object of the cluster with what is known about it. The namespace is for an object that has none.
+func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
+	described := &rendered.Object{
+		Unstructured: o.Unstructured, Origin: o.Origin, Key: Identity(o.Unstructured, namespace), File: o.File,
+		Scope: o.Scope(), Scopes: o.Inner(),
+		Cluster: rendered.Cluster{Name: c.Name, Shared: c.Placement == AnyCluster, Named: c.Placement == NamedCluster},
+	}
+	if !Unnamespaced[o.GetKind()] {
+		described.Namespace = cmp.Or(o.GetNamespace(), namespace)
+	}
+	switch described.Tools = rendered.Flux | rendered.ArgoCD; {
+	case c.Bootstrapped:
+		described.Tools = rendered.Flux
+	case o.Origin.Chart != "":
+		described.Tools |= rendered.Helm
+	}
+	return described
+}
+
+// Adopt records that an owner in the cluster applies what has been built.
+func (c *Cluster) Adopt(owner *Object, objects []Object) {
+	described := c.Describe(owner, DefaultNamespace)
+	for i := range objects {
+		objects[i].Origin.Owner = described
+	}
+}
+
+// Placement is what a repository shows about the meta cluster of a region.
+type Placement int
+
+// The values of Placement.
+const (
+	AnyCluster   Placement = iota // A folder of manifests or a region of the fleet layout, which may share its cluster.
+	OwnCluster                    // An overlay or a Flux cluster. Its name is that of a folder, and may change.
+	NamedCluster                  // The destination of an Application, or the kubeConfig of a Kustomization.
+)
+
+// ExternalArtifact is the kind of source that an ArtifactGenerator produces.
+const ExternalArtifact = "ExternalArtifact"
+
+// SecretProducer is the kind under which a cluster has the object that a controller creates a Secret from.
+const SecretProducer = "SecretProducer"
+
+// ArtifactNames returns the ExternalArtifacts that an object generates.
+func ArtifactNames(o *Object) (names []string) {
+	var spec struct{ Artifacts []struct{ Name string } }
+	if o.is("source.extensions.fluxcd.io", "ArtifactGenerator") && Convert(o.Object["spec"], &spec) == nil {
+		for _, a := range spec.Artifacts {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}

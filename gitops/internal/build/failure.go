@@ -1,0 +1,184 @@
+package build
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// Unrendered marks an error as no mistake in the repository.
+type Unrendered struct {
+	error
+	class  rendered.Class
+	remedy rendered.Remedy
+}
+
+// What a user can do to have something reviewed.
+const (
+	FetchRemote  rendered.Remedy = "run with --fetch-remote"
+	CommitValues rendered.Remedy = "commit the values that tenants need unencrypted, and apply the others separately"
+	CommitOutput rendered.Remedy = "commit the manifests that it produces"
+	CommitOwner  rendered.Remedy = "commit the Application, HelmRelease or Kustomization that uses it"
+	ListTargets  rendered.Remedy = "generate its Applications from a list or from this repository"
+)
+
+// Opaque returns the error for a part that needs more than the repository.
+func Opaque(remedy rendered.Remedy, err error) error { return Unrendered{err, rendered.Opaque, remedy} }
+
+// Skipped returns the error for an owner that has the skip annotation.
+func Skipped(err error) error { return Unrendered{err, rendered.Skipped, "remove the annotation"} }
+
+// OpaqueAt returns the error for an object that needs something which is not in the repository.
+func (o *Object) OpaqueAt(remedy rendered.Remedy, field, format string, args ...any) error {
+	return Opaque(remedy, o.ErrorAt(field, "%s %s is not rendered, because %s", o.GetKind(), o.GetName(), fmt.Sprintf(format, args...)))
+}
+
+// Failure is a part of a repository whose objects are unknown.
+type Failure struct {
+	rendered.Gap
+	Owner *Object // What would apply its objects, if that is known.
+	Entry string  // The file or folder that cannot be built, if that is the cause.
+	Name  string  // Distinguishes the failure's cell from the others of its region.
+}
+
+// NewFailure returns a mistake if any of the joined errors is one.
+func NewFailure(err error) (f Failure) {
+	f.Err = withoutQuotedInput(err)
+	for _, one := range SplitErrors(err) {
+		var u Unrendered
+		if !errors.As(one, &u) {
+			return Failure{Gap: rendered.Gap{Err: f.Err}}
+		}
+		f.Class, f.Remedy = u.class, u.remedy
+	}
+	return f
+}
+
+// ObjectFailure returns the failure of a single object.
+func ObjectFailure(o *Object, err error) Failure {
+	f := NewFailure(err)
+	f.Key, f.Subject, f.File, f.Namespace = Identity(o.Unstructured, ""), subjectOf(o), o.File, o.GetNamespace()
+	f.SetInputs(o.Object)
+	f.Suspect = IsOurs(o) || f.Suspect && (IsDeployer(o) || IsRelease(o))
+	return f
+}
+
+func subjectOf(o *Object) string {
+	return o.GetKind() + " " + strings.TrimPrefix(o.GetNamespace()+"/", "/") + o.GetName()
+}
+
+// IsMistake reports whether the files are wrong, as opposed to incomplete.
+func (f Failure) IsMistake() bool { return f.Class == rendered.Mistake }
+
+// SetInputs records the values that determine the failure's objects.
+func (f *Failure) SetInputs(inputs any) {
+	text, _ := json.Marshal(inputs) // They were decoded from YAML.
+	f.Inputs = strings.ReplaceAll(string(text), SkipAnnotation, "")
+	f.Suspect = mentionsMetapilot.MatchString(f.Inputs) || namesTenants(inputs)
+}
+
+// Assign makes the failure one of a scope.
+func (f *Failure) Assign(scope string) {
+	f.Key, f.Scopes = strings.TrimSpace(scope+" "+f.Entry+" "+f.Key), []string{scope}
+	f.Subject, f.File = cmp.Or(f.Subject, f.Entry), cmp.Or(f.File, f.Entry)
+	if f.Evidence == nil {
+		f.Evidence = f.Paths
+	}
+}
+
+// Result is the outcome of building files or folders.
+type Result struct {
+	Objects  []Object
+	Failures []Failure
+	Local    bool // It comes from files of this repository.
+}
+
+// Add adds the objects of a file or folder, or its failure.
+func (b *Result) Add(entry string, objects []Object, err error) {
+	if err != nil {
+		f := NewFailure(err)
+		f.Entry, f.Paths = entry, []string{entry}
+		b.Failures = append(b.Failures, f)
+		return
+	}
+	b.Objects = append(b.Objects, objects...)
+}
+
+// Merge adds another result.
+func (b *Result) Merge(other Result) {
+	b.Objects, b.Failures = append(b.Objects, other.Objects...), append(b.Failures, other.Failures...)
+	b.Local = b.Local || other.Local
+}
+
+// SetSource records the folder and branch that an owner has built.
+func (b *Result) SetSource(folder, branch string) {
+	b.Local = true
+	for i := range b.Objects {
+		b.Objects[i].Origin.Folder, b.Objects[i].Origin.Branch = folder, branch
+	}
+}
+
+// TolerateTemplates takes the files that do not parse and have placeholders for the templates of another tool.
+func (b *Result) TolerateTemplates(r *Repository) {
+	for i := range b.Failures {
+		if text, _ := r.ReadBytes(b.Failures[i].Entry); bytes.Contains(text, []byte("{{ ")) || bytes.Contains(text, []byte("{% ")) {
+			b.Failures[i].Class = rendered.Opaque
+		}
+	}
+}
+
+// SplitErrors returns the errors that have been joined.
+func SplitErrors(err error) (all []error) {
+	many, joined := err.(interface{ Unwrap() []error }) // only what is joined at the top
+	switch {
+	case err == nil:
+		return nil
+	case !joined:
+		return []error{err}
+	}
+	for _, one := range many.Unwrap() {
+		all = append(all, SplitErrors(one)...)
+	}
+	return all
+}
+
+// Messages returns one for each of the joined errors.
+func Messages(err error) (all []string) {
+	for _, one := range SplitErrors(err) {
+		all = append(all, one.Error())
+	}
+	return all
+}
+
+// MissingFolder returns the error of an owner whose path does not exist.
+func (o *Object) MissingFolder(field, folder, branch string) error {
+	if branch != "" {
+		return o.OpaqueAt(CommitOutput, field, "its path %s is on the branch %s, and not in this revision", folder, branch)
+	}
+	return o.ErrorAt(field, "%s %s: %s is not a directory in this repository", o.GetKind(), o.GetName(), folder)
+}
+
+// Attribute records the owner of what has failed.
+func (b *Result) Attribute(owner *Object) {
+	for i := range b.Failures {
+		f := &b.Failures[i]
+		if f.IsMistake() && (owner.Unknown != nil || IsEncrypted(owner)) {
+			f.Class, f.Remedy = rendered.Opaque, CommitValues
+		}
+		if f.Entry == "" && f.Subject != "" { // It is about a single object.
+			continue
+		}
+		f.Owner, f.Gap.Owner = owner, owner.Cluster.Describe(owner, DefaultNamespace)
+		if f.Entry == "" {
+			f.Subject, f.File = subjectOf(owner), owner.File
+		}
+		if IsRelease(owner) {
+			f.Namespace = cmp.Or(StringAt(owner, "spec", "targetNamespace"), owner.GetNamespace())
+		}
+	}
+}

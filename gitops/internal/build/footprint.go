@@ -1,0 +1,78 @@
+package build
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// Footprint is what an owner would read, as far as its manifest shows without rendering it. Its names are patterns, in
+// which * stands for any text.
+type Footprint struct {
+	Reads      []string // Files that may affect all of its objects, such as values.
+	Deploys    []string // Folders and charts that it applies from this revision.
+	Resembles  []string // Those that it applies from another revision or repository, which they may be a copy of.
+	Transforms bool     // It passes values, patches or variables to what it deploys.
+}
+
+// Unowned is the pattern for all tenants' files that no known owner applies.
+const Unowned = "(unowned)"
+
+// Names returns all of its patterns.
+func (p Footprint) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.Resembles) }
+
+// AddFootprint adds what the failure's owner would have read.
+func (f *Failure) AddFootprint(p Footprint) {
+	f.Evidence = slices.Concat(f.Evidence, p.Names())
+	if f.Class != rendered.Skipped {
+		f.Paths, f.Deploys, f.Transforms = slices.Concat(f.Paths, p.Reads), p.Deploys, p.Transforms
+	}
+}
+
+var (
+	// variablePart matches the placeholders of Go templates, ResourceSets and shells, and the wildcards of globs.
+	variablePart = regexp.MustCompile(`(\{\{-?\s*(if|range|with)\b.*\}\}|\{\{.*?\}\}|<<.*?>>|\$?\{.*?\}|\$\w+|\[.*?\]|\*\*/|[*?])+`)
+	pathField    = regexp.MustCompile(`(?m)(?:\b(?:path|chart)|_path|Path)"?[ \t]*[:=][ \t]*["']?((?:\{\{.*?\}\}|<<.*?>>|\$\{.*?\}|[\w./*-])+)`)
+)
+
+// ToPattern replaces the parts of a path that are not known by *.
+func ToPattern(name string) string { return variablePart.ReplaceAllString(name, "*") }
+
+// PathsIn returns the patterns of the paths and charts that a text in any language names.
+func PathsIn(text []byte) (patterns []string) {
+	for _, match := range pathField.FindAllSubmatch(text, -1) {
+		if name := path.Clean(ToPattern(string(match[1]))); name != "." && !path.IsAbs(name) {
+			patterns = append(patterns, name)
+		}
+	}
+	return patterns
+}
+
+// FootprintAt adjusts a footprint for a source that may be another repository, or be pinned to another revision.
+func (r *Repository) FootprintAt(p Footprint, own, pinned bool) Footprint {
+	switch {
+	case !own:
+		return Footprint{Resembles: r.WithoutTop(p.Names())}
+	case pinned:
+		return Footprint{Resembles: p.Names()}
+	}
+	return p
+}
+
+// WithoutTop drops the patterns that any repository matches.
+func (r *Repository) WithoutTop(patterns []string) []string {
+	return slices.DeleteFunc(patterns, func(name string) bool { return name == r.FromRoot(".") || strings.Trim(name, "*/") == "" })
+}
+
+// ChartsNamed returns the charts here that a remote one may be a release of.
+func (r *Repository) ChartsNamed(name string) []string {
+	return slices.DeleteFunc(slices.Clone(r.ChartFolders), func(folder string) bool { return path.Base(folder) != path.Base(name) })
+}
+
+// CompilePattern matches the names that a pattern stands for, and those below them.
+func CompilePattern(pattern string) *regexp.Regexp {
+	return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(strings.ToValidUTF8(pattern, "*")), `\*`, ".*") + "(/|$)")
+}

@@ -1,0 +1,115 @@
+package build
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// IsOurs reports whether an object is in Metapilot's API group.
+func IsOurs(o *Object) bool {
+	return strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/")
+}
+
+// IsFluxKustomization distinguishes Flux's kind from kustomize's.
+func IsFluxKustomization(o *Object) bool { return o.is("kustomize.toolkit.fluxcd.io", "Kustomization") }
+
+// IsRelease reports whether an object is a Flux HelmRelease.
+func IsRelease(o *Object) bool { return o.is("helm.toolkit.fluxcd.io", "HelmRelease") }
+
+// IsGitRepository reports whether an object is a Flux GitRepository.
+func IsGitRepository(o *Object) bool { return o.is("source.toolkit.fluxcd.io", "GitRepository") }
+
+// IsApplication reports whether an object is an Argo CD Application.
+func IsApplication(o *Object) bool { return o.is("argoproj.io", "Application") }
+
+// IsApplicationSet reports whether an object is an Argo CD ApplicationSet.
+func IsApplicationSet(o *Object) bool { return o.is("argoproj.io", "ApplicationSet") }
+
+// IsDeployer reports whether an object makes Flux or Argo CD apply files. HelmReleases are rendered later, by cell.
+func IsDeployer(o *Object) bool {
+	return IsFluxKustomization(o) || IsApplication(o) || IsApplicationSet(o) || o.is("fluxcd.controlplane.io", "ResourceSet")
+}
+
+// SkipAnnotation with the value "true" leaves out what a Kustomization, HelmRelease or Application applies.
+const SkipAnnotation = "metapilot.io/skip-render"
+
+// IsEncrypted reports whether SOPS has encrypted an object.
+func IsEncrypted(o *Object) bool { return o.Object["sops"] != nil }
+
+// deployerKinds are the kinds that apply objects, by API group. Argo has other kinds in its group too.
+var deployerKinds = map[string][]string{
+	"kustomize.toolkit.fluxcd.io": {"Kustomization"}, "helm.toolkit.fluxcd.io": {"HelmRelease"}, "argoproj.io": {"Application", "ApplicationSet"},
+}
+
+// checkDeployerKind refuses a misspelt kind of Flux or Argo CD, which would otherwise pass as a foreign object.
+func checkDeployerKind(o *Object) error {
+	group := o.GroupVersionKind().Group
+	kinds := deployerKinds[group]
+	spec, _ := o.Object["spec"].(map[string]any)
+	if kinds == nil || slices.Contains(kinds, o.GetKind()) || group == "argoproj.io" && spec["destination"] == nil && spec["generators"] == nil {
+		return nil
+	}
+	return o.ErrorAt("kind", "%s has no kind %s; write %s", group, o.GetKind(), strings.Join(kinds, " or "))
+}
+
+// DefaultNamespace is where kubectl puts an object that has none.
+const DefaultNamespace = "default"
+
+// Identity distinguishes the objects of one cluster. The namespace is for an object that has none.
+func Identity(o *unstructured.Unstructured, namespace string) string {
+	if namespace = cmp.Or(o.GetNamespace(), namespace); Unnamespaced[o.GetKind()] {
+		namespace = ""
+	}
+	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + NameOf(o)
+}
+
+// NameOf returns the name of an object, or the prefix of a hook whose name is generated.
+func NameOf(o *unstructured.Unstructured) string { return cmp.Or(o.GetName(), o.GetGenerateName()) }
+
+// Unnamespaced kinds that charts bring: an object of theirs is one for the whole meta cluster.
+var Unnamespaced = map[string]bool{
+	"Namespace": true, "ClusterRole": true, "ClusterRoleBinding": true, "CustomResourceDefinition": true, "PriorityClass": true, "StorageClass": true, "APIService": true,
+	"MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true, "ValidatingAdmissionPolicy": true, "ValidatingAdmissionPolicyBinding": true,
+	"MutatingWebhookConfiguration": true, "ValidatingWebhookConfiguration": true,
+	"PersistentVolume": true, "IngressClass": true, "RuntimeClass": true, "CSIDriver": true, "ClusterIssuer": true,
+}
+
+const objectFields = "apiVersion kind metadata spec status sops"
+
+// ownerFields has the valid fields at the places to which a wrong indentation moves a block, by kind and path.
+var ownerFields = map[string]map[string]string{
+	"Kustomization":  {"": objectFields, "spec.sourceRef": "apiVersion kind name namespace", "spec.postBuild": "substitute substituteFrom substituteStrategy"},
+	"ApplicationSet": {"": objectFields},
+	"Application": {
+		"":                 objectFields + " operation",
+		"spec":             "destination ignoreDifferences info project revisionHistoryLimit source sourceHydrator sources syncPolicy",
+		"spec.destination": "name namespace server",
+		"spec.source":      "chart directory helm kustomize name path plugin ref repoURL tagPrefix targetRevision",
+		"spec.syncPolicy":  "automated managedNamespaceMetadata retry syncOptions",
+	},
+}
+
+// checkOwnerFields refuses the fields that the API server would reject or drop.
+func checkOwnerFields(o *Object) (err error) {
+	if !IsDeployer(o) {
+		return nil
+	}
+	valid := ownerFields[o.GetKind()]
+	for _, parent := range slices.Sorted(maps.Keys(valid)) {
+		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, fieldSteps(parent)...)
+		fields, _ := value.(map[string]any)
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			if field := strings.TrimPrefix(parent+"."+name, "."); !slices.Contains(strings.Fields(valid[parent]), name) {
+				err = errors.Join(err, o.ErrorAt(field, "unknown %s field %s; check its spelling and indentation", o.GetKind(), field))
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,163 @@
+package build
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	yamlv3 "go.yaml.in/yaml/v3"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// Place where something is written.
+type Place struct {
+	File  string
+	Root  *yamlv3.Node
+	Above int // lines of the file above the text that root is of
+}
+
+// At a path, or what it should be in: the file with its line, and how many steps of the path are there.
+func (p Place) At(path ...string) (where string, found int) {
+	if p.Root == nil {
+		return p.File, 0
+	}
+	_, line, found := Descend(p.Root, path...)
+	return fmt.Sprintf("%s:%d", p.File, p.Above+line), found
+}
+
+// Descend as far as a path goes: what is there, and the line that it begins in.
+func Descend(n *yamlv3.Node, path ...string) (at *yamlv3.Node, line, found int) {
+	if n.Kind == yamlv3.DocumentNode && len(n.Content) > 0 {
+		n = n.Content[0]
+	}
+	line = n.Line
+	for _, step := range path {
+		key, value := child(n, step)
+		if key == nil {
+			break
+		}
+		n, line, found = value, key.Line, found+1
+	}
+	return n, line, found
+}
+
+// child of a map or a list, and the key that it stands at.
+func child(n *yamlv3.Node, step string) (key, value *yamlv3.Node) {
+	if n.Kind == yamlv3.AliasNode {
+		n = n.Alias
+	}
+	if n.Kind == yamlv3.SequenceNode {
+		if i, err := strconv.Atoi(step); err == nil && i >= 0 && i < len(n.Content) {
+			return n.Content[i], n.Content[i]
+		}
+		return nil, nil
+	}
+	for i := 0; n.Kind == yamlv3.MappingNode && i+1 < len(n.Content); i += 2 {
+		if n.Content[i].Value == step {
+			return n.Content[i], n.Content[i+1]
+		}
+	}
+	return nil, nil
+}
+
+// Object is a Kubernetes object with its origin.
+type Object struct {
+	*unstructured.Unstructured
+	Place
+	Entry     string            // The file or kustomization folder that was built to produce it.
+	Cluster   *Cluster          // Where it is applied.
+	Target    *Cluster          // For a HelmRelease with a kubeConfig, where its objects are.
+	Via       []string          // The scopes that apply it, outermost first.
+	Patches   []string          // Files that may have changed it since it was read, in the order of their application.
+	Generated map[string]string // For a generated ConfigMap or Secret, the file of each key.
+	Layers    []Layer           // For the output of a chart, its values.
+	Homes     []Home
+	Origin    rendered.Origin
+	Unknown   *UnknownValues // Nil unless some of its values are encrypted or not in the repository.
+}
+
+// Scope is that of the object itself, and of what it applies.
+func (o *Object) Scope() string {
+	where := o.RootFolder()
+	if o.Cluster != nil && o.Cluster.Placement == NamedCluster {
+		where += " " + o.Cluster.Name
+	}
+	return strings.TrimSpace(where + " " + Identity(o.Unstructured, ""))
+}
+
+// RootFolder returns the root that leads to the object, or the empty string.
+func (o *Object) RootFolder() string {
+	if len(o.Via) == 0 {
+		return ""
+	}
+	return o.Via[0]
+}
+
+// Inner returns the scopes of what the object applies.
+func (o *Object) Inner() []string { return append(slices.Clip(o.Via), o.Scope()) }
+
+// Parse returns the objects of a file.
+func Parse(name string, text []byte) ([]Object, error) {
+	decoded, err := manifest.Decode(name, text)
+	all := make([]Object, len(decoded))
+	for i, o := range decoded {
+		all[i] = Object{Unstructured: o.Unstructured, Place: Place{File: name, Root: o.Node}, Entry: name}
+	}
+	return all, err
+}
+
+func (o *Object) is(group, kind string) bool {
+	return o.GetKind() == kind && strings.HasPrefix(o.GetAPIVersion(), group+"/")
+}
+
+// ErrorAt returns an error that starts with the position of a field, given as a dotted path.
+func (o *Object) ErrorAt(field, format string, args ...any) error {
+	where, _ := o.At(fieldSteps(field)...)
+	return fmt.Errorf("%s: %w", where, fmt.Errorf(format, args...))
+}
+
+// DecodeSpec fills a struct with the fields of the object's spec that it has.
+func (o *Object) DecodeSpec(into any) error {
+	raw, err := json.Marshal(o.Object["spec"])
+	if err == nil {
+		err = json.Unmarshal(raw, into)
+	}
+	if err != nil {
+		return o.ErrorAt("spec", "%s %s: %w", o.GetKind(), o.GetName(), err)
+	}
+	return nil
+}
+
+var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s*)?line (\d+): `)
+
+// Located puts the line that a parser of YAML tells where others have theirs.
+func Located(name string, above int, err error) error {
+	says := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
+	if found := yamlLine.FindStringSubmatch(says); found != nil {
+		line, _ := strconv.Atoi(found[1])
+		return fmt.Errorf("%s:%d: %s", name, above+line, says[len(found[0]):])
+	}
+	return fmt.Errorf("%s: %s", name, says)
+}
+
+// StringAt returns a field, or the empty string.
+func StringAt(o *Object, path ...string) string {
+	value, _, _ := unstructured.NestedString(o.Object, path...)
+	return value
+}
+
+// UnknownField matches the error of a strict decoder, and captures the field.
+var UnknownField = regexp.MustCompile(`unknown field "(.*)"`)
+
+// Home is a place where a policy can be added beside an object. See gitops.Home.
+type Home struct {
+	Values                string
+	Line                  int
+	Folder, Kustomization string
+}

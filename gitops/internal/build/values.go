@@ -1,0 +1,52 @@
+package build
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+)
+
+// Merged returns a new map in which the second one overrides the first.
+func Merged[V any](first, second map[string]V) map[string]V {
+	all := make(map[string]V, len(first)+len(second))
+	maps.Copy(all, first)
+	maps.Copy(all, second)
+	return all
+}
+
+// Convert fills a struct from a decoded JSON value.
+func Convert(value, into any) error {
+	raw, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(raw, into)
+}
+
+// UnknownValues are those of an object that are encrypted or not in the repository.
+type UnknownValues struct {
+	Reason string
+	Inputs string // Changes if their ciphertext does.
+}
+
+// Layer is a set of Helm values, with the place where they are written.
+type Layer struct {
+	Place
+	Values map[string]any
+}
+
+// VisitStrings visits each string in a decoded value, with the dotted keys that lead to it.
+func VisitStrings(field string, value any, visit func(field, value string)) {
+	switch v := value.(type) {
+	case string:
+		visit(field, v)
+	case []any:
+		for _, item := range v {
+			VisitStrings(field, item, visit)
+		}
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(v)) {
+			VisitStrings(field+"."+key, v[key], visit)
+		}
+	}
+}

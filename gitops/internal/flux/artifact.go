@@ -1,0 +1,197 @@
+package flux
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/gobwas/glob"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
+)
+
+// artifactGenerator has the fields of a Flux ArtifactGenerator's spec that affect its artifacts.
+type artifactGenerator struct {
+	Sources []struct {
+		sourceRef
+		Alias string `json:"alias"`
+	} `json:"sources"`
+	Artifacts []struct {
+		Name string          `json:"name"`
+		Copy []copyOperation `json:"copy"`
+	} `json:"artifacts"`
+}
+
+type copyOperation struct {
+	From     string   `json:"from"`
+	To       string   `json:"to"`
+	Exclude  []string `json:"exclude"`
+	Strategy string   `json:"strategy"`
+}
+
+// artifact is one that is being generated.
+type artifact struct {
+	files     *vfs.Index
+	originals map[string]string
+	merged    []string // Files that are combined with others.
+}
+
+// generateArtifact runs the copy operations of an artifact as source-watcher does, and mounts the result.
+func generateArtifact(r *build.Repository, c *build.Cluster, generator *build.Object, name string) (*source.Files, error) {
+	var spec artifactGenerator
+	if err := generator.DecodeSpec(&spec); err != nil {
+		return nil, err
+	}
+	a := &artifact{files: vfs.NewIndex(), originals: map[string]string{}}
+	index := slices.Index(build.ArtifactNames(generator), name)
+	for i, op := range spec.Artifacts[index].Copy {
+		field := fmt.Sprintf("spec.artifacts[%d].copy[%d]", index, i)
+		alias, pattern, _ := strings.Cut(strings.TrimPrefix(op.From, "@"), "/")
+		s, err := aliasedSource(r, c, generator, &spec, alias)
+		if err != nil {
+			return nil, err
+		}
+		if op.Strategy == "Extract" {
+			return nil, generator.OpaqueAt(build.CommitOutput, field, "archives are not extracted")
+		}
+		if err := a.copy(s, pattern, op); err != nil {
+			return nil, generator.ErrorAt(field, "ArtifactGenerator %s: %w", generator.GetName(), err)
+		}
+	}
+	r.Use(a.merged...)
+	mounted := r.Mount(fmt.Sprintf("%s %s %s", generator.Scope(), c.Name, name), a.files)
+	for name, original := range a.originals {
+		r.Copies.Store(path.Join(mounted.Root, name), original)
+	}
+	return mounted, nil
+}
+
+func aliasedSource(r *build.Repository, c *build.Cluster, generator *build.Object, spec *artifactGenerator, alias string) (*source.Files, error) {
+	for i, from := range spec.Sources {
+		field := fmt.Sprintf("spec.sources[%d]", i)
+		switch {
+		case from.Alias != alias:
+		case from.Kind == build.ExternalArtifact:
+			return nil, generator.OpaqueAt(build.CommitOutput, field, "its source is another artifact")
+		default:
+			return filesOf(r, c, generator, field, from.sourceRef)
+		}
+	}
+	return nil, generator.ErrorAt("spec.sources", "ArtifactGenerator %s has no source with the alias %q", generator.GetName(), alias)
+}
+
+// copy works like cp -r. The matches of a pattern keep their path, unless it ends in /**.
+func (a *artifact) copy(s *source.Files, pattern string, op copyOperation) error {
+	to, valid := strings.CutPrefix(op.To, "@artifact/")
+	if !valid || !fs.ValidPath(path.Clean(to)) {
+		return fmt.Errorf("invalid destination %q; it must be inside @artifact/", op.To)
+	}
+	top := s.FromRoot(".")
+	if s.Root == "" && s.FromRoot(fixedPrefix(pattern)) != s.Join(top, fixedPrefix(pattern)) {
+		top = s.Relative(".")
+	}
+	matches, err := fs.Glob(s.Top, s.Full(path.Join(top, pattern)))
+	if err != nil || len(matches) == 0 {
+		return fmt.Errorf("no files match %s", op.From)
+	}
+	for _, match := range matches {
+		err = errors.Join(err, a.copyMatch(s, s.Relative(match), strings.TrimPrefix(match, s.Full(top)+"/"), pattern, op))
+	}
+	return err
+}
+
+// copyMatch copies a file or folder. Inside is its name within the source.
+func (a *artifact) copyMatch(s *source.Files, from, inside, pattern string, op copyOperation) (err error) {
+	target := a.target(strings.TrimPrefix(op.To, "@artifact/"), pattern, inside, s.IsDir(from))
+	visit := func(name string, isDir bool) bool {
+		below := strings.TrimPrefix(name, from)
+		if excluded(op.Exclude, inside+below, fixedPrefix(pattern)) {
+			return false
+		}
+		if !isDir && s.Exists(name) {
+			err = errors.Join(err, a.add(s, name, path.Join(target, below), op.Strategy))
+		}
+		return true
+	}
+	if isDir := s.IsDir(from); visit(from, isDir) && isDir {
+		walkErr := s.Walk(from, visit)
+		err = errors.Join(err, walkErr)
+	}
+	return err
+}
+
+// target returns the name of a match in the artifact.
+func (a *artifact) target(to, pattern, match string, isDir bool) string {
+	if folder, recursive := strings.CutSuffix(pattern, "/**"); recursive {
+		return path.Join(to, strings.TrimPrefix(match, folder+"/"))
+	}
+	if fixedPrefix(pattern) != path.Clean(pattern) {
+		return path.Join(to, match)
+	}
+	if info, err := a.files.Stat(path.Clean(to)); isDir || strings.HasSuffix(to, "/") || err == nil && info.IsDir() {
+		return path.Join(to, path.Base(path.Clean(pattern)))
+	}
+	return to
+}
+
+// fixedPrefix returns the steps of a pattern before its first wildcard.
+func fixedPrefix(pattern string) string {
+	if i := strings.IndexAny(pattern, "*?["); i >= 0 {
+		return path.Dir(pattern[:i] + "x")
+	}
+	return path.Clean(pattern)
+}
+
+// excluded matches a name from the top of the source and from the copied folder, and a pattern without a slash at any depth.
+func excluded(patterns []string, name, folder string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		if rest, anyDepth := strings.CutPrefix(pattern, "**/"); anyDepth || !strings.Contains(pattern, "/") {
+			pattern = "{" + rest + ",**/" + rest + "}"
+		}
+		g, err := glob.Compile(pattern, '/')
+		return err == nil && (g.Match(name) || g.Match(strings.TrimPrefix(name, folder+"/")))
+	})
+}
+
+func (a *artifact) add(s *source.Files, from, to, strategy string) error {
+	var content vfs.Content = sourceFile{s, from}
+	if below, err := fs.ReadFile(a.files, to); err == nil && strategy == "Merge" {
+		var values [2]map[string]any
+		top, err := content.Bytes()
+		if err = cmp.Or(err, yaml.Unmarshal(below, &values[0]), yaml.Unmarshal(top, &values[1])); err != nil {
+			return fmt.Errorf("merging %s: %w", from, err)
+		}
+		text, _ := yaml.Marshal(loader.MergeMaps(values[0], values[1])) // It was decoded from YAML.
+		a.files.Add(to, 0, vfs.Bytes(text))
+		a.merged = append(a.merged, from, a.originals[to])
+		delete(a.originals, to)
+		return nil
+	}
+	a.files.Add(to, 0, content)
+	a.originals[to] = from
+	return nil
+}
+
+// sourceFile is read when it is needed.
+type sourceFile struct {
+	source *source.Files
+	name   string
+}
+
+func (f sourceFile) Bytes() ([]byte, error) { return f.source.ReadBytes(f.name) }
+
+func (f sourceFile) Size() int64 {
+	info, err := f.source.Stat(f.name)
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}

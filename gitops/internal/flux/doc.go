@@ -1,0 +1,2 @@
+// Package flux renders what Kustomizations and HelmReleases apply, and finds what they would read if it cannot.
+package flux

@@ -1,0 +1,128 @@
+package flux
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+)
+
+// scheduling are the fields of Flux's and Argo CD's kinds that do not affect which objects are applied.
+var scheduling = []string{"interval", "retryInterval", "timeout", "dependsOn", "wait", "healthChecks", "driftDetection"}
+
+// ownerRefs are the fields by which Flux's kinds refer to files and to other objects.
+type ownerRefs struct {
+	Path                string
+	Components          []string
+	SourceRef, ChartRef sourceRef
+	Chart               struct {
+		Spec struct {
+			Chart       string
+			ValuesFiles []string
+			SourceRef   sourceRef
+		}
+	}
+	ValuesFrom []sourceRef
+	PostBuild  struct{ SubstituteFrom []sourceRef }
+}
+
+func refsOf(o *build.Object) (refs ownerRefs) {
+	_ = build.Convert(o.Object["spec"], &refs) // Rendering reports an invalid spec.
+	refs.SourceRef = cmp.Or(refs.SourceRef, refs.ChartRef, refs.Chart.Spec.SourceRef)
+	return refs
+}
+
+func specOf(o *build.Object) map[string]any {
+	spec, _ := o.Object["spec"].(map[string]any)
+	spec = maps.Clone(spec)
+	maps.DeleteFunc(spec, func(field string, _ any) bool { return slices.Contains(scheduling, field) })
+	return spec
+}
+
+// InputsOf returns the spec of an owner, with the sources and values that it refers to.
+func InputsOf(r *build.Repository, o *build.Object) map[string]any {
+	refs := refsOf(o)
+	var sources, values []any
+	if from, found := sourceOf(r, o.Cluster, o, refs.SourceRef); found {
+		sources = append(sources, specOf(&from))
+		if inner, found := sourceOf(r, o.Cluster, &from, refsOf(&from).SourceRef); found { // That of a HelmChart.
+			sources = append(sources, specOf(&inner))
+		}
+	}
+	for _, ref := range slices.Concat(refs.ValuesFrom, refs.PostBuild.SubstituteFrom) {
+		if config, found := sourceOf(r, o.Cluster, o, ref); found {
+			data, _ := dataOf(&config)
+			values = append(values, data)
+		}
+		values = append(values, producerOf(o.Cluster, o.GetNamespace(), ref.Name))
+	}
+	for i := 0; o.GetKind() == "ResourceSet" && i < len(o.Cluster.Objects); i++ {
+		if other := &o.Cluster.Objects[i]; other.GetKind() == "ResourceSetInputProvider" && other.GetNamespace() == o.GetNamespace() {
+			values = append(values, other.Object)
+		}
+	}
+	if o.Unknown != nil {
+		values = append(values, o.Unknown.Inputs)
+	}
+	return map[string]any{"name": o.GetName(), "spec": specOf(o), "sources": sources, "values": append(values, HiddenSettings(r, o))}
+}
+
+// producerOf returns the spec of the SealedSecret or ExternalSecret for a Secret, or the empty string.
+func producerOf(c *build.Cluster, namespace, name string) string {
+	if producer, found := c.Config(build.SecretProducer, namespace, name); found {
+		return fmt.Sprint(producer.Object["spec"])
+	}
+	return ""
+}
+
+// Footprint returns what a Kustomization, HelmRelease or ResourceSet would read.
+func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
+	if o.GetKind() == "ResourceSet" {
+		text, _ := yaml.Marshal(o.Object["spec"]) // It was decoded from YAML.
+		for _, name := range build.PathsIn(text) {
+			p.Deploys = append(p.Deploys, r.FromRoot(name))
+		}
+		p.Resembles, p.Transforms = []string{build.Unowned}, transformField.Match(text)
+		return p
+	}
+	refs := refsOf(o)
+	from, defined := sourceOf(r, cmp.Or(o.Cluster, build.NewCluster("")), o, refs.SourceRef)
+	if defined && from.GetKind() == "HelmChart" {
+		_ = build.Convert(from.Object["spec"], &refs.Chart.Spec) // What does not decode names no file.
+		refs.SourceRef = refs.Chart.Spec.SourceRef
+	}
+	p = localFootprint(r, o, &refs)
+	switch kind := refs.SourceRef.Kind; {
+	case kind != "GitRepository" && build.IsRelease(o): // The chart may be published from this repository.
+		name := refs.Chart.Spec.Chart
+		if defined {
+			name = cmp.Or(name, build.StringAt(&from, "spec", "url"))
+		}
+		return build.Footprint{Resembles: r.ChartsNamed(name)}
+	case kind != "GitRepository": // So may an artifact, from any folder.
+		p.Deploys, p.Resembles = r.WithoutTop(p.Deploys), []string{build.Unowned}
+	case defined && build.IsGitRepository(&from):
+		return r.FootprintAt(p, isOwnSource(r, &from), pinOf(&from) != "")
+	}
+	return p
+}
+
+var transformField = regexp.MustCompile(`\b(patches|components|postBuild|values|valuesFrom|valuesFiles|postRenderers):`)
+
+// localFootprint assumes that the owner's source is this revision.
+func localFootprint(r *build.Repository, o *build.Object, refs *ownerRefs) build.Footprint {
+	folder := r.FromRoot(build.ToPattern(cmp.Or(refs.Chart.Spec.Chart, refs.Path)))
+	p := build.Footprint{Deploys: []string{folder}, Transforms: transformField.MatchString(fmt.Sprint(o.Object["spec"]))}
+	for _, name := range refs.Components {
+		p.Reads = append(p.Reads, r.Join(folder, build.ToPattern(name)))
+	}
+	for _, name := range refs.Chart.Spec.ValuesFiles {
+		p.Reads = append(p.Reads, r.FromRoot(build.ToPattern(name)))
+	}
+	return p
+}

@@ -1,0 +1,205 @@
+package flux
+
+import (
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fluxcd/pkg/envsubst"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+)
+
+type postBuild struct {
+	Substitute     map[string]string `json:"substitute"`
+	Strategy       string            `json:"substituteStrategy"`
+	SubstituteFrom []struct {
+		Kind     string `json:"kind"`
+		Name     string `json:"name"`
+		Optional bool   `json:"optional"`
+	} `json:"substituteFrom"`
+}
+
+// ErrNotAppliedYet marks a missing object that another Kustomization may still apply.
+var ErrNotAppliedYet = errors.New("not applied yet")
+
+// variables are those of a Flux Kustomization.
+type variables struct {
+	values  map[string]string
+	unknown map[string]*build.UnknownValues
+	missing string // A source that is not in the repository, and so may define any other variable.
+	// optional is true if that source may not exist, so that defaults apply.
+	optional bool
+	files    []string
+
+	missingInputs string // What the repository shows of all missing sources.
+}
+
+// variablesOf returns nil if Flux substitutes nothing.
+func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *postBuild) (*variables, error) {
+	if p == nil {
+		return nil, nil
+	}
+	v := &variables{values: map[string]string{}, unknown: map[string]*build.UnknownValues{}, optional: true}
+	for i, from := range p.SubstituteFrom {
+		config, found := c.Config(from.Kind, owner.GetNamespace(), from.Name)
+		switch {
+		case !found && !c.Settled:
+			return nil, ErrNotAppliedYet
+		case !found:
+			producer := producerOf(c, owner.GetNamespace(), from.Name)
+			v.missing, v.optional = from.Kind+" "+from.Name, v.optional && from.Optional && producer == ""
+			v.missingInputs += v.missing + producer
+			continue
+		}
+		r.UsedSecrets.Store(config.Unstructured, true)
+		if err := v.addFrom(&config); err != nil {
+			return nil, owner.ErrorAt(fmt.Sprintf("spec.postBuild.substituteFrom[%d]", i), "Kustomization %s: %w", owner.GetName(), err)
+		}
+	}
+	if v.add(owner, p.Substitute); len(v.values) == 0 && v.missing == "" && p.Strategy != "Always" {
+		return nil, nil
+	}
+	return v, nil
+}
+
+func (v *variables) addFrom(config *build.Object) error {
+	data, err := dataOf(config)
+	v.add(config, data)
+	for name, value := range data {
+		if build.IsEncrypted(config) && strings.HasPrefix(value, "ENC[") {
+			reason := fmt.Sprintf("the variable %s is encrypted in %s %s", name, config.GetKind(), config.GetName())
+			v.values[name], v.unknown[name] = placeholder(name), &build.UnknownValues{Reason: reason, Inputs: value}
+		}
+	}
+	return err
+}
+
+// add sets variables. Their values may have unknown variables of the object that defines them.
+func (v *variables) add(from *build.Object, values map[string]string) {
+	v.files = append(v.files, from.File)
+	for name, value := range values {
+		v.values[name], v.unknown[name] = value, nil
+		if strings.Contains(value, "${") {
+			v.unknown[name] = from.Unknown
+		}
+	}
+}
+
+func placeholder(name string) string { return "${" + name + "}" }
+
+// substitute replaces the variables in what has been built. An object with a mistake in them is dropped.
+func substitute(r *build.Repository, v *variables, owner *build.Object, built *build.Result) {
+	const optOut = "kustomize.toolkit.fluxcd.io/substitute"
+	if v == nil {
+		return
+	}
+	objects := built.Objects
+	built.Objects = nil
+	for _, o := range objects {
+		if o.GetLabels()[optOut] != "disabled" && o.GetAnnotations()[optOut] != "disabled" {
+			unset, err := v.substituteIn(&o)
+			if unset != nil && build.IsOurs(&o) {
+				err = unset
+			}
+			describe := func(err error) error {
+				return o.ErrorAt("", "%s %s: postBuild of Kustomization %s: %w", o.GetKind(), o.GetName(), owner.GetName(), err)
+			}
+			if err != nil {
+				built.Failures = append(built.Failures, build.ObjectFailure(&o, describe(err)))
+				continue
+			}
+			if unset != nil {
+				r.UnsetVariables = append(r.UnsetVariables, describe(unset).Error())
+			}
+		}
+		built.Objects = append(built.Objects, o)
+	}
+}
+
+// substituteIn leaves unknown variables as they are written. A variable that is unset and has no default becomes empty,
+// as before Flux 2.9; unset is then the error of later versions.
+func (v *variables) substituteIn(o *build.Object) (unset, err error) {
+	if !hasDollar(o.Object) {
+		return nil, nil
+	}
+	raw, err := yaml.Marshal(o.Object)
+	if err != nil {
+		return nil, err
+	}
+	text, unset := envsubst.Eval(string(raw), v.lookup(o, true))
+	if unset != nil {
+		if text, err = envsubst.Eval(string(raw), v.lookup(o, false)); err != nil {
+			return nil, err
+		}
+	}
+	if v.missing != "" {
+		unset = nil
+	}
+	substituted := &unstructured.Unstructured{}
+	if raw, err = yaml.YAMLToJSON([]byte(text)); err == nil {
+		err = substituted.UnmarshalJSON(raw)
+	}
+	if err == nil {
+		o.Unstructured, o.Patches = substituted, slices.Concat(o.Patches, v.files)
+	}
+	return unset, err
+}
+
+// lookup records in the object which unknown variables it uses.
+func (v *variables) lookup(o *build.Object, strict bool) func(string) (string, bool) {
+	return func(name string) (string, bool) {
+		value, defined := v.values[name]
+		unknown := v.unknown[name]
+		if !defined && v.missing != "" && (!strict || !v.optional) {
+			value, defined = placeholder(name), true
+			unknown = &build.UnknownValues{Reason: fmt.Sprintf("the variable %s may be in %s, which is not in this repository", name, v.missing)}
+			unknown.Inputs = v.missingInputs
+		}
+		if unknown != nil {
+			known := cmp.Or(o.Unknown, &build.UnknownValues{Reason: unknown.Reason})
+			o.Unknown = &build.UnknownValues{Reason: known.Reason, Inputs: known.Inputs + unknown.Inputs}
+		}
+		return strings.ReplaceAll(value, "\n", ""), defined || !strict
+	}
+}
+
+func hasDollar(value any) bool {
+	switch v := value.(type) {
+	case string:
+		return strings.Contains(v, "$")
+	case []any:
+		return slices.ContainsFunc(v, hasDollar)
+	case map[string]any:
+		for key, inner := range v {
+			if hasDollar(key) || hasDollar(inner) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// dataOf returns the keys of a ConfigMap or a Secret. Encrypted values stay encrypted.
+func dataOf(o *build.Object) (map[string]string, error) {
+	var fields struct{ Data, StringData map[string]string }
+	if err := build.Convert(o.Object, &fields); err != nil {
+		return nil, fmt.Errorf("%s %s has data that is not a string; quote it", o.GetKind(), o.GetName())
+	}
+	if o.GetKind() != "Secret" || build.IsEncrypted(o) {
+		return build.Merged(fields.Data, fields.StringData), nil
+	}
+	for key, encoded := range fields.Data {
+		value, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil {
+			return nil, fmt.Errorf("key %s of Secret %s is not valid base64", key, o.GetName())
+		}
+		fields.Data[key] = string(value)
+	}
+	return build.Merged(fields.Data, fields.StringData), nil
+}

@@ -1,0 +1,199 @@
+package helm
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"text/template"
+	"time"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+	yamlv3 "go.yaml.in/yaml/v3"
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/loader/archive"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"helm.sh/helm/v4/pkg/ignore"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+)
+
+// Chart is a chart as it lies in the repository.
+type Chart struct {
+	Folder   string
+	files    []*archive.BufferedFile
+	defaults build.Layer
+	schema   *jsonschema.Schema // nil if it has none
+	texts    any                // of the schema
+	digest   []byte             // Of all files.
+	outputs  *sync.Map          // Shared with other charts and revisions.
+}
+
+// Load loads a chart's folder or archive once for all releases.
+func Load(r *build.Repository, name string) (*Chart, error) {
+	once, _ := r.Charts.LoadOrStore(name, sync.OnceValues(func() (*Chart, error) {
+		files, err := chartFiles(r, name, nil)
+		c := &Chart{Folder: name, files: files, defaults: build.Layer{Place: build.Place{File: name + "/values.yaml", Root: &yamlv3.Node{}}}}
+		c.digest, c.outputs = digestOf(files), r.Builds
+		for _, f := range files {
+			err = errors.Join(err, c.know(f.Name, f.Data))
+		}
+		return c, err
+	}))
+	return once.(func() (*Chart, error))()
+}
+
+// chartFiles returns the files of a chart and of its dependencies in this repository. Parents are the charts that
+// depend on it.
+func chartFiles(r *build.Repository, folder string, parents []string) (files []*archive.BufferedFile, err error) {
+	r.Use(folder)
+	if strings.HasSuffix(folder, ".tgz") {
+		packed, err := r.ReadBytes(folder)
+		if err != nil {
+			return nil, err
+		}
+		return archive.LoadArchiveFiles(bytes.NewReader(packed))
+	}
+	if !r.Exists(path.Join(folder, "Chart.yaml")) {
+		return nil, fmt.Errorf("no chart found in %s; set the path to a chart directory, such as ./charts/region", folder)
+	}
+	if slices.Contains(parents, folder) {
+		return nil, fmt.Errorf("the chart %s depends on itself", folder)
+	}
+	if files, err = readChartFolder(r, folder); err != nil {
+		return nil, err
+	}
+	useChartFiles(r, folder, files)
+	return addDependencies(r, files, folder, parents)
+}
+
+var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values\.(yaml|schema\.json)|(templates|charts|crds)/.*)$`)
+
+// useChartFiles leaves out the files that Helm loads but that have no effect, such as the values of an environment.
+func useChartFiles(r *build.Repository, folder string, files []*archive.BufferedFile) {
+	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })
+	for _, f := range files {
+		if chartFile.MatchString(f.Name) || readsFiles && !strings.HasPrefix(f.Name, "values") {
+			r.Use(path.Join(folder, f.Name))
+		}
+	}
+}
+
+func readChartFolder(r *build.Repository, folder string) (files []*archive.BufferedFile, err error) {
+	ignored, err := helmIgnore(r, folder)
+	if err != nil {
+		return nil, err
+	}
+	walkErr := r.Walk(folder, func(name string, isDir bool) bool {
+		inside := strings.TrimPrefix(name, folder+"/")
+		if info, statErr := r.Stat(name); statErr == nil && ignored.Ignore(inside, info) {
+			return false
+		}
+		if !isDir {
+			read := r.ReadBytes
+			if source.IsYAML(name) {
+				read = r.ReadText
+			}
+			text, readErr := read(name)
+			files = append(files, &archive.BufferedFile{Name: inside, Data: bytes.TrimPrefix(text, []byte("\ufeff"))})
+			err = errors.Join(err, readErr)
+		}
+		return true
+	})
+	return files, errors.Join(err, walkErr)
+}
+
+// addDependencies adds the missing ones, as helm dependency build does. A remote one may stay missing.
+func addDependencies(r *build.Repository, files []*archive.BufferedFile, folder string, parents []string) ([]*archive.BufferedFile, error) {
+	c, err := loader.LoadFiles(files)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", folder, err)
+	}
+	present := map[string]bool{}
+	for _, sub := range c.Dependencies() {
+		present[sub.Name()] = true
+	}
+	for _, d := range c.Metadata.Dependencies {
+		reference, local := strings.CutPrefix(d.Repository, "file://")
+		if present[d.Name] {
+			continue
+		}
+		present[d.Name] = true
+		name := r.Join(folder, reference)
+		if !local {
+			if name, err = r.RemoteChart(d.Repository, d.Name, d.Version); err != nil {
+				continue
+			}
+		}
+		inner, err := chartFiles(r, name, append(slices.Clip(parents), folder))
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range inner {
+			files = append(files, &archive.BufferedFile{Name: path.Join("charts", d.Name, f.Name), Data: f.Data})
+		}
+	}
+	return files, nil
+}
+
+func helmIgnore(r *build.Repository, folder string) (*ignore.Rules, error) {
+	rules := ignore.Empty()
+	if text, err := r.ReadBytes(path.Join(folder, ignore.HelmIgnore)); err == nil {
+		if rules, err = ignore.Parse(bytes.NewReader(text)); err != nil {
+			return nil, fmt.Errorf("%s/%s: %w", folder, ignore.HelmIgnore, err)
+		}
+	}
+	rules.AddDefaults()
+	return rules, nil
+}
+
+// know what values there are.
+func (c *Chart) know(file string, text []byte) (err error) {
+	switch file {
+	case "values.yaml":
+		err = yamlv3.Unmarshal(text, c.defaults.Root)
+	case "values.schema.json":
+		c.schema, c.texts, err = compile(text)
+	}
+	if err != nil {
+		return fmt.Errorf("%s of the chart: %w", file, err)
+	}
+	return nil
+}
+
+// capabilities are what charts see: Kubernetes 1.36, the first version that Metapilot uses fully, with its CRDs.
+var capabilities = func() *common.Capabilities {
+	c := common.DefaultCapabilities.Copy()
+	c.KubeVersion = common.KubeVersion{Version: "v1.36.0", Major: "1", Minor: "36"}
+	scheme := runtime.NewScheme()
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	c.APIVersions = append(slices.Clone(c.APIVersions), v1alpha1.GroupVersion.String())
+	for kind := range scheme.KnownTypes(v1alpha1.GroupVersion) {
+		c.APIVersions = append(c.APIVersions, v1alpha1.GroupVersion.String()+"/"+kind)
+	}
+	return c
+}()
+
+const notDeterministic = "is not deterministic, so its output cannot be reviewed"
+
+// steady functions take the place of those that give something else each time. lookup and getHostByName find nothing without being told to.
+var steady = func() template.FuncMap {
+	f := template.FuncMap{"now": func() time.Time { return time.Unix(0, 0).UTC() }}
+	for _, name := range []string{
+		"randAlphaNum", "randAlpha", "randAscii", "randNumeric", "randBytes", "randInt", "shuffle", "uuidv4", "bcrypt", "htpasswd", "encryptAES",
+		"genPrivateKey", "genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey", "genSignedCert", "genSignedCertWithKey",
+	} {
+		f[name] = func(...any) (string, error) {
+			return "", fmt.Errorf("%s %s; store the value in a Secret instead", name, notDeterministic)
+		}
+	}
+	return f
+}()

@@ -1,0 +1,50 @@
+package helm
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/loader/archive"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/engine"
+	"k8s.io/utils/dump"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+)
+
+// output is what the templates of a chart give for some values.
+type output struct {
+	objects         []build.Object
+	tenantTemplates []string
+	calledLookup    bool
+}
+
+// execute runs the templates, unless another cluster or revision has done so with the same inputs.
+func (in *Installation) execute(installed *chart.Chart, values common.Values) ([]build.Object, error) {
+	// Unlike JSON, the dump distinguishes integers from floats, as templates do.
+	key := sha256.Sum256([]byte(dump.ForHash([]any{in.Chart.digest, in.Name, in.Namespace, in.upgrade, in.SkipCRDs, in.Defaults, in.Values})))
+	if cached, found := in.Chart.outputs.Load(key); found {
+		out := cached.(output)
+		in.tenantTemplates, in.calledLookup = slices.Concat(in.tenantTemplates, out.tenantTemplates), in.calledLookup || out.calledLookup
+		return slices.Clone(out.objects), nil
+	}
+	files, err := engine.Engine{CustomTemplateFuncs: build.Merged(steady, map[string]any{"lookup": in.lookup})}.Render(installed, values)
+	if err != nil {
+		return nil, err
+	}
+	objects, err := in.objects(installed, files)
+	if err == nil {
+		in.Chart.outputs.Store(key, output{slices.Clone(objects), slices.Clone(in.tenantTemplates), in.calledLookup})
+	}
+	return objects, err
+}
+
+func digestOf(files []*archive.BufferedFile) []byte {
+	hash := sha256.New()
+	for _, f := range files {
+		fmt.Fprintf(hash, "%q %d %s", f.Name, len(f.Data), f.Data)
+	}
+	return hash.Sum(nil)
+}

@@ -1,0 +1,112 @@
+package helm
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/santhosh-tekuri/jsonschema/v6/kind"
+	"golang.org/x/text/language"
+	"golang.org/x/text/message"
+	"helm.sh/helm/v4/pkg/chart/common"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+)
+
+// schemaName is a name alone: nothing is fetched.
+const schemaName = "file:///values.schema.json"
+
+type nowhere struct{}
+
+func (nowhere) Load(url string) (any, error) {
+	return nil, fmt.Errorf("external schema reference %s is not supported; move it into the $defs of the chart's schema", url)
+}
+
+func compile(text []byte) (*jsonschema.Schema, any, error) {
+	parsed, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
+	if err != nil {
+		return nil, nil, err
+	}
+	c := jsonschema.NewCompiler()
+	c.UseLoader(nowhere{})
+	if err := c.AddResource(schemaName, parsed); err != nil {
+		return nil, nil, err
+	}
+	s, err := c.Compile(schemaName)
+	return s, parsed, err
+}
+
+// check values by the chart's schema. Each mistake is told where it is written, with what is allowed there.
+func (c *Chart) check(values any, layers []build.Layer) error {
+	all, _ := values.(common.Values)
+	if c.schema == nil {
+		return nil
+	}
+	var invalid *jsonschema.ValidationError
+	if err := c.schema.Validate(all.AsMap()); !errors.As(err, &invalid) {
+		return err
+	}
+	var said []error
+	for _, leaf := range leaves(invalid) {
+		said = append(said, c.says(leaf, layers)...)
+	}
+	slices.SortFunc(said, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(slices.CompactFunc(said, func(a, b error) bool { return a.Error() == b.Error() })...)
+}
+
+func leaves(e *jsonschema.ValidationError) (all []*jsonschema.ValidationError) {
+	if len(e.Causes) == 0 {
+		return []*jsonschema.ValidationError{e}
+	}
+	for _, cause := range e.Causes {
+		all = append(all, leaves(cause)...)
+	}
+	return all
+}
+
+func (c *Chart) says(e *jsonschema.ValidationError, layers []build.Layer) (all []error) {
+	path := e.InstanceLocation
+	unknown, ok := e.ErrorKind.(*kind.AdditionalProperties)
+	if !ok {
+		says := e.ErrorKind.LocalizedString(message.NewPrinter(language.English))
+		if fromWord(e.ErrorKind) {
+			says += "; quote the value, because YAML reads on, off, yes and no as booleans"
+		}
+		return []error{fmt.Errorf("%s: %s: %s", blame(layers, path...), strings.Join(path, "."), says)}
+	}
+	for _, name := range unknown.Properties {
+		whole := append(slices.Clone(path), name)
+		all = append(all, fmt.Errorf("%s: unknown value %s; valid keys: %s",
+			blame(layers, whole...), strings.Join(whole, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
+	}
+	return all
+}
+
+// fromWord: there is a boolean where a text should be.
+func fromWord(wrong jsonschema.ErrorKind) bool {
+	switch k := wrong.(type) {
+	case *kind.Type:
+		return k.Got == "boolean" && slices.Contains(k.Want, "string")
+	case *kind.Enum:
+		_, is := k.Got.(bool)
+		return is
+	}
+	return false
+}
+
+// allowed properties at a place of the schema.
+func (c *Chart) allowed(url string) []string {
+	at := c.texts
+	_, pointer, _ := strings.Cut(url, "#")
+	for _, step := range strings.FieldsFunc(pointer, func(r rune) bool { return r == '/' }) {
+		m, _ := at.(map[string]any)
+		at = m[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
+	}
+	m, _ := at.(map[string]any)
+	properties, _ := m["properties"].(map[string]any)
+	return slices.Sorted(maps.Keys(properties))
+}

@@ -1,0 +1,93 @@
+package helm
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+)
+
+var revisionField = regexp.MustCompile(`\.Revision\b|\.Release\s+"Revision"`)
+
+func usesRevision(text []byte) bool {
+	return bytes.Contains(text, []byte("Revision")) && revisionField.Match(text) // The first test is much faster.
+}
+
+func usesOperation(text []byte) bool {
+	return bytes.Contains(text, []byte("IsInstall")) || bytes.Contains(text, []byte("IsUpgrade"))
+}
+
+// BuildForFlux renders a release. Unlike Argo CD, Flux gives a chart access to the cluster and to the history of its
+// release. If the result depends on those, and the chart may hold Metapilot's objects, there is a gap beside its objects.
+func (in *Installation) BuildForFlux() build.Result {
+	built := in.Build()
+	if in.loaded == nil || len(built.Objects) == 0 && len(built.Failures) > len(in.missing) {
+		return built
+	}
+	known := in.upgradesAlike(built)
+	holdsOurs := slices.ContainsFunc(built.Objects, func(o build.Object) bool { return build.IsOurs(&o) })
+	if cause := in.stateDependence(built.Objects, known); cause != "" && (holdsOurs || anyTemplate(in.loaded, build.DefinesMetapilot.Match)) {
+		f := build.NewFailure(build.Opaque("make the chart depend on its values alone", in.Owner.ErrorAt("", "HelmRelease %s depends on the cluster, because its chart %s", in.Owner.GetName(), cause)))
+		f.SetInputs(in.upgradeTriggers())
+		f.Key, f.Suspect = "cluster state", true
+		built.Failures = append(built.Failures, f)
+	}
+	return built
+}
+
+// upgradesAlike reports whether an upgrade gives the same as the install. Otherwise the cluster may hold either.
+func (in *Installation) upgradesAlike(install build.Result) bool {
+	if !anyTemplate(in.loaded, usesOperation) {
+		return true
+	}
+	other := *in
+	other.upgrade, other.missing = true, nil
+	upgrade := other.Build()
+	in.calledLookup, in.tenantTemplates = other.calledLookup, other.tenantTemplates
+	return len(install.Failures) == len(upgrade.Failures) &&
+		slices.EqualFunc(install.Objects, upgrade.Objects, func(a, b build.Object) bool { return reflect.DeepEqual(a.Object, b.Object) })
+}
+
+// stateDependence returns why the effect of an upgrade is unknown, or the empty string.
+func (in *Installation) stateDependence(objects []build.Object, operationKnown bool) string {
+	isUpgradeHook := func(o build.Object) bool {
+		return o.Origin.Untracked && build.IsOurs(&o) && strings.Contains(o.GetAnnotations()["helm.sh/hook"], "upgrade")
+	}
+	switch {
+	case in.calledLookup && in.lookupMatters():
+		return "calls lookup"
+	case anyTemplate(in.loaded, usesRevision):
+		return "uses .Release.Revision"
+	case !operationKnown:
+		return "renders an install and an upgrade differently"
+	case slices.ContainsFunc(objects, isUpgradeHook):
+		return "has one of Metapilot's objects as an upgrade hook"
+	}
+	return ""
+}
+
+// upgradeTriggers returns what makes Flux upgrade the release when it changes.
+func (in *Installation) upgradeTriggers() []any {
+	hash := sha256.New()
+	for _, f := range in.Chart.files {
+		if chartFile.MatchString(f.Name) {
+			fmt.Fprintf(hash, "%q %d %s", f.Name, len(f.Data), f.Data)
+		}
+	}
+	spec, _ := in.Owner.Object["spec"].(map[string]any)
+	return []any{hash.Sum(nil), in.Name, in.Namespace, in.Defaults, in.Values, spec["postRenderers"], spec["commonMetadata"]}
+}
+
+// anyTemplate reports whether a template of a chart or of its enabled dependencies matches. Notes produce no objects.
+func anyTemplate(c *chart.Chart, matches func([]byte) bool) bool {
+	return slices.ContainsFunc(c.Templates, func(f *common.File) bool { return !strings.HasSuffix(f.Name, "NOTES.txt") && matches(f.Data) }) ||
+		slices.ContainsFunc(c.Dependencies(), func(sub *chart.Chart) bool { return anyTemplate(sub, matches) })
+}

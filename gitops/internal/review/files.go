@@ -1,0 +1,139 @@
+package review
+
+import (
+	"bytes"
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// documentation has the extensions of files that define no objects, whatever they contain.
+var documentation = strings.Fields(".md .markdown .mdx .txt .rst .adoc .html .svg .png .jpg .jpeg .gif .webp .ico .pdf .drawio .snapshot")
+
+// configuration has the extensions of files that a tool may take values from.
+var configuration = strings.Fields(".yaml .yml .json .jsonnet .libsonnet .cue .k .nix .tf .tfvars .hcl .tpl .gotmpl .j2 .jinja .toml .env .ts .py")
+
+func hasExtension(name string, extensions []string) bool {
+	return slices.Contains(extensions, strings.ToLower(path.Ext(name)))
+}
+
+func isDocumentation(name string) bool {
+	return hasExtension(name, documentation) || slices.Contains([]string{"README", "LICENSE", "NOTICE", "CODEOWNERS", "OWNERS"}, path.Base(name))
+}
+
+// toolFile matches the configuration of tools that maintain a repository and apply nothing from it.
+var toolFile = regexp.MustCompile(`(^|/)(\.git(hub/|lab|ignore|keep|attributes)|\.?renovate[^/]*\.json5?$|mkdocs\.ya?ml$|Taskfile\.ya?ml$)`)
+
+// isNoInput reports whether a file is irrelevant to the folder that it is in. A chart may read a text file.
+func isNoInput(name string) bool {
+	return toolFile.MatchString(name) || isDocumentation(name) && (path.Ext(name) != ".txt" || path.Base(name) == "NOTES.txt")
+}
+
+// judgeFile reports a changed file unless its real effect is rendered.
+func (v *review) judgeFile(name string) {
+	if !source.Within(name, ".") || isDocumentation(name) || v.inEither(func(r Revision) bool { return r.isRendered(name) }) {
+		return
+	}
+	if v.inEither(func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }) {
+		v.judgeUnread(name)
+	} else {
+		v.judgeGuessed(name)
+	}
+}
+
+// judgeGuessed is for a file that is rendered without knowing its owner. If a chart's output does not show the change,
+// other values may.
+func (v *review) judgeGuessed(name string) {
+	old, next := v.sides[0], v.sides[1]
+	chart := cmp.Or(old.repo.ChartOf(name), next.repo.ChartOf(name))
+	f := rendered.Finding{Subject: name, File: name, Reason: "nothing in this repository applies this file", Remedy: build.CommitOwner, Inert: true}
+	switch {
+	case !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(cmp.Or(chart, name)) || r.hasScope(path.Dir(name)) }):
+		v.addFinding(f)
+	case old.guess(chart) != "" && old.guess(chart) == next.guess(chart) && !build.IsChartFile(name) && !v.changesOnlyComments(name):
+		f.Suspect, f.Reason = true, "the values of the chart "+chart+" are unknown, and those in its directory do not show the change"
+		v.addFinding(f)
+	case !old.repo.IsRead(name) && !next.repo.IsRead(name):
+		v.Warnings = append(v.Warnings, name+" is assessed by itself, because no kustomization, Flux object or Argo CD Application is known to apply it")
+	}
+}
+
+var commentLine = regexp.MustCompile(`(?m)^[ \t]*(#[^{\n]*)?\r?(\n|\z)`)
+
+func (v *review) changesOnlyComments(name string) bool {
+	text := func(r Revision) []byte { return bytes.TrimSpace(commentLine.ReplaceAll(r.repo.Text(name), nil)) }
+	return bytes.Equal(text(v.sides[0]), text(v.sides[1]))
+}
+
+func (v *review) judgeUnread(name string) {
+	f := rendered.Finding{
+		Subject: name, File: name, Reason: "no rendering reads this file", Remedy: build.CommitOwner,
+		Inert: toolFile.MatchString(name) || !hasExtension(name, configuration) || v.inEither(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
+	}
+	consumer := cmp.Or(v.sides[0].consumerOf(name), v.sides[1].consumerOf(name))
+	if f.Suspect = consumer != ""; f.Suspect && consumer != name {
+		f.Reason += ", and it may have values for the tenants in " + consumer
+	}
+	if f.Suspect || !source.IsHidden(name) {
+		v.addFinding(f)
+	}
+}
+
+// consumerOf returns the file or chart through which an unread file may reach Metapilot's objects, or the empty string.
+func (r Revision) consumerOf(name string) string {
+	chart := r.repo.ChartOf(name)
+	switch {
+	case toolFile.MatchString(name), chart != "" && r.repo.FleetLayout:
+		return ""
+	case r.matters(name):
+		return name
+	case !r.isSearched(name):
+		return ""
+	case r.LeadsToMetapilot(cmp.Or(chart, name)):
+		return cmp.Or(chart, name)
+	case chart != "":
+		return ""
+	}
+	// Nothing is known about the inputs of a template that another tool fills in.
+	for _, template := range r.unowned() {
+		if r.repo.ChartOf(template) != "" || len(r.objectsIn(template)) == 0 {
+			return template
+		}
+	}
+	return r.chartThatTakes(name)
+}
+
+// chartThatTakes returns a chart that leads to Metapilot's objects, and that a file may have values for: any value if
+// nothing is known to install the chart, and otherwise only its values.
+func (r Revision) chartThatTakes(name string) string {
+	var values map[string]any
+	if yaml.Unmarshal(r.repo.Text(name), &values) != nil || r.repo.FleetLayout {
+		return ""
+	}
+	for _, chart := range r.repo.ChartFolders {
+		taken := r.countTaken(chart, values)
+		if taken > 0 && (taken == len(values) || !r.isRendered(chart)) && r.LeadsToMetapilot(chart) {
+			return chart
+		}
+	}
+	return ""
+}
+
+func (r Revision) countTaken(chart string, values map[string]any) (taken int) {
+	files := r.Inputs(chart)
+	for key := range values {
+		use := regexp.MustCompile(`\.Values(\.| +")` + regexp.QuoteMeta(key) + `\b`)
+		if slices.ContainsFunc(files, func(file string) bool { return use.Match(r.repo.Text(file)) }) {
+			taken++
+		}
+	}
+	return taken
+}

@@ -1,0 +1,118 @@
+package review
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// judgeOwners finds the changes to rendered objects that act on Metapilot's in a way that rendering does not show.
+func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*rendered.Cell) {
+	report := func(o *rendered.Object, reason string) {
+		v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: reason, Remedy: "review it by hand"})
+	}
+	for _, o := range rendered.Objects(cells[0]) {
+		for at := o; o.IsMetapilot() && at.Owner != nil; at = at.Owner {
+			if next := comparison.Successor(at); next != nil && next.Owner != nil && next.Branch != at.Branch {
+				report(next.Owner, "its source changes to "+cmp.Or(next.Branch, "the default branch")+", whose files are not compared")
+			}
+			if comparison.Deletion(o) == "" && v.changesBehindOwner(comparison, at) {
+				v.addFinding(rendered.Finding{
+					Subject: at.Owner.String(), File: at.Owner.File, Suspect: true, Remedy: "change them after it is gone from the cluster",
+					Reason: "it leaves Git, but may still apply this change to its files",
+				})
+			}
+		}
+		if reason := v.hiddenChange(o, comparison.Successor(o)); reason != "" {
+			report(o, reason)
+		}
+	}
+}
+
+// hiddenChange returns the empty string if rendering shows all effects of an object's change. Next may be nil.
+func (v *review) hiddenChange(o, next *rendered.Object) string {
+	if next == nil {
+		next = &rendered.Object{Unstructured: &unstructured.Unstructured{}}
+	}
+	for _, name := range slices.Sorted(maps.Keys(next.Settings)) {
+		if was, known := o.Settings[name]; known && was != next.Settings[name] && v.sides[0].ownsMetapilot(o) {
+			return name + " changes"
+		}
+	}
+	if reflect.DeepEqual(o.Object, next.Object) {
+		return ""
+	}
+	if was := v.sides[0].delegated(o); was != nil && !reflect.DeepEqual(was, v.sides[1].delegated(next)) {
+		return "its controller may apply the manifests that it contains or names, and is not simulated"
+	}
+	return ""
+}
+
+func (r Revision) ownsMetapilot(owner *rendered.Object) bool {
+	return slices.ContainsFunc(r.objects(), func(o *rendered.Object) bool {
+		at := o.Owner
+		for at != nil && (at.Key != owner.Key || at.Cluster.Name != owner.Cluster.Name) {
+			at = at.Owner
+		}
+		return at != nil && o.IsMetapilot()
+	})
+}
+
+var embeddedTenant = regexp.MustCompile(`(?s)kind"?: *"?(TenantCluster|EtcdCluster)\b.*\bspec"?:`)
+
+// delegated returns the content of an object by which an unknown controller may apply tenants, or nil: their
+// manifests, or the address of this repository with a path that leads to them.
+func (r Revision) delegated(o *rendered.Object) any {
+	_, isValues := r.repo.UsedSecrets.Load(o.Unstructured)
+	if plain := (&build.Object{Unstructured: o.Unstructured}); isValues || o.IsMetapilot() || build.IsDeployer(plain) || build.IsRelease(plain) ||
+		o.GetKind() == "CustomResourceDefinition" {
+		return nil
+	}
+	content := []any{o.Object["spec"], o.Object["data"], o.Object["stringData"], o.Object["objects"]}
+	if sync, found, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "sync"); found { // A FluxInstance also installs Flux.
+		content = []any{sync}
+	}
+	if embeddedTenant.MatchString(fmt.Sprint(content)) || r.LeadsToMetapilot(r.ownPaths(content)...) {
+		return content
+	}
+	return nil
+}
+
+// ownPaths returns the paths in a value that has the address of this repository.
+func (r Revision) ownPaths(content any) (paths []string) {
+	own := false
+	build.VisitStrings("", content, func(field, value string) {
+		own = own || slices.Contains(r.repo.OwnURLs, source.NormalURL(value))
+		if (strings.HasSuffix(field, ".path") || strings.HasSuffix(field, ".paths")) && !path.IsAbs(value) && !strings.HasPrefix(field, ".template.") {
+			paths = append(paths, r.repo.FromRoot(build.ToPattern(value)))
+		}
+	})
+	if !own {
+		return nil
+	}
+	return paths
+}
+
+// changesBehindOwner reports whether the files of an object change while its owner leaves Git. The new revision does
+// not render them, but the owner stays in the cluster, or may see them before it is deleted.
+func (v *review) changesBehindOwner(comparison *rendered.Comparison, o *rendered.Object) bool {
+	if comparison.Successor(o.Owner) != nil || comparison.HiddenBy(o.Owner) != nil {
+		return false
+	}
+	if next := comparison.Successor(o); next != nil && next.Folder == o.Folder {
+		return false
+	}
+	names := slices.DeleteFunc(append([]string{o.Folder}, o.ChartFiles...), func(name string) bool { return !v.sides[1].repo.Exists(name) })
+	return slices.ContainsFunc(v.sides[0].Inputs(names...), func(name string) bool { return v.isChanged(name) && name != o.Owner.File })
+}

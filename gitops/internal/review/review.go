@@ -1,0 +1,74 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// Revision is one side of a change.
+type Revision struct {
+	*Reach
+	Applied []*rendered.Cell
+	// Strays are the cells of what the change touches, although nothing is known to apply it.
+	Strays     []*rendered.Cell
+	StrayFiles *build.Repository
+}
+
+func (r Revision) objects() []*rendered.Object {
+	return rendered.Objects(slices.Concat(r.Applied, r.Strays))
+}
+
+func (r Revision) hasRead(name string) bool { return r.repo.IsRead(name) || r.StrayFiles.IsRead(name) }
+
+// guess returns the output of a chart that nothing installs, or the empty string.
+func (r Revision) guess(chart string) string {
+	return r.repo.Guessed[chart] + r.StrayFiles.Guessed[chart]
+}
+
+// Verdict is what a report has to say beyond the rendered objects.
+type Verdict struct {
+	rendered.Review
+	// Errors are the mistakes that the change makes.
+	Errors            []string
+	Warnings, Caveats []string
+}
+
+type review struct {
+	Verdict
+	sides   [2]Revision
+	changed []string // Sorted.
+}
+
+// Judge finds the parts of a change that are not rendered. The changed files must be sorted.
+func Judge(sides [2]Revision, changed []string) Verdict {
+	v := &review{sides: sides, changed: changed}
+	old, next := sides[0], sides[1]
+	v.Incomplete = func() bool {
+		return slices.ContainsFunc(next.Applied, func(c *rendered.Cell) bool { return len(c.Gaps) > 0 }) ||
+			slices.ContainsFunc(next.unowned(), func(name string) bool { return !next.isRendered(name) })
+	}
+	v.judgeCells([2][]*rendered.Cell{old.Applied, next.Applied}, false)
+	v.judgeCells([2][]*rendered.Cell{old.Strays, next.Strays}, true)
+	for _, name := range changed {
+		v.judgeFile(name)
+	}
+	return v.Verdict
+}
+
+func (v *review) isChanged(name string) bool {
+	_, found := slices.BinarySearch(v.changed, name)
+	return found
+}
+
+func (v *review) inEither(holds func(Revision) bool) bool {
+	return slices.ContainsFunc(v.sides[:], holds)
+}
+
+// addFinding drops what the user has excluded.
+func (v *review) addFinding(f rendered.Finding) {
+	if !v.sides[1].repo.IsExcluded(f.File) && !slices.Contains(v.Findings, f) {
+		v.Findings = append(v.Findings, f)
+	}
+}

@@ -1,0 +1,57 @@
+package source
+
+import (
+	"bytes"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/fluxcd/pkg/sourceignore"
+	"github.com/fluxcd/pkg/sourceignore/gitignore"
+
+	"github.com/metapilot/metapilot/internal/manifest"
+)
+
+// ExclusionFile lists paths in the syntax of .gitignore. They are not searched for manifests, and nothing in them that
+// cannot be assessed fails a report. What a kustomization or an owner elsewhere refers to is still rendered.
+const ExclusionFile = ".metapilotignore"
+
+// Exclusions returns the matcher of the revision's [ExclusionFile].
+func (s *Files) Exclusions() func(name string, isDir bool) bool {
+	text, _ := s.ReadBytes(ExclusionFile) // The file is optional.
+	if decoded, err := manifest.UTF8(text); err == nil {
+		text = decoded
+	}
+	matcher := sourceignore.NewMatcher(sourceignore.ReadPatterns(bytes.NewReader(text), nil))
+	return func(name string, isDir bool) bool {
+		return len(text) > 0 && name != "" && name != "." && matcher.Match(strings.Split(name, "/"), isDir)
+	}
+}
+
+// WithSourceIgnore hides the files that Flux leaves out of a GitRepository's artifact. Rules is its spec.ignore.
+func (s *Files) WithSourceIgnore(rules string) *Files {
+	patterns := map[string][]gitignore.Pattern{}
+	patternsOf := func(domain []string) []gitignore.Pattern {
+		folder := path.Join(domain...)
+		if _, known := patterns[folder]; !known {
+			text, _ := s.ReadBytes(s.Relative(path.Join(folder, sourceignore.IgnoreFile))) // Most folders have none.
+			patterns[folder] = sourceignore.ReadPatterns(strings.NewReader(string(text)), domain)
+		}
+		return patterns[folder]
+	}
+	defaults := append(sourceignore.VCSPatterns(nil), sourceignore.DefaultPatterns(nil)...)
+	own := sourceignore.ReadPatterns(strings.NewReader(rules), nil)
+	filtered := *s
+	filtered.Ignored = func(name string, isDir bool) bool {
+		if isDir { // A later rule may include a file below an excluded folder.
+			return false
+		}
+		steps := strings.Split(s.Full(name), "/")
+		all := slices.Clone(defaults)
+		for i := range steps {
+			all = append(all, patternsOf(steps[:i:i])...)
+		}
+		return sourceignore.NewMatcher(append(all, own...)).Match(steps, false)
+	}
+	return &filtered
+}

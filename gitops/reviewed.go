@@ -1,0 +1,55 @@
+package gitops
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/redact"
+	"github.com/metapilot/metapilot/gitops/internal/review"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
+	"github.com/metapilot/metapilot/internal/units"
+)
+
+// reviewed is a change with the verdict on what rendering does not cover.
+type reviewed struct {
+	review.Verdict
+	// Before and After are the two revisions with the strays that the change touches.
+	Before, After *Fleet
+	// Mask hides the values that rendering has taken from Secrets.
+	Mask func(string) string
+}
+
+// Review judges the change.
+func (c *comparison) Review(ctx context.Context) (*reviewed, error) {
+	before, after := c.Before, c.After
+	if before.repo == nil {
+		before = newRenderer(build.NewRepository(source.New(vfs.NewIndex()), after.repo.Builds), assumptions{}).finish(nil)
+	}
+	changed, err := after.repo.ChangedFrom(ctx, &before.repo.Files)
+	if err = cmp.Or(c.err, err); err != nil {
+		return nil, err
+	}
+	applied := [2]*Fleet{before, after}
+	strays := renderStrays(applied, changed)
+	var revisions [2]review.Revision
+	for i, f := range applied {
+		revisions[i] = review.Revision{
+			Reach: f.reach, Applied: describeAll(f.Cells), Strays: describeAll(strays[i].Cells), StrayFiles: strays[i].repo.Repository,
+		}
+	}
+	v := &reviewed{
+		Verdict: review.Judge(revisions, changed),
+		Before:  &Fleet{Cells: mergeCells(before.Cells, strays[0].Cells), repo: before.repo},
+		After:   &Fleet{Cells: mergeCells(after.Cells, strays[1].Cells), repo: after.repo},
+		Mask:    redact.New(before.secrets(true), after.secrets(true)).Text,
+	}
+	adoptStrays(strays[0], before)
+	adoptStrays(strays[1], after)
+	v.Warnings = append(after.repo.unsetWarning(), v.Warnings...)
+	if len(c.excluded) > 0 {
+		v.Warnings = append(v.Warnings, "no longer reviewed after this change, which excludes them: "+units.Abridge(c.excluded, 3, ", "))
+	}
+	return v, nil
+}

@@ -1,0 +1,60 @@
+package gitops
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/metapilot/metapilot/gitops/internal/argocd"
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/flux"
+)
+
+// targetOf returns the name of the cluster that a Flux owner's kubeConfig stands for, or the empty string.
+func (r *renderer) targetOf(hub *build.Cluster, o *build.Object) string {
+	name := flux.KubeConfigName(o)
+	if name == "" || !hub.Bootstrapped {
+		return name
+	}
+	r.hubs[name] = cmp.Or(r.hubs[name], hub.Name)
+	r.ambiguous = r.ambiguous || r.hubs[name] != hub.Name
+	if r.assumed.qualified {
+		return hub.Name + "-" + name
+	}
+	return name
+}
+
+// withReleaseTargets adds the clusters that HelmReleases install into. A release is shown in the cell of its objects,
+// which in the fleet layout depends on its folder alone.
+func (r *renderer) withReleaseTargets(clusters []*build.Cluster) []*build.Cluster {
+	named := func(name string) *build.Cluster {
+		i := slices.IndexFunc(clusters, func(c *build.Cluster) bool { return c.Name == name })
+		if i < 0 {
+			i, clusters = len(clusters), append(clusters, build.NewCluster(name))
+			clusters[i].Placement = build.NamedCluster
+		}
+		return clusters[i]
+	}
+	for _, hub := range slices.Clone(clusters) {
+		objects := hub.Objects
+		hub.Objects = nil
+		for _, o := range objects {
+			shownIn := hub
+			if build.IsRelease(&o) && o.Target == nil && flux.KubeConfigName(&o) != "" {
+				o.Target = named(r.targetOf(hub, &o))
+				if _, layered := r.cellOf(hub, &o); !layered {
+					shownIn = o.Target
+				}
+			}
+			shownIn.Objects = append(shownIn.Objects, o)
+		}
+	}
+	return clusters
+}
+
+// destinationOf names the cluster that an owner applies to, as its manifest does. It is empty for its own.
+func destinationOf(o *build.Object) string {
+	if build.IsApplication(o) {
+		return argocd.Destination(o)
+	}
+	return flux.KubeConfigName(o)
+}
