@@ -80,6 +80,10 @@ test-race: seed assets bin/gotestsum ## All packages but those in NO_RACE under 
 test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers
 	$(GOTESTSUM) -- -count=1 -tags= ./cmd/kvass
 
+.PHONY: test-etcd-3.7
+test-etcd-3.7: seed assets bin/gotestsum ## The tests of the etcd agent, gateway and controllers on etcd 3.7
+	METAPILOT_ETCD=3.7 $(GOTESTSUM) -- $(TEST_FLAGS) ./cmd/etcd-agent ./etcdagent/... ./gateway/etcd/... ./internal/etcd/... ./operators/etcd...
+
 .PHONY: test-etcd-clients
 test-etcd-clients: assets bin/patroni ## Kubernetes' etcd3 storage tests and Patroni through the etcd gateway
 	PYTHONPATH="$(CURDIR)/bin/patroni" go test ./gateway/etcd -count=1 -run TestPatroni -patroni-python /usr/bin/python3

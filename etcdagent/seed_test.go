@@ -11,14 +11,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
-	"go.etcd.io/etcd/server/v3/storage/wal"
-	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
-	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
 	"github.com/metapilot/metapilot/etcdagent/prepare"
@@ -147,55 +143,6 @@ func TestExportIsAcceptedByEtcdutl(t *testing.T) {
 	if diff := cmp.Diff(liveContent(t, r.Client, 0), liveContent(t, other.Client(), 0)); diff != "" {
 		t.Errorf("the content differs (-want +got):\n%s", diff)
 	}
-}
-
-func TestSurvivorKeepsWhatOnlyItsWALHas(t *testing.T) {
-	t.Parallel()
-	r := newRig(t, etcdtest.Options{Members: 3, Flags: []string{"--backend-batch-interval=1h"}})
-	revision := r.churn(rand.New(rand.NewPCG(testseed.Get(t), 0)), 20)
-	survivor := r.etcd.Members[1]
-	want := liveContent(t, r.etcd.Client(survivor.ClientURL), 0)
-	dryRun := seed.Options{From: agentapi.FromSurvivor, DataDir: survivor.DataDir, DryRun: true}
-	if result, err := seed.Run(t.Context(), dryRun, logger(t)); err != nil || result.RaftIndex < uint64(revision) {
-		t.Fatalf("the dry run beside a running etcd: %+v, %v", result, err)
-	}
-	for _, m := range r.etcd.Members {
-		m.Kill()
-	}
-	appendUncommittedPut(t, survivor.DataDir, "acknowledged", "by the leader")
-	want["acknowledged"] = fmt.Sprintf(`"by the leader" created %d modified %[1]d version 1 lease 0`, revision+1)
-	result := r.seedAndStart(survivor, seedOptions(survivor, agentapi.FromSurvivor, "quorum lost"), want)
-	if result.Revision != revision+1 {
-		t.Errorf("got %+v, want revision %d", result, revision+1)
-	}
-
-	// The new cluster must be able to grow.
-	joining := r.etcd.NewMember("joining")
-	_, err := r.MemberAddAsLearner(t.Context(), []string{joining.PeerURL})
-	must(t, err)
-	joining.Start("--initial-cluster-state=existing",
-		"--initial-cluster="+survivor.Name+"="+survivor.PeerURL+",joining="+joining.PeerURL)
-	learner := r.etcd.Client(joining.ClientURL)
-	etcdtest.Eventually(t, func(ctx context.Context) error {
-		response, err := learner.Get(ctx, "acknowledged", clientv3.WithSerializable())
-		if err == nil && response.Count != 1 {
-			err = errors.New("the learner lacks the key")
-		}
-		return err
-	})
-}
-
-// appendUncommittedPut leaves the WAL as it is on a follower that has stored an entry but not heard of its commit.
-func appendUncommittedPut(t *testing.T, dataDir, key, value string) {
-	log, err := wal.Open(zap.NewNop(), datadir.ToWALDir(dataDir), walpb.Snapshot{})
-	must(t, err)
-	defer log.Close()
-	_, state, entries, err := log.ReadAll()
-	must(t, err)
-	request := pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: 1}, Put: &pb.PutRequest{Key: []byte(key), Value: []byte(value)}}
-	data, err := request.Marshal()
-	must(t, err)
-	must(t, log.Save(state, []raftpb.Entry{{Term: state.Term, Index: entries[len(entries)-1].Index + 1, Data: data}}))
 }
 
 func TestEmptySeedOverDamagedData(t *testing.T) {

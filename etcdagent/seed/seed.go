@@ -38,10 +38,10 @@ func Run(ctx context.Context, o Options, log *slog.Logger) (Result, error) {
 	if problem := checkOptions(o); problem != "" {
 		return Result{}, agentapi.Refuse(agentapi.ReasonInvalidConfig, "%s", problem)
 	}
-	if o.DryRun {
-		return describeSurvivor(o.DataDir)
-	}
 	v := newVolume(o.DataDir, o.RestoreID)
+	if o.DryRun {
+		return dryRunSurvivor(ctx, v, o.ScratchDir)
+	}
 	result, err := run(ctx, o, v, log)
 	if err != nil {
 		return Result{VolumeChanged: v.changed()}, blob.NameNoSpace(err)

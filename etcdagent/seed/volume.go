@@ -114,6 +114,17 @@ func (v volume) makeSpace(databaseBytes int64) error {
 	return errors.Join(os.RemoveAll(datadir.ToMemberDir(v.discarded)), blob.Sync(filepath.Dir(v.data)))
 }
 
+// copyBytes is the space for a new data directory with a copy of the member's database.
+func (v volume) copyBytes() int64 { return size(datadir.ToSnapDir(v.data)) + walBytes }
+
+// checkSpaceForCopy counts what earlier restores have left as free.
+func (v volume) checkSpaceForCopy() error {
+	if available := v.free() + size(v.old) + size(v.staging); available < v.copyBytes() {
+		return v.noSpace(v.copyBytes(), available)
+	}
+	return nil
+}
+
 func (v volume) removeOldIfShort(need int64) error {
 	if v.free() >= need {
 		return nil

@@ -78,3 +78,15 @@ func TestOldDataIsDiscardedOnlyIfThatIsEnough(t *testing.T) {
 		t.Fatalf("on a volume that fits one of the two: %+v, %v", result, err)
 	}
 }
+
+func TestDryRunFindsAVolumeWithoutSpaceForTheCopy(t *testing.T) {
+	o, _, _ := oldVolume(t)
+	setCapacity(t, walBytes+1<<20)
+	for _, dryRun := range []bool{true, false} {
+		o.From, o.DryRun = agentapi.FromSurvivor, dryRun
+		_, err := Run(t.Context(), o, slog.New(slog.DiscardHandler))
+		if err == nil || agentapi.AsRefusal(err).Reason != agentapi.ReasonNoSpace {
+			t.Errorf("dry run %t: got %v, want %s", dryRun, err, agentapi.ReasonNoSpace)
+		}
+	}
+}

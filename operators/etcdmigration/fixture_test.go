@@ -209,7 +209,7 @@ func (f *fixture) manageCluster(name string) *etcdtest.Cluster {
 	start()
 	member.WaitReady()
 	set := f.createWorkload(names, etcd)
-	f.createCluster(name, etcd, "managed: {version: v3.6.14, members: 1}")
+	f.createCluster(name, etcd, "managed: {version: "+etcdtest.Version(f.t)+", members: 1}")
 	f.repeat(func(ctx context.Context) error {
 		ec := &v1alpha1.EtcdCluster{}
 		if err := f.Get(ctx, client.ObjectKey{Namespace: fleet, Name: name}, ec); err != nil || (ec.Status.Lock == nil) == member.Running() {

@@ -104,7 +104,7 @@ func (e *environment) newFixture(t *testing.T, namespace string) *fixture {
 	restricted := map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
 	must(t, e.client.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: restricted}}),
 		f.create("EtcdCluster", "prod", fmt.Sprintf(`{imported: {endpoints: [%q], allowMaintenance: true}}`, f.source.Endpoints()[0])),
-		f.create("EtcdCluster", "standby", `{managed: {version: v3.6.14, members: 1, image: etcd, storage: {size: 1Gi}}}`),
+		f.create("EtcdCluster", "standby", `{managed: {version: `+etcdtest.Version(f.t)+`, members: 1, image: etcd, storage: {size: 1Gi}}}`),
 		f.Create(t.Context(), &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{Name: "standby-client-ca"},
 			Data:       map[string][]byte{"tls.crt": f.target.CA.Cert, "tls.key": f.target.CA.Key},

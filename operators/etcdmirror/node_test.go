@@ -132,7 +132,7 @@ func (n *node) start(ctx context.Context, pod *corev1.Pod) error {
 		}
 		process := exec.Command(n.agent)
 		if container.Name == "etcd" {
-			process = exec.Command(etcdtest.Binary(n.t, "etcd"), "--log-level=error")
+			process = exec.Command(etcdtest.Etcd(n.t, etcdtest.Version(n.t)), "--log-level=error")
 		}
 		for _, arg := range container.Args {
 			process.Args = append(process.Args, strings.NewReplacer(pairs...).Replace(arg))

@@ -77,18 +77,29 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}
 }
 
+// seedName gives a dry run a pod of its own, so that it is never in the way of a restore.
+func (s *state) seedName() string {
+	if s.Restore.Spec.DryRun {
+		return plan.SeedName(s.Names) + "-" + agentrun.Digest(s.Restore.UID)[:6]
+	}
+	return plan.SeedName(s.Names)
+}
+
 func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *corev1.Pod {
 	spec := s.Restore.Spec
 	pod := agentrun.NewPod(r.Config, spec.MemoryLimit)
 	placeLike(pod, s.workload.Spec.Template.Spec)
 	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: s.Names.ClaimName(ordinal)}
-	pod.Mount(etcdnames.DataVolume, etcdnames.MountPath, false, corev1.VolumeSource{PersistentVolumeClaim: claim})
+	pod.Mount(etcdnames.DataVolume, etcdnames.MountPath, spec.DryRun, corev1.VolumeSource{PersistentVolumeClaim: claim})
 	options := agentapi.SeedOptions{
 		From: agentapi.FromEmpty, RestoreID: string(s.Restore.UID), DataDir: etcdnames.DataDir,
 		Name: s.Names.PodName(ordinal), PeerURL: s.Names.PeerURL(ordinal), MinRevision: revisionFloor,
 		Kubernetes: s.Cluster != nil && (s.Cluster.Spec.Tenant != nil || s.Cluster.Status.Serves != ""),
 	}
 	switch {
+	case spec.Survivor != nil && spec.DryRun:
+		options.From, options.DryRun, options.ScratchDir = agentapi.FromSurvivor, true, pod.MountScratch()
+		pod.PinToNode(s.Members[ordinal].Pod.Node) // The volume is attached there.
 	case spec.Survivor != nil:
 		options.From = agentapi.FromSurvivor
 	case s.preparePod != nil:
@@ -98,7 +109,7 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 		options.From = agentapi.FromPrepare
 	}
 	pod.SetArgs(options.Args())
-	meta := s.meta(s.Names.Namespace, plan.SeedName(s.Names), seedRole)
+	meta := s.meta(s.Names.Namespace, s.seedName(), seedRole)
 	meta.Annotations[sourceAnnotation] = s.sourceUID()
 	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}
 }

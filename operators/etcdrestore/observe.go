@@ -52,7 +52,7 @@ func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore)
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	for _, step := range []func(context.Context, *state) error{
 		r.observeCluster, r.observeTenant, r.observeOthers, r.observeOperations, r.observeWorkload, r.observeSource,
-		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed,
+		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission,
 	} {
 		if err := step(ctx, s); err != nil {
 			return nil, err

@@ -125,15 +125,15 @@ func TestBackUpAndRestore(t *testing.T) {
 		t.Parallel()
 		f := newFixture(t, binary, etcdnames.Cluster{Namespace: fleet, Name: clusterName})
 		f.createNamespace(fleet, map[string]string{})
-		f.create(standalone(v1alpha1.InitialDataEmpty))
+		f.create(f.standalone(v1alpha1.InitialDataEmpty))
 		f.checkRebuild(f.startCluster("fleet/prod/first"))
 		f.checkSurvivor()
 	})
 }
 
-func standalone(initial v1alpha1.InitialData) *v1alpha1.EtcdCluster {
+func (f *fixture) standalone(initial v1alpha1.InitialData) *v1alpha1.EtcdCluster {
 	ec := &v1alpha1.EtcdCluster{ObjectMeta: meta(fleet, clusterName)}
-	ec.Spec.Managed = &v1alpha1.ManagedEtcd{Version: "v3.6.14", Members: 1, InitialData: initial}
+	ec.Spec.Managed = &v1alpha1.ManagedEtcd{Version: etcdtest.Version(f.t), Members: 1, InitialData: initial}
 	ec.Spec.Managed.Storage.Size = claim("", "").Spec.Resources.Requests["storage"]
 	return ec
 }
@@ -242,7 +242,7 @@ func (f *fixture) checkRebuild(backup *v1alpha1.EtcdBackup) {
 		f.Delete(ctx, f.caSecret(f.names.ClientCASecret())), f.Delete(ctx, f.caSecret(f.names.PeerCASecret())))
 	f.mu.Unlock()
 
-	f.create(standalone(v1alpha1.InitialDataRestore))
+	f.create(f.standalone(v1alpha1.InitialDataRestore))
 	f.await(backup, "WaitingForCluster")
 	restore := f.request("rebuild", v1alpha1.EtcdRestoreSpec{Backup: &v1alpha1.RestoreFromBackup{Name: backup.Name}})
 	if got := f.secret(fleet, f.names.ClientCASecret()); !bytes.Equal(got.Data["tls.key"], f.etcd.CA.Key) {

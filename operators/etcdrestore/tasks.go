@@ -118,14 +118,21 @@ func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {
 	if s.Names.Namespace == "" {
 		return nil
 	}
-	if s.seedPod, err = r.findAgent(ctx, s.dataKey(plan.SeedName(s.Names)), seedRole); err != nil {
+	if s.seedPod, err = r.findAgent(ctx, s.dataKey(s.seedName()), seedRole); err != nil {
 		return err
 	}
 	if s.seedPod != nil {
 		s.Seed = s.taskOf(s.seedPod)
 		s.Seed.Stale = s.Seed.Result == nil && s.seedPod.Annotations[sourceAnnotation] != s.sourceUID()
 	}
-	if s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.workload != nil && plan.ReplacesData(s.Restore) {
+	return nil
+}
+
+func (r *Reconciler) observeAdmission(ctx context.Context, s *state) (err error) {
+	spec := s.Restore.Spec
+	// A dry run checks before its own pods count against a quota.
+	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
+	if s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.workload != nil && needsPod {
 		// The members are not stopped unless the pod that replaces their data would be admitted.
 		if s.SeedRefused = r.Config.Problem(); s.SeedRefused.Reason == "" {
 			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))

@@ -27,10 +27,14 @@ func assets() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			newest, err := cluster.BuildVersion(cmd.Context(), store, reporter(), component.Etcd, component.NewestEtcdVersion)
+			if err != nil {
+				return err
+			}
 			for _, b := range built {
 				err = errors.Join(err, linkAll(b, args[0]))
 			}
-			return err
+			return errors.Join(err, link(newest.Path(newest.Name), filepath.Join(args[0], "etcd-3.7")))
 		},
 	}
 }

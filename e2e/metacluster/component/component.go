@@ -79,7 +79,7 @@ const (
 	NextVersion = "v1.37.3"
 	// NewestVersion is built from its release candidate.
 	NewestVersion     = "v1.38.0"
-	NewestEtcdVersion = "v3.7.4"
+	NewestEtcdVersion = "v3.7.1"
 )
 
 // toolchains has the Go version for each module file that needs a later one than this repository.

@@ -2,6 +2,7 @@ package database
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"strconv"
@@ -10,12 +11,12 @@ import (
 )
 
 var (
-	clusterBucket  = []byte("cluster")
-	membersBucket  = []byte("members")
-	removedBucket  = []byte("members_removed")
-	alarmBucket    = []byte("alarm")
-	storageVersion = []byte("storageVersion")
-	raftKeys       = [][]byte{[]byte("consistent_index"), []byte("term"), []byte("confState")}
+	clusterBucket = []byte("cluster")
+	membersBucket = []byte("members")
+	removedBucket = []byte("members_removed")
+	alarmBucket   = []byte("alarm")
+	appliedKey    = []byte("consistent_index")
+	raftKeys      = [][]byte{appliedKey, []byte("term"), []byte("confState")}
 )
 
 // Create writes an empty database.
@@ -55,11 +56,15 @@ func Rebase(path, template string, revision int64) error {
 	})
 }
 
-// CopyVersions gives the database the cluster and storage versions of another.
-func CopyVersions(path, original string) error {
-	return transfer(original, path, func(from, to *bolt.Tx) error {
-		return errors.Join(copyBucket(from, to, clusterBucket), copyMeta(from, to, storageVersion))
+// AppliedIndex returns the index of the last raft entry that the database contains.
+func AppliedIndex(path string) (index uint64, err error) {
+	err = transact(path, false, func(tx *bolt.Tx) error {
+		if value := tx.Bucket(metaBucket).Get(appliedKey); value != nil {
+			index = binary.BigEndian.Uint64(value)
+		}
+		return nil
 	})
+	return index, err
 }
 
 // IsLearner reports whether the database lists a member as a learner.

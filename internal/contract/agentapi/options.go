@@ -195,8 +195,9 @@ type SeedOptions struct {
 	MinRevision int64
 	// Kubernetes is true if kube-apiservers use the cluster.
 	Kubernetes bool
-	// DryRun reports a survivor's RaftTerm and RaftIndex, and its Revision if etcd is stopped. It writes nothing.
+	// DryRun recovers a survivor's data in ScratchDir, and does not write to its volume. etcd may be running.
 	DryRun     bool
+	ScratchDir string
 	ResultFile string
 }
 
@@ -211,7 +212,8 @@ func (o *SeedOptions) Register(f *pflag.FlagSet) {
 	f.StringVar(&o.PeerURL, "peer-url", o.PeerURL, "peer URL of the member")
 	f.Int64Var(&o.MinRevision, "min-revision", o.MinRevision, "highest revision that the cluster is known to have had")
 	f.BoolVar(&o.Kubernetes, "kubernetes", o.Kubernetes, "add the key that running kube-apiservers need, also to empty data")
-	f.BoolVar(&o.DryRun, "dry-run", o.DryRun, "describe a survivor's data and change nothing")
+	f.BoolVar(&o.DryRun, "dry-run", o.DryRun, "recover a copy of a survivor's data, and change nothing")
+	f.StringVar(&o.ScratchDir, "scratch-dir", o.ScratchDir, "writable directory with space for the database, for a dry run")
 	f.StringVar(&o.ResultFile, "result-file", o.ResultFile, resultFileUsage)
 }
 

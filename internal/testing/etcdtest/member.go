@@ -58,7 +58,7 @@ func (m *Member) Start(flags ...string) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.Command(cmp.Or(m.cluster.options.Binary, Binary(t, "etcd")), append(m.flags(), flags...)...)
+	cmd := exec.Command(cmp.Or(m.cluster.options.Binary, Etcd(t, Version(t))), append(m.flags(), flags...)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {

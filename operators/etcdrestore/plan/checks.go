@@ -53,33 +53,37 @@ func ReplacesData(r *v1alpha1.EtcdRestore) bool {
 // checkExclusive allows one operation at a time. A second one fails instead of waiting: it was requested for data that
 // the first one replaces.
 func (d *decision) checkExclusive() phase.Outcome {
-	const busy = "%s %s is replacing the data of this cluster; wait for it or delete it, then create a new EtcdRestore"
-	if !ReplacesData(d.Restore) || d.holdsLock() {
-		return phase.Proceed()
+	if other := d.otherRestore(); other != "" && ReplacesData(d.Restore) && !d.holdsLock() {
+		return d.fail(OperationInProgressReason,
+			"%s is replacing the data of this cluster; wait for it or delete it, then create a new EtcdRestore", other)
 	}
+	return phase.Proceed()
+}
+
+// otherRestore names the operation that is replacing the data. The lock of a restore that has ended may be taken over.
+func (d *decision) otherRestore() string {
 	lock := d.Cluster.Status.Lock
 	for _, other := range d.Others {
 		// Of two restores in Stopping, the one that gets the lock goes on.
 		ahead := other.Status.Phase == v1alpha1.RestoreSeeding || other.Status.Phase == v1alpha1.RestoreStarting
 		holder := lock != nil && lock.UID == string(other.UID)
 		if (ahead || holder) && !phase.Finished(other.Status.Phase) {
-			return d.fail(OperationInProgressReason, busy, LockKind, other.Name)
+			return LockKind + " " + other.Name
 		}
 	}
 	if lock != nil && lock.Kind != LockKind {
-		return d.fail(OperationInProgressReason, busy, lock.Kind, lock.Name)
+		return lock.Kind + " " + lock.Name
 	}
-	return phase.Proceed()
+	return ""
 }
 
 // checkMigrations protects a cluster that is being moved or mirrored into, and refuses a restore that no client would see.
 func (d *decision) checkMigrations() phase.Outcome {
 	switch moved := d.Cluster.RoutedTo(""); {
-	case !ReplacesData(d.Restore):
-	case d.Writer != "":
+	case d.Writer != "" && ReplacesData(d.Restore):
 		return d.fail(OperationInProgressReason, "%s is using this cluster; wait for it or delete it, then create a new "+
 			"EtcdRestore", d.Writer)
-	case moved != "" && d.spec.Backup != nil:
+	case moved != "" && d.spec.Backup != nil && !d.spec.Backup.CredentialsOnly:
 		return d.fail(ClusterMovedReason, "a migration has moved the data to EtcdCluster %s, which serves this cluster's "+
 			"clients; restore that one", moved)
 	}

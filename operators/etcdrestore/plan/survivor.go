@@ -11,7 +11,11 @@ import (
 // chooseSurvivor records the named member, or else the one with the most recent data.
 func (d *decision) chooseSurvivor() phase.Outcome {
 	ordinal, found := d.mostRecent()
-	if name := d.spec.Survivor.Member; name != "" {
+	name := d.spec.Survivor.Member
+	if d.spec.DryRun { // Its pod reads the member that was chosen first.
+		name = cmp.Or(name, d.status.Member)
+	}
+	if name != "" {
 		if ordinal, found = d.Names.Ordinal(name); !found || int(ordinal) >= len(d.Members) {
 			return d.fail(NoSurvivorReason, "%q is not a member; members have names such as %s", name, d.Names.PodName(0))
 		}
@@ -60,17 +64,13 @@ func (d *decision) mostRecent() (ordinal int32, found bool) {
 func (d *decision) survivorReport() string {
 	member, revision, known := d.status.Member, d.status.Revision, d.knownRevision()
 	report := fmt.Sprintf("the cluster would be rebuilt from %s at revision %d", member, revision)
-	switch {
-	case revision == 0:
-		report = fmt.Sprintf("the cluster would be rebuilt from %s, which does not respond, so its revision is unknown; "+
-			"the cluster had reached revision %d", member, known)
-	case known > revision:
+	if known > revision {
 		report += fmt.Sprintf("; the cluster had reached revision %d, so up to %d known revisions would be lost",
 			known, known-revision)
-	default:
+	} else {
 		report += "; no later revision is known, but writes that only the other members received would be lost"
 	}
-	if revision > 0 && d.BackedUpRevision > revision {
+	if d.BackedUpRevision > revision {
 		report += fmt.Sprintf("; the backup is more recent, at revision %d", d.BackedUpRevision)
 	}
 	var others []string

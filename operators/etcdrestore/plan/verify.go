@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,12 +9,12 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
-	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
-	return phase.First(d.checkRequest, d.verifySource, d.reportDryRun, d.restoreCredentials, d.awaitWorkload, d.commit)
+	return phase.First(d.checkRequest, d.checkDryRunAdmission, d.verifySource, d.reportDryRun, d.restoreCredentials,
+		d.awaitWorkload, d.commit)
 }
 
 func (d *decision) verifySource() phase.Outcome {
@@ -23,7 +22,7 @@ func (d *decision) verifySource() phase.Outcome {
 	case d.spec.Backup != nil:
 		return phase.First(d.runPrepare, d.checkOwner, d.checkEnd, d.checkFit, d.checkCredentials, d.recordBackup)
 	case d.spec.Survivor != nil:
-		return d.chooseSurvivor()
+		return phase.First(d.chooseSurvivor, d.trySurvivor)
 	case d.spec.Agent != nil:
 		return phase.First(d.awaitAgent, d.checkCredentials)
 	}
@@ -147,36 +146,6 @@ func (d *decision) knownRevision() int64 {
 	return known
 }
 
-func (d *decision) reportDryRun() phase.Outcome {
-	if !d.spec.DryRun {
-		return phase.Proceed()
-	}
-	var report string
-	switch backup := d.spec.Backup; {
-	case d.spec.Survivor != nil:
-		return phase.Succeed(DryRunSucceededReason, "dry run: "+d.survivorReport())
-	case backup != nil && backup.CredentialsOnly:
-		return phase.Succeed(DryRunSucceededReason, "dry run: the backup has CAs and keys; missing ones would be restored")
-	case backup != nil:
-		report = fmt.Sprintf("the backup is intact, and revision %d would be restored", d.status.Revision)
-	case d.spec.Agent != nil:
-		report = fmt.Sprintf("revision %d of the agent would be restored", d.status.Revision)
-	default:
-		report = "all data would be discarded"
-	}
-	if known := d.knownRevision(); known > d.status.Revision {
-		report += fmt.Sprintf("; the cluster had reached revision %d", known)
-	}
-	if d.needsConfirmation() && d.Cluster.Spec.Imported == nil {
-		report += fmt.Sprintf("; the restore needs spec.replaceClusterID: %q",
-			cmp.Or(d.identity().ClusterID, UnknownClusterID))
-	}
-	if d.spec.Backup != nil {
-		report += d.credentialsReport()
-	}
-	return phase.Succeed(DryRunSucceededReason, "dry run: "+report)
-}
-
 // restoreCredentials installs missing CAs and keys. It never replaces existing ones.
 func (d *decision) restoreCredentials() phase.Outcome {
 	if verb := d.credentialsVerb(); verb != "" && !d.status.CredentialsRestored {
@@ -267,16 +236,4 @@ func (d *decision) checkFit() phase.Outcome {
 		return d.fail(problem.Reason, "%s. The cluster was not changed", problem.Message)
 	}
 	return phase.Proceed()
-}
-
-// credentialsReport says whose CAs and keys a tenant has after the restore of a backup.
-func (d *decision) credentialsReport() string {
-	if !d.isTenant() || d.Cluster.Spec.Tenant.Resource != "" {
-		return ""
-	}
-	source := d.Prepare.Result
-	return "; " + restorefit.Credentials{
-		TenantExists: d.Workload.Exists, Stored: source.HasCredentials, Foreign: d.foreign(), Owner: source.OwnerName,
-		UseSource: d.spec.Backup.UseSourceCredentials,
-	}.String()
 }

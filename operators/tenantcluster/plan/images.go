@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -15,9 +16,8 @@ import (
 // Deprecated: new tenants get a later patch release, because this one can serve stale reads.
 const DefaultEtcdVersion = "v3.6.8"
 
-// testedEtcdVersion is the default for new tenants. registry.k8s.io does not get every etcd release, so check that it
-// has the image before changing this.
-const testedEtcdVersion = "v3.6.14"
+// testedEtcdVersion is the default for new tenants.
+const testedEtcdVersion = etcdnames.Release36
 
 // Images finds the image of a component. A name with its version that is listed in Exact wins; anything else comes from the repository.
 type Images struct {

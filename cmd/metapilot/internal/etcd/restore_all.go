@@ -79,7 +79,7 @@ func newTenantRestores(
 	return restores, nil
 }
 
-// newUncontestedRestore refuses a cluster that a migration or a mirror writes to, which a dry run does not check.
+// newUncontestedRestore refuses a cluster that a migration or a mirror writes to, which a dry run only mentions.
 func newUncontestedRestore(
 	ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, spec *v1alpha1.EtcdRestoreSpec,
 ) (*v1alpha1.EtcdRestore, error) {

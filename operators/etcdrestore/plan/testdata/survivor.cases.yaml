@@ -5,7 +5,25 @@ base:
   - {hasLeader: false, revision: 0, clusterID: ""}
   - {hasLeader: false, revision: 95}
   - {hasLeader: false, revision: 97}
+  seed: {exists: true, finished: true, result: {revision: 97}}
 cases:
+- name: the dry run stores its choice before it creates a pod
+  given: {seed: {exists: false, finished: false, result: null}}
+  want: Verifying Reconciling/Verifying []
+  status: '"member":"etcd-2"'
+- name: the dry run recovers a copy of the member that it has chosen
+  given: {seed: {exists: false, finished: false, result: null}, restore: {status: {member: etcd-1}}}
+  want: Verifying Reconciling/Verifying [CreateSeed:1]
+- name: the dry run fails if the data cannot be recovered
+  given: {seed: {result: null, refusal: {reason: NoSurvivorData, message: its WAL is unreadable}}}
+  want: Failed Stalled/NoSurvivorData []
+- name: the dry run fails if the seed pod would not be admitted
+  given: {seedRefused: {reason: FailedCreate, message: exceeded quota}}
+  want: Failed Stalled/FailedCreate []
+- name: the dry run names an operation that is in the way
+  given: {writer: EtcdMirror m}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: refused until EtcdMirror m has ended
 - name: the dry run names the member, its revision and the loss
   want: Succeeded Ready/DryRunSucceeded []
   message: >-
@@ -30,7 +48,7 @@ cases:
 - name: a named member need not respond
   given: {restore: {spec: {survivor: {member: etcd-0}}}}
   want: Succeeded Ready/DryRunSucceeded []
-  message: its revision is unknown
+  message: from etcd-0 at revision 97
 - name: a named member without a volume
   given: {restore: {spec: {survivor: {member: etcd-4}}}}
   want: Failed Stalled/NoSurvivor []

@@ -1,0 +1,91 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
+)
+
+// checkDryRunAdmission fails where the restore itself would stall.
+func (d *decision) checkDryRunAdmission() phase.Outcome {
+	if d.spec.DryRun && d.SeedRefused.Reason != "" && !d.SeedRefused.Transient {
+		return d.fail(d.SeedRefused.Reason, "the restore could not write the data: %s", d.SeedRefused.Message)
+	}
+	return phase.Proceed()
+}
+
+// trySurvivor recovers a copy of the survivor's data, in a pod beside the member.
+func (d *decision) trySurvivor() phase.Outcome {
+	switch task := d.Seed; {
+	case !d.spec.DryRun:
+		return phase.Proceed()
+	case task.Result != nil:
+		d.status.Revision = task.Result.Revision
+		return phase.Proceed()
+	case task.Refusal.Reason != "":
+		return d.fail(task.Refusal.Reason, "%s: %s. The cluster was not changed", d.status.Member, task.Refusal.Message)
+	case task.Finished:
+		return d.replaceFinished(task, DeleteSeed)
+	case task.Problem.Reason != "":
+		return agentpod.Block(task.Problem)
+	case !d.Workload.Exists:
+		return d.awaitWorkload()
+	case !task.Exists && d.status.Member == d.Restore.Status.Member: // The choice is stored first.
+		d.doFor(CreateSeed, d.ordinal())
+	}
+	d.status.Namespace = d.Names.Namespace
+	return d.wait("recovering a copy of the data of %s", d.status.Member)
+}
+
+// blockerReport names an operation during which the restore would be refused. A backup can still be verified then.
+func (d *decision) blockerReport() string {
+	if other := cmp.Or(d.Writer, d.otherRestore()); other != "" {
+		return "; the restore is refused until " + other + " has ended"
+	}
+	return ""
+}
+
+func (d *decision) reportDryRun() phase.Outcome {
+	if !d.spec.DryRun {
+		return phase.Proceed()
+	}
+	var report string
+	switch backup := d.spec.Backup; {
+	case d.spec.Survivor != nil:
+		return phase.Succeed(DryRunSucceededReason, "dry run: "+d.survivorReport()+d.blockerReport())
+	case backup != nil && backup.CredentialsOnly:
+		return phase.Succeed(DryRunSucceededReason, "dry run: the backup has CAs and keys; missing ones would be restored")
+	case backup != nil:
+		report = fmt.Sprintf("the backup is intact, and revision %d would be restored", d.status.Revision)
+	case d.spec.Agent != nil:
+		report = fmt.Sprintf("revision %d of the agent would be restored", d.status.Revision)
+	default:
+		report = "all data would be discarded"
+	}
+	if known := d.knownRevision(); known > d.status.Revision {
+		report += fmt.Sprintf("; the cluster had reached revision %d", known)
+	}
+	if d.needsConfirmation() && d.Cluster.Spec.Imported == nil {
+		report += fmt.Sprintf("; the restore needs spec.replaceClusterID: %q",
+			cmp.Or(d.identity().ClusterID, UnknownClusterID))
+	}
+	if d.spec.Backup != nil {
+		report += d.credentialsReport()
+	}
+	return phase.Succeed(DryRunSucceededReason, "dry run: "+report+d.blockerReport())
+}
+
+// credentialsReport says whose CAs and keys a tenant has after the restore of a backup.
+func (d *decision) credentialsReport() string {
+	if !d.isTenant() || d.Cluster.Spec.Tenant.Resource != "" {
+		return ""
+	}
+	source := d.Prepare.Result
+	return "; " + restorefit.Credentials{
+		TenantExists: d.Workload.Exists, Stored: source.HasCredentials, Foreign: d.foreign(), Owner: source.OwnerName,
+		UseSource: d.spec.Backup.UseSourceCredentials,
+	}.String()
+}
