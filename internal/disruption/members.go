@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 // Member is one member of a quorum, such as an etcd pod.
@@ -14,6 +16,10 @@ type Member struct {
 	Broken   bool // it is known not to serve; a member that could not be probed is neither
 	Leader   bool
 	Ending   bool // it is already being replaced
+
+	// Only Rescues reads these.
+	Ready bool // its pod is ready, whether or not it could be probed
+	Stuck bool // it runs, but cannot become ready without a restart
 }
 
 // Step is the next thing to do. At most one of Restart and Wait is set; both are empty when nothing is left to do.
@@ -54,6 +60,38 @@ func (r Running) Next(op Operation, members []Member) Step {
 		return Step{Wait: wait}
 	}
 	return step
+}
+
+// Rescues returns the outdated members that serve no clients, which may all be restarted at once. If the members form a
+// quorum, a stuck one may still vote, and is restarted only if that costs no quorum.
+func (r Running) Rescues(members []Member, quorum bool) (names []string) {
+	for _, m := range members {
+		if m.Outdated && (m.Broken || m.Stuck && (!quorum || isDispensable(m, members))) && r.Wait(Rescue) == "" {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// isDispensable is true if the ready members are a majority. If none is ready, the quorum is lost already, and stuck
+// members go one at a time, in the order of their names.
+func isDispensable(stuck Member, members []Member) bool {
+	ready, isNext := 0, true
+	for _, m := range members {
+		if m.Ready && !m.Ending {
+			ready++
+		}
+		isNext = isNext && !m.Ending && (!m.Stuck || m.Name >= stuck.Name)
+	}
+	return ready > len(members)/2 || ready == 0 && isNext
+}
+
+// OthersHealthy is the condition of Next for a caller that has only a cluster's status: all members but the named one
+// are healthy voters.
+func OthersHealthy(ec *v1alpha1.EtcdCluster, except string) bool {
+	return !slices.ContainsFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool {
+		return m.Name != except && (!m.Healthy || m.Role == "Learner")
+	})
 }
 
 // rank puts broken members first and the leader last. A member of unknown health blocks all others, so it comes second.

@@ -2,7 +2,10 @@
 // disrupted next. It does no I/O, and reads typed fields only, never conditions.
 package disruption
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // Operation is something that interrupts, restarts or moves a part of a control plane.
 type Operation string
@@ -24,6 +27,14 @@ const (
 	Split           Operation = "Split"
 	Mirror          Operation = "Mirror"
 	MirrorSource    Operation = "MirrorSource"
+
+	// These are later steps of a drain and of a migration.
+	Eviction       Operation = "Eviction"
+	EvictionSingle Operation = "EvictionSingle"
+	Cutover        Operation = "Cutover"
+
+	// Stopped is the part of a hibernation in which the members do not run. It has no rule, because nothing starts it.
+	Stopped Operation = "Stopped"
 )
 
 // Rule lists the operations during which one does not start.
@@ -47,7 +58,8 @@ var Table = []Rule{
 	{Resize, []Operation{Restore, Hibernation, Membership, Defragmentation}},
 	{Rollout, []Operation{Restore, Hibernation, Membership, Defragmentation}},
 	{Defragmentation, slices.Concat([]Operation{Restore, Hibernation, Membership, Rollout}, moves, drains)},
-	{Membership, []Operation{Restore, Hibernation}},
+	// A tenant may need a member to be replaced before it can hibernate, or finish waking.
+	{Membership, []Operation{Restore, Stopped}},
 	{Drain, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Rollout}, moves, drains)},
 	// The API servers have to be pointed at further members, and an upgrade or a rotation holds their template.
 	{DrainSingle, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Upgrade, Rotation}, moves, drains)},
@@ -59,21 +71,38 @@ var Table = []Rule{
 	{Split, beforeMove},
 	{Mirror, slices.Concat([]Operation{Restore, Mirror, MirrorSource}, moves)},
 	{MirrorSource, slices.Concat([]Operation{Restore, Mirror}, moves)},
+	// A rollout may start during a drain or a migration. That of a single member waits until it has shrunk again.
+	{Eviction, []Operation{Restore, Stopped, Rollout}},
+	{EvictionSingle, []Operation{Restore, Stopped}},
+	{Cutover, []Operation{Rollout}},
 }
 
-// Running describes the operations that are under way, each as a noun phrase.
-type Running map[Operation]string
+// Running describes the operations that are under way, each as a noun phrase. A caller can add to it, but cannot take
+// an operation out. The zero value has none.
+type Running struct{ operations descriptions }
+
+type descriptions map[Operation]string
+
+// With adds an operation that the caller has started, and that no status shows yet.
+func (r Running) With(op Operation, description string) Running {
+	all := descriptions{op: description}
+	maps.Copy(all, r.operations)
+	return Running{all}
+}
+
+// Describe returns "" for an operation that is not running.
+func (r Running) Describe(op Operation) string { return r.operations[op] }
 
 // Blockers returns the running operations that keep one from starting, in the order of its rule.
 func (r Running) Blockers(op Operation) []Operation {
 	rule := Table[slices.IndexFunc(Table, func(rule Rule) bool { return rule.Operation == op })]
-	return slices.DeleteFunc(slices.Clone(rule.WaitsFor), func(other Operation) bool { return r[other] == "" })
+	return slices.DeleteFunc(slices.Clone(rule.WaitsFor), func(other Operation) bool { return r.operations[other] == "" })
 }
 
 // Blocker describes the first of Blockers; it is empty if the operation may start.
 func (r Running) Blocker(op Operation) string {
 	if blockers := r.Blockers(op); len(blockers) > 0 {
-		return r[blockers[0]]
+		return r.operations[blockers[0]]
 	}
 	return ""
 }
@@ -84,12 +113,4 @@ func (r Running) Wait(op Operation) string {
 		return "waiting for " + blocker + " to end"
 	}
 	return ""
-}
-
-// Without removes the caller's own operations, and returns r.
-func (r Running) Without(own ...Operation) Running {
-	for _, op := range own {
-		delete(r, op)
-	}
-	return r
 }

@@ -9,15 +9,20 @@ import (
 
 // Of returns what is under way on a tenant and on etcd clusters that it uses. Any of them may be nil.
 func Of(t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
-	r := Running{}
+	return OfOthers("", t, clusters...)
+}
+
+// OfOthers is Of for a migration or a mirror with this UID, which does not wait for its own claims.
+func OfOthers(uid string, t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
+	r := descriptions{}
 	for _, ec := range clusters {
 		if ec != nil {
-			r.addClaims(t, ec)
+			r.addClaims(t, ec, uid)
 			r.addMemberChanges(t, ec)
 		}
 	}
 	if t == nil {
-		return r
+		return Running{r}
 	}
 	if t.Status.Hibernation != nil {
 		r[Hibernation] = "the tenant's hibernation"
@@ -30,7 +35,7 @@ func Of(t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
 			r[Rotation] = "the rotation of " + string(s.Name)
 		}
 	}
-	return r
+	return Running{r}
 }
 
 // OfClaim returns the operation for which a claim stands, if it is not a split.
@@ -44,11 +49,14 @@ func OfClaim(claim v1alpha1.EtcdOperationClaim) Operation {
 	return Mirror
 }
 
-func (r Running) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
+func (r descriptions) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster, own string) {
 	if lock := ec.Status.Lock; lock != nil {
 		r[Restore] = lock.Kind + " " + lock.Name
 	}
 	for _, claim := range ec.Status.Operations {
+		if own != "" && claim.UID == own {
+			continue
+		}
 		op := OfClaim(claim)
 		isTarget := func(s v1alpha1.DedicatedEtcdStatus) bool { return s.Resource.ClusterName(t.Name) == claim.Name }
 		if op == Migration && t != nil && slices.ContainsFunc(t.Status.DedicatedEtcds, isTarget) {
@@ -58,14 +66,14 @@ func (r Running) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) 
 	}
 }
 
-func (r Running) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
+func (r descriptions) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
 	of := " of EtcdCluster " + ec.Name
 	members, rollingOut := ownerState(t, ec)
 	if rollingOut {
 		r[Rollout] = "the rollout" + of
 	}
 	if ec.Status.Hibernated {
-		r[Hibernation] = "the tenant's hibernation"
+		r[Hibernation], r[Stopped] = "the tenant's hibernation", "the tenant's hibernation"
 	}
 	if ec.Status.Disruption == v1alpha1.DefragmentingReason {
 		r[Defragmentation] = "the defragmentation" + of

@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
@@ -66,7 +65,7 @@ func (s *session) withRelations(ctx context.Context) (_ *v1alpha1.EtcdCluster, e
 
 func (s *session) describeTarget(o *plan.Observed) {
 	t := s.target
-	o.Names, o.Desired, o.VolumeBytes = t.Cluster, t.Members, t.Storage.Size.Value()
+	o.Tenant, o.Names, o.Desired, o.VolumeBytes = t.Tenant, t.Cluster, t.Members, t.Storage.Size.Value()
 	o.AwaitsRestore = t.InitialData == v1alpha1.InitialDataRestore
 	if tc := t.Tenant; tc != nil {
 		o.NewIdentityID, o.IdentityCopy, o.HadData = t.ClusterToken(), tc.EtcdIdentity(), tc.Spec.Identity != nil
@@ -80,7 +79,6 @@ func (s *session) describeTarget(o *plan.Observed) {
 		o.NewIdentityID = fmt.Sprintf("%s/%s/%x", t.Namespace, t.Name, digest[:8])
 		o.Hibernate = t.Serves != nil && stopsEtcd(t.Serves)
 	}
-	o.RollingOut = disruption.Of(t.Tenant, s.cluster)[disruption.Rollout] != ""
 }
 
 func stopsEtcd(tc *v1alpha1.TenantCluster) bool {

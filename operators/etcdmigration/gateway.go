@@ -15,9 +15,10 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-func (r *Reconciler) observeGateway(ctx context.Context, s *state) (err error) {
+// observeOwner reads the EtcdCluster of the gateway and its tenant, whose operations the preflight waits for.
+func (r *Reconciler) observeOwner(ctx context.Context, s *state) error {
 	m := s.Migration
-	if m.Status.Gateway == "" || m.Status.Phase == v1alpha1.MigrationPreflight || m.Finished() {
+	if m.Status.Gateway == "" || m.Finished() {
 		return nil
 	}
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Direct, s.key(m.Status.Gateway))
@@ -25,9 +26,15 @@ func (r *Reconciler) observeGateway(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	if name := ec.TenantName(); name != "" {
-		if s.Tenant, err = agentrun.Find[v1alpha1.TenantCluster](ctx, r.Direct, s.key(name)); err != nil {
-			return err
-		}
+		s.Tenant, err = agentrun.Find[v1alpha1.TenantCluster](ctx, r.Direct, s.key(name))
+	}
+	return err
+}
+
+func (r *Reconciler) observeGateway(ctx context.Context, s *state) (err error) {
+	ec := s.Gateway.Cluster
+	if ec == nil || s.Migration.Status.Phase == v1alpha1.MigrationPreflight || s.Migration.Finished() {
+		return nil
 	}
 	if s.router, err = r.Gateways.Router(ctx, ec); errors.Is(err, etcdgateway.ErrNoGateway) {
 		return nil

@@ -12,11 +12,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
@@ -30,6 +33,7 @@ func TestMigrations(t *testing.T) {
 	old, next := f.importCluster("old"), f.importCluster("next")
 	put(t, old.Client(), "/a")
 	f.checkRefusals()
+	f.checkWaitsForTheTenant()
 	f.checkHotMigrations(old, next)
 
 	f.await(cold, v1alpha1.MigrationSucceeded, "start the clients")
@@ -95,6 +99,26 @@ func (f *fixture) checkRefusals() {
 	if m.Spec.DryRun = false; !apierrors.IsInvalid(f.Update(f.t.Context(), m)) {
 		f.t.Error("a dry run was turned into a migration")
 	}
+}
+
+func (f *fixture) checkWaitsForTheTenant() {
+	ctx, tc := f.t.Context(), &v1alpha1.TenantCluster{ObjectMeta: named("busy")}
+	home := metav1.ObjectMeta{Name: "busy", Labels: map[string]string{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: fleet}}
+	ca, err := pki.NewAuthority("etcd", time.Now(), time.Hour)
+	must(f.t, err)
+	const manifest = `{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, spec: {version: v1.36.3}}`
+	const status = `{"status": {"namespace": "busy", "etcd": {"rollingOut": true}}}`
+	must(f.t, f.Patch(ctx, tc, client.RawPatch(types.ApplyPatchType, []byte(manifest)), client.FieldOwner("test")),
+		f.Status().Patch(ctx, tc, client.RawPatch(types.MergePatchType, []byte(status))),
+		f.Create(ctx, &corev1.Namespace{ObjectMeta: home}),
+		f.Create(ctx, &corev1.Secret{
+			ObjectMeta: metav1.ObjectMeta{Namespace: home.Name, Name: "etcd-client-ca"},
+			Data:       map[string][]byte{"tls.crt": ca.Cert, "tls.key": ca.Key},
+		}),
+		f.Create(ctx, &v1alpha1.EtcdCluster{ObjectMeta: named("busy"), Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}}))
+	m := f.migrate("waiting", "{source: {name: busy}, target: {name: next}}")
+	f.await(m, v1alpha1.MigrationPreflight, "waiting for the rollout of EtcdCluster busy")
+	must(f.t, f.Delete(ctx, m))
 }
 
 // writer writes new keys, and remembers those that were acknowledged.

@@ -53,7 +53,7 @@ func (r *Reconciler) observe(ctx context.Context, s *state) error {
 	s.Now = r.Clock.Now()
 	for _, step := range []func(context.Context, *state) error{
 		r.observeClusters, r.observeRoutes, r.observeSecret, r.observePods, r.observeRestore, r.observeBackups,
-		r.observeGateway, r.observeObjects,
+		r.observeOwner, r.observeGateway, r.observeObjects,
 	} {
 		if err := step(ctx, s); err != nil {
 			return err

@@ -147,7 +147,7 @@ func (r *Reconciler) observeOperations(ctx context.Context, s *state) error {
 	}
 	owner := cmp.Or(metav1.GetControllerOf(s.Restore), &metav1.OwnerReference{})
 	others, err := exclusive.Others(ctx, r.Direct, s.Cluster, string(owner.UID))
-	s.Writer = others.Without(disruption.Restore).Blocker(disruption.Restore) // The plan decides between restores.
+	s.Writer = others.Blocker(disruption.Restore) // The plan finds other restores, and abandoned locks.
 	return err
 }
 

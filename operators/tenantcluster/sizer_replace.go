@@ -89,39 +89,38 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem e
 	return problem
 }
 
-// toReplace returns the pods that need a replacement and may be deleted now. A container that does not run serves
-// no clients, and neither does a stuck one, unless it is an etcd member that the others need: replacing those is a rescue.
-// Other pods are replaced one at a time.
-func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (rescued []*corev1.Pod) {
-	running, r := disruption.Running{}, c.replacement()
+// toReplace returns the pods that need a replacement and may be deleted now: all that serve no clients, or else one.
+func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.Pod) {
+	var running disruption.Running
 	if c.etcdCluster != nil && c.etcdCluster.Spec.Tenant != nil {
 		running = disruption.Of(tc, c.etcdCluster)
 	}
-	members := make([]disruption.Member, max(len(c.pods), c.replicas))
-	for i := range members {
-		if members[i].Ending = true; i >= len(c.pods) { // Its pod is missing.
-			continue
-		}
-		pod, p := &c.pods[i], c.progress[c.pods[i].Name]
-		members[i] = c.member(pod, p.Step == podresize.Recreate && !r.Covers(pod))
-		if members[i].Outdated && c.servesNobody(pod, p.Stuck) && running.Wait(disruption.Rescue) == "" {
-			rescued = append(rescued, pod)
+	var members []disruption.Member
+	for i := range c.pods {
+		members = append(members, c.member(&c.pods[i]))
+	}
+	for len(members) < c.replicas {
+		members = append(members, disruption.Member{Ending: true})
+	}
+	names := running.Rescues(members, plan.IsEtcd(c.name))
+	if len(names) == 0 {
+		names = []string{running.Next(disruption.Resize, members).Restart}
+	}
+	for i := range c.pods {
+		if slices.Contains(names, c.pods[i].Name) {
+			pods = append(pods, &c.pods[i])
 		}
 	}
-	next := running.Next(disruption.Resize, members).Restart
-	if i := slices.IndexFunc(c.pods, func(pod corev1.Pod) bool { return pod.Name == next }); i >= 0 && rescued == nil {
-		return []*corev1.Pod{&c.pods[i]}
-	}
-	return rescued
-}
-
-func (c *sizedComponent) servesNobody(pod *corev1.Pod, stuck bool) bool {
-	return !isRunning(pod, c.container) || stuck && (!plan.IsEtcd(c.name) || c.quorumSurvivesWithout(pod))
+	return pods
 }
 
 // member counts a ready pod as healthy, unless its EtcdCluster has found otherwise.
-func (c *sizedComponent) member(pod *corev1.Pod, outdated bool) disruption.Member {
-	m := disruption.Member{Name: pod.Name, Outdated: outdated, Healthy: isReady(pod), Ending: !pod.DeletionTimestamp.IsZero()}
+func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
+	progress := c.progress[pod.Name]
+	m := disruption.Member{
+		Name: pod.Name, Outdated: progress.Step == podresize.Recreate && !c.replacement().Covers(pod), Stuck: progress.Stuck,
+		Ready: isReady(pod), Healthy: isReady(pod), Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
+	}
 	if ec := c.etcdCluster; ec != nil {
 		m.Leader = ec.Status.Leader == pod.Name
 		m.Healthy = m.Healthy && !slices.ContainsFunc(ec.Status.Members, func(s v1alpha1.EtcdMember) bool {
@@ -134,21 +133,6 @@ func (c *sizedComponent) member(pod *corev1.Pod, outdated bool) disruption.Membe
 func isRunning(pod *corev1.Pod, container string) bool {
 	status := podresize.Status(pod, container)
 	return status != nil && status.State.Running != nil
-}
-
-// quorumSurvivesWithout reports whether deleting an unready etcd member costs no quorum. An unready member may still
-// vote, so the ready ones must be a majority; or none is ready, and the quorum is lost already. Then members go one at
-// a time, in the order of their names.
-func (c *sizedComponent) quorumSurvivesWithout(pod *corev1.Pod) bool {
-	ready, first := 0, true
-	for i := range c.pods {
-		other := &c.pods[i]
-		if isReady(other) && other.DeletionTimestamp.IsZero() {
-			ready++
-		}
-		first = first && (!c.progress[other.Name].Stuck || other.Name >= pod.Name)
-	}
-	return ready > c.replicas/2 || ready == 0 && first && c.active() == c.replicas
 }
 
 func isReady(pod *corev1.Pod) bool {

@@ -7,7 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/testing/gatetest"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -72,6 +74,22 @@ func TestStuckPodsAreReplacedWithoutCostingQuorum(t *testing.T) {
 			if got != test.want {
 				t.Errorf("replaced are %q, want %q", got, test.want)
 			}
+		})
+	}
+}
+
+func TestReplacementsFollowTheGate(t *testing.T) {
+	for op, running := range map[disruption.Operation]*corev1.ContainerStateRunning{disruption.Resize: {}, disruption.Rescue: nil} {
+		gatetest.Check(t, op, func(begin gatetest.Begin) bool {
+			tc, pod := &v1alpha1.TenantCluster{}, podIn("a", "")
+			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: plan.Etcd, State: corev1.ContainerState{Running: running}}}
+			c := &sizedComponent{
+				name: plan.Etcd, container: plan.Etcd, replicas: 1, pods: []corev1.Pod{pod},
+				progress:    map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
+				etcdCluster: &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}},
+			}
+			begin(tc, c.etcdCluster)
+			return len(c.toReplace(tc)) > 0
 		})
 	}
 }

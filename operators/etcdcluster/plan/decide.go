@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // Intervals at which a cluster that is not at rest is observed.
@@ -70,6 +71,13 @@ func (c *cluster) bootstrap() step {
 
 // nextChange returns the most urgent step for a cluster that has quorum and its data.
 func (c *cluster) nextChange() step {
+	if wait := c.running().Wait(disruption.Membership); wait != "" {
+		return progress(PendingReason, wait)
+	}
+	return firstOf(c.mostUrgent, c.unhealthyMember)
+}
+
+func (c *cluster) mostUrgent() step {
 	concerns := []func() step{c.corruption, c.noSpace, c.defragmentation}
 	if !c.imported() {
 		concerns = []func() step{c.staleGrant, c.corruption, c.noSpace, c.membership, c.cleanUp, c.defragmentation}
@@ -91,7 +99,7 @@ func (c *cluster) nextChange() step {
 			reported = s
 		}
 	}
-	return firstOf(func() step { return reported }, c.unhealthyMember)
+	return reported
 }
 
 func (c *cluster) unlessPaused(s step) step {
@@ -170,4 +178,13 @@ func (c *cluster) recheck(p Plan, s step) time.Duration {
 		return quickly
 	}
 	return slowly
+}
+
+// running returns the operations that are under way on the cluster and on its tenant.
+func (c *cluster) running() disruption.Running {
+	r := disruption.Of(c.Tenant, c.Cluster)
+	if c.RollingOut {
+		return r.With(disruption.Rollout, "the rollout")
+	}
+	return r
 }

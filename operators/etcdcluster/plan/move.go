@@ -59,12 +59,11 @@ func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {
 	case request.Replace && !c.Workload.Joinable:
 		return c.waitForTemplate().Message
 	}
-	op := disruption.Drain
+	op := disruption.Eviction
 	if request.Grow {
-		op = disruption.DrainSingle
+		op = disruption.EvictionSingle
 	}
-	// The drain has been admitted, so a migration that came later waits for it.
-	if wait := c.running().Without(disruption.Drain, disruption.DrainSingle, disruption.Migration).Wait(op); wait != "" {
+	if wait := c.running().Wait(op); wait != "" {
 		return wait
 	}
 	var gate []disruption.Member

@@ -12,6 +12,8 @@ import (
 type Observed struct {
 	Now     time.Time
 	Cluster *v1alpha1.EtcdCluster
+	// Tenant is nil for a standalone or imported cluster.
+	Tenant *v1alpha1.TenantCluster
 	// Unresolved is set if the cluster cannot be located, or there are no credentials for it.
 	Unresolved *Problem
 	// LockAbandoned is true if the holder of status.lock is gone or has failed.
@@ -27,7 +29,7 @@ type Observed struct {
 	HadData bool
 	// MembersInUse is the number of ordinals to which the tenant's API servers connect, or 0 if that is unknown.
 	MembersInUse int32
-	// RollingOut is true while the workload's controller restarts members.
+	// RollingOut adds a rollout that neither Cluster nor Tenant shows.
 	RollingOut bool
 	// Hibernate is true if the tenant has stopped its API servers, and wants to stop the members.
 	Hibernate bool

@@ -46,15 +46,6 @@ func (c *cluster) defragmentation() step {
 	return next
 }
 
-// running is what other controllers do to the cluster. This one orders its own steps in nextChange.
-func (c *cluster) running() disruption.Running {
-	r := disruption.Of(nil, c.Cluster).Without(disruption.Membership, disruption.Defragmentation, disruption.Hibernation)
-	if c.RollingOut {
-		r[disruption.Rollout] = "the rollout"
-	}
-	return r
-}
-
 // defragmentNext defragments one of the healthy members that is due, and the leader last: a member serves nothing while
 // it is defragmented, as if it were restarted.
 func (c *cluster) defragmentNext(members []member, due func(member) bool) step {

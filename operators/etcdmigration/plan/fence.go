@@ -85,9 +85,8 @@ func (d *decision) awaitDestination() phase.Outcome {
 		if Reversed(d.Migration) {
 			return phase.Proceed()
 		}
-		// A rollout may start during a migration, and a member that restarts would prolong the pause.
-		if rollout := disruption.Of(d.Tenant, d.Source.Object, c)[disruption.Rollout]; rollout != "" {
-			return phase.Wait(OperationInProgressReason, "the cutover waits for "+rollout+" to end")
+		if other := disruption.Of(d.Tenant, d.Source.Object, c).Blocker(disruption.Cutover); other != "" {
+			return phase.Wait(OperationInProgressReason, "the cutover waits for "+other+" to end")
 		}
 		return agentpod.Block(d.Backups.Pending)
 	})

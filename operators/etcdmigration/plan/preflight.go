@@ -128,11 +128,9 @@ func readOnlyMessage(c *v1alpha1.EtcdCluster) string {
 	return "Metapilot may only read EtcdCluster " + c.Name + "; set its spec.imported.allowMaintenance to true"
 }
 
-// awaitGate is repeated once the claims are held, because the tenant's controller may not have seen them in time.
+// awaitGate is repeated after the claims are held, because the tenant's controller may not have seen them in time.
 func (d *decision) awaitGate() phase.Outcome {
-	// checkExclusive has refused other claims, so those that are left are this migration's.
-	wait := disruption.Of(d.Tenant, d.Source.Object, d.Target.Object).
-		Without(disruption.Migration, disruption.Split, disruption.Mirror, disruption.MirrorSource).Wait(disruption.Migration)
+	wait := disruption.OfOthers(string(d.Migration.UID), d.Tenant, d.Source.Object, d.Target.Object).Wait(disruption.Migration)
 	switch {
 	case d.spec.DryRun:
 	case wait != "":

@@ -40,14 +40,17 @@ func Conflict(
 		return "", nil
 	}
 	others, err := Others(ctx, direct, ec, claim.UID)
+	if lock := ec.Status.Lock; lock != nil {
+		others = others.With(disruption.Restore, lock.Kind+" "+lock.Name)
+	}
 	return others.Blocker(disruption.OfClaim(claim)), err
 }
 
-// Others returns the restore, migrations and mirrors that use a cluster, except the one with this UID.
+// Others returns the migrations and mirrors that use a cluster, except the one with this UID.
 func Others(ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster, uid string) (disruption.Running, error) {
 	live, err := Live(ctx, direct, ec)
-	claimed := &v1alpha1.EtcdCluster{Status: v1alpha1.EtcdClusterStatus{Lock: ec.Status.Lock, Operations: without(live, uid)}}
-	return disruption.Of(nil, claimed), err
+	claimed := &v1alpha1.EtcdCluster{Status: v1alpha1.EtcdClusterStatus{Operations: live}}
+	return disruption.OfOthers(uid, nil, claimed), err
 }
 
 // Live returns the cluster's claims whose objects still exist.

@@ -68,20 +68,13 @@ func (r *run) whyEtcdIsBusy(m nodeplan.Move) string {
 		return wait
 	case len(s.Members) != nodeplan.DesiredMembers(m.Etcd) || memberNamed(m.Etcd, m.Name) == nil:
 		return "waiting for EtcdCluster " + name + " to have its members"
-	case !othersVote(m.Etcd, m.Name):
+	case !disruption.OthersHealthy(m.Etcd, m.Name):
 		return "waiting for the other members of EtcdCluster " + name + " to be healthy"
 	}
 	return ""
 }
 
 func keyOf(o metav1.Object) string { return o.GetNamespace() + "/" + o.GetName() }
-
-// othersVote reports whether all members but the named one are healthy voters.
-func othersVote(ec *v1alpha1.EtcdCluster, except string) bool {
-	return !slices.ContainsFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool {
-		return m.Name != except && (!m.Healthy || m.Role == "Learner")
-	})
-}
 
 func memberNamed(ec *v1alpha1.EtcdCluster, name string) *v1alpha1.EtcdMember {
 	if i := slices.IndexFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool { return m.Name == name }); i >= 0 {

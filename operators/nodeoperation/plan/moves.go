@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
@@ -54,7 +55,7 @@ func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 	if ec == nil || r.yields(*m, ec) {
 		return true
 	}
-	complete := len(ec.Status.Members) == nodeplan.DesiredMembers(ec) && othersVote(ec, "")
+	complete := len(ec.Status.Members) == nodeplan.DesiredMembers(ec) && disruption.OthersHealthy(ec, "")
 	if m.Shrinking { // The scale-down ends when the temporary members' pods are gone too.
 		return complete && drainapi.MoveOf(ec) == nil && r.hasShrunk(*m, ec)
 	}
@@ -72,7 +73,7 @@ func (r *run) yields(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 		return true
 	}
 	pod := r.original(m)
-	return m.Strategy != v1alpha1.GrowAndMoveStrategy && pod != nil && nodeplan.IsReady(pod) && !othersVote(ec, m.Name)
+	return m.Strategy != v1alpha1.GrowAndMoveStrategy && pod != nil && nodeplan.IsReady(pod) && !disruption.OthersHealthy(ec, m.Name)
 }
 
 // hasShrunk does not trust the status alone, which may predate the withdrawal of the request.

@@ -21,11 +21,11 @@ func running(o Observed) disruption.Running {
 	r := disruption.Of(o.Tenant, clusters...)
 	for _, m := range o.Split.Migrations { // It may not have its claims yet.
 		if isActive(m) {
-			r[disruption.Split] = "EtcdMigration " + m.Name
+			r = r.With(disruption.Split, "EtcdMigration "+m.Name)
 		}
 	}
 	if !o.Tenant.Awake() {
-		r[disruption.Hibernation] = "the tenant's hibernation"
+		r = r.With(disruption.Hibernation, "the tenant's hibernation")
 	}
 	return withRotations(r, o.Rotation.Keyring)
 }
@@ -36,7 +36,7 @@ func planOperations(o Observed, c Config, p *Plan) (blocked, split tenant.Fault)
 	p.Rotation = rotation.Advance(rotationsOf(o))
 	r := withRotations(running(o), p.Rotation.Keyring)
 	if blocked = planUpgrade(o, c, r, p); p.Upgrade.status.InProgress() {
-		r[disruption.Upgrade] = "the tenant's upgrade"
+		r = r.With(disruption.Upgrade, "the tenant's upgrade")
 	}
 	return blocked, planSplits(o, r, p)
 }
@@ -45,7 +45,7 @@ func planOperations(o Observed, c Config, p *Plan) (blocked, split tenant.Fault)
 func withRotations(r disruption.Running, k *keyring.Keyring) disruption.Running {
 	for _, name := range v1alpha1.Credentials() {
 		if k.Rotation(name).Running() {
-			r[disruption.Rotation] = "the rotation of " + string(name)
+			r = r.With(disruption.Rotation, "the rotation of "+string(name))
 		}
 	}
 	return r
@@ -68,7 +68,7 @@ func withPermittedHibernation(o Observed) Observed {
 func rolloutStep(o Observed) disruption.Step {
 	r := disruption.Of(o.Tenant, ownEtcdCluster(o))
 	if shouldSleep(o) {
-		r[disruption.Hibernation] = "the tenant's hibernation"
+		r = r.With(disruption.Hibernation, "the tenant's hibernation")
 	}
 	return r.Next(disruption.Rollout, members(o))
 }

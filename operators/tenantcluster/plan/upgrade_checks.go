@@ -34,11 +34,12 @@ var inspectedChecks = []v1alpha1.UpgradeCheck{
 // runUpgradeChecks evaluates all checks for the target that checkTarget returns.
 func runUpgradeChecks(o Observed, c Config, r disruption.Running) (result upgrade.CheckResult) {
 	target, _ := checkTarget(o)
-	all := checkOperations(r)
+	result.Failed = checkOperations(r) // These cannot be skipped.
+	var all []upgrade.FailedCheck
 	if o.Upgrade.requested.Awake() {
 		podFailures, waiting := checkPodResults(o, c)
 		result.Waiting = waiting
-		all = slices.Concat(all, checkControlPlane(o), checkEtcd(o), checkTargetTemplates(target, c), podFailures,
+		all = slices.Concat(checkControlPlane(o), checkEtcd(o), checkTargetTemplates(target, c), podFailures,
 			upgrade.CheckBackupExists(o.Tenant, o.Upgrade.Backups), inspectionFindings(o))
 	}
 	var skipped []upgrade.FailedCheck
@@ -63,7 +64,7 @@ var operationChecks = map[disruption.Operation]v1alpha1.UpgradeCheck{
 // checkOperations finds other operations that must end first.
 func checkOperations(r disruption.Running) (failed []upgrade.FailedCheck) {
 	for _, op := range r.Blockers(disruption.Upgrade) {
-		failed = append(failed, upgrade.FailedCheck{Name: operationChecks[op], Message: r[op] + " must end first"})
+		failed = append(failed, upgrade.FailedCheck{Name: operationChecks[op], Message: r.Describe(op) + " must end first"})
 	}
 	return failed
 }

@@ -1,0 +1,69 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/testing/gatetest"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+func worldWithEtcdCluster() *world {
+	w := newWorld()
+	w.run()
+	w.o.Tenant.Status.Initialization.ControlPlaneInitialized = true
+	w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: w.o.Tenant})
+	return w
+}
+
+func TestUpgradeFollowsTheGateWhateverChecksAreSkipped(t *testing.T) {
+	skipped := append(slices.Collect(maps.Values(operationChecks)), v1alpha1.CheckControlPlaneHealth)
+	gatetest.Check(t, disruption.Upgrade, func(begin gatetest.Begin) bool {
+		w := newUpgradeWorld(t, "v1.35.4")
+		w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: w.o.Tenant})
+		w.spec().Version, w.spec().Upgrade = "v1.36.3", &v1alpha1.TenantUpgrade{SkipChecks: skipped}
+		for i := 0; i < 8 && !w.status().Upgrade.InProgress(); i++ {
+			begin(w.o.Tenant, w.o.EtcdCluster)
+			w.step()
+		}
+		return w.status().Upgrade.InProgress()
+	}, disruption.Upgrade)
+}
+
+func TestRolloutFollowsTheGate(t *testing.T) {
+	gatetest.Check(t, disruption.Rollout, func(begin gatetest.Begin) bool {
+		w := worldWithEtcdCluster()
+		w.o.Pods[slices.IndexFunc(w.o.Pods, func(p Pod) bool { return p.Component == Etcd })].Hash = "outdated"
+		begin(w.o.Tenant, w.o.EtcdCluster)
+		return Decide(w.o, w.c).Restart != nil
+	})
+}
+
+func TestHibernationFollowsTheGate(t *testing.T) {
+	gatetest.Check(t, disruption.Hibernation, func(begin gatetest.Begin) bool {
+		w := worldWithEtcdCluster()
+		w.o.Tenant.Spec.Hibernate = true
+		begin(w.o.Tenant, w.o.EtcdCluster)
+		return len(Decide(w.o, w.c).Hibernation.Scale) > 0
+	})
+}
+
+func TestRotationFollowsTheGate(t *testing.T) {
+	gatetest.Check(t, disruption.Rotation, func(begin gatetest.Begin) bool {
+		w := worldWithEtcdCluster()
+		w.o.Rotation.Keyring = keyring.New("id")
+		begin(w.o.Tenant, w.o.EtcdCluster)
+		return rotationsOf(effective(w.o, w.c)).Wait == ""
+	})
+}
+
+func TestSplitFollowsTheGate(t *testing.T) {
+	gatetest.Check(t, disruption.Split, func(begin gatetest.Begin) bool {
+		w := splitting("", false)
+		begin(w.o.Tenant, w.o.EtcdCluster)
+		return Decide(w.o, w.c).Split.Create != nil
+	})
+}
