@@ -50,6 +50,12 @@ var (
 
 func init() { metrics.Registry.MustRegister(operations) }
 
+// shouldHaveQuorum is false for a cluster that Metapilot has yet to start. Stalled reports a start that fails.
+func shouldHaveQuorum(ec *v1alpha1.EtcdCluster) bool {
+	available := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.AvailableCondition)
+	return ec.Spec.Imported != nil || ec.Status.Identity != nil || available != nil && available.Reason == plan.NoQuorumReason
+}
+
 func measure(ec *v1alpha1.EtcdCluster, p plan.Plan) {
 	all, series := ec.Status.Conditions, exported.For(ec)
 	defer series.Publish()
@@ -60,7 +66,9 @@ func measure(ec *v1alpha1.EtcdCluster, p plan.Plan) {
 	if !ptr.Deref(ec.Spec.Monitoring, true) || ec.Status.Hibernated { // Stopped members must raise no alert.
 		return
 	}
-	series.AddBool(clusterHasQuorum, apimeta.IsStatusConditionTrue(all, v1alpha1.AvailableCondition))
+	if shouldHaveQuorum(ec) {
+		series.AddBool(clusterHasQuorum, apimeta.IsStatusConditionTrue(all, v1alpha1.AvailableCondition))
+	}
 	series.Add(membersDesired, float64(p.DesiredMembers))
 	series.Add(membersHealthy, float64(p.HealthyMembers))
 	spread := apimeta.FindStatusCondition(all, v1alpha1.QuorumSpreadCondition)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -192,6 +193,8 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 	m.Pod = agentpod.StateOf(s.pods[i], s.Now)
 	if claim := s.claims[i]; claim != nil && claim.DeletionTimestamp == nil {
 		m.HasClaim, m.RestoredBy = true, claim.Annotations[plan.UIDAnnotation]
+	} else if claim != nil {
+		m.ClaimStuck = s.Now.Sub(claim.DeletionTimestamp.Time) > 2*time.Minute
 	}
 	if m.Pod.Node == "" {
 		return nil

@@ -108,6 +108,8 @@ const (
 	WaitingForRestoreReason  = "WaitingForRestore"
 	RestoringReason          = "Restoring"
 	RestoreAbandonedReason   = "RestoreAbandoned"
+	StartingReason           = "Starting"
+	VolumeStuckReason        = "VolumeStuck"
 	NoQuorumReason           = "NoQuorum"
 	UnreachableReason        = "Unreachable"
 	MemberUnhealthyReason    = "MemberUnhealthy"

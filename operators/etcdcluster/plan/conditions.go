@@ -72,11 +72,15 @@ func (c *cluster) isNew() bool {
 	return ready == nil || slices.Contains([]string{PendingReason, BootstrappingReason, ProgressingReason}, ready.Reason)
 }
 
+// available has the reason NoQuorum only for members that should serve, and that could be probed.
 func (c *cluster) available() metav1.Condition {
-	if c.source == nil {
-		return isNot(v1alpha1.AvailableCondition, NoQuorumReason, "no member served a linearizable read")
+	if c.source != nil {
+		return is(v1alpha1.AvailableCondition, ServingReason, "etcd serves linearizable reads")
 	}
-	return is(v1alpha1.AvailableCondition, ServingReason, "etcd serves linearizable reads")
+	if s := firstOf(c.unresolved, c.notStarted, c.waking); s.isSet() {
+		return isNot(v1alpha1.AvailableCondition, s.Reason, s.Message)
+	}
+	return isNot(v1alpha1.AvailableCondition, NoQuorumReason, "no member served a linearizable read")
 }
 
 func (c *cluster) membersHealthy() metav1.Condition {

@@ -80,7 +80,7 @@ func (c *cluster) nextChange() step {
 func (c *cluster) mostUrgent() step {
 	concerns := []func() step{c.corruption, c.noSpace, c.defragmentation}
 	if !c.imported() {
-		concerns = []func() step{c.staleGrant, c.corruption, c.noSpace, c.membership, c.cleanUp, c.defragmentation}
+		concerns = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
 	}
 	// A concern that can only wait must not hold up a later one, which may be what it waits for.
 	var reported step

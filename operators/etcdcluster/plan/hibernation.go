@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -56,4 +57,17 @@ func (c *cluster) lostWhileStopped() step {
 		return step{}
 	}
 	return firstOf(c.beyondRepair, c.stillBeyondRepair)
+}
+
+// waking reports members that have not served since their hibernation ended, for as long as a start may take.
+func (c *cluster) waking() step {
+	const startTimeout = 5 * time.Minute
+	status := c.Cluster.Status
+	available := apimeta.FindStatusCondition(status.Conditions, v1alpha1.AvailableCondition)
+	starting := available != nil && available.Reason == StartingReason &&
+		status.WakeTime != nil && !c.hasElapsed(status.WakeTime.Time, startTimeout)
+	if starting || status.Hibernated && !c.Hibernate {
+		return progress(StartingReason, "the members are starting after the tenant's hibernation")
+	}
+	return step{}
 }

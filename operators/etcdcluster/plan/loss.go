@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,8 @@ const (
 	defaultReplaceAfter = 10 * time.Minute
 	// formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
 	formationGrace = time.Minute
+	// diagnosisGrace is the time that a member gets to restart, and to exit if it has no data.
+	diagnosisGrace = 45 * time.Second
 )
 
 // checkIdentity records the identity, or reports that the cluster serves other data than it had.
@@ -111,7 +114,8 @@ func (c *cluster) withoutQuorum() step {
 	if c.source != nil {
 		return step{}
 	}
-	return firstOf(c.notStarted, c.beyondRepair, c.noMajority, c.stillBeyondRepair, c.unavailable)
+	return firstOf(c.notStarted, c.beyondRepair, c.noMajority, c.stillBeyondRepair, c.unresolved, c.stuckClaim, c.waking,
+		c.unavailable)
 }
 
 func (c *cluster) notStarted() step {
@@ -145,6 +149,9 @@ func (c *cluster) beyondRepair() step {
 	}
 	lost, causes = c.withCause(voters, c.neverReturns)
 	if len(voters)-len(lost) < c.quorum() {
+		if slices.ContainsFunc(voters, c.mayYetBeLost) {
+			return step{}
+		}
 		return c.quorumLost(lost, causes)
 	}
 	full := c.filter(func(m member) bool { return m.Pod.crashedWith(DiskFull) })
@@ -152,6 +159,15 @@ func (c *cluster) beyondRepair() step {
 		return c.diskFull(full)
 	}
 	return step{}
+}
+
+// mayYetBeLost is true for a member that has not shown whether it has its data. Pods that lose their volumes together
+// restart one after the other, and the last must not be recommended as a survivor.
+func (c *cluster) mayYetBeLost(m member) bool {
+	if c.neverReturns(m) != "" || m.probe != nil && !isDoomed(m) {
+		return false
+	}
+	return !c.hasElapsed(m.unhealthySince, diagnosisGrace) || m.Pod.running() && !c.hasElapsed(m.Pod.RunningSince, diagnosisGrace)
 }
 
 func (c *cluster) hasLostAllClaims() bool {
@@ -203,10 +219,9 @@ func (c *cluster) stillBeyondRepair() step {
 	return stall(stalled.Reason, stalled.Message)
 }
 
+func (c *cluster) unresolved() step { return step{Problem: *cmp.Or(c.Unresolved, &Problem{})} }
+
 func (c *cluster) unavailable() step {
-	if c.Unresolved != nil {
-		return step{Problem: *c.Unresolved}
-	}
 	if len(c.members) > 0 && !c.imported() {
 		return progress(NoQuorumReason, "etcd has no quorum: "+c.unhealthySummary())
 	}

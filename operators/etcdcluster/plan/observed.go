@@ -117,6 +117,8 @@ type Claim struct {
 	// Lost is true if the claim's PersistentVolume no longer exists.
 	Lost                          bool
 	RequestedBytes, CapacityBytes int64
+	// Since is when the claim was deleted, or else when it was created.
+	Since time.Time
 }
 
 // Probe is the response of one endpoint.

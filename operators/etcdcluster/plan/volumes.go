@@ -14,6 +14,8 @@ const (
 	// walBytes is the usual size of the WAL: five segments and a preallocated one.
 	walBytes       = 6 * 64 * mebibyte
 	expansionRetry = 5 * time.Minute
+	// claimTimeout is how long a claim may take to be bound, or to go away.
+	claimTimeout = 5 * time.Minute
 )
 
 // hasSpaceToDefragment reports whether the volume can hold the copy that etcd writes. It is true if that is unknown.
@@ -48,6 +50,28 @@ func (c *cluster) fullVolumes() step {
 func (c *cluster) diskFull(members []member) step {
 	return stall(v1alpha1.NoSpaceReason, fmt.Sprintf("%s cannot run, because no space is left on the volume; raise %s, or free "+
 		"space on the volume", strings.Join(names(members), " and "), c.specField("storage.size")))
+}
+
+// stuckClaim reports a claim that keeps a member from starting. A join that starts over brings a new claim, which gets
+// no new timeout.
+func (c *cluster) stuckClaim() step {
+	for i, slot := range c.Workload.Slots[:min(int(c.Desired), len(c.Workload.Slots))] {
+		claim, name := slot.Claim, c.Names.ClaimName(int32(i))
+		if claim == nil || slot.Pod.running() || claim.Since.IsZero() ||
+			!c.hasElapsed(claim.Since, claimTimeout) && !c.wasStalledWith(VolumeStuckReason) {
+			continue
+		}
+		inspect := fmt.Sprintf("run kubectl -n %s describe pvc %s", c.Names.Namespace, name)
+		switch {
+		case claim.Terminating:
+			return stall(VolumeStuckReason, fmt.Sprintf("PersistentVolumeClaim %s was deleted but is still there, so its member "+
+				"gets no new volume; %s to find the pod or finalizer that holds it", name, inspect))
+		case !claim.Bound && slot.Pod != nil:
+			return stall(VolumeStuckReason, fmt.Sprintf("PersistentVolumeClaim %s gets no volume, so its member cannot start "+
+				"(%s); %s, and check its StorageClass and the nodes' capacity", name, slot.Pod.State, inspect))
+		}
+	}
+	return step{}
 }
 
 // smallClaims are the claims that request less than is desired. Only a bound claim can be expanded.

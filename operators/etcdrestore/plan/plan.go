@@ -48,6 +48,7 @@ const (
 	PodStuckReason             = "PodStuck"
 	RestoredReason             = "Restored"
 	SourceChangedReason        = "SourceChanged"
+	VolumeStuckReason          = "VolumeStuck"
 	WorkloadMissingReason      = "WorkloadMissing"
 )
 
@@ -108,6 +109,8 @@ type Member struct {
 	NodeDown bool           `json:"nodeDown"`
 	// HasClaim is false if the PersistentVolumeClaim is missing or being deleted.
 	HasClaim bool `json:"hasClaim"`
+	// ClaimStuck is true if the claim was deleted minutes ago, and is still there.
+	ClaimStuck bool `json:"claimStuck"`
 	// RestoredBy is the UIDAnnotation of the claim.
 	RestoredBy string `json:"restoredBy"`
 

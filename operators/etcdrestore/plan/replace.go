@@ -160,6 +160,9 @@ func (d *decision) createSeed() phase.Outcome {
 	case d.spec.Survivor != nil:
 		return d.fail(NoSurvivorReason, "the volume of %s was deleted; choose another member, or restore from a backup",
 			d.status.Member)
+	case d.Members[d.ordinal()].ClaimStuck:
+		return phase.Stall(VolumeStuckReason, fmt.Sprintf("PersistentVolumeClaim %s was deleted but is still there; run kubectl "+
+			"-n %s describe pvc %[1]s to find the pod or finalizer that holds it", d.Names.ClaimName(d.ordinal()), d.Names.Namespace))
 	}
 	d.doFor(CreateClaim, d.ordinal())
 	return d.wait("creating a volume for %s", d.status.Member)

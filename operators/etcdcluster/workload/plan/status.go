@@ -77,7 +77,7 @@ func failedStart(o Observed) problem {
 	}
 	for _, pod := range o.Pods {
 		age := o.Now.Sub(pod.Since)
-		if !pod.Ready && !pod.Empty && (pod.Failing && age >= failureGrace || !pod.Running && age >= startTimeout) {
+		if !pod.Ready && !pod.Empty && (pod.Failing && age >= failureGrace || age >= startTimeout && (!pod.Running || age >= 2*startTimeout)) {
 			return problem{StartFailedReason, fmt.Sprintf(
 				"pod %s does not start: %s; check spec.managed and the pod's events", pod.Name, pod.Problem)}
 		}

@@ -26,6 +26,9 @@ cases:
 - name: a lost volume is created
   given: {members: [{hasClaim: false}]}
   want: Seeding Reconciling/Seeding [CreateClaim]
+- name: a deleted claim that does not go away
+  given: {members: [{hasClaim: false, claimStuck: true}]}
+  want: Seeding Stalled/VolumeStuck []
 - name: a volume that is bound to a lost node
   given: {seed: {exists: true, problem: {reason: Unschedulable}}}
   want: Seeding Stalled/Unschedulable []

@@ -1,0 +1,73 @@
+package plan_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+)
+
+func TestClusterThatHasNotStartedHasNotLostItsQuorum(t *testing.T) {
+	for reason, given := range map[string]func(*plan.Observed){
+		plan.NameConflictReason:      func(o *plan.Observed) { o.Unresolved = &plan.Problem{Reason: plan.NameConflictReason} },
+		plan.BootstrappingReason:     func(o *plan.Observed) { o.Workload.Bootstrapping = true },
+		plan.PendingReason:           func(o *plan.Observed) { o.Workload.Exists = false },
+		plan.WaitingForRestoreReason: func(o *plan.Observed) { o.AwaitsRestore = true },
+		plan.NoQuorumReason:          func(o *plan.Observed) { o.IdentityCopy = &v1alpha1.EtcdIdentity{} },
+	} {
+		o := newWorld(3).observe()
+		given(&o)
+		if got := apimeta.FindStatusCondition(plan.Decide(o).Conditions, v1alpha1.AvailableCondition); got.Reason != reason {
+			t.Errorf("got %+v, want the reason %s", got, reason)
+		}
+	}
+}
+
+func TestSlowWakeBecomesNoQuorumAfterFiveMinutes(t *testing.T) {
+	w := newWorld(1)
+	w.run(5 * time.Second)
+	w.hibernate = true
+	w.run(time.Minute)
+	w.hibernate, w.slots[0].partitioned = false, true
+	for _, want := range []string{"Available=False Starting", "Available=False NoQuorum"} {
+		w.run(4 * time.Minute)
+		if got := w.describe(v1alpha1.AvailableCondition); !strings.Contains(got, want) {
+			t.Errorf("got %swant %s", got, want)
+		}
+	}
+}
+
+func TestVolumesThatAreLostOneAfterTheOtherAreNeverQuorumLost(t *testing.T) {
+	w := newWorld(3)
+	w.run(5 * time.Second)
+	w.change(t, strings.Fields("delete-claim 0 1 2"))
+	w.change(t, strings.Fields("kill-pod 0 1"))
+	got := w.run(30 * time.Second)
+	killPod(&w.slots[2])
+	got += w.run(5 * time.Minute)
+	w.slots[2].pod.RunningSince, w.slots[2].partitioned = w.now, true // The kubelet tries the container again.
+	w.reconcile(0)
+	if strings.Contains(got, v1alpha1.QuorumLostReason) || w.stalledReason() != v1alpha1.DataLostReason {
+		t.Errorf("got %s%s", got, w.describe(""))
+	}
+}
+
+func TestStuckClaimStallsTheCluster(t *testing.T) {
+	for message, claim := range map[string]plan.Claim{"gets no volume": {}, "is still there": {Bound: true, Terminating: true}} {
+		for age, want := range map[time.Duration]bool{time.Minute: false, 6 * time.Minute: true} {
+			w := newWorld(3)
+			w.run(5 * time.Second)
+			claim.Since = w.now.Add(-age)
+			w.slots[2].claim, w.slots[2].pod.RunningSince = &claim, time.Time{}
+			p, _ := w.reconcile(0)
+			stalled := w.stalledReason() == plan.VolumeStuckReason && strings.Contains(w.describe(""), message)
+			if stalled != want || len(p.Actions) == 0 {
+				t.Errorf("after %s: got %sand the repair %v", age, w.describe(""), p.Actions)
+			}
+		}
+	}
+}
