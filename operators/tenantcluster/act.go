@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -120,23 +120,16 @@ func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v 
 	if p.Restart == nil {
 		return nil
 	}
-	if admitted, err := r.replacementAdmitted(ctx, tc, p.Restart.Pod); !admitted {
+	if admitted, err := sizer.ReplacementAdmitted(ctx, r.Client, tc, p.Restart.Pod, r.Clock.Now()); !admitted {
 		return err
 	}
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod, UID: types.UID(p.Restart.UID)}}
 	restart := member.Restart{Pod: pod}
 	access, err := r.etcdAccess(v)
 	if p.Restart.MoveLeader {
-		if restart.Leader = endpointOf(pod); err != nil {
+		if restart.Leader = member.EndpointOf(pod); err != nil {
 			return err
 		}
 	}
 	return access.Restart(ctx, r.Client, r.Direct, restart)
-}
-
-// endpointOf returns the client URL of a member's pod.
-func endpointOf(pod *corev1.Pod) string {
-	names := etcdnames.ForTenantPod(pod.Namespace, pod.Name)
-	ordinal, _ := names.Ordinal(pod.Name)
-	return names.ClientURL(ordinal)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -27,6 +28,9 @@ const Owner = "master-operator"
 
 // Finalizer keeps a TenantCluster until nothing of its tenant is left.
 const Finalizer = "metapilot.io/tenantcluster"
+
+// Sizer is the controller that applies spec.sizing to a tenant's pods.
+type Sizer = sizer.Sizer
 
 // Reconciler keeps tenants running.
 type Reconciler struct {
@@ -43,7 +47,7 @@ type Reconciler struct {
 	admitted    sync.Map // key of a TenantCluster -> letIn
 	inspections sync.Map // key of a TenantCluster -> *inspection
 	writes      apply.History
-	agentIndex  agentIndex
+	agentIndex  sizer.AgentIndex
 
 	routeWatches      routeWatches
 	namespacesIndexed bool

@@ -14,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -58,7 +59,7 @@ func (r *Reconciler) findDedicatedEtcd(
 	ctx context.Context, obs *plan.Observed, resource v1alpha1.DedicatedResource,
 ) (seen plan.ObservedEtcd, err error) {
 	names := etcdnames.ForTenantComponent(plan.Namespace(obs.Tenant), resource.Component())
-	if seen.Cluster, err = etcdClusterFor(ctx, r.Client, obs.Tenant, resource); err != nil {
+	if seen.Cluster, err = related.EtcdCluster(ctx, r.Client, obs.Tenant, resource); err != nil {
 		return seen, err
 	}
 	var set appsv1.StatefulSet

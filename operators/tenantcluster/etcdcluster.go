@@ -5,93 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math/bits"
 	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
-
-// etcdClusterChanged ignores sizes and small steps of the revision. Each probe writes a canary, which changes them again.
-var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	before, after := e.ObjectOld.(*v1alpha1.EtcdCluster), e.ObjectNew.(*v1alpha1.EtcdCluster)
-	return before.Generation != after.Generation || !maps.Equal(before.Annotations, after.Annotations) ||
-		drainapi.Requests(before) != drainapi.Requests(after) || !equality.Semantic.DeepEqual(relevantStatus(before), relevantStatus(after))
-}}
-
-// revisionStep is how far an etcd advances before the tenant's copy of its revision follows.
-const revisionStep = 10000
-
-func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
-	s := ec.Status
-	relevant := v1alpha1.EtcdClusterStatus{
-		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
-		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves,
-	}
-	if s.Identity != nil { // The copy of a young etcd's revision follows each doubling.
-		steps := s.Identity.Revision/revisionStep + int64(bits.Len64(uint64(min(s.Identity.Revision, revisionStep))))
-		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
-	}
-	if g := s.Gateway; g != nil {
-		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{Phase: g.Phase, Message: g.Message, MembersInUse: g.MembersInUse, CADigest: g.CADigest}
-	}
-	for _, m := range s.Members {
-		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy})
-	}
-	for _, c := range s.Conditions {
-		relevant.Conditions = append(relevant.Conditions, metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason})
-	}
-	return relevant
-}
-
-// tenantOfEtcdCluster also maps a migration's target, and a cluster that only takes a name which a tenant needs.
-func tenantOfEtcdCluster(_ context.Context, o client.Object) (requests []reconcile.Request) {
-	if ec, isCluster := o.(*v1alpha1.EtcdCluster); isCluster && ec.Status.Serves != "" {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: ec.Namespace, Name: ec.Status.Serves}})
-	}
-	for _, resource := range allEtcdResources() {
-		if name, found := strings.CutSuffix(o.GetName(), resource.ClusterName("")); found {
-			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
-		}
-	}
-	return requests
-}
-
-// allEtcdResources stands for every etcd that a tenant can have. The main one has no resource.
-func allEtcdResources() []v1alpha1.DedicatedResource {
-	return append(v1alpha1.DedicatedResources(), "")
-}
-
-// etcdClusterOf reads the EtcdCluster with the tenant's name; nil if there is none.
-func etcdClusterOf(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) (*v1alpha1.EtcdCluster, error) {
-	return etcdClusterFor(ctx, reader, tc, "")
-}
-
-// etcdClusterFor reads the EtcdCluster with the name of one of the tenant's etcds; nil if there is none.
-func etcdClusterFor(
-	ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource,
-) (*v1alpha1.EtcdCluster, error) {
-	cluster := &v1alpha1.EtcdCluster{}
-	if err := reader.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: resource.ClusterName(tc.Name)}, cluster); err != nil {
-		return nil, client.IgnoreNotFound(err)
-	}
-	return cluster, nil
-}
 
 // createEtcdCluster never updates: the rest of the spec is the user's.
 func (r *Reconciler) createEtcdCluster(ctx context.Context, cluster *v1alpha1.EtcdCluster) error {
@@ -106,8 +35,8 @@ func (r *Reconciler) createEtcdCluster(ctx context.Context, cluster *v1alpha1.Et
 
 // removeEtcdClusters deletes the tenant's EtcdClusters, and names one that is still there.
 func (r *Reconciler) removeEtcdClusters(ctx context.Context, tc *v1alpha1.TenantCluster) (left string, problem error) {
-	for _, resource := range allEtcdResources() {
-		cluster, err := etcdClusterFor(ctx, r.Direct, tc, resource)
+	for _, resource := range related.EtcdResources() {
+		cluster, err := related.EtcdCluster(ctx, r.Direct, tc, resource)
 		if cluster != nil && cluster.TenantName() == tc.Name {
 			if len(cluster.Finalizers) > 0 {
 				left = "EtcdCluster " + cluster.Name

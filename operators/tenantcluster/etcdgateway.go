@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -28,7 +29,7 @@ func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed
 		return err
 	}
 	obs.EtcdGateway.Gateways = map[string]plan.ObservedEtcdGateway{}
-	for _, resource := range allEtcdResources() {
+	for _, resource := range related.EtcdResources() {
 		names := etcdnames.ForTenantComponent(plan.Namespace(obs.Tenant), resource.Component())
 		var gateway appsv1.Deployment
 		if err := r.get(ctx, obs, plan.EtcdGatewayName(names), &gateway); err != nil {

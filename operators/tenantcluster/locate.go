@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -62,7 +63,7 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 	if e.Namespaces, err = r.labeledNamespaces(ctx, reader, tc); err != nil {
 		return e, err
 	}
-	if obs.EtcdCluster, err = etcdClusterOf(ctx, reader, tc); err != nil {
+	if obs.EtcdCluster, err = related.EtcdCluster(ctx, reader, tc, ""); err != nil {
 		return e, err
 	}
 	if c := obs.EtcdCluster; c != nil && c.TenantName() == tc.Name && c.Status.Identity != nil {

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -58,7 +58,7 @@ func (r *Reconciler) observeSizing(ctx context.Context, obs *plan.Observed) erro
 		return err
 	}
 	obs.Sized = sizing.Name != ""
-	obs.Sizing, err = sizingState(ctx, r.Client, r.agentIndex, obs.Tenant)
+	obs.Sizing, err = sizer.State(ctx, r.Client, r.agentIndex, obs.Tenant)
 	if r.Config.SizeInTemplate { // A resize is a rollout, which has its own condition.
 		obs.Sizing.Resizing = nil
 	}
@@ -123,7 +123,7 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 		if component := list.Items[i].Labels[v1alpha1.ComponentLabel]; component != "" {
 			pod := podOf(&list.Items[i], component)
 			if !r.Config.SizeInTemplate {
-				pod.Unsized = unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
+				pod.Unsized = sizer.Unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
 			if component == plan.Etcd {
 				member := etcdset.ReadPod(&list.Items[i])
@@ -133,18 +133,4 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 		}
 	}
 	return nil
-}
-
-// unsized is why a pod has not got its size; empty if it has.
-func unsized(p *corev1.Pod, container string, size corev1.ResourceRequirements) string {
-	switch step, why := podresize.Next(p, container, size); step {
-	case podresize.Done, podresize.Settle:
-		return ""
-	case podresize.InPlace:
-		return "resizing in place"
-	case podresize.Recreate:
-		return "will be recreated because " + why
-	default:
-		return why
-	}
 }

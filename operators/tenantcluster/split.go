@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -32,7 +33,7 @@ func watchSplits(b *builder.Builder) *builder.Builder {
 	routingChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		return !equality.Semantic.DeepEqual(routingOf(e.ObjectOld), routingOf(e.ObjectNew))
 	}}
-	tenants := handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster)
+	tenants := handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster)
 	return b.Watches(&v1alpha1.EtcdMigration{}, tenants, builder.WithPredicates(phaseChanged)).
 		Watches(&v1alpha1.EtcdCluster{}, tenants, builder.WithPredicates(routingChanged))
 }
@@ -109,7 +110,7 @@ func (r *Reconciler) removeDedicatedEtcd(ctx context.Context, tc *v1alpha1.Tenan
 	for i := range int32(etcdnames.MaxMembers) {
 		objects = append(objects, &corev1.PersistentVolumeClaim{ObjectMeta: named(names.ClaimName(i))})
 	}
-	cluster, err := etcdClusterFor(ctx, r.Direct, tc, resource)
+	cluster, err := related.EtcdCluster(ctx, r.Direct, tc, resource)
 	if cluster != nil && cluster.TenantName() == tc.Name {
 		objects = append(objects, cluster)
 	}

@@ -28,11 +28,13 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 )
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
-	if r.agentIndex, err = newAgentIndex(m, "tenantcluster"); err != nil {
+	if r.agentIndex, err = sizer.NewAgentIndex(m, "tenantcluster"); err != nil {
 		return err
 	}
 	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m)); err != nil {
@@ -41,13 +43,13 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	r.routeWatches.cache = m.GetCache()
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(tenantChanged)).
-		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster),
-			builder.WithPredicates(etcdClusterChanged)).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster),
+			builder.WithPredicates(related.EtcdClusterChanged)).
 		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
-		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
+		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(related.Tenant)).
 		WatchesRawSource(source.Func(r.routeWatches.start))
 	for _, object := range Watched() {
-		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
+		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(related.Tenant))
 	}
 	return prober.Complete(watchSplits(b), r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
@@ -83,15 +85,6 @@ func Cached() map[client.Object]cache.ByObject {
 	return narrowed
 }
 
-// tenantOf finds the TenantCluster of an object by its labels.
-func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
-	key := client.ObjectKey{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
-	if key.Namespace == "" || key.Name == "" {
-		return nil
-	}
-	return []reconcile.Request{{NamespacedName: key}}
-}
-
 type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // routeWatches watches the metadata of a kind of route once a tenant has used it, because the CRDs are optional.
@@ -118,5 +111,5 @@ func (w *routeWatches) ensure(ctx context.Context, kind schema.GroupVersionKind)
 		w.started.Delete(kind)
 		return err
 	}
-	return (&source.Informer{Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(tenantOf)}).Start(ctx, w.queue)
+	return (&source.Informer{Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(related.Tenant)}).Start(ctx, w.queue)
 }

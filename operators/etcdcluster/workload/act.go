@@ -73,8 +73,8 @@ func (r *Reconciler) startPreflight(ctx context.Context, s *snapshot, pod *corev
 
 func (r *Reconciler) restart(ctx context.Context, s *snapshot, step disruption.Step) error {
 	restart := member.Restart{Pod: s.pods[step.Restart]}
-	if ordinal, _ := plan.Names(s.Cluster).Ordinal(step.Restart); step.MoveLeader {
-		restart.Leader = plan.Names(s.Cluster).ClientURL(ordinal)
+	if step.MoveLeader {
+		restart.Leader = member.EndpointOf(restart.Pod)
 	}
 	if err := s.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -45,6 +46,13 @@ func (a Access) Restart(ctx context.Context, c client.Client, direct client.Read
 	}
 	log.Info("Restarting etcd member")
 	return client.IgnoreNotFound(c.Delete(ctx, r.Pod, client.Preconditions{UID: &r.Pod.UID}))
+}
+
+// EndpointOf returns the client URL of a member's pod.
+func EndpointOf(pod *corev1.Pod) string {
+	names := etcdnames.Cluster{Namespace: pod.Namespace, Name: pod.Name[:max(0, strings.LastIndex(pod.Name, "-"))]}
+	ordinal, _ := names.Ordinal(pod.Name)
+	return names.ClientURL(ordinal)
 }
 
 // handOver does nothing for a follower or a single member.

@@ -1,4 +1,4 @@
-package tenantcluster
+package sizer
 
 import (
 	"cmp"
@@ -66,7 +66,7 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 			access, err = member.AccessTo(ctx, s.Client, target, nil)
 		}
 		if err == nil {
-			restart.Leader = endpointOf(pod)
+			restart.Leader = member.EndpointOf(pod)
 		}
 	}
 	return access.Restart(ctx, s.Client, cmp.Or[client.Reader](s.direct, s.Client), restart)

@@ -1,4 +1,4 @@
-package tenantcluster
+package sizer
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -76,7 +77,7 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 		if set, isEtcd := c.owner.(*appsv1.StatefulSet); isEtcd {
 			c.replicas = int(*set.Spec.Replicas) // It follows the membership, not the spec.
 			resource, _ := v1alpha1.EtcdComponent(name)
-			if c.etcdCluster, err = etcdClusterFor(ctx, s.Client, tc, resource); err != nil {
+			if c.etcdCluster, err = related.EtcdCluster(ctx, s.Client, tc, resource); err != nil {
 				return nil, err
 			}
 		}
@@ -170,11 +171,11 @@ func (s *Sizer) store(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev
 	if !maps.Equal(annotations, ns.Annotations) {
 		patch := client.MergeFromWithOptions(ns.DeepCopy(), client.MergeFromWithOptimisticLock{})
 		ns.Annotations = annotations
-		if err := s.Client.Patch(ctx, ns, patch, client.FieldOwner(Owner+"/sizer")); err != nil {
+		if err := s.Client.Patch(ctx, ns, patch, client.FieldOwner(fieldManager+"/sizer")); err != nil {
 			return fmt.Errorf("storing sizes in namespace %s: %w", ns.Name, err)
 		}
 	}
-	_, err = apply.Applier{Client: s.Client, Owner: Owner}.Apply(ctx, sizes.ConfigMap(tc))
+	_, err = apply.Applier{Client: s.Client, Owner: fieldManager}.Apply(ctx, sizes.ConfigMap(tc))
 	return err
 }
 

@@ -1,4 +1,4 @@
-package tenantcluster
+package sizer
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package tenantcluster
+package sizer
 
 import (
 	"strings"
@@ -71,7 +71,7 @@ func (f *sizerFixture) applyIn(namespace, manifests string) {
 
 // renderChart renders the chart against the API server, as helm upgrade does, and returns its files.
 func renderChart(config *rest.Config, kubernetes, sizingPolicy string) (map[string]string, error) {
-	chart, err := loader.LoadDir("../../charts/metapilot")
+	chart, err := loader.LoadDir("../../../../charts/metapilot")
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (f *sizerFixture) reconcileUntil(what string, done func() bool) {
 
 func (f *sizerFixture) state() plan.SizingState {
 	f.Helper()
-	state, err := sizingState(f.Context(), f.c, "", f.tc)
+	state, err := State(f.Context(), f.c, "", f.tc)
 	f.must(err)
 	return state
 }

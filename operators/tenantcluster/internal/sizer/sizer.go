@@ -1,4 +1,5 @@
-package tenantcluster
+// Package sizer is the controller that gives a tenant's pods their decided sizes.
+package sizer
 
 import (
 	"context"
@@ -28,11 +29,14 @@ import (
 	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// Sizer brings decided sizes to pods: to those that will be made, and to those that are there. It has a queue of its own, for a tenant that needs
-// memory is the one whose API is slow to answer, and the reconciler asks that API.
+const fieldManager = "master-operator"
+
+// Sizer applies spec.sizing to running and future pods. It has its own queue, because the tenant controller probes each
+// tenant's API, which is slowest when the tenant needs memory.
 type Sizer struct {
 	Client  client.Client // reads come from the cache
 	Clock   clock.PassiveClock
@@ -43,7 +47,7 @@ type Sizer struct {
 	Agents *etcdcache.Cache
 
 	watchesBoosts bool
-	agentIndex    agentIndex
+	agentIndex    AgentIndex
 	direct        client.Reader // for claims, which are not cached; Client is used if it is nil
 	resized       sync.Map      // UID of a pod -> its generation since it was resized last
 }
@@ -54,7 +58,7 @@ const maxSizerBackoff = 10 * time.Second
 // SetupWithManager registers the controller.
 func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 	s.direct = m.GetAPIReader()
-	if s.agentIndex, err = newAgentIndex(m, "tenantcluster-size"); err != nil {
+	if s.agentIndex, err = NewAgentIndex(m, "tenantcluster-size"); err != nil {
 		return err
 	}
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
@@ -62,16 +66,16 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
 		For(&v1alpha1.TenantCluster{}, specChanged).WatchesRawSource(gate).
 		Watches(&v1alpha1.TenantCluster{}, handler.Funcs{UpdateFunc: enqueueNewSize}).
-		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster), builder.WithPredicates(etcdClusterChanged)).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster), builder.WithPredicates(related.EtcdClusterChanged)).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: s.Workers,
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](20*time.Millisecond, maxSizerBackoff),
 		})
 	for _, object := range []client.Object{&corev1.Namespace{}, &corev1.ConfigMap{}, &corev1.Pod{}} {
-		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
+		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(related.Tenant))
 	}
 	for _, object := range []client.Object{&appsv1.Deployment{}, &appsv1.StatefulSet{}} {
-		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf), specChanged)
+		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(related.Tenant), specChanged)
 	}
 	if s.Agents != nil {
 		b = b.WatchesRawSource(s.Agents.Source(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(tenantOfAgent)))
@@ -83,7 +87,7 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 }
 
 // enqueueNewSize puts a tenant with a new size ahead of those that are being created, upgraded or repaired.
-func enqueueNewSize(_ context.Context, e event.UpdateEvent, queue requestQueue) {
+func enqueueNewSize(_ context.Context, e event.UpdateEvent, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 	before, after := e.ObjectOld.(*v1alpha1.TenantCluster), e.ObjectNew.(*v1alpha1.TenantCluster)
 	ordered, hasPriorities := queue.(priorityqueue.PriorityQueue[reconcile.Request])
 	if hasPriorities && before.Generation != after.Generation && !equality.Semantic.DeepEqual(before.Spec.Sizing, after.Spec.Sizing) {
@@ -98,8 +102,8 @@ func tenantOfAgent(_ context.Context, pod client.Object) (requests []reconcile.R
 	return requests
 }
 
-// Reconcile gives the sizes of one tenant to the pods that can have them in place, then stores them for pods to come, and then has pods made anew.
-// What is killed is being started meanwhile: the sooner a resize comes, the sooner the kubelet has it done.
+// Reconcile resizes pods in place, stores the sizes for new pods, and then replaces those that cannot be resized. The
+// resize comes first, because the kubelet may be restarting an OOM-killed container meanwhile.
 func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := s.Client.Get(ctx, request.NamespacedName, tc); err != nil {

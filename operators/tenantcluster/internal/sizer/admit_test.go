@@ -1,4 +1,4 @@
-package tenantcluster
+package sizer
 
 import (
 	"os"
@@ -24,7 +24,7 @@ import (
 
 // TestSizerWithAdmission runs the Sizer against the chart's policy and real ResourceQuota and LimitRange admission.
 func TestSizerWithAdmission(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}, ControllerManager: true})
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../../../charts/metapilot-crds/templates"}, ControllerManager: true})
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {

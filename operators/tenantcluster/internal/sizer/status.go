@@ -1,8 +1,9 @@
-package tenantcluster
+package sizer
 
 import (
 	"context"
 	"fmt"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,8 +14,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// sizingState reads what the Sizer has recorded on a tenant's namespace and pods.
-func sizingState(ctx context.Context, c client.Reader, index agentIndex, tc *v1alpha1.TenantCluster) (plan.SizingState, error) {
+// State reads what the Sizer has recorded on a tenant's namespace and pods.
+func State(ctx context.Context, c client.Reader, index AgentIndex, tc *v1alpha1.TenantCluster) (plan.SizingState, error) {
 	var ns corev1.Namespace
 	if err := c.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
 		return plan.SizingState{}, client.IgnoreNotFound(err)
@@ -39,7 +40,7 @@ func sizingState(ctx context.Context, c client.Reader, index agentIndex, tc *v1a
 		}
 		addProblems(&state, a.Name, a.Container, sizeOf(a.decided), pods)
 		for j := range pods {
-			if why := unsized(&pods[j], a.Container, a.decided); why != "" {
+			if why := Unsized(&pods[j], a.Container, a.decided); why != "" {
 				state.Resizing = append(state.Resizing, pods[j].Name+": container "+a.Container+": "+why)
 			}
 		}
@@ -82,27 +83,41 @@ func describeRefusal(refusal string) string {
 	return "admission rejected the new size: " + refusal
 }
 
-// replacementAdmitted reports whether an etcd pod may be deleted for a rollout. A refusal is recorded on the pod, from
+// ReplacementAdmitted reports whether an etcd pod may be deleted for a rollout. A refusal is recorded on the pod, from
 // where it reaches the status.
-func (r *Reconciler) replacementAdmitted(ctx context.Context, tc *v1alpha1.TenantCluster, name string) (bool, error) {
+func ReplacementAdmitted(ctx context.Context, api client.Client, tc *v1alpha1.TenantCluster, name string, now time.Time) (bool, error) {
 	var ns corev1.Namespace
 	var pod corev1.Pod
-	if err := r.Client.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
+	if err := api.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
 		return false, client.IgnoreNotFound(err)
 	}
-	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: ns.Name, Name: name}, &pod); err != nil {
+	if err := api.Get(ctx, client.ObjectKey{Namespace: ns.Name, Name: name}, &pod); err != nil {
 		return false, client.IgnoreNotFound(err)
 	}
 	component := etcdnames.ForTenantPod(ns.Name, name).Name
-	owner, err := workloadOf(ctx, r.Client, ns.Name, component)
+	owner, err := workloadOf(ctx, api, ns.Name, component)
 	if owner == nil || err != nil {
 		return false, err
 	}
 	c := sizedComponent{container: component, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[component]}
-	refusal, err := podresize.CheckSize(ctx, r.Client, []*corev1.Pod{&pod}, 1, c.replacement())
+	refusal, err := podresize.CheckSize(ctx, api, []*corev1.Pod{&pod}, 1, c.replacement())
 	if err != nil || refusal == "" {
 		return err == nil, err
 	}
 	decided := podresize.Replacement{Container: component, Size: plan.EffectiveSize(tc, component).Requirements()}
-	return false, podresize.RefuseReplacement(ctx, r.Client, &pod, decided, refusal, r.Clock.Now())
+	return false, podresize.RefuseReplacement(ctx, api, &pod, decided, refusal, now)
+}
+
+// Unsized is why a pod has not got its size; empty if it has.
+func Unsized(p *corev1.Pod, container string, size corev1.ResourceRequirements) string {
+	switch step, why := podresize.Next(p, container, size); step {
+	case podresize.Done, podresize.Settle:
+		return ""
+	case podresize.InPlace:
+		return "resizing in place"
+	case podresize.Recreate:
+		return "will be recreated because " + why
+	default:
+		return why
+	}
 }

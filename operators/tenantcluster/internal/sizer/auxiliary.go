@@ -1,4 +1,4 @@
-package tenantcluster
+package sizer
 
 import (
 	"context"
@@ -26,13 +26,14 @@ type auxiliaryComponent struct {
 	initial, decided corev1.ResourceRequirements
 }
 
-// agentIndex names a cache index of backup agents' Deployments by tenant. A fleet namespace has thousands of them.
+// AgentIndex names a cache index of backup agents' Deployments by tenant. A fleet namespace has thousands of them.
 // Without one, they are selected by label.
-type agentIndex string
+type AgentIndex string
 
-func newAgentIndex(m ctrl.Manager, controller string) (agentIndex, error) {
+// NewAgentIndex adds the index for one controller.
+func NewAgentIndex(m ctrl.Manager, controller string) (AgentIndex, error) {
 	name := controller + "/backup-agents"
-	return agentIndex(name), m.GetFieldIndexer().IndexField(context.Background(), &appsv1.Deployment{}, name,
+	return AgentIndex(name), m.GetFieldIndexer().IndexField(context.Background(), &appsv1.Deployment{}, name,
 		func(o client.Object) []string {
 			if auxiliary.BackupOf(o.GetLabels()) == "" {
 				return nil
@@ -41,7 +42,7 @@ func newAgentIndex(m ctrl.Manager, controller string) (agentIndex, error) {
 		})
 }
 
-func (i agentIndex) of(tenant string) client.ListOption {
+func (i AgentIndex) of(tenant string) client.ListOption {
 	if i == "" {
 		return client.MatchingLabels{v1alpha1.TenantLabel: tenant}
 	}
@@ -51,7 +52,7 @@ func (i agentIndex) of(tenant string) client.ListOption {
 // auxiliaryComponents returns the sidecars that the tenant's spec asks for, and its etcd gateways and backup agents
 // that have a Deployment.
 func auxiliaryComponents(
-	ctx context.Context, c client.Reader, index agentIndex, tc *v1alpha1.TenantCluster,
+	ctx context.Context, c client.Reader, index AgentIndex, tc *v1alpha1.TenantCluster,
 ) (all []auxiliaryComponent, err error) {
 	add := func(component auxiliary.Component, replicas int32, memoryLimit *resource.Quantity) {
 		initial := component.InitialSize(memoryLimit)

@@ -1,0 +1,89 @@
+// Package related maps the objects of a tenant to its TenantCluster, and a TenantCluster to its EtcdClusters.
+package related
+
+import (
+	"context"
+	"maps"
+	"math/bits"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+)
+
+// Tenant finds the TenantCluster of an object by its labels.
+func Tenant(_ context.Context, o client.Object) []reconcile.Request {
+	key := client.ObjectKey{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
+	if key.Namespace == "" || key.Name == "" {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: key}}
+}
+
+// EtcdClusterChanged ignores sizes and small steps of the revision. Each probe writes a canary, which changes them again.
+var EtcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	before, after := e.ObjectOld.(*v1alpha1.EtcdCluster), e.ObjectNew.(*v1alpha1.EtcdCluster)
+	return before.Generation != after.Generation || !maps.Equal(before.Annotations, after.Annotations) ||
+		drainapi.Requests(before) != drainapi.Requests(after) || !equality.Semantic.DeepEqual(relevantStatus(before), relevantStatus(after))
+}}
+
+// revisionStep is how far an etcd advances before the tenant's copy of its revision follows.
+const revisionStep = 10000
+
+func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
+	s := ec.Status
+	relevant := v1alpha1.EtcdClusterStatus{
+		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
+		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves,
+	}
+	if s.Identity != nil { // The copy of a young etcd's revision follows each doubling.
+		steps := s.Identity.Revision/revisionStep + int64(bits.Len64(uint64(min(s.Identity.Revision, revisionStep))))
+		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
+	}
+	if g := s.Gateway; g != nil {
+		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{Phase: g.Phase, Message: g.Message, MembersInUse: g.MembersInUse, CADigest: g.CADigest}
+	}
+	for _, m := range s.Members {
+		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy})
+	}
+	for _, c := range s.Conditions {
+		relevant.Conditions = append(relevant.Conditions, metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason})
+	}
+	return relevant
+}
+
+// TenantsOfEtcdCluster also maps a migration's target, and a cluster that only takes a name which a tenant needs.
+func TenantsOfEtcdCluster(_ context.Context, o client.Object) (requests []reconcile.Request) {
+	if ec, isCluster := o.(*v1alpha1.EtcdCluster); isCluster && ec.Status.Serves != "" {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: ec.Namespace, Name: ec.Status.Serves}})
+	}
+	for _, resource := range EtcdResources() {
+		if name, found := strings.CutSuffix(o.GetName(), resource.ClusterName("")); found {
+			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
+		}
+	}
+	return requests
+}
+
+// EtcdResources stands for every etcd that a tenant can have. The main one has no resource.
+func EtcdResources() []v1alpha1.DedicatedResource {
+	return append(v1alpha1.DedicatedResources(), "")
+}
+
+// EtcdCluster reads the EtcdCluster with the name of one of the tenant's etcds; nil if there is none.
+func EtcdCluster(
+	ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource,
+) (*v1alpha1.EtcdCluster, error) {
+	cluster := &v1alpha1.EtcdCluster{}
+	if err := reader.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: resource.ClusterName(tc.Name)}, cluster); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return cluster, nil
+}
