@@ -17,6 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
@@ -43,6 +44,8 @@ type Reconciler struct {
 	Workers  int // TenantClusters that are reconciled at the same time
 	// StartQueue limits how many new or waking tenants start at the same time. It may be nil.
 	StartQueue *StartQueue
+	// Dialer, if set, opens the connections to etcd members.
+	Dialer etcdaccess.Dialer
 
 	admitted    sync.Map // key of a TenantCluster -> letIn
 	inspections sync.Map // key of a TenantCluster -> *inspection

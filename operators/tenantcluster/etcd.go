@@ -18,7 +18,7 @@ func (r *Reconciler) etcdAccess(v *vault) (member.Access, error) {
 	}
 	pair, err := ca.Issue(pki.Request{CommonName: member.User, Client: true, Validity: identityValidity}, r.Clock.Now())
 	trust := v.rotation(plan.EtcdClientCA).Trust(ca.Cert)
-	return member.Access{Credentials: etcdaccess.Credentials{CA: trust, Cert: pair.Cert, Key: pair.Key}}, err
+	return member.Access{Credentials: etcdaccess.Credentials{CA: trust, Cert: pair.Cert, Key: pair.Key}, Dialer: r.Dialer}, err
 }
 
 // probeMembers probes the main etcd, or that of a view. It returns nothing if no member runs or the CA is unusable,

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -109,18 +108,11 @@ func (r *Reconciler) observeClaims(ctx context.Context, obs *plan.Observed) erro
 		claim := &list.Items[i]
 		ordinal, ours := names.Ordinal(strings.TrimPrefix(claim.Name, etcdnames.DataVolume+"-"))
 		if ours && ordinal < etcdnames.MaxMembers {
-			addClaim(obs.Claims, ordinal, claim.CreationTimestamp.Time)
+			obs.Claims.Add(ordinal, claim.CreationTimestamp.Time)
 			r.protectClaim(ctx, claim)
 		}
 	}
 	return nil
-}
-
-func addClaim(claims *plan.Claims, ordinal int32, created time.Time) {
-	claims.Count, claims.Span = claims.Count+1, max(claims.Span, ordinal+1)
-	if created.After(claims.Newest) {
-		claims.Newest = created
-	}
 }
 
 func (r *Reconciler) protectClaim(ctx context.Context, claim *corev1.PersistentVolumeClaim) {

@@ -19,6 +19,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -119,8 +121,9 @@ func (r *Reconciler) removeDedicatedEtcd(ctx context.Context, tc *v1alpha1.Tenan
 	if readErr == nil && m.Spec.Resource == string(resource) {
 		objects = append(objects, m)
 	}
-	for _, object := range objects {
-		err = errors.Join(err, client.IgnoreNotFound(r.Client.Delete(ctx, object)))
+	set, setErr := agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, client.ObjectKey{Namespace: names.Namespace, Name: names.Name})
+	if err = errors.Join(err, client.IgnoreNotFound(readErr), setErr); err == nil {
+		_, err = member.DeleteCluster(ctx, r.Client, set, objects) // The plan repeats the removal while anything is left.
 	}
-	return errors.Join(err, client.IgnoreNotFound(readErr))
+	return err
 }

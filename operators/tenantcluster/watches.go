@@ -46,10 +46,10 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster),
 			builder.WithPredicates(related.EtcdClusterChanged)).
 		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
-		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(related.Tenant)).
+		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
 		WatchesRawSource(source.Func(r.routeWatches.start))
 	for _, object := range Watched() {
-		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(related.Tenant))
+		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
 	}
 	return prober.Complete(watchSplits(b), r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
@@ -85,6 +85,8 @@ func Cached() map[client.Object]cache.ByObject {
 	return narrowed
 }
 
+var tenantOf = related.Tenant
+
 type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // routeWatches watches the metadata of a kind of route once a tenant has used it, because the CRDs are optional.
@@ -111,5 +113,5 @@ func (w *routeWatches) ensure(ctx context.Context, kind schema.GroupVersionKind)
 		w.started.Delete(kind)
 		return err
 	}
-	return (&source.Informer{Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(related.Tenant)}).Start(ctx, w.queue)
+	return (&source.Informer{Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(tenantOf)}).Start(ctx, w.queue)
 }

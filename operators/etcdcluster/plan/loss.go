@@ -11,12 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 const (
 	defaultReplaceAfter = 10 * time.Minute
-	// formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
-	formationGrace = time.Minute
 	// diagnosisGrace is the time that a member gets to restart, and to exit if it has no data.
 	diagnosisGrace = 45 * time.Second
 )
@@ -76,7 +75,7 @@ func (c *cluster) awaitsFounder() bool {
 	_, unstarted := c.find(func(m member) bool { return len(m.ClientURLs) == 0 })
 	available := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.AvailableCondition)
 	overdue := available != nil && available.Status == metav1.ConditionTrue &&
-		c.Now.Sub(available.LastTransitionTime.Time) >= formationGrace
+		c.Now.Sub(available.LastTransitionTime.Time) >= etcdset.FormationGrace
 	return unstarted && !overdue
 }
 

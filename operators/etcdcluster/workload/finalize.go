@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 // finalizer is only on clusters whose data is to be deleted. Garbage collection removes the rest of any cluster.
@@ -52,37 +52,20 @@ func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (re
 		if err != nil {
 			return reconcile.Result{}, err
 		}
-		if mayCreateClaims(s.StatefulSet) {
-			return reconcile.Result{RequeueAfter: deletionInterval}, r.scaleToZero(ctx, ec, s.StatefulSet)
-		}
-		if err := r.deleteAll(ctx, s.objects); err != nil {
-			return reconcile.Result{}, err
-		}
 		if len(s.objects) > 0 {
-			return reconcile.Result{RequeueAfter: deletionInterval}, nil
+			return reconcile.Result{RequeueAfter: deletionInterval}, r.deleteObjects(ctx, s)
 		}
 	}
 	return reconcile.Result{}, client.IgnoreNotFound(r.setFinalizer(ctx, ec, false))
 }
 
-// mayCreateClaims is true until the StatefulSet controller has reported on a spec without replicas. Deleting the
-// StatefulSet does not stop that controller: a sync that has started, or that reads a stale cache, still creates
-// missing claims, and nothing owns them. Syncs of one StatefulSet never overlap, so none follows that report.
-func mayCreateClaims(set *appsv1.StatefulSet) bool {
-	return set != nil && (*set.Spec.Replicas > 0 || set.Status.ObservedGeneration < set.Generation)
-}
-
-func (r *Reconciler) scaleToZero(ctx context.Context, ec *v1alpha1.EtcdCluster, set *appsv1.StatefulSet) error {
-	if *set.Spec.Replicas > 0 {
-		patch := client.MergeFromWithOptions(set.DeepCopy(), client.MergeFromWithOptimisticLock{})
-		set.Spec.Replicas = new(int32(0))
-		if err := r.Client.Patch(ctx, set, patch, client.FieldOwner(fieldManager)); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("scaling StatefulSet %s to 0: %w", set.Name, err)
-		}
+func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
+	if stopped, err := member.DeleteCluster(ctx, r.Client, s.StatefulSet, s.objects); stopped || err != nil {
+		return err
 	}
-	return r.report(ctx, ec, metav1.Condition{
+	return r.report(ctx, s.Cluster, metav1.Condition{
 		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: plan.ProgressingReason,
-		Message: "waiting for StatefulSet " + set.Name + " to scale to 0 before its volumes are deleted",
+		Message: "waiting for StatefulSet " + s.StatefulSet.Name + " to scale to 0 before its volumes are deleted",
 	}, false)
 }
 
@@ -113,16 +96,4 @@ func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, 
 		r.Recorder.Eventf(ec, nil, corev1.EventTypeWarning, c.Reason, "Delete", "%s", c.Message)
 	}
 	return r.report(ctx, ec, c, false)
-}
-
-func (r *Reconciler) deleteAll(ctx context.Context, objects []client.Object) error {
-	for _, o := range objects {
-		if !o.GetDeletionTimestamp().IsZero() {
-			continue
-		}
-		if err := r.Client.Delete(ctx, o, client.Preconditions{UID: new(o.GetUID())}); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("deleting %s: %w", o.GetName(), err)
-		}
-	}
-	return nil
 }

@@ -63,7 +63,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 			s.pods[pod.Name], s.Pods = pod, append(s.Pods, etcdset.ReadPod(pod))
 		}
 		if claim := new(corev1.PersistentVolumeClaim); read(names.ClaimName(i), claim) {
-			s.Claims = append(s.Claims, i)
+			s.Claims, s.ClaimTimes[i] = append(s.Claims, i), claim.CreationTimestamp.Time
 			if !claim.DeletionTimestamp.IsZero() {
 				s.DeletedClaims = append(s.DeletedClaims, names.PodName(i))
 			}

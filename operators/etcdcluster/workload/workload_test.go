@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,6 +32,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/doctest"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/kubelettest"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
@@ -50,9 +50,9 @@ func (c *shiftedClock) Since(t time.Time) time.Duration { return c.Now().Sub(t) 
 
 // suite is an API server with a controller manager and the workload controller.
 type suite struct {
-	client   client.Client
-	clock    shiftedClock
-	kubelets sync.Map // by namespace
+	client  client.Client
+	clock   shiftedClock
+	kubelet *kubelettest.Kubelet
 }
 
 func must(t *testing.T, err error) {
@@ -75,10 +75,11 @@ func startSuite(t *testing.T) *suite {
 	s := &suite{}
 	s.client, err = client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, err)
-	s.clock.ahead.Store(int64(time.Minute)) // Grace periods for failing pods are over at once.
+	s.kubelet = kubelettest.Start(t, s.client, "")
+	s.clock.ahead.Store(int64(30 * time.Second)) // Grace periods for failing pods are over at once.
 	must(t, (&workload.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Cache: cache, Recorder: m.GetEventRecorder("test"), Clock: &s.clock,
-		Config: plan.Config{Images: tenantplan.Images{Repository: "registry.k8s.io"}}, Workers: 4, Dialer: s.dial,
+		Config: plan.Config{Images: tenantplan.Images{Repository: "registry.k8s.io"}}, Workers: 4, Dialer: s.kubelet.Dial,
 	}).SetupWithManager(m))
 	stopped := make(chan error)
 	go func() { stopped <- m.Start(t.Context()) }()
@@ -86,20 +87,11 @@ func startSuite(t *testing.T) *suite {
 	return s
 }
 
-func (s *suite) dial(ctx context.Context, address string) (net.Conn, error) {
-	k, found := s.kubelets.Load(strings.Split(address, ".")[2])
-	if !found {
-		return nil, errors.New("no member at " + address)
-	}
-	return k.(*kubelet).dial(ctx, address)
-}
-
 // cluster is the EtcdCluster of one test, in a namespace that enforces the restricted Pod Security Standard.
 type cluster struct {
 	*suite
-	t       *testing.T
-	names   etcdnames.Cluster
-	kubelet *kubelet
+	t     *testing.T
+	names etcdnames.Cluster
 }
 
 func (s *suite) newCluster(t *testing.T) *cluster {
@@ -107,10 +99,7 @@ func (s *suite) newCluster(t *testing.T) *cluster {
 		GenerateName: "test-", Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
 	}}
 	must(t, s.client.Create(t.Context(), ns))
-	c := &cluster{suite: s, t: t, names: etcdnames.Cluster{Namespace: ns.Name, Name: name}}
-	c.kubelet = startKubelet(t, s.client, c.names)
-	s.kubelets.Store(ns.Name, c.kubelet)
-	return c
+	return &cluster{suite: s, t: t, names: etcdnames.Cluster{Namespace: ns.Name, Name: name}}
 }
 
 func (c *cluster) meta(name string) metav1.ObjectMeta {
@@ -188,7 +177,9 @@ func (c *cluster) withClient(use func(context.Context, *clientv3.Client) error) 
 		}
 		credentials := etcdaccess.Credentials{CA: secret.Data["ca.crt"], Cert: secret.Data["tls.crt"], Key: secret.Data["tls.key"]}
 		etcd, err := etcdaccess.Connect(credentials, []string{string(secret.Data["endpoints"])}, etcdaccess.WithDialer(
-			func(ctx context.Context, _ string) (net.Conn, error) { return c.dial(ctx, c.names.Host(0)+":2379") }))
+			func(ctx context.Context, _ string) (net.Conn, error) {
+				return c.kubelet.Dial(ctx, c.names.Host(0)+":2379")
+			}))
 		if err != nil {
 			return err
 		}
@@ -235,7 +226,7 @@ func testRollout(t *testing.T, c *cluster) {
 	c.create(3)
 	c.await(plan.UpToDateReason, "")
 	c.write()
-	c.kubelet.takeStarted()
+	c.kubelet.TakeStarted(c.names.Namespace)
 
 	must(t, c.patch(`spec: {managed: {extraArgs: [{name: heartbeat-interval, value: "900"}]}}`))
 	c.await(plan.InvalidExtraArgsReason, "at least five heartbeats")
@@ -243,13 +234,13 @@ func testRollout(t *testing.T, c *cluster) {
 	c.await(plan.RolledBackReason, "unknown auto-compaction-mode")
 	must(t, c.patch(`spec: {managed: {extraArgs: null}}`))
 	c.await(plan.UpToDateReason, "")
-	if started := slices.Compact(c.kubelet.takeStarted()); len(started) != 1 {
+	if started := slices.Compact(c.kubelet.TakeStarted(c.names.Namespace)); len(started) != 1 {
 		t.Errorf("the bad flag restarted %v, want one member", started)
 	}
 
 	must(t, c.patch(`spec: {managed: {resources: {limits: {memory: 1Gi}}}}`))
 	c.await(plan.UpToDateReason, "")
-	if started := slices.Sorted(slices.Values(c.kubelet.takeStarted())); !slices.Equal(started, []string{"db-0", "db-1", "db-2"}) {
+	if started := slices.Sorted(slices.Values(c.kubelet.TakeStarted(c.names.Namespace))); !slices.Equal(started, []string{"db-0", "db-1", "db-2"}) {
 		t.Errorf("the rollout restarted %v, want each member once", started)
 	}
 	c.expectKeys(1)
@@ -260,7 +251,7 @@ func testDeletion(t *testing.T, c *cluster) {
 	c.await(plan.UpToDateReason, "")
 	c.write()
 	c.deleteCluster()
-	c.create(3) // Only the membership controller may add members.
+	c.create(1)
 	c.await(plan.UpToDateReason, "")
 	c.expectKeys(1)
 
@@ -324,7 +315,7 @@ func testValidation(t *testing.T, c *cluster) {
 			t.Errorf("%s: got error %v, want %q", row.Input, err, row.Message)
 		}
 	}
-	if started := c.kubelet.takeStarted(); len(started) != 1 {
+	if started := c.kubelet.TakeStarted(c.names.Namespace); len(started) != 1 {
 		t.Errorf("invalid specs restarted the member: %v", started)
 	}
 }

@@ -1,5 +1,5 @@
 // Package etcdset renders the objects of every etcd that Metapilot runs: a tenant's main and dedicated ones, standalone
-// clusters and learners. It also decides the preflight and the rollback of a pod template. It does no I/O.
+// clusters and learners. It also has the rules of their life cycle, from bootstrap to rollback. It does no I/O.
 package etcdset
 
 import (

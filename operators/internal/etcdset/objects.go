@@ -139,3 +139,11 @@ func etcdContainer(pod *corev1.PodSpec) *corev1.Container {
 	}
 	return nil
 }
+
+// Roll returns the StatefulSet with the template that ChooseTemplate picks, and the history that it stores.
+func (s Set) Roll(r Rollout, claim corev1.PersistentVolumeClaim) (*appsv1.StatefulSet, History) {
+	template, history := ChooseTemplate(r)
+	set := s.StatefulSet(r.Replicas, template, claim)
+	metav1.SetMetaDataAnnotation(&set.ObjectMeta, HistoryAnnotation, history.Annotation())
+	return set, history
+}

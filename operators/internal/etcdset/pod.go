@@ -34,17 +34,20 @@ type Pod struct {
 	OOMKilled bool
 	// NeedsResize is true if the pod can get its size only by being replaced.
 	NeedsResize bool
+	// Healthy and Leader are what a probe of the member has found.
+	Healthy, Leader bool
+	// Untrusted is true if the member has loaded a CA that was replaced since, so that a rollout cannot wait for its health.
+	Untrusted bool
 }
 
 // slowMemberGrace is how long a running member may be unready before it counts as broken. Until then it may only be
 // slow, and still vote.
 const slowMemberGrace = 5 * time.Minute
 
-// Member describes the pod to package disruption, for a rollout of the template with this hash.
-func (p Pod) Member(hash string, healthy, leader bool, now time.Time) disruption.Member {
+func (p Pod) member(hash string, now time.Time) disruption.Member {
 	return disruption.Member{
-		Name: p.Name, Outdated: p.Hash != hash || p.NeedsResize, Ending: p.Terminating, Healthy: p.Ready && healthy, Leader: leader,
-		Broken: !p.Terminating && !p.Ready && (!p.Running || now.Sub(p.Since) >= slowMemberGrace),
+		Name: p.Name, Outdated: p.Hash != hash || p.NeedsResize, Ending: p.Terminating, Healthy: p.Ready && p.Healthy, Leader: p.Leader,
+		Broken: p.Untrusted || !p.Terminating && !p.Ready && (!p.Running || now.Sub(p.Since) >= slowMemberGrace),
 	}
 }
 

@@ -51,6 +51,11 @@ func StartDigest(spec corev1.PodSpec) string {
 	return hex.EncodeToString(sum[:4])
 }
 
+// NeedsPreflight reports whether a template must pass a preflight before it replaces the one with this hash and digest.
+func NeedsPreflight(desired corev1.PodTemplateSpec, hash, startDigest string, h History) bool {
+	return desired.Annotations[HashAnnotation] != hash && StartDigest(desired.Spec) != startDigest && !h.Rejects(desired)
+}
+
 // requiredNodeLabels are those that the pod's required spread constraints need.
 func requiredNodeLabels(pod corev1.PodSpec) (all []corev1.NodeSelectorRequirement) {
 	for _, c := range pod.TopologySpreadConstraints {

@@ -28,7 +28,7 @@ func dataLoss(o Observed) tenant.Fault {
 	if f := etcdClusterFault(o); f.Reason == v1alpha1.DataLostReason {
 		return f
 	}
-	cause := cmp.Or(missingData(o), replacedData(o))
+	cause := cmp.Or(etcdOf(o).MissingData(), replacedData(o))
 	switch {
 	case cause == "":
 		return tenant.Fault{}
@@ -39,20 +39,6 @@ func dataLoss(o Observed) tenant.Fault {
 	return tenant.Stall(v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
 		"an EtcdRestore with \"metapilot etcd restore %s --namespace %s\"; add --empty to start again without data",
 		cause, etcdClusterName(o), t.Namespace))
-}
-
-// missingData describes an etcd that cannot start for lack of data.
-func missingData(o Observed) string {
-	pods := activePods(o, Etcd)
-	switch {
-	case readyPods(o, Etcd) > 0:
-		return ""
-	case o.Claims != nil && o.Claims.Count == 0:
-		return "etcd has no PersistentVolumeClaim in namespace " + Namespace(o.Tenant)
-	case len(pods) > 0 && len(pods) >= int(EtcdReplicas(o)) && !slices.ContainsFunc(pods, func(p Pod) bool { return !p.Empty }):
-		return "the volumes of all etcd members are empty"
-	}
-	return ""
 }
 
 // replacedData describes an etcd that serves other data than the recorded. The record was read before the members
@@ -118,5 +104,5 @@ func initialized(o Observed) bool {
 	_, hasClients := o.Deployments[APIServer]
 	// The EtcdCluster may get its identity before the last member has started.
 	hasIdentity := etcdClusterStatus(o).Identity != nil && !o.BootstrapExists
-	return HasHadData(o.Tenant) || hasClients || hasIdentity || formed(o)
+	return HasHadData(o.Tenant) || hasClients || hasIdentity || etcdOf(o).Formed()
 }

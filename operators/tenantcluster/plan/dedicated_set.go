@@ -27,7 +27,7 @@ func WithDedicatedEtcds(o Observed) Observed {
 		s := &t.Status.DedicatedEtcds[i]
 		_, hasClients := o.Deployments[APIServer]
 		hasIdentity := etcdClusterStatus(view).Identity != nil && !view.BootstrapExists
-		s.Initialized = s.Initialized || s.Routed && hasClients || hasIdentity || formed(view)
+		s.Initialized = s.Initialized || s.Routed && hasClients || hasIdentity || etcdOf(view).Formed()
 	}
 	return o
 }

@@ -120,5 +120,5 @@ func awaitsExport(t *v1alpha1.TenantCluster) bool {
 // mayStop waits for the membership controller, which must not take stopped members for failed ones, and knows whether a
 // pod is all that keeps a deleted volume.
 func mayStop(e Observed) bool {
-	return etcdClusterStatus(e).Hibernated || e.EtcdCluster != nil && !ownsEtcdCluster(e) || deployedEtcdReplicas(e) == 0
+	return etcdClusterStatus(e).Hibernated || e.EtcdCluster != nil && !ownsEtcdCluster(e) || etcdOf(e).DeployedReplicas() == 0
 }

@@ -101,7 +101,7 @@ func pendingStop(o Observed) string {
 		if !mayStop(e) {
 			return "waiting for EtcdCluster " + etcdClusterName(e) + " to pause its repairs"
 		}
-		if pods := remainingPods(e, Etcd); len(pods) > 0 || deployedEtcdReplicas(e) > 0 {
+		if pods := remainingPods(e, Etcd); len(pods) > 0 || etcdOf(e).DeployedReplicas() > 0 {
 			return stopping(EtcdNames(e).Name, pods)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -305,7 +306,7 @@ func TestBootstrapEndsBeforeTheFirstClient(t *testing.T) {
 		}
 	}
 	expect("one member is still starting", "record=false end=false client=false")
-	w.o.Now = w.o.Now.Add(formationGrace)
+	w.o.Now = w.o.Now.Add(etcdset.FormationGrace)
 	expect("it does not come", "record=true end=true client=false")
 	expect("the ConfigMap was not deleted", "record=false end=true client=false")
 	w.o.BootstrapExists = false

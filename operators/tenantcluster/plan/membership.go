@@ -2,8 +2,8 @@ package plan
 
 import (
 	"cmp"
+	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,15 +11,9 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
-
-// claimSettle is how long after the newest of too few claims a stopped etcd waits for the others. A restore creates them
-// one by one, and the StatefulSet would put empty ones in their place.
-const claimSettle = 10 * time.Second
-
-// learnerRole is the role of an EtcdMember that does not vote yet.
-const learnerRole = "Learner"
 
 // missingEtcdCluster returns the EtcdCluster to create; nil if there is one. It has no owner reference, which would
 // have it garbage-collected after a restore with new UIDs.
@@ -76,51 +70,32 @@ func etcdClusterFault(o Observed) tenant.Fault {
 	return tenant.Stall(stalled.Reason, "EtcdCluster "+etcdClusterName(o)+": "+stalled.Message)
 }
 
-// EtcdReplicas is the number of pods that etcd's StatefulSet needs now. The membership controller sets the pace.
-func EtcdReplicas(o Observed) int32 {
-	deployed, wanted := deployedEtcdReplicas(o), o.Tenant.Spec.Etcd.Members
-	if o.Claims != nil {
-		wanted = max(wanted, o.Claims.Span)
+// etcdOf returns the input of the life cycle's rules for the main etcd, or for that of a view.
+func etcdOf(o Observed) etcdset.Workload {
+	w := etcdset.Workload{
+		Now: o.Now, Names: EtcdNames(o), Desired: o.Tenant.Spec.Etcd.Members, Status: etcdClusterStatus(o),
+		HadData: etcdHadData(o), Bootstrapping: o.BootstrapExists, Deployed: o.Etcd.Spec, Claims: o.Claims,
 	}
-	wanted = cmp.Or(deployed, wanted)
-	switch status := etcdClusterStatus(o); {
-	case status.Replicas != nil:
-		wanted = *status.Replicas
-	case status.Lock != nil:
-		wanted = deployed
-	}
-	if deployed == 0 && awaitsClaims(o, wanted) {
-		return 0
-	}
-	return wanted
-}
-
-func deployedEtcdReplicas(o Observed) int32 {
-	if s := o.Etcd.Spec; s != nil && s.Replicas != nil {
-		return *s.Replicas
-	}
-	return 0
-}
-
-// awaitsClaims reports whether starting pods now would create empty claims where a restore may yet bring the real ones.
-func awaitsClaims(o Observed, replicas int32) bool {
-	c := o.Claims
-	if c == nil || !etcdHadData(o) || len(activePods(o, Etcd)) > 0 {
-		return false
-	}
-	return c.Count == 0 || c.Count < replicas && o.Now.Sub(c.Newest) < claimSettle
-}
-
-// voters is the number of voting members, as far as it is known.
-func voters(o Observed) int32 {
-	var n int32
-	for _, m := range etcdClusterStatus(o).Members {
-		if m.ID != "" && m.Role != learnerRole {
-			n++
+	for _, p := range o.Pods {
+		if p.Component != Etcd {
+			continue
 		}
+		pod := etcdset.Pod{
+			Name: p.Name, Hash: p.Hash, Ready: p.Ready, Running: p.Running, Terminating: p.Terminating || p.Finished,
+			Since: p.Since, Empty: p.Empty, Untrusted: predatesCA(o, p),
+		}
+		if i := slices.IndexFunc(o.Function.Members, func(m Member) bool { return m.Pod == p.Name }); i >= 0 {
+			pod.Healthy, pod.Leader = o.Function.Members[i].Healthy, o.Function.Members[i].Leader
+		}
+		w.Pods = append(w.Pods, pod)
 	}
-	return cmp.Or(n, EtcdReplicas(o), o.Tenant.Spec.Etcd.Members)
+	return w
 }
+
+// EtcdReplicas is the number of pods that etcd's StatefulSet needs now.
+func EtcdReplicas(o Observed) int32 { return etcdOf(o).Replicas() }
+
+func voters(o Observed) int32 { return etcdOf(o).Voters() }
 
 func quorum(o Observed) int32 { return voters(o)/2 + 1 }
 
@@ -137,8 +112,8 @@ func etcdServers(o Observed) int32 {
 	if deployed == 0 || wanted <= deployed {
 		return wanted
 	}
-	for i := range wanted {
-		if !member(o, EtcdNames(o).PodName(i)).Healthy {
+	for _, m := range etcdOf(o).Members(wanted, o.EtcdHash) {
+		if !m.Healthy {
 			return deployed
 		}
 	}

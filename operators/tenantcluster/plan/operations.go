@@ -6,7 +6,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -89,29 +88,7 @@ func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken
 	return c == nil || c.Spec.Tenant == nil || disruption.Of(t, c).Next(disruption.Rollout, []disruption.Member{m}).Wait == ""
 }
 
-// members joins the state of etcd's pods with the probes of its members.
-func members(o Observed) (all []disruption.Member) {
-	for i := range EtcdReplicas(o) {
-		all = append(all, member(o, EtcdNames(o).PodName(i)))
-	}
-	return all
-}
-
-func member(o Observed, name string) disruption.Member {
-	i := slices.IndexFunc(o.Pods, func(p Pod) bool { return p.Name == name })
-	if i < 0 {
-		return disruption.Member{Name: name, Ending: true}
-	}
-	var probed Member
-	if j := slices.IndexFunc(o.Function.Members, func(m Member) bool { return m.Pod == name }); j >= 0 {
-		probed = o.Function.Members[j]
-	}
-	pod := o.Pods[i]
-	m := etcdset.Pod{Name: name, Hash: pod.Hash, Ready: pod.Ready, Running: pod.Running, Terminating: pod.Terminating, Since: pod.Since}.
-		Member(o.EtcdHash, probed.Healthy, probed.Leader, o.Now)
-	m.Broken = m.Broken || predatesCA(o, pod)
-	return m
-}
+func members(o Observed) []disruption.Member { return etcdOf(o).Members(EtcdReplicas(o), o.EtcdHash) }
 
 // predatesCA reports whether a member has been ready since before one of etcd's CAs was generated. etcd reads its CAs
 // only at startup, so the member rejects the operator or every restarted peer, and a rollout cannot wait for its health.

@@ -91,11 +91,7 @@ type Observed struct {
 }
 
 // Claims summarizes etcd's PersistentVolumeClaims.
-type Claims struct {
-	Count  int32
-	Span   int32     // highest ordinal plus one
-	Newest time.Time // creation time
-}
+type Claims = etcdset.Claims
 
 // StatefulSet is the state of etcd's StatefulSet; the zero value if there is none.
 type StatefulSet struct {

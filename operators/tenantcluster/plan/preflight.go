@@ -37,7 +37,7 @@ func requiredPreflight(o Observed, c Config) *corev1.Pod {
 		return nil
 	}
 	t, err := template(o, c, Etcd)
-	if err != nil || t.Annotations[HashAnnotation] == o.EtcdHash || StartDigest(t.Spec) == o.Etcd.StartDigest || o.Etcd.History.Rejects(t) {
+	if err != nil || !etcdset.NeedsPreflight(t, o.EtcdHash, o.Etcd.StartDigest, o.Etcd.History) {
 		return nil
 	}
 	return preflightPod(o, t.Spec)

@@ -3,7 +3,6 @@ package plan
 import (
 	"slices"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,9 +12,6 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
-
-// formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
-const formationGrace = time.Minute
 
 // forbidEmptyStart makes a member without data start only while the bootstrap or the join ConfigMap permits it.
 func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
@@ -32,20 +28,6 @@ func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
 	}
 	c.EnvFrom = etcdset.Cluster(etcdnames.ForTenantComponent(Namespace(t), c.Name)).EnvFrom()
 	c.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError // The log shows that data is missing.
-}
-
-// formed reports whether the members have formed a cluster, so that none of them has to bootstrap any more.
-func formed(o Observed) bool {
-	if readyPods(o, Etcd) == 0 {
-		return false
-	}
-	var settled int32
-	for _, pod := range activePods(o, Etcd) {
-		if pod.Ready && (!o.BootstrapExists || o.Now.Sub(pod.Since) >= formationGrace) {
-			settled++
-		}
-	}
-	return readyPods(o, Etcd) >= EtcdReplicas(o) || settled >= quorum(o)
 }
 
 // bootstrap returns the ConfigMap that lets a new tenant's members form a cluster; nil if it is not to be written.
@@ -70,19 +52,16 @@ func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, t
 		desired = deployed.Template.DeepCopy()
 		forbidEmptyStart(t, desired)
 	}
-	replicas := EtcdReplicas(o)
-	pods, history := etcdset.ChooseTemplate(etcdset.Rollout{
-		Desired: *desired, History: o.Etcd.History, Pods: o.EtcdPods, Replicas: replicas,
-		RetryToken: t.Annotations[tenant.RequestedAtAnnotation], Now: o.Now,
-	})
-	if shouldStopEtcd(o) && mayStop(o) {
-		replicas = 0
-	}
 	objects := etcdSet(t, name)
 	objects.Deployed = deployed
 	claim := metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: tenant.ComponentLabels(t, name), Annotations: KeepAnnotations()}
-	set := objects.StatefulSet(replicas, pods, etcdset.Claim(claim, t.Spec.Etcd.Storage))
-	set.Annotations[etcdset.HistoryAnnotation] = history.Annotation()
+	set, history := objects.Roll(etcdset.Rollout{
+		Desired: *desired, History: o.Etcd.History, Pods: o.EtcdPods, Replicas: EtcdReplicas(o),
+		RetryToken: t.Annotations[tenant.RequestedAtAnnotation], Now: o.Now,
+	}, etcdset.Claim(claim, t.Spec.Etcd.Storage))
+	if shouldStopEtcd(o) && mayStop(o) {
+		*set.Spec.Replicas = 0
+	}
 	if history.Rejected == nil {
 		return set, tenant.Fault{}
 	}

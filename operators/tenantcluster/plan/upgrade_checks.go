@@ -115,8 +115,8 @@ func unhealthyEtcd(o Observed) string {
 		return "the number of etcd members is changing"
 	}
 	var unhealthy []string
-	for i := range EtcdReplicas(o) {
-		if m := member(o, EtcdNames(o).PodName(i)); !m.Healthy || m.Ending {
+	for _, m := range members(o) {
+		if !m.Healthy || m.Ending {
 			unhealthy = append(unhealthy, m.Name)
 		}
 	}

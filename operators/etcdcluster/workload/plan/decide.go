@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
@@ -65,24 +66,29 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	if preflight != (problem{}) {
 		desired = o.StatefulSet.Spec.Template
 	}
-	count := replicas(o, isNew)
-	template, templates := etcdset.ChooseTemplate(etcdset.Rollout{
+	w := workloadOf(o, !isNew)
+	count := w.Replicas()
+	if w.Status.Hibernated {
+		count = 0
+	}
+	set, templates := etcdSet(o, o.Cluster.Name).Roll(etcdset.Rollout{
 		Desired: desired, History: templateHistory(o), Pods: o.Pods, Replicas: count, RetryToken: o.RetryToken, Now: o.Now,
-	})
+	}, etcdset.Claim(metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: Labels(o.Cluster)}, o.Cluster.Spec.Managed.Storage))
+	etcdset.KeepScaledResources(set, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
 	p.Apply = append(append(copies, p.Apply...), etcdSet(o, o.Cluster.Name).Service(true, "client", "peer", "metrics"),
 		etcdSet(o, ClientService(o.Cluster)).Service(false, "client"))
 	if isNew {
 		p.Apply = append(p.Apply, bootstrapConfigMap(o.Cluster, count))
 	}
-	p.Apply = append(p.Apply, statefulSet(o, template, templates, count))
+	p.Apply = append(p.Apply, set)
 	if needsBudget(o, c, count) {
 		p.Apply = append(p.Apply, etcdSet(o, o.Cluster.Name).Budget(count))
 	} else if o.Budget { // It would block every drain of the single member's node.
 		p.Remove = append(p.Remove, &policyv1.PodDisruptionBudget{ObjectMeta: OwnedMeta(o.Cluster, o.Cluster.Name)})
 	}
-	hash := template.Annotations[etcdset.HashAnnotation]
-	p.Restart = nextRestart(o, hash, count)
-	return cmp.Or(invalid, rollbackProblem(templates), admissionProblem(o, hash), preflight, startProblem(o, isNew),
+	hash := set.Spec.Template.Annotations[etcdset.HashAnnotation]
+	p.Restart = nextRestart(o, w, hash)
+	return cmp.Or(invalid, rollbackProblem(templates), admissionProblem(o, hash), preflight, startProblem(o, w),
 		rolloutProblem(o, hash, templates, p.Restart))
 }
 
@@ -96,7 +102,7 @@ func needsBudget(o Observed, c Config, count int32) bool {
 func history(o Observed) string {
 	_, hasClientSecret := o.Certificates[ClientSecret(o.Cluster)]
 	switch status := o.Cluster.Status; {
-	case status.Identity != nil || status.Lock != nil || hasClientSecret || formed(o):
+	case status.Identity != nil || status.Lock != nil || hasClientSecret || workloadOf(o, false).Formed():
 		return "the cluster has been initialized"
 	case o.Cluster.Spec.Managed.InitialData == v1alpha1.InitialDataRestore:
 		return "spec.managed.initialData is Restore"
@@ -127,19 +133,6 @@ func leftovers(o Observed) string {
 	return ""
 }
 
-func formed(o Observed) bool {
-	return o.StatefulSet != nil && readyPods(o) >= max(*o.StatefulSet.Spec.Replicas, 1)
-}
-
-func readyPods(o Observed) (n int32) {
-	for _, pod := range o.Pods {
-		if pod.Ready {
-			n++
-		}
-	}
-	return n
-}
-
 // endBootstrap records on the CAs, which outlive the EtcdCluster, that the cluster must never start empty again.
 func (p *Plan) endBootstrap(o Observed) {
 	p.MarkInitialized = slices.DeleteFunc(CASecrets(o.Cluster), func(name string) bool {
@@ -151,19 +144,20 @@ func (p *Plan) endBootstrap(o Observed) {
 	}
 }
 
-// replicas leaves every change of the member count to the membership controller.
-func replicas(o Observed, isNew bool) int32 {
-	switch {
-	case o.Cluster.Status.Hibernated:
-		return 0
-	case o.Cluster.Status.Replicas != nil:
-		return *o.Cluster.Status.Replicas
-	case o.StatefulSet != nil && *o.StatefulSet.Spec.Replicas > 0:
-		return *o.StatefulSet.Spec.Replicas
-	case !isNew && len(o.Claims) > 0:
-		return slices.Max(o.Claims) + 1
+// workloadOf returns the input of the life cycle's rules.
+func workloadOf(o Observed, hadData bool) etcdset.Workload {
+	w := etcdset.Workload{
+		Now: o.Now, Names: Names(o.Cluster), Desired: o.Cluster.Spec.Managed.Members, Status: o.Cluster.Status,
+		HadData: hadData, Bootstrapping: o.Bootstrap, Deployed: etcdSet(o, o.Cluster.Name).Deployed, Claims: &etcdset.Claims{},
 	}
-	return o.Cluster.Spec.Managed.Members
+	for _, ordinal := range o.Claims {
+		w.Claims.Add(ordinal, o.ClaimTimes[ordinal])
+	}
+	for _, pod := range o.Pods {
+		pod.Healthy, pod.Leader = o.Members[pod.Name].Healthy, o.Members[pod.Name].Leader
+		w.Pods = append(w.Pods, pod)
+	}
+	return w
 }
 
 func templateHistory(o Observed) etcdset.History {

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -71,15 +70,6 @@ func bootstrapConfigMap(ec *v1alpha1.EtcdCluster, members int32) *corev1.ConfigM
 	cm := etcdset.Cluster(Names(ec)).BootstrapConfigMap(members, nil)
 	cm.ObjectMeta = OwnedMeta(ec, cm.Name)
 	return cm
-}
-
-func statefulSet(o Observed, template corev1.PodTemplateSpec, h etcdset.History, count int32) *appsv1.StatefulSet {
-	ec := o.Cluster
-	claim := etcdset.Claim(metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: Labels(ec)}, ec.Spec.Managed.Storage)
-	s := etcdSet(o, ec.Name).StatefulSet(count, template, claim)
-	s.Annotations = map[string]string{etcdset.HistoryAnnotation: h.Annotation()}
-	etcdset.KeepScaledResources(s, o.StatefulSet, ec.Spec.Managed.Resources)
-	return s
 }
 
 func pullSecretRefs(ec *v1alpha1.EtcdCluster, c Config) (refs []corev1.LocalObjectReference) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -45,6 +46,8 @@ type Observed struct {
 	Preflight *corev1.Pod
 	// Claims are the ordinals that have a PersistentVolumeClaim, in ascending order.
 	Claims []int32
+	// ClaimTimes has the creation time of each, by ordinal.
+	ClaimTimes [etcdnames.MaxMembers]time.Time
 	// DeletedClaims are the pods whose claim is being deleted. Its data is lost when the pod ends.
 	DeletedClaims []string
 	// Bootstrap and Budget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.

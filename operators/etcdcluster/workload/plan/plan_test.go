@@ -238,3 +238,42 @@ func TestOperatorSettingsReachThePods(t *testing.T) {
 		t.Errorf("got %+v", pod)
 	}
 }
+
+func TestStoppedClusterWaitsForClaimsThatAreBeingRestored(t *testing.T) {
+	for _, tc := range []struct {
+		claims   []int32
+		age      time.Duration
+		replicas int32
+		reason   string
+	}{
+		{nil, time.Hour, 0, v1alpha1.DataLostReason},
+		{[]int32{0}, time.Second, 0, ProgressingReason},
+		{[]int32{0, 1}, time.Minute, 3, ProgressingReason},
+		{[]int32{0, 1, 2}, time.Second, 3, ProgressingReason},
+	} {
+		o := running("v3.6.8")
+		o.StatefulSet, o.Pods, o.Claims, o.ClaimTimes[0] = nil, nil, tc.claims, now.Add(-tc.age)
+		p := Decide(o, config)
+		if got := *applied[*appsv1.StatefulSet](p).Spec.Replicas; got != tc.replicas || p.Condition.Reason != tc.reason {
+			t.Errorf("%+v: got %d replicas and %+v", tc, got, p.Condition)
+		}
+	}
+}
+
+// Another hash would restart the members when Metapilot is upgraded.
+func TestReleasedTemplatesKeepTheirHashes(t *testing.T) {
+	var got []string
+	for _, version := range []string{"v3.5.32", "v3.6.14", "v3.7.1"} {
+		o := empty()
+		o.Cluster.Spec.Managed.Version = version
+		o.Cluster.Spec.Managed.ExtraArgs = []v1alpha1.Arg{{Name: "snapshot-count", Value: "5000"}, {Name: "cors", Value: "$(A)"}}
+		for _, r := range []revision{revisionInitial, revisionIntegrity} {
+			template, _ := templateAt(o, config, r)
+			got = append(got, template.Annotations[etcdset.HashAnnotation])
+		}
+	}
+	const want = "bd241928dd9d1c50 e76d2f056c234a74 34334050f3316238 0fde3ca5809b1bf4 ae2afbef0a4c8409 6b75f63c296600de"
+	if strings.Join(got, " ") != want {
+		t.Errorf("got %v, want [%s]", got, want)
+	}
+}

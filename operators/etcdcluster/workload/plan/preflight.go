@@ -13,8 +13,8 @@ const startDigestAnnotation = "metapilot.io/start-digest"
 // preflight returns why the deployed template has to stay, until a pod has shown that the desired one can start.
 func (p *Plan) preflight(o Observed, desired corev1.PodTemplateSpec) problem {
 	digest, pod := etcdset.StartDigest(desired.Spec), o.Preflight
-	required := o.StatefulSet != nil && o.Cluster.Status.Identity != nil && !templateHistory(o).Rejects(desired) &&
-		digest != etcdset.StartDigest(o.StatefulSet.Spec.Template.Spec)
+	required := o.StatefulSet != nil && o.Cluster.Status.Identity != nil &&
+		etcdset.NeedsPreflight(desired, deployedHash(o), etcdset.StartDigest(o.StatefulSet.Spec.Template.Spec), templateHistory(o))
 	switch {
 	case pod != nil && (!required || wasEvicted(o, pod) || pod.Annotations[startDigestAnnotation] != digest):
 		p.Remove = append(p.Remove, pod)

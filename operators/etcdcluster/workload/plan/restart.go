@@ -15,20 +15,12 @@ func deployedHash(o Observed) string {
 }
 
 // nextRestart picks the member to restart, once the StatefulSet would replace it with a pod of the given template.
-func nextRestart(o Observed, hash string, count int32) disruption.Step {
+func nextRestart(o Observed, w etcdset.Workload, hash string) disruption.Step {
 	s := o.StatefulSet
 	if deployedHash(o) != hash || s.Status.ObservedGeneration < s.Generation || o.Refusal != "" {
 		return disruption.Step{}
 	}
-	var members []disruption.Member
-	for ordinal := range max(count, *s.Spec.Replicas) {
-		m := disruption.Member{Name: Names(o.Cluster).PodName(ordinal), Ending: true}
-		if i := slices.IndexFunc(o.Pods, func(p etcdset.Pod) bool { return p.Name == m.Name }); i >= 0 {
-			m = o.Pods[i].Member(hash, o.Members[m.Name].Healthy, o.Members[m.Name].Leader, o.Now)
-		}
-		members = append(members, m)
-	}
-	next := disruption.Of(nil, o.Cluster).Next(disruption.Rollout, members)
+	next := disruption.Of(nil, o.Cluster).Next(disruption.Rollout, w.Members(max(w.Replicas(), w.DeployedReplicas()), hash))
 	if slices.Contains(o.DeletedClaims, next.Restart) {
 		return disruption.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
 	}

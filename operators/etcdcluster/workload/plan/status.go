@@ -44,31 +44,23 @@ func admissionProblem(o Observed, hash string) problem {
 }
 
 // startProblem explains a cluster that does not serve yet. Single failed members are the membership controller's job.
-func startProblem(o Observed, isNew bool) problem {
+func startProblem(o Observed, w etcdset.Workload) problem {
 	_, hasClientSecret := o.Certificates[ClientSecret(o.Cluster)]
 	switch lock := o.Cluster.Status.Lock; {
 	case lock != nil:
 		return problem{ProgressingReason, fmt.Sprintf("%s %s has stopped the cluster", lock.Kind, lock.Name)}
-	case readyPods(o) > 0 && hasClientSecret, o.Cluster.Status.Hibernated:
+	case w.Ready() > 0 && hasClientSecret, o.Cluster.Status.Hibernated:
 		return problem{}
-	case readyPods(o) > 0 && !isNew:
+	case w.Ready() > 0 && w.HadData:
 		return problem{ProgressingReason, "creating Secret " + ClientSecret(o.Cluster)}
-	case !isNew && allEmpty(o):
-		return noDataProblem(o)
+	case !w.HadData || w.MissingData() == "":
+	case awaitsRestore(o):
+		return waitingForRestore
+	default:
+		return problem{v1alpha1.DataLostReason,
+			"the cluster has had data, but " + w.MissingData() + "; restore the volumes, or create an EtcdRestore"}
 	}
 	return cmp.Or(failedStart(o), problem{ProgressingReason, "waiting for the members to start" + unreadyPods(o)})
-}
-
-func allEmpty(o Observed) bool {
-	return len(o.Pods) > 0 && !slices.ContainsFunc(o.Pods, func(p etcdset.Pod) bool { return !p.Empty })
-}
-
-func noDataProblem(o Observed) problem {
-	if awaitsRestore(o) {
-		return waitingForRestore
-	}
-	return problem{v1alpha1.DataLostReason, "no member has data, and the cluster does not start empty because it has " +
-		"been initialized before; create an EtcdRestore"}
 }
 
 func failedStart(o Observed) problem {

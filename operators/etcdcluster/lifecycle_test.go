@@ -1,0 +1,152 @@
+package etcdcluster_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+)
+
+// lifeCycle is what happens to every kind of etcd, in this order.
+var lifeCycle = []struct {
+	name        string
+	start, want func(*subject)
+	// tenantOnly scenarios reach a standalone cluster only through a migration.
+	tenantOnly bool
+}{
+	{name: "create", start: createOwner, want: func(s *subject) {
+		s.awaitCondition(&v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta()}, v1alpha1.ReadyCondition, plan.ServingReason)
+		s.awaitServing(1)
+	}},
+	{name: "back up", start: createBackup, want: func(s *subject) {
+		s.awaitCondition(&v1alpha1.EtcdBackup{ObjectMeta: s.objectMeta()}, v1alpha1.ReadyCondition, "BackedUp")
+	}},
+	{name: "lost data", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 0)) }, want: func(s *subject) {
+		s.awaitReason(v1alpha1.StalledCondition, v1alpha1.DataLostReason, "EtcdRestore")
+		s.awaitCondition(s.owner, v1alpha1.StalledCondition, v1alpha1.DataLostReason)
+	}},
+	{name: "restore", start: func(s *subject) {
+		s.startRestore("backup", fmt.Sprintf(`"backup": {"name": %q}`, s.key.Name))
+	}, want: func(s *subject) {
+		wantRestored("backup", 1)(s)
+		s.must(s.client.Delete(s.t.Context(), &v1alpha1.EtcdBackup{ObjectMeta: s.objectMeta()}))
+	}},
+	{name: "grow", start: func(s *subject) { s.configure(`{"members": 3}`) }, want: func(s *subject) { s.awaitServing(3) }},
+	{name: "bad flag", start: func(s *subject) {
+		s.kubelet.TakeStarted(s.names.Namespace)
+		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "many"}]}`)
+	}, want: func(s *subject) {
+		s.awaitCondition(s.owner, v1alpha1.StalledCondition, v1alpha1.PreflightFailedReason)
+		if started := s.kubelet.TakeStarted(s.names.Namespace); len(started) > 0 {
+			s.t.Errorf("%v were restarted", started)
+		}
+	}},
+	{name: "good flag", start: func(s *subject) {
+		s.configure(`{"extraArgs": [{"name": "max-txn-ops", "value": "256"}]}`)
+	}, want: wantRolledOut},
+	{name: "lost volume", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 1)) }, want: func(s *subject) {
+		s.awaitRest("a new member", func(now v1alpha1.EtcdClusterStatus) bool {
+			return now.ReadyMembers == "3/3" && now.Members[1].ID != s.before.Members[1].ID
+		})
+		s.awaitServing(3)
+	}},
+	{name: "lost quorum", start: func(s *subject) { s.must(s.kubelet.Wipe(s.names, 0, 1)) }, want: func(s *subject) {
+		s.awaitReason(v1alpha1.StalledCondition, v1alpha1.QuorumLostReason, "the data of "+s.names.PodName(2))
+	}},
+	{name: "dry run", start: func(s *subject) { s.startRestore("try", `"survivor": {}, "dryRun": true`) }, want: func(s *subject) {
+		r := s.restore("try")
+		s.awaitCondition(r, v1alpha1.ReadyCondition, "DryRunSucceeded")
+		if r.Status.Revision != s.revision {
+			s.t.Errorf("the dry run has recovered revision %d, want %d", r.Status.Revision, s.revision)
+		}
+	}},
+	{name: "recover", start: func(s *subject) { s.startRestore("survivor", `"survivor": {}`) }, want: wantRestored("survivor", 3)},
+	{name: "hibernate", tenantOnly: true, start: func(s *subject) {
+		s.patchStatus(s.owner, `{"initialization": {"controlPlaneInitialized": true}}`)
+		s.patch(s.owner, `{"spec": {"hibernate": true}}`)
+	}, want: func(s *subject) {
+		s.awaitReason(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason, "")
+		s.awaitGone(s.pod(0), s.pod(1), s.pod(2))
+	}},
+	{name: "wake", tenantOnly: true, start: func(s *subject) { s.patch(s.owner, `{"spec": {"hibernate": null}}`) }, want: func(s *subject) {
+		s.awaitReason(v1alpha1.ReadyCondition, plan.ServingReason, "")
+		s.awaitServing(3)
+	}},
+	{name: "delete", start: func(s *subject) {
+		s.must(client.IgnoreNotFound(s.client.Delete(s.t.Context(), s.owner)))
+	}, want: func(s *subject) {
+		s.awaitGone(&v1alpha1.EtcdCluster{ObjectMeta: s.objectMeta()}, s.pod(0), s.claim(0), s.claim(1), s.claim(2))
+	}},
+}
+
+// All kinds go through a scenario at the same time, because most of it is waiting.
+func TestLifeCycle(t *testing.T) {
+	t.Parallel()
+	f, kubelet := startOperator(t)
+	newSubject := func(kind, name, field string, owner conditions.Object) *subject {
+		f.key = client.ObjectKey{Namespace: fleet, Name: name}
+		return &subject{fixture: f, kubelet: kubelet, kind: kind, owner: owner, field: field}
+	}
+	tenant := &v1alpha1.TenantCluster{ObjectMeta: inFleet("prod")}
+	all := []*subject{
+		newSubject("main", "prod", "etcd", tenant),
+		newSubject("dedicated", "prod-events", "etcd", tenant),
+		newSubject("standalone", "db", "managed", &v1alpha1.EtcdCluster{ObjectMeta: inFleet("db")}),
+	}
+	for _, scenario := range lifeCycle {
+		subjects := slices.DeleteFunc(slices.Clone(all), func(s *subject) bool { return scenario.tenantOnly && s.owner != tenant })
+		for _, s := range subjects {
+			s.t = t
+			scenario.start(s)
+		}
+		for _, s := range subjects {
+			if !t.Run(scenario.name+"/"+s.kind, func(t *testing.T) { s.t = t; scenario.want(s) }) {
+				return
+			}
+		}
+	}
+}
+
+func createOwner(s *subject) {
+	kind, spec := "TenantCluster", `{"version": "v1.36.3", "deletionPolicy": "Delete", "etcd": {"version": %q, "dedicated": ["events"]}}`
+	if s.field == "managed" {
+		kind, spec = "EtcdCluster", `{"managed": {"version": %q, "members": 1, "deletionPolicy": "Delete"}}`
+	}
+	s.apply(s.owner, kind, fmt.Sprintf(spec, etcdtest.Version(s.t)))
+}
+
+func wantRolledOut(s *subject) {
+	for i := range int32(3) {
+		s.eventually(func(ctx context.Context) error {
+			pod := s.pod(i)
+			err := s.client.Get(ctx, client.ObjectKeyFromObject(pod), pod)
+			if err == nil && !slices.Contains(pod.Spec.Containers[0].Args, "--max-txn-ops=256") {
+				return fmt.Errorf("%s lacks the flag", pod.Name)
+			}
+			return err
+		})
+	}
+	s.awaitServing(3)
+}
+
+func createBackup(s *subject) {
+	s.create(new(etcdset.Claim(s.objectMeta(), v1alpha1.EtcdStorage{Size: resource.MustParse("1Gi")})))
+	s.apply(&v1alpha1.EtcdBackup{ObjectMeta: s.objectMeta()}, "EtcdBackup",
+		fmt.Sprintf(`{"clusterRef": {"name": %q}, "storage": {"volume": {"claimName": %[1]q}}}`, s.key.Name))
+}
+
+func wantRestored(name string, members int32) func(*subject) {
+	return func(s *subject) {
+		s.awaitCondition(s.restore(name), v1alpha1.ReadyCondition, "Restored")
+		s.awaitServing(members)
+	}
+}
