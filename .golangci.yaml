@@ -46,7 +46,7 @@ linters:
           list-mode: strict
           files:
             - "${config-path}/operators/*/plan/**.go"
-            - "${config-path}/operators/internal/{agentpod,etcdset,phase,podspec,restorefit}/**.go"
+            - "${config-path}/operators/internal/{agentpod,cmdline,etcdflags,etcdset,phase,podspec,restorefit}/**.go"
             - "${config-path}/operators/tenantcluster/internal/{config,credential,expose,locate,netpol,podstate,rotation,sizing,tenant,upgrade}/**.go"
             - "${config-path}/internal/etcd/etcdinspect/check/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"

@@ -39,7 +39,7 @@ NO_RACE += kvass/assign recommender/estimator recommender/model internal/node/no
 # Parsers, renderers and reports that start no goroutine.
 NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain scaler/report \
 	$(addprefix internal/,conditions contract/etcdgatewayapi etcd/etcdkeys etcd/etcdnames jointoken pki render) \
-	$(addprefix operators/internal/,agentpod etcdset phase)
+	$(addprefix operators/internal/,agentpod etcdflags etcdset phase)
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
 NO_RACE += cmd/metapilot $(addprefix cmd/metapilot/internal/,gitops scaling) gitops scaler/replay scaler/simulate
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.

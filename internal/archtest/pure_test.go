@@ -9,7 +9,8 @@ import (
 // pureRooms are the folders, and all below them, whose code is a function of its arguments: same input, same bytes. part and addon of
 // the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
 var pureRooms = []string{
-	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
+	"operators/*/plan", "operators/*/*/plan", "operators/internal/cmdline", "operators/internal/etcdflags",
+	"operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
 	"operators/internal/podspec", "operators/internal/restorefit",
 	"operators/tenantcluster/internal/config", "operators/tenantcluster/internal/credential", "operators/tenantcluster/internal/expose",
 	"operators/tenantcluster/internal/finding", "operators/tenantcluster/internal/locate", "operators/tenantcluster/internal/netpol",

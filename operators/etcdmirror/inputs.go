@@ -91,8 +91,10 @@ func (r *Reconciler) observeLearnerInputs(ctx context.Context, s *state) (err er
 		s.reject(plan.ClusterUnavailableReason, "the target must be a standalone EtcdCluster; create %s", s.Mirror.Spec.Target.Name)
 		return nil
 	}
+	s.etcdVersion = s.Target.Spec.Managed.Version
 	if s.learner != nil && len(s.learner.Spec.Template.Spec.Containers) > 1 && !s.targetRunsItsSpec() {
 		s.etcdImage = s.learner.Spec.Template.Spec.Containers[1].Image // The target's preflight and rollout try a new one.
+		s.etcdVersion = cmp.Or(s.Target.Status.Version, s.etcdVersion)
 	} else if s.etcdImage = s.Target.Spec.Managed.Image; s.etcdImage == "" {
 		if s.etcdImage, err = r.Images.Etcd(s.Target.Spec.Managed.Version); err != nil {
 			s.reject(v1alpha1.ImagePullFailedReason, "%v, or set spec.managed.image of the target", err)

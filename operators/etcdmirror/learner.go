@@ -3,8 +3,6 @@ package etcdmirror
 import (
 	"cmp"
 	"fmt"
-	"path"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -14,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
@@ -65,7 +64,11 @@ func (s *state) learnerSet() etcdset.Set {
 
 // addEtcd adds the learner, with the image and resources of the target's members.
 func (s *state) addEtcd(pod *agentrun.Pod, initialCluster string) {
-	etcd := etcdset.Container(s.etcdImage, etcdArgs(s.Mirror, initialCluster), s.targetSpec().Resources, "peer")
+	flags := etcdflags.Learner{
+		Name: workloadName(s.Mirror), Version: s.etcdVersion, InitialCluster: initialCluster, Host: serviceHost(s.Mirror),
+		PeerURL: peerURL(s.Mirror), MetricsURL: learnerMetricsURL, SocketDir: socketDir, PeerDir: peerDir,
+	}
+	etcd := etcdset.Container(s.etcdImage, flags.Args(), s.targetSpec().Resources, "peer")
 	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: "socket", MountPath: socketDir})
 	pod.Volumes = append(pod.Volumes, podspec.EmptyDir("socket"))
 	if ref := s.Mirror.Spec.Learner.PeerSecretRef; ref != nil {
@@ -76,29 +79,6 @@ func (s *state) addEtcd(pod *agentrun.Pod, initialCluster string) {
 		pod.ImagePullSecrets = append(pod.ImagePullSecrets, corev1.LocalObjectReference{Name: ref.Name})
 	}
 	pod.Containers = append(pod.Containers, etcd)
-}
-
-func etcdArgs(m *v1alpha1.EtcdMirror, initialCluster string) []string {
-	scheme, _, _ := strings.Cut(peerURL(m), ":")
-	args := []string{
-		"--name=" + workloadName(m), "--data-dir=" + etcdnames.DataDir, "--listen-metrics-urls=" + learnerMetricsURL,
-		// The source supplies the member list, so the kubelet must not expand anything in it.
-		"--initial-cluster=" + strings.ReplaceAll(initialCluster, "$", "$$"), "--initial-cluster-state=existing",
-		"--initial-advertise-peer-urls=" + peerURL(m),
-		fmt.Sprintf("--listen-peer-urls=%s://0.0.0.0:%d", scheme, etcdnames.PeerPort),
-		// etcd needs a client URL. A port would serve reads to anybody who can forward it.
-		"--listen-client-urls=unix://" + path.Join(socketDir, "client"),
-		fmt.Sprintf("--advertise-client-urls=http://%s:%d", serviceHost(m), etcdnames.ClientPort),
-		// A learner that exceeded its own quota would raise an alarm that stops the source's writes.
-		"--quota-backend-bytes=-1", "--snapshot-count=10000",
-	}
-	if m.Spec.Learner.PeerSecretRef == nil {
-		return args
-	}
-	// Between regions, addresses are usually translated, and so do not match the members' certificates.
-	skipSAN := "--experimental-peer-skip-client-san-verification=true"
-	return append(args, skipSAN, "--peer-client-cert-auth=true", "--peer-trusted-ca-file="+path.Join(peerDir, agentapi.CAFile),
-		"--peer-cert-file="+path.Join(peerDir, agentapi.CertFile), "--peer-key-file="+path.Join(peerDir, agentapi.KeyFile))
 }
 
 func (s *state) newService() *corev1.Service {

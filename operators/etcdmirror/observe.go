@@ -33,9 +33,10 @@ type state struct {
 	clients    sync.Map // of the agents that have reported, by pod
 
 	// What the agents need. It is complete unless there is a SetupProblem.
-	inputs     agentrun.Inputs
-	secretData agentrun.Files
-	etcdImage  string
+	inputs      agentrun.Inputs
+	secretData  agentrun.Files
+	etcdImage   string
+	etcdVersion string
 }
 
 func (s *state) key(name string) client.ObjectKey {

@@ -19,6 +19,9 @@ import (
 // Ports are the ports of a member, by name.
 var Ports = map[string]int32{"client": etcdnames.ClientPort, "peer": etcdnames.PeerPort, "metrics": etcdnames.MetricsPort}
 
+// LivenessPath leaves out the read, which a defragmentation blocks for longer than the probe waits.
+const LivenessPath = "/livez?exclude=serializable_read"
+
 // Set renders the objects of one cluster.
 type Set struct {
 	// Meta is the metadata of the StatefulSet, the headless Service and the PodDisruptionBudget.

@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
@@ -134,7 +135,7 @@ func PresetSize(component string) Size { return sizing.PresetSize(component) }
 func SizeFromConfigMap(data map[string]string, component string) (size Size, ok bool) {
 	return sizing.SizeFromConfigMap(data, component)
 }
-func UnknownEtcdFlag(version, name string) string { return config.UnknownEtcdFlag(version, name) }
+func UnknownEtcdFlag(version, name string) string { return etcdflags.Unknown(version, name) }
 func ReadStoredSizes(annotations map[string]string) StoredSizes {
 	return sizing.ReadStoredSizes(annotations)
 }

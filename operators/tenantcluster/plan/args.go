@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -14,8 +14,6 @@ import (
 
 func baseFlags(o Observed, component string) config.Flags {
 	switch component {
-	case Etcd:
-		return etcdFlags(o)
 	case APIServer:
 		return apiServerIdentity(o).Add(config.APIServerDefaults())
 	case ControllerManager:
@@ -28,12 +26,16 @@ func baseFlags(o Observed, component string) config.Flags {
 // POD_NAME is expanded by the kubelet from the container's environment.
 const podName = "$(POD_NAME)"
 
-// etcdFlags are the flags that the first release's templates were hashed with. forbidEmptyStart replaces two of them.
-func etcdFlags(o Observed) config.Flags {
-	names := EtcdNames(o)
-	f := etcdset.Cluster(names).Flags(names.ClusterToken(), path.Join(tenant.PKIFolder, credential.EtcdServer), path.Join(tenant.PKIFolder, credential.EtcdPeer))
-	f["initial-cluster"], f["initial-cluster-state"] = names.InitialCluster(o.Tenant.Spec.Etcd.Members), "new"
-	return f
+// etcdFlags has the member list that the first release's templates were hashed with. forbidEmptyStart replaces it.
+func etcdFlags(o Observed, r revision) etcdflags.Member {
+	names, spec := EtcdNames(o), o.Tenant.Spec.Etcd
+	overrides := config.Flags{"initial-cluster": names.InitialCluster(spec.Members), "initial-cluster-state": "new"}
+	addPresetFlags(o, Etcd, overrides)
+	return etcdflags.Member{
+		Names: names, Version: spec.Version, Overrides: overrides, Extra: spec.ExtraArgs,
+		ServerDir: path.Join(tenant.PKIFolder, credential.EtcdServer), PeerDir: path.Join(tenant.PKIFolder, credential.EtcdPeer),
+		Without: etcdflags.Without{Merging: r < revisionWorkers, HashChecks: r < revisionIntegrity, SlowProgress: r < revisionIdle},
+	}
 }
 
 // addEtcdServers points the API servers at the members or the gateway of each etcd that they use.
@@ -135,13 +137,10 @@ func componentArgs(o Observed, component string) []string {
 }
 
 func argsAt(o Observed, component string, r revision) []string {
+	if component == Etcd {
+		return etcdFlags(o, r).Args()
+	}
 	own := ours(o, component)
-	if component == Etcd && r >= revisionIntegrity {
-		own[config.FeatureGatesFlag] = etcdset.FeatureGates
-	}
-	if component == Etcd && r >= revisionIdle {
-		own[etcdset.ProgressFlag] = etcdset.IdleProgress
-	}
 	if (component == ControllerManager || component == Scheduler) && r >= revisionIdle {
 		own.Add(controllerTuningFlags(o.Tenant, component))
 	}
@@ -153,5 +152,14 @@ func argsAt(o Observed, component string, r revision) []string {
 
 // checkArgs returns what is wrong with the first of the user's flags that the component would not start with.
 func checkArgs(o Observed, component string) string {
-	return config.CheckFlags(configOf(o, component), ours(o, component))
+	if component != Etcd {
+		return config.CheckFlags(configOf(o, component), ours(o, component))
+	}
+	if _, err := config.KnownFlags(Etcd, o.Tenant.Spec.Etcd.Version); err != nil {
+		return err.Error()
+	}
+	if wrong := etcdFlags(o, latestRevision).Check(); wrong != "" {
+		return "spec.etcd.extraArgs: " + wrong
+	}
+	return ""
 }

@@ -17,7 +17,7 @@ import (
 // These functions add the optional parts of a tenant. None may change anything for a tenant that does not use it:
 // otherwise upgrading Metapilot would restart that tenant.
 
-// ours are the flags that Metapilot sets, before the user's are merged in.
+// ours are the flags that Metapilot sets for a Kubernetes component, before the user's are merged in.
 func ours(o Observed, component string) config.Flags {
 	f := baseFlags(o, component)
 	addPresetFlags(o, component, f)

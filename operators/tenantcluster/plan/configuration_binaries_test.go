@@ -111,7 +111,7 @@ type loopbackHost struct {
 
 func newLoopbackHost(t *testing.T, w *world, binaries string) *loopbackHost {
 	h := &loopbackHost{w: w, binaries: binaries, root: t.TempDir(), addresses: map[string]string{}}
-	quota := "--quota-backend-bytes=" + ours(w.o, Etcd)[config.QuotaFlag]
+	quota := "--quota-backend-bytes=" + config.ParseArgs(componentArgs(w.o, Etcd)).Last(config.QuotaFlag)
 	h.etcd = "http://" + etcdtest.Address(t)
 	h.run(t, etcdtest.Binary(t, "etcd"), quota, "--data-dir="+h.root+"/etcd", "--unsafe-no-fsync",
 		"--listen-client-urls="+h.etcd, "--advertise-client-urls="+h.etcd, "--listen-peer-urls=http://"+etcdtest.Address(t))

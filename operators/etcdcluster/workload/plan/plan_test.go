@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -207,7 +208,7 @@ func TestVersionChanges(t *testing.T) {
 		if p.Condition.Reason != tc.reason || etcd.Image != "registry.k8s.io/etcd:"+tc.image+"-0" {
 			t.Errorf("%s to %s: got %s with image %s", tc.from, tc.to, p.Condition.Reason, etcd.Image)
 		}
-		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (minorOf(tc.image) >= 6) {
+		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (etcdflags.Minor(tc.image) >= 6) {
 			t.Errorf("etcd %s gets %v", tc.image, etcd.Args)
 		}
 	}

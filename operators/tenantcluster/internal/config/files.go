@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/cmdline"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -193,7 +194,7 @@ func namedPaths(flag, value string) []string {
 		return nil
 	case flag == "tls-sni-cert-key": // <certificate>,<key>:<names>
 		pair, _, _ := strings.Cut(value, ":")
-		return splitEntries(pair)
+		return cmdline.SplitEntries(pair)
 	case strings.HasSuffix(flag, "-file"), strings.HasSuffix(flag, "-config"), strings.Contains(flag, "-filepath-"),
 		slices.Contains([]string{"config", "kubelet-certificate-authority", "allow-metric-labels-manifest"}, flag):
 		return []string{value}

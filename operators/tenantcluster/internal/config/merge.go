@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/cmdline"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -33,7 +34,7 @@ func (f Values) Last(name string) string {
 }
 
 // Entries are the elements of a comma-separated list flag.
-func (f Values) Entries(name string) []string { return splitEntries(f[name]...) }
+func (f Values) Entries(name string) []string { return cmdline.SplitEntries(f[name]...) }
 
 func (f Values) args() (args []string) {
 	names := tenant.SortedKeys(f)
@@ -77,7 +78,7 @@ func ReplacedArgs(in Component, own Flags) []string {
 func MergedArgs(in Component, own Flags) []string {
 	all, user := own.values(), UserFlags(in.Tenant, in.Name)
 	for name := range user {
-		all[name] = literals(mergedValues(in, name, all[name], user))
+		all[name] = cmdline.Literals(mergedValues(in, name, all[name], user))
 	}
 	if slices.Contains(user.Entries(DisablePluginsFlag), NodeRestriction) { // No plugin may be in both lists.
 		enabled := slices.DeleteFunc(all.Entries(EnablePluginsFlag), func(p string) bool { return p == NodeRestriction })
@@ -97,7 +98,7 @@ var mergedFlags = []string{
 
 // mergedValues returns the values of a flag that the user gives. own are those that Metapilot would give it.
 func mergedValues(in Component, name string, own []string, user Values) []string {
-	ourEntries, theirs := splitEntries(own...), user.Entries(name)
+	ourEntries, theirs := cmdline.SplitEntries(own...), user.Entries(name)
 	switch name {
 	case EnablePluginsFlag:
 		return joinEntries(ourEntries, theirs)
@@ -106,7 +107,7 @@ func mergedValues(in Component, name string, own []string, user Values) []string
 	case "controllers":
 		return mergeControllers(ourEntries, theirs)
 	case FeatureGatesFlag:
-		return mergeGates(slices.Concat(ourEntries, theirs))
+		return joinEntries(cmdline.MergeGates(slices.Concat(ourEntries, theirs)))
 	case "api-audiences": // Without the flag the issuers are the audiences, which existing tokens therefore have.
 		return joinEntries(theirs, ourEntries, Issuers(in))
 	case "authorization-always-allow-paths":
@@ -136,35 +137,6 @@ func mergeControllers(own, user []string) []string {
 	}))
 }
 
-// mergeGates keeps the last value of each gate.
-func mergeGates(entries []string) []string {
-	gates := map[string]string{}
-	for _, entry := range entries {
-		name, value := splitGate(entry)
-		gates[name] = value
-	}
-	var all []string
-	for _, name := range tenant.SortedKeys(gates) {
-		all = append(all, name+"="+gates[name])
-	}
-	return joinEntries(all)
-}
-
-// splitGate drops the optional prefix, because Kubernetes refuses a list in which only some gates have it.
-func splitGate(entry string) (name, value string) {
-	name, value, _ = strings.Cut(strings.TrimPrefix(entry, "kube:"), "=")
-	return strings.TrimSpace(name), strings.TrimSpace(value)
-}
-
-func splitEntries(values ...string) (entries []string) {
-	for entry := range strings.SplitSeq(strings.Join(values, ","), ",") {
-		if entry = strings.TrimSpace(entry); entry != "" {
-			entries = append(entries, entry)
-		}
-	}
-	return entries
-}
-
 // joinEntries returns one value with the distinct entries of all lists, or no value if there are none.
 func joinEntries(lists ...[]string) []string {
 	if entries := firstOccurrences(slices.Concat(lists...)); len(entries) > 0 {
@@ -180,12 +152,4 @@ func firstOccurrences(all []string) (distinct []string) {
 		}
 	}
 	return distinct
-}
-
-// literals escapes values, so that the kubelet does not expand $(NAME) in them.
-func literals(values []string) (escaped []string) {
-	for _, value := range values {
-		escaped = append(escaped, strings.ReplaceAll(value, "$", "$$"))
-	}
-	return escaped
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/cmdline"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -70,12 +71,12 @@ var valueRules = map[string]valueRule{
 		return refusedUnless(writable, "the root file system is read-only; use - for standard output, or spec.audit.webhook")
 	},
 	AuthorizationFlag: func(value string) string {
-		return refusedUnless(len(slices.DeleteFunc(splitEntries(value), func(mode string) bool {
+		return refusedUnless(len(slices.DeleteFunc(cmdline.SplitEntries(value), func(mode string) bool {
 			return slices.Contains([]string{"Node", "RBAC", "Webhook", "ABAC", "AlwaysDeny"}, mode)
 		})) == 0, "only Webhook, ABAC and AlwaysDeny can be added to Node and RBAC")
 	},
 	IssuerFlag:       func(value string) string { return refusedUnless(value != "", "it must not be empty") },
-	FeatureGatesFlag: checkGateSyntax,
+	FeatureGatesFlag: cmdline.CheckGateSyntax,
 }
 
 func refusedUnless(ok bool, why string) string {
@@ -83,15 +84,6 @@ func refusedUnless(ok bool, why string) string {
 		return ""
 	}
 	return why
-}
-
-func checkGateSyntax(value string) string {
-	for _, entry := range splitEntries(value) {
-		if _, on := splitGate(entry); expectedValue("bool", on) != "" {
-			return "each entry must be <gate>=true or <gate>=false"
-		}
-	}
-	return ""
 }
 
 // checkValues returns what is wrong with the values of a flag; empty if nothing is known to be.
@@ -110,21 +102,21 @@ func checkValues(in Component, name, flagType string, values []string) string {
 			}
 		}
 	}
-	return checkNames(in, name, splitEntries(values...))
+	return checkNames(in, name, cmdline.SplitEntries(values...))
 }
 
 // checkNames looks up feature gates and admission plugins. An image of the user's may have further ones.
 func checkNames(in Component, flag string, entries []string) string {
 	kind := map[string]string{FeatureGatesFlag: "gate", EnablePluginsFlag: "plugin", DisablePluginsFlag: "plugin"}[flag]
-	if kind == "" || in.Name == tenant.Etcd || tenant.ImageOverride(in.Tenant, in.Name) != "" || IsNewerThanKnown(in.Version) {
+	if kind == "" || tenant.ImageOverride(in.Tenant, in.Name) != "" || IsNewerThanKnown(in.Version) {
 		return ""
 	}
-	names := knownNames(MinorSeries(in.Version), kind)
+	names := cmdline.KnownNames(MinorSeries(in.Version), kind)
 	for _, entry := range entries {
-		name, _ := splitGate(entry)
+		name, _ := cmdline.SplitGate(entry)
 		if !slices.Contains(names, name) && !mayBeBackported(in.Version, kind, name) {
 			hint := "check its documentation, or remove it"
-			if near := nearestName(name, names); near != "" {
+			if near := cmdline.NearestName(name, names); near != "" {
 				hint = "did you mean " + near + "?"
 			}
 			return fmt.Sprintf("--%s: %s %s has no %s %.80q; %s", flag, in.Name, in.Version, kind, name, hint)
@@ -136,11 +128,11 @@ func checkNames(in Component, flag string, entries []string) string {
 // mayBeBackported reports whether a patch release that is newer than the recorded one may have added a gate.
 func mayBeBackported(version, kind, name string) bool {
 	series := MinorSeries(version)
-	if kind != "gate" || patchLevel(version) <= patchLevel(knownNames(series, "version")[0]) {
+	if kind != "gate" || patchLevel(version) <= patchLevel(cmdline.KnownNames(series, "version")[0]) {
 		return false
 	}
 	return !slices.ContainsFunc(tenant.SortedKeys(Minors), func(earlier string) bool {
-		return earlier < series && slices.Contains(knownNames(earlier, kind), name) // It has been removed.
+		return earlier < series && slices.Contains(cmdline.KnownNames(earlier, kind), name) // It has been removed.
 	})
 }
 

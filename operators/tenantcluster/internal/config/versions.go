@@ -1,12 +1,12 @@
 package config
 
 import (
-	"embed"
 	"fmt"
 	"path"
 	"strconv"
 	"strings"
 
+	"github.com/metapilot/metapilot/operators/internal/cmdline"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -81,39 +81,16 @@ func patchLevel(version string) int {
 	return patch
 }
 
-// known is written by hack/known-flags. Each line is a name and its type: in <component>-<minor>.txt a flag, and in
-// names-<minor>.txt a gate, a plugin, or the version that the files describe.
-//
-//go:embed known
-var known embed.FS
-
-// knownTable returns the second word of each line of a file in known, by the first.
+// knownTable returns the flags of a component with their types.
 func knownTable(component, version string) (map[string]string, error) {
-	raw, err := known.ReadFile(fmt.Sprintf("known/%s-%s.txt", component, nearestSeries(version)))
-	if err != nil {
-		return nil, fmt.Errorf("unsupported version: %s %s; use %s", component, version, SupportedVersions)
+	if types := cmdline.Types(component, nearestSeries(version)); len(types) > 0 {
+		return types, nil
 	}
-	types := map[string]string{}
-	for line := range strings.Lines(string(raw)) {
-		name, kind, _ := strings.Cut(strings.TrimSpace(line), " ")
-		types[name] = kind
-	}
-	return types, nil
+	return nil, fmt.Errorf("unsupported version: %s %s; use %s", component, version, SupportedVersions)
 }
 
 // KnownFlags lists the flags of a component's minor version.
 func KnownFlags(component, version string) ([]string, error) {
 	types, err := knownTable(component, version)
 	return tenant.SortedKeys(types), err
-}
-
-// knownNames lists the names of one type, such as gate, of a minor version; nothing if that is not supported.
-func knownNames(series, kind string) (names []string) {
-	raw, _ := known.ReadFile("known/names-" + series + ".txt")
-	for line := range strings.Lines(string(raw)) {
-		if name, found := strings.CutSuffix(strings.TrimSpace(line), " "+kind); found {
-			names = append(names, name)
-		}
-	}
-	return names
 }
