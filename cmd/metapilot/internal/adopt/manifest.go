@@ -16,6 +16,7 @@ import (
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 const (
@@ -90,7 +91,7 @@ func (c *cluster) spec(etcdVersion string) object {
 		spec["authentication"] = withoutEmpty(object{"serviceAccountIssuer": issuers[0], "acceptedIssuers": issuers[1:]})
 	}
 	if strings.HasPrefix(etcdVersion, "3.7.") {
-		spec["etcd"] = object{"version": "v3.7.0"} // The snapshot has no patch level. kubeadm 1.37 installs this one.
+		spec["etcd"] = object{"version": etcdnames.Release37} // The snapshot has no patch level.
 	}
 	return spec
 }
