@@ -44,7 +44,7 @@ func TestSnapshotOfEtcdctlIsRestored(t *testing.T) {
 	}
 
 	store(saved)
-	if result := r.wantRestored(restore.Request{Revision: revision}, revision); !strings.HasPrefix(result.EtcdVersion, "3.6.") {
+	if result := r.wantRestored(restore.Request{Revision: revision}, revision); !strings.HasPrefix(result.EtcdVersion, etcdtest.Series(etcdtest.Version(t))+".") {
 		t.Errorf("got the version %q", result.EtcdVersion)
 	}
 	member, want := r.etcd.Members[0], liveContent(t, r.Client, 0)

@@ -106,7 +106,7 @@ func (f *fixture) checkWaitsForTheTenant() {
 	home := metav1.ObjectMeta{Name: "busy", Labels: map[string]string{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: fleet}}
 	ca, err := pki.NewAuthority("etcd", time.Now(), time.Hour)
 	must(f.t, err)
-	const manifest = `{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, spec: {version: v1.36.3}}`
+	const manifest = `{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: busy}, spec: {version: v1.36.3}}`
 	const status = `{"status": {"namespace": "busy", "etcd": {"rollingOut": true}}}`
 	must(f.t, f.Patch(ctx, tc, client.RawPatch(types.ApplyPatchType, []byte(manifest)), client.FieldOwner("test")),
 		f.Status().Patch(ctx, tc, client.RawPatch(types.MergePatchType, []byte(status))),

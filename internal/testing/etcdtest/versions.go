@@ -17,7 +17,7 @@ func Version(t testing.TB) string {
 	t.Helper()
 	selected := os.Getenv("METAPILOT_ETCD")
 	for _, version := range Versions {
-		if selected == "" || selected == series(version) {
+		if selected == "" || selected == Series(version) {
 			return version
 		}
 	}
@@ -25,7 +25,8 @@ func Version(t testing.TB) string {
 	return ""
 }
 
-func series(version string) string { return strings.TrimSuffix(version[1:], path.Ext(version)) }
+// Series returns 3.6 for v3.6.14.
+func Series(version string) string { return strings.TrimSuffix(version[1:], path.Ext(version)) }
 
 // Etcd returns the path of the binary of one of Versions.
 func Etcd(t testing.TB, version string) string {
@@ -33,7 +34,7 @@ func Etcd(t testing.TB, version string) string {
 	if version == Versions[0] {
 		return Binary(t, "etcd")
 	}
-	return Binary(t, "etcd-"+series(version))
+	return Binary(t, "etcd-"+Series(version))
 }
 
 // EachVersion runs a parallel subtest for each of Versions.
