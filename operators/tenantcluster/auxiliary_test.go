@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/testing/sizingpolicy"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/etcdbackup"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
@@ -43,7 +44,7 @@ func withGatewaysAndBackups(m ctrl.Manager, sizer *tenantcluster.Sizer) (err err
 func TestAuxiliaryComponentsAreSized(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}, ControllerManager: true})
 	c := startOperator(t, env.Config, withGatewaysAndBackups)
-	tenantcluster.InstallSizingPolicy(t, c, env.Config)
+	sizingpolicy.Install(t, "../../charts/metapilot", c, env.Config)
 	h := initializedTenant(t, c, "aux", map[string]any{"apiGateway": map[string]any{"memoryLimit": "64Mi"}, "workers": map[string]any{}})
 	h.addNodeGatewayAndBackup()
 	gateway, tunnel := auxiliary.Sidecar(auxiliary.APIGateway), auxiliary.Sidecar(auxiliary.TunnelServer)

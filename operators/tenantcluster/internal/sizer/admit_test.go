@@ -18,6 +18,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/testing/sizingpolicy"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -62,7 +63,7 @@ func upgradeLeavesNoGap(f *sizerFixture, config *rest.Config) {
 	f.must(f.c.Create(f.Context(), f.statefulSet()))
 	pod := f.run(f.awaitPod(nil))
 
-	f.installPolicy(config)
+	sizingpolicy.Install(f.T, chartDir, f.c, config)
 	exempt := podresize.Replacement{Owner: (&sizedComponent{owner: f.statefulSet(), container: plan.Etcd}).candidateOwner(), Container: plan.Etcd}
 	regular := podresize.Replacement{Owner: f.statefulSet(), Container: plan.Etcd}
 	f.eventually("the new policy is in effect", func() bool {
@@ -89,7 +90,7 @@ func reinstalledPolicyWorks(f *sizerFixture, config *rest.Config) {
 	f.must(f.c.DeleteAllOf(f.Context(), &admissionregistrationv1.MutatingAdmissionPolicyBinding{}))
 	f.must(f.c.DeleteAllOf(f.Context(), &admissionregistrationv1.MutatingAdmissionPolicy{}))
 	f.awaitNewPodsGet("512Mi")
-	if policy := f.installPolicy(config); strings.Contains(policy, "paramKind") {
+	if policy := sizingpolicy.Install(f.T, chartDir, f.c, config); strings.Contains(policy, "paramKind") {
 		f.Error("a fresh install uses parameters")
 	}
 	f.decide("200Mi", "900Mi")
@@ -100,7 +101,7 @@ func reinstalledPolicyWorks(f *sizerFixture, config *rest.Config) {
 func autoKeepsTheInstalledMode(f *sizerFixture, config *rest.Config) {
 	mustUsePolicy := func(kubernetes, value string, want bool) {
 		f.Helper()
-		files, err := renderChart(config, kubernetes, value)
+		files, err := sizingpolicy.RenderChart(chartDir, config, kubernetes, value)
 		f.must(err)
 		policy := strings.Contains(files["metapilot/templates/sizing-policy.yaml"], "kind: MutatingAdmissionPolicy")
 		if flag := strings.Contains(files["metapilot/templates/master-operator.yaml"], "--sizing-policy=true"); policy != want || flag != want {
@@ -110,7 +111,7 @@ func autoKeepsTheInstalledMode(f *sizerFixture, config *rest.Config) {
 	mustUsePolicy("v1.36.3", "auto", true)
 	mustUsePolicy("v1.36.3", "disabled", false)
 	mustUsePolicy("v1.35.4", "auto", false)
-	if _, err := renderChart(config, "v1.35.4", "enabled"); err == nil || !strings.Contains(err.Error(), "requires Kubernetes 1.36") {
+	if _, err := sizingpolicy.RenderChart(chartDir, config, "v1.35.4", "enabled"); err == nil || !strings.Contains(err.Error(), "requires Kubernetes 1.36") {
 		f.Errorf("enabled on 1.35 gives the error %v", err)
 	}
 	template := f.statefulSet().Spec
@@ -252,12 +253,11 @@ func templateGetsOnlyAdmittedSizes(f *sizerFixture) {
 	}
 	f.decide("96Mi", "512Mi")
 	f.mustKeep(pod)
-	r := &Reconciler{Client: f.c, Clock: f.clock}
-	if ok, err := r.replacementAdmitted(f.Context(), f.tc, pod.Name); !ok || err != nil {
+	if ok, err := ReplacementAdmitted(f.Context(), f.c, f.tc, pod.Name, f.clock.Now()); !ok || err != nil {
 		f.Errorf("a restart within the quota: admitted %v, error %v", ok, err)
 	}
 	f.quota("256Mi")
-	if ok, err := r.replacementAdmitted(f.Context(), f.tc, pod.Name); ok || err != nil || len(f.state().Blocked) != 1 {
+	if ok, err := ReplacementAdmitted(f.Context(), f.c, f.tc, pod.Name, f.clock.Now()); ok || err != nil || len(f.state().Blocked) != 1 {
 		f.Errorf("a restart beyond the quota: admitted %v, error %v, state %+v", ok, err, f.state())
 	}
 }

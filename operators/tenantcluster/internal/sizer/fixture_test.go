@@ -5,16 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
-	"helm.sh/helm/v4/pkg/engine"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/yaml"
@@ -23,6 +18,8 @@ import (
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
+
+const chartDir = "../../../../charts/metapilot"
 
 // sizerFixture is a tenant with only its etcd StatefulSet, on a real API server and controller manager. The test calls
 // the Sizer and stands in for scheduler and kubelet.
@@ -67,36 +64,6 @@ func (f *sizerFixture) applyIn(namespace, manifests string) {
 		object.SetNamespace(namespace)
 		f.must(f.c.Apply(f.Context(), client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("test"), client.ForceOwnership))
 	}
-}
-
-// renderChart renders the chart against the API server, as helm upgrade does, and returns its files.
-func renderChart(config *rest.Config, kubernetes, sizingPolicy string) (map[string]string, error) {
-	chart, err := loader.LoadDir("../../../../charts/metapilot")
-	if err != nil {
-		return nil, err
-	}
-	version, err := common.ParseKubeVersion(kubernetes)
-	if err != nil {
-		return nil, err
-	}
-	capabilities := common.DefaultCapabilities.Copy()
-	capabilities.KubeVersion = *version
-	values, err := util.ToRenderValues(chart, map[string]any{
-		"images": map[string]any{"repository": "example.org"}, "masterOperator": map[string]any{"sizingPolicy": sizingPolicy},
-	}, common.ReleaseOptions{Name: "metapilot", Namespace: "default"}, capabilities)
-	if err != nil {
-		return nil, err
-	}
-	return engine.RenderWithClient(chart, values, config)
-}
-
-func (f *sizerFixture) installPolicy(config *rest.Config) string {
-	f.Helper()
-	files, err := renderChart(config, "v1.36.3", "auto")
-	f.must(err)
-	policy := files["metapilot/templates/sizing-policy.yaml"]
-	f.applyIn("", policy)
-	return policy
 }
 
 func (f *sizerFixture) statefulSet() *appsv1.StatefulSet {
