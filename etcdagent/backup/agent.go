@@ -58,6 +58,7 @@ type Agent struct {
 	snapshotAfter time.Time
 	hashedAt      time.Time
 	bundle        storedBundle
+	audits        audits
 	// chainBytes is the size of the changes that this process has stored since the last snapshot, before compression.
 	chainBytes atomic.Int64
 	ledger     ledger
@@ -160,6 +161,9 @@ func (a *Agent) Status() Status {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	status := a.status
+	if history := status.History; history != nil && len(history.Chains) > 0 {
+		status.OldestRevision = history.Chains[0].Revision
+	}
 	if status.Refusal == nil {
 		status.Refusal = a.snapshotRefusal
 	}
@@ -204,9 +208,6 @@ func (a *Agent) reportHead(head format.Head, latest format.Manifest) {
 		a.status.Revision = max(head.Revision, latest.Revision)
 		a.status.BackedUpUntil = timeutil.Later(a.status.BackedUpUntil, timeutil.Later(head.Until, latest.Until)) // It may cover held changes.
 		a.status.LastSnapshot = &agentapi.Snapshot{Time: latest.Time, Revision: latest.Revision, SizeBytes: latest.SizeBytes}
-		if a.status.OldestRevision == 0 {
-			a.status.OldestRevision = latest.Revision
-		}
 	})
 }
 

@@ -13,10 +13,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
-const (
-	maintenanceInterval = 250 * time.Millisecond
-	auditInterval       = 5 * time.Minute
-)
+const maintenanceInterval = 250 * time.Millisecond
 
 // storedBundle is the credentials bundle that the agent has stored last.
 type storedBundle struct {
@@ -27,14 +24,14 @@ type storedBundle struct {
 // maintain does everything but the deltas, one task at a time. It outlasts an unreachable storage, so that the spool
 // does.
 func (s *session) maintain(ctx context.Context) error {
-	auditedAt, failed := time.Now(), false
+	failed := false
 	for delay := time.Duration(0); replica.Sleep(ctx, delay) == nil; {
 		if delay = maintenanceInterval; s.spooling.Load() {
 			continue
 		}
 		err := s.runDueTasks(ctx)
-		if err == nil && time.Since(auditedAt) > auditInterval {
-			auditedAt, err = time.Now(), s.auditAgain(ctx)
+		if err == nil {
+			err = s.auditIfDue(ctx)
 		}
 		switch {
 		case isStorageUnreachable(err):
@@ -125,25 +122,4 @@ func (s *session) recordHash(ctx context.Context) error {
 	}
 	s.liveHash.Store(&checkpoint)
 	return s.updateHead(ctx, func(head *format.Head) { head.Checkpoint = checkpoint })
-}
-
-// auditAgain notices objects that something else has removed, such as a lifecycle rule of the bucket.
-func (s *session) auditAgain(ctx context.Context) error {
-	head, _ := s.state()
-	catalog, err := s.store.Catalog(ctx)
-	if err != nil {
-		return err
-	}
-	if catalog.HeadDamage == nil && catalog.Head.Writer != s.writerID {
-		return s.conflict()
-	}
-	if s.bundle.name != "" && s.store.ReadObject(ctx, s.bundle.name, s.origin.Owner, nil) != nil {
-		s.bundle = storedBundle{} // Store it again.
-	}
-	intact, err := s.audit(ctx, catalog)
-	if err == nil && (!intact || catalog.Head.Revision < head.Revision) {
-		s.log.Warn("the latest chain is incomplete; a new snapshot follows")
-		return errRestart
-	}
-	return err
 }

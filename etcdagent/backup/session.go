@@ -106,7 +106,7 @@ func (s *session) openStore(ctx context.Context) (catalog *store.Catalog, intact
 		s.reportHead(s.head, s.latest)
 	} else {
 		s.bundle = storedBundle{}
-		s.locked(func() { s.status = Status{Refusal: s.status.Refusal} })
+		s.locked(func() { s.status = Status{Refusal: s.status.Refusal, History: s.status.History} })
 	}
 	return catalog, intact, s.checkRival()
 }
@@ -119,24 +119,20 @@ func (s *session) checkOwner(snapshots []store.Snapshot) error {
 	for _, owner := range owners {
 		if owner != "" && owner != s.options.Owner {
 			return agentapi.Refuse(agentapi.ReasonForeign,
-				"%s holds the backup of %q, not of %q; choose another prefix", s.store, owner, s.options.Owner)
+				"%s holds the backup of %q, not of %q; %s", s.store, owner, s.options.Owner, s.foreignRemedy())
 		}
 	}
 	return nil
 }
 
-// audit reports whether the objects that the head needs are all there.
-func (s *session) audit(ctx context.Context, catalog *store.Catalog) (bool, error) {
-	if chains := catalog.Chains(); len(chains) > 0 {
-		s.locked(func() { s.status.OldestRevision = chains[0].Revision })
+// foreignRemedy recognizes a cluster that was deleted and created again.
+func (s *session) foreignRemedy() string {
+	if s.head.Cluster == "" || s.head.Cluster != s.options.Cluster {
+		return "choose another prefix"
 	}
-	latest, found := catalog.Find(catalog.Head.Snapshot)
-	if !found || latest.StoredBytes != latest.SizeBytes {
-		return false, nil
-	}
-	deltas, err := s.store.Deltas(ctx, latest.Timeline, latest.Revision)
-	_, reached := store.Contiguous(deltas, latest.Revision)
-	return reached >= catalog.Head.Revision, err
+	return "an earlier cluster with this name wrote it, and the present one has started empty. To get the earlier one back, " +
+		"create the cluster again with initialData: Restore, which discards the present data, and run metapilot etcd restore. " +
+		"To keep the present one, choose another prefix"
 }
 
 // connect tries each member once. It starts after the one used last, which may be why the last session ended.

@@ -71,6 +71,7 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	}
 	s.log.Info("stored a snapshot", "id", manifest.ID, "revision", manifest.Revision, "bytes", manifest.SizeBytes)
 	s.ledger.rebase(manifest, keys)
+	s.locked(func() { s.status.History = withSnapshot(*s.status.History, manifest) })
 	return s.commitSnapshot(ctx, manifest, request)
 }
 
@@ -147,10 +148,8 @@ func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Ma
 
 // prune applies retention. Its failure does not stop the backup: a bucket may forbid deletion on purpose.
 func (s *session) prune(ctx context.Context) error {
-	_, latest := s.state()
 	s.bundle = storedBundle{} // Stored again, it is as young as the snapshot for the bucket's lifecycle rules.
-	recordFirstChain := func(id string) error { return s.updateHead(ctx, func(head *format.Head) { head.FirstChain = id }) }
-	switch err := s.store.Prune(ctx, s.retention(), latest.ID, time.Now(), recordFirstChain); {
+	switch err := s.applyRetention(ctx); {
 	case errors.Is(err, store.ErrDeleteRefused):
 		s.metrics.failures.WithLabelValues("DeleteRefused").Inc()
 		s.log.Info("a lock or a policy protects expired objects; retrying after the next snapshot")
@@ -159,4 +158,21 @@ func (s *session) prune(ctx context.Context) error {
 		s.log.Warn("cannot remove old chains; retrying after the next snapshot", "error", err)
 	}
 	return s.auditAgain(ctx)
+}
+
+// applyRetention records what stays before it removes the rest, so that the removal is not taken for a loss.
+func (s *session) applyRetention(ctx context.Context) error {
+	catalog, err := s.store.Catalog(ctx)
+	if err != nil {
+		return err
+	}
+	retention, now := s.retention(), time.Now()
+	if retained := retention.Outcome(catalog, now); retained != catalog.Head.Retained {
+		if err := s.updateHead(ctx, func(head *format.Head) { head.Retained = retained }); err != nil {
+			return err
+		}
+	}
+	_, latest := s.state()
+	recordFirstChain := func(id string) error { return s.updateHead(ctx, func(head *format.Head) { head.FirstChain = id }) }
+	return s.store.Prune(ctx, retention, latest.ID, now, recordFirstChain)
 }

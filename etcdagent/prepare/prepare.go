@@ -71,6 +71,16 @@ func (p *preparer) prepare(ctx context.Context) error {
 			p.setState(restore.Result{Progress: step}, nil)
 		},
 	}
+	if o.Drill && backup.HasOnlyPublicKey() {
+		result, err := backup.VerifyChecksums(ctx, request)
+		p.setState(result, nil)
+		return err
+	}
+	return p.restore(ctx, backup, request)
+}
+
+func (p *preparer) restore(ctx context.Context, backup *restore.Backup, request restore.Request) error {
+	o := p.options
 	bundle, result, err := backup.Bundle(ctx, request)
 	if p.upload != nil {
 		bundle = p.upload.bundle

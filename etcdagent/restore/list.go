@@ -28,7 +28,7 @@ type Chain struct {
 	Problem *Refusal `json:"problem,omitempty"`
 }
 
-// List returns the chains, oldest first. It needs no key.
+// List returns the chains, oldest first. It needs no key, but names the chains that a key file does not cover.
 func (b *Backup) List(ctx context.Context) ([]Chain, error) {
 	catalog, err := b.catalog(ctx)
 	if err != nil {
@@ -46,7 +46,11 @@ func (b *Backup) List(ctx context.Context) ([]Chain, error) {
 				return nil, err
 			}
 		}
-		chains = append(chains, newChain(newPlan(catalog, snapshot, deltas[snapshot.Timeline]), catalog.Snapshots[i+1:]))
+		chain := newChain(newPlan(catalog, snapshot, deltas[snapshot.Timeline]), catalog.Snapshots[i+1:])
+		if chain.Problem == nil && b.store.Keys.Lacks(snapshot.KeyID) {
+			chain.Problem = &Refusal{Reason: agentapi.ReasonWrongKey, Message: "it is encrypted with a key that the key file does not list"}
+		}
+		chains = append(chains, chain)
 	}
 	if last := chains[len(chains)-1]; last.ID < catalog.Head.Snapshot {
 		id := catalog.Head.Snapshot

@@ -25,6 +25,8 @@ type Store interface {
 	// taken it returns fs.ErrExist, except in a storage that cannot tell.
 	Put(ctx context.Context, name string, content io.Reader, size int64) error
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	// Size returns the size of an object, at the price of a read and not of a listing.
+	Size(ctx context.Context, name string) (int64, error)
 	// List returns the objects in a folder whose names start with prefix and sort after after, in order.
 	List(ctx context.Context, folder, prefix, after string) ([]Object, error)
 	// Delete ignores missing objects, and returns those that a lock or a policy protects.

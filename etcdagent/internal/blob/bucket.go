@@ -3,6 +3,7 @@ package blob
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -139,6 +140,11 @@ func (b bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	return namedReader{body, b.nameError}, nil
 }
 
+func (b bucket) Size(ctx context.Context, name string) (int64, error) {
+	info, err := b.client.StatObject(ctx, b.name, b.key(name), minio.StatObjectOptions{})
+	return info.Size, b.nameError(err)
+}
+
 func (b bucket) List(ctx context.Context, folder, prefix, after string) ([]Object, error) {
 	objects, err := b.list(ctx, folder, prefix, after)
 	return objects, b.nameError(err)
@@ -203,7 +209,11 @@ func (b bucket) nameError(err error) error {
 	}
 	response, _ := errors.AsType[minio.ErrorResponse](err)
 	at := b.client.EndpointURL()
+	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
 	switch {
+	case untrusted:
+		return agentapi.Refuse(agentapi.ReasonStorageUnreachable,
+			"cannot reach %s at %s: %v; add its CA to the S3 Secret as %s", b, at, err, agentapi.CAFile)
 	case response.Code == minio.NoSuchKey:
 		return fmt.Errorf("%s: %w", response.Key, fs.ErrNotExist)
 	case response.Code == minio.NoSuchBucket:

@@ -81,6 +81,14 @@ func (d directory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	return namedReader{file, nameFileError}, nil
 }
 
+func (d directory) Size(_ context.Context, name string) (int64, error) {
+	info, err := os.Stat(filepath.Join(d.root, name))
+	if err != nil {
+		return 0, nameFileError(err)
+	}
+	return info.Size(), nil
+}
+
 func (d directory) List(_ context.Context, folder, prefix, after string) ([]Object, error) {
 	var objects []Object
 	err := d.walk(folder, prefix, after, func(info fs.FileInfo) error {

@@ -61,6 +61,8 @@ type Head struct {
 	Next time.Time `json:"next,omitzero"`
 	// FirstChain is the oldest snapshot whose deltas are kept, if there have been older ones without.
 	FirstChain string `json:"firstChain,omitempty"`
+	// Retained is written before retention removes anything.
+	Retained agentapi.Retained `json:"retained,omitzero"`
 }
 
 // Manifest describes a snapshot, and commits it.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
-	"encoding/hex"
 	"hash"
 	"os"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -22,6 +22,7 @@ const DigestBytes = 8
 type Keys struct {
 	recipient  *age.X25519Recipient
 	identities []age.Identity
+	ids        []string
 }
 
 // LoadKeys reads a file with age identities or recipients, one per line. The first encrypts, and all identities
@@ -47,6 +48,7 @@ func LoadKeys(path string) (keys Keys, err error) {
 				"(AGE-SECRET-KEY-1...) nor a recipient (age1...); create one with age-keygen", i+1)
 		}
 		keys.recipient = cmp.Or(keys.recipient, recipient)
+		keys.ids = append(keys.ids, agentapi.KeyID(recipient.String()))
 	}
 	if !keys.CanEncrypt() {
 		return Keys{}, agentapi.Refuse(agentapi.ReasonMissingKey, "the key file has no age identity; create one with age-keygen")
@@ -68,9 +70,11 @@ func (k Keys) ID() string {
 	if !k.CanEncrypt() {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(k.recipient.String()))
-	return hex.EncodeToString(sum[:8])
+	return k.ids[0]
 }
+
+// Lacks reports whether there is a key file, and it lists neither half of the key with an ID.
+func (k Keys) Lacks(id string) bool { return k.CanEncrypt() && id != "" && !slices.Contains(k.ids, id) }
 
 // NewDigest returns a hash that is keyed with the public key. The backup does not contain that, so the result can be
 // stored unencrypted.

@@ -147,6 +147,8 @@ type BackupStatus struct {
 	ClusterID      string `json:"clusterID,omitempty"`
 	Revision       int64  `json:"revision,omitempty"`
 	OldestRevision int64  `json:"oldestRevision,omitempty"`
+	// History is nil until the agent has read the storage. It is replaced, and never changed.
+	History *History `json:"history,omitempty"`
 	// BackedUpUntil is a time such that every write acknowledged before it is stored, but those that wait for the
 	// IdleInterval.
 	BackedUpUntil       time.Time `json:"backedUpUntil,omitzero"`
@@ -181,6 +183,8 @@ type Result struct {
 	Seconds   float64   `json:"seconds,omitempty"`
 	// Hash is the hash of the restored keys and values.
 	Hash string `json:"hash,omitempty"`
+	// ChecksumsOnly is true for a drill without a private key, which has restored nothing.
+	ChecksumsOnly bool `json:"checksumsOnly,omitempty"`
 	// VerifiedRevision is the revision at which the data matched a hash recorded during the backup, or 0.
 	VerifiedRevision int64  `json:"verifiedRevision,omitempty"`
 	Keys             int64  `json:"keys,omitempty"`

@@ -1,0 +1,99 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+)
+
+// The storage is checked for objects that something else has removed, such as a lifecycle rule. S3 charges for a
+// listing as for a write, so the more a check lists, the less often it runs.
+const (
+	// statInterval is for the latest snapshot, without which nothing current can be restored.
+	statInterval = 30 * time.Second
+	// auditInterval is for all snapshots, and the deltas of the latest chain.
+	auditInterval = 5 * time.Minute
+	// historyInterval is for the deltas of the older chains.
+	historyInterval = time.Hour
+)
+
+// audits records when each check has last run.
+type audits struct {
+	statTime, auditTime, historyTime time.Time
+	// inventory describes the catalog from which the history was read.
+	inventory string
+}
+
+func (s *session) auditIfDue(ctx context.Context) error {
+	if time.Since(s.audits.auditTime) > auditInterval {
+		return s.auditAgain(ctx)
+	}
+	if time.Since(s.audits.statTime) < statInterval {
+		return nil
+	}
+	s.audits.statTime = time.Now()
+	_, latest := s.state()
+	if size, err := s.store.Size(ctx, store.SnapshotName(latest.ID)); err != nil || size != latest.SizeBytes {
+		return s.auditAgain(ctx)
+	}
+	return nil
+}
+
+// auditAgain ends the session if the latest chain has become incomplete.
+func (s *session) auditAgain(ctx context.Context) error {
+	head, _ := s.state()
+	catalog, err := s.store.Catalog(ctx)
+	if err != nil {
+		return err
+	}
+	if catalog.HeadDamage == nil && catalog.Head.Writer != s.writerID {
+		return s.conflict()
+	}
+	if s.bundle.name != "" && s.store.ReadObject(ctx, s.bundle.name, s.origin.Owner, nil) != nil {
+		s.bundle = storedBundle{} // Store it again.
+	}
+	intact, err := s.audit(ctx, catalog)
+	if err == nil && (!intact || catalog.Head.Revision < head.Revision) {
+		s.log.Warn("the latest chain is incomplete; a new snapshot follows")
+		return errRestart
+	}
+	return err
+}
+
+// audit reports whether the objects that the head needs are all there, and publishes the history.
+func (s *session) audit(ctx context.Context, catalog *store.Catalog) (intact bool, _ error) {
+	s.audits.statTime, s.audits.auditTime = time.Now(), time.Now()
+	if latest, found := catalog.Find(catalog.Head.Snapshot); found && latest.StoredBytes == latest.SizeBytes {
+		deltas, err := s.store.Deltas(ctx, latest.Timeline, latest.Revision)
+		if err != nil {
+			return false, err
+		}
+		_, reached := store.Contiguous(deltas, latest.Revision)
+		intact = reached >= catalog.Head.Revision
+	}
+	inventory := fmt.Sprint(intact, catalog.Head.Retained, catalog.Head.FirstChain)
+	for _, snapshot := range catalog.Snapshots {
+		inventory += fmt.Sprintln(snapshot.ID, snapshot.StoredBytes)
+	}
+	if inventory == s.audits.inventory && time.Since(s.audits.historyTime) < historyInterval {
+		return intact, nil
+	}
+	history, err := s.store.History(ctx, catalog)
+	if err != nil {
+		return false, err
+	}
+	s.audits.inventory, s.audits.historyTime = inventory, time.Now()
+	s.locked(func() { s.status.History = history })
+	return intact, nil
+}
+
+// withSnapshot returns a history that ends with a snapshot which has just been stored and read back.
+func withSnapshot(history agentapi.History, manifest format.Manifest) *agentapi.History {
+	history.Chains = append(slices.Clone(history.Chains), store.Summarize(manifest))
+	return &history
+}
