@@ -63,6 +63,9 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 			return nil, err
 		}
 	}
+	if err := o.waitForAPIServer(config, name); err != nil {
+		return nil, err
+	}
 	lease, err := o.setShard(name, config)
 	if err != nil {
 		return nil, err
