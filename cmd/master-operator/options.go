@@ -31,9 +31,10 @@ type options struct {
 	followDrains bool
 	jitter       program.Jitter
 
-	scope    secretscope.Scope
-	network  plan.MetaNetwork
-	template namespaceTemplate
+	scope              secretscope.Scope
+	network            plan.MetaNetwork
+	template           namespaceTemplate
+	requireSecretLabel bool
 
 	imageFlags, pullSecretFlags, dnsFlags []string // as given, before parsing
 }
@@ -106,6 +107,8 @@ func (o *options) registerIsolation(f *pflag.FlagSet) {
 			"tenant namespaces, through RoleBindings that the master-operator creates.")
 	f.BoolVar(&o.scope.Labeled, "labeled-fleet-namespaces", false,
 		"Like --fleet-namespaces, for all namespaces with the label metapilot.io/fleet-namespace=true.")
+	f.BoolVar(&o.requireSecretLabel, "require-secret-label", false,
+		"Use a Secret as a tenant's file or add-on only if it has the label metapilot.io/tenant-readable=true.")
 	f.StringVar(&o.network.SystemNamespace, "system-namespace", "",
 		"Namespace of Metapilot's controllers, which the NetworkPolicies of tenants admit, and of NodeOperations. "+
 			"If empty, that of the leader election Lease is used.")

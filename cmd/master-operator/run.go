@@ -76,12 +76,14 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&tenantcluster.Reconciler{
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: config, Network: o.network,
-			Workers: o.Workers, StartQueue: &tenantcluster.StartQueue{Limit: o.maxStarting},
+			Workers: o.Workers, StartQueue: &tenantcluster.StartQueue{Limit: o.maxStarting}, RequireSecretLabel: o.requireSecretLabel,
 		},
-		&tenantworkers.Reconciler{Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers},
+		&tenantworkers.Reconciler{
+			Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers, RequireSecretLabel: o.requireSecretLabel,
+		},
 		&tenantrotation.Reconciler{Client: cached, Direct: direct, Workers: o.Workers},
 	} {
 		err = errors.Join(err, controller.SetupWithManager(m))
 	}
-	return err
+	return errors.Join(err, tenantcluster.SetupSafeguards(m, o.Workers))
 }

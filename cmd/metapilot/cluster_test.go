@@ -34,7 +34,10 @@ const typicalFleet = `
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: kube-controller-manager-7c9d5b8f64-x2kqz, namespace: tc-checkout, labels: {COMPONENT: kube-controller-manager}}
+metadata:
+  name: kube-controller-manager-7c9d5b8f64-x2kqz
+  namespace: tc-checkout
+  labels: {COMPONENT: kube-controller-manager, metapilot.io/tenant: checkout, metapilot.io/fleet: eu-1-general}
 spec:
   nodeName: ip-10-120-33-201.eu-west-1.compute.internal
   containers: [{name: main, image: main, resources: {requests: {cpu: 1200m, memory: 2560Mi}, limits: {memory: 5Gi}}}]

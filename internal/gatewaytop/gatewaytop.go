@@ -17,6 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 )
 
 const timeout = 15 * time.Second
@@ -64,13 +65,9 @@ func apiServerPods(ctx context.Context, c client.Reader, tc *v1alpha1.TenantClus
 	if tc.Spec.APIGateway == nil {
 		return nil, fmt.Errorf("tenant %s has no API gateway; set spec.apiGateway, or rank its audit log or traces", tc.Name)
 	}
-	var pods corev1.PodList
-	if tc.Status.Namespace != "" {
-		err := c.List(ctx, &pods, client.InNamespace(tc.Status.Namespace),
-			client.MatchingLabels{v1alpha1.ComponentLabel: "kube-apiserver"})
-		if err != nil {
-			return nil, fmt.Errorf("listing the API server pods of tenant %s: %w", tc.Name, err)
-		}
+	pods, err := tenanttrust.Pods(ctx, c, tc, client.MatchingLabels{v1alpha1.ComponentLabel: "kube-apiserver"})
+	if err != nil {
+		return nil, fmt.Errorf("listing the API server pods of tenant %s: %w", tc.Name, err)
 	}
 	if len(pods.Items) == 0 {
 		return nil, fmt.Errorf("tenant %s has no API server pod; it may be hibernated or still starting", tc.Name)

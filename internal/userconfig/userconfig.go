@@ -10,8 +10,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
-// Embedded returns the certificates in a kubeconfig. Use nothing else of a tenant's admin kubeconfig: it is stored where
-// users can write, and could name a command or a file on the caller's machine.
+// Embedded returns the certificates of a kubeconfig's current context.
 func Embedded(kubeconfig []byte) (rest.TLSClientConfig, error) {
 	config, err := clientcmd.Load(kubeconfig)
 	if err != nil {

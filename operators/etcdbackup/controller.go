@@ -158,8 +158,10 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p 
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
 	measure(after, p.Latest)
 	err := status.Report(ctx, r.Client, r.Recorder, before, after)
-	if err == nil && apimeta.IsStatusConditionFalse(after.Status.Conditions, v1alpha1.DrillSucceededCondition) {
-		status.Announce(r.Recorder, before, after, v1alpha1.DrillSucceededCondition, corev1.EventTypeWarning)
+	for _, warning := range []string{v1alpha1.DrillSucceededCondition, v1alpha1.HistoryIntactCondition} {
+		if err == nil && apimeta.IsStatusConditionFalse(after.Status.Conditions, warning) {
+			status.Announce(r.Recorder, before, after, warning, corev1.EventTypeWarning)
+		}
 	}
 	return err
 }

@@ -126,6 +126,7 @@ func TestController(t *testing.T) {
 	f.checkSecret()
 	f.checkRecipient()
 	f.checkDrillFit()
+	f.checkScratch()
 	f.checkMove()
 	f.checkPodProblems()
 

@@ -3,12 +3,14 @@ package etcdbackup
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
@@ -54,6 +56,9 @@ func (r *Reconciler) addBundle(ctx context.Context, s *state, data agentrun.File
 		secret, err := agentrun.Find[corev1.Secret](ctx, r.Client, key)
 		if tenants = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]; len(tenants) == 0 {
 			return err // The stored bundle must not be replaced by one without the tenant's keys.
+		}
+		if err := tenanttrust.CheckNamespace(t, secret); err != nil {
+			return fmt.Errorf("status.namespace of TenantCluster %s is %w: %w", t.Name, etcdaccess.ErrInvalid, err)
 		}
 	}
 	bundle := agentrun.JoinBundles(own, tenants)

@@ -1,7 +1,6 @@
 package etcdbackup
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -48,7 +47,7 @@ func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
 
 func (r *Reconciler) renderDrill(ctx context.Context, s *state) error {
 	node, problem, err := s.inputs.ShareVolume(ctx, r.Direct, drillName(s.Backup))
-	if s.Drill.Blocked = cmp.Or(s.inputs.DecryptProblem, problem); err != nil || s.Drill.Blocked.Reason != "" {
+	if s.Drill.Blocked = problem; err != nil || s.Drill.Blocked.Reason != "" {
 		return err
 	}
 	s.newDrill = drillPod(s, r.Config, node)
@@ -83,7 +82,8 @@ func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
 		return &metav1.Duration{Duration: max(0, d).Round(time.Millisecond)}
 	}
 	return &v1alpha1.RestoreDrill{
-		Succeeded: true, Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
+		Succeeded: true, ChecksumsOnly: result.ChecksumsOnly,
+		Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
 		Duration: rounded(time.Duration(result.Seconds * float64(time.Second))),
 	}
 }
@@ -91,7 +91,7 @@ func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
 // checkFit makes a restore's checks of the data that a drill has restored.
 func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Result) error {
 	drill := s.Drill.Result
-	if drill == nil || !drill.Succeeded || s.desired == nil || s.target.Imported {
+	if drill == nil || !drill.Succeeded || drill.ChecksumsOnly || s.desired == nil || s.target.Imported {
 		return nil
 	}
 	members, err := agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, client.ObjectKey{Namespace: s.target.Namespace, Name: s.target.Name})
@@ -115,7 +115,7 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 // comparedUntil is the time of the snapshots that drills have found to match their chains. After a failure all are
 // compared again, so that the next drill does not pass over a damaged one.
 func comparedUntil(b *v1alpha1.EtcdBackup) time.Time {
-	if last := b.Status.LastDrill; last != nil && last.Succeeded {
+	if last := b.Status.LastDrill; last != nil && last.Succeeded && !last.ChecksumsOnly {
 		return last.Time.Add(-maxSnapshotUpload).UTC()
 	}
 	return time.Unix(0, 0).UTC()

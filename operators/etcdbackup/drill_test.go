@@ -48,14 +48,36 @@ func (f *fixture) checkRecipient() {
 	snapshot := `{"status": {"lastSnapshot": {"time": "2026-01-01T00:00:00Z", "revision": 1}}}`
 	must(f.t, f.Status().Patch(f.t.Context(), f.backup, client.RawPatch(types.MergePatchType, []byte(snapshot))))
 	f.patch(`spec: {drillSchedule: "@every 1m"}`)
-	f.await("DrillSucceeded", "DrillFailed", "only the public key")
+	f.finishDrill(`{"done": true, "checksumsOnly": true, "revision": 5}`)
+	f.await("DrillSucceeded", "ChecksumsVerified", "only the public key")
 	f.secret("key", map[string]string{"recipient": public, "key": other.String() + "\n" + key.String()})
+}
+
+func (f *fixture) checkScratch() {
+	wantRequest := func(pod corev1.PodSpec, want string) {
+		if got := pod.Containers[0].Resources.Requests.StorageEphemeral().String(); got != want {
+			f.t.Errorf("the agent requests %s of ephemeral storage, want %s", got, want)
+		}
+	}
+	wantRequest(f.awaitAgentArg("--chains=8"), "256Mi")
+	f.patch(`spec: {retention: {chains: 7}, scratch: {class: fast, size: 3Gi}}`)
+	pod := f.awaitAgentArg("--chains=7")
+	wantRequest(pod, "0")
+	if !slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool {
+		return v.Ephemeral != nil && v.Ephemeral.VolumeClaimTemplate.Spec.Resources.Requests.Storage().String() == "3Gi"
+	}) {
+		f.t.Errorf("the agent has no scratch volume of 3Gi: %+v", pod.Volumes)
+	}
+	f.patch(`spec: {retention: {chains: 8}, scratch: null}`)
+	wantRequest(f.awaitAgentArg("--chains=8"), "256Mi")
 }
 
 // finishDrill waits for the next drill, and ends it with a result. The clock is an hour ahead of the API server's, so the
 // controller may give the pod up before it has ended. The drill is then repeated.
 func (f *fixture) finishDrill(result string) {
-	f.clock.SetTime(f.clock.Now().Add(2 * time.Minute))
+	if f.backup.Status.LastDrill != nil { // The first one is due already.
+		f.clock.SetTime(f.clock.Now().Add(2 * time.Minute))
+	}
 	f.eventually(func(ctx context.Context) error {
 		last := f.backup.Status.LastDrill
 		switch {
@@ -74,9 +96,13 @@ func (f *fixture) endDrillPod(ctx context.Context, result string) error {
 	if err := f.Get(ctx, client.ObjectKeyFromObject(pod), pod); err != nil || pod.Status.Phase == corev1.PodSucceeded {
 		return err
 	}
-	if args := pod.Spec.Containers[0].Args; !slices.Contains(args, "--key-file=/etc/etcd-agent/encryption/key") ||
+	key := "key"
+	if strings.Contains(result, "checksumsOnly") {
+		key = "recipient"
+	}
+	if args := pod.Spec.Containers[0].Args; !slices.Contains(args, "--key-file=/etc/etcd-agent/encryption/"+key) ||
 		!slices.Contains(args, "--compare-since=1970-01-01T00:00:00Z") {
-		f.t.Errorf("the drill lacks the private key, or does not compare all snapshots after a failure: %q", args)
+		f.t.Errorf("the drill has the wrong key, or does not compare all snapshots after a failure: %q", args)
 	}
 	exit := &corev1.ContainerStateTerminated{Message: result}
 	pod.Status.Phase = corev1.PodSucceeded

@@ -18,6 +18,8 @@ var (
 		"Time up to which all changes are stored, in Unix seconds. Refreshed every 30 seconds.", "cluster")
 	backupRevision = exported.Declare("metapilot_etcd_backup_revision",
 		"Latest revision that can be restored.", "cluster")
+	historyLost = exported.Declare("metapilot_etcd_backup_history_lost",
+		"1 while the EtcdBackup's condition HistoryIntact is False; absent otherwise.", "cluster")
 	snapshotTime = exported.Declare("metapilot_etcd_backup_last_snapshot_timestamp_seconds",
 		"Time of the latest full snapshot, in Unix seconds.", "cluster")
 	snapshotSize = exported.Declare("metapilot_etcd_backup_last_snapshot_bytes",
@@ -38,6 +40,9 @@ func measure(b *v1alpha1.EtcdBackup, latest v1alpha1.EtcdBackupStatus) {
 	defer series.Publish()
 	series.AddBool(backupReady, apimeta.IsStatusConditionTrue(b.Status.Conditions, v1alpha1.ReadyCondition))
 	series.AddBool(backupSuspended, b.Spec.Suspend)
+	if latest.HistoryLoss != nil {
+		series.Add(historyLost, 1)
+	}
 	if latest.BackedUpUntil != nil {
 		series.Add(backedUpUntil, float64(latest.BackedUpUntil.Unix()))
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"path"
+	"strconv"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -32,6 +33,7 @@ const (
 	templateAnnotation = "metapilot.io/template-hash"
 	startAnnotation    = "metapilot.io/started-at"
 	retryAnnotation    = "metapilot.io/retry"
+	scratchAnnotation  = "metapilot.io/scratch-bytes"
 	retryPeriod        = 30 * time.Second
 )
 
@@ -114,10 +116,20 @@ func deployment(s *state, c Config, size corev1.ResourceRequirements, secret age
 	if t := s.target.Tenant; t != nil { // These make it a component of the tenant, with a WorkloadProfile.
 		d.Labels[v1alpha1.TenantLabel], d.Labels[v1alpha1.FleetLabel] = t.Name, t.Namespace
 	}
+	d.Annotations = map[string]string{scratchAnnotation: strconv.FormatInt(s.scratchNeed(), 10)}
 	if s.CreateProblem.Reason != "" { // A change ends the ReplicaSet's back-off, which grows to over 16 minutes.
-		d.Annotations = map[string]string{retryAnnotation: s.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)}
+		d.Annotations[retryAnnotation] = s.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)
 	}
 	return d
+}
+
+// scratchNeed does not fall while the agent runs, so that neither a defragmentation nor an outage of etcd restarts it.
+func (s *state) scratchNeed() int64 {
+	if s.deployment == nil {
+		return agentrun.ScratchNeed(s.Cluster, s.Backup)
+	}
+	previous, _ := strconv.ParseInt(s.deployment.Annotations[scratchAnnotation], 10, 64)
+	return max(previous, agentrun.ScratchNeed(s.Cluster, nil))
 }
 
 func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodSpec {
@@ -128,8 +140,8 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	podspec.Place(s.target.Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	options := agentapi.BackupOptions{
-		Server: pod.Serve(secretName(b), agentrun.BackupAPIPrefix), Storage: mountForWriting(pod, s), Moved: s.moved,
-		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
+		Server: pod.Serve(secretName(b), agentrun.BackupAPIPrefix), Storage: mountWithoutPrivateKey(pod, s, false), Moved: s.moved,
+		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.RequestScratch(b.Spec.Scratch, s.scratchNeed()),
 		Endpoints: s.target.StableEndpoints(), Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
 		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b),
 		Daily: int(b.Spec.Retention.Daily), Weekly: int(b.Spec.Retention.Weekly),
@@ -145,14 +157,14 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	return pod.PodSpec
 }
 
-// mountForWriting keeps the private key from the agent if the Secret offers the public one.
-func mountForWriting(pod *agentrun.Pod, s *state) agentapi.Storage {
+// mountWithoutPrivateKey keeps the private key from a pod if the Secret offers the public one.
+func mountWithoutPrivateKey(pod *agentrun.Pod, s *state, readOnly bool) agentapi.Storage {
 	storage, encryption := s.Backup.Spec.Storage, s.Backup.Spec.Storage.EncryptionSecretRef
 	if !s.inputs.HasRecipient {
-		return pod.MountStorage(storage, clusterKey(s.Backup), false)
+		return pod.MountStorage(storage, clusterKey(s.Backup), readOnly)
 	}
 	storage.EncryptionSecretRef = nil
-	flags := pod.MountStorage(storage, clusterKey(s.Backup), false)
+	flags := pod.MountStorage(storage, clusterKey(s.Backup), readOnly)
 	flags.KeyFile = pod.MountRecipient(encryption)
 	return flags
 }
@@ -163,10 +175,16 @@ func drillPod(s *state, c Config, node string) *corev1.Pod {
 	pod.PinToNode(node)
 	podspec.Place(s.target.Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
-	pod.SetArgs(agentapi.PrepareOptions{
-		Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), true), ScratchDir: pod.MountScratch(),
+	options := agentapi.PrepareOptions{
 		Owner: s.Cluster.Status.Identity.ID, Drill: true, AllowMoved: true, CompareSince: comparedUntil(b),
-	}.Args())
+	}
+	if s.inputs.DecryptProblem.Reason != "" { // The drill then verifies checksums, and stores nothing.
+		options.Storage, options.ScratchDir = mountWithoutPrivateKey(pod, s, true), pod.MountScratch()
+	} else {
+		options.Storage = pod.MountStorage(b.Spec.Storage, clusterKey(b), true)
+		options.ScratchDir = pod.RequestScratch(b.Spec.Scratch, s.scratchNeed())
+	}
+	pod.SetArgs(options.Args())
 	meta := agentrun.OwnedMeta(b, kind, drillName(b), labels(b, drillRole))
 	meta.Annotations = map[string]string{startAnnotation: s.Now.UTC().Format(time.RFC3339)}
 	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}

@@ -120,6 +120,9 @@ func (r *Reconciler) poll(ctx context.Context, s *state, pod *corev1.Pod) {
 	}
 	status.CredentialsDigest = cmp.Or(s.tenantDigests[status.CredentialsDigest], status.CredentialsDigest)
 	s.Agent.Report = reportOf(status)
+	if status.History != nil && s.desired != nil { // Otherwise the keys are unknown.
+		s.Agent.Report.History = restorable(status.History, s.inputs.KeyIDs)
+	}
 	if schedule, problem := parseSchedule("schedule", s.Backup.Spec.Schedule); problem.Reason == "" && status.LastSnapshot != nil {
 		s.SnapshotDue = schedule.Next(status.LastSnapshot.Time.UTC())
 	}

@@ -38,6 +38,9 @@ func featureOf(o client.Object) featureObject {
 		if drill := o.Status.LastDrill; f.state == featureHealthy && drill != nil && !drill.Succeeded {
 			f.state, f.message = featureFailing, "the last drill of EtcdBackup "+o.Name+" has failed"
 		}
+		if f.state == featureHealthy && o.Status.HistoryLoss != nil {
+			f.state, f.message = featureFailing, "EtcdBackup "+o.Name+" has lost a part of its history"
+		}
 		return f
 	case *v1alpha1.EtcdInspection:
 		f := newFeatureObject("EtcdInspection "+o.Name, o.Spec.ClusterRef, o.Spec.Suspend, o.Status.Conditions)

@@ -53,8 +53,12 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	pod.PinToNode(s.volumeNode)
 	podspec.Place(s.placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.pullSecrets()
+	scratch := spec.Scratch
+	if scratch == nil && s.backup != nil {
+		scratch = s.backup.Spec.Scratch
+	}
 	options := agentapi.PrepareOptions{
-		AwaitUpload: from.Upload, ScratchDir: pod.MountScratch(),
+		AwaitUpload: from.Upload, ScratchDir: pod.RequestScratch(scratch, agentrun.ScratchNeed(s.Cluster, s.backup)),
 		Owner: plan.ExpectedOwner(s.Observed), Cluster: s.clusterKey().String(), AllowForeign: from.AllowForeign,
 		Drill: spec.DryRun, CredentialsOnly: from.CredentialsOnly,
 		// A pod that replaces another must restore what that one has verified, also if the backup has grown.

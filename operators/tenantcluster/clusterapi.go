@@ -131,7 +131,8 @@ func (r *Reconciler) writeClusterSecret(
 	case client.IgnoreNotFound(err) != nil:
 		return fmt.Errorf("reading Secret %s: %w", at, err)
 	case err == nil && !slices.ContainsFunc(secret.OwnerReferences, ownedByTenant):
-		return fmt.Errorf("the Secret %s, which Cluster %s needs, exists and is not this tenant's; delete it, or rename the Cluster",
+		return fmt.Errorf("the Secret %s, which Cluster %s needs, exists and is not this tenant's; "+
+			"rename the Cluster, or delete the Secret if no cluster uses it",
 			at, cluster)
 	}
 	before := secret.DeepCopy()

@@ -18,8 +18,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/prober"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
-	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -175,9 +175,8 @@ func (r *Reconciler) secretData(ctx context.Context, key client.ObjectKey) (plan
 	if err := prober.Shared(r.Direct).Get(ctx, key, &secret); err != nil {
 		return plan.FileData{}, err
 	}
-	if tenantaccess.IsManagedSecret(&secret) {
-		return plan.FileData{Unusable: "is not copied, because it holds credentials that Metapilot or Kubernetes " +
-			"manages; use a Secret of your own"}, nil
+	if refusal := tenanttrust.CheckSecret(&secret, r.RequireSecretLabel); refusal != nil {
+		return plan.FileData{Unusable: "is not copied, because " + refusal.Error()}, nil
 	}
 	return plan.FileData{Data: secret.Data}, nil
 }

@@ -42,6 +42,8 @@ type Reconciler struct {
 	Config   plan.Config
 	Network  plan.MetaNetwork
 	Workers  int // TenantClusters that are reconciled at the same time
+	// RequireSecretLabel mounts only Secrets with v1alpha1.TenantReadableLabel.
+	RequireSecretLabel bool
 	// StartQueue limits how many new or waking tenants start at the same time. It may be nil.
 	StartQueue *StartQueue
 	// Dialer, if set, opens the connections to etcd members.

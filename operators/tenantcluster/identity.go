@@ -13,8 +13,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
@@ -79,22 +77,6 @@ func (r *Reconciler) identify(v *vault, signer string, who pki.Request) (*tls.Co
 
 func server(e *v1alpha1.Endpoint) string {
 	return "https://" + net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
-}
-
-// Names in the administrator's kubeconfig.
-const (
-	kubeconfigCluster = "tenant"
-	kubeconfigUser    = "admin"
-)
-
-// kubeconfig is that of the tenant's administrator.
-func kubeconfig(at *v1alpha1.Endpoint, ca []byte, pair pki.Pair) ([]byte, error) {
-	config := clientcmdapi.NewConfig()
-	config.Clusters[kubeconfigCluster] = &clientcmdapi.Cluster{Server: server(at), CertificateAuthorityData: ca}
-	config.AuthInfos[kubeconfigUser] = &clientcmdapi.AuthInfo{ClientCertificateData: pair.Cert, ClientKeyData: pair.Key}
-	config.Contexts[kubeconfigCluster] = &clientcmdapi.Context{Cluster: kubeconfigCluster, AuthInfo: kubeconfigUser}
-	config.CurrentContext = kubeconfigCluster
-	return clientcmd.Write(*config)
 }
 
 // bootstrap makes the roles that the tenant does not bring along: of the administrator, of its API servers towards kubelets, of the operator.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -87,7 +88,7 @@ func (r *Reconciler) sign(v *vault, request plan.Request, at *v1alpha1.Endpoint)
 	if err != nil || request.Name != plan.Admin {
 		return map[string][]byte{certKey: pair.Cert, keyKey: pair.Key, caKey: trust}, err
 	}
-	raw, err := kubeconfig(at, trust, pair)
+	raw, err := userconfig.Admin{Server: server(at), CA: trust, Cert: pair.Cert, Key: pair.Key}.Encode()
 	return map[string][]byte{kubeconfigKey: raw}, err
 }
 

@@ -21,7 +21,7 @@ func (r *Reconciler) adopt(ctx context.Context, v *vault, wanted *corev1.Secret,
 		return err
 	}
 	if _, ours := have.Annotations[requestAnnotation]; !ours && request.Name == plan.Admin {
-		return fmt.Errorf("the Secret %s already exists and is not managed by Metapilot; delete it, or rename the TenantCluster",
+		return fmt.Errorf("the Secret %s already exists and is not managed by Metapilot; rename the TenantCluster, or delete the Secret if nothing uses it",
 			client.ObjectKeyFromObject(have))
 	}
 	if request.Kind == plan.Leaf {

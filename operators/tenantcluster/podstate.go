@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -46,6 +47,9 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 // readConditions copies readiness and scheduling into the pod, and returns a message about what it waits for.
 func readConditions(pod *plan.Pod, p *corev1.Pod) string {
 	detail := p.Status.Message
+	if podstate.OnLostNode(p) {
+		detail = "its node " + p.Spec.NodeName + " is not Ready"
+	}
 	for _, c := range p.Status.Conditions {
 		switch {
 		case c.Type == corev1.PodReady:

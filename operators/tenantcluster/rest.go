@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/internal/prober"
+	tenantinfo "github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -84,7 +85,7 @@ func unwatchedDigest(obs *plan.Observed) [sha256.Size]byte {
 	}
 	text, _ := json.Marshal([]any{ // These types always encode.
 		plan.Serving(obs.Tenant.Status.Conditions), f, gateways, obs.Sizing, obs.PullSecrets, obs.Configuration.Sources,
-		obs.Upgrade.WaitsFor, obs.Upgrade.PolicyTemplates,
+		obs.Upgrade.WaitsFor, obs.Upgrade.PolicyTemplates, tenantinfo.EndpointReason(obs.Tenant),
 	})
 	return sha256.Sum256(text)
 }

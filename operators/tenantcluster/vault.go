@@ -2,15 +2,14 @@ package tenantcluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
 	"k8s.io/client-go/util/keyutil"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -18,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -79,6 +79,9 @@ func (v *vault) credentials(tc *v1alpha1.TenantCluster, now time.Time) map[strin
 	for _, request := range plan.Requests(tc) {
 		if s := v.secrets[request.Name]; s != nil {
 			c := v.judge(request, s, now)
+			if at := tc.Spec.ControlPlaneEndpoint; request.Name == plan.Admin && at != nil && !userconfig.IsUnedited(s.Data[kubeconfigKey], server(at)) {
+				c.Fault = cmp.Or(c.Fault, "the kubeconfig was edited")
+			}
 			c.Request = s.Annotations[requestAnnotation]
 			all[request.Name] = c
 		}
@@ -175,15 +178,8 @@ func leafOf(s *corev1.Secret) (pair pki.Pair, ca []byte, err error) {
 	if !is {
 		return pki.Pair{Cert: s.Data[certKey], Key: s.Data[keyKey]}, s.Data[caKey], nil
 	}
-	config, err := clientcmd.Load(raw)
-	if err != nil {
-		return pair, nil, fmt.Errorf("invalid kubeconfig: %w", err)
-	}
-	user, cluster := config.AuthInfos[kubeconfigUser], config.Clusters[kubeconfigCluster]
-	if user == nil || cluster == nil {
-		return pair, nil, errors.New("invalid kubeconfig: the user or cluster entry is missing")
-	}
-	return pki.Pair{Cert: user.ClientCertificateData, Key: user.ClientKeyData}, cluster.CertificateAuthorityData, nil
+	admin, err := userconfig.ReadAdmin(raw)
+	return pki.Pair{Cert: admin.Cert, Key: admin.Key}, admin.CA, err
 }
 
 // authority is the named authority of the tenant.

@@ -44,6 +44,8 @@ type Reconciler struct {
 	Clock   clock.PassiveClock
 	Images  tenantplan.Images
 	Workers int // TenantClusters that are reconciled at the same time
+	// RequireSecretLabel reads add-ons only from Secrets with v1alpha1.TenantReadableLabel.
+	RequireSecretLabel bool
 
 	Dialer   tenantaccess.Dialer // nil for the default
 	Resolver Resolver            // nil for the default

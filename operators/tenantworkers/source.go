@@ -1,6 +1,7 @@
 package tenantworkers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/manifest"
 	"github.com/metapilot/metapilot/internal/prober"
-	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
 
@@ -42,10 +43,10 @@ func (r *Reconciler) readFiles(ctx context.Context, namespace string, ref v1alph
 	if ref.Secret != "" {
 		var secret corev1.Secret
 		err := prober.Shared(r.Direct).Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Secret}, &secret)
-		if err == nil && tenantaccess.IsManagedSecret(&secret) {
-			return nil, errors.New("it holds credentials that Metapilot or Kubernetes manages; use a Secret of your own")
+		if err = cmp.Or(err, tenanttrust.CheckSecret(&secret, r.RequireSecretLabel)); err != nil {
+			return nil, err
 		}
-		return secret.Data, err
+		return secret.Data, nil
 	}
 	var configMap corev1.ConfigMap
 	err := prober.Shared(r.Direct).Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.ConfigMap}, &configMap)

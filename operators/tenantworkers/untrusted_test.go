@@ -59,6 +59,11 @@ func testUntrusted(t *testing.T, f *fixture) {
 	if message := f.await(t, "copy", v1alpha1.AddonFailed); !strings.Contains(message, "use a Secret of your own") {
 		t.Errorf("the add-on has the message %q", message)
 	}
+	f.create(t, `{apiVersion: v1, kind: Secret, metadata: {namespace: fleet, name: backup-s3}, stringData: {value: a}}`)
+	strict := &Reconciler{Direct: f.Client, RequireSecretLabel: true}
+	if data, err := strict.readFiles(t.Context(), "fleet", v1alpha1.Addon{Secret: "backup-s3"}); err == nil || !strings.Contains(err.Error(), "lacks the label") {
+		t.Errorf("a Secret that has not opted in gives %q, %v", data, err)
+	}
 	f.wantExists(t, "default", "copied", &corev1.ConfigMap{}, false)
 	f.setWorkers(t, before)
 }

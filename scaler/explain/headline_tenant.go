@@ -26,6 +26,9 @@ type warning struct {
 var (
 	lastingWarnings = []warning{
 		{condition: v1alpha1.EtcdFeaturesHealthyCondition, summary: "an etcd backup or inspection is failing"},
+		{condition: v1alpha1.HostNodesReadyCondition, summary: "a node of the control plane is not Ready"},
+		{condition: v1alpha1.BackupConfiguredCondition, summary: "a backup that the spec relies on is missing"},
+		{condition: v1alpha1.NetworkPolicyEnforcedCondition, summary: "NetworkPolicies are not enforced"},
 		{condition: v1alpha1.RetiredCAsRemovedCondition, summary: "a retired CA is still trusted"},
 		{condition: v1alpha1.IssuersReachableCondition, summary: "an OIDC issuer is unreachable"},
 		{v1alpha1.AddonsReadyCondition, "add-ons are failing", []string{"AddonFailed", v1alpha1.LimitExceededReason}},

@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 )
 
 // Errors of Resolve and LoadCredentials that are about the objects and not about the API server. Use errors.Is.
@@ -152,9 +153,8 @@ func resolveTenant(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdC
 	if err := get(ctx, reader, "Namespace", client.ObjectKey{Name: tc.Status.Namespace}, namespace); err != nil {
 		return Target{}, err
 	}
-	if l := namespace.Labels; l[v1alpha1.TenantLabel] != tc.Name || l[v1alpha1.FleetLabel] != tc.Namespace {
-		return Target{}, fmt.Errorf("status.namespace of TenantCluster %s is %w: namespace %s lacks the tenant's labels",
-			tc.Name, ErrInvalid, namespace.Name)
+	if err := tenanttrust.CheckNamespace(tc, namespace); err != nil {
+		return Target{}, fmt.Errorf("status.namespace of TenantCluster %s is %w: %w", tc.Name, ErrInvalid, err)
 	}
 	t := Target{
 		Cluster: etcdnames.ForTenantComponent(namespace.Name, resource.Component()),

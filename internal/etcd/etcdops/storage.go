@@ -14,8 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// encryptionKey is the key of the age identities in an encryption Secret.
-const encryptionKey = "key"
+// The keys of the age identities and of the public keys in an encryption Secret.
+const encryptionKey, recipientKey = "key", "recipient"
 
 // Storage fills the empty fields of a location from an EtcdBackup. It copies the Secrets that are needed into dir,
 // which the caller keeps private and removes.
@@ -27,7 +27,11 @@ func Storage(
 	if s.KeyFile == "" && stored.EncryptionSecretRef != nil {
 		s.KeyFile = filepath.Join(dir, encryptionKey)
 		if err := copySecret(ctx, c, eb.Namespace, stored.EncryptionSecretRef.Name, dir, encryptionKey); err != nil {
-			return s, err
+			// The public keys suffice to list the chains. Reading one then fails with MissingKey.
+			s.KeyFile = filepath.Join(dir, recipientKey)
+			if copySecret(ctx, c, eb.Namespace, stored.EncryptionSecretRef.Name, dir, recipientKey) != nil {
+				return s, err
+			}
 		}
 	}
 	switch {

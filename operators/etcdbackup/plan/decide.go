@@ -42,6 +42,7 @@ func Decide(o Observed) Plan {
 	}
 	p.Conditions = append(health(o, problem), notes(o, p.Status)...)
 	p.Recheck = p.recheck(o, problem)
+	p.recordHistory(o)
 	p.recordProgress(o)
 	return p
 }
@@ -52,7 +53,8 @@ func Pause(o Observed) agentpod.Problem {
 	if o.Cluster == nil {
 		return agentpod.Problem{
 			Reason: ClusterUnavailableReason, Transient: isNew(o),
-			Message: fmt.Sprintf("EtcdCluster %s does not exist; create it or its TenantCluster", name),
+			Message: fmt.Sprintf("EtcdCluster %s does not exist; create it or its TenantCluster; if a failed or reverted change has left "+
+				"this EtcdBackup behind, delete it, which keeps the stored backups", name),
 		}
 	}
 	status := o.Cluster.Status
@@ -62,7 +64,8 @@ func Pause(o Observed) agentpod.Problem {
 		return waiting(ClusterLockedReason, "paused while %s %s replaces the data", status.Lock.Kind, status.Lock.Name)
 	case status.DataLoss != nil, stalled != nil && stalled.Reason == v1alpha1.DataLostReason:
 		return agentpod.Problem{Reason: ClusterDataLostReason, Message: fmt.Sprintf(
-			"EtcdCluster %s has lost its data, so backups are paused to keep the stored ones; create an EtcdRestore", name)}
+			"EtcdCluster %s has lost its data, so backups are paused to keep the stored ones; see its condition Stalled, "+
+				"or run \"metapilot etcd restore %[1]s --namespace %s --dry-run\"", name, o.Backup.Namespace)}
 	case status.Hibernated:
 		return waiting(v1alpha1.HibernatedReason, "paused while the tenant of EtcdCluster %s hibernates", name)
 	case status.Identity == nil:

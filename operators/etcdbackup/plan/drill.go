@@ -1,11 +1,14 @@
 package plan
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // drillTimeout ends a drill that hangs, so that the next one can run.
@@ -47,4 +50,16 @@ func (p *Plan) followDrill(drill Drill, now time.Time) {
 func (p *Plan) recordDrill(start time.Time, result v1alpha1.RestoreDrill) {
 	result.Time = metav1.NewTime(start.Truncate(time.Second))
 	p.Status.LastDrill = &result
+}
+
+func drillCondition(drill *v1alpha1.RestoreDrill) metav1.Condition {
+	switch {
+	case !drill.Succeeded:
+		return phase.Condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message)
+	case drill.ChecksumsOnly:
+		return phase.Condition(v1alpha1.DrillSucceededCondition, true, ChecksumsVerifiedReason, fmt.Sprintf(
+			"the last drill verified the checksums up to revision %d; it restored nothing, because the Secret has only the public key", drill.Revision))
+	}
+	return phase.Condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
+		strings.TrimSuffix(fmt.Sprintf("the last drill restored revision %d; %s", drill.Revision, drill.Message), "; "))
 }

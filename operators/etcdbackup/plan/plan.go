@@ -14,6 +14,7 @@ import (
 const (
 	BackedUpReason           = "BackedUp"
 	BehindReason             = "Behind"
+	ChecksumsVerifiedReason  = "ChecksumsVerified"
 	ClusterDataLostReason    = "ClusterDataLost"
 	ClusterLockedReason      = "ClusterLocked"
 	ClusterUnavailableReason = "ClusterUnavailable"
@@ -76,6 +77,8 @@ type Report struct {
 	IncludesCredentials bool                     `json:"includesCredentials"`
 	HandledRequest      string                   `json:"handledRequest"`
 	CredentialsDigest   string                   `json:"credentialsDigest"`
+	// History is nil while it is unknown.
+	History *History `json:"history"`
 }
 
 // Drill is the schedule and the pod of restore drills.

@@ -1,9 +1,7 @@
 package plan
 
 import (
-	"fmt"
 	"regexp"
-	"strings"
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -63,13 +61,8 @@ func repeats(o Observed, stored *metav1.Condition, problem agentpod.Problem) boo
 
 // notes returns the conditions that do not affect Ready.
 func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition) {
-	switch drill := status.LastDrill; {
-	case drill == nil:
-	case drill.Succeeded:
-		all = append(all, phase.Condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
-			strings.TrimSuffix(fmt.Sprintf("the last drill restored revision %d; %s", drill.Revision, drill.Message), "; ")))
-	default:
-		all = append(all, phase.Condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message))
+	if status.LastDrill != nil {
+		all = append(all, drillCondition(status.LastDrill))
 	}
 	if report := o.Agent.Report; report != nil && report.LastSnapshot != nil {
 		status.IncludesCredentials = report.IncludesCredentials
@@ -97,7 +90,10 @@ func (p *Plan) recordProgress(o Observed) {
 		return
 	}
 	latest := &p.Latest
-	latest.Revision, latest.OldestRevision = report.Revision, report.OldestRevision
+	latest.Revision = report.Revision
+	if latest.OldestTime == nil && latest.HistoryLoss == nil { // The agent of an earlier release reports no history.
+		latest.OldestRevision = report.OldestRevision
+	}
 	latest.LastSnapshot, latest.IncludesCredentials = report.LastSnapshot, report.IncludesCredentials
 	latest.CredentialsDigest = report.CredentialsDigest
 	if !report.BackedUpUntil.IsZero() {

@@ -26,6 +26,8 @@ type Inputs struct {
 	DecryptProblem agentpod.Problem
 	// HasRecipient is true if the encryption Secret offers a public key.
 	HasRecipient bool
+	// KeyIDs identify the keys of which the encryption Secret has the public or the private half.
+	KeyIDs []string
 	// Secrets are the contents of the S3 and encryption Secrets.
 	Secrets []map[string][]byte
 

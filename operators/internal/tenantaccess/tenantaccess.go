@@ -20,6 +20,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -152,9 +153,8 @@ func checkNamespace(ctx context.Context, reader client.Reader, tc *v1alpha1.Tena
 	if err := get(ctx, reader, "Namespace", client.ObjectKey{Name: tc.Status.Namespace}, namespace); err != nil {
 		return err
 	}
-	if l := namespace.Labels; l[v1alpha1.TenantLabel] != tc.Name || l[v1alpha1.FleetLabel] != tc.Namespace {
-		return fmt.Errorf("status.namespace of TenantCluster %s is %w: namespace %s lacks the tenant's labels",
-			tc.Name, ErrInvalid, namespace.Name)
+	if err := tenanttrust.CheckNamespace(tc, namespace); err != nil {
+		return fmt.Errorf("status.namespace of TenantCluster %s is %w: %w", tc.Name, ErrInvalid, err)
 	}
 	return nil
 }
@@ -168,11 +168,4 @@ func get(ctx context.Context, reader client.Reader, kind string, key client.Obje
 		return fmt.Errorf("reading %s %s: %w", kind, key.Name, err)
 	}
 	return nil
-}
-
-// IsManagedSecret reports whether a Secret must not be copied to a tenant, because it would give the tenant's author
-// access to another tenant or to the meta cluster.
-func IsManagedSecret(s *corev1.Secret) bool {
-	return s.Labels[v1alpha1.TenantLabel] != "" || s.Labels[v1alpha1.EtcdClusterLabel] != "" ||
-		s.Type == corev1.SecretTypeServiceAccountToken
 }

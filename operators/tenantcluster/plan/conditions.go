@@ -47,9 +47,19 @@ func summarize(o Observed, parts []metav1.Condition, stall tenant.Fault) []metav
 			}
 		}
 	}
+	if tenant.EndpointReason(o.Tenant) == v1alpha1.EndpointUnreachableReason {
+		c := tenant.FindCondition(o.Tenant.Status.Conditions, v1alpha1.EndpointReachableCondition)
+		return []metav1.Condition{
+			tenant.ConditionTrue(v1alpha1.ReconcilingCondition, c.Reason, c.Message),
+			tenant.ConditionFalse(v1alpha1.ReadyCondition, c.Reason, c.Message),
+		}
+	}
 	endpoint := cmp.Or(o.Tenant.Spec.ControlPlaneEndpoint, ServiceEndpoint(o.Tenant))
 	ready := tenant.ConditionTrue(v1alpha1.ReadyCondition, "Usable",
 		fmt.Sprintf("the control plane is serving at %s:%d", endpoint.Host, endpoint.Port))
+	if tenant.EndpointReason(o.Tenant) == v1alpha1.EndpointNeverReachedReason {
+		ready.Message = "the control plane is serving, but the master-operator has never reached it at " + endpoint.HostPort()
+	}
 	if c := tenant.FindCondition(parts, v1alpha1.RollingOutCondition); c.Status == metav1.ConditionTrue {
 		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.ReconcilingCondition, c.Reason, c.Message), ready}
 	}

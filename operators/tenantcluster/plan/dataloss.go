@@ -34,7 +34,7 @@ func dataLoss(o Observed) tenant.Fault {
 		return tenant.Fault{}
 	case tenant.AwaitsFirstRestore(t) && knownEtcdIdentity(o) == nil:
 		return tenant.Stall(v1alpha1.WaitingForRestoreReason,
-			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster "+etcdClusterName(o))
+			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore with "+tenant.RestoreCommand(t, etcdClusterName(o)))
 	}
 	return tenant.Stall(v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
 		"an EtcdRestore with \"metapilot etcd restore %s --namespace %s\"; add --empty to start again without data",

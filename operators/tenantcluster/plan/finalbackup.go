@@ -80,14 +80,15 @@ func finalBackupFault(o Observed) tenant.Fault {
 	}
 	blocked := func(cause, remedy string) tenant.Fault {
 		return tenant.Stall(v1alpha1.FinalBackupFailedReason, fmt.Sprintf(
-			"the deletion is blocked, because spec.deletionPolicy is BackupAndDelete and %s; %s, or set "+
-				"spec.deletionPolicy to Retain or Delete", cause, remedy))
+			"the deletion is blocked, because spec.deletionPolicy is BackupAndDelete and %s; if the deletion is a mistake, or "+
+				"namespace %s is being deleted, set spec.deletionPolicy to Retain: the control plane keeps running, and a TenantCluster "+
+				"of the same name and namespace adopts it; otherwise %s, or discard the data with the policy Delete", cause, t.Namespace, remedy))
 	}
 	if len(o.Backups) == 0 {
-		return blocked("the tenant has no EtcdBackup that is not suspended", "create or resume one")
+		return blocked("the tenant has no EtcdBackup that is not suspended", "create or resume an EtcdBackup")
 	}
 	if name := clusterWithoutBackup(t, o.Backups); name != "" {
-		return blocked("its EtcdCluster "+name+" has no EtcdBackup that is not suspended", "create or resume one")
+		return blocked("its EtcdCluster "+name+" has no EtcdBackup that is not suspended", "create or resume an EtcdBackup")
 	}
 	if rotation.MayHaveEncryptedData(t) && len(keyBackups(t, o.Backups)) == 0 {
 		return blocked("no EtcdBackup stores the keys with which the tenant's Secrets are encrypted",

@@ -27,7 +27,8 @@ func namespaceConflict(o Observed) tenant.Fault {
 		return tenant.Fault{}
 	}
 	return tenant.Stall(v1alpha1.NamespaceConflictReason, fmt.Sprintf(
-		"the tenant runs in namespace %s, but %s is also labeled as its own and may hold its data; delete that one or "+
-			"remove its label %s; to adopt it instead, delete this TenantCluster with its namespace and create it again",
+		"the tenant runs in namespace %s, but %s is also labeled as its own and may hold its data; to keep the present data, "+
+			"remove the label %s from the other namespace; to adopt that one and discard the present data, delete this TenantCluster "+
+			"with its namespace and create it again",
 		Namespace(o.Tenant), strings.Join(slices.Sorted(slices.Values(o.OtherNamespaces)), ", "), v1alpha1.TenantLabel))
 }

@@ -96,7 +96,7 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 			{"api", "coredns", 53}, {"etcd", "cache", 53}, {"manager", "openshift", 5353},
 		},
 		false: {
-			{"api", "etcd", 2381}, {"api", "system", 9090}, {"api", "neighbor", 6443}, {"api", "worker", 10250},
+			{"system", "etcd", 2380}, {"api", "etcd", 2381}, {"api", "system", 9090}, {"api", "neighbor", 6443}, {"api", "worker", 10250},
 			{"api", "issuer", 80}, {"api", "coredns", 9153}, {"api", "manager", 10257}, {"neighbor", "etcd", 2381},
 			{"neighbor", "etcd", 2379}, {"neighbor", "api", 6443}, {"excepted", "api", 6443}, {"worker", "etcd", 2379},
 			{"grafana", "etcd", 2381}, {"monitor", "etcd", 2379}, {"fleet-pod", "etcd", 2379}, {"manager", "etcd", 2379},

@@ -62,7 +62,8 @@ func workloadHealth(object Object, p pods, nodes Nodes) (v1alpha1.AddonState, st
 	case p.observed && p.updated >= p.total && p.available >= p.desired:
 		return v1alpha1.AddonReady, ""
 	case nodes.Ready == 0:
-		return v1alpha1.AddonProgressing, counts + "; no node is Ready, so check that a CNI plugin is installed"
+		return v1alpha1.AddonProgressing, counts + "; no node is Ready, so check that a CNI plugin is installed, " +
+			"and that the nodes can reach the endpoint (see the condition EndpointReachable)"
 	case object.condition("Progressing").text("reason") == "ProgressDeadlineExceeded":
 		return v1alpha1.AddonFailed, counts + ", and exceeded its progress deadline; check its pods in the tenant"
 	}

@@ -84,7 +84,7 @@ func addonStatus(o Observed, addon Addon, result Result) v1alpha1.AddonStatus {
 		s.State, s.Message = v1alpha1.AddonFailed, units.Abridge(result.Errors, 1, ", ")
 	case len(result.Foreign) > 0 && addon.Existing == Refuse:
 		s.State, s.Message = v1alpha1.AddonFailed, fmt.Sprintf("nothing was applied, because Metapilot did not create %s; "+
-			"label the objects %s=%s to have them overwritten, or delete them, or turn the add-on off",
+			"turn the add-on off to keep them, or label the objects %s=%s to have them overwritten",
 			units.Abridge(result.Foreign, 3, ", "), AddonLabel, addon.Name)
 	case addon.State != "":
 		s.State, s.Message = addon.State, addon.Message

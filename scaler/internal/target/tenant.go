@@ -3,6 +3,7 @@ package target
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
@@ -43,6 +45,10 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	}
 	if t.Hibernated = t.Tenant.Asleep(); !t.Hibernated {
 		t.Components, err = r.tenantComponents(ctx, t.Tenant)
+	}
+	if errors.Is(err, tenanttrust.ErrForeignNamespace) {
+		t.Fault = Fault{ReasonTargetNotFound, "status.namespace of the TenantCluster is invalid: " + err.Error()}
+		return t, nil
 	}
 	t.CacheStale = slices.ContainsFunc(t.Components, func(c Component) bool { return c.Workload != nil && r.writes.CacheIsStale(c.Workload) })
 	return t, err
@@ -74,11 +80,8 @@ func possibleComponents(cs *v1alpha1.ClusterScaler, tc *v1alpha1.TenantCluster) 
 // tenantComponents returns the components whose size the master-operator has reported.
 func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantCluster) ([]Component, error) {
 	namespace := tc.Status.Namespace
-	if namespace == "" {
-		return nil, nil
-	}
-	var pods corev1.PodList
-	if err := r.cache.List(ctx, &pods, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+	pods, err := tenanttrust.Pods(ctx, r.cache, tc, client.UnsafeDisableDeepCopy)
+	if err != nil || len(pods.Items) == 0 && !tenanttrust.NamespaceFollowsUID(tc) {
 		return nil, err
 	}
 	components := make([]Component, 0, len(Components))

@@ -51,6 +51,9 @@ func (s *Source) list(ctx context.Context) (map[types.NamespacedName]tenant, err
 		if at == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() || !tc.Awake() {
 			return
 		}
+		if tc.Spec.Expose.SkipProbe { // The meta cluster cannot reach the endpoint by design.
+			at = &v1alpha1.Endpoint{Host: "kube-apiserver." + tc.Status.Namespace + ".svc", Port: 6443}
+		}
 		own := strings.Clone // a part of the cache's text would hold the whole object
 		all[types.NamespacedName{Namespace: own(tc.Namespace), Name: own(tc.Name)}] = tenant{
 			uid: types.UID(own(string(tc.UID))), address: net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), namespace: own(tc.Status.Namespace),

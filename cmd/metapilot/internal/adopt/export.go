@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -114,6 +116,9 @@ func (e *exporter) write(ctx context.Context) error {
 	if err := e.client.Get(ctx, client.ObjectKey{Namespace: e.tenant.Status.Namespace, Name: v1alpha1.CredentialsBundleSecret}, secret); err != nil {
 		return fmt.Errorf("reading the tenant's CAs and keys: %w", err)
 	}
+	if err := tenanttrust.CheckNamespace(e.tenant, secret); err != nil {
+		return fmt.Errorf("reading the tenant's CAs and keys: %w", err)
+	}
 	bundle, err := parseBundle(secret.Data[v1alpha1.CredentialsBundleKey])
 	if err != nil {
 		return err
@@ -143,6 +148,10 @@ func (e *exporter) saveEncryptionConfig(ctx context.Context) error {
 	}
 	if len(secret.Data[ref.Key]) == 0 {
 		return fmt.Errorf("reading the encryption configuration: Secret %s lacks the key %s", ref.Name, ref.Key)
+	}
+	// The author chooses the Secret, and the export may be handed to the author.
+	if err := tenanttrust.CheckSecret(secret, !bytes.Contains(secret.Data[ref.Key], []byte("EncryptionConfiguration"))); err != nil {
+		return fmt.Errorf("the Secret %s is not exported as the encryption configuration, because %w", ref.Name, err)
 	}
 	return os.WriteFile(filepath.Join(e.dir, encryptionKey), secret.Data[ref.Key], 0o600)
 }

@@ -71,8 +71,10 @@ func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client
 		return nil
 	}
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: in.key.Namespace, Name: in.encryptionRef.Name},
-		Data:       map[string][]byte{in.encryptionRef.Key: in.encryptionConfig},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: in.key.Namespace, Name: in.encryptionRef.Name, Labels: map[string]string{v1alpha1.TenantReadableLabel: "true"},
+		},
+		Data: map[string][]byte{in.encryptionRef.Key: in.encryptionConfig},
 	}
 	key, existing := client.ObjectKeyFromObject(secret), &corev1.Secret{}
 	err := c.Create(ctx, secret, client.FieldOwner(fieldManager))

@@ -141,8 +141,8 @@ func keygenCommand() *cobra.Command {
 		Long: `Print a new key for encrypting backups.
 
 The key is an age identity. Keep a copy outside the meta cluster: without it, no backup can be read.`,
-		Example: `  (umask 077; metapilot etcd keygen > age.key)
-  kubectl -n fleet create secret generic backup-key --from-file=key=age.key`,
+		Example: `  (umask 077; set -o noclobber; metapilot etcd keygen > age.key)
+  kubectl -n fleet create secret generic backup-key --from-literal=recipient="$(grep -o 'age1.*' age.key)"`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			identity, err := age.GenerateX25519Identity()

@@ -185,6 +185,9 @@ func backupTable(backups []v1alpha1.EtcdBackup) *render.Table {
 		if s.LastSnapshot != nil {
 			revisions, snapshot = fmt.Sprintf("%d-%d", s.OldestRevision, s.Revision), formatAge(&s.LastSnapshot.Time)
 		}
+		if s.HistoryLoss != nil && s.OldestTime == nil {
+			revisions = "none"
+		}
 		if s.LastDrill != nil {
 			drill = map[bool]string{true: "passed ", false: "failed "}[s.LastDrill.Succeeded] + formatAge(&s.LastDrill.Time)
 		}

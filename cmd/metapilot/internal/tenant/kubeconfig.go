@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/scaler/explain"
 )
@@ -72,11 +73,19 @@ func tenantKubeconfig(cmd *cobra.Command, o *cli.Options, tenant string, identit
 	return identity.kubeconfig(cmd, o, c, client.ObjectKey{Namespace: namespace, Name: tenant}, admin)
 }
 
+// readKubeconfig rebuilds the admin kubeconfig, so that nothing that was added to its Secret reaches the caller.
 func readKubeconfig(ctx context.Context, c client.Client, namespace, tenant string) ([]byte, error) {
 	var secret corev1.Secret
 	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.KubeconfigSecret(tenant)}, &secret)
+	if err == nil {
+		admin, err := userconfig.ReadAdmin(secret.Data["value"])
+		if err != nil {
+			return nil, fmt.Errorf("reading Secret %s: %w; the master-operator will write it again", secret.Name, err)
+		}
+		return admin.Encode()
+	}
 	if !apierrors.IsNotFound(err) {
-		return secret.Data["value"], err
+		return nil, err
 	}
 	tc, err := cli.GetTenant(ctx, c, client.ObjectKey{Namespace: namespace, Name: tenant})
 	if err != nil {

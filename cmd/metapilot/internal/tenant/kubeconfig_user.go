@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/internal/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/scaler/explain"
@@ -158,6 +160,7 @@ func readFileSource(ctx context.Context, c client.Client, namespace string, sour
 	case source.Secret != nil:
 		var secret corev1.Secret
 		err = c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: source.Secret.Name}, &secret)
+		err = cmp.Or(err, tenanttrust.CheckSecret(&secret, false))
 		content = secret.Data[source.Secret.Key]
 	case source.ConfigMap != nil:
 		var configMap corev1.ConfigMap

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -50,8 +51,8 @@ func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) 
 	if tc.Status.Namespace == "" {
 		return nil, nil
 	}
-	var list corev1.PodList
-	if err := c.List(ctx, &list, client.InNamespace(tc.Status.Namespace), client.HasLabels{v1alpha1.ComponentLabel}); err != nil {
+	list, err := tenanttrust.Pods(ctx, c, tc, client.HasLabels{v1alpha1.ComponentLabel})
+	if err != nil {
 		return nil, fmt.Errorf("listing the pods of tenant %s: %w", tc.Name, err)
 	}
 	usage := readUsage(ctx, c, tc.Status.Namespace)

@@ -33,7 +33,7 @@ func Decide(o Observed, c Config) Plan {
 	if len(o.Conflicts) > 0 {
 		return p.reporting(problem{NameConflictReason, fmt.Sprintf(
 			"the cluster needs the names of objects that lack the label %s=%s: %s; "+
-				"delete them, or give the EtcdCluster another name",
+				"give the EtcdCluster another name, or delete them if nothing uses them",
 			v1alpha1.EtcdClusterLabel, o.Cluster.Name, strings.Join(o.Conflicts, ", "))})
 	}
 	isNew := history(o) == ""

@@ -20,7 +20,8 @@ const (
 )
 
 var waitingForRestore = problem{
-	WaitingForRestoreReason, "spec.managed.initialData is Restore, so the cluster does not start empty; create an EtcdRestore",
+	WaitingForRestoreReason, "spec.managed.initialData is Restore, so the cluster does not start empty; " +
+		"create an EtcdRestore with metapilot etcd restore",
 }
 
 func awaitsRestore(o Observed) bool {

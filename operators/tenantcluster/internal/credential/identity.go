@@ -206,12 +206,12 @@ func Fault(in Input) tenant.Fault {
 		case "":
 		case changedFault:
 			return tenant.Stall(v1alpha1.CredentialsChangedReason, fmt.Sprintf(
-				"Secret %s in %s has changed: %s; delete it to have the recorded one restored from its copy or a backup, "+
+				"Secret %s in %s has changed: %s; save it, and delete it to have the recorded one restored from its copy or a backup, "+
 					"or accept it with the annotation %s=%s on the TenantCluster",
 				name, tenant.Namespace(t), why, v1alpha1.RegenerateCredentialsAnnotation, name))
 		default:
 			return tenant.Stall("AuthorityBroken", fmt.Sprintf(
-				"Secret %s in %s is invalid (%s); delete it to have it restored from its copy or a backup",
+				"Secret %s in %s is invalid (%s); save it, and delete it to have it restored from its copy or a backup",
 				name, tenant.Namespace(t), why))
 		}
 	}

@@ -181,18 +181,19 @@ func notOwnedFault(t *v1alpha1.TenantCluster, e Evidence, name string) tenant.Fa
 }
 
 func lostNamespaceFault(t *v1alpha1.TenantCluster, e Evidence) tenant.Fault {
-	withoutCredentials := "if the backup is not encrypted, it has no CAs: then " + credential.RegenerateRemedy(t, credential.AuthorityNames())
+	withoutCredentials := "only if that fails with CredentialsMissing, because an unencrypted backup has no CAs, " +
+		credential.RegenerateRemedy(t, credential.AuthorityNames())
 	switch {
 	case e.Restored != nil:
 		return credential.RejectedFault(t, e.Restored.Fault)
 	case tenant.AwaitsFirstRestore(t):
 		return tenant.Stall(v1alpha1.WaitingForRestoreReason,
-			"spec.initialData is Restore; create an EtcdRestore for EtcdCluster "+t.Name+"; "+withoutCredentials)
+			"spec.initialData is Restore; create an EtcdRestore with "+tenant.RestoreCommand(t, t.Name)+"; "+withoutCredentials)
 	}
 	return tenant.Stall(v1alpha1.NamespaceLostReason, fmt.Sprintf(
 		"the tenant has existed before, but its namespace %s is missing; restore the namespace, or create an "+
-			"EtcdRestore for EtcdCluster %s; %s; %s",
-		cmp.Or(knownNamespace(t, e), "tc-"+t.Name+"-*"), t.Name, withoutCredentials, startOverRemedy(t)))
+			"EtcdRestore with %s; %s; %s",
+		cmp.Or(knownNamespace(t, e), "tc-"+t.Name+"-*"), tenant.RestoreCommand(t, t.Name), withoutCredentials, startOverRemedy(t)))
 }
 
 func startOverRemedy(t *v1alpha1.TenantCluster) string {

@@ -97,8 +97,9 @@ func apiServerNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
 	return p
 }
 
+// etcdNetworkPolicy denies the peer port even to the master-operator, which tests there whether policies are enforced.
 func etcdNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
-	p := allowBasics(in, tenant.Etcd, allEtcdPods())
+	p := allowBasics(in, tenant.Etcd, allEtcdPods(), tenant.ClientPort, tenant.MetricsPort)
 	allowFrom(p, append(localPeers(componentPods(tenant.APIServer), namedPods(etcdGatewayPolicy)), fleetAgents(in)), tenant.ClientPort)
 	allowFrom(p, localPeers(allEtcdPods()), tenant.PeerPort)
 	allowFrom(p, userPeers(in.Tenant.Spec.NetworkPolicy.MetricsSources), tenant.MetricsPort)
@@ -144,12 +145,13 @@ func denyAll(in Input, name string) *networkingv1.NetworkPolicy {
 	}
 }
 
-// allowBasics allows DNS, and connections from Metapilot's namespace: reconciles, probes and scrapes.
-func allowBasics(in Input, name string, pods *metav1.LabelSelector) *networkingv1.NetworkPolicy {
+// allowBasics allows DNS, and connections from Metapilot's namespace: reconciles, probes and scrapes. Without
+// systemPorts, those may use every port.
+func allowBasics(in Input, name string, pods *metav1.LabelSelector, systemPorts ...int32) *networkingv1.NetworkPolicy {
 	p := denyAll(in, name)
 	p.Spec.PodSelector = *pods
 	if system := in.State.SystemNamespace; system != "" {
-		allowFrom(p, []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(system)}})
+		allowFrom(p, []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(system)}}, systemPorts...)
 	}
 	servers := []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(metav1.NamespaceSystem)}}
 	for _, address := range in.State.Nameservers {

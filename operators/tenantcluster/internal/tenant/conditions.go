@@ -3,6 +3,8 @@ package tenant
 import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 // ConditionTrue returns a condition with the status True.
@@ -35,4 +37,12 @@ func Stall(reason, message string) Fault { return Fault{Reason: reason, Message:
 func IsFalse(conditions []metav1.Condition, conditionType string) bool {
 	c := FindCondition(conditions, conditionType)
 	return c != nil && c.Status == metav1.ConditionFalse
+}
+
+// EndpointReason returns why EndpointReachable is false, or "" if it is not.
+func EndpointReason(t *v1alpha1.TenantCluster) string {
+	if c := FindCondition(t.Status.Conditions, v1alpha1.EndpointReachableCondition); c != nil && c.Status == metav1.ConditionFalse {
+		return c.Reason
+	}
+	return ""
 }

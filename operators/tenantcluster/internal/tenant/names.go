@@ -207,13 +207,22 @@ func DecidedSizing(t *v1alpha1.TenantCluster, component string) *v1alpha1.Compon
 	}[component]
 }
 
-// Replicas of a stateless component: as sized, or else one; of API servers as many as the user asks for at least.
+// Replicas of a stateless component: as sized, but at least what spec.replicas or spec.standbyControllers asks for.
 func Replicas(t *v1alpha1.TenantCluster, component string) int32 {
 	if component == APIServer {
 		return t.APIServers()
 	}
+	replicas := int32(1)
 	if s := DecidedSizing(t, component); s != nil && s.Replicas != nil {
-		return *s.Replicas
+		replicas = *s.Replicas
 	}
-	return 1
+	if t.Spec.StandbyControllers && (component == ControllerManager || component == Scheduler) {
+		return max(replicas, 2)
+	}
+	return replicas
+}
+
+// RestoreCommand is the quoted command that restores one of the tenant's EtcdClusters from its EtcdBackup.
+func RestoreCommand(t *v1alpha1.TenantCluster, cluster string) string {
+	return fmt.Sprintf(`"metapilot etcd restore %s --namespace %s"`, cluster, t.Namespace)
 }

@@ -1,0 +1,31 @@
+package etcdbackup
+
+import (
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
+)
+
+// restorable reduces what is stored to what the listed keys can read. The agent cannot, because it may know only the
+// key that encrypts.
+func restorable(stored *agentapi.History, keyIDs []string) *plan.History {
+	unreadable := func(s agentapi.StoredSnapshot) bool { return s.KeyID != "" && !slices.Contains(keyIDs, s.KeyID) }
+	all := slices.Concat(stored.Archives, stored.Chains)
+	h := &plan.History{
+		RetainedSince: stored.Retained.Since.Truncate(time.Second),
+		KeyMissing:    slices.ContainsFunc(all, unreadable),
+		LostArchives:  max(0, stored.Retained.Archives-len(slices.DeleteFunc(slices.Clone(stored.Archives), unreadable))),
+		PreviousKeyNeeded: slices.ContainsFunc(all, func(s agentapi.StoredSnapshot) bool {
+			return s.KeyID != "" && s.KeyID != all[len(all)-1].KeyID
+		}),
+	}
+	for _, chain := range slices.Backward(stored.Chains) {
+		if unreadable(chain) {
+			break
+		}
+		h.OldestRevision, h.OldestTime = chain.Revision, chain.Time.Truncate(time.Second)
+	}
+	return h
+}

@@ -1,0 +1,54 @@
+package agentrun
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	// scratchCopies of the database are on disk while a snapshot is compared with its replayed chain.
+	scratchCopies = 4
+	// A pod may use more ephemeral storage than it requests, but not more than its volume has.
+	minScratchRequest, minScratchVolume = 256 << 20, 8 << 30
+	maxScratch                          = 1 << 40
+	// compressionRatio estimates a database from its stored snapshot.
+	compressionRatio = 4
+)
+
+// ScratchNeed estimates the scratch space for a cluster, or for its backup while the cluster has no data. Either may be
+// nil. The result is a power of two, so that a growing database rarely changes a pod template.
+func ScratchNeed(cluster *v1alpha1.EtcdCluster, backup *v1alpha1.EtcdBackup) int64 {
+	var database int64
+	if cluster != nil {
+		for _, member := range cluster.Status.Members {
+			database = max(database, member.DBSizeBytes)
+		}
+	}
+	if database == 0 && backup != nil && backup.Status.LastSnapshot != nil {
+		database = compressionRatio * backup.Status.LastSnapshot.SizeBytes
+	}
+	need := int64(minScratchRequest)
+	for need/scratchCopies < database && need < maxScratch {
+		need *= 2
+	}
+	return need
+}
+
+// RequestScratch mounts scratch space that the scheduler accounts for, and returns its directory. spec may be nil.
+func (p *Pod) RequestScratch(spec *v1alpha1.AgentScratch, need int64) string {
+	spec = cmp.Or(spec, &v1alpha1.AgentScratch{})
+	if spec.Class == "" {
+		p.Container().Resources.Requests[corev1.ResourceEphemeralStorage] = *cmp.Or(spec.Size, resource.NewQuantity(need, resource.BinarySI))
+		return p.MountScratch()
+	}
+	size := cmp.Or(spec.Size, resource.NewQuantity(max(need, minScratchVolume), resource.BinarySI))
+	claim := &corev1.PersistentVolumeClaimTemplate{Spec: corev1.PersistentVolumeClaimSpec{
+		AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}, StorageClassName: &spec.Class,
+		Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: *size}},
+	}}
+	return p.Mount("scratch", scratchDir, false, corev1.VolumeSource{Ephemeral: &corev1.EphemeralVolumeSource{VolumeClaimTemplate: claim}})
+}

@@ -1,0 +1,107 @@
+package safeguard
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"syscall"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+const handshakeTimeout = 5 * time.Second
+
+func probesEndpoint(tc *v1alpha1.TenantCluster) bool {
+	return expose.IsExposed(tc) && !tc.Spec.Expose.SkipProbe && tc.Spec.ControlPlaneEndpoint != nil
+}
+
+// checkEndpoint makes a TLS handshake at the endpoint. Only the tenant's API servers can complete it, and the canary
+// shows that they serve.
+func (c *check) checkEndpoint(ctx context.Context) error {
+	failures := c.endpointFailures
+	c.endpointFailures = 0
+	if !probesEndpoint(c.tenant) {
+		c.remove(v1alpha1.EndpointReachableCondition)
+		return nil
+	}
+	if !isAvailable(c.tenant) {
+		return nil
+	}
+	roots, err := c.servingCAs(ctx)
+	if err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	endpoint := c.tenant.Spec.ControlPlaneEndpoint
+	failure := c.handshake(ctx, endpoint, roots)
+	switch {
+	case failure == nil:
+		c.set(tenant.ConditionTrue(v1alpha1.EndpointReachableCondition, "Reachable", "the API answers at "+endpoint.HostPort()))
+	case c.handshake(ctx, tenant.ServiceEndpoint(c.tenant), roots) == nil: // Otherwise the endpoint is not the cause.
+		if c.endpointFailures = failures + 1; c.endpointFailures >= confirmations {
+			c.set(c.unreachable(failure))
+		}
+	}
+	return nil
+}
+
+func (c *check) servingCAs(ctx context.Context) (*x509.CertPool, error) {
+	secret, key := &corev1.Secret{}, client.ObjectKey{Namespace: c.tenant.Status.Namespace, Name: tenant.APIServer}
+	if err := c.Client.Get(ctx, key, secret); err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(secret.Data[corev1.ServiceAccountRootCAKey])
+	return roots, tenanttrust.CheckNamespace(c.tenant, secret)
+}
+
+func (c *check) handshake(ctx context.Context, at *v1alpha1.Endpoint, roots *x509.CertPool) error {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	connection, err := c.Dial(ctx, "tcp", at.HostPort())
+	if err != nil {
+		return err
+	}
+	secured := tls.Client(connection, &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, ServerName: at.Host})
+	defer secured.Close()
+	return secured.HandshakeContext(ctx)
+}
+
+func (c *check) unreachable(failure error) metav1.Condition {
+	const conditionType = v1alpha1.EndpointReachableCondition
+	message := fmt.Sprintf("the API servers work, but not at the endpoint %s: %s; check its DNS name, load balancer or route, and firewall",
+		c.tenant.Spec.ControlPlaneEndpoint.HostPort(), describe(failure))
+	reason := v1alpha1.EndpointUnreachableReason
+	if last := c.find(conditionType); last == nil || last.Reason == v1alpha1.EndpointNeverReachedReason {
+		reason = v1alpha1.EndpointNeverReachedReason
+	}
+	return tenant.ConditionFalse(conditionType, reason, message+"; if the meta cluster cannot reach it by design, set spec.expose.skipProbe")
+}
+
+// describe quotes nothing of the error: its ports change with each attempt, and the author chooses who answers.
+func describe(failure error) string {
+	var lookup *net.DNSError
+	var certificate *tls.CertificateVerificationError
+	switch {
+	case errors.As(failure, &lookup):
+		return "its name does not resolve"
+	case errors.As(failure, &certificate):
+		return "the certificate there is not the tenant's, or not valid for that name"
+	case errors.Is(failure, syscall.ECONNREFUSED):
+		return "connection refused"
+	case os.IsTimeout(failure):
+		return "the connection timed out"
+	}
+	return "the connection failed before the TLS handshake was complete"
+}

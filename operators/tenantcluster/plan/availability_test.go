@@ -1,0 +1,52 @@
+package plan
+
+import (
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+func TestReadyFollowsAnEndpointThatHasAnswered(t *testing.T) {
+	w := inspectedWorld()
+	report := func(c metav1.Condition) { apimeta.SetStatusCondition(&w.o.Tenant.Status.Conditions, c) }
+	report(tenant.ConditionFalse(v1alpha1.EndpointReachableCondition, v1alpha1.EndpointNeverReachedReason, "refused"))
+	if c := tenant.FindCondition(w.expect(t, 0, "Ready").Status.Conditions, v1alpha1.ReadyCondition); !strings.Contains(c.Message, "never reached") {
+		t.Errorf("Ready claims that %s", c.Message)
+	}
+	report(tenant.ConditionFalse(v1alpha1.EndpointReachableCondition, v1alpha1.EndpointUnreachableReason, "refused"))
+	if p := w.expect(t, time.Hour, "Reconciling EndpointUnreachable"); !Serving(p.Status.Conditions) {
+		t.Error("the outage would block the tenant's operations")
+	}
+	report(tenant.ConditionTrue(v1alpha1.EndpointReachableCondition, "Reachable", ""))
+	w.expect(t, 0, "Ready")
+}
+
+func TestStandbysRestartNoPod(t *testing.T) {
+	w := inspectedWorld()
+	before := map[string]Deployment{}
+	for _, object := range w.step().Objects {
+		if d, ok := object.(*appsv1.Deployment); ok {
+			before[d.Name] = Deployment{Hash: d.Spec.Template.Annotations[HashAnnotation], Replicas: *d.Spec.Replicas}
+		}
+	}
+	w.o.Tenant.Spec.StandbyControllers = true
+	replicas := map[string]int32{}
+	for _, object := range w.step().Objects {
+		if d, ok := object.(*appsv1.Deployment); ok {
+			if replicas[d.Name] = *d.Spec.Replicas; d.Spec.Template.Annotations[HashAnnotation] != before[d.Name].Hash {
+				t.Errorf("%s has a new template", d.Name)
+			}
+		}
+	}
+	if want := map[string]int32{APIServer: before[APIServer].Replicas, ControllerManager: 2, Scheduler: 2}; !maps.Equal(replicas, want) {
+		t.Errorf("got the replicas %v, want %v", replicas, want)
+	}
+}
