@@ -15,7 +15,7 @@ autopilotOnly: false
 
 # Settings for the pods of all components.
 pods:
-  # Name of a PriorityClass.
+  # Name of a PriorityClass. Defaults to `metapilot-system` if the chart creates it.
   priorityClassName: ""
   # Node selector.
   nodeSelector: {}
@@ -50,7 +50,8 @@ networkPolicy:
   # Peers that may reach those ports, in the format of `ingress.from`. Empty allows all sources.
   from: []
 
-# The PriorityClass `metapilot-control-plane`, for tenants that name it in their spec.
+# The PriorityClass `metapilot-control-plane`, for tenants that name it in their spec. Metapilot's own pods get the
+# higher class `metapilot-system`, so that no tenant preempts them.
 priorityClass:
   # Create it. It is kept when the release is uninstalled.
   create: true
@@ -83,6 +84,32 @@ tenantPolicy:
   max: {cpu: 16, memory: 64Gi, storage: 100Gi}
   # Namespaces whose tenants' hostnames no new tenant may take, besides its own and `masterOperator.fleetNamespaces`.
   namespaces: []
+  # Use a Secret as a tenant's file or add-on only if it has the label `metapilot.io/tenant-readable=true`. Label those
+  # in use first: their tenants are otherwise `Stalled`, and keep their pods.
+  requireSecretLabel: false
+  # Also require `spec.networkPolicy`, apply `registries` and `max` to the etcd kinds, keep authors from writing any
+  # status, and allow only the values in the following lists.
+  strict: false
+  # Address ranges that `spec.networkPolicy.egress` must stay within.
+  egressRanges: []
+  # Namespaces that `spec.networkPolicy.egress` may name.
+  egressNamespaces: []
+  # Keys of the annotations of load balancers. Those of ExternalDNS would let a tenant claim another's name.
+  loadBalancerAnnotations: []
+  # Allowed load balancer classes.
+  loadBalancerClasses: []
+  # Keys of node selectors.
+  nodeLabels: [kubernetes.io/arch, kubernetes.io/os, topology.kubernetes.io/zone]
+  # StorageClasses that may be named. The default class needs no name.
+  storageClasses: []
+  # Names of the components' environment variables.
+  env: [GOGC, GOMAXPROCS]
+  # URLs of S3 services other than Amazon's, of the members of imported etcd clusters, and of learners.
+  endpoints: []
+  # ServiceAccounts that backups and restores may run as.
+  serviceAccounts: []
+  # Folders of a bucket, besides its top, in which each namespace may use the prefix `<namespace>/`.
+  backupPrefixes: []
 
 savings:
   # Run tenants on fewer nodes: `mode.down` and packing default to `Auto`, and so does scale-in for `nodeGroups` with a

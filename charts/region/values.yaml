@@ -8,7 +8,8 @@ stage: tenants
 
 # Defaults for every tenant. `extraArgs` are merged by flag name; other lists are replaced.
 defaults:
-  # Turn on the production set: two API servers, three etcd members, encryption at rest, NetworkPolicies, the API
+  # Turn on the production set: two API servers, standby controllers, three etcd members,
+  # encryption at rest, NetworkPolicies, the API
   # gateway, the control plane's PriorityClass, inspections, weekly restore drills, and a backup before each upgrade and
   # deletion. It requires an encrypted `backup`. All other values override it; see docs/guides/production.md.
   production: false

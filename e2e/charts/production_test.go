@@ -18,6 +18,7 @@ tenants:
   shop: {}
   large: {preset: L, spec: {upgrade: {requireBackup: false}, apiGateway: {listBudget: 64Mi}}, backup: {drillSchedule: "0 1 * * *"}}
   unsaved: {backup: {enabled: false}, inspection: {enabled: false}}
+  lean: {spec: {standbyControllers: false}, backup: {enabled: false}}
   trial: {production: false}
   direct: {productionExcept: [apiGateway, placement, networkPolicy]}
 etcdClusters:
@@ -25,7 +26,7 @@ etcdClusters:
 
 func TestProductionSetIsTheLowestLayer(t *testing.T) {
 	const (
-		common  = "version: v1.36.3, encryption: {}, networkPolicy: {}, placement: {priorityClassName: metapilot-control-plane}, "
+		common  = "version: v1.36.3, standbyControllers: true, encryption: {}, networkPolicy: {}, placement: {priorityClassName: metapilot-control-plane}, "
 		small   = common + "replicas: 2, etcd: {members: 3}, apiGateway: {}, "
 		storage = "storage: {s3: {bucket: backups}, encryptionSecretRef: {name: key}}, "
 	)
@@ -42,10 +43,12 @@ func TestProductionSetIsTheLowestLayer(t *testing.T) {
 
 		"TenantCluster/unsaved": small + "deletionPolicy: Retain", "EtcdBackup/unsaved": "", "EtcdInspection/unsaved": "",
 
+		"TenantCluster/lean": strings.Replace(small, "Controllers: true", "Controllers: false", 1) + "deletionPolicy: Retain",
+
 		"TenantCluster/trial": "version: v1.36.3", "EtcdBackup/trial": storage + "clusterRef: {name: trial}", "EtcdInspection/trial": "",
 
 		"TenantCluster/direct": "version: v1.36.3, replicas: 2, etcd: {members: 3}, encryption: {}, deletionPolicy: BackupAndDelete, " +
-			"upgrade: {requireBackup: true}",
+			"standbyControllers: true, upgrade: {requireBackup: true}",
 
 		"EtcdBackup/queue": storage + "clusterRef: {name: queue}", "EtcdInspection/queue": "",
 	} {

@@ -70,6 +70,7 @@ func TestTenantPolicy(t *testing.T) {
 		"spec.managed.placement.priorityClassName"))
 	f.must(f.admin.Create(f.Context(), f.parse(fmt.Sprintf(etcd, "")), client.DryRunAll))
 	f.namespacesFollowTheTemplate()
+	f.strictPolicyAllowsByList()
 }
 
 func (f installation) namespacesFollowTheTemplate() {

@@ -182,3 +182,21 @@ groups:
       summary: EtcdMirror {{ $labels.namespace }}/{{ $labels.name }} has no usable standby.
       description: The copy has not finished, or differs from the source. Its Ready condition has the cause.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrornotpromotable
+  - alert: MetapilotEtcdBackupHistoryLost
+    expr: metapilot_etcd_backup_history_lost == 1
+    for: 2m
+    labels:
+      severity: critical
+    annotations:
+      summary: EtcdBackup {{ $labels.namespace }}/{{ $labels.name }} can restore less than its retention keeps.
+      description: Objects were deleted from the storage, or a key was replaced. The condition HistoryIntact has the range and the cause.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdbackuphistorylost
+  - alert: MetapilotEtcdNotSpread
+    expr: metapilot_etcd_cluster_quorum_spread == 0
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} would lose its quorum with one node or zone.
+      description: The condition QuorumSpread names the members that share it.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdnotspread

@@ -128,3 +128,21 @@ groups:
       summary: Many nodes are not Ready, and NodeGroup {{ $labels.name }} repairs none.
       description: So many failures probably have a common cause, such as a zone or network outage.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupbreakeropen
+  - alert: MetapilotTenantEndpointDown
+    expr: metapilot_tenant_safeguard_failing{reason="EndpointUnreachable"} == 1
+    for: 2m
+    labels:
+      severity: critical
+    annotations:
+      summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} cannot be reached at its endpoint.
+      description: Its API servers work, but workers and users are cut off. The condition EndpointReachable has the address and the cause.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantendpointdown
+  - alert: MetapilotTenantSafeguardFailing
+    expr: metapilot_tenant_safeguard_failing{reason!="EndpointUnreachable"} == 1
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} has {{ $labels.condition }}=False ({{ $labels.reason }}).
+      description: Something that its spec relies on is missing. The condition's message has the cause and the remedy.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantsafeguardfailing

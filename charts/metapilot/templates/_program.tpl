@@ -190,7 +190,7 @@ imagePullSecrets:
   - name: {{ . }}
   {{- end }}
 {{- end }}
-{{- with .root.Values.pods.priorityClassName }}
+{{- with .root.Values.pods.priorityClassName | default (include "metapilot.ownPriorityClass" .root) }}
 priorityClassName: {{ . }}
 {{- end }}
 {{- with .root.Values.pods.nodeSelector }}
@@ -208,6 +208,13 @@ topologySpreadConstraints:
   labelSelector:
     matchLabels:
       app.kubernetes.io/name: {{ .name }}
+{{- end }}
+
+{{/* The name of the PriorityClass that the chart creates for its own pods, if it does. */}}
+{{- define "metapilot.ownPriorityClass" -}}
+{{- if and .Values.masterOperator.enabled (not .Values.autopilotOnly) (dig "create" false (.Values.priorityClass | default dict)) -}}
+metapilot-system
+{{- end -}}
 {{- end }}
 
 {{/* RBAC for leader election. */}}

@@ -27,6 +27,9 @@
 {{- $args = append $args (printf "--tenant-namespace-%s=%s=%v" $kind $key $value) }}
 {{- end }}
 {{- end }}
+{{- if dig "requireSecretLabel" false ($.Values.tenantPolicy | default dict) }}
+{{- $args = append $args "--require-secret-label=true" }}
+{{- end }}
 {{- if .followNodeDrains }}
 {{- $args = append $args "--follow-node-drains=true" }}
 {{- end }}

@@ -12,6 +12,7 @@ the same list. Without a backup, an upgrade could not require one and a deletion
 {{- $except := dig "productionExcept" (.root.Values.defaults.productionExcept | default list) .tenant -}}
 spec:
   replicas: 2
+  standbyControllers: true
   etcd: {members: 3}
   {{- range $field, $value := dict "encryption" dict "networkPolicy" dict "apiGateway" dict "placement" (dict "priorityClassName" "metapilot-control-plane") }}
   {{- if not (has $field $except) }}

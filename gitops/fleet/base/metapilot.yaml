@@ -30,6 +30,11 @@ spec:
       labeledFleetNamespaces: true # Secrets only in the namespaces of cells and tenants
       tenantNamespaces: # for each tenant; it also bounds autoscaling
         quota: {requests.cpu: 128, requests.memory: 512Gi, requests.storage: 1Ti}
-    tenantPolicy: {enabled: true} # limits tenants' priority, tolerations, registries, Gateways and sizes
+    tenantPolicy: # an allow list for what authors write; a refusal names the value to extend
+      enabled: true
+      strict: true
+      requireSecretLabel: true
+      endpoints: [https://s3.example.org] # of the backups
+      namespaces: [] # list the cells' namespaces once tenants have routes or load balancers, to keep hostnames unique
     monitoring: {secureMetrics: true}
     savings: {enabled: true} # scale-down, and packing of the nodes that run tenants

@@ -8,8 +8,8 @@ data:
       backup:
         enabled: false # create the bucket and both Secrets in each cell's namespace, then set it to true
         storage:
-          s3: {bucket: etcd-backups-eu-1, endpoint: https://s3.example.org, secretRef: {name: backup-s3}}
-          encryptionSecretRef: {name: backup-key}
+          s3: {bucket: etcd-backups-eu-1, endpoint: https://s3.example.org, secretRef: {name: backup-s3}} # allowed only NAMESPACE/*
+          encryptionSecretRef: {name: backup-key} # only "recipient", the public half of the namespace's own key
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
