@@ -136,7 +136,7 @@ func podProblem(pod *corev1.Pod) string {
 func (c *cluster) checkAgentImage(context.Context) (Result, error) {
 	operator, err := c.deployment(masterOperator)
 	if operator == nil {
-		return pass("the master-operator is not installed yet"), err
+		return skip("the master-operator is not installed yet"), err
 	}
 	if image := flagValue(operator, "etcd-agent-image"); image != "" {
 		return pass("backups and restores run %s", image), nil

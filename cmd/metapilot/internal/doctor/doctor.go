@@ -36,6 +36,7 @@ type cluster struct {
 	// Several checks need these lists, which are read once.
 	deployments func() ([]appsv1.Deployment, error)
 	nodes       func() ([]corev1.Node, error)
+	tenants     func() ([]v1alpha1.TenantCluster, error)
 	scalers     func() ([]v1alpha1.ClusterScaler, error)
 }
 
@@ -63,6 +64,11 @@ func (c *cluster) checks() []check {
 		{"controllers", c.checkControllers, Fail},
 		{"etcd-agent", c.checkAgentImage, Warn},
 		{"secret-access", c.checkSecretAccess, Warn},
+		{"tenant-policy", c.checkTenantPolicy, Warn},
+		{"backup-isolation", c.checkBackupIsolation, Warn},
+		{"priority", c.checkPriority, Warn},
+		{"network-policies", c.checkNetworkPolicies, Warn},
+		{"endpoints", c.checkEndpoints, Warn},
 		{"production", c.checkProduction, Warn},
 		{"leases", c.checkLeases, Fail},
 		{"shards", c.checkShards, Warn},
@@ -133,8 +139,17 @@ func connect(ctx context.Context, config *rest.Config, namespace string) (*clust
 	}
 	c.version = version.GitVersion
 	c.client, err = client.New(config, client.Options{Scheme: scheme})
+	c.shareLists(ctx)
+	return c, err
+}
+
+func (c *cluster) shareLists(ctx context.Context) {
+	c.tenants = sync.OnceValues(func() ([]v1alpha1.TenantCluster, error) {
+		tenants, err := list[v1alpha1.TenantCluster](ctx, c, &v1alpha1.TenantClusterList{})
+		return tenants, ignoreMissingKind(err)
+	})
 	c.deployments = sync.OnceValues(func() ([]appsv1.Deployment, error) {
-		return list[appsv1.Deployment](ctx, c, &appsv1.DeploymentList{}, client.InNamespace(namespace), partOfMetapilot)
+		return list[appsv1.Deployment](ctx, c, &appsv1.DeploymentList{}, client.InNamespace(c.namespace), partOfMetapilot)
 	})
 	c.nodes = sync.OnceValues(func() ([]corev1.Node, error) { return list[corev1.Node](ctx, c, &corev1.NodeList{}) })
 	c.scalers = sync.OnceValues(func() ([]v1alpha1.ClusterScaler, error) {
@@ -144,5 +159,4 @@ func connect(ctx context.Context, config *rest.Config, namespace string) (*clust
 		}
 		return scalers, err
 	})
-	return c, err
 }

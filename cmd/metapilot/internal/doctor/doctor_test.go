@@ -59,7 +59,7 @@ func (f fixture) expect(name string, status Status, message string) {
 		got = find(Run(f.Context(), f.config, system), name)
 		return got.Status == status && strings.Contains(got.Message, message), nil
 	})
-	if err != nil || (got.Remedy == "") != (status == Pass) {
+	if err != nil || (got.Remedy == "") != (status == Pass || status == Skip) {
 		f.Fatalf("%s: got %+v; want %s with %q, and a remedy unless it passes", name, got, status, message)
 	}
 }
@@ -86,7 +86,8 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 		{"empty cluster", emptyCluster}, {"prerequisites", prerequisites}, {"credentials", credentials},
 		{"storage drivers", storageDrivers}, {"kubeadm", kubeadm}, {"CPU quota", cpuQuota},
 		{"controllers", controllers}, {"CRDs", crds}, {"namespaces", namespaces}, {"Secret access", secretAccess},
-		{"production", production}, {"OpenShift", openShift}, {"shards", shards}, {"read-only", readOnly},
+		{"production", production}, {"safeguards", safeguards}, {"authors", authors},
+		{"OpenShift", openShift}, {"shards", shards}, {"read-only", readOnly},
 	} {
 		if !t.Run(stage.name, func(t *testing.T) { stage.run(fixture{t, env.Config, c.client}) }) {
 			return // Each stage builds on the one before.
@@ -97,9 +98,14 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 func emptyCluster(f fixture) {
 	for _, name := range []string{
 		"api-server", "kubernetes-version", "pod-resize", "admission-policy", "openshift", "install-permissions",
-		"etcd-agent", "production", "leases", "shards", "workload-permissions", "resource-quotas", "limit-ranges",
+		"shards",
 	} {
 		f.expect(name, Pass, "")
+	}
+	for _, name := range []string{
+		"etcd-agent", "production", "leases", "workload-permissions", "resource-quotas", "limit-ranges", "tenant-policy", "network-policies",
+	} {
+		f.expect(name, Skip, "")
 	}
 	f.expect("metrics-api", Fail, "not served")
 	f.expect("storage-class", Fail, "no StorageClass")
@@ -114,6 +120,9 @@ func prerequisites(f fixture) {
 	f.apply(class, false)
 	f.expect("storage-class", Warn, "found fast")
 	f.apply(class, true)
+	f.expect("storage-class", Skip, "not confirmed")
+	f.apply(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: a},
+  spec: {storageClassName: fast, capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /a}}}`)
 	f.expect("storage-class", Pass, "fast")
 
 	const node = `{apiVersion: v1, kind: Node, metadata: {name: %s}, spec: {%s}, status: {
@@ -154,11 +163,11 @@ func storageDrivers(f fixture) {
 func kubeadm(f fixture) {
 	const config = `{apiVersion: v1, kind: ConfigMap, metadata: {name: kubelet-config, namespace: kube-system},
   data: {kubelet: "{kind: KubeletConfiguration, %s}"}}`
-	f.expect("kubelet-certificates", Pass, "not confirmed")
+	f.expect("kubelet-certificates", Skip, "not confirmed")
 	f.apply(config, "rotateCertificates: true")
 	f.expect("kubelet-certificates", Warn, "self-signed")
 	f.apply(config, "serverTLSBootstrap: true")
-	f.expect("kubelet-certificates", Pass, "")
+	f.expect("kubelet-certificates", Skip, "")
 }
 
 func cpuQuota(f fixture) {

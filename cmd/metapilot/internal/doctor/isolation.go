@@ -22,14 +22,15 @@ const scopePolicy = "operator-scope.metapilot.io"
 func (c *cluster) checkSecretAccess(ctx context.Context) (Result, error) {
 	operator, err := c.deployment(masterOperator)
 	if operator == nil {
-		return pass("the master-operator is not installed"), err
+		return skip("the master-operator is not installed"), err
 	}
 	scope := secretscope.Scope{
 		Namespaces: strings.FieldsFunc(flagValue(operator, "fleet-namespaces"), func(r rune) bool { return r == ',' }),
 		Labeled:    flagValue(operator, "labeled-fleet-namespaces") == "true",
 	}
 	if !scope.Narrowed() {
-		return pass("the master-operator can access all Secrets; masterOperator.fleetNamespaces narrows that"), nil
+		return warn("the master-operator can access all Secrets",
+			"in production, set masterOperator.labeledFleetNamespaces or fleetNamespaces (docs/operations/security.md)"), nil
 	}
 	for _, object := range []client.Object{
 		&admissionregistrationv1.ValidatingAdmissionPolicy{}, &admissionregistrationv1.ValidatingAdmissionPolicyBinding{},

@@ -1,7 +1,7 @@
 package doctor
 
 func secretAccess(f fixture) {
-	f.expect("secret-access", Pass, "all Secrets")
+	f.expect("secret-access", Warn, "all Secrets")
 	f.deploy(masterOperator, "", 2, `"--fleet-namespaces=a,b"`, "--labeled-fleet-namespaces=true")
 	f.expect("secret-access", Fail, "binding is missing")
 	f.apply(`{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: %s}, spec: {

@@ -41,7 +41,7 @@ func (c *cluster) checkKubeletCertificates(ctx context.Context) (Result, error) 
 	if selfSigned, err := c.kubeadmSelfSignsKubelets(ctx); selfSigned || err != nil {
 		return warn("kubeadm configures kubelets with self-signed serving certificates, so "+withoutKubeletMetrics, signKubeletCerts), err
 	}
-	return pass("no problem found; not confirmed, because no kubelet scrape by the cluster-scaler was observed"), nil
+	return skip("not confirmed, because no kubelet scrape by the cluster-scaler was observed"), nil
 }
 
 var kubeletScrapeSample = regexp.MustCompile(`(?m)^metapilot_scaler_questions_total\{result="([^"]+)",source="kubelets"\} (\S+)$`)

@@ -45,7 +45,7 @@ func (c *cluster) checkLeases(ctx context.Context) (Result, error) {
 			"controller's logs for leader election errors, and check this machine's clock"), nil
 	}
 	if len(held) == 0 {
-		return pass("no controller with leader election is installed"), nil
+		return skip("no controller with leader election is installed"), nil
 	}
 	return pass("held by a leader: %s", strings.Join(held, ", ")), nil
 }

@@ -30,7 +30,7 @@ func (c *cluster) checkPacking(ctx context.Context) (Result, error) {
 		}
 	}
 	if len(runsTenants) == 0 {
-		return pass("no tenant runs yet"), nil
+		return skip("no tenant runs yet"), nil
 	}
 	meter := nodeusage.NewMeter(nodeplan.Snapshot{Pods: pointers(pods), Volumes: pointers(volumes), CSINodes: pointers(csiNodes)})
 	usage := meter.Measure(slices.DeleteFunc(pointers(nodes), func(node *corev1.Node) bool {
@@ -38,7 +38,7 @@ func (c *cluster) checkPacking(ctx context.Context) (Result, error) {
 	}))
 	s := usage.Status()
 	if s == nil {
-		return pass("no node is schedulable"), nil
+		return skip("no node is schedulable"), nil
 	}
 	message := fmt.Sprintf("%d node(s) are limited by %s: CPU %d%%, memory %d%%, pods %d%%, volumes %d%%",
 		usage.Nodes, s.LimitedBy, s.CPUPercent, s.MemoryPercent, s.PodsPercent, s.VolumesPercent)

@@ -13,7 +13,7 @@ func TestPackingNamesThePodLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := fixture{t, env.Config, c.client}
-	f.expect("node-packing", Pass, "no tenant runs yet")
+	f.expect("node-packing", Skip, "no tenant runs yet")
 	for n := range 6 {
 		f.apply(`{apiVersion: v1, kind: Node, metadata: {name: node%d}, status: {conditions: [{type: Ready, status: "True"}],
   capacity: {cpu: 10, memory: 10Gi, pods: 2}, allocatable: {cpu: 10, memory: 10Gi, pods: 2}}}`, n)

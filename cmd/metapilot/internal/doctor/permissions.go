@@ -10,7 +10,7 @@ import (
 // checkInstallPermissions samples the cluster-scoped objects that the charts create.
 func (c *cluster) checkInstallPermissions(ctx context.Context) (Result, error) {
 	if deployments, _ := c.deployments(); len(deployments) > 0 {
-		return pass("already installed"), nil
+		return skip("already installed"), nil
 	}
 	var denied []string
 	for _, attributes := range []authorizationv1.ResourceAttributes{
@@ -50,7 +50,7 @@ func (c *cluster) workloadNamespaces() ([]string, error) {
 func (c *cluster) checkWorkloadPermissions(ctx context.Context) (Result, error) {
 	namespaces, err := c.workloadNamespaces()
 	if len(namespaces) == 0 {
-		return pass("no ClusterScaler names plain workloads"), err
+		return skip("no ClusterScaler names plain workloads"), err
 	}
 	var denied []string
 	for _, namespace := range namespaces {

@@ -15,14 +15,14 @@ import (
 )
 
 // etcdFeatures tells what an EtcdCluster has. What is suspended does not count.
-type etcdFeatures struct{ backup, encryptedBackup, drill, inspection bool }
+type etcdFeatures struct{ backup, encryptedBackup, workingBackup, drill, inspection bool }
 
-// checkProduction lists the tenants that lack a part of what the region chart's production value turns on. It reads
-// only specs: whether a part works is in the tenant's conditions.
+// checkProduction lists the tenants that lack a part of what the region chart's production value turns on. A backup
+// counts only once it has reported that it works.
 func (c *cluster) checkProduction(ctx context.Context) (Result, error) {
-	tenants, err := list[v1alpha1.TenantCluster](ctx, c, &v1alpha1.TenantClusterList{})
+	tenants, err := c.tenants()
 	if len(tenants) == 0 {
-		return pass("there are no tenants"), ignoreMissingKind(err)
+		return skip("there are no tenants"), err
 	}
 	features, featuresErr := c.etcdFeatures(ctx)
 	if err := errors.Join(err, featuresErr); err != nil {
@@ -63,6 +63,7 @@ func (c *cluster) etcdFeatures(ctx context.Context) (map[client.ObjectKey]etcdFe
 		if f := all[key]; !spec.Suspend {
 			f.backup, f.drill = true, f.drill || spec.DrillSchedule != ""
 			f.encryptedBackup = f.encryptedBackup || spec.Storage.EncryptionSecretRef != nil
+			f.workingBackup = f.workingBackup || isWorking(&backups[i].Status)
 			all[key] = f
 		}
 	}
@@ -73,6 +74,17 @@ func (c *cluster) etcdFeatures(ctx context.Context) (map[client.ObjectKey]etcdFe
 		all[key] = f
 	}
 	return all, errors.Join(ignoreMissingKind(backupsErr), ignoreMissingKind(inspectionsErr))
+}
+
+func isWorking(backup *v1alpha1.EtcdBackupStatus) bool {
+	return apimeta.IsStatusConditionTrue(backup.Conditions, v1alpha1.ReadyCondition) && backup.HistoryLoss == nil &&
+		(backup.LastDrill == nil || backup.LastDrill.Succeeded)
+}
+
+// isStacked reports whether one node holds etcd's quorum.
+func isStacked(t *v1alpha1.TenantCluster) bool {
+	spread := apimeta.FindStatusCondition(t.Status.Conditions, v1alpha1.QuorumSpreadCondition)
+	return spread != nil && spread.Reason == "SharedNode"
 }
 
 // part is a part of the production set, and whether a tenant has it.
@@ -93,6 +105,7 @@ func missing(parts ...part) (names []string) {
 func specGaps(spec *v1alpha1.TenantClusterSpec) []string {
 	return missing(
 		part{"a second API server (replicas)", spec.Replicas != nil && *spec.Replicas >= 2},
+		part{"standbyControllers", spec.StandbyControllers},
 		part{"three etcd members (etcd.members)", spec.Etcd.Members >= 3},
 		part{"encryption", spec.Encryption != nil},
 		part{"networkPolicy", spec.NetworkPolicy != nil},
@@ -116,10 +129,11 @@ func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatu
 		f := features[client.ObjectKey{Namespace: t.Namespace, Name: name}]
 		gaps = append(gaps, missing(
 			part{"an active EtcdBackup of " + name, f.backup},
+			part{"a current and intact backup of " + name, f.workingBackup || !f.backup},
 			part{"encryption of the backup of " + name, f.encryptedBackup || !f.backup},
 			part{"a drillSchedule for the backup of " + name, f.drill || !f.backup},
 			part{"an active EtcdInspection of " + name, f.inspection},
 		)...)
 	}
-	return gaps
+	return append(gaps, missing(part{"etcd members on different nodes", !isStacked(t)})...)
 }

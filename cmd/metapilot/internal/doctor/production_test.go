@@ -48,10 +48,12 @@ func production(f fixture) {
 			f.Errorf("only the wide output should have the details:\n%s\n%s", &text, &wide)
 		}
 	}
-	expectDetails("a second API server (replicas), three etcd members (etcd.members), encryption, networkPolicy, apiGateway, " +
+	expectDetails("a second API server (replicas), standbyControllers, three etcd members (etcd.members), encryption, networkPolicy, apiGateway, " +
 		"placement.priorityClassName, a deletionPolicy that keeps the data, upgrade.requireBackup, " +
 		"an active EtcdBackup of a, an active EtcdInspection of a")
 	installProductionTenant(f)
+	expectDetails("a current and intact backup of a")
+	f.setCondition(&v1alpha1.EtcdBackup{}, "Ready", "True")
 	f.expect("production", Pass, "1 tenant")
 
 	const backup = `{apiVersion: metapilot.io/v1alpha1, kind: EtcdBackup, metadata: {name: %s, namespace: fleet},
@@ -63,6 +65,7 @@ func production(f fixture) {
 	f.must(f.client.Status().Patch(f.Context(), &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "a"}},
 		client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "next"}, "dedicatedEtcds": [
 		{"name": "etcd-pods", "resource": "pods", "routed": true}, {"name": "etcd-leases", "resource": "leases"}]}}`))))
-	expectDetails("an active EtcdBackup of next, an active EtcdInspection of next, encryption of the backup of a-pods, " +
+	expectDetails("an active EtcdBackup of next, an active EtcdInspection of next, a current and intact backup of a-pods, " +
+		"encryption of the backup of a-pods, " +
 		"a drillSchedule for the backup of a-pods, an active EtcdInspection of a-pods")
 }

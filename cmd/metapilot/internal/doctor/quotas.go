@@ -41,7 +41,7 @@ func (c *cluster) managedNamespaces(ctx context.Context) (map[string]bool, error
 func (c *cluster) checkQuotas(ctx context.Context) (Result, error) {
 	managed, err := c.managedNamespaces(ctx)
 	if err != nil || len(managed) == 0 {
-		return pass("no tenant or workload namespaces yet"), err
+		return skip("no tenant or workload namespaces yet"), err
 	}
 	quotas, err := list[corev1.ResourceQuota](ctx, c, &corev1.ResourceQuotaList{})
 	if err != nil {
@@ -108,7 +108,7 @@ func quotaProblems(quota *corev1.ResourceQuota) []string {
 func (c *cluster) checkLimitRanges(ctx context.Context) (Result, error) {
 	managed, err := c.managedNamespaces(ctx)
 	if err != nil || len(managed) == 0 {
-		return pass("no tenant or workload namespaces yet"), err
+		return skip("no tenant or workload namespaces yet"), err
 	}
 	ranges, err := list[corev1.LimitRange](ctx, c, &corev1.LimitRangeList{})
 	var problems []string

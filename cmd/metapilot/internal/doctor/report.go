@@ -17,9 +17,10 @@ const (
 	Pass Status = "pass"
 	Warn Status = "warn" // Metapilot works, with the limitation that the message names.
 	Fail Status = "fail"
+	Skip Status = "skip" // There is nothing to check, or no evidence yet. It does not affect the report's status.
 )
 
-// Result is the outcome of one check. Every result but a pass has a remedy.
+// Result is the outcome of one check. Every warning and failure has a remedy.
 type Result struct {
 	Name    string `json:"name"`
 	Status  Status `json:"status"`
@@ -32,6 +33,8 @@ type Result struct {
 func pass(format string, args ...any) Result {
 	return Result{Status: Pass, Message: fmt.Sprintf(format, args...)}
 }
+
+func skip(message string) Result { return Result{Status: Skip, Message: message} }
 
 func warn(message, remedy string) Result {
 	return Result{Status: Warn, Message: message, Remedy: remedy}
@@ -87,7 +90,11 @@ func (r Report) write(w io.Writer, details bool) error {
 		}
 	}
 	out.Blank()
-	out.Linef("%d passed, %d with warnings, %d failed", r.Count(Pass), r.Count(Warn), r.Count(Fail))
+	summary := fmt.Sprintf("%d passed, %d with warnings, %d failed", r.Count(Pass), r.Count(Warn), r.Count(Fail))
+	if skipped := r.Count(Skip); skipped > 0 {
+		summary += fmt.Sprintf(", %d skipped", skipped)
+	}
+	out.Linef("%s", summary)
 	return out.Err()
 }
 

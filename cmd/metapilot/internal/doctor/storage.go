@@ -1,9 +1,11 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -35,7 +37,7 @@ func (c *cluster) checkStorageClass(ctx context.Context) (Result, error) {
 		names = append(names, classes[i].Name)
 	}
 	if len(classes) == 1 { // Do not recommend a class that cannot work.
-		if result, err := c.checkProvisioner(ctx, &classes[0], "the only StorageClass"); result.Status != Pass {
+		if result, err := c.checkProvisioner(ctx, &classes[0], "the only StorageClass"); result.Status != Pass && result.Status != Skip {
 			return result, err
 		}
 	}
@@ -56,13 +58,19 @@ func (c *cluster) checkProvisioner(ctx context.Context, class *storagev1.Storage
 		return warn(subject+", but it does not provision volumes",
 			"create a PersistentVolume for every etcd member, or use a StorageClass with dynamic provisioning"), nil
 	}
-	if driver := csiDriverFor[class.Provisioner]; driver != "" {
-		if installed, err := c.hasCSIDriver(ctx, driver); !installed {
-			return fail(subject+", but its provisioner "+class.Provisioner+" needs the CSI driver "+driver+", which no node runs",
-				"install the CSI driver "+driver+", or make a working StorageClass the default"), err
-		}
+	driver := csiDriverFor[class.Provisioner]
+	switch installed, err := c.hasCSIDriver(ctx, cmp.Or(driver, class.Provisioner)); {
+	case installed:
+		return pass("%s", subject), nil
+	case driver != "":
+		return fail(subject+", but its provisioner "+class.Provisioner+" needs the CSI driver "+driver+", which no node runs",
+			"install the CSI driver "+driver+", or make a working StorageClass the default"), err
 	}
-	return pass("%s", subject), nil
+	volumes, _ := list[corev1.PersistentVolume](ctx, c, &corev1.PersistentVolumeList{}) // Without them there is no evidence.
+	if slices.ContainsFunc(volumes, func(v corev1.PersistentVolume) bool { return v.Spec.StorageClassName == class.Name }) {
+		return pass("%s", subject), nil
+	}
+	return skip(subject + "; not confirmed, because neither a volume of it nor a CSI driver " + class.Provisioner + " was found"), nil
 }
 
 // hasCSIDriver reads CSINodes, because a CSIDriver object is optional and does not show that the driver runs.
