@@ -216,6 +216,12 @@ bench-scaler: bin/metacluster ## Recovery time after an OOM kill, compared with 
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/scaler $(ARGS)
 
+.PHONY: bench-foreign
+bench-foreign: bin/metacluster ## Rescue of a real Kamaji's API server, compared with VPA; PEER=<checkout of Kamaji>
+	@test -d "$(PEER)/charts/kamaji" || { echo "set PEER to a checkout of Kamaji" >&2; exit 2; }
+	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
+	cd e2e && go run ./bench/scaler -peer "$(abspath $(PEER))" -limit 3m $(ARGS)
+
 .PHONY: bench-rescue
 bench-rescue: bin/metacluster ## Recovery from ten seeded storms, compared with the pressure source turned off
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
