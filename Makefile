@@ -267,7 +267,8 @@ bench-nodes: assets bin/metapilot ## Planning for 1,000 simulated nodes, and dra
 	cd e2e && go run ./bench/nodes -out ../bench $(ARGS)
 
 .PHONY: bench-kvass
-bench-kvass: ## Planning time, balance and moves for 100,000 targets, compared with hashmod, a hash ring and least-count
+bench-kvass: assets ## Cost of monitoring 1,000 and 10,000 tenants, and the planner compared with hashmod, a hash ring and least-count
+	go build -o bin/kvass ./cmd/kvass
 	cd e2e && go run ./bench/kvass -out ../bench $(ARGS)
 
 .PHONY: bench-gitops

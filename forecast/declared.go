@@ -112,7 +112,7 @@ var (
 
 var declared = map[string]kindEffects{
 	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
-		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler version
+		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler standbyControllers version
 		etcd.env etcd.extraArgs etcd.files etcd.image etcd.members etcd.probes etcd.version`, tenantFields)},
 	"EtcdCluster": {
 		harmless("it is created or imported"), deletesEtcd,
@@ -128,7 +128,7 @@ var declared = map[string]kindEffects{
 	},
 	"EtcdBackup": {
 		harmless("backups start"), disrupts("backups stop; those that are stored stay"),
-		each(harmless("backups continue"), "deltaInterval memoryLimit retention schedule", map[string]rule{
+		each(harmless("backups continue"), "deltaInterval memoryLimit retention schedule scratch", map[string]rule{
 			"drillSchedule": either(isRemoved, harmless("backups continue, but no drill restores them"), harmless("drills follow the schedule")),
 			"clusterRef":    immutable,
 			"storage":       disrupts("backups go to another storage, which may lack the earlier ones"),
@@ -136,7 +136,7 @@ var declared = map[string]kindEffects{
 		}),
 	},
 	"EtcdRestore": {restore, harmless("a finished restore is not undone"),
-		each(restore, "agent backup clusterRef dryRun empty minRevision replaceClusterID survivor", each(harmless("it applies to new pods"), "memoryLimit"))},
+		each(restore, "agent backup clusterRef dryRun empty minRevision replaceClusterID survivor", each(harmless("it applies to new pods"), "memoryLimit scratch"))},
 	"EtcdMigration": {migration, harmless("clients stay where they are, and a rollback is no longer possible"),
 		each(migration, "dryRun mode resource source target", each(harmless("it paces the migration"), "maxPause memoryLimit soak"), map[string]rule{
 			"rollback": either(specHas(true, "rollback"), disrupts("clients return to the source, with a second cutover"), migration),
@@ -169,7 +169,7 @@ var declared = map[string]kindEffects{
 	},
 	"ClusterScaler": {replayed, always(report.Abandoned, "sizes stay as they are"),
 		each(replayed, "components defaults maintenance mode overrides pause records tenantCluster workloads")},
-	"ScalingPolicy": {replayed, replayed, each(replayed, "components defaults fleet freezes maintenance mode pause priority selector")},
+	"ScalingPolicy": {replayed, replayed, each(replayed, "components defaults discovery fleet freezes maintenance mode pause priority selector")},
 	"WorkloadProfile": {harmless("it only recommends"), harmless("its usage history is lost"),
 		each(harmless("recommendations follow it over time"), "algorithm containers policyTargetExceedance targetExceedance targetRef")},
 	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), each(harmless("it only reports"), "by from namespace to top")},
