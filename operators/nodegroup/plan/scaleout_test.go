@@ -42,6 +42,9 @@ func TestSmallestFittingTemplateIsChosen(t *testing.T) {
 	}{
 		"small": {"1Gi", func(*corev1.PodSpec) {}, []string{"scale small to 1"}},
 		"large": {"20Gi", func(*corev1.PodSpec) {}, []string{"scale large to 1"}},
+		"scratch space": {"1Gi", func(s *corev1.PodSpec) {
+			s.Containers[0].Resources.Requests[corev1.ResourceEphemeralStorage] = resource.MustParse("256Mi")
+		}, []string{"scale small to 1"}},
 		"arm": {"1Gi", func(s *corev1.PodSpec) {
 			s.NodeSelector = map[string]string{corev1.LabelArchStable: "arm64"}
 		}, []string{"scale arm to 1"}},

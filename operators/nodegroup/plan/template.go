@@ -15,6 +15,9 @@ import (
 // defaultMaxPods is the kubelet's default.
 const defaultMaxPods = 110
 
+// assumedEphemeralStorage stands for the disk, which a template does not describe, until the group has a node.
+const assumedEphemeralStorage = 100 << 30
+
 func (g *group) templateResources() corev1.ResourceList {
 	template := &g.Spec.Template
 	resources := corev1.ResourceList{corev1.ResourceCPU: template.CPU, corev1.ResourceMemory: template.Memory}
@@ -40,6 +43,7 @@ func (g *group) futureNode(name string) *corev1.Node {
 	node.Labels[corev1.LabelHostname] = name
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
 	node.Status.Allocatable = corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(defaultMaxPods, resource.DecimalSI)}
+	node.Status.Allocatable[corev1.ResourceEphemeralStorage] = *resource.NewQuantity(assumedEphemeralStorage, resource.BinarySI)
 	sample := g.sample()
 	if sample != nil {
 		maps.Copy(node.Status.Allocatable, sample.Status.Allocatable)
