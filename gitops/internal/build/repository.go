@@ -16,7 +16,7 @@ type Repository struct {
 	source.Files
 	FleetLayout bool
 	Excludes    func(name string, isDir bool) bool
-	files       map[string]*parsedFile
+	files       map[string]*ParsedFile
 	Builds      *sync.Map // The results of kustomize, Helm and validation, by a digest of all their inputs.
 	Charts      sync.Map  // Functions that load a chart once, by folder.
 
@@ -36,7 +36,7 @@ type Repository struct {
 // NewRepository returns a repository of which nothing has been read. Revisions may share their builds.
 func NewRepository(s source.Files, builds *sync.Map) *Repository {
 	return &Repository{
-		Files: s, Excludes: s.Exclusions(), files: map[string]*parsedFile{}, Builds: builds, Used: &sync.Map{},
+		Files: s, Excludes: s.Exclusions(), files: map[string]*ParsedFile{}, Builds: builds, Used: &sync.Map{},
 		Guessed: map[string]string{},
 	}
 }
@@ -49,8 +49,8 @@ func (r *Repository) Fork() *Repository {
 	return other
 }
 
-// parsedFile is a file that may hold manifests.
-type parsedFile struct {
+// ParsedFile is a file that may hold manifests.
+type ParsedFile struct {
 	Objects []Object
 	Err     error
 	// IsManifest is false for a file that is evidently something else, such as Helm values.
@@ -63,12 +63,12 @@ var (
 )
 
 // File parses a file once. Callers must not modify the objects.
-func (r *Repository) File(name string) *parsedFile {
+func (r *Repository) File(name string) *ParsedFile {
 	name = r.Original(name)
 	if f := r.files[name]; f != nil {
 		return f
 	}
-	f := &parsedFile{IsManifest: true}
+	f := &ParsedFile{IsManifest: true}
 	r.files[name] = f
 	text, err := r.ReadBytes(name)
 	if err == nil {
@@ -93,7 +93,7 @@ func (r *Repository) File(name string) *parsedFile {
 // toolGroups are the API groups of configuration files that have a name, but are never applied to a cluster.
 var toolGroups = []string{"backstage.io", "scaffolder.backstage.io", "skaffold", "k3d.io", "eksctl.io", "kind.x-k8s.io"}
 
-func (f *parsedFile) configuresTool() bool {
+func (f *ParsedFile) configuresTool() bool {
 	return len(f.Objects) > 0 && f.Err == nil && !slices.ContainsFunc(f.Objects, func(o Object) bool {
 		return !slices.Contains(toolGroups, o.GroupVersionKind().Group)
 	})
