@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// DefaultRate is enough for 3,750 tenants with workers and a backup.
+	// DefaultRate is enough for 3,000 exposed tenants with workers and a backup.
 	DefaultRate = 500
 	// A probe holds a slot of its lane until it ends, or has waited for the network for slotTimeout. One that no event has
 	// asked for, as after a start, also waits for the meta cluster's API server, and holds it for routineSlotTimeout.
