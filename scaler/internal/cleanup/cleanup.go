@@ -53,7 +53,7 @@ func Setup(m ctrl.Manager, index target.Index, targets *target.Resolver, vpas *v
 	boosts := ctrl.NewControllerManagedBy(m).Named("boost-cleanup").
 		For(&corev1.Namespace{}, builder.WithPredicates(atStartup)).
 		Watches(&v1alpha1.ClusterScaler{}, toNamespace, builder.WithPredicates(lostComponent))
-	return errors.Join(sizes.Complete(inDefaultShard(c.removeSizes)), boosts.Complete(inDefaultShard(c.endBoosts)))
+	return errors.Join(sizes.Complete(c.reconciler(c.removeSizes)), boosts.Complete(c.reconciler(c.endBoosts)))
 }
 
 func namespaceOf(_ context.Context, o client.Object) []reconcile.Request {
@@ -68,10 +68,15 @@ func componentsOf(cs client.Object) sets.Set[types.UID] {
 	return uids
 }
 
-func inDefaultShard(clean func(ctx context.Context, namespace string) error) reconcile.Func {
+// reconciler runs in the default shard. It skips a terminating namespace, whose RoleBindings may be gone already.
+func (c *cleaner) reconciler(clean func(ctx context.Context, namespace string) error) reconcile.Func {
 	return func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 		if !shard.From(ctx).IsDefault() {
 			return reconcile.Result{}, nil
+		}
+		var ns corev1.Namespace
+		if err := c.client.Get(ctx, request.NamespacedName, &ns); err != nil || ns.DeletionTimestamp != nil {
+			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
 		return reconcile.Result{}, client.IgnoreNotFound(clean(ctx, request.Name))
 	}
