@@ -14,6 +14,21 @@ value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
 ---
+# No tenant preempts the controllers that would repair it, and a rollout of the controllers preempts no tenant.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: metapilot-system
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+value: 1001000
+preemptionPolicy: Never
+description: Metapilot's controllers.
+---
 # Kept on uninstall, like the tenants: their pods could not be replaced without it.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
@@ -210,27 +225,47 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.2.0
 rules:
-- {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch]}
+# The writes are for spec.discovery of ScalingPolicies.
+- {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/status, scalingrecords/status, scalingpolicies/status], verbs: [get, update, patch]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/finalizers], verbs: [update]}
 - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [get, list, watch, create, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles, scalingpolicies], verbs: [get, list, watch]}
-# For the target exceedance of a policy.
-- {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [patch]}
+# For the target exceedance of a policy, and for discovered workloads.
+- {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [create, patch]}
 # For FleetReports.
 - {apiGroups: [metapilot.io], resources: [nodegroups], verbs: [list]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
-- {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [list, watch]}
+- {apiGroups: [""], resources: [namespaces, resourcequotas, limitranges], verbs: [list, watch]}
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
+- {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods, nodes], verbs: [get, list]}
 # Only the client certificates for probing tenants and scraping their API servers.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
-# SystemOOM events distinguish a node-wide OOM kill from one at a container's limit.
+# Events distinguish an OOM kill at a container's limit from a node-wide one, and from a kill after a failed probe.
 - {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
+---
+# Needed only for plain workloads; the master-operator resizes tenant pods. A RoleBinding grants it in one namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:cluster-scaler-pods
+  labels:
+    app.kubernetes.io/name: cluster-scaler
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+rules:
+# Pods are created only as dry runs, to find out whether admission accepts a size.
+- {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
+- {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
+# For the sizes of new pods. An admission policy denies every other change.
+- {apiGroups: [""], resources: [namespaces], verbs: [patch]}
 ---
 # Needed only for plain workloads; the master-operator resizes tenant pods. A RoleBinding grants it in one namespace.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -247,6 +282,8 @@ rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
+# For the sizes of new pods. An admission policy denies every other change.
+- {apiGroups: [""], resources: [namespaces], verbs: [patch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -726,6 +763,7 @@ spec:
           capabilities:
             drop:
             - ALL
+      priorityClassName: metapilot-system
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -799,6 +837,7 @@ spec:
           capabilities:
             drop:
             - ALL
+      priorityClassName: metapilot-system
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -866,6 +905,7 @@ spec:
           capabilities:
             drop:
             - ALL
+      priorityClassName: metapilot-system
       topologySpreadConstraints:
       - maxSkew: 1
         topologyKey: kubernetes.io/hostname
@@ -954,6 +994,111 @@ spec:
           Object.spec.initContainers{name: c.name, env: [Object.spec.initContainers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
         )}}
 ---
+# Sizes the new pods of other operators' workloads from the annotations of their namespace, even while Metapilot is down.
+# internal/podresize/stored.go describes the annotations. If anything fails, a pod keeps the size of its template.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: workloads.sizing.metapilot.io
+  labels:
+    app.kubernetes.io/name: cluster-scaler
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+spec:
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {matchLabels: {sizing.metapilot.io/workloads: "true"}}
+    objectSelector: {}
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
+  matchConditions:
+  - name: not-a-size-check
+    expression: "!(request.dryRun && 'sizing.metapilot.io/check' in object.metadata.?annotations.orValue({}))"
+  - name: of-a-workload
+    expression: object.metadata.?ownerReferences.orValue([]).exists(o, o.kind in ['ReplicaSet', 'StatefulSet'])
+  - name: no-pod-level-resources
+    expression: "!has(object.spec.resources)"
+  variables:
+  - name: owner
+    expression: object.metadata.ownerReferences.filter(o, o.kind in ['ReplicaSet', 'StatefulSet'])[0]
+  - name: workload
+    expression: >-
+      variables.owner.kind == 'StatefulSet' ? 'statefulset.' + variables.owner.name :
+      'deployment.' + ('pod-template-hash' in object.metadata.?labels.orValue({})
+        ? variables.owner.name.substring(0, variables.owner.name.lastIndexOf('-')) : variables.owner.name)
+  # A LimitRange has already filled in what the template leaves unset.
+  - name: defaulted
+    expression: object.metadata.?annotations[?'kubernetes.io/limit-ranger'].orValue('').split(';')
+  mutations:
+  - patchType: ApplyConfiguration
+    applyConfiguration:
+      expression: >-
+        Object{spec: Object.spec{containers: object.spec.?containers.orValue([]).map(c,
+          [namespaceObject.metadata.?annotations[?('cpu.' + variables.workload + '.sizing.metapilot.io/' + c.name)]
+            .orValue('').replace(' -> ', '/').split('/')]
+          .filter(s, s.size() == 4 && s.all(q, isQuantity(q) && !q.startsWith('-'))
+            && (quantity(string(c.?resources.?requests[?'cpu'].orValue('0'))) == quantity(s[0]) || s[0] == '0' &&
+              variables.defaulted.exists(d, d.matches('cpu.* request for (init )?container ' + c.name + '$')))
+            && (quantity(string(c.?resources.?limits[?'cpu'].orValue('0'))) == quantity(s[1]) || s[1] == '0' &&
+              variables.defaulted.exists(d, d.matches('cpu.* limit for (init )?container ' + c.name + '$')))
+            && (s[3] == '0' ? quantity(string(c.?resources.?limits[?'cpu'].orValue('0'))) == quantity('0') : !quantity(s[2]).isGreaterThan(quantity(s[3]))))
+          .map(s, Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
+            requests: {'cpu': s[2]}, limits: s[3] == '0' ? {} : {'cpu': s[3]}
+          }})
+        ).filter(found, found.size() > 0).map(found, found[0])}}
+  - patchType: ApplyConfiguration
+    applyConfiguration:
+      expression: >-
+        Object{spec: Object.spec{containers: object.spec.?containers.orValue([]).map(c,
+          [namespaceObject.metadata.?annotations[?('memory.' + variables.workload + '.sizing.metapilot.io/' + c.name)]
+            .orValue('').replace(' -> ', '/').split('/')]
+          .filter(s, s.size() == 4 && s.all(q, isQuantity(q) && !q.startsWith('-'))
+            && (quantity(string(c.?resources.?requests[?'memory'].orValue('0'))) == quantity(s[0]) || s[0] == '0' &&
+              variables.defaulted.exists(d, d.matches('memory.* request for (init )?container ' + c.name + '$')))
+            && (quantity(string(c.?resources.?limits[?'memory'].orValue('0'))) == quantity(s[1]) || s[1] == '0' &&
+              variables.defaulted.exists(d, d.matches('memory.* limit for (init )?container ' + c.name + '$')))
+            && (s[3] == '0' ? quantity(string(c.?resources.?limits[?'memory'].orValue('0'))) == quantity('0') : !quantity(s[2]).isGreaterThan(quantity(s[3]))))
+          .map(s, Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
+            requests: {'memory': s[2]}, limits: s[3] == '0' ? {} : {'memory': s[3]}
+          }})
+        ).filter(found, found.size() > 0).map(found, found[0])}}
+  - patchType: ApplyConfiguration
+    applyConfiguration:
+      expression: >-
+        Object{spec: Object.spec{initContainers: object.spec.?initContainers.orValue([]).map(c,
+          [namespaceObject.metadata.?annotations[?('cpu.' + variables.workload + '.sizing.metapilot.io/' + c.name)]
+            .orValue('').replace(' -> ', '/').split('/')]
+          .filter(s, s.size() == 4 && s.all(q, isQuantity(q) && !q.startsWith('-'))
+            && (quantity(string(c.?resources.?requests[?'cpu'].orValue('0'))) == quantity(s[0]) || s[0] == '0' &&
+              variables.defaulted.exists(d, d.matches('cpu.* request for (init )?container ' + c.name + '$')))
+            && (quantity(string(c.?resources.?limits[?'cpu'].orValue('0'))) == quantity(s[1]) || s[1] == '0' &&
+              variables.defaulted.exists(d, d.matches('cpu.* limit for (init )?container ' + c.name + '$')))
+            && (s[3] == '0' ? quantity(string(c.?resources.?limits[?'cpu'].orValue('0'))) == quantity('0') : !quantity(s[2]).isGreaterThan(quantity(s[3]))))
+          .map(s, Object.spec.initContainers{name: c.name, resources: Object.spec.initContainers.resources{
+            requests: {'cpu': s[2]}, limits: s[3] == '0' ? {} : {'cpu': s[3]}
+          }})
+        ).filter(found, found.size() > 0).map(found, found[0])}}
+  - patchType: ApplyConfiguration
+    applyConfiguration:
+      expression: >-
+        Object{spec: Object.spec{initContainers: object.spec.?initContainers.orValue([]).map(c,
+          [namespaceObject.metadata.?annotations[?('memory.' + variables.workload + '.sizing.metapilot.io/' + c.name)]
+            .orValue('').replace(' -> ', '/').split('/')]
+          .filter(s, s.size() == 4 && s.all(q, isQuantity(q) && !q.startsWith('-'))
+            && (quantity(string(c.?resources.?requests[?'memory'].orValue('0'))) == quantity(s[0]) || s[0] == '0' &&
+              variables.defaulted.exists(d, d.matches('memory.* request for (init )?container ' + c.name + '$')))
+            && (quantity(string(c.?resources.?limits[?'memory'].orValue('0'))) == quantity(s[1]) || s[1] == '0' &&
+              variables.defaulted.exists(d, d.matches('memory.* limit for (init )?container ' + c.name + '$')))
+            && (s[3] == '0' ? quantity(string(c.?resources.?limits[?'memory'].orValue('0'))) == quantity('0') : !quantity(s[2]).isGreaterThan(quantity(s[3]))))
+          .map(s, Object.spec.initContainers{name: c.name, resources: Object.spec.initContainers.resources{
+            requests: {'memory': s[2]}, limits: s[3] == '0' ? {} : {'memory': s[3]}
+          }})
+        ).filter(found, found.size() > 0).map(found, found[0])}}
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
 metadata:
@@ -969,3 +1114,66 @@ spec:
   policyName: sizing.metapilot.io
   matchResources:
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: workloads.sizing.metapilot.io
+  labels:
+    app.kubernetes.io/name: cluster-scaler
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+spec:
+  policyName: workloads.sizing.metapilot.io
+---
+# Limits the cluster-scaler to its own metadata of a namespace, which RBAC cannot.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: cluster-scaler.metapilot.io
+  labels:
+    app.kubernetes.io/name: cluster-scaler
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], resources: [namespaces], operations: [UPDATE], scope: "*"}
+  matchConditions:
+  - name: cluster-scaler
+    expression: request.userInfo.?username.orValue('') == 'system:serviceaccount:metapilot-system:cluster-scaler'
+  validations:
+  - expression: >-
+      [object, oldObject].all(o, o.metadata.?annotations.orValue({}).filter(k, !k.contains('.sizing.metapilot.io/')).all(k,
+        object.metadata.?annotations[?k] == oldObject.metadata.?annotations[?k]))
+    message: the cluster-scaler may change only its own annotations of a namespace
+  - expression: >-
+      [object, oldObject].all(o, o.metadata.?labels.orValue({}).filter(k, k != 'sizing.metapilot.io/workloads').all(k,
+        object.metadata.?labels[?k] == oldObject.metadata.?labels[?k]))
+    message: the cluster-scaler may change only its own labels of a namespace
+  - expression: >-
+      object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences &&
+      object.metadata.?finalizers == oldObject.metadata.?finalizers
+    message: the cluster-scaler may not change the owners or finalizers of a namespace
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: cluster-scaler.metapilot.io
+  labels:
+    app.kubernetes.io/name: cluster-scaler
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+spec:
+  policyName: cluster-scaler.metapilot.io
+  validationActions: [Deny]
