@@ -1,6 +1,6 @@
 {{/*
-Turns the master-operator off if autopilotOnly is set. Every template that reads masterOperator.enabled includes it first.
+Not empty if the master-operator is installed.
 */}}
-{{- define "metapilot.autopilotOnly" -}}
-{{- if .Values.autopilotOnly }}{{ $_ := set .Values.masterOperator "enabled" false }}{{ end -}}
+{{- define "metapilot.runsOperator" -}}
+{{- if and .Values.masterOperator.enabled (not .Values.autopilotOnly) }}true{{ end -}}
 {{- end }}

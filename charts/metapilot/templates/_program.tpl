@@ -212,7 +212,7 @@ topologySpreadConstraints:
 
 {{/* The name of the PriorityClass that the chart creates for its own pods, if it does. */}}
 {{- define "metapilot.ownPriorityClass" -}}
-{{- if and .Values.masterOperator.enabled (not .Values.autopilotOnly) (dig "create" false (.Values.priorityClass | default dict)) -}}
+{{- if and (include "metapilot.runsOperator" $) (dig "create" false (.Values.priorityClass | default dict)) -}}
 metapilot-system
 {{- end -}}
 {{- end }}

@@ -1,10 +1,10 @@
-{{- include "metapilot.autopilotOnly" . }}
 {{- if or .Values.monitoring.alerts .Values.monitoring.ruleConfigMap }}
 {{- $groups := list }}
-{{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
-  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
-  "gateways" .Values.masterOperator "tenants" .Values.masterOperator "kvass-shards" .Values.kvass
-  "controllers" (dict "enabled" (or .Values.masterOperator.enabled .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
+{{- $operator := dict "enabled" (include "metapilot.runsOperator" $) }}
+{{- range $program, $values := dict "master-operator" $operator "workload-recommender" .Values.workloadRecommender
+  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" $operator
+  "gateways" $operator "tenants" $operator "kvass-shards" .Values.kvass
+  "controllers" (dict "enabled" (or (include "metapilot.runsOperator" $) .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
 {{- if $values.enabled }}
 {{- $groups = concat $groups (printf "alerts/%s.yaml" $program | $.Files.Get | fromYaml).groups }}
 {{- end }}

@@ -1,4 +1,3 @@
-{{- include "metapilot.autopilotOnly" . }}
 {{- if .Values.monitoring.dashboards }}
 {{- with .Values.monitoring.queryURL }}
 apiVersion: v1
@@ -15,10 +14,11 @@ data:
     {{- /* Grafana expands $NAME in provisioning files and turns $$ into $. */}}
     - {name: Metapilot, uid: metapilot, type: prometheus, access: proxy, url: {{ replace "$" "$$" . | quote }}}
 {{- end }}
-{{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
-  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
-  "gateways" .Values.masterOperator "tenants" .Values.masterOperator
-  "controllers" (dict "enabled" (or .Values.masterOperator.enabled .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
+{{- $operator := dict "enabled" (include "metapilot.runsOperator" $) }}
+{{- range $program, $values := dict "master-operator" $operator "workload-recommender" .Values.workloadRecommender
+  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" $operator
+  "gateways" $operator "tenants" $operator
+  "controllers" (dict "enabled" (or (include "metapilot.runsOperator" $) .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
 {{- if $values.enabled }}
 {{- $dashboard := printf "dashboards/%s.json" $program | $.Files.Get | fromJson }}
 {{- range $dashboard.templating.list }}

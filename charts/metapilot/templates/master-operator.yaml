@@ -1,6 +1,5 @@
-{{- include "metapilot.autopilotOnly" . }}
 {{- with .Values.masterOperator }}
-{{- if .enabled }}
+{{- if (include "metapilot.runsOperator" $) }}
 {{- $args := list (printf "--image-repository=%s" .tenantImages.repository) (printf "--sizing-policy=%s" (include "metapilot.sizing" $)) }}
 {{- range $name, $override := dict "etcd-agent" .agentImage "api-gateway" .apiGatewayImage "etcd-gateway" .etcdGatewayImage }}
 {{- with include "metapilot.operandImage" (dict "root" $ "name" $name "override" $override) }}

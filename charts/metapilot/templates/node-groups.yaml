@@ -1,5 +1,4 @@
-{{- include "metapilot.autopilotOnly" . }}
-{{- if .Values.masterOperator.enabled }}
+{{- if (include "metapilot.runsOperator" $) }}
 {{- $program := dict "root" . "name" "master-operator" }}
 # Below every ordinary pod, but not below the -10 under which cluster-autoscaler adds no node.
 apiVersion: scheduling.k8s.io/v1

@@ -1,5 +1,4 @@
-{{- include "metapilot.autopilotOnly" . }}
-{{- if and .Values.masterOperator.enabled (dig "create" false (.Values.priorityClass | default dict)) }}
+{{- if and (include "metapilot.runsOperator" $) (dig "create" false (.Values.priorityClass | default dict)) }}
 # Kept on uninstall, like the tenants: their pods could not be replaced without it.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass

@@ -1,4 +1,3 @@
-{{- include "metapilot.autopilotOnly" . }}
 {{- if and .Values.savings.enabled .Values.clusterScaler.enabled }}
 # The weakest policy there can be, so that a mode set anywhere else wins. Only this namespace reaches the whole fleet.
 apiVersion: metapilot.io/v1alpha1
@@ -10,7 +9,7 @@ metadata:
 spec:
   priority: -1000
   mode: {down: Auto}
-{{- if .Values.masterOperator.enabled }}
+{{- if (include "metapilot.runsOperator" $) }}
 ---
 # Packs the tenants' nodes that are in no other group, and is the default for groups without spec.packing.
 apiVersion: metapilot.io/v1alpha1

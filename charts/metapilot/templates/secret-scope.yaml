@@ -1,9 +1,8 @@
-{{- include "metapilot.autopilotOnly" . }}
 {{- /* "true" if the master-operator may access Secrets only in fleet and tenant namespaces. */}}
 {{- define "metapilot.narrowed" -}}
 {{- if or .Values.masterOperator.fleetNamespaces .Values.masterOperator.labeledFleetNamespaces }}true{{ end -}}
 {{- end }}
-{{- if and .Values.masterOperator.enabled (include "metapilot.narrowed" .) }}
+{{- if and (include "metapilot.runsOperator" $) (include "metapilot.narrowed" .) }}
 {{- $operator := .Values.masterOperator }}
 {{- $labels := include "metapilot.labels" (dict "root" . "name" "master-operator") }}
 # The master-operator binds this role to itself in each namespace where it needs it.

@@ -1,4 +1,3 @@
-{{- include "metapilot.autopilotOnly" . }}
 {{- /*
 "true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator and
 the cluster-scaler get the result as a flag.
@@ -17,7 +16,7 @@ Changing it restarts resized tenants, so "auto" keeps the setting of an installe
 {{- end -}}
 {{ $use }}
 {{- end }}
-{{- if and .Values.masterOperator.enabled (eq (include "metapilot.sizing" .) "true") }}
+{{- if and (include "metapilot.runsOperator" $) (eq (include "metapilot.sizing" .) "true") }}
 {{- $labels := include "metapilot.labels" (dict "root" . "name" "sizing-policy") }}
 {{- /*
 An earlier release's policy read ConfigMap "sizing". Where it is installed, that stays as a fallback for namespaces
