@@ -193,7 +193,7 @@ func (r *Reconciler) resizePods(
 		stored, keys := c.Stored.Of(c.Container)
 		want, sized = convert.ResourcesToAPI(convert.SizeFromRequirements(&stored)), len(keys) > 0
 	}
-	if sized && c.ReportOnly == "" {
+	if sized && c.DryRunReason == "" {
 		workloads.Rescue, workloads.Disrupted = model.IsRescue(state.Carried.Source), disrupted
 		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, want, state.Carried.At)
 	}

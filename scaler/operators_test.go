@@ -171,7 +171,7 @@ func reportsBesideVPA(t *testing.T, w *world) {
 		w.apply(t, `{apiVersion: autoscaling.k8s.io/v1, kind: VerticalPodAutoscaler, metadata: {name: theirs, namespace: vpa}, spec: {
   targetRef: {kind: ConfigMap, name: owner}, updatePolicy: {updateMode: "`+mode+`"},
   resourcePolicy: {containerPolicies: [{containerName: "*", mode: "Off"}, {containerName: kube-apiserver}]}}}`)
-		cp.await("whether it only reports", mode != "Off", func() any { return strings.Contains(cp.apiServer().ReportOnly, "theirs") })
+		cp.await("whether it only reports", mode != "Off", func() any { return strings.Contains(cp.apiServer().DryRunReason, "theirs") })
 	}
 	setVPA("InPlaceOrRecreate")
 	cp.exit(0, "OOMKilled", false)

@@ -132,10 +132,10 @@ type ScaledComponent struct {
 	// +optional
 	Declared *Size `json:"declared,omitempty"`
 
-	// ReportOnly explains why decisions are dry runs even in mode Auto, such as an active VerticalPodAutoscaler.
+	// DryRunReason explains why decisions are dry runs even in mode Auto, such as an active VerticalPodAutoscaler.
 	//
 	// +optional
-	ReportOnly string `json:"reportOnly,omitempty"`
+	DryRunReason string `json:"dryRunReason,omitempty"`
 
 	// DeclaredCPU is the CPU request that a plain workload had before the cluster-scaler changed it.
 	//
@@ -350,10 +350,10 @@ type OOMKill struct {
 	Time metav1.Time `json:"time"`
 	// Limit is the memory limit at that time, in bytes.
 	Limit int64 `json:"limit"`
-	// Request is the memory request at that time, in bytes. Set only if there was no limit.
+	// RequestAtKill is the memory request at that time, in bytes. Set only if there was no limit.
 	//
 	// +optional
-	Request int64 `json:"request,omitempty"`
+	RequestAtKill int64 `json:"requestAtKill,omitempty"`
 
 	// Unlabeled is true if the container runtime reported only exit code 137, and no probe, eviction or deletion
 	// explains it. With the systemd cgroup driver, containerd can report an OOM kill that way.

@@ -19,7 +19,7 @@ status:
   components:
   - name: kube-apiserver
     replicas: 2
-    reportOnly: VerticalPodAutoscaler shop resizes this container
+    dryRunReason: VerticalPodAutoscaler shop resizes this container
     size: {requests: {cpu: 2, memory: 2Gi}}
     declared: {requests: {cpu: 2, memory: 1Gi}}
     leastRequests: {cpu: 500m, memory: 1Gi}

@@ -86,7 +86,7 @@ func (f *Fleet) AddScaler(cs *v1alpha1.ClusterScaler) {
 // isSaving reports whether scale-down is on, and for a tenant also packing.
 func isSaving(cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent) bool {
 	auto := cs.Status.Mode == v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}
-	return auto && c.ReportOnly == "" && (c.Packed || c.Declared != nil)
+	return auto && c.DryRunReason == "" && (c.Packed || c.Declared != nil)
 }
 
 // AddNodes counts the schedulable nodes. Without any, the report has no number of nodes.

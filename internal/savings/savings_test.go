@@ -23,7 +23,7 @@ func TestFleetReport(t *testing.T) {
 		"dry run":                {"components: [{packed: true, " + known + "}]", "", "costs 30.0 cores and 10.0 GiB"},
 		"another operator's, on": {"mode: {up: Auto, down: Auto}, components: [{declared: {}, " + known + "}]", "", ""},
 		"another operator's, beside a VPA": {
-			"mode: {up: Auto, down: Auto}, components: [{declared: {}, reportOnly: a VPA, " + known + "}]", "",
+			"mode: {up: Auto, down: Auto}, components: [{declared: {}, dryRunReason: a VPA, " + known + "}]", "",
 			"scale-down is off for 1 component, which costs 30.0 cores and 10.0 GiB",
 		},
 		"no history":      {"components: [{" + young + "}]", "", "not known yet, because none has enough usage history"},

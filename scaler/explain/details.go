@@ -84,7 +84,7 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 		field("Template", template),
 		field("Boost", e.formatBoosts(c)),
 		field("Mode", mode),
-		field("Report only", c.ReportOnly),
+		field("Report only", c.DryRunReason),
 		field("Override", FormatOverride(FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
 		field("Resizing", c.Waits),
@@ -135,7 +135,7 @@ func (e *Explanation) Mode(component string) v1alpha1.ScalingMode {
 			mode.Down = v1alpha1.ModeType(v.Value)
 		}
 	}
-	reportOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == component && c.ReportOnly != "" }
+	reportOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == component && c.DryRunReason != "" }
 	if mode.Up == v1alpha1.ModeAuto && slices.ContainsFunc(e.Scaler.Status.Components, reportOnly) {
 		mode.Up = v1alpha1.ModeDryRun
 	}

@@ -293,9 +293,9 @@ spec:
                     pod:
                       description: Pod is the name of the pod.
                       type: string
-                    request:
-                      description: Request is the memory request at that time, in
-                        bytes. Set only if there was no limit.
+                    requestAtKill:
+                      description: RequestAtKill is the memory request at that time,
+                        in bytes. Set only if there was no limit.
                       format: int64
                       type: integer
                     time:

@@ -1738,6 +1738,10 @@ spec:
                         had before the cluster-scaler changed it.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
+                    dryRunReason:
+                      description: DryRunReason explains why decisions are dry runs
+                        even in mode Auto, such as an active VerticalPodAutoscaler.
+                      type: string
                     grown:
                       description: Grown is the time of the last scale-up.
                       format: date-time
@@ -1965,9 +1969,9 @@ spec:
                           pod:
                             description: Pod is the name of the pod.
                             type: string
-                          request:
-                            description: Request is the memory request at that time,
-                              in bytes. Set only if there was no limit.
+                          requestAtKill:
+                            description: RequestAtKill is the memory request at that
+                              time, in bytes. Set only if there was no limit.
                             format: int64
                             type: integer
                           time:
@@ -2046,10 +2050,6 @@ spec:
                         unknown.
                       format: int32
                       type: integer
-                    reportOnly:
-                      description: ReportOnly explains why decisions are dry runs
-                        even in mode Auto, such as an active VerticalPodAutoscaler.
-                      type: string
                     restartDebt:
                       description: RestartDebt explains why the pods need a restart
                         to make full use of their size. Unset if they do not.

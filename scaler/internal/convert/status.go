@@ -32,7 +32,7 @@ func KillsToAPI(kills []model.Kill) (out []v1alpha1.OOMKill) {
 	for _, k := range kills {
 		out = append(out, v1alpha1.OOMKill{
 			Pod: k.Pod, Container: k.Container, Time: metav1.NewTime(k.At), Limit: k.Limit, Cause: string(k.Cause), Used: k.Used,
-			Request: k.Request, Unlabeled: k.Unlabeled,
+			RequestAtKill: k.Request, Unlabeled: k.Unlabeled,
 		})
 	}
 	return out
@@ -42,7 +42,7 @@ func KillsToAPI(kills []model.Kill) (out []v1alpha1.OOMKill) {
 func KillFromAPI(k v1alpha1.OOMKill) model.Kill {
 	return model.Kill{
 		Pod: k.Pod, Container: k.Container, At: k.Time.Time, Limit: k.Limit, Cause: model.KillCause(k.Cause), Used: k.Used,
-		Request: k.Request, Unlabeled: k.Unlabeled,
+		Request: k.RequestAtKill, Unlabeled: k.Unlabeled,
 	}
 }
 

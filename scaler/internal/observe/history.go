@@ -53,7 +53,7 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		o.Initial.Requests.CPU = obs.declaredCPU()
 	}
 	o.DateChanges()
-	if o.Carried.To == o.Size || obs.Component.ReportOnly != "" {
+	if o.Carried.To == o.Size || obs.Component.DryRunReason != "" {
 		return
 	}
 	if increased(convert.SizeFromAPI(obs.Previous.Size), o.Size) { // a manual scale-up also starts the cooldown

@@ -127,7 +127,7 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 		idle.Resume(now)
 	}
 	policy, override := t.Layers.Of(c.Name).Policy, convert.OverrideFromAPI(cs, c.Name, now)
-	if c.ReportOnly != "" {
+	if c.DryRunReason != "" {
 		override = model.Override{}
 		if policy.Up == model.Auto { // The stricter mode also applies to scale-downs.
 			policy.Up = model.DryRun

@@ -57,7 +57,7 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		LastRecord:    cmp.Or(c.Record, obs.Previous.LastRecord),
 		Waits:         record.Missing(state),
 		UsageUnknown:  state.Metrics,
-		ReportOnly:    obs.Component.ReportOnly,
+		DryRunReason:  obs.Component.DryRunReason,
 		Autoscaler:    hpa.Describe(state.HPA),
 	}
 	if len(s.Boosts) > 0 && !s.Boosts[0].DryRun {

@@ -26,7 +26,7 @@ func podsOnly(workload client.Object, ref v1alpha1.WorkloadComponent) bool {
 
 // addOwnership adjusts a component to the operator that owns its template and to a VPA that owns its size.
 func (r *Resolver) addOwnership(c *Component, ref v1alpha1.WorkloadComponent, ns *corev1.Namespace) (err error) {
-	c.ReportOnly, err = r.whyReportOnly(c.Workload, c.Container, ref)
+	c.DryRunReason, err = r.whyReportOnly(c.Workload, c.Container, ref)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (r *Resolver) addOwnership(c *Component, ref v1alpha1.WorkloadComponent, ns
 		c.Stored, c.Initial = &podresize.StoredSizes{Workload: c.Workload, Annotations: ns.Annotations}, declared
 	}
 	switch running := c.runningSize(); {
-	case c.ReportOnly != "":
+	case c.DryRunReason != "":
 		c.Size = overlay(declared, running)
 	case c.Stored != nil:
 		// Pods may have more than the template: from a LimitRange, or from an earlier autoscaler.

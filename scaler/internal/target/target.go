@@ -85,7 +85,7 @@ type Component struct {
 	Workload     client.Object
 	TemplateSize model.Size // as written in the pod template, without defaults
 	Resizable    bool       // its container keeps running when its CPU is resized
-	ReportOnly   string     // why nothing may be changed, whatever the mode; or ""
+	DryRunReason string     // why nothing may be changed, whatever the mode; or ""
 	// Stored is set if the template must not be written. Initial is then the template's size.
 	Stored *podresize.StoredSizes
 }

@@ -142,7 +142,8 @@ func keygenCommand() *cobra.Command {
 
 The key is an age identity. Keep a copy outside the meta cluster: without it, no backup can be read.`,
 		Example: `  (umask 077; set -o noclobber; metapilot etcd keygen > age.key)
-  kubectl -n fleet create secret generic backup-key --from-literal=recipient="$(grep -o 'age1.*' age.key)"`,
+  kubectl -n fleet create secret generic backup-key \
+    --from-literal=recipient="$(grep -o 'age1.*' age.key)"`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			identity, err := age.GenerateX25519Identity()

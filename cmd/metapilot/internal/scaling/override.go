@@ -231,8 +231,8 @@ func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes string) {
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		if c.Name == o.Name && c.ReportOnly != "" {
-			notes += "Note: the override is not applied: " + c.ReportOnly + "\n"
+		if c.Name == o.Name && c.DryRunReason != "" {
+			notes += "Note: the override is not applied: " + c.DryRunReason + "\n"
 		}
 		if c.Name == o.Name && (exceeds(c.Size.Limits.Memory, o.Memory) || exceeds(c.Size.Requests.CPU, o.CPU)) {
 			notes += fmt.Sprintf("Note: an override never lowers a size; the current size is %s\n", explain.FormatSize(c.Size))
