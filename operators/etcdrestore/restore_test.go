@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -140,14 +141,16 @@ func (f *fixture) standalone(initial v1alpha1.InitialData) *v1alpha1.EtcdCluster
 
 func (f *fixture) startTenant() *v1alpha1.EtcdBackup {
 	f.createNamespace(fleet, map[string]string{})
-	f.createNamespace(f.names.Namespace, map[string]string{v1alpha1.TenantLabel: clusterName, v1alpha1.FleetLabel: fleet})
+	bundle := meta(f.names.Namespace, "credentials-bundle")
+	bundle.Labels = map[string]string{v1alpha1.TenantLabel: clusterName, v1alpha1.FleetLabel: fleet}
+	f.createNamespace(f.names.Namespace, maps.Clone(bundle.Labels))
 	tenant := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"version": "v1.36.3"}}}
 	tenant.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantCluster"))
 	tenant.SetNamespace(fleet)
 	tenant.SetName(clusterName)
 	f.create(tenant, claim(f.names.Namespace, f.names.ClaimName(1)),
 		&v1alpha1.EtcdCluster{ObjectMeta: meta(fleet, clusterName), Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}},
-		&corev1.Secret{ObjectMeta: meta(f.names.Namespace, "credentials-bundle"), StringData: map[string]string{"bundle": "keys"}})
+		&corev1.Secret{ObjectMeta: bundle, StringData: map[string]string{"bundle": "keys"}})
 	status := client.RawPatch(types.MergePatchType, []byte(`{"status": {"namespace": "`+f.names.Namespace+`"}}`))
 	must(f.t, f.Status().Patch(f.t.Context(), tenant, status))
 	return f.startCluster(f.names.Namespace)
