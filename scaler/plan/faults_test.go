@@ -346,13 +346,13 @@ func TestGrowthNeverMakesAPodGuaranteed(t *testing.T) {
 	}
 }
 
-func TestContainerWithoutAmountsIsNotGivenAny(t *testing.T) {
+func TestKilledContainerWithoutAmountsGetsOnlyAMemoryRequest(t *testing.T) {
 	o, p := member()
 	o.Size = model.Size{}
 	settle(o)
 	killed(o, 0, 0)
 	uses(&o.Pods[1], 10, 900<<20, 900<<20)
-	if plan := Decide(o, p); plan.Decision != model.Stay {
+	if plan := Decide(o, p); plan.Decision != model.Up || plan.To != (model.Size{Requests: model.Amounts{Memory: 1350 << 20}}) {
 		t.Errorf("%s to %s", plan.Decision, words(plan.To))
 	}
 }
