@@ -214,7 +214,7 @@ linters:
         linters: [errcheck]
         text: Error return value of `([^`]*\.Wait|syscall\.Kill|syscall\.Unmount|os\.RemoveAll)`
       # These names are documented where they are declared.
-      - path: ^operators/tenantcluster/plan/aliases\.go$
+      - path: ^operators/tenantcluster/plan/aliases\.go$|/deprecated\.go$
         linters: [revive]
         text: ^exported
       # A test is read from its name and its table.

@@ -69,7 +69,7 @@ func as[T types.Type](t types.Type, check func(T) bool) bool {
 
 func (m moves) keepsNamed(before, after *types.Named) bool {
 	if path := after.String(); !strings.HasPrefix(path, module) || !strings.Contains(path, "/internal/") {
-		return before.String() == path
+		return before.String() == path || renamed(before, after)
 	}
 	if m[before] != nil {
 		return m[before] == after
@@ -82,6 +82,17 @@ func (m moves) keepsNamed(before, after *types.Named) bool {
 		}
 	}
 	return m.keeps(before.Underlying(), after.Underlying())
+}
+
+// renamed reports whether a type's old name is an alias of its new one. apidiff compares their fields and methods, but
+// follows the alias only within its own package.
+func renamed(before, after *types.Named) bool {
+	pkg := after.Obj().Pkg()
+	if pkg == nil || before.String() != pkg.Path()+"."+before.Obj().Name() {
+		return false
+	}
+	alias, found := pkg.Scope().Lookup(before.Obj().Name()).(*types.TypeName)
+	return found && types.Identical(alias.Type(), after)
 }
 
 func (m moves) keepsFields(before, after *types.Struct) bool {
@@ -119,6 +130,16 @@ func TestAMovedTypeMustKeepItsFieldsAndMethods(t *testing.T) {
 		current.Scope().Insert(types.NewTypeName(token.NoPos, current, "T", target.Type()))
 		if got := onlyMoved("./p.T: changed from T to q.T", released, []*types.Package{current}); got != want {
 			t.Errorf("%s: got %t", moved, got)
+		}
+	}
+}
+
+func TestARenamedTypeMustLeaveAnAlias(t *testing.T) {
+	released := typeCheck(t, module+"/p", "package p; type Old struct{}; var V Old")
+	for old, want := range map[string]bool{"type Old = New": true, "type Old New": false, "": false} {
+		current := typeCheck(t, module+"/p", "package p; type New struct{}; var V New; "+old)
+		if got := onlyMoved("./p.V: changed from Old to New", released, current); got != want {
+			t.Errorf("%q: got %t", old, got)
 		}
 	}
 }
