@@ -26,7 +26,7 @@ const (
 // leak: memory has been rising along a line for hours, and nothing of it is given back.
 func leak(s *sight) model.Cause {
 	m := &s.o.Profile.Memory
-	if s.o.Profile.Doubt(s.o.Now) != "" || m.Since.IsZero() || s.o.Now.Sub(m.Since) < leakKnown*time.Hour {
+	if s.o.Profile.Problem(s.o.Now) != "" || m.Since.IsZero() || s.o.Now.Sub(m.Since) < leakKnown*time.Hour {
 		return none
 	}
 	all := s.peaks()
@@ -55,7 +55,7 @@ func reachedBefore(earlier []model.Sample, peak int64) bool {
 // rises is the cause if the peaks are a line upwards to the top of the week, and still in use.
 func (s *sight) rises(peaks []model.Sample) model.Cause {
 	first, last := peaks[0], peaks[len(peaks)-1]
-	slope, fit := estimator.Line(peaks)
+	slope, fit := estimator.LinearFit(peaks)
 	if slope <= 0 || fit < leakFit || (last.Memory-first.Memory)*100 < first.Memory*leakRise ||
 		last.Memory*100 < s.o.Profile.Memory.Peak*leakTop || s.gaveBack(last.Memory) {
 		return none

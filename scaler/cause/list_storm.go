@@ -60,7 +60,7 @@ func listStorm(s *sight) model.Cause {
 // tenant needs. One that turns requests away while its CPU idles never comes to that. The recommendation alone would not do: it follows a storm within two samples.
 func (s *sight) goesOn() bool {
 	peaks, since := s.o.Profile.CPU.Recent, s.o.Causes["ListStorm"]
-	return !since.IsZero() && s.o.Now.Sub(since) >= stormLasts && s.o.Profile.Doubt(s.o.Now) == "" && len(peaks) >= stormEnds && slices.Min(peaks[len(peaks)-stormEnds:])*100 > s.o.Size.Requests.CPU*stormTakes
+	return !since.IsZero() && s.o.Now.Sub(since) >= stormLasts && s.o.Profile.Problem(s.o.Now) == "" && len(peaks) >= stormEnds && slices.Min(peaks[len(peaks)-stormEnds:])*100 > s.o.Size.Requests.CPU*stormTakes
 }
 
 // flows are those of all API servers together, what they ask for, and whether an API server is strained.

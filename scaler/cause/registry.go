@@ -47,7 +47,7 @@ func Find(o *model.Observed, p *model.Policy) (found []model.Cause) {
 		return nil
 	}
 	for _, c := range All {
-		one := c.find(&sight{o: o, p: p, told: o.Told(c.Type)})
+		one := c.find(&sight{o: o, p: p, told: o.HadCause(c.Type)})
 		if one.Confidence == 0 {
 			continue
 		}

@@ -31,7 +31,7 @@ const staleUsage = 2 * time.Minute
 // servers are the readings of API servers, with their pods.
 func (s *sight) servers(each func(*model.Pod, *model.Reading)) {
 	for i := range s.o.Pods {
-		if r := s.o.Pods[i].Told(s.o.Now); r != nil && r.APIServer != nil {
+		if r := s.o.Pods[i].FreshReading(s.o.Now); r != nil && r.APIServer != nil {
 			each(&s.o.Pods[i], r)
 		}
 	}

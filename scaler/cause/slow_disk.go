@@ -52,7 +52,7 @@ func slowDisk(s *sight) model.Cause {
 
 // disk adds what a member of etcd says of its disk, if that is bad and was seen often enough.
 func (s *sight) disk(pod *model.Pod, c *model.Cause) {
-	r := pod.Told(s.o.Now)
+	r := pod.FreshReading(s.o.Now)
 	if r == nil || r.Etcd == nil {
 		return
 	}
@@ -76,7 +76,7 @@ func (s *sight) slow(r *model.Reading, l *model.Latency, threshold time.Duration
 func (s *sight) storageBeside() (all []string) {
 	servers := s.o.Beside["kube-apiserver"]
 	for i := range servers {
-		if r := servers[i].Told(s.o.Now); r != nil && r.APIServer != nil && r.APIServer.Storage.Count > 0 {
+		if r := servers[i].FreshReading(s.o.Now); r != nil && r.APIServer != nil && r.APIServer.Storage.Count > 0 {
 			all = append(all, storageWords(&servers[i], &r.APIServer.Storage))
 		}
 	}

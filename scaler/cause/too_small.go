@@ -87,7 +87,7 @@ func samplesBefore(o *model.Observed, kill *model.Kill) (samples []model.Sample)
 // stormSeen reports whether the tenant has a list storm by its API servers' metrics, or has had one in the last hour
 // by its API gateway.
 func (s *sight) stormSeen() bool {
-	if at := s.o.StormRecorded; !at.Before(s.o.Born) && s.o.Now.Sub(at) <= young || s.o.Told("ListStorm") {
+	if at := s.o.StormRecorded; !at.Before(s.o.Born) && s.o.Now.Sub(at) <= young || s.o.HadCause("ListStorm") {
 		return true
 	}
 	servers := *s.o

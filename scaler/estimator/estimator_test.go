@@ -69,7 +69,7 @@ func TestContractOfEstimators(t *testing.T) {
 			if p.Says == "" || !slices.Contains([]model.Resource{model.CPU, model.Memory, model.MemoryRequest}, p.Resource) {
 				t.Errorf("%s, %s: does not say what about or why: %+v", e.Name, name, p)
 			}
-			if evidence := !p.Signal.IsZero() && (p.Pod != "" || p.Source == "profile") && p.Source != ""; evidence != (p.Value > o.Size.Steered(p.Resource)) {
+			if evidence := !p.Signal.IsZero() && (p.Pod != "" || p.Source == "profile") && p.Source != ""; evidence != (p.Value > o.Size.Amount(p.Resource)) {
 				t.Errorf("%s, %s: proposes without evidence, or has some and abstains: %+v", e.Name, name, p)
 			}
 			checkLess(t, e.Name+", "+name, o, p)
@@ -117,8 +117,8 @@ func TestWhatIsBorneCallsForNothing(t *testing.T) {
 // checkLess: who proposes less says so, and nobody else does.
 func checkLess(t *testing.T, who string, o *model.Observed, p model.Proposal) {
 	t.Helper()
-	if less := p.Value > 0 && p.Value < o.Size.Steered(p.Resource); p.Less != less {
-		t.Errorf("%s: says that it is less: %t, proposes %d of %d", who, p.Less, p.Value, o.Size.Steered(p.Resource))
+	if less := p.Value > 0 && p.Value < o.Size.Amount(p.Resource); p.Less != less {
+		t.Errorf("%s: says that it is less: %t, proposes %d of %d", who, p.Less, p.Value, o.Size.Amount(p.Resource))
 	}
 }
 
@@ -234,7 +234,7 @@ func TestLine(t *testing.T) {
 		"at one time":  {[]model.Sample{{At: now, Memory: 1}, {At: now, Memory: 2}}, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if slope, fit := Line(tc.usage); slope != tc.slope || fit != tc.fit {
+			if slope, fit := LinearFit(tc.usage); slope != tc.slope || fit != tc.fit {
 				t.Errorf("slope %v, fit %v, want %v, %v", slope, fit, tc.slope, tc.fit)
 			}
 		})

@@ -15,7 +15,7 @@ import (
 // Unknown is not idle. A look that knows nothing leaves the spell as it is, for no longer than blink; what a short blindness took of a spell is not
 // counted. So a restart of the scaler loses nothing, and a clock that jumps begins anew.
 func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
-	was, s := *o.Idle.Of(r), Shrinks(o, p, r)
+	was, s := *o.Idle.Of(r), ScaleDownRuleFor(o, p, r)
 	switch {
 	case !p.Profile:
 		return model.Idle{}
@@ -23,7 +23,7 @@ func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
 		return unseen(was, o.Now, s.Window)
 	case inUse(o, p, r, s):
 		return model.Idle{}
-	case contradicted(o, &was, r) || was.Highest*100 >= o.Size.Steered(r)*s.Below:
+	case contradicted(o, &was, r) || was.Highest*100 >= o.Size.Amount(r)*s.Below:
 		was = model.Idle{}
 	}
 	return goesOn(was, o.Now, s.Worth, s.Window, o.Target)
@@ -81,7 +81,7 @@ const (
 
 // blank: the look tells nothing of what is needed, because nobody knows what is used, or nobody can use what does not answer.
 func blank(o *model.Observed, p *model.Policy) bool {
-	return Blind(o) != "" || p.Probe && o.Probe.Failing
+	return MissingUsage(o) != "" || p.Probe && o.Probe.Failing
 }
 
 // contradicted: since the spell began, a kill or a step that was taken back has shown that it rests on too little.
@@ -90,8 +90,8 @@ func contradicted(o *model.Observed, was *model.Idle, r model.Resource) bool {
 	return o.Regretted.After(was.Since) || r != model.CPU && n > 0 && o.Kills[n-1].At.After(was.Since)
 }
 
-// Blind is why nobody knows what all pods use and need now; empty if that is known.
-func Blind(o *model.Observed) string {
+// MissingUsage is why nobody knows what all pods use and need now; empty if that is known.
+func MissingUsage(o *model.Observed) string {
 	if o.Metrics != "" {
 		return "usage metrics are unavailable: " + o.Metrics
 	}
@@ -108,19 +108,19 @@ func Blind(o *model.Observed) string {
 	if live == 0 {
 		return "the component has no pods"
 	}
-	return o.Profile.Doubt(o.Now)
+	return o.Profile.Problem(o.Now)
 }
 
 // inUse reports whether a resource is too busy to scale down. busy gives the reason.
-func inUse(o *model.Observed, p *model.Policy, r model.Resource, s Shrinking) bool {
-	have := o.Size.Steered(r)
+func inUse(o *model.Observed, p *model.Policy, r model.Resource, s ScaleDownRule) bool {
+	have := o.Size.Amount(r)
 	return have == 0 || o.Profile.Of(r).Target == 0 || s.Needs*100 >= have*s.Below ||
 		!spikesAllowed(o, p, r) && peak(o.Pods, r)*100 >= have*s.Below
 }
 
 // busy is why a resource with a size and a recommendation is in use.
-func busy(o *model.Observed, r model.Resource, s Shrinking) string {
-	if have := o.Size.Steered(r); s.Needs*100 >= have*s.Below {
+func busy(o *model.Observed, r model.Resource, s ScaleDownRule) string {
+	if have := o.Size.Amount(r); s.Needs*100 >= have*s.Below {
 		return fmt.Sprintf("up to %d%% of the current size is needed according to WorkloadProfile %s; "+
 			"scale-down starts below %d%%", s.Needs*100/have, o.Profile.Name, s.Below)
 	}

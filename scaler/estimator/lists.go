@@ -19,7 +19,7 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	case limit == 0 || limit <= o.Size.Requests.Memory:
 		return abstain(model.Memory, "the request equals the limit, so headroom for LIST requests would be reserved on "+
 			"the node")
-	case target == 0 || o.Profile.Doubt(o.Now) != "" || o.Profile.Memory.History(o.Now) < starting:
+	case target == 0 || o.Profile.Problem(o.Now) != "" || o.Profile.Memory.History(o.Now) < starting:
 		return abstain(model.Memory, "there is no established memory recommendation to add LIST headroom to")
 	}
 	room := target * p.ListRoom / 100

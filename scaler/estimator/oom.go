@@ -56,7 +56,7 @@ func unlimited(o *model.Observed, p *model.Policy) model.Proposal {
 		if handled || k.Limit > 0 || k.Cause == model.Evicted || o.Now.Sub(k.At) > p.RepeatWithin {
 			continue
 		}
-		base := max(k.Request, k.Used, peak(o.Pods, model.Memory), o.Profile.Memory.Target, model.Least.Memory)
+		base := max(k.Request, k.Used, peak(o.Pods, model.Memory), o.Profile.Memory.Target, model.MinAmounts.Memory)
 		return model.Proposal{
 			Resource: model.Memory, Value: base / 100 * p.Factors[0], Proven: base, Urgent: true,
 			Source: model.OOMSource, Signal: k.At, Pod: k.Pod,

@@ -97,11 +97,11 @@ func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
 		if k.Cause != model.Evicted || o.Now.Sub(k.At) > p.RepeatWithin || k.Used <= o.Size.Requests.Memory {
 			continue
 		}
-		request := k.Used / 100 * model.Spare
+		request := k.Used / 100 * model.HeadroomPercent
 		proposal := model.Proposal{
 			Resource: model.MemoryRequest, Value: request, Proven: request, Urgent: true,
 			Source: model.PressureSource, Signal: k.At, Pod: k.Pod,
-			Says: fmt.Sprintf("%s %s: raising the request to %d%% of that", k.Pod, k.Describe(), model.Spare),
+			Says: fmt.Sprintf("%s %s: raising the request to %d%% of that", k.Pod, k.Describe(), model.HeadroomPercent),
 		}
 		switch limit := o.Size.Limits.Memory; {
 		case limit == 0:

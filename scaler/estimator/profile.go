@@ -20,7 +20,7 @@ func MemoryProfile(o *model.Observed, p *model.Policy) model.Proposal {
 }
 
 func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
-	have, known, target := o.Size.Steered(r), o.Profile.Of(r), raised(o, p, r)
+	have, known, target := o.Size.Amount(r), o.Profile.Of(r), raised(o, p, r)
 	switch {
 	case !p.Profile:
 		return abstain(r, disabled("estimators.profile"))
@@ -34,7 +34,7 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		return abstain(r, nothing(o, r))
 	case target > have && premature(o, r) != "":
 		return abstain(r, premature(o, r))
-	case target > have && o.Profile.Doubt(o.Now) == "":
+	case target > have && o.Profile.Problem(o.Now) == "":
 		return more(o, p, r, target)
 	}
 	return less(o, p, r)
@@ -42,7 +42,7 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 
 // raised returns the size that the profile raises a resource to; zero if it calls for no increase that is worth a change.
 func raised(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	have, target := o.Size.Steered(r), wanted(o, p, r)
+	have, target := o.Size.Amount(r), wanted(o, p, r)
 	worthwhile := up(have*(100+p.Tolerance), 100)
 	switch {
 	case have == 0 || target <= have:
@@ -73,7 +73,7 @@ func more(o *model.Observed, p *model.Policy, r model.Resource, value int64) mod
 	return model.Proposal{
 		Resource: r, Value: value, Proven: peak(o.Pods, r), Source: source, Signal: o.Profile.LastSample,
 		Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
-			o.Profile.Name, finding, model.Short(r, wanted(o, p, r)), model.Short(r, o.Size.Steered(r))),
+			o.Profile.Name, finding, model.Short(r, wanted(o, p, r)), model.Short(r, o.Size.Amount(r))),
 	}
 }
 
@@ -83,7 +83,7 @@ func premature(o *model.Observed, r model.Resource) string {
 	case known.History(o.Now) < starting:
 		return fmt.Sprintf("WorkloadProfile %s has less than %s of history, and startup usage is not representative",
 			o.Profile.Name, model.ShortDuration(starting))
-	case r == model.Memory && killedByNode(o) && known.Peak*model.Spare/100 <= o.Size.Steered(r):
+	case r == model.Memory && killedByNode(o) && known.Peak*model.HeadroomPercent/100 <= o.Size.Amount(r):
 		return fmt.Sprintf("WorkloadProfile %s includes an OOM kill caused by the node; actual usage fits the current size",
 			o.Profile.Name)
 	}
@@ -95,20 +95,20 @@ const starting = time.Hour
 
 // less proposes less when the spell has lasted for the window, or says why not.
 func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
-	spell, have, s := NextIdle(o, p, r), o.Size.Steered(r), Shrinks(o, p, r)
+	spell, have, s := NextIdle(o, p, r), o.Size.Amount(r), ScaleDownRuleFor(o, p, r)
 	since := spell.Since.UTC().Format(time.DateTime)
-	switch why := Blind(o); {
+	switch why := MissingUsage(o); {
 	case spell.Since.IsZero() && why != "":
 		return abstain(r, why)
 	case spell.Since.IsZero() && p.Probe && o.Probe.Failing:
-		return abstain(r, o.Probe.Doubt())
+		return abstain(r, o.Probe.Problem())
 	case spell.Since.IsZero():
 		return abstain(r, busy(o, r, s))
 	case o.Now.Sub(spell.Since) < s.Window:
 		return abstain(r, fmt.Sprintf("less than %d%% of the current size has been needed since %s; "+
 			"scale-down starts after %s (%s)", s.Below, since, model.ShortDuration(s.Window), windowField(o, p, r)))
 	}
-	value := Enough(o, p, r, &spell)
+	value := ScaleDownTarget(o, p, r, &spell)
 	if value >= have {
 		return abstain(r, "the current size is needed")
 	}
@@ -131,11 +131,11 @@ func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
 	return "scaleDown.window"
 }
 
-// Enough is what a resource is lowered to after a spell in which it was too large: no less than was recommended in it, and than is used now.
-func Enough(o *model.Observed, p *model.Policy, r model.Resource, spell *model.Idle) int64 {
+// ScaleDownTarget is what a resource is lowered to after a spell in which it was too large: no less than was recommended in it, and than is used now.
+func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, spell *model.Idle) int64 {
 	switch {
 	case r == model.Memory:
-		aboveRequest := o.Size.Steered(model.MemoryRequest) * model.Spare / 100 // the request has a rule of its own
+		aboveRequest := o.Size.Amount(model.MemoryRequest) * model.HeadroomPercent / 100 // the request has a rule of its own
 		return max(spell.Highest, aboveRequest, roomy(o, p, r, p.Memory, p.MemoryTarget))
 	case packed(o, p, r):
 		return spell.Highest
@@ -167,7 +167,7 @@ func roomy(o *model.Observed, p *model.Policy, r model.Resource, source model.Ut
 
 // ample is the least size of which so much can be used that nobody calls for more.
 func ample(used int64, source model.Utilization, target int64) int64 {
-	least := max(used*model.Spare/100, used*100/target)
+	least := max(used*model.HeadroomPercent/100, used*100/target)
 	if source.Enabled {
 		least = max(least, used*100/source.Above+1)
 	}

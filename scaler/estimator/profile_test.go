@@ -18,7 +18,7 @@ func profiled(o *model.Observed, target int64) *model.Observed {
 	}
 	if target*mi < o.Size.Limits.Memory {
 		spell := model.Idle{Since: now.Add(-13 * time.Hour), Seen: now.Add(-time.Minute)}
-		o.Idle = model.Spells{CPU: spell, Memory: spell}
+		o.Idle = model.IdlePeriods{CPU: spell, Memory: spell}
 		o.Idle.CPU.Highest, o.Idle.Memory.Highest = target, target*mi
 	}
 	return o
@@ -57,7 +57,7 @@ func TestProfileProposesTheHighestOfItsWindow(t *testing.T) {
 			o.Profile.Memory.Target, o.Profile.Memory.Since = 2048*mi, now.Add(-59*time.Minute)
 		}, 0, "less than 1h of history"},
 		"more was recommended long ago": {func(o *model.Observed) {
-			o.Profile.Memory.Target, o.Profile.LastSample, o.Idle = 2048*mi, now.Add(-time.Hour), model.Spells{}
+			o.Profile.Memory.Target, o.Profile.LastSample, o.Idle = 2048*mi, now.Add(-time.Hour), model.IdlePeriods{}
 		}, 0, "no sample for more than 30m"},
 		"it was killed a moment ago": {func(o *model.Observed) {
 			o.Kills = []model.Kill{{At: now.Add(-20 * time.Minute), Limit: 600 * mi}}
@@ -87,7 +87,7 @@ func TestSpells(t *testing.T) {
 	}{
 		"it goes on":                       {func(*model.Observed) {}, began, 100},
 		"more is recommended":              {func(o *model.Observed) { o.Profile.Memory.Target = 200 * mi }, began, 200},
-		"it was never seen before":         {func(o *model.Observed) { o.Idle = model.Spells{} }, now, 100},
+		"it was never seen before":         {func(o *model.Observed) { o.Idle = model.IdlePeriods{} }, now, 100},
 		"it ends with a busy look":         {func(o *model.Observed) { uses(o, 500*mi) }, time.Time{}, 0},
 		"a size that it is too much for":   {func(o *model.Observed) { o.Idle.Memory.Highest = 500 * mi }, now, 100},
 		"nobody looked for 4 minutes":      {seen(4 * time.Minute), began, 100},
@@ -215,7 +215,7 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 		}, "rollback: a uses 380Mi (above the threshold since"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			all := Regret(lowered(tc.change), policy(), &model.Spells{})
+			all := Rollback(lowered(tc.change), policy(), &model.IdlePeriods{})
 			if tc.says == "" && len(all) == 0 {
 				return
 			}

@@ -12,9 +12,9 @@ import (
 // steered lists the resources that a scale-down can lower.
 var steered = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest, model.Replicas}
 
-// Regret proposes what a component had before it was made smaller, of all that was taken, at the first sign that it was wrong: an OOM kill, use above a
+// Rollback proposes what a component had before it was made smaller, of all that was taken, at the first sign that it was wrong: an OOM kill, use above a
 // source's threshold, a pod that is not ready. It says nothing otherwise, so it is not one of All.
-func Regret(o *model.Observed, p *model.Policy, now *model.Spells) (all []model.Proposal) {
+func Rollback(o *model.Observed, p *model.Policy, now *model.IdlePeriods) (all []model.Proposal) {
 	if _, watched := Watched(o, p); !watched {
 		return nil
 	}
@@ -24,7 +24,7 @@ func Regret(o *model.Observed, p *model.Policy, now *model.Spells) (all []model.
 	}
 	before := &o.Lowered.From
 	for _, r := range steered {
-		if value := before.Steered(r); o.Lowered.Took(r, o.Size) {
+		if value := before.Amount(r); o.Lowered.Reduced(r, o.Size) {
 			all = append(all, model.Proposal{
 				Estimator: "regret", Resource: r, Value: value, Proven: before.Requests.Of(r), Urgent: true, Back: true,
 				Source: s.source, Signal: s.at, Pod: s.pod,
@@ -40,7 +40,7 @@ func Watched(o *model.Observed, p *model.Policy) (until time.Time, watched bool)
 	down := &o.Lowered
 	since := down.Had
 	switch {
-	case down.At.IsZero() || !slices.ContainsFunc(steered[:], func(r model.Resource) bool { return down.Took(r, o.Size) }):
+	case down.At.IsZero() || !slices.ContainsFunc(steered[:], func(r model.Resource) bool { return down.Reduced(r, o.Size) }):
 		return time.Time{}, false
 	case since.IsZero() && down.To != o.Size: // something else has come since, for other reasons
 		since = o.Carried.At
@@ -57,7 +57,7 @@ type sign struct {
 	at                time.Time
 }
 
-func signOf(o *model.Observed, p *model.Policy, now *model.Spells) sign {
+func signOf(o *model.Observed, p *model.Policy, now *model.IdlePeriods) sign {
 	if s := killed(o); s.says != "" {
 		return s
 	}
@@ -89,7 +89,7 @@ func strainedCPU(o *model.Observed, p *model.Policy) sign {
 
 // shared tells whether the step down left each pod with less of a resource for its clients: with less of it, or with those of a pod that went.
 func shared(o *model.Observed, r model.Resource) bool {
-	return o.Lowered.Took(r, o.Size) || o.Lowered.Took(model.Replicas, o.Size)
+	return o.Lowered.Reduced(r, o.Size) || o.Lowered.Reduced(model.Replicas, o.Size)
 }
 
 func killed(o *model.Observed) sign {
@@ -102,9 +102,9 @@ func killed(o *model.Observed) sign {
 }
 
 // unseated: one API server fewer leaves requests without a seat.
-func unseated(o *model.Observed, p *model.Policy, now *model.Spells) sign {
+func unseated(o *model.Observed, p *model.Policy, now *model.IdlePeriods) sign {
 	since := timeutil.Later(now.Crowded, o.Lowered.At)
-	if now.Crowded.IsZero() || !o.Lowered.Took(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
+	if now.Crowded.IsZero() || !o.Lowered.Reduced(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
 		return sign{}
 	}
 	return sign{"requests have been queued or rejected with 429 since " + since.UTC().Format(time.TimeOnly), Seats, "",
@@ -114,7 +114,7 @@ func unseated(o *model.Observed, p *model.Policy, now *model.Spells) sign {
 // strained: a pod has begun to use so much that the source calls for more. CPU counts after a step of memory, too: a collector of garbage with less
 // memory takes more of it. Memory does not after a step of CPU: nothing needs more of it for that.
 func strained(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization) sign {
-	have := o.Size.Steered(r)
+	have := o.Size.Amount(r)
 	if !source.Enabled || have == 0 || o.Metrics != "" {
 		return sign{}
 	}

@@ -18,7 +18,7 @@ const Seats = "seats"
 // Memory never calls for one, for each server keeps all that is watched; but it keeps one from going.
 //
 // It rests on what the others propose, so it is not one of All.
-func Replicas(o *model.Observed, p *model.Policy, now *model.Spells, others []model.Proposal) model.Proposal {
+func Replicas(o *model.Observed, p *model.Policy, now *model.IdlePeriods, others []model.Proposal) model.Proposal {
 	called := byNeed(o, p, now, others)
 	if have := o.Size.Replicas; have < p.Replicas.Min && called.Value <= have {
 		return another(o, "", time.Time{}, fmt.Sprintf("the replica count is %d, but replicas.min is %d",
@@ -27,7 +27,7 @@ func Replicas(o *model.Observed, p *model.Policy, now *model.Spells, others []mo
 	return called
 }
 
-func byNeed(o *model.Observed, p *model.Policy, now *model.Spells, others []model.Proposal) model.Proposal {
+func byNeed(o *model.Observed, p *model.Policy, now *model.IdlePeriods, others []model.Proposal) model.Proposal {
 	if !now.Crowded.IsZero() {
 		return byCrowd(o, p, now.Crowded)
 	}
@@ -35,7 +35,7 @@ func byNeed(o *model.Observed, p *model.Policy, now *model.Spells, others []mode
 		return byCPU(o, p, calls, others)
 	}
 	for i := range others {
-		if one := &others[i]; one.Value > o.Size.Steered(one.Resource) && one.Resource != model.MemoryRequest {
+		if one := &others[i]; one.Value > o.Size.Amount(one.Resource) && one.Resource != model.MemoryRequest {
 			return abstain(model.Replicas, "a "+string(one.Resource)+" scale-up is proposed, so no replica is removed")
 		}
 	}
@@ -57,14 +57,14 @@ func elsewhere(causes []model.Cause) bool {
 	return slices.ContainsFunc(causes, func(c model.Cause) bool { return c.Of(model.Replicas) == model.CannotHelp })
 }
 
-// Useless tells whether the server that was added last for requests without a seat does nothing for them. Its check has said so, and it is so still; and either the
+// ReplicaDidNotHelp tells whether the server that was added last for requests without a seat does nothing for them. Its check has said so, and it is so still; and either the
 // others could execute all that is executed now, or the trouble is elsewhere. One that is busy while more and more comes is not useless.
-func Useless(o *model.Observed, p *model.Policy, causes []model.Cause) bool {
+func ReplicaDidNotHelp(o *model.Observed, p *model.Policy, causes []model.Cause) bool {
 	last, others := &o.Added, o.Size.Replicas-1
 	if !last.Checked || last.Good || last.To.Replicas != o.Size.Replicas || others < max(p.Replicas.Min, int64(o.Asked), 1) {
 		return false
 	}
-	return o.Vain(last.Unserved) && carries(o, p, others) && (elsewhere(causes) || executes(o, others))
+	return o.StillUnserved(last.Unserved) && carries(o, p, others) && (elsewhere(causes) || executes(o, others))
 }
 
 // AddedForSeats tells whether a decision adds an API server for requests that find no seat, whatever else grows with it.
@@ -193,7 +193,7 @@ func together(o *model.Observed) int64 {
 const round = 8 * 24 * time.Hour
 
 // fewer proposes one server fewer when the spell has lasted for the window, or says why not.
-func fewer(o *model.Observed, p *model.Policy, now *model.Spells) model.Proposal {
+func fewer(o *model.Observed, p *model.Policy, now *model.IdlePeriods) model.Proposal {
 	why, have, spell := "", o.Size.Replicas, &now.Replicas
 	switch {
 	case have <= p.Replicas.Min:
@@ -223,13 +223,13 @@ func fewer(o *model.Observed, p *model.Policy, now *model.Spells) model.Proposal
 
 // busyAll is why one server fewer would not be enough, or why that is not known.
 func busyAll(o *model.Observed, p *model.Policy) string {
-	for _, why := range [...]string{Blind(o), Unseated(o)} {
+	for _, why := range [...]string{MissingUsage(o), MissingSeatMetrics(o)} {
 		if why != "" {
 			return why
 		}
 	}
 	if p.Probe && o.Probe.Failing {
-		return o.Probe.Doubt()
+		return o.Probe.Problem()
 	}
 	if !carries(o, p, o.Size.Replicas-1) {
 		return fmt.Sprintf("with one replica fewer, the others would use more than %d%% of their memory limit",
@@ -238,16 +238,16 @@ func busyAll(o *model.Observed, p *model.Policy) string {
 	return "one replica fewer would not cover the combined usage and APF seats"
 }
 
-// NextServers notes what this look tells of their number: since when requests find no seat, when all servers were needed last, and for how long one fewer
+// TrackReplicas notes what this look tells of their number: since when requests find no seat, when all servers were needed last, and for how long one fewer
 // would have been enough. That begins anew with each step down: what was enough of larger servers says nothing about smaller ones.
-func NextServers(o *model.Observed, p *model.Policy, causes []model.Cause, next *model.Spells) {
+func TrackReplicas(o *model.Observed, p *model.Policy, causes []model.Cause, next *model.IdlePeriods) {
 	was, have := o.Idle.Replicas, o.Size.Replicas
 	next.Crowded, next.Needed = crowded(o, causes), o.Idle.Needed
 	switch {
 	case !next.Crowded.IsZero():
 		next.Needed = needed(o)
 	case !p.Profile || have <= max(p.Replicas.Min, int64(o.Asked)):
-	case blank(o, p) || Unseated(o) != "":
+	case blank(o, p) || MissingSeatMetrics(o) != "":
 		next.Replicas = unseen(was, o.Now, p.DownWindow)
 	default:
 		need := enough(o, p)
@@ -291,7 +291,7 @@ func enough(o *model.Observed, p *model.Policy) int64 {
 			used += peak(o.Pods[i:i+1], model.CPU)
 		}
 	}
-	n, known := o.Size.Replicas, o.Profile.CPU.Needs()*o.Size.Replicas
+	n, known := o.Size.Replicas, o.Profile.CPU.UpperEstimate()*o.Size.Replicas
 	most := cpuCeiling(o, p)
 	for ; n > 1; n-- {
 		each := max(ample(up(used, n-1), boost.UsageTrigger(o, p), p.CPUTarget), up(known, n-1))
@@ -314,13 +314,13 @@ func cpuCeiling(o *model.Observed, p *model.Policy) int64 {
 // for. Their requests then rise, and the removal stands.
 func absorbsRemoval(o *model.Observed, p *model.Policy) bool {
 	need := ample(peak(o.Pods, model.CPU), boost.UsageTrigger(o, p), p.CPUTarget)
-	return o.Lowered.Took(model.Replicas, o.Size) && need <= cpuCeiling(o, p)
+	return o.Lowered.Reduced(model.Replicas, o.Size) && need <= cpuCeiling(o, p)
 }
 
 // carries: so many servers have memory for the clients of all, who connect anew and list again. What each of them keeps for itself is taken for a client's, too:
 // nobody knows how much that is.
 func carries(o *model.Observed, p *model.Policy, servers int64) bool {
-	have := o.Size.Steered(model.Memory)
+	have := o.Size.Amount(model.Memory)
 	return have == 0 || peak(o.Pods, model.Memory)*o.Size.Replicas*100 < have*servers*p.Memory.Above
 }
 
@@ -333,14 +333,14 @@ const full = 90
 // seated: so many servers have seats for all requests that are executed or wait now, and for a fifth more.
 func seated(o *model.Observed, servers int64) bool {
 	for i := range o.Pods {
-		r := o.Pods[i].Told(o.Now)
+		r := o.Pods[i].FreshReading(o.Now)
 		if r == nil || r.APIServer == nil {
 			continue
 		}
 		for j := range r.APIServer.Levels {
 			l := &r.APIServer.Levels[j]
 			executing, waiting := taken(o, l.Name)
-			if l.Seats > 0 && (executing+waiting)*model.Spare > l.Seats*float64(servers)*full {
+			if l.Seats > 0 && (executing+waiting)*model.HeadroomPercent > l.Seats*float64(servers)*full {
 				return false
 			}
 		}
@@ -351,7 +351,7 @@ func seated(o *model.Observed, servers int64) bool {
 // executes: so many servers have seats for all requests that are executed now.
 func executes(o *model.Observed, servers int64) bool {
 	for i := range o.Pods {
-		r := o.Pods[i].Told(o.Now)
+		r := o.Pods[i].FreshReading(o.Now)
 		if r == nil || r.APIServer == nil {
 			return false
 		}
@@ -368,7 +368,7 @@ func executes(o *model.Observed, servers int64) bool {
 // taken are the seats of a priority level that requests take, and those that they wait for, in all servers.
 func taken(o *model.Observed, level string) (executing, waiting float64) {
 	for i := range o.Pods {
-		r := o.Pods[i].Told(o.Now)
+		r := o.Pods[i].FreshReading(o.Now)
 		if r == nil || r.APIServer == nil {
 			continue
 		}
@@ -381,11 +381,11 @@ func taken(o *model.Observed, level string) (executing, waiting float64) {
 	return executing, waiting
 }
 
-// Unseated is why nobody knows which seats are taken; empty if that is known.
-func Unseated(o *model.Observed) string {
+// MissingSeatMetrics is why nobody knows which seats are taken; empty if that is known.
+func MissingSeatMetrics(o *model.Observed) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		if r := pod.Told(o.Now); !pod.Terminating && (r == nil || r.APIServer == nil || len(r.APIServer.Levels) == 0) {
+		if r := pod.FreshReading(o.Now); !pod.Terminating && (r == nil || r.APIServer == nil || len(r.APIServer.Levels) == 0) {
 			return "no APF seat metrics for pod " + pod.Name
 		}
 	}

@@ -49,8 +49,8 @@ func TestHowManyServersAreEnough(t *testing.T) {
 		"two have not":                              {remembering(1161), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var next model.Spells
-			NextServers(tc.of, p, nil, &next)
+			var next model.IdlePeriods
+			TrackReplicas(tc.of, p, nil, &next)
 			if got := next.Replicas.Highest; got != tc.want || next.Needed.IsZero() != (tc.want > 0) {
 				t.Errorf("%d are enough, want %d; all were needed at %s", got, tc.want, next.Needed)
 			}
@@ -64,13 +64,13 @@ func TestServerThatWentIsRegrettedForMemoryToo(t *testing.T) {
 	before := o.Size
 	before.Replicas = 4
 	o.Lowered = model.Decided{Decision: model.Down, From: before, To: o.Size, At: now.Add(-2 * time.Minute), Had: now.Add(-2 * time.Minute)}
-	if all := Regret(o, p, &model.Spells{}); len(all) != 0 {
+	if all := Rollback(o, p, &model.IdlePeriods{}); len(all) != 0 {
 		t.Errorf("without a sign it proposes %+v", all)
 	}
 	for i := range o.Pods[0].Usage {
 		o.Pods[0].Usage[i].Memory = 1900 << 20
 	}
-	all := Regret(o, p, &model.Spells{})
+	all := Rollback(o, p, &model.IdlePeriods{})
 	if len(all) != 1 || all[0].Resource != model.Replicas || all[0].Value != 4 || all[0].Source != "memory" || !all[0].Urgent {
 		t.Errorf("it proposes %+v", all)
 	}
@@ -101,7 +101,7 @@ func TestServerOnAFullNodeIsHelpedByAnotherOne(t *testing.T) {
 				o.Nodes = append(o.Nodes, model.Node{Name: string(rune('x' + i)), Allocatable: model.Amounts{CPU: 16000}, Free: model.Amounts{CPU: tc.free}})
 			}
 			calls := []model.Proposal{{Resource: model.CPU, Value: 1583, Source: "cpu", Says: "a uses 950m"}, {Resource: model.CPU, Value: tc.size, Source: "size"}}
-			if got := Replicas(o, p, &model.Spells{}, calls); got.Value != tc.want {
+			if got := Replicas(o, p, &model.IdlePeriods{}, calls); got.Value != tc.want {
 				t.Errorf("it proposes %d, want %d: %s", got.Value, tc.want, got.Says)
 			}
 		})

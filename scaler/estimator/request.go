@@ -24,7 +24,7 @@ func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
 func neededMemory(o *model.Observed) int64 {
 	const mib = 1 << 20
 	known := &o.Profile.Memory
-	usual := cmp.Or(known.Usual, known.Peak, known.Target*100/model.Spare) // an older workload-recommender writes no Usual
+	usual := cmp.Or(known.Usual, known.Peak, known.Target*100/model.HeadroomPercent) // an older workload-recommender writes no Usual
 	need := up(usual*requestMargin/100, mib) * mib
 	return o.Size.With(model.MemoryRequest, need, 0).Requests.Memory
 }
@@ -40,13 +40,13 @@ func wholeCPU(millicores int64) int64 { return up(millicores, coarsest) * coarse
 // LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes; zero if its profile
 // has too little history.
 func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
-	if !p.Profile || o.Profile.Thin(model.CPU, o.Now, p.History) != "" || o.Profile.Thin(model.Memory, o.Now, p.History) != "" {
+	if !p.Profile || o.Profile.HistoryProblem(model.CPU, o.Now, p.History) != "" || o.Profile.HistoryProblem(model.Memory, o.Now, p.History) != "" {
 		return model.Amounts{}
 	}
 	onPackedNodes := *o
 	onPackedNodes.Packed = o.Packed || !o.PodsOnly
 	least := func(r model.Resource) int64 {
-		if s := Shrinks(&onPackedNodes, p, r); s.Needs*100 < o.Size.Steered(r)*s.Below {
+		if s := ScaleDownRuleFor(&onPackedNodes, p, r); s.Needs*100 < o.Size.Amount(r)*s.Below {
 			return s.Worth
 		}
 		return o.Size.Requests.Of(r)

@@ -7,8 +7,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Shrinking is when a resource of a component is too large, and what for.
-type Shrinking struct {
+// ScaleDownRule is when a resource of a component is too large, and what for.
+type ScaleDownRule struct {
 	Below  int64         // percent of its size
 	Window time.Duration // in which it has to be
 	Step   int64         // percent of its size that is taken at once
@@ -19,11 +19,11 @@ type Shrinking struct {
 // costlyBelowPercent is the default of scaleDown.belowPercent for a change that lowers a limit or replaces pods.
 const costlyBelowPercent = 40
 
-// Shrinks returns the rule by which a resource is lowered. A request that changes in place, without a limit, goes to
+// ScaleDownRuleFor returns the rule by which a resource is lowered. A request that changes in place, without a limit, goes to
 // what is needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
-func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
+func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) ScaleDownRule {
 	known := o.Profile.Of(r)
-	s := Shrinking{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.Needs(), Worth: recommendedSize(o, p, r)}
+	s := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.UpperEstimate(), Worth: recommendedSize(o, p, r)}
 	switch {
 	case Followed(o, p, r):
 		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
@@ -59,7 +59,7 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 	case r == model.MemoryRequest:
 		return neededMemory(o)
 	}
-	return known.Worth()
+	return known.SafeSize()
 }
 
 // requestOnly reports whether a resource is a request that changes in place and takes no limit with it.
@@ -93,7 +93,7 @@ func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	return o.Profile.Of(r).Target
 }
 
-// Asks reports whether a profile calls for an increase of a resource that is worth a change.
-func Asks(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return p.Profile && raised(o, p, r) > 0 || r == model.Memory && p.Follow && ListRoom(o, p).Value > o.Size.Steered(r)
+// ProfileRaises reports whether a profile calls for an increase of a resource that is worth a change.
+func ProfileRaises(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return p.Profile && raised(o, p, r) > 0 || r == model.Memory && p.Follow && ListRoom(o, p).Value > o.Size.Amount(r)
 }

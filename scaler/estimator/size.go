@@ -21,7 +21,7 @@ const trusted = 50
 // bySize raises a component without a profile to what others of its scale need, so that a large cluster is not found out
 // kill by kill. With a young profile it only sets a floor, and later it abstains.
 func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
-	have, floor := o.Size.Steered(r), o.BySize.Floor.Of(r)
+	have, floor := o.Size.Amount(r), o.BySize.Floor.Of(r)
 	switch {
 	case !p.BySize:
 		return abstain(r, disabled("estimators.size"))
@@ -35,7 +35,7 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has enough history to replace the size table")
 	}
 	says := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
-		o.Scale.Says(), model.Short(r, floor), o.BySize.Row)
+		o.Scale.Describe(), model.Short(r, floor), o.BySize.Row)
 	if !unmeasured(o, p, r) {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}
 	}
@@ -43,7 +43,7 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	if e := o.BySize.Fleet.Of(r); e.Amount > floor && e.Error <= trusted {
 		value = e.Amount
 		says = fmt.Sprintf("a cluster with %s needs %s, estimated from %d tenants (p90 error %d%%)",
-			o.Scale.Says(), model.Short(r, value), e.Tenants, e.Error)
+			o.Scale.Describe(), model.Short(r, value), e.Tenants, e.Error)
 	}
 	if value <= have {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}
@@ -53,11 +53,11 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 
 // replacedByProfile waits a week for the memory limit, because a weekly peak above it would be an OOM kill.
 func replacedByProfile(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, p.History) == "" &&
+	return p.Profile && o.Profile.Problem(o.Now) == "" && o.Profile.HistoryProblem(r, o.Now, p.History) == "" &&
 		(r == model.CPU || o.Now.Sub(o.Profile.Memory.Since) >= 7*24*time.Hour)
 }
 
 // unmeasured: no profile knows it for long enough, and nobody knew better when it was made smaller once.
 func unmeasured(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return o.Lowered.At.IsZero() && (o.Profile.Unknown != "" || o.Profile.Thin(r, o.Now, p.History) != "")
+	return o.Lowered.At.IsZero() && (o.Profile.Unknown != "" || o.Profile.HistoryProblem(r, o.Now, p.History) != "")
 }

@@ -39,7 +39,7 @@ func Memory(o *model.Observed, p *model.Policy) model.Proposal {
 // Bears is what a pod may use before utilization calls for more.
 func Bears(o *model.Observed, p *model.Policy) model.Amounts {
 	most := func(r model.Resource, u model.Utilization) int64 {
-		if have := o.Size.Steered(r); p.Estimate && u.Enabled && have > 0 {
+		if have := o.Size.Amount(r); p.Estimate && u.Enabled && have > 0 {
 			return have * u.Above / 100
 		}
 		return math.MaxInt64
@@ -49,7 +49,7 @@ func Bears(o *model.Observed, p *model.Policy) model.Amounts {
 }
 
 func byUtilization(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization, target int64) model.Proposal {
-	have := o.Size.Steered(r)
+	have := o.Size.Amount(r)
 	switch {
 	case !p.Estimate:
 		return abstain(r, disabled("estimators.utilization"))
@@ -99,7 +99,7 @@ func hungriest(o *model.Observed, p *model.Policy, r model.Resource) (*model.Pod
 	var who *model.Pod
 	for i := range o.Pods {
 		trigger, evidence := triggerOf(o, p, r, &o.Pods[i])
-		if d := pressing(&o.Pods[i], r, trigger, o.Size.Steered(r)); d.used > most.used {
+		if d := pressing(&o.Pods[i], r, trigger, o.Size.Amount(r)); d.used > most.used {
 			if evidence != "" {
 				d.evidence = ", and " + evidence
 			}
@@ -157,15 +157,15 @@ func project(usage []model.Sample, ahead time.Duration) int64 {
 	if len(usage) < trendSamples || last.At.Sub(first.At) < trendSpan {
 		return 0
 	}
-	slope, fit := Line(usage)
+	slope, fit := LinearFit(usage)
 	if slope <= 0 || fit < trendFit {
 		return 0
 	}
 	return last.Memory + int64(slope*ahead.Seconds())
 }
 
-// Line is the slope of memory in bytes per second by least squares, and its coefficient of determination.
-func Line(usage []model.Sample) (slope, fit float64) {
+// LinearFit is the slope of memory in bytes per second by least squares, and its coefficient of determination.
+func LinearFit(usage []model.Sample) (slope, fit float64) {
 	var x, y, xx, xy, yy float64
 	for _, s := range usage {
 		// Time.Sub checks for overflow, which is a tenth of the cost of a replay.

@@ -68,7 +68,7 @@ func memory(s *Step) bool {
 	return s.takes(model.Memory)
 }
 
-func (s *Step) takes(r model.Resource) bool { return s.To.Steered(r) < s.Observed.Size.Steered(r) }
+func (s *Step) takes(r model.Resource) bool { return s.To.Amount(r) < s.Observed.Size.Amount(r) }
 
 func fewer(s *Step) bool {
 	return s.takes(model.Replicas)

@@ -188,7 +188,7 @@ func risk(t *testing.T, _ *world, d *datadriven.TestData) string {
 	for _, r := range []model.Resource{model.CPU, model.Memory} {
 		*o.Profile.Of(r) = model.Recommendation{Target: 100, Peak: int64(number(t, d, given["peak"])), Since: start.Add(-span(t, d, given["known"]))}
 	}
-	to := o.Size.With(model.Resource(given["of"]), o.Size.Steered(model.Resource(given["of"]))*3/4, 0)
+	to := o.Size.With(model.Resource(given["of"]), o.Size.Amount(model.Resource(given["of"]))*3/4, 0)
 	if given["of"] == string(model.Replicas) {
 		o.Size.Replicas, to.Replicas = int64(o.Replicas), int64(o.Replicas)-1
 	}

@@ -35,8 +35,8 @@ const (
 	CannotHelp Effect = "CannotHelp"
 )
 
-// Told tells whether a cause was told at the last look.
-func (o *Observed) Told(cause string) bool {
+// HadCause tells whether a cause was told at the last look.
+func (o *Observed) HadCause(cause string) bool {
 	_, told := o.Causes[cause]
 	return told
 }

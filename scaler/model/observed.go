@@ -23,9 +23,9 @@ type Observed struct {
 	Initial    Size   // without any decision of the scaler; of a plain workload, only the CPU request is known
 	Pods       []Pod
 	Profile    Profile
-	Idle       Spells // as they were at the last look
-	Kills      []Kill // the last ones, oldest first
-	Metrics    string // why usage is not known; empty if it is
+	Idle       IdlePeriods // as they were at the last look
+	Kills      []Kill      // the last ones, oldest first
+	Metrics    string      // why usage is not known; empty if it is
 	Grown      time.Time
 	Shrunk     time.Time
 	Last       Decided   // the newest record about this component, but for those of steps down
@@ -129,7 +129,7 @@ func (o *Observed) rememberUp(d Decided) {
 
 // Remember takes a decision that is newer than those before.
 func (o *Observed) Remember(d Decided) {
-	if d.From, d.To = d.From.As(o.Size), d.To.As(o.Size); d.Decision == Down {
+	if d.From, d.To = d.From.ComparableTo(o.Size), d.To.ComparableTo(o.Size); d.Decision == Down {
 		o.LastDown = d
 	} else {
 		o.Last = d.including(&o.Last)
@@ -180,16 +180,16 @@ func (d *Decided) Undoes(down *Decided) bool {
 		if routine && (r == CPU || r == MemoryRequest) {
 			continue
 		}
-		if down.Took(r, d.From) && d.To.Steered(r) >= down.From.Steered(r) {
+		if down.Reduced(r, d.From) && d.To.Amount(r) >= down.From.Amount(r) {
 			return d.Decision == Up || d.Decision == Revert
 		}
 	}
 	return false
 }
 
-// Took tells whether it made a resource smaller, which the given size still has of it.
-func (d *Decided) Took(r Resource, size Size) bool {
-	return d.Decision == Down && d.To.Steered(r) < d.From.Steered(r) && d.To.Steered(r) == size.Steered(r)
+// Reduced tells whether it made a resource smaller, which the given size still has of it.
+func (d *Decided) Reduced(r Resource, size Size) bool {
+	return d.Decision == Down && d.To.Amount(r) < d.From.Amount(r) && d.To.Amount(r) == size.Amount(r)
 }
 
 // DateChanges takes the time of the last change from its record: a scaler may end before it has told it otherwise.

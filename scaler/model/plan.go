@@ -10,14 +10,14 @@ type Plan struct {
 	Wants     Size     // To, and what is held beside it
 	Held      *Verdict // of the guard that held first; nil if none did
 	Reason    string
-	Stalled   string    // why admission blocks a rescue or an override; empty if it does not
-	Blocked   string    // why bounds.max or the nodes block a rescue; empty if they do not
-	Source    string    // that has seen what the decision rests on; empty if no source calls for it
-	Signal    time.Time // when that happened
-	Smaller   string    // why it is not smaller, or by how much it could be
-	Lower     Size      // that it would have if its turn came, or has come; zero if something else keeps it from being smaller
-	Debt      string    // what a restart would bring; empty if nothing
-	Idle      Spells    // what to know at the next look
+	Stalled   string      // why admission blocks a rescue or an override; empty if it does not
+	Blocked   string      // why bounds.max or the nodes block a rescue; empty if they do not
+	Source    string      // that has seen what the decision rests on; empty if no source calls for it
+	Signal    time.Time   // when that happened
+	Smaller   string      // why it is not smaller, or by how much it could be
+	Lower     Size        // that it would have if its turn came, or has come; zero if something else keeps it from being smaller
+	Debt      string      // what a restart would bring; empty if nothing
+	Idle      IdlePeriods // what to know at the next look
 	Proposals []Proposal
 	Causes    []Cause   // of its trouble, the surest first
 	Verdicts  []Verdict // of the guards, for each resource up to the one that held

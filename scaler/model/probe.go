@@ -15,8 +15,8 @@ type Probe struct {
 	Since   time.Time // of the first one after which that has been so; zero if there is none
 }
 
-// Doubt is why nobody can say that the tenant answers; empty if it does, or if nobody asks.
-func (p *Probe) Doubt() string {
+// Problem is why nobody can say that the tenant answers; empty if it does, or if nobody asks.
+func (p *Probe) Problem() string {
 	switch {
 	case p.Unknown != "":
 		return "the tenant has no API probe result: " + p.Unknown

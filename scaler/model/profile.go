@@ -48,14 +48,16 @@ func (r *Recommendation) History(now time.Time) time.Duration {
 	return now.Sub(r.Since) - r.Asleep
 }
 
-// Needs is the most that may be needed: a target that is low for now may look at the next hours alone, and a capped one looks like enough.
-func (r *Recommendation) Needs() int64 { return max(r.Worth(), r.Upper) }
+// UpperEstimate is the most that may be needed: a target that is low for now may look at the next hours alone, and a capped one looks like enough.
+func (r *Recommendation) UpperEstimate() int64 { return max(r.SafeSize(), r.Upper) }
 
-// Worth is what a size has to be for what is recommended, and for what comes once a week, with a fifth more of that.
-func (r *Recommendation) Worth() int64 { return max(r.Target, r.Uncapped, r.Peak*Spare/100) }
+// SafeSize is what a size has to be for what is recommended, and for what comes once a week, with a fifth more of that.
+func (r *Recommendation) SafeSize() int64 {
+	return max(r.Target, r.Uncapped, r.Peak*HeadroomPercent/100)
+}
 
-// Spare is what there is to be of what was seen to be used, in percent.
-const Spare = 120
+// HeadroomPercent is what there is to be of what was seen to be used, in percent.
+const HeadroomPercent = 120
 
 // A profile says something about now for so long after its last sample, and lowers something when its history has no more gaps than this.
 const (
@@ -63,8 +65,8 @@ const (
 	mostGaps     = 20               // percent
 )
 
-// Doubt is why the profile says nothing about now; empty if it does.
-func (p *Profile) Doubt(now time.Time) string {
+// Problem is why the profile says nothing about now; empty if it does.
+func (p *Profile) Problem(now time.Time) string {
 	switch {
 	case p.Unknown != "":
 		return p.Unknown
@@ -78,8 +80,8 @@ func (p *Profile) Doubt(now time.Time) string {
 	return ""
 }
 
-// Thin is why the history of a resource is not good enough to lower it; empty if it is.
-func (p *Profile) Thin(r Resource, now time.Time, least time.Duration) string {
+// HistoryProblem is why the history of a resource is not good enough to lower it; empty if it is.
+func (p *Profile) HistoryProblem(r Resource, now time.Time, least time.Duration) string {
 	switch known := p.Of(r); {
 	case known.Since.IsZero() || known.History(now) < least:
 		return fmt.Sprintf("WorkloadProfile %s has less than %s of %s history (scaleDown.history)",
@@ -98,8 +100,8 @@ type Idle struct {
 	Highest     int64
 }
 
-// Spells are those of all that is decided.
-type Spells struct {
+// IdlePeriods are those of all that is decided.
+type IdlePeriods struct {
 	CPU, Memory, Replicas Idle
 	MemoryRequest         Idle
 	Crowded               time.Time // since when more requests come than all API servers take at once, without a break; zero if that is not so
@@ -107,7 +109,7 @@ type Spells struct {
 }
 
 // Of is the spell of a resource.
-func (s *Spells) Of(r Resource) *Idle {
+func (s *IdlePeriods) Of(r Resource) *Idle {
 	switch r {
 	case CPU:
 		return &s.CPU

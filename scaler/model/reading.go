@@ -15,8 +15,8 @@ type Reading struct {
 // staleReading is how old an answer may be that says something about now: programs' own metrics are asked for at least once a minute.
 const staleReading = 5 * time.Minute
 
-// Told is what the program of a pod says of itself, if it says so now; nil if not.
-func (p *Pod) Told(now time.Time) *Reading {
+// FreshReading is what the program of a pod says of itself, if it says so now; nil if not.
+func (p *Pod) FreshReading(now time.Time) *Reading {
 	r := &p.Reading
 	if r.Unknown != "" || r.At.IsZero() || now.Sub(r.At) > staleReading || p.Terminating {
 		return nil
@@ -38,7 +38,7 @@ func (p *Pod) Database(now time.Time) *Etcd {
 // Unserved are the requests that wait and those that are turned away in a second, of all API servers together, in thousandths.
 func (o *Observed) Unserved() (requests int64, known bool) {
 	for i := range o.Pods {
-		r := o.Pods[i].Told(o.Now)
+		r := o.Pods[i].FreshReading(o.Now)
 		switch {
 		case o.Pods[i].Terminating:
 			continue
@@ -55,8 +55,8 @@ func (o *Observed) Unserved() (requests int64, known bool) {
 // a server takes, another one brings a tenth; a client that asks again at once fills whatever there is.
 const relief = 10
 
-// Vain tells whether about as many requests find no seat as before an API server was added for them, in thousandths; it was added for none if that is zero.
-func (o *Observed) Vain(before int64) bool {
+// StillUnserved tells whether about as many requests find no seat as before an API server was added for them, in thousandths; it was added for none if that is zero.
+func (o *Observed) StillUnserved(before int64) bool {
 	now, known := o.Unserved()
 	return known && before > 0 && now > 0 && now*100 > before*(100-relief)
 }

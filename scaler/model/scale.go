@@ -16,8 +16,8 @@ type Scale struct {
 	Requests int64 // answered in a second, watches aside and those that were turned away
 }
 
-// Says it in words.
-func (s *Scale) Says() string {
+// Describe it in words.
+func (s *Scale) Describe() string {
 	says := fmt.Sprintf("%d nodes, %d pods, %d objects", s.Nodes, s.Pods, s.Objects)
 	if s.Bytes > 0 {
 		says += ", " + Short(Memory, s.Bytes) + " in etcd"

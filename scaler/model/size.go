@@ -21,8 +21,8 @@ const (
 // Amounts are CPU in thousandths of a core and memory in bytes; zero stands for none.
 type Amounts struct{ CPU, Memory int64 }
 
-// Least is what no request is made less than: a TenantCluster takes nothing below it (api/v1alpha1, the rules of a component's size).
-var Least = Amounts{CPU: 10, Memory: 32 << 20}
+// MinAmounts is what no request is made less than: a TenantCluster takes nothing below it (api/v1alpha1, the rules of a component's size).
+var MinAmounts = Amounts{CPU: 10, Memory: 32 << 20}
 
 // Of is the amount of a resource that a container has.
 func (a Amounts) Of(r Resource) int64 {
@@ -48,17 +48,17 @@ func (s Size) Pod() Size {
 	return s
 }
 
-// As is a size that was written down, to be compared with a present one: where either does not tell of a number of pods, that makes no difference.
-func (s Size) As(now Size) Size {
+// ComparableTo is a size that was written down, to be compared with a present one: where either does not tell of a number of pods, that makes no difference.
+func (s Size) ComparableTo(now Size) Size {
 	if s.Replicas == 0 || now.Replicas == 0 {
 		s.Replicas = now.Replicas
 	}
 	return s
 }
 
-// Steered is the amount of a resource that decisions are about: the CPU request, for CPU beyond it is shared fairly, and the memory limit, for
+// Amount is the amount of a resource that decisions are about: the CPU request, for CPU beyond it is shared fairly, and the memory limit, for
 // memory beyond it is an OOM. Without a memory limit it is the request.
-func (s Size) Steered(r Resource) int64 {
+func (s Size) Amount(r Resource) int64 {
 	switch {
 	case r == Replicas:
 		return s.Replicas
@@ -82,7 +82,7 @@ func (s Size) With(r Resource, steered, proven int64) Size {
 		s.Replicas = steered
 		return s
 	case MemoryRequest:
-		s.Requests.Memory = min(max(steered, Least.Memory), s.Limits.Memory-apart)
+		s.Requests.Memory = min(max(steered, MinAmounts.Memory), s.Limits.Memory-apart)
 		return s
 	case Memory:
 	}
@@ -93,7 +93,7 @@ func (s Size) With(r Resource, steered, proven int64) Size {
 		request := max(s.Requests.Memory, proven)
 		if steered < s.Limits.Memory {
 			share := float64(s.Requests.Memory) * float64(steered) / float64(s.Limits.Memory)
-			request = min(s.Requests.Memory, max((int64(share)+apart-1)/apart*apart, proven, Least.Memory))
+			request = min(s.Requests.Memory, max((int64(share)+apart-1)/apart*apart, proven, MinAmounts.Memory))
 		}
 		s.Requests.Memory, s.Limits.Memory = min(request, steered-apart), steered
 	}

@@ -113,7 +113,7 @@ func TestSteeredAmount(t *testing.T) {
 		"what has neither request nor limit: none": {Size{}, Memory, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := tc.size.Steered(tc.resource); got != tc.want {
+			if got := tc.size.Amount(tc.resource); got != tc.want {
 				t.Errorf("got %d, want %d", got, tc.want)
 			}
 		})
@@ -135,7 +135,7 @@ func TestAmountsInWords(t *testing.T) {
 func TestSizeThatTellsOfNoNumberIsComparedWithoutIt(t *testing.T) {
 	of := func(n int64) Size { return Size{Requests: Amounts{100, mi}, Replicas: n} }
 	for _, tc := range []struct{ was, now, want int64 }{{0, 0, 0}, {0, 3, 3}, {2, 0, 0}, {2, 3, 2}} {
-		if got := of(tc.was).As(of(tc.now)); got != of(tc.want) {
+		if got := of(tc.was).ComparableTo(of(tc.now)); got != of(tc.want) {
 			t.Errorf("%d as %d is %d, want %d", tc.was, tc.now, got.Replicas, tc.want)
 		}
 	}

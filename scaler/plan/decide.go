@@ -48,13 +48,13 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 }
 
 // idle is for how long each resource has been too large, and for how long there have been too many API servers, or too few.
-func idle(o *model.Observed, p *model.Policy, causes []model.Cause) model.Spells {
-	var s model.Spells
+func idle(o *model.Observed, p *model.Policy, causes []model.Cause) model.IdlePeriods {
+	var s model.IdlePeriods
 	for _, r := range containerResources {
 		*s.Of(r) = estimator.NextIdle(o, p, r)
 	}
 	if o.Size.Replicas > 0 {
-		estimator.NextServers(o, p, causes, &s)
+		estimator.TrackReplicas(o, p, causes, &s)
 	}
 	return s
 }
@@ -145,7 +145,7 @@ func (c *conclusion) queued() bool {
 	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest()) && c.plan.Held.Guard == fleetBudget
 }
 
-func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Proposal {
+func propose(o *model.Observed, p *model.Policy, now *model.IdlePeriods) []model.Proposal {
 	all := make([]model.Proposal, 0, len(estimator.All)+1)
 	for _, e := range estimator.All {
 		proposal := e.Propose(o, p)
@@ -157,7 +157,7 @@ func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Prop
 		proposal.Estimator = string(model.Replicas)
 		all = append(all, proposal)
 	}
-	all = append(all, estimator.Regret(o, p, now)...)
+	all = append(all, estimator.Rollback(o, p, now)...)
 	return append(append(all, regrow(o, all)...), floors(o)...)
 }
 
@@ -213,7 +213,7 @@ func Explain(p *model.Plan) string {
 	var b strings.Builder
 	for _, r := range resources {
 		withLimit := r == model.MemoryRequest && p.Decision != model.Down && p.From.Limits.Memory != next.Limits.Memory
-		if from, to := p.From.Steered(r), next.Steered(r); from != to && !withLimit {
+		if from, to := p.From.Amount(r), next.Amount(r); from != to && !withLimit {
 			b.WriteString(amountName(r, p.From) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // crowdedServers turn requests away while their CPU idles.
 func crowdedServers() (*model.Observed, *model.Policy) {
 	o, p := tooManyServers()
-	o.Idle = model.Spells{Crowded: start.Add(-5 * time.Minute)}
+	o.Idle = model.IdlePeriods{Crowded: start.Add(-5 * time.Minute)}
 	for i := range o.Pods {
 		o.Pods[i].Reading.Over = time.Minute
 		o.Pods[i].Reading.APIServer.Levels = []model.PriorityLevel{{Name: "tenants", Seats: 10, Executing: 10, Queued: 8, Rejected: 5}}

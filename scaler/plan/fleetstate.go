@@ -22,6 +22,6 @@ func NeedsFleetState(o *model.Observed, p *model.Plan) bool {
 	}
 	// Adding a replica alone needs neither, which matters because one policy can request it for the whole fleet.
 	return slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
-		return proposal.Resource != model.Replicas && proposal.Value > o.Size.Steered(proposal.Resource)
+		return proposal.Resource != model.Replicas && proposal.Value > o.Size.Amount(proposal.Resource)
 	})
 }

@@ -39,7 +39,7 @@ func (d *draft) fitting() fitting {
 	if d.manual || d.lowers() || !d.surgeFits() {
 		f.surge = false
 	} else if d.urgent {
-		trial, from := *d, d.on.Steered(d.resource)
+		trial, from := *d, d.on.Amount(d.resource)
 		trial.fitConstraints(f)
 		f.surge = trial.value >= min(d.value, max(from+from/10, d.proven+1))
 	}
@@ -68,7 +68,7 @@ func (d *draft) fitConstraints(f fitting) model.Verdict {
 	case d.decision == model.Restart || d.decision == model.Revert:
 		return hold(f.explain(rule, asked) + remedy(rule))
 	}
-	base, from := *d, d.on.Steered(d.resource)
+	base, from := *d, d.on.Amount(d.resource)
 	try := func(value int64) bool {
 		d.value, d.most, d.least = value, base.most, base.least
 		d.fitRequest(f)
@@ -123,8 +123,8 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 		if !d.o.Now.Before(r.Until) || !d.repeats(r) {
 			continue
 		}
-		switch granted, from := r.Granted.Steered(d.resource), d.on.Steered(d.resource); {
-		case d.decision == model.Up && from < granted && granted < r.To.Steered(d.resource):
+		switch granted, from := r.Granted.Amount(d.resource), d.on.Amount(d.resource); {
+		case d.decision == model.Up && from < granted && granted < r.To.Amount(d.resource):
 			d.value = min(d.value, granted)
 			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
 		case d.decision == model.Up && d.resource == model.Memory && !d.tight() && r.To.Requests.Memory > r.From.Requests.Memory:
@@ -146,7 +146,7 @@ func (d *draft) repeats(r *model.Refusal) bool {
 		return false
 	}
 	next := d.size(d.on)
-	return d.sameWay(next.Steered(d.resource), r.From.Steered(d.resource), r.To.Steered(d.resource)) ||
+	return d.sameWay(next.Amount(d.resource), r.From.Amount(d.resource), r.To.Amount(d.resource)) ||
 		next.Requests != d.on.Requests && d.sameWay(next.Requests.Of(d.resource), r.From.Requests.Of(d.resource), r.To.Requests.Of(d.resource))
 }
 

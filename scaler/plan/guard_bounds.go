@@ -10,7 +10,7 @@ import (
 const Bounds = "bounds"
 
 // smallest is what nothing is made smaller than, whatever anybody recommends: the least request, and a limit that is above it.
-var smallest = model.Amounts{CPU: model.Least.CPU, Memory: model.Least.Memory + memoryGrain}
+var smallest = model.Amounts{CPU: model.MinAmounts.CPU, Memory: model.MinAmounts.Memory + memoryGrain}
 
 // guardBounds brings the size between the policy's bounds; max is the stronger one, and only for growth: what is above it already shrinks by steps as
 // all does. It never turns a step into one of the other direction, and holds what it leaves nothing of.
@@ -25,7 +25,7 @@ func guardBounds(d *draft) model.Verdict {
 }
 
 func (d *draft) bound() model.Verdict {
-	from, wanted, which := d.o.Size.Steered(d.resource), d.value, ""
+	from, wanted, which := d.o.Size.Amount(d.resource), d.value, ""
 	least, most := d.p.Min.Of(d.resource), d.p.Max.Of(d.resource)
 	if most > 0 {
 		least = min(least, most)

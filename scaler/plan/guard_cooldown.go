@@ -67,7 +67,7 @@ func (d *draft) unrelatedToLastScaleUp() bool {
 
 // followed is when the same request has followed, if that was the last change: its effect on what is used has to be seen first.
 func (d *draft) followed() time.Time {
-	if last := &d.o.Carried; last.Decision == model.Follow && last.From.Steered(d.resource) != last.To.Steered(d.resource) {
+	if last := &d.o.Carried; last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
 		return last.At
 	}
 	return time.Time{}
@@ -125,11 +125,11 @@ const dayLater = 24 * time.Hour
 // refused: a step down to so little, or less, was taken back because its pods did not get it. Of a step of both resources memory was to blame.
 func (d *draft) refused() bool {
 	back := &d.o.Reverted
-	if d.decision != model.Down || back.At.IsZero() || d.resource == model.CPU && back.From.Steered(model.Memory) < back.To.Steered(model.Memory) {
+	if d.decision != model.Down || back.At.IsZero() || d.resource == model.CPU && back.From.Amount(model.Memory) < back.To.Amount(model.Memory) {
 		return false
 	}
-	was, step := back.From.Steered(d.resource), d.o.Size.Steered(d.resource)*(100-d.p.DownStep)/100
-	return was < back.To.Steered(d.resource) && max(d.value, step) <= was && d.o.Now.Before(back.At.Add(dayLater))
+	was, step := back.From.Amount(d.resource), d.o.Size.Amount(d.resource)*(100-d.p.DownStep)/100
+	return was < back.To.Amount(d.resource) && max(d.value, step) <= was && d.o.Now.Before(back.At.Add(dayLater))
 }
 
 func lastKill(o *model.Observed) time.Time {

@@ -14,11 +14,11 @@ func guardMissingData(d *draft) model.Verdict {
 		why = "usage metrics are unavailable: " + d.o.Metrics
 	case d.lowers():
 		rests := d.resource
-		if why = estimator.Blind(d.o); why == "" && rests == model.Replicas {
-			why, rests = estimator.Unseated(d.o), model.CPU
+		if why = estimator.MissingUsage(d.o); why == "" && rests == model.Replicas {
+			why, rests = estimator.MissingSeatMetrics(d.o), model.CPU
 		}
 		if why == "" {
-			why = d.o.Profile.Thin(rests, d.o.Now, d.p.History)
+			why = d.o.Profile.HistoryProblem(rests, d.o.Now, d.p.History)
 		}
 	}
 	if why != "" {

@@ -11,7 +11,7 @@ import (
 // for stays: the limit still grows, and a kill averted is worth more than a reservation. Whether there is a node for another API server is for the scheduler
 // to find out, for one may be made for it; one that was taken back is not tried again for a while.
 func guardNodeCapacity(d *draft) model.Verdict {
-	if from := d.o.Size.Steered(d.resource); d.decision != model.Up && d.value <= from {
+	if from := d.o.Size.Amount(d.resource); d.decision != model.Up && d.value <= from {
 		return passed
 	}
 	v := d.tried()
@@ -43,7 +43,7 @@ func (d *draft) tried() (v model.Verdict) {
 	case says == "":
 	case d.resource == model.Memory && d.limitKept():
 		d.most, v.Says = d.o.Size.Requests.Memory, says+"; only the limit is raised"
-	case d.tight() && d.settles((d.o.Size.Steered(model.Memory)+d.o.Reverted.From.Steered(model.Memory))/2):
+	case d.tight() && d.settles((d.o.Size.Amount(model.Memory)+d.o.Reverted.From.Amount(model.Memory))/2):
 		v.Says = says + "; trying half of that increase"
 	default:
 		v = model.Verdict{Held: true, Says: says, Until: end}
@@ -54,7 +54,7 @@ func (d *draft) tried() (v model.Verdict) {
 // settles for less memory than a kill calls for, if that is a tenth more than there is, and more than was proven to be too little: at its present size the
 // container would be killed again and again.
 func (d *draft) settles(most int64) bool {
-	from, most := d.o.Size.Steered(model.Memory), most/memoryGrain*memoryGrain
+	from, most := d.o.Size.Amount(model.Memory), most/memoryGrain*memoryGrain
 	if !d.urgent || d.resource != model.Memory || most <= max(from+from/10, d.proven) {
 		return false
 	}
@@ -64,7 +64,7 @@ func (d *draft) settles(most int64) bool {
 
 // takesWhatIsFree trims a request to the room on the node, if that is still worth a change.
 func (d *draft) takesWhatIsFree(room int64) bool {
-	from := d.o.Size.Steered(d.resource)
+	from := d.o.Size.Amount(d.resource)
 	room = room / grain(d.resource) * grain(d.resource)
 	if d.resource == model.Memory || d.manual || room <= from || (room-from)*100 < from*d.p.Tolerance {
 		return false
@@ -81,7 +81,7 @@ func (d *draft) wasInfeasible() (says string, end time.Time) {
 	}
 	for _, amount := range [...]func(model.Size) int64{
 		func(s model.Size) int64 { return s.Requests.Of(d.resource) },
-		func(s model.Size) int64 { return s.Steered(d.resource) },
+		func(s model.Size) int64 { return s.Amount(d.resource) },
 	} {
 		if was := amount(tried.From); amount(next) >= was && was > amount(tried.To) {
 			return fmt.Sprintf("a resize to %s of %s was reverted at %s because the kubelet or the scheduler rejected it",
@@ -93,7 +93,7 @@ func (d *draft) wasInfeasible() (says string, end time.Time) {
 
 // fit trims the draft to the pod's own node, and holds it if that leaves nothing.
 func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
-	from, end := d.o.Size.Steered(d.resource), d.end(node)
+	from, end := d.o.Size.Amount(d.resource), d.end(node)
 	if all := end.Allocatable.Of(d.resource) / grain(d.resource) * grain(d.resource); d.value > all {
 		if all <= from {
 			*v = hold(fmt.Sprintf("%s of %s exceeds the allocatable capacity of node %s (%s)",

@@ -8,7 +8,7 @@ func guardProbe(d *draft) model.Verdict {
 	if !d.lowers() || !d.p.Probe {
 		return passed
 	}
-	if why := d.o.Probe.Doubt(); why != "" {
+	if why := d.o.Probe.Problem(); why != "" {
 		return hold(why)
 	}
 	return passed

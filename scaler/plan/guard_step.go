@@ -11,7 +11,7 @@ func guardStep(d *draft) model.Verdict {
 	if d.resource == model.Replicas || d.resource == model.MemoryRequest && !d.lowers() {
 		return passed
 	}
-	from, wanted := d.o.Size.Steered(d.resource), d.value
+	from, wanted := d.o.Size.Amount(d.resource), d.value
 	if from == 0 { // a first request
 		return passed
 	}

@@ -10,8 +10,8 @@ import (
 // How long the same hold or dry run is no news. Nearly every component could be a little smaller, and a step down that is only rehearsed waits for nothing: by the
 // hour, those of ten thousand tenants would be ten records a second.
 const (
-	sameAgain = model.RecordInterval
-	DownAgain = 20 * time.Hour // of a step down; so that there is always one of the last day, by which the fleet's order knows it (scaler/ledger.go)
+	sameAgain          = model.RecordInterval
+	DownRecordInterval = 20 * time.Hour // of a step down; so that there is always one of the last day, by which the fleet's order knows it (scaler/ledger.go)
 )
 
 // passes are guards that only ask for patience; a restart that is held is no news either, for it changes no size.
@@ -28,14 +28,14 @@ func news(o *model.Observed, plan *model.Plan) bool {
 			return false
 		}
 	case model.Down:
-		last, again = o.LastDown, DownAgain
+		last, again = o.LastDown, DownRecordInterval
 		last.DryRun = plan.DryRun
 	case model.Follow:
-		again = DownAgain
+		again = DownRecordInterval
 	case model.Up, model.Restart, model.Revert, model.Stay:
 	}
 	if requestAlone(plan.From, to) { // most components of a fleet in a dry run would get one
-		again = DownAgain
+		again = DownRecordInterval
 	}
 	same := last.Decision == plan.Decision && last.DryRun == plan.DryRun && last.Guard == guard && told(last.To, to, plan.From)
 	return !same || o.Now.Sub(last.At) >= again
@@ -52,7 +52,7 @@ func requestAlone(from, to model.Size) bool {
 // size, and is told anew for another one.
 func told(before, wanted, have model.Size) bool {
 	for _, r := range resources {
-		was, is, has := before.Steered(r), wanted.Steered(r), have.Steered(r)
+		was, is, has := before.Amount(r), wanted.Amount(r), have.Amount(r)
 		left := is == has && wanted != have || has < is && is <= was
 		if !left && (was == has && is != has || !near(was, is, r)) {
 			return false
@@ -61,10 +61,10 @@ func told(before, wanted, have model.Size) bool {
 	return true
 }
 
-// SameWish tells whether two sizes that were wanted one after the other differ by noise alone: neither wants more of something that the other leaves as it is.
-func SameWish(before, now, have model.Size) bool {
+// SimilarSizes tells whether two sizes that were wanted one after the other differ by noise alone: neither wants more of something that the other leaves as it is.
+func SimilarSizes(before, now, have model.Size) bool {
 	for _, r := range resources {
-		was, is, has := before.Steered(r), now.Steered(r), have.Steered(r)
+		was, is, has := before.Amount(r), now.Amount(r), have.Amount(r)
 		if cmp.Compare(was, has) != cmp.Compare(is, has) || !near(was, is, r) {
 			return false
 		}

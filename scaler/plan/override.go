@@ -9,7 +9,7 @@ import (
 // override drafts the growth of a resource to its manual override, if it is below that.
 func override(o *model.Observed, r model.Resource) *draft {
 	floor := o.Override.Of(r)
-	if floor <= o.Size.Steered(r) {
+	if floor <= o.Size.Amount(r) {
 		return nil
 	}
 	return &draft{
@@ -38,7 +38,7 @@ func overridden(o *model.Observed) bool {
 	if o.Carried.Source == model.SourceOverride && o.Carried.To.Pod() == o.Size.Pod() {
 		return true
 	}
-	at := func(r model.Resource) bool { return o.Override.Of(r) > 0 && o.Override.Of(r) == o.Size.Steered(r) }
+	at := func(r model.Resource) bool { return o.Override.Of(r) > 0 && o.Override.Of(r) == o.Size.Amount(r) }
 	return at(model.Memory) || at(model.CPU)
 }
 

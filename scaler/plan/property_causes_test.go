@@ -31,7 +31,7 @@ func (d dice) readings(o *model.Observed, p *model.Policy) {
 		}
 	}
 	for range d.IntN(49) {
-		o.Profile.Memory.Recent = append(o.Profile.Memory.Recent, d.Int64N(2*o.Size.Steered(model.Memory))-1)
+		o.Profile.Memory.Recent = append(o.Profile.Memory.Recent, d.Int64N(2*o.Size.Amount(model.Memory))-1)
 	}
 }
 
@@ -69,7 +69,7 @@ func checkCauses(t *testing.T, o *model.Observed, p *model.Policy, plan *model.P
 			continue
 		}
 		urgent := slices.ContainsFunc(plan.Proposals, func(one model.Proposal) bool {
-			return one.Urgent && one.Resource == v.Resource && one.Value > plan.From.Steered(v.Resource)
+			return one.Urgent && one.Resource == v.Resource && one.Value > plan.From.Amount(v.Resource)
 		})
 		certain := slices.ContainsFunc(plan.Causes, func(c model.Cause) bool { return c.Of(v.Resource) == model.CannotHelp })
 		if v.Resource == model.Memory || urgent || !certain || !p.Causes {

@@ -49,12 +49,12 @@ func checkRescue(t *testing.T, seed uint64, r model.Resource, free, frozen *mode
 	may := inPlace || slices.ContainsFunc(frozen.Proposals, func(one model.Proposal) bool {
 		return one.Resource == r && !one.Floor && (one.Urgent || isPrecaution(one.Source))
 	})
-	grown := frozen.Decision == model.Up && frozen.To.Steered(r) > frozen.From.Steered(r)
+	grown := frozen.Decision == model.Up && frozen.To.Amount(r) > frozen.From.Amount(r)
 	if grown && !may {
 		t.Fatalf("seed %d: %s grows by choice: %s", seed, r, frozen.Reason)
 	}
-	if may && free.Decision == model.Up && frozen.To.Steered(r) != free.To.Steered(r) {
-		t.Fatalf("seed %d: %s is rescued to %d, and without a freeze to %d", seed, r, frozen.To.Steered(r), free.To.Steered(r))
+	if may && free.Decision == model.Up && frozen.To.Amount(r) != free.To.Amount(r) {
+		t.Fatalf("seed %d: %s is rescued to %d, and without a freeze to %d", seed, r, frozen.To.Amount(r), free.To.Amount(r))
 	}
 	return grown
 }

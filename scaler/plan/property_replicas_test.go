@@ -25,7 +25,7 @@ func (d dice) count(o *model.Observed, p *model.Policy) {
 		o.Idle.Needed = start.Add(-d.span(300 * time.Hour))
 	}
 	for _, last := range [...]*model.Decided{&o.Carried, &o.Lowered, &o.LastDown, &o.Last, &o.Reverted} { // as what a scaler remembers is compared
-		last.From, last.To = last.From.As(o.Size), last.To.As(o.Size)
+		last.From, last.To = last.From.ComparableTo(o.Size), last.To.ComparableTo(o.Size)
 	}
 	if d.one(6) {
 		before := o.Size
@@ -42,9 +42,9 @@ func (d dice) tooMany(o *model.Observed) {
 	d.oversize(o)
 	o.Lowered, o.LastDown, o.Carried, o.Shrunk, o.Regretted, o.Kills = model.Decided{}, model.Decided{}, model.Decided{}, time.Time{}, time.Time{}, nil
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		*o.Profile.Of(r) = model.Recommendation{Target: o.Size.Steered(r) * (40 + d.Int64N(30)) / 100, Since: start.Add(-23*time.Hour - d.span(72*time.Hour))}
+		*o.Profile.Of(r) = model.Recommendation{Target: o.Size.Amount(r) * (40 + d.Int64N(30)) / 100, Since: start.Add(-23*time.Hour - d.span(72*time.Hour))}
 	}
-	o.Idle = model.Spells{Replicas: model.Idle{Since: start.Add(-11*time.Hour - d.span(20*time.Hour)), Seen: start.Add(-d.span(4 * time.Minute)), Highest: 1 + d.Int64N(2)}}
+	o.Idle = model.IdlePeriods{Replicas: model.Idle{Since: start.Add(-11*time.Hour - d.span(20*time.Hour)), Seen: start.Add(-d.span(4 * time.Minute)), Highest: 1 + d.Int64N(2)}}
 	for i := range o.Pods {
 		o.Pods[i].Reading = model.Reading{At: start, Over: time.Minute, APIServer: &model.APIServer{Levels: []model.PriorityLevel{{Name: "x", Seats: 10, Executing: d.Float64() * 8}}}}
 	}
@@ -56,7 +56,7 @@ func checkCount(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pl
 	from, to := plan.From.Replicas, plan.To.Replicas
 	switch {
 	case p.Replicas.Max == 0:
-		if s := &plan.Idle; from != 0 || to != 0 || plan.Wants.Replicas != 0 || *s != (model.Spells{CPU: s.CPU, Memory: s.Memory, MemoryRequest: s.MemoryRequest}) {
+		if s := &plan.Idle; from != 0 || to != 0 || plan.Wants.Replicas != 0 || *s != (model.IdlePeriods{CPU: s.CPU, Memory: s.Memory, MemoryRequest: s.MemoryRequest}) {
 			t.Errorf("nobody decides about the number of pods, and it goes from %d to %d", from, to)
 		}
 	case to > from:
@@ -70,7 +70,7 @@ func checkCount(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pl
 
 func checkFewer(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
 	for _, one := range plan.Proposals {
-		if one.Value > plan.From.Steered(one.Resource) {
+		if one.Value > plan.From.Amount(one.Resource) {
 			t.Errorf("a pod goes although %s calls for more %s", one.Estimator, one.Resource)
 		}
 	}

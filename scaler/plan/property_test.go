@@ -31,7 +31,7 @@ func randomCase(seed uint64) (*model.Observed, *model.Policy) {
 	}
 	older := o.Size
 	if d.one(3) {
-		older = o.Size.With(model.Memory, max(o.Size.Steered(model.Memory)/2, 1<<20), 0)
+		older = o.Size.With(model.Memory, max(o.Size.Amount(model.Memory)/2, 1<<20), 0)
 	}
 	for i := range 1 + d.IntN(3) {
 		o.Pods = append(o.Pods, d.pod(o, i, older))
@@ -54,7 +54,7 @@ func randomCase(seed uint64) (*model.Observed, *model.Policy) {
 
 // contention adds busy nodes, starting pods, a rescued peer and the declared size.
 func (d dice) contention(o *model.Observed) {
-	o.Initial = o.Size.With(model.Memory, max(o.Size.Steered(model.Memory)/(1+d.Int64N(4)), 2<<20), 0)
+	o.Initial = o.Size.With(model.Memory, max(o.Size.Amount(model.Memory)/(1+d.Int64N(4)), 2<<20), 0)
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		pod.NodeCPU = model.NodeCPU{Used: d.Int64N(3) * 950, Allocatable: 2000}
@@ -81,7 +81,7 @@ func (d dice) profile(o *model.Observed, p *model.Policy) {
 	}
 	o.Profile = model.Profile{Name: "x", Algorithm: "auto", LastSample: start.Add(-d.span(31 * time.Minute))}
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		target := int64(float64(o.Size.Steered(r)) * d.Float64() * 1.3)
+		target := int64(float64(o.Size.Amount(r)) * d.Float64() * 1.3)
 		*o.Profile.Of(r) = model.Recommendation{Target: target, Upper: target + target/5, Since: start.Add(-d.span(96 * time.Hour)), Gaps: d.Int64N(25)}
 		if d.one(2) {
 			*o.Idle.Of(r) = model.Idle{Since: start.Add(-d.span(30 * time.Hour)), Seen: start.Add(-d.span(15 * time.Minute)), Highest: target}
@@ -98,21 +98,21 @@ func (d dice) oversize(o *model.Observed) {
 		pod := &o.Pods[i]
 		*pod = model.Pod{Name: pod.Name, Node: pod.Node, Size: o.Size, Actual: o.Size, Running: true, Ready: !d.one(12), Placed: true}
 		share := d.Float64() * 0.45
-		uses(pod, int64(share*float64(o.Size.Requests.CPU)), int64(share*float64(o.Size.Steered(model.Memory))), int64(share*float64(o.Size.Steered(model.Memory))))
+		uses(pod, int64(share*float64(o.Size.Requests.CPU)), int64(share*float64(o.Size.Amount(model.Memory))), int64(share*float64(o.Size.Amount(model.Memory))))
 	}
 	o.Profile.LastSample = start
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		target := 1 + int64(float64(o.Size.Steered(r))*d.Float64()*0.45)
+		target := 1 + int64(float64(o.Size.Amount(r))*d.Float64()*0.45)
 		*o.Profile.Of(r) = model.Recommendation{Target: target, Upper: target, Since: start.Add(-20*time.Hour - d.span(72*time.Hour))}
 		*o.Idle.Of(r) = model.Idle{Since: start.Add(-11*time.Hour - d.span(20*time.Hour)), Seen: start.Add(-d.span(4 * time.Minute)), Highest: target}
 	}
 	o.Idle.MemoryRequest = o.Idle.Memory
-	if before := o.Size.With(model.Memory, o.Size.Steered(model.Memory)*4/3, 0); d.one(3) {
+	if before := o.Size.With(model.Memory, o.Size.Amount(model.Memory)*4/3, 0); d.one(3) {
 		down := model.Decided{Decision: model.Down, From: before, To: o.Size, At: start.Add(-d.span(3 * time.Hour)), Stored: true}
 		down.Had = down.At.Add(time.Minute)
 		o.Remember(down)
 		if d.one(4) {
-			o.Kills = []model.Kill{{Pod: o.Pods[0].Name, Container: "k", At: start.Add(-d.span(time.Hour)), Limit: o.Size.Steered(model.Memory)}}
+			o.Kills = []model.Kill{{Pod: o.Pods[0].Name, Container: "k", At: start.Add(-d.span(time.Hour)), Limit: o.Size.Amount(model.Memory)}}
 		}
 	}
 }
@@ -183,7 +183,7 @@ func (d dice) pod(o *model.Observed, i int, older model.Size) model.Pod {
 	for k := range d.IntN(keptSamples + 1) {
 		pod.Usage = append([]model.Sample{{
 			At: start.Add(-time.Duration(k) * samplePeriod), CPU: int64(cpu * d.noise() * float64(o.Size.Requests.CPU)),
-			Memory: max(0, int64((memory*d.noise()-slope*float64(k))*float64(o.Size.Steered(model.Memory)))),
+			Memory: max(0, int64((memory*d.noise()-slope*float64(k))*float64(o.Size.Amount(model.Memory)))),
 		}}, pod.Usage...)
 	}
 	return pod
@@ -193,7 +193,7 @@ func (d dice) noise() float64 { return 0.97 + 0.06*d.Float64() }
 
 // kills are at limits that grew until the decided one, each within reach of the next.
 func (d dice) kills(o *model.Observed, p *model.Policy) {
-	limit, at := o.Size.Steered(model.Memory), start
+	limit, at := o.Size.Amount(model.Memory), start
 	for i := range d.IntN(4) {
 		at = at.Add(-d.span(p.RepeatWithin / 3))
 		if i > 0 || d.one(2) {
@@ -295,7 +295,7 @@ func checkBounds(t *testing.T, p *model.Policy, plan *model.Plan) {
 		return
 	}
 	for _, r := range []model.Resource{model.CPU, model.Memory} {
-		from, to := plan.From.Steered(r), plan.To.Steered(r)
+		from, to := plan.From.Amount(r), plan.To.Amount(r)
 		if most := p.Max.Of(r); to != from && most > 0 && to > max(most, from) {
 			t.Errorf("%s grows to %s, above the bound of %s", r, model.Short(r, to), model.Short(r, most))
 		}
@@ -350,15 +350,15 @@ func checkLess(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pla
 }
 
 func checkDown(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
-	if p.Down == model.Off || p.Up == model.Off || o.Metrics != "" || o.Profile.Doubt(o.Now) != "" || o.Now.Sub(o.Grown) < p.DownCooldown {
-		t.Errorf("it shrinks, although the modes are %s and %s, usage is unknown because of %q, %s, and it grew at %s", p.Up, p.Down, o.Metrics, o.Profile.Doubt(o.Now), o.Grown)
+	if p.Down == model.Off || p.Up == model.Off || o.Metrics != "" || o.Profile.Problem(o.Now) != "" || o.Now.Sub(o.Grown) < p.DownCooldown {
+		t.Errorf("it shrinks, although the modes are %s and %s, usage is unknown because of %q, %s, and it grew at %s", p.Up, p.Down, o.Metrics, o.Profile.Problem(o.Now), o.Grown)
 	}
 	if !o.Turn.Open {
 		t.Error("it shrinks, although it is not its turn")
 	}
 	checkPodsAreWell(t, o)
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		if plan.To.Steered(r) != plan.From.Steered(r) {
+		if plan.To.Amount(r) != plan.From.Amount(r) {
 			checkStepDown(t, o, p, plan, r)
 			checkReason(t, o, p, r)
 		}
@@ -381,8 +381,8 @@ func checkMemoryIsCovered(t *testing.T, o *model.Observed, plan *model.Plan) {
 
 // Requests that follow change no limit, take nothing that is used or recommended for now, and rest on knowing that.
 func checkFollows(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
-	if !p.Follow || p.Down == model.Off || p.Up == model.Off || o.Metrics != "" || o.Profile.Doubt(o.Now) != "" {
-		t.Errorf("requests follow, although follow is %t, the modes are %s and %s, usage is unknown because of %q, %s", p.Follow, p.Up, p.Down, o.Metrics, o.Profile.Doubt(o.Now))
+	if !p.Follow || p.Down == model.Off || p.Up == model.Off || o.Metrics != "" || o.Profile.Problem(o.Now) != "" {
+		t.Errorf("requests follow, although follow is %t, the modes are %s and %s, usage is unknown because of %q, %s", p.Follow, p.Up, p.Down, o.Metrics, o.Profile.Problem(o.Now))
 	}
 	if plan.From.Limits != plan.To.Limits || plan.To.Requests.CPU > plan.From.Requests.CPU {
 		t.Errorf("requests follow from %s to %s", words(plan.From), words(plan.To))
@@ -404,7 +404,7 @@ func checkPodsAreWell(t *testing.T, o *model.Observed) {
 }
 
 func checkStepDown(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan, r model.Resource) {
-	from, to := plan.From.Steered(r), plan.To.Steered(r)
+	from, to := plan.From.Amount(r), plan.To.Amount(r)
 	least := max(o.Profile.Of(r).Target, min(p.Min.Of(r), from), from-max(from*p.DownStep/100, grain(r)))
 	if to > from || to < least || plan.To.Requests.Of(r) > plan.From.Requests.Of(r) || plan.To.Limits.Of(r) > plan.From.Limits.Of(r) {
 		t.Errorf("%s goes from %d to %d, and at least %d is right", r, from, to, least)
@@ -457,7 +457,7 @@ func checkForbidden(t *testing.T, o *model.Observed, p *model.Policy, plan *mode
 // One more kill at the decided limit never makes less of what is proposed.
 func checkMoreKills(t *testing.T, seed uint64, before *model.Plan) {
 	o, p := randomCase(seed)
-	o.Kills = append(o.Kills, model.Kill{Pod: "x-0", Container: "more", At: o.Now, Limit: o.Size.Steered(model.Memory)})
+	o.Kills = append(o.Kills, model.Kill{Pod: "x-0", Container: "more", At: o.Now, Limit: o.Size.Amount(model.Memory)})
 	after := Decide(o, p)
 	for i, was := range before.Proposals {
 		if now := after.Proposals[i]; now.Value < was.Value && !was.Less {
@@ -500,7 +500,7 @@ func less(next, reverted *model.Plan) bool {
 		if taken && next.To.Requests.Of(r) >= reverted.From.Requests.Of(r) {
 			return false
 		}
-		if limit := reverted.From.Steered(r); limit > reverted.To.Steered(r) && next.To.Steered(r) >= limit {
+		if limit := reverted.From.Amount(r); limit > reverted.To.Amount(r) && next.To.Amount(r) >= limit {
 			return false
 		}
 	}

@@ -71,12 +71,12 @@ func giveBack(o *model.Observed, p *model.Policy, proposals []model.Proposal) *d
 
 // grows: it is about the resource, and proposes more of it than there is.
 func grows(o *model.Observed, one *model.Proposal, r model.Resource) bool {
-	return one.Resource == r && !one.Floor && !one.Temporary && one.Value > o.Size.Steered(r)
+	return one.Resource == r && !one.Floor && !one.Temporary && one.Value > o.Size.Amount(r)
 }
 
 // stepOf is the largest step that the estimator's policy allows, in percent.
 func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
-	switch have := o.Size.Steered(one.Resource); {
+	switch have := o.Size.Amount(one.Resource); {
 	case one.Back:
 		return one.Value/max(have, 1)*100 + 200 // whatever it is: that much it had a while ago
 	case isPrecaution(one.Source): // the amount rests on no sample, so it needs no steps
@@ -89,14 +89,14 @@ func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
 
 // shrink drafts the highest amount that is proposed below the present one; nil if there is none.
 func shrink(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
-	d := &draft{decision: model.Down, resource: r, step: estimator.Shrinks(o, p, r).Step}
+	d := &draft{decision: model.Down, resource: r, step: estimator.ScaleDownRuleFor(o, p, r).Step}
 	if estimator.Followed(o, p, r) {
 		d.decision = model.Follow
 	}
 	for i := range proposals {
 		switch one := &proposals[i]; {
 		case one.Resource != r:
-		case one.Value > o.Size.Steered(r):
+		case one.Value > o.Size.Amount(r):
 			return nil
 		case one.Less && one.Value > d.value:
 			d.value, d.reason, d.source = one.Value, one.Says, one.Source
@@ -105,9 +105,9 @@ func shrink(o *model.Observed, p *model.Policy, r model.Resource, proposals []mo
 	if d.value == 0 {
 		return nil
 	}
-	d.raise(o.Size.Steered(r), proposals)
+	d.raise(o.Size.Amount(r), proposals)
 	d.value = round(r, d.value)
-	if d.value >= o.Size.Steered(r) {
+	if d.value >= o.Size.Amount(r) {
 		return nil
 	}
 	return d

@@ -19,7 +19,7 @@ func wayBack(o *model.Observed, p *model.Policy, causes []model.Cause, proposals
 		d.manual = overridden(o)
 		return d
 	}
-	if !estimator.Useless(o, p, causes) {
+	if !estimator.ReplicaDidNotHelp(o, p, causes) {
 		return nil
 	}
 	back := o.Size

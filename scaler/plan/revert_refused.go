@@ -29,7 +29,7 @@ func infeasible(o *model.Observed) *draft {
 			continue
 		}
 		d := &draft{
-			decision: model.Revert, back: pod.Actual.As(o.Size), urgent: true,
+			decision: model.Revert, back: pod.Actual.ComparableTo(o.Size), urgent: true,
 			reason: pod.Name + " cannot be resized on node " + pod.Node + ": " + pod.Says,
 		}
 		if pod.Refused {
@@ -63,7 +63,7 @@ func causedByUs(o *model.Observed, pod *model.Pod) bool {
 
 // limitAlone returns the pod's present size with the decided memory limit, and whether that is worth trying.
 func limitAlone(o *model.Observed, pod *model.Pod) (model.Size, bool) {
-	size := pod.Actual.As(o.Size)
+	size := pod.Actual.ComparableTo(o.Size)
 	if guaranteed(size) || size.Limits.Memory == 0 || size.Limits.Memory >= o.Size.Limits.Memory {
 		return size, false
 	}

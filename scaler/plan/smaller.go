@@ -18,7 +18,7 @@ func (c *conclusion) lessens(d *draft, last *model.Verdict) {
 		c.less[d.resource] = last.Says
 		return
 	}
-	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.o.Size.Steered(d.resource)), model.Short(d.resource, next.Steered(d.resource)),
+	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.o.Size.Amount(d.resource)), model.Short(d.resource, next.Amount(d.resource)),
 		SavingOf(c.o, c.o.Size, next))
 	if last.Held {
 		c.less[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, last.Guard, last.Says)
@@ -33,7 +33,7 @@ func (c *conclusion) smaller() string {
 		return "mode.down is Off"
 	}
 	of, memory, cpu, others := model.Memory, c.whyNot(model.Memory), c.whyNot(model.CPU), ""
-	if c.o.Size.Steered(model.MemoryRequest) > 0 {
+	if c.o.Size.Amount(model.MemoryRequest) > 0 {
 		if initial := c.o.Initial.Limits.Memory; initial > 0 && c.o.Size.Limits.Memory > initial {
 			others = "; memory limit: " + memory
 		}
@@ -57,11 +57,11 @@ func (c *conclusion) whyNot(r model.Resource) string {
 	for i := range c.plan.Proposals {
 		switch one := &c.plan.Proposals[i]; {
 		case one.Resource != r:
-		case one.Floor && one.Value >= c.o.Size.Steered(r):
+		case one.Floor && one.Value >= c.o.Size.Amount(r):
 			return one.Says
 		case one.Temporary && one.Value > 0:
 			return "a pod is short of CPU at the moment"
-		case one.Value > c.o.Size.Steered(r):
+		case one.Value > c.o.Size.Amount(r):
 			return c.tooSmall(r)
 		case one.Less:
 			says = "another change takes priority"

@@ -48,7 +48,7 @@ func (e *Effective) loops(r model.Resource) (all []Conflict) {
 	source.Above = cmp.Or(source.Above, 100) // an unset threshold is never higher
 	belowPercent := e.Below
 	if r == model.Memory { // a limit has a threshold even if none is set
-		belowPercent = estimator.Shrinks(&model.Observed{}, &e.Policy, r).Below
+		belowPercent = estimator.ScaleDownRuleFor(&model.Observed{}, &e.Policy, r).Below
 	}
 	if grows := source.Enabled && e.Estimate; grows && target > source.Above {
 		all = e.conflict(fmt.Sprintf("%%s is above %%s, so every scale-up would trigger another; "+
@@ -91,7 +91,7 @@ func tie(a, b *v1alpha1.ScalingPolicy, what string) Conflict {
 // counts. The same may be told of several components.
 func (l *Layers) Contradictions() []Conflict {
 	all := l.rivals()
-	for _, name := range append(l.Singled(), "") {
+	for _, name := range append(l.NamedComponents(), "") {
 		e := l.merge(l.voices(name))
 		all = append(append(all, e.ties()...), e.Conflicts()...)
 	}

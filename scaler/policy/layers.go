@@ -120,8 +120,8 @@ func (l *Layers) singles(component string) bool {
 		slices.ContainsFunc(l.policies, func(p *v1alpha1.ScalingPolicy) bool { return slices.ContainsFunc(p.Spec.Components, named) })
 }
 
-// Singled are the components of which somebody says something special, by name.
-func (l *Layers) Singled() (names []string) {
+// NamedComponents are the components of which somebody says something special, by name.
+func (l *Layers) NamedComponents() (names []string) {
 	for i := range l.cs.Spec.Components {
 		names = append(names, l.cs.Spec.Components[i].Name)
 	}

@@ -16,8 +16,8 @@ func Reaches(p *v1alpha1.ScalingPolicy, cs *v1alpha1.ClusterScaler) bool {
 	return (p.Namespace == v1alpha1.SystemNamespace || p.Namespace == cs.Namespace) && selects(p.Spec.Selector, cs.Labels)
 }
 
-// Unheard says why nobody hears a ScalingPolicy or a part of it, as the reason of a condition and in words; nothing if all of it is heard.
-func Unheard(p *v1alpha1.ScalingPolicy) (reason, says string) {
+// Validate says why nobody hears a ScalingPolicy or a part of it, as the reason of a condition and in words; nothing if all of it is heard.
+func Validate(p *v1alpha1.ScalingPolicy) (reason, says string) {
 	if _, err := metav1.LabelSelectorAsSelector(p.Spec.Selector); err != nil {
 		return "BadSelector", fmt.Sprintf("spec.selector is invalid, so the policy matches nothing: %v", err)
 	}

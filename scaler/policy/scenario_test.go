@@ -120,7 +120,7 @@ func conflicts(_ *testing.T, s *scene, d *datadriven.TestData) string {
 // status: told COMPONENT... is what the ClusterScaler's status says.
 func status(_ *testing.T, s *scene, d *datadriven.TestData) string {
 	var all []string
-	for _, v := range For(s.defaults, &s.cs, s.policies).Told(names(d)) {
+	for _, v := range For(s.defaults, &s.cs, s.policies).StatusValues(names(d)) {
 		all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s: %s, by %s", v.Component, v.Field, v.Value, v.From)))
 	}
 	return lines(all)

@@ -8,14 +8,14 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Told is all that somebody has said, in the API's words: of every component first, and then what is different for single ones.
-func (l *Layers) Told(components []string) (all []v1alpha1.PolicyValue) {
-	all = append(l.Times(), told("", l.all.Said())...)
+// StatusValues is all that somebody has said, in the API's words: of every component first, and then what is different for single ones.
+func (l *Layers) StatusValues(components []string) (all []v1alpha1.PolicyValue) {
+	all = append(l.Times(), told("", l.all.ExplicitValues())...)
 	for _, name := range components {
 		if !l.singles(name) {
 			continue
 		}
-		for _, v := range l.Of(name).Said() {
+		for _, v := range l.Of(name).ExplicitValues() {
 			if one := (v1alpha1.PolicyValue{Field: v.Field, Value: v.Value, From: v.From}); !slices.Contains(all, one) {
 				one.Component = name
 				all = append(all, one)

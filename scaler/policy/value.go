@@ -26,8 +26,8 @@ func (e *Effective) Values() []Value {
 // Value of a field by its name in the API.
 func (e *Effective) Value(field string) Value { return e.value(indexOf(field)) }
 
-// Said are the fields of which anybody has said anything.
-func (e *Effective) Said() (some []Value) {
+// ExplicitValues are the fields of which anybody has said anything.
+func (e *Effective) ExplicitValues() (some []Value) {
 	for f := range fields {
 		if e.from[f] > 0 {
 			some = append(some, e.value(f))

@@ -21,9 +21,9 @@ type Retention struct {
 	MaxAge time.Duration
 }
 
-// Room is for how many records of one sort there is room among those up to an age, where the component has so many sorts. For a day the fleet has room for
+// Limit is for how many records of one sort there is room among those up to an age, where the component has so many sorts. For a day the fleet has room for
 // two: a hold and a dry run are of one sort, and each would be written again as soon as the other had pushed it out.
-func (k Retention) Room(sorts int, age time.Duration) int {
+func (k Retention) Limit(sorts int, age time.Duration) int {
 	least := 1
 	if age <= tomorrow {
 		least = 2
@@ -34,7 +34,7 @@ func (k Retention) Room(sorts int, age time.Duration) int {
 // kind of records that are counted together.
 type kind struct {
 	component string
-	sort      Sort
+	sort      Category
 }
 
 // Expired are the records that need not be kept: without room, or too old. The newest of each sort always stays, and what decisions look back to.
@@ -42,17 +42,17 @@ func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time)
 	seen, sorts, added := map[kind]int{}, sortsOf(newestFirst), map[string]*servers{}
 	unsure := map[kind]bool{} // a newer one may still fail, and is of another sort then
 	for _, r := range newestFirst {
-		of, age := kind{r.Spec.Component, SortOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
+		of, age := kind{r.Spec.Component, CategoryOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
 		if seen[of]++; added[of.component] == nil {
 			added[of.component] = &servers{}
 		}
 		needed := added[of.component].need(r) || lookedBackTo(r, age)
-		room := k.Room(sorts[of.component], age)
+		room := k.Limit(sorts[of.component], age)
 		switch {
 		case rescue(r, age):
 			room = k.Keep
 		case unsure[of] || matters(r, age):
-			room = k.Room(sorts[of.component], 0)
+			room = k.Limit(sorts[of.component], 0)
 		}
 		unsure[of] = r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
 		if n := seen[of]; n > 1 && !needed && (n > room || age > k.MaxAge) {
@@ -66,7 +66,7 @@ func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time)
 func sortsOf(all []*v1alpha1.ScalingRecord) map[string]int {
 	seen, sorts := map[kind]bool{}, map[string]int{}
 	for _, r := range all {
-		if of := (kind{r.Spec.Component, SortOf(r)}); !seen[of] {
+		if of := (kind{r.Spec.Component, CategoryOf(r)}); !seen[of] {
 			seen[of] = true
 			sorts[of.component]++
 		}
@@ -80,12 +80,12 @@ func Lingers(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 }
 
 func lookedBackTo(r *v1alpha1.ScalingRecord, age time.Duration) bool {
-	return age < lookback && r.Spec.Disruptive || age < tomorrow && SortOf(r) != Nothing && downward(r.Spec.Decision)
+	return age < lookback && r.Spec.Disruptive || age < tomorrow && CategoryOf(r) != Nothing && downward(r.Spec.Decision)
 }
 
 // rescue of the last day: people ask for it the next morning, so that a fleet of any size has room for it.
 func rescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
-	return age < tomorrow && SortOf(r) == Resize && model.IsRescue(r.Spec.Source)
+	return age < tomorrow && CategoryOf(r) == Resize && model.IsRescue(r.Spec.Source)
 }
 
 // regretCounts is the day in which a regret may come, and the week in which it makes the next step down riskier (package fleet).
@@ -127,7 +127,7 @@ func (s *servers) need(r *v1alpha1.ScalingRecord) (needed bool) {
 
 // more is how many API servers a change added; less than 0 if it took some back.
 func more(r *v1alpha1.ScalingRecord) int32 {
-	if SortOf(r) != Resize {
+	if CategoryOf(r) != Resize {
 		return 0
 	}
 	return r.Spec.To.Replicas - r.Spec.From.Replicas
@@ -138,20 +138,20 @@ func awaited(r *v1alpha1.ScalingRecord) bool {
 	return more(r) > 0 && r.Status.Phase != v1alpha1.PhaseSuperseded && !checkedLate(r)
 }
 
-// Sort is what was carried out. Records of each are counted by themselves, so that holds by the hour do not push out why a component has its size.
-type Sort uint8
+// Category is what was carried out. Records of each are counted by themselves, so that holds by the hour do not push out why a component has its size.
+type Category uint8
 
 // The sorts of records: nothing, another size but a smaller one, a step down, or a restart.
 const (
-	Nothing Sort = iota
+	Nothing Category = iota
 	Resize
 	StepDown
 	Restart
-	Sorts // how many there are
+	Categories // how many there are
 )
 
-// SortOf a record.
-func SortOf(r *v1alpha1.ScalingRecord) Sort {
+// CategoryOf a record.
+func CategoryOf(r *v1alpha1.ScalingRecord) Category {
 	switch {
 	case r.Spec.DryRun, r.Spec.Decision == v1alpha1.DecisionHold, r.Status.Phase == v1alpha1.PhaseFailed:
 		return Nothing

@@ -21,8 +21,8 @@ const (
 	watch = "watch" // of a step down, until it is taken back
 )
 
-// Follow is what is to be said of a record now, and when to look again; zero for never. Unchanged, it is what was said already.
-func Follow(r *v1alpha1.ScalingRecord, o *model.Observed, p *model.Policy) (v1alpha1.ScalingRecordStatus, time.Duration) {
+// NextStatus is what is to be said of a record now, and when to look again; zero for never. Unchanged, it is what was said already.
+func NextStatus(r *v1alpha1.ScalingRecord, o *model.Observed, p *model.Policy) (v1alpha1.ScalingRecordStatus, time.Duration) {
 	f := follower{spec: &r.Spec, status: *r.Status.DeepCopy(), o: o, p: p}
 	switch f.status.Phase {
 	case "", v1alpha1.PhaseDecided:
@@ -97,7 +97,9 @@ func (f *follower) stands() bool {
 }
 
 // sizeOf is a size that the record tells, to be compared with the present one.
-func (f *follower) sizeOf(s v1alpha1.Size) model.Size { return convert.SizeFromAPI(s).As(f.o.Size) }
+func (f *follower) sizeOf(s v1alpha1.Size) model.Size {
+	return convert.SizeFromAPI(s).ComparableTo(f.o.Size)
+}
 
 // abandoned is how long a decision may take to be carried out.
 const abandoned = time.Minute
@@ -108,7 +110,7 @@ func (f *follower) effect() {
 		f.status.Phase, f.status.Message = v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect"
 		return
 	}
-	if why := Missing(f.o); why != "" {
+	if why := PendingReason(f.o); why != "" {
 		f.status.Message = why
 		return
 	}
@@ -173,8 +175,8 @@ func (f *follower) killed() (n int32) {
 	return n
 }
 
-// Missing says which pod does not run with the decided size yet, and why; empty if all do.
-func Missing(o *model.Observed) string {
+// PendingReason says which pod does not run with the decided size yet, and why; empty if all do.
+func PendingReason(o *model.Observed) string {
 	live, each := int64(0), o.Size.Pod()
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -230,7 +232,7 @@ func pendingResize(pod *model.Pod) string {
 // differing is what a size has where it is not the wanted one, in words.
 func differing(have, want model.Size) string {
 	for _, r := range [...]model.Resource{model.Memory, model.CPU, model.MemoryRequest} {
-		if a, b := have.Steered(r), want.Steered(r); a != b && (r != model.MemoryRequest || a > 0 && b > 0) {
+		if a, b := have.Amount(r), want.Amount(r); a != b && (r != model.MemoryRequest || a > 0 && b > 0) {
 			return fmt.Sprintf("%s of %s, not %s", model.Short(r, a), r, model.Short(r, b))
 		}
 	}
@@ -339,7 +341,7 @@ func (f *follower) unread() bool {
 
 // vain: another API server was added for requests that found no seat, and about as many still do.
 func (f *follower) vain() string {
-	if f.spec.Unserved == nil || !f.o.Vain(f.spec.Unserved.MilliValue()) {
+	if f.spec.Unserved == nil || !f.o.StillUnserved(f.spec.Unserved.MilliValue()) {
 		return ""
 	}
 	now, _ := f.o.Unserved()

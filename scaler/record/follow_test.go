@@ -46,7 +46,7 @@ func effective(after time.Duration, changes ...func(*past)) *past {
 }
 
 func (h *past) follow() (v1alpha1.ScalingRecordStatus, time.Duration) {
-	return Follow(h.record, h.o, &h.p)
+	return NextStatus(h.record, h.o, &h.p)
 }
 
 func (h *past) kill(after time.Duration, limit int64) {

@@ -139,7 +139,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	if o.Metrics != "" {
 		all = append(all, v1alpha1.Evidence{Source: "utilization", Says: o.Metrics})
 	}
-	if why := o.Probe.Doubt(); why != "" {
+	if why := o.Probe.Problem(); why != "" {
 		all = append(all, v1alpha1.Evidence{Source: "probe", Says: why})
 	}
 	if p.Decision == model.Restart {

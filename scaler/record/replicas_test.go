@@ -52,7 +52,7 @@ func third(ago time.Duration, before, now float64, changes ...func(*model.Observ
 		c(o)
 	}
 	policy := plan.Defaults()
-	return Follow(r, o, &policy)
+	return NextStatus(r, o, &policy)
 }
 
 func TestRecordTellsOfPodsThatComeAndGo(t *testing.T) {
@@ -134,7 +134,7 @@ func TestNumberStandsWhateverPodsGet(t *testing.T) {
 			o.Pods = append(o.Pods, server(o, "c", 0))
 			tc.change(o)
 			policy := plan.Defaults()
-			if got, _ := Follow(r, o, &policy); got.Phase != tc.phase || got.Message != tc.says {
+			if got, _ := NextStatus(r, o, &policy); got.Phase != tc.phase || got.Message != tc.says {
 				t.Errorf("%s: %s", got.Phase, got.Message)
 			}
 		})
@@ -171,13 +171,13 @@ func TestAddedServerIsAwaitedWhateverPodsGetSince(t *testing.T) {
 		for i := range o.Pods {
 			o.Pods[i].Reading.At = o.Now
 		}
-		if r.Status, _ = Follow(r, o, &policy); r.Status.Phase != step.phase || !strings.HasPrefix(r.Status.Message, step.says) {
+		if r.Status, _ = NextStatus(r, o, &policy); r.Status.Phase != step.phase || !strings.HasPrefix(r.Status.Message, step.says) {
 			t.Errorf("%s: %s", r.Status.Phase, r.Status.Message)
 		}
 	}
 	o.Size.Replicas = 2 // and once it went again, it is not
 	r.Status = v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseApplied}
-	if got, _ := Follow(r, o, &policy); got.Phase != v1alpha1.PhaseSuperseded {
+	if got, _ := NextStatus(r, o, &policy); got.Phase != v1alpha1.PhaseSuperseded {
 		t.Errorf("%s: %s", got.Phase, got.Message)
 	}
 }

@@ -19,7 +19,7 @@ func (f *follower) symptoms(check string) (all []string) {
 		all = append(all, symptom)
 	}
 	if f.p.Probe && f.o.Probe.Failing {
-		all = append(all, f.o.Probe.Doubt())
+		all = append(all, f.o.Probe.Problem())
 	}
 	if check != early {
 		return append(all, f.curedByAnother()...) // a day later, high usage or a kill is another incident
@@ -85,9 +85,9 @@ func (f *follower) raisedAgain() bool {
 	}
 	from, to := f.sizeOf(f.spec.From), f.sizeOf(f.spec.To)
 	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
-		if from.Steered(r) < to.Steered(r) && to.Steered(r) < f.o.Size.Steered(r) {
+		if from.Amount(r) < to.Amount(r) && to.Amount(r) < f.o.Size.Amount(r) {
 			f.status.Phase = v1alpha1.PhaseSuperseded
-			f.status.Message = fmt.Sprintf("%s was raised again, to %s, before this change was checked", r, model.Short(r, f.o.Size.Steered(r)))
+			f.status.Message = fmt.Sprintf("%s was raised again, to %s, before this change was checked", r, model.Short(r, f.o.Size.Amount(r)))
 			return true
 		}
 	}

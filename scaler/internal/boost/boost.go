@@ -27,7 +27,7 @@ func Possible(o *model.Observed) bool {
 // then normal. A CPU limit or a threshold of the user's would turn it into harm or a boost.
 func Packable(o *model.Observed, p *model.Policy) bool {
 	return p.Profile && !o.Replaced && o.Size.Limits.CPU == 0 && p.CPU.Above == 0 &&
-		o.Profile.CPU.Mean > 0 && o.Profile.Thin(model.CPU, o.Now, p.History) == ""
+		o.Profile.CPU.Mean > 0 && o.Profile.HistoryProblem(model.CPU, o.Now, p.History) == ""
 }
 
 const (

@@ -69,7 +69,7 @@ func TestRoundTrips(t *testing.T) {
 		kill := model.Kill{Pod: "etcd-0", Container: "id", At: at, Limit: g.amount(1 << 40), Cause: model.Evicted, Used: 7}
 		expectEqual(t, "OOM kill", KillFromAPI(stored(t, KillsToAPI([]model.Kill{kill}))[0]), kill)
 
-		var idle model.Spells
+		var idle model.IdlePeriods
 		*idle.Of(model.CPU), *idle.Of(model.Memory), *idle.Of(model.Replicas) = g.idle(), g.idle(), g.idle()
 		expectEqual(t, "idle periods", IdleFromAPI(stored(t, IdleToAPI(&idle))), idle)
 
@@ -79,7 +79,7 @@ func TestRoundTrips(t *testing.T) {
 }
 
 func TestUnknownValuesStayUnset(t *testing.T) {
-	if TimeToAPI(time.Time{}) != nil || IdleToAPI(&model.Spells{}) != nil {
+	if TimeToAPI(time.Time{}) != nil || IdleToAPI(&model.IdlePeriods{}) != nil {
 		t.Error("a zero time or idle period is set in the API")
 	}
 	if got := ScaleToAPI(&model.Scale{At: noon, Unknown: "no metrics"}); got != nil {

@@ -86,7 +86,7 @@ func TestWeeklyPeakIsMaxForMemoryAndP95ForCPU(t *testing.T) {
 		}
 	}
 	p := etcdProfile()
-	if got := ProfileFromAPI(p, "etcd"); got.CPU.Peak != 0 || got.Memory.Needs() != 108<<20 {
+	if got := ProfileFromAPI(p, "etcd"); got.CPU.Peak != 0 || got.Memory.UpperEstimate() != 108<<20 {
 		t.Errorf("without usage: %+v", got)
 	}
 	p.Status.Containers[1].CPU.Usage, p.Status.Containers[1].Memory.Usage = windows("300m", "2"), windows("100Mi", "512Mi")
@@ -105,7 +105,7 @@ func TestProfileStatisticsAndTimeAwake(t *testing.T) {
 		t.Errorf("got a deviation of %dm and a usual memory of %d", got.CPU.StdDev, got.Memory.Usual)
 	}
 	for age, thin := range map[time.Duration]bool{34 * time.Hour: true, 35 * time.Hour: false} {
-		if why := got.Thin(model.CPU, since.Add(age), 24*time.Hour); (why != "") != thin {
+		if why := got.HistoryProblem(model.CPU, since.Add(age), 24*time.Hour); (why != "") != thin {
 			t.Errorf("after %v, of which 11h asleep: %q", age, why)
 		}
 	}

@@ -68,7 +68,7 @@ func CauseStartTimes(causes []v1alpha1.Cause) map[string]time.Time {
 }
 
 // IdleToAPI converts the idle periods of a component. It returns nil if no resource is idle.
-func IdleToAPI(s *model.Spells) *v1alpha1.Idle {
+func IdleToAPI(s *model.IdlePeriods) *v1alpha1.Idle {
 	idle := v1alpha1.Idle{
 		CPU: idleToAPI(s, model.CPU), Memory: idleToAPI(s, model.Memory), Replicas: idleToAPI(s, model.Replicas),
 		MemoryRequest: idleToAPI(s, model.MemoryRequest),
@@ -79,7 +79,7 @@ func IdleToAPI(s *model.Spells) *v1alpha1.Idle {
 	return &idle
 }
 
-func idleToAPI(s *model.Spells, r model.Resource) *v1alpha1.IdleResource {
+func idleToAPI(s *model.IdlePeriods, r model.Resource) *v1alpha1.IdleResource {
 	idle := s.Of(r)
 	if idle.Since.IsZero() {
 		return nil
@@ -91,11 +91,11 @@ func idleToAPI(s *model.Spells, r model.Resource) *v1alpha1.IdleResource {
 }
 
 // IdleFromAPI converts the idle periods that an earlier reconcile stored.
-func IdleFromAPI(idle *v1alpha1.Idle) model.Spells {
+func IdleFromAPI(idle *v1alpha1.Idle) model.IdlePeriods {
 	if idle == nil {
-		return model.Spells{}
+		return model.IdlePeriods{}
 	}
-	var s model.Spells
+	var s model.IdlePeriods
 	*s.Of(model.CPU) = idleFromAPI(idle.CPU, model.CPU)
 	*s.Of(model.Memory) = idleFromAPI(idle.Memory, model.Memory)
 	*s.Of(model.MemoryRequest) = idleFromAPI(idle.MemoryRequest, model.MemoryRequest)

@@ -108,7 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 func isInvalid(p v1alpha1.ScalingPolicy) bool {
-	reason, _ := policy.Unheard(&p)
+	reason, _ := policy.Validate(&p)
 	return reason == "BadSelector"
 }
 

@@ -92,7 +92,7 @@ func (s *Store) Follow(
 	onChange func(*v1alpha1.ScalingRecord, *v1alpha1.ScalingRecordStatus),
 ) (recheck time.Duration, err error) {
 	for _, r := range records {
-		status, after := record.Follow(r, state, p)
+		status, after := record.NextStatus(r, state, p)
 		if after != 0 && (recheck == 0 || after < recheck) {
 			recheck = after
 		}

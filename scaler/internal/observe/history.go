@@ -112,9 +112,9 @@ func increased(before, now model.Size) bool {
 	if before == (model.Size{}) {
 		return false
 	}
-	return now.Steered(model.CPU) > before.Steered(model.CPU) ||
-		now.Steered(model.Memory) > before.Steered(model.Memory) ||
-		now.As(before).Replicas > before.Replicas
+	return now.Amount(model.CPU) > before.Amount(model.CPU) ||
+		now.Amount(model.Memory) > before.Amount(model.Memory) ||
+		now.ComparableTo(before).Replicas > before.Replicas
 }
 
 // SizedByScaler reports whether a component's current size is the one that the scaler applied last.

@@ -60,7 +60,7 @@ func readyMessage(p *v1alpha1.ScalingPolicy, selected int) string {
 
 // problem returns what a user has to fix in the policy. The reason is empty if there is nothing.
 func (r *Reconciler) problem(p *v1alpha1.ScalingPolicy, finding *policy.Finding, now time.Time) (reason, message string) {
-	reason, message = policy.Unheard(p)
+	reason, message = policy.Validate(p)
 	conflicts := finding.Conflicts
 	switch invalidWindow := r.calendar.Wrong(p, now); {
 	case invalidWindow != "" && reason != reasonBadSelector:

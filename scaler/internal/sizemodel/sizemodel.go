@@ -148,9 +148,9 @@ func (e *Estimator) addSamples(ctx context.Context, cs *v1alpha1.ClusterScaler, 
 		part := target.PartOf(cs, name)
 		profile := e.profiles.Select(profiles, part.Kind, target.WorkloadName(cs, name), part.Container)
 		for _, r := range resources {
-			if profile.Doubt(now) == "" && profile.Thin(r, now, minHistory) == "" {
+			if profile.Problem(now) == "" && profile.HistoryProblem(r, now, minHistory) == "" {
 				key := modelKey{name, r}
-				samples[key] = append(samples[key], fit.Tenant{Scale: scale, Need: profile.Of(r).Worth()})
+				samples[key] = append(samples[key], fit.Tenant{Scale: scale, Need: profile.Of(r).SafeSize()})
 			}
 		}
 	}

@@ -48,7 +48,7 @@ func Build(in *Input) v1alpha1.ClusterScalerStatus {
 	common := &t.Layers.Of("").Policy
 	s.Mode = v1alpha1.ScalingMode{Up: v1alpha1.ModeType(common.Up), Down: v1alpha1.ModeType(common.Down)}
 	if !t.Hibernated {
-		s.Policy = t.Layers.Told(t.ComponentNames())
+		s.Policy = t.Layers.StatusValues(t.ComponentNames())
 	}
 	s.Components = buildComponents(in)
 	s.Probe = nil

@@ -55,7 +55,7 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		Yields:        convert.TimeToAPI(obs.YieldUntil),
 		RestartDebt:   p.Debt,
 		LastRecord:    cmp.Or(c.Record, obs.Previous.LastRecord),
-		Waits:         record.Missing(state),
+		Waits:         record.PendingReason(state),
 		UsageUnknown:  state.Metrics,
 		DryRunReason:  obs.Component.DryRunReason,
 		Autoscaler:    hpa.Describe(state.HPA),
@@ -114,7 +114,7 @@ func (c *Component) blockedChange() *v1alpha1.HeldChange {
 	}
 	if old := c.Observation.Previous.Held; old != nil && old.Guard == verdict.Guard {
 		change.Since = old.Since
-		if plan.SameWish(convert.SizeFromAPI(old.Wants), c.Plan.Wants, c.State.Size) {
+		if plan.SimilarSizes(convert.SizeFromAPI(old.Wants), c.Plan.Wants, c.State.Size) {
 			change.Wants = old.Wants
 		}
 	}
@@ -127,9 +127,9 @@ func ScaleUpBlocked(c *v1alpha1.ScaledComponent) bool {
 		return false
 	}
 	current, desired := convert.SizeFromAPI(c.Size), convert.SizeFromAPI(c.Held.Wants)
-	return desired.Steered(model.CPU) > current.Steered(model.CPU) ||
-		desired.Steered(model.Memory) > current.Steered(model.Memory) ||
-		desired.As(current).Replicas > current.Replicas
+	return desired.Amount(model.CPU) > current.Amount(model.CPU) ||
+		desired.Amount(model.Memory) > current.Amount(model.Memory) ||
+		desired.ComparableTo(current).Replicas > current.Replicas
 }
 
 // QueueEntry returns the component's entry in the scale-down queue, or nil if it has no scale-down that waits only for

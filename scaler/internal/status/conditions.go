@@ -134,7 +134,7 @@ func pendingResize(components []Component) string {
 		if !observe.SizedByScaler(c.State) {
 			continue
 		}
-		if why := record.Missing(c.State); why != "" {
+		if why := record.PendingReason(c.State); why != "" {
 			return c.State.Component + ": " + why
 		}
 	}
