@@ -35,7 +35,7 @@ type Region struct {
 	// SystemNamespace is where Metapilot's controllers run.
 	SystemNamespace string
 	// Usage is the region's Prometheus. If nil, charts show what WorkloadProfiles and ScalingRecords hold.
-	Usage fleetreport.Measured
+	Usage fleetreport.Measurer
 	// KvassURL is the address of kvass's status page, as a browser reaches it. Optional.
 	KvassURL string
 }

@@ -23,7 +23,7 @@ var transientGuards = []string{"tolerance", "cooldown", "step", "under-way", "wa
 const toleratedCPUShortage = 6000
 
 // scalerEffects converts the replay of one ClusterScaler to effects on its components.
-func scalerEffects(replayed *simulate.Revised, sizes map[string]componentSize) (effects []report.Effect) {
+func scalerEffects(replayed *simulate.ScalerDifference, sizes map[string]componentSize) (effects []report.Effect) {
 	for i := range replayed.Ruled {
 		d := &replayed.Ruled[i]
 		blocked := ""

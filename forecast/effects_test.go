@@ -9,8 +9,8 @@ import (
 )
 
 func TestEffectOfAMemoryRequestAlone(t *testing.T) {
-	requesting := func(memory string) scalerreport.Course {
-		return scalerreport.Course{To: v1alpha1.Size{
+	requesting := func(memory string) scalerreport.Outcome {
+		return scalerreport.Outcome{To: v1alpha1.Size{
 			Requests: v1alpha1.Quantities{Memory: quantity(memory)}, Limits: v1alpha1.Quantities{Memory: quantity("1Gi")},
 		}}
 	}

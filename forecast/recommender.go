@@ -74,7 +74,7 @@ func (Recommender) Advise(
 	history, settings := model.NewContainer(), estimator.SettingsFor(spec)
 	settings.SkipBacktest = true
 	var published [model.Resources]estimator.Published
-	var series [model.Resources]snapshot.Advised
+	var series [model.Resources]snapshot.AdviceSeries
 	for i := range cpu {
 		now := h.From.Add(time.Duration(i+1) * h.Step())
 		addSample(history, now, model.CPU, cpu[i])
@@ -100,7 +100,7 @@ func addSample(c *model.Container, now time.Time, r model.Resource, used int32) 
 	}
 }
 
-func appendAdvice(series *snapshot.Advised, r model.Resource, advice *estimator.Limited, summary model.Summary) {
+func appendAdvice(series *snapshot.AdviceSeries, r model.Resource, advice *estimator.Limited, summary model.Summary) {
 	series.Target = append(series.Target, toSnapshotUnit(r, advice.Target))
 	series.Upper = append(series.Upper, toSnapshotUnit(r, advice.Upper))
 	series.Uncapped = append(series.Uncapped, toSnapshotUnit(r, advice.Uncapped))
@@ -115,7 +115,7 @@ func appendAdvice(series *snapshot.Advised, r model.Resource, advice *estimator.
 }
 
 // compact drops the optional series that add no information.
-func compact(series snapshot.Advised) snapshot.Advised {
+func compact(series snapshot.AdviceSeries) snapshot.AdviceSeries {
 	if slices.Equal(series.Uncapped, series.Target) {
 		series.Uncapped = nil
 	}
@@ -127,7 +127,7 @@ func compact(series snapshot.Advised) snapshot.Advised {
 
 // NewOOMFloor tracks one component's simulated OOM kills. The returned function records a kill, and returns the memory
 // that the workload-recommender would not go below from then on. Use it as [simulate.Simulation.Lessons].
-func NewOOMFloor() simulate.Lessons {
+func NewOOMFloor() simulate.OOMFloor {
 	c := model.NewContainer()
 	return func(now time.Time, k scalermodel.Kill) int64 {
 		c.OOM(now, model.Kill{Replica: replica, At: k.At, Limit: k.Limit})

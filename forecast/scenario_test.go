@@ -100,7 +100,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 }
 
 func (w *world) config() *Config {
-	c := &Config{Folder: "snapshots", At: w.at, Stale: 7 * 24 * time.Hour, Simulation: simulate.Simulation{Workers: w.workers, Lessons: func() simulate.Lessons {
+	c := &Config{Folder: "snapshots", At: w.at, Stale: 7 * 24 * time.Hour, Simulation: simulate.Simulation{Workers: w.workers, Lessons: func() simulate.OOMFloor {
 		return func(_ time.Time, k model.Kill) int64 { return k.Limit * 3 / 2 }
 	}}}
 	if len(w.snapshots) > 0 {
@@ -208,7 +208,7 @@ func componentOf(t *testing.T, h *snapshot.Header, name string, fields []string)
 }
 
 // peaks of all that was, and a fifth more.
-func peaks(used []int32, every int) (a snapshot.Advised) {
+func peaks(used []int32, every int) (a snapshot.AdviceSeries) {
 	most := int32(0)
 	for i, u := range used {
 		if most = max(most, u); (i+1)%every == 0 {

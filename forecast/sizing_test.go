@@ -60,7 +60,7 @@ func simulateAPIServer(t *testing.T, days int, used usage, oldSpec, newSpec stri
 }
 
 // month returns the result of 30 days with scale-down. No such month may lower the limit, kill or restart.
-func month(t *testing.T, used usage) *scalerreport.Course {
+func month(t *testing.T, used usage) *scalerreport.Outcome {
 	t.Helper()
 	c := &simulateAPIServer(t, 30, used, `mode: {up: "Off"}`, "mode: {down: Auto}").New
 	if c.Kills+c.Restarts+c.Regrets > 0 || c.Lowest.Memory < 1024*mi {

@@ -138,7 +138,7 @@ func (p *snapshotReplay) run(ctx context.Context) error {
 	if progress, done := simulation.Progress, p.report.Fleet.Scalers; progress != nil {
 		simulation.Progress = func(n int) { progress(done + n) }
 	}
-	findings, err := simulation.Between(ctx, r, &p.before.Revision, &p.after.Revision, p.addScaler)
+	findings, err := simulation.CompareRevisions(ctx, r, &p.before.Revision, &p.after.Revision, p.addScaler)
 	switch {
 	case err != nil:
 		return err
@@ -163,7 +163,7 @@ func readSnapshot(in io.Reader) (*snapshot.Reader, error) {
 	return snapshot.NewReader(buffered)
 }
 
-func (p *snapshotReplay) addScaler(replayed *simulate.Revised) {
+func (p *snapshotReplay) addScaler(replayed *simulate.ScalerDifference) {
 	key := objectKey{replayed.Of.Namespace, replayed.Of.Name}
 	if tenant := replayed.Of.Tenant; tenant != "" && !p.tenants[objectKey{key.namespace, tenant}] {
 		p.unrendered[key.namespace] = tenant

@@ -198,7 +198,7 @@ func (l *lists) List(ctx context.Context, list client.ObjectList, options ...cli
 type measured struct{}
 
 func (measured) Used(context.Context, string, time.Time, time.Time, time.Duration, []report.History) error {
-	return fleetreport.ErrNothing
+	return fleetreport.ErrNoUsage
 }
 
 // What a snapshot reads and writes of a fleet is of the namespace that it is about, and at each time no more than goes with a page of ClusterScalers.

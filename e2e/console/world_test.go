@@ -155,7 +155,7 @@ func (w *world) configOf(token string) *rest.Config {
 }
 
 // shared serves the console as the chart's ServiceAccount.
-func (w *world) shared(t *testing.T, usage fleetreport.Measured) *httptest.Server {
+func (w *world) shared(t *testing.T, usage fleetreport.Measurer) *httptest.Server {
 	c, err := console.NewShared(t.Context(), console.Region{
 		Name: "eu-1", Config: w.configOf(w.token(t, "console")), SystemNamespace: system, Usage: usage,
 	})

@@ -13,41 +13,41 @@ import (
 	"github.com/metapilot/metapilot/scaler/policy"
 )
 
-// Calendar remembers windows by what is written of them. Many may ask at the same time.
+// Calendar caches parsed windows by their spec. It is safe for concurrent use.
 type Calendar struct {
 	mu    sync.Mutex
-	known *lru.Cache
+	cache *lru.Cache
 }
 
-// remembered are the windows of different words that are kept; a fleet has a few.
-const remembered = 4096
+// cacheSize is far above the number of distinct windows in a fleet.
+const cacheSize = 4096
 
-// New is a calendar that knows nothing yet.
-func New() *Calendar { return &Calendar{known: lru.New(remembered)} }
+// New returns an empty Calendar.
+func New() *Calendar { return &Calendar{cache: lru.New(cacheSize)} }
 
-// At is the state of a window at a time.
+// At returns the state of a window at a time.
 func (c *Calendar) At(w v1alpha1.MaintenanceWindow, now time.Time) State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known, ok := c.known.Get(w)
+	known, ok := c.cache.Get(w)
 	if !ok {
 		known = cronspec.NewWindow(w)
-		c.known.Add(w, known)
+		c.cache.Add(w, known)
 	}
 	return known.(*cronspec.Window).At(now)
 }
 
-// Maintenance tells whether one of the windows that count is open now, and when the next one opens. What is wrong with the ClusterScaler's own is told
-// beside it. A window that cannot be read is left out, for the others are as people meant them.
-func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Maintenance, wrong string) {
-	all, by := l.Maintenance()
+// Maintenance returns whether an effective maintenance window is open, and when the next one opens. Invalid windows are
+// skipped. Problem describes one that is in the ClusterScaler's own spec.
+func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Maintenance, problem string) {
+	all, owner := l.Maintenance()
 	if len(all) == 0 {
 		return model.Maintenance{Says: "no window is configured; add one to spec.maintenance"}, ""
 	}
 	for i := range all {
 		s := c.At(all[i], now)
 		if s.Wrong != "" {
-			wrong = fmt.Sprintf("spec.maintenance[%d]: %s", i, s.Wrong)
+			problem = fmt.Sprintf("spec.maintenance[%d]: %s", i, s.Wrong)
 			continue
 		}
 		m.Open = m.Open || s.Open
@@ -55,35 +55,35 @@ func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Mainten
 			m.Next = s.Next
 		}
 	}
-	if by != nil && wrong != "" { // it is told there
-		wrong, m.Says = "", policy.Name(by)+", "+wrong
+	if owner != nil && problem != "" { // The ScalingPolicy's status reports it.
+		problem, m.Says = "", policy.Name(owner)+", "+problem
 	} else {
-		m.Says = wrong
+		m.Says = problem
 	}
 	if !m.Next.IsZero() {
 		m.Says = ""
 	}
-	return m, wrong
+	return m, problem
 }
 
-// Freeze is what the freezes of all layers come to: what lasts longest is told. One that cannot be read may be now: it keeps what only disturbs, and no
-// growth.
+// Freeze merges the freezes of all policies, and reports the one that ends last. An invalid freeze might be active, so
+// it blocks scale-downs and restarts, but no scale-ups.
 func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 	for _, p := range l.Policies() {
 		for i := range p.Spec.Freezes {
-			one := &p.Spec.Freezes[i]
-			switch s := c.At(Window(one), now); {
+			freeze := &p.Spec.Freezes[i]
+			switch s := c.At(Window(freeze), now); {
 			case s.Unread:
 				f.Doubt = fmt.Sprintf("%s has an invalid freeze (%s), which blocks scale-downs and restarts: %s",
-					policy.Name(p), one.Reason, s.Wrong)
+					policy.Name(p), freeze.Reason, s.Wrong)
 			case s.Open:
-				wait := model.Wait{Says: fmt.Sprintf("change freeze: %s (spec.freezes of %s)", one.Reason, policy.Name(p)),
+				wait := model.Wait{Says: fmt.Sprintf("change freeze: %s (spec.freezes of %s)", freeze.Reason, policy.Name(p)),
 					Until: s.Until}
 				if s.Endless {
 					wait.Says += "; it never ends"
 				}
 				f.Choices = f.Choices.Longer(wait)
-				if one.Rescues != nil && !*one.Rescues {
+				if freeze.Rescues != nil && !*freeze.Rescues {
 					f.Rescues = f.Rescues.Longer(wait)
 				}
 			}
@@ -92,7 +92,7 @@ func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 	return f
 }
 
-// Window is when a freeze is.
+// Window returns a freeze's schedule as a window.
 func Window(f *v1alpha1.Freeze) v1alpha1.MaintenanceWindow {
 	return v1alpha1.MaintenanceWindow{Schedule: f.Schedule, Duration: f.Duration, TimeZone: f.TimeZone}
 }

@@ -89,7 +89,7 @@ func TestEveryGuardHasARemedy(t *testing.T) {
 				guards[verdict.Guard] = true
 			}
 		},
-	}).Go(time.Minute, replay.Need{CPU: 10, Memory: 2 << 30})
+	}).Advance(time.Minute, replay.Demand{CPU: 10, Memory: 2 << 30})
 	for guard := range guards {
 		if guardRemedies[guard] == "" {
 			t.Errorf("guard %s has no entry in guardRemedies", guard)

@@ -17,25 +17,25 @@ import (
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
-// Reader reads a fleet from its API server. A page is how many objects are read at a time, for a fleet has more of them than memory.
+// Reader lists a fleet's objects in pages of size Page, because all of them may not fit in memory.
 type Reader struct {
 	Client client.Reader
 	Page   int64
 }
 
-// Gather reads what a report is about: tenants for their labels, what stands, and the decisions of the time.
+// Gather builds a report from the tenants' labels, the ClusterScalers' status and the period's ScalingRecords.
 func (r Reader) Gather(ctx context.Context, o report.Options) (*v1alpha1.FleetReport, error) {
 	b, err := report.New(o)
 	if err != nil {
 		return nil, err
 	}
 	var fleet savings.Fleet
-	for _, each := range []struct {
-		what string
+	for _, source := range []struct {
+		kind string
 		list client.ObjectList
 	}{{"TenantClusters", &v1alpha1.TenantClusterList{}}, {"ClusterScalers", &v1alpha1.ClusterScalerList{}}, {"ScalingRecords", &v1alpha1.ScalingRecordList{}}} {
-		if err := r.Each(ctx, each.list, func() { take(b, &fleet, each.list) }, client.InNamespace(o.Namespace)); err != nil {
-			return nil, ListError(each.what, err)
+		if err := r.Each(ctx, source.list, func() { addPage(b, &fleet, source.list) }, client.InNamespace(o.Namespace)); err != nil {
+			return nil, ListError(source.kind, err)
 		}
 	}
 	if nodes := (&corev1.NodeList{}); fleet.NeedsNodes() {
@@ -74,8 +74,7 @@ func ListError(kind string, err error) error {
 	return fmt.Errorf("listing %s: %w", kind, err)
 }
 
-// take gives a page to the report.
-func take(b *report.Builder, fleet *savings.Fleet, page client.ObjectList) {
+func addPage(b *report.Builder, fleet *savings.Fleet, page client.ObjectList) {
 	switch list := page.(type) {
 	case *v1alpha1.TenantClusterList:
 		for i := range list.Items {
@@ -93,8 +92,9 @@ func take(b *report.Builder, fleet *savings.Fleet, page client.ObjectList) {
 	}
 }
 
-// Each reads a list page by page. What is read for longer than the API server keeps the past goes on with what is now.
-func (r Reader) Each(ctx context.Context, list client.ObjectList, took func(), options ...client.ListOption) error {
+// Each calls onPage after reading each page into list. If the continue token expires, it resumes at the latest resource
+// version.
+func (r Reader) Each(ctx context.Context, list client.ObjectList, onPage func(), options ...client.ListOption) error {
 	options = append(options, client.Limit(r.Page))
 	for next := ""; ; {
 		if err := r.Client.List(ctx, list, append(options, client.Continue(next))...); err != nil {
@@ -105,14 +105,15 @@ func (r Reader) Each(ctx context.Context, list client.ObjectList, took func(), o
 			next = expired.Status().Continue
 			continue
 		}
-		took()
-		if next = list.GetContinue(); next == "" {
+		onPage()
+		next = list.GetContinue()
+		if next == "" {
 			return nil
 		}
 	}
 }
 
-// scalerTarget is the name of what a ClusterScaler looks after.
+// scalerTarget returns the name of a ClusterScaler's tenant, or its own name if it scales plain workloads.
 func scalerTarget(cs *v1alpha1.ClusterScaler) string {
 	return cmp.Or(target.TenantOf(cs), cs.Name)
 }

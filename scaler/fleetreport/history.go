@@ -16,32 +16,33 @@ import (
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
-// Measured adds to the histories of one tenant's components what was measured. Home is where its pods run.
-type Measured interface {
-	Measure(ctx context.Context, home string, spec *v1alpha1.FleetReportSpec, all []report.History) error
+// Measurer adds measurements to the histories of the components whose pods run in a namespace.
+type Measurer interface {
+	Measure(ctx context.Context, namespace string, spec *v1alpha1.FleetReportSpec, all []report.History) error
 }
 
-// mostDrawn tenants of each list have charts: a page has to stay one that a browser opens.
-const mostDrawn = 20
+// maxChartedTenants limits the charts of each list, to keep the page small enough for a browser.
+const maxChartedTenants = 20
 
-// Charts draws the components of the tenants that a report names. What cannot be measured is said in the report, and what records tell is drawn all the same.
-func (r Reader) Charts(ctx context.Context, of *v1alpha1.FleetReport, m Measured) ([]report.Chart, error) {
+// Charts draws the components of the tenants in a report. If measurements are missing, it notes that in the report and
+// draws what the ScalingRecords show.
+func (r Reader) Charts(ctx context.Context, result *v1alpha1.FleetReport, m Measurer) ([]report.Chart, error) {
 	var charts []report.Chart
 	drawn := map[client.ObjectKey]bool{}
-	for _, list := range [...]*v1alpha1.ReportTenants{&of.Status.Riskiest, &of.Status.Saving} {
-		for i := range list.Tenants[:min(len(list.Tenants), mostDrawn)] {
+	for _, list := range [...]*v1alpha1.ReportTenants{&result.Status.Riskiest, &result.Status.Saving} {
+		for i := range list.Tenants[:min(len(list.Tenants), maxChartedTenants)] {
 			key := client.ObjectKey{Namespace: list.Tenants[i].Namespace, Name: list.Tenants[i].Scaler}
 			if drawn[key] {
 				continue
 			}
 			drawn[key] = true
-			all, created, err := r.Histories(ctx, key, of, m)
+			all, created, err := r.Histories(ctx, key, result, m)
 			if err != nil {
 				return nil, err
 			}
-			from := slices.MaxFunc([]time.Time{of.Spec.From.Time, created}, time.Time.Compare)
+			from := slices.MaxFunc([]time.Time{result.Spec.From.Time, created}, time.Time.Compare)
 			for j := range all {
-				charts = append(charts, report.ChartOf(&all[j], from, of.Spec.To.Time))
+				charts = append(charts, report.ChartOf(&all[j], from, result.Spec.To.Time))
 			}
 		}
 	}
@@ -51,22 +52,22 @@ func (r Reader) Charts(ctx context.Context, of *v1alpha1.FleetReport, m Measured
 // Histories returns those of a ClusterScaler's components, and when its tenant was created. There are none if the
 // ClusterScaler is gone, or if the tenant is newer than the report.
 func (r Reader) Histories(
-	ctx context.Context, key client.ObjectKey, of *v1alpha1.FleetReport, m Measured,
+	ctx context.Context, key client.ObjectKey, result *v1alpha1.FleetReport, m Measurer,
 ) (all []report.History, created time.Time, err error) {
 	var cs v1alpha1.ClusterScaler
 	if err := r.Client.Get(ctx, key, &cs); err != nil {
 		return nil, created, client.IgnoreNotFound(err)
 	}
-	home, created, err := r.home(ctx, &cs)
-	if err != nil || created.After(of.Spec.To.Time) {
+	namespace, created, err := r.podNamespace(ctx, &cs)
+	if err != nil || created.After(result.Spec.To.Time) {
 		return nil, created, err
 	}
 	records := map[string][]*v1alpha1.ScalingRecord{}
 	list := &v1alpha1.ScalingRecordList{}
 	err = r.Each(ctx, list, func() {
 		for i := range list.Items {
-			one := list.Items[i].DeepCopy()
-			records[one.Spec.Component] = append(records[one.Spec.Component], one)
+			item := list.Items[i].DeepCopy()
+			records[item.Spec.Component] = append(records[item.Spec.Component], item)
 		}
 	}, client.InNamespace(key.Namespace), client.MatchingLabels{record.ScalerLabel: key.Name})
 	if err != nil {
@@ -81,16 +82,16 @@ func (r Reader) Histories(
 			Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
-	if m != nil && len(all) > 0 && home != "" {
-		if err := m.Measure(ctx, home, &of.Spec, all); err != nil {
-			of.Status.Unknown = append(of.Status.Unknown, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", home, err))
+	if m != nil && len(all) > 0 && namespace != "" {
+		if err := m.Measure(ctx, namespace, &result.Spec, all); err != nil {
+			result.Status.Unknown = append(result.Status.Unknown, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", namespace, err))
 		}
 	}
 	return all, created, nil
 }
 
-// home returns the namespace of the pods and the tenant's creation time. Each is empty if it is not known.
-func (r Reader) home(ctx context.Context, cs *v1alpha1.ClusterScaler) (string, time.Time, error) {
+// podNamespace returns the namespace of the pods and the tenant's creation time. Each is empty if it is not known.
+func (r Reader) podNamespace(ctx context.Context, cs *v1alpha1.ClusterScaler) (string, time.Time, error) {
 	if len(cs.Spec.Workloads) > 0 {
 		return cs.Namespace, time.Time{}, nil
 	}

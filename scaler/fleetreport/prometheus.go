@@ -24,13 +24,13 @@ import (
 // ErrPartial.
 type Prometheus struct{ client *promclient.Client }
 
-var _ Measured = Prometheus{}
+var _ Measurer = Prometheus{}
 
 // ErrPartial marks data from a response that Prometheus flagged as incomplete.
 var ErrPartial = promclient.ErrPartial
 
-// ErrNothing means that Prometheus responded, but has no usage data for the queried pods.
-var ErrNothing = errors.New("no usage data in Prometheus; check that it scrapes /metrics/cadvisor of the kubelets")
+// ErrNoUsage means that Prometheus responded, but has no usage data for the queried pods.
+var ErrNoUsage = errors.New("no usage data in Prometheus; check that it scrapes /metrics/cadvisor of the kubelets")
 
 // PrometheusOptions configure the connection to Prometheus.
 type PrometheusOptions struct {
@@ -60,73 +60,72 @@ type queryRange struct {
 	Step       time.Duration
 }
 
-// question is one query, whose answers go where into points to.
-type question struct {
+// metricQuery is a PromQL query, and the field of a History that receives its result.
+type metricQuery struct {
 	query    string
 	resource model.Resource
-	into     func(*report.History) *map[model.Resource][]report.Point
-	optional bool // not every Prometheus knows it
+	field    func(*report.History) *map[model.Resource][]report.Point
+	optional bool // it needs kube-state-metrics
 }
 
-func questions(home string, step time.Duration) []question {
-	in := fmt.Sprintf(`namespace=%q,container!="",container!="POD"`, home)
+func metricQueries(namespace string, step time.Duration) []metricQuery {
+	selector := fmt.Sprintf(`namespace=%q,container!="",container!="POD"`, namespace)
 	window := fmt.Sprintf("%ds", int(max(step, 5*time.Minute).Seconds()))
 	by := "max by (pod, container) "
 	usage := func(h *report.History) *map[model.Resource][]report.Point { return &h.Usage }
 	request := func(h *report.History) *map[model.Resource][]report.Point { return &h.Request }
 	limit := func(h *report.History) *map[model.Resource][]report.Point { return &h.Limit }
-	return []question{
-		{by + "(rate(container_cpu_usage_seconds_total{" + in + "}[" + window + "]))", model.CPU, usage, false},
-		{by + "(max_over_time(container_memory_working_set_bytes{" + in + "}[" + window + "]))", model.Memory, usage, false},
-		{by + "(kube_pod_container_resource_requests{" + in + `,resource="cpu"})`, model.CPU, request, true},
-		{by + "(kube_pod_container_resource_requests{" + in + `,resource="memory"})`, model.Memory, request, true},
-		{by + "(kube_pod_container_resource_limits{" + in + `,resource="cpu"})`, model.CPU, limit, true},
-		{by + "(kube_pod_container_resource_limits{" + in + `,resource="memory"})`, model.Memory, limit, true},
+	return []metricQuery{
+		{by + "(rate(container_cpu_usage_seconds_total{" + selector + "}[" + window + "]))", model.CPU, usage, false},
+		{by + "(max_over_time(container_memory_working_set_bytes{" + selector + "}[" + window + "]))", model.Memory, usage, false},
+		{by + "(kube_pod_container_resource_requests{" + selector + `,resource="cpu"})`, model.CPU, request, true},
+		{by + "(kube_pod_container_resource_requests{" + selector + `,resource="memory"})`, model.Memory, request, true},
+		{by + "(kube_pod_container_resource_limits{" + selector + `,resource="cpu"})`, model.CPU, limit, true},
+		{by + "(kube_pod_container_resource_limits{" + selector + `,resource="memory"})`, model.Memory, limit, true},
 	}
 }
 
-// steps of a range: as many points as a chart shows.
-const steps = 300
+// chartPoints is the number of points in a chart.
+const chartPoints = 300
 
-// Measure asks for the time of the report. What was found before an error stays.
-func (p Prometheus) Measure(ctx context.Context, home string, spec *v1alpha1.FleetReportSpec, all []report.History) error {
-	step := max(spec.To.Sub(spec.From.Time)/steps, 15*time.Second).Truncate(time.Second)
-	return p.measure(ctx, questions(home, step), queryRange{Start: spec.From.Time, End: spec.To.Time, Step: step}, all)
+// Measure queries the report's period. After an error, the histories keep what was read before it.
+func (p Prometheus) Measure(ctx context.Context, namespace string, spec *v1alpha1.FleetReportSpec, all []report.History) error {
+	step := max(spec.To.Sub(spec.From.Time)/chartPoints, 15*time.Second).Truncate(time.Second)
+	return p.measure(ctx, metricQueries(namespace, step), queryRange{Start: spec.From.Time, End: spec.To.Time, Step: step}, all)
 }
 
-// mostPoints of one answer: a Prometheus refuses more than 11,000 of a series (web/api/v1 of prometheus/prometheus).
-const mostPoints = 8640
+// maxQueryPoints stays below Prometheus's limit of 11,000 points for a series.
+const maxQueryPoints = 8640
 
-// Used asks for usage alone: at the end of each step for the time since the one before. A long time is asked for part by part, and a part of which
-// nothing is known is no fault where another one is: a Prometheus forgets.
-func (p Prometheus) Used(ctx context.Context, home string, from, to time.Time, step time.Duration, all []report.History) error {
+// Used queries only usage, at the end of each step. A long period is split into several queries. Some of them may be
+// empty, because the period may exceed Prometheus's retention.
+func (p Prometheus) Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error {
 	found := false
 	var partial error
-	for ; from.Before(to); from = from.Add(mostPoints * step) {
+	for ; from.Before(to); from = from.Add(maxQueryPoints * step) {
 		part := make([]report.History, len(all))
 		for i := range all {
 			part[i] = report.History{Component: all[i].Component, Workload: all[i].Workload, Container: all[i].Container}
 		}
-		end := timeutil.Earlier(from.Add(mostPoints*step), to)
-		err := p.measure(ctx, questions(home, step)[:2], queryRange{Start: from.Add(step), End: end, Step: step}, part)
+		end := timeutil.Earlier(from.Add(maxQueryPoints*step), to)
+		err := p.measure(ctx, metricQueries(namespace, step)[:2], queryRange{Start: from.Add(step), End: end, Step: step}, part)
 		switch {
 		case errors.Is(err, ErrPartial):
 			partial = err
 		case err == nil:
 			found = true
-		case !errors.Is(err, ErrNothing):
+		case !errors.Is(err, ErrNoUsage):
 			return err
 		}
-		join(all, part)
+		appendUsage(all, part)
 	}
 	if !found && partial == nil {
-		return ErrNothing
+		return ErrNoUsage
 	}
 	return partial
 }
 
-// join what was used later.
-func join(all, part []report.History) {
+func appendUsage(all, part []report.History) {
 	for i := range all {
 		if all[i].Usage == nil {
 			all[i].Usage = map[model.Resource][]report.Point{}
@@ -137,7 +136,7 @@ func join(all, part []report.History) {
 	}
 }
 
-func (p Prometheus) measure(ctx context.Context, queries []question, r queryRange, all []report.History) error {
+func (p Prometheus) measure(ctx context.Context, queries []metricQuery, r queryRange, all []report.History) error {
 	var partial error
 	for _, q := range queries {
 		series, err := p.client.QueryRange(ctx, q.query, r.Start, r.End, r.Step)
@@ -147,51 +146,51 @@ func (p Prometheus) measure(ctx context.Context, queries []question, r queryRang
 		case err != nil:
 			return err
 		case len(series) == 0 && !q.optional:
-			return cmp.Or(partial, ErrNothing)
+			return cmp.Or(partial, ErrNoUsage)
 		}
-		q.sort(series, all)
+		q.assign(series, all)
 	}
 	return partial
 }
 
-// sort gives each series to the component that its pod belongs to, and keeps the highest of all pods of each time.
-func (q *question) sort(found []promclient.Series, all []report.History) {
+// assign adds each series to its pod's component, keeping the maximum across pods at each time.
+func (q *metricQuery) assign(found []promclient.Series, all []report.History) {
 	for i := range all {
 		highest := map[time.Time]int64{}
 		for _, s := range found {
-			if owner(all, s.Labels["pod"], s.Labels["container"]) == i {
-				q.take(s, highest)
+			if componentIndex(all, s.Labels["pod"], s.Labels["container"]) == i {
+				q.keepHighest(s, highest)
 			}
 		}
 		if len(highest) > 0 {
-			into := q.into(&all[i])
-			if *into == nil {
-				*into = map[model.Resource][]report.Point{}
+			field := q.field(&all[i])
+			if *field == nil {
+				*field = map[model.Resource][]report.Point{}
 			}
-			(*into)[q.resource] = report.Ordered(highest)
+			(*field)[q.resource] = report.Ordered(highest)
 		}
 	}
 }
 
-func (q *question) take(s promclient.Series, highest map[time.Time]int64) {
+func (q *metricQuery) keepHighest(s promclient.Series, highest map[time.Time]int64) {
 	for _, v := range s.Points {
 		f := v.Value
 		if q.resource == model.CPU {
 			f *= 1000
 		}
 		if math.IsNaN(f) || f < 0 || f > math.MaxInt64/2 {
-			continue // not an amount
+			continue
 		}
 		highest[v.At] = max(highest[v.At], int64(math.Round(f)))
 	}
 }
 
-// podSuffix is what follows a workload's name in those of its pods: an ordinal, or a hash, which a long name cuts short, and five more characters without vowels
-// (k8s.io/apimachinery, util/rand).
+// podSuffix matches what follows a workload's name in a pod name: an ordinal, or a possibly truncated hash and five
+// random characters. Kubernetes generates both without vowels.
 var podSuffix = regexp.MustCompile(`^(\d+|[^aeiou-]{0,10}-?[^aeiou-]{5})$`)
 
-// owner is the component that the pod is named after, the longest of them; -1 for none.
-func owner(all []report.History, pod, container string) int {
+// componentIndex returns the component with the longest name that matches a pod, or -1.
+func componentIndex(all []report.History, pod, container string) int {
 	best := -1
 	for i := range all {
 		h := &all[i]

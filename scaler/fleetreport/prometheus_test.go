@@ -132,7 +132,7 @@ func TestUsageIsAskedForPartByPart(t *testing.T) {
 		t.Errorf("asked from %q, and got %v", starts, got)
 	}
 	starts = nil
-	if err := p.Used(t.Context(), "shop-web", now.Add(-time.Hour), now, step, all); !errors.Is(err, fleetreport.ErrNothing) {
+	if err := p.Used(t.Context(), "shop-web", now.Add(-time.Hour), now, step, all); !errors.Is(err, fleetreport.ErrNoUsage) {
 		t.Errorf("of nothing it says %v", err)
 	}
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Latest is the name by which the newest report is asked for.
+// Latest selects the newest report in place of a name.
 const Latest = "latest"
 
-// Saved is a FleetReport of the given name, or the latest one; of all namespaces if none is given.
+// Saved returns the FleetReport with a name, or the latest one. An empty namespace searches all.
 func (r Reader) Saved(ctx context.Context, namespace, name string) (*v1alpha1.FleetReport, error) {
-	where := []client.ListOption{client.InNamespace(namespace)}
+	options := []client.ListOption{client.InNamespace(namespace)}
 	if name != Latest {
-		where = append(where, client.MatchingFields{"metadata.name": name})
+		options = append(options, client.MatchingFields{"metadata.name": name})
 	}
 	var found []client.ObjectKey
 	newest := metav1.Time{}
@@ -27,20 +27,21 @@ func (r Reader) Saved(ctx context.Context, namespace, name string) (*v1alpha1.Fl
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("FleetReportList"))
 	err := r.Each(ctx, list, func() {
 		for i := range list.Items {
-			one := &list.Items[i]
-			if name == Latest && one.CreationTimestamp.Before(&newest) {
+			item := &list.Items[i]
+			if name == Latest && item.CreationTimestamp.Before(&newest) {
 				continue
 			}
-			if newest = one.CreationTimestamp; name == Latest {
+			newest = item.CreationTimestamp
+			if name == Latest {
 				found = nil
 			}
-			found = append(found, client.ObjectKeyFromObject(one))
+			found = append(found, client.ObjectKeyFromObject(item))
 		}
-	}, where...)
+	}, options...)
 	if err != nil {
 		return nil, ListError("FleetReports", err)
 	}
-	key, err := only(found, name)
+	key, err := exactlyOne(found, name)
 	if err != nil {
 		return nil, err
 	}
@@ -52,8 +53,8 @@ func (r Reader) Saved(ctx context.Context, namespace, name string) (*v1alpha1.Fl
 	return saved, nil
 }
 
-// only one of those that were found is meant.
-func only(found []client.ObjectKey, name string) (client.ObjectKey, error) {
+// exactlyOne returns the only match, or an error with a remedy.
+func exactlyOne(found []client.ObjectKey, name string) (client.ObjectKey, error) {
 	switch {
 	case len(found) == 1:
 		return found[0], nil

@@ -11,24 +11,24 @@ import (
 	"github.com/metapilot/metapilot/scaler/calendar"
 )
 
-// ScheduleOptions say when reports are written, and how many are kept.
+// ScheduleOptions configure when reports are written, and how many are kept.
 type ScheduleOptions struct {
-	Schedule, TimeZone string // as in maintenance windows; no schedule for no reports
+	Schedule, TimeZone string // as in maintenance windows; an empty schedule disables reports
 	Keep               int
 }
 
-// mostKept reports are a year of daily ones: each may have some hundred kilobytes.
-const mostKept = 366
+// maxKept allows a year of daily reports, each of which may have several hundred kilobytes.
+const maxKept = 366
 
-// Check tells what is wrong with the options.
+// Check validates the options.
 func (o *ScheduleOptions) Check() error {
 	switch {
 	case o.Schedule == "":
 		return nil
 	case strings.Contains(o.Schedule, "="):
 		return fmt.Errorf("invalid --report-schedule %q: set the time zone with --report-time-zone", o.Schedule)
-	case o.Keep < 1 || o.Keep > mostKept:
-		return fmt.Errorf("invalid --report-keep %d: must be between 1 and %d; an empty --report-schedule disables reports", o.Keep, mostKept)
+	case o.Keep < 1 || o.Keep > maxKept:
+		return fmt.Errorf("invalid --report-keep %d: must be between 1 and %d; an empty --report-schedule disables reports", o.Keep, maxKept)
 	}
 	_, err := o.parse()
 	return err
@@ -42,11 +42,10 @@ func (o *ScheduleOptions) parse() (cron.Schedule, error) {
 	return s, nil
 }
 
-// errNever is for a schedule that has not come yet.
-var errNever = errors.New("the schedule did not trigger in the last five years")
+var errNeverTriggered = errors.New("the schedule did not trigger in the last five years")
 
-// last is when a schedule has come last, which may be now.
-func last(s cron.Schedule, now time.Time) (time.Time, error) {
+// lastTrigger returns the latest scheduled time up to and including now.
+func lastTrigger(s cron.Schedule, now time.Time) (time.Time, error) {
 	for back := time.Minute; back < 5*366*24*time.Hour; back *= 2 {
 		at := s.Next(now.Add(-back))
 		if at.IsZero() || at.After(now) {
@@ -57,5 +56,5 @@ func last(s cron.Schedule, now time.Time) (time.Time, error) {
 		}
 		return at, nil
 	}
-	return time.Time{}, errNever
+	return time.Time{}, errNeverTriggered
 }

@@ -30,7 +30,7 @@ func TestWhenScheduleHasComeLast(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := last(s, now); err != nil || got.Format(time.RFC3339) != tc.want {
+			if got, err := lastTrigger(s, now); err != nil || got.Format(time.RFC3339) != tc.want {
 				t.Errorf("it was at %s (%v), want %s", got, err, tc.want)
 			}
 		})

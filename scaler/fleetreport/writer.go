@@ -26,43 +26,42 @@ import (
 )
 
 const (
-	managedBy = "app.kubernetes.io/managed-by" // marks the reports that are pruned
-	warmUp    = 2 * time.Minute                // after a start, until statuses tell what would be done now
-	late      = 10 * time.Minute               // after its time a report says so
-	lines     = 20                             // of each list
-	page      = 500                            // objects that are listed at a time
+	managedBy  = "app.kubernetes.io/managed-by" // marks the reports that are pruned
+	warmUp     = 2 * time.Minute                // after a start, until the ClusterScalers' statuses are current
+	lateAfter  = 10 * time.Minute               // a report that is written later gets a caveat
+	listLength = 20                             // of each list
+	pageSize   = 500                            // objects that are listed at a time
 )
 
-var written = prometheus.NewCounterVec(prometheus.CounterOpts{
+var reportsTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 	Name: "metapilot_scaler_reports_total",
 	Help: "Attempts to write a scheduled FleetReport, by result (written or failed).",
 }, []string{"result"})
 
 func init() {
-	metrics.Registry.MustRegister(written)
+	metrics.Registry.MustRegister(reportsTotal)
 	for _, result := range []string{"written", "failed"} {
-		written.WithLabelValues(result)
+		reportsTotal.WithLabelValues(result)
 	}
 }
 
-// Writer writes a FleetReport whenever its schedule comes, and deletes the oldest ones. It is run by the scaler that leads, and by no other. A report has the name of its
-// time, so that nobody writes it twice, and whoever comes later writes the last one that is missing.
+// Writer creates FleetReports on a schedule and prunes the oldest. It runs only on the leader. A report is named after
+// its scheduled time, so it is written once, and a new leader writes the latest one if that is missing.
 type Writer struct {
-	Client   client.Client // it only writes with it
-	Live     client.Reader // and no cache, of which a list is the whole fleet at once
+	Client   client.Client // for writes
+	Live     client.Reader // uncached, so that lists can be paginated
 	Clock    clock.Clock
 	Recorder events.EventRecorder
-	Lease    client.Object // that events are about; reports are in its namespace
+	Lease    client.Object // the object of Events; reports are created in its namespace
 	Options  ScheduleOptions
 
-	schedule cron.Schedule
-	retry    wait.Backoff
-	failed   time.Time // the report that people were told of
-	missing  bool      // they were told that the kind is not installed
+	schedule   cron.Schedule
+	retry      wait.Backoff
+	lastFailed time.Time // the scheduled time of the last report whose failure has an Event
+	crdMissing bool      // already logged
 }
 
-// patience with a report that cannot be written.
-var patience = wait.Backoff{Duration: time.Minute, Factor: 2, Jitter: 0.1, Steps: 20, Cap: time.Hour}
+var retryBackoff = wait.Backoff{Duration: time.Minute, Factor: 2, Jitter: 0.1, Steps: 20, Cap: time.Hour}
 
 // Start writes reports until the context ends. Only the default shard does.
 func (w *Writer) Start(ctx context.Context) (err error) {
@@ -72,48 +71,49 @@ func (w *Writer) Start(ctx context.Context) (err error) {
 	if w.schedule, err = w.Options.parse(); err != nil {
 		return err
 	}
-	w.retry = patience
-	for pause := warmUp; ; {
+	w.retry = retryBackoff
+	for delay := warmUp; ; {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-w.Clock.After(pause):
-			pause = w.look(ctx)
+		case <-w.Clock.After(delay):
+			delay = w.reconcile(ctx)
 		}
 	}
 }
 
-// look writes what is due, and tells when to look again.
-func (w *Writer) look(ctx context.Context) time.Duration {
+// reconcile writes the report that is due, and returns the time until the next attempt.
+func (w *Writer) reconcile(ctx context.Context) time.Duration {
 	now := w.Clock.Now()
 	next := w.schedule.Next(now).Sub(now)
-	due, err := last(w.schedule, now)
+	due, err := lastTrigger(w.schedule, now)
 	if err != nil {
 		return next
 	}
-	switch err = w.write(ctx, due); {
+	err = w.write(ctx, due)
+	switch {
 	case err == nil:
-		w.retry, w.missing = patience, false
+		w.retry, w.crdMissing = retryBackoff, false
 		return next
 	case ctx.Err() != nil:
 		return next
 	case apimeta.IsNoMatchError(err):
-		if !w.missing {
+		if !w.crdMissing {
 			ctrl.Log.WithName("report").Info("Skipping reports because the FleetReport CRD is not installed; install the metapilot-crds chart")
 		}
-		w.missing = true
+		w.crdMissing = true
 		return next
 	}
-	w.tell(due, err)
+	w.reportFailure(due, err)
 	return min(next, w.retry.Step())
 }
 
-// tell people once of each report that could not be written.
-func (w *Writer) tell(due time.Time, err error) {
-	written.WithLabelValues("failed").Inc()
+// reportFailure logs every failure, and emits one Event for each report.
+func (w *Writer) reportFailure(due time.Time, err error) {
+	reportsTotal.WithLabelValues("failed").Inc()
 	ctrl.Log.WithName("report").Error(err, "Failed to write FleetReport", "name", nameOf(due))
-	if !w.failed.Equal(due) {
-		w.failed = due
+	if !w.lastFailed.Equal(due) {
+		w.lastFailed = due
 		w.Recorder.Eventf(w.Lease, nil, corev1.EventTypeWarning, "ReportFailed", "Report",
 			"Failed to write FleetReport %s, will retry: %.800s", nameOf(due), err.Error())
 	}
@@ -121,14 +121,14 @@ func (w *Writer) tell(due time.Time, err error) {
 
 func nameOf(due time.Time) string { return "fleet-" + due.UTC().Format("2006-01-02-1504") }
 
-// write the report of a time unless it is there.
+// write creates the report for a scheduled time, unless it exists.
 func (w *Writer) write(ctx context.Context, due time.Time) error {
-	there := &v1alpha1.FleetReport{}
-	err := w.Live.Get(ctx, client.ObjectKey{Namespace: w.Lease.GetNamespace(), Name: nameOf(due)}, there)
+	stored := &v1alpha1.FleetReport{}
+	err := w.Live.Get(ctx, client.ObjectKey{Namespace: w.Lease.GetNamespace(), Name: nameOf(due)}, stored)
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("checking for an existing report: %w", err)
 	}
-	if len(there.Status.Summaries) > 0 { // and not only begun
+	if len(stored.Status.Summaries) > 0 { // An earlier attempt may have failed before writing the status.
 		return w.prune(ctx)
 	}
 	r, err := w.gather(ctx, due)
@@ -136,47 +136,47 @@ func (w *Writer) write(ctx context.Context, due time.Time) error {
 		return err
 	}
 	status := r.Status
-	if there.Name == "" {
+	if stored.Name == "" {
 		if err := w.Client.Create(ctx, r, client.FieldOwner(actuator.Owner)); err != nil {
 			return fmt.Errorf("creating the report: %w", err)
 		}
-		there = r
+		stored = r
 	}
-	there.Status = status
-	if err := w.Client.Status().Update(ctx, there, client.FieldOwner(actuator.Owner)); err != nil {
+	stored.Status = status
+	if err := w.Client.Status().Update(ctx, stored, client.FieldOwner(actuator.Owner)); err != nil {
 		return fmt.Errorf("updating the report's status: %w", err)
 	}
-	written.WithLabelValues("written").Inc()
+	reportsTotal.WithLabelValues("written").Inc()
 	return w.prune(ctx)
 }
 
-// gather what there is to say of the time since the report before.
+// gather builds the report for the period since the previous scheduled time.
 func (w *Writer) gather(ctx context.Context, due time.Time) (*v1alpha1.FleetReport, error) {
-	before, err := last(w.schedule, due.Add(-time.Second))
+	before, err := lastTrigger(w.schedule, due.Add(-time.Second))
 	if err != nil {
 		before = due.Add(-24 * time.Hour)
 	}
 	now := w.Clock.Now()
-	r, err := Reader{w.Live, page}.Gather(ctx, report.Options{From: before, To: due, By: []string{"owner", "component"}, Top: lines})
+	r, err := Reader{w.Live, pageSize}.Gather(ctx, report.Options{From: before, To: due, By: []string{"owner", "component"}, Top: listLength})
 	if err != nil {
 		return nil, err
 	}
-	if now.Sub(due) > late {
+	if now.Sub(due) > lateAfter {
 		r.Status.Unknown = append(r.Status.Unknown, fmt.Sprintf(
-			"this report was due at %s but written late; pending and blocked changes are as of %s", clockTime(due), clockTime(now)))
+			"this report was due at %s but written late; pending and blocked changes are as of %s", formatTime(due), formatTime(now)))
 	}
 	r.ObjectMeta = metav1.ObjectMeta{Namespace: w.Lease.GetNamespace(), Name: nameOf(due), Labels: map[string]string{managedBy: actuator.Owner}}
 	return r, nil
 }
 
-func clockTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
 
-// prune deletes the oldest reports that were written by a schedule. Their names are in the order of time.
+// prune deletes the oldest scheduled reports. Their names sort by time.
 func (w *Writer) prune(ctx context.Context) error {
 	var names []string
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("FleetReportList"))
-	err := Reader{w.Live, page}.Each(ctx, list, func() {
+	err := Reader{w.Live, pageSize}.Each(ctx, list, func() {
 		for i := range list.Items {
 			names = append(names, list.Items[i].Name)
 		}

@@ -76,7 +76,7 @@ func recorded(text string) func(*testing.T) []Event {
 	return func(t *testing.T) []Event {
 		var r v1alpha1.ScalingRecord
 		parse(t, text, &r)
-		all := ofRecord(&r)
+		all := recordEvents(&r)
 		for i := range all {
 			all[i].Data.Tenant = "demo" // which the ClusterScaler tells
 		}
@@ -88,13 +88,13 @@ func stands(text string) func(*testing.T) []Event {
 	return func(t *testing.T) []Event {
 		var cs v1alpha1.ClusterScaler
 		parse(t, text, &cs)
-		return ofScaler(&cs)
+		return scalerEvents(&cs)
 	}
 }
 
 func heard(reason, note string) func(*testing.T) []Event {
 	return func(t *testing.T) []Event {
-		e, about := ofReason(reason, note, time.Date(2026, 12, 1, 3, 5, 0, 5e8, time.UTC))
+		e, about := fleetEvent(reason, note, time.Date(2026, 12, 1, 3, 5, 0, 5e8, time.UTC))
 		if !about {
 			t.Errorf("%s is not about the fleet", reason)
 		}
@@ -133,7 +133,7 @@ func TestPageShowsWhatIsSent(t *testing.T) {
 			t.Fatalf("nothing sends %s", one["type"])
 		}
 		for _, e := range of(t) {
-			s.Tell(e)
+			s.Enqueue(e)
 		}
 	}
 	for _, want := range shown {
@@ -178,7 +178,7 @@ func TestWhatIsNoNews(t *testing.T) {
 		"a tenant of which nobody knows":        stands(`{status: {probe: {state: Unknown}}}`),
 		"a cause of before this was remembered": stands(`{status: {components: [{name: etcd, causes: [{type: Leak}]}]}}`),
 		"what somebody else records": func(*testing.T) []Event {
-			if e, about := ofReason("ScaledUp", "etcd", time.Now()); about {
+			if e, about := fleetEvent("ScaledUp", "etcd", time.Now()); about {
 				return []Event{e}
 			}
 			return nil
@@ -201,7 +201,7 @@ func TestRecordIsAnOutbox(t *testing.T) {
 	next := func(change func(*v1alpha1.ScalingRecordStatus)) {
 		before := r.DeepCopy()
 		change(&r.Status)
-		for _, e := range fresh(ofRecord(before), ofRecord(&r)) {
+		for _, e := range addedEvents(recordEvents(before), recordEvents(&r)) {
 			seen = append(seen, e.ID)
 		}
 	}
@@ -216,7 +216,7 @@ func TestRecordIsAnOutbox(t *testing.T) {
 	})
 	want := []string{"fleet/demo-1f0c2a9b3d-etcd/done", "fleet/demo-1f0c2a9b3d-etcd/degraded-early", "fleet/demo-1f0c2a9b3d-etcd/escalated"}
 	var all []string
-	for _, e := range ofRecord(&r) {
+	for _, e := range recordEvents(&r) {
 		all = append(all, e.ID)
 	}
 	if !reflect.DeepEqual(seen, want) || !reflect.DeepEqual(all, want) {

@@ -20,10 +20,10 @@ type Event struct {
 	Data            Data      `json:"data"`
 }
 
-// Type of an event.
+// Type is the CloudEvents type attribute.
 type Type string
 
-// Types of events.
+// Event types. Regretted is a rollback, ProbeOver a recovery, and FleetGoesOn the end of a fleet-wide stop.
 const (
 	Done         Type = "io.metapilot.decision.done"
 	Held         Type = "io.metapilot.decision.held"
@@ -39,16 +39,16 @@ const (
 	DownsStopped Type = "io.metapilot.fleet.downs-stopped"
 )
 
-// Severity of an event.
+// Severity is how urgent an event is.
 type Severity string
 
-// A warning may need a person.
+// Values of Severity. A warning may need manual action.
 const (
 	Info    Severity = "info"
 	Warning Severity = "warning"
 )
 
-// Data of an event. Fields are added to it, and never taken away or given another meaning.
+// Data is an event's payload, in which Says is the message. Fields may be added, but are never removed or redefined.
 type Data struct {
 	Severity  Severity         `json:"severity"`
 	Says      string           `json:"says"`
@@ -61,7 +61,7 @@ type Data struct {
 	Outage    *v1alpha1.Outage `json:"outage,omitempty"`
 }
 
-// Decision that an event is about.
+// Decision is the scaling decision that an event is about.
 type Decision struct {
 	Record    string            `json:"record"`
 	Decision  v1alpha1.Decision `json:"decision"`
@@ -76,7 +76,7 @@ type Decision struct {
 	Causes    []string          `json:"causes,omitempty"`
 }
 
-// Cause of trouble that an event is about.
+// Cause is the root cause that an event is about. Helps is its remedy.
 type Cause struct {
 	Type              string `json:"type"`
 	ConfidencePercent int32  `json:"confidencePercent"`

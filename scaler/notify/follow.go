@@ -18,19 +18,19 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
-// Follower tells a sender of all that objects say to have happened. It is run by the scaler that leads, and by no other.
+// Follower watches ScalingRecords and ClusterScalers, and passes their events to a Sender. It runs only on the leader.
 type Follower struct {
 	Cache  cache.Cache
 	Sender *Sender
 }
 
-// kinds of objects that tell what has happened.
+// kinds are the watched kinds, each with the function that derives an object's events.
 var kinds = []struct {
-	object client.Object
-	news   func(client.Object) []Event
+	object   client.Object
+	eventsOf func(client.Object) []Event
 }{
-	{&v1alpha1.ScalingRecord{}, func(o client.Object) []Event { return ofRecord(o.(*v1alpha1.ScalingRecord)) }},
-	{&v1alpha1.ClusterScaler{}, func(o client.Object) []Event { return ofScaler(o.(*v1alpha1.ClusterScaler)) }},
+	{&v1alpha1.ScalingRecord{}, func(o client.Object) []Event { return recordEvents(o.(*v1alpha1.ScalingRecord)) }},
+	{&v1alpha1.ClusterScaler{}, func(o client.Object) []Event { return scalerEvents(o.(*v1alpha1.ClusterScaler)) }},
 }
 
 // Start follows the objects, and delivers, until the context ends. The default shard follows the objects of the whole
@@ -40,108 +40,109 @@ func (f Follower) Start(ctx context.Context) error {
 		f.Sender.Run(ctx)
 		return nil
 	}
-	past := &past{since: f.Sender.clock.Now().Add(-f.Sender.options.Replay)}
+	missed := &backlog{since: f.Sender.clock.Now().Add(-f.Sender.options.Replay)}
 	var synced []toolscache.InformerSynced
 	for kind := range kinds {
 		informer, err := f.Cache.GetInformer(ctx, kinds[kind].object)
 		if err != nil {
 			return fmt.Errorf("watching for events: %w", err)
 		}
-		registered, err := informer.AddEventHandler(f.handlers(ctx, kind, past))
+		registered, err := informer.AddEventHandler(f.handlers(ctx, kind, missed))
 		if err != nil {
 			return fmt.Errorf("watching for events: %w", err)
 		}
 		synced = append(synced, registered.HasSynced)
 	}
-	if !toolscache.WaitForCacheSync(ctx.Done(), synced...) { // so that what is sent again has its order
+	if !toolscache.WaitForCacheSync(ctx.Done(), synced...) { // The backlog must be complete before it is sorted.
 		return nil
 	}
-	f.Sender.log.Info("Sending CloudEvents", "host", f.Sender.host(), "again", len(past.all))
-	var again sync.WaitGroup
-	again.Go(func() { f.replay(ctx, past) })
+	f.Sender.log.Info("Sending CloudEvents", "host", f.Sender.host(), "again", len(missed.all))
+	var replaying sync.WaitGroup
+	replaying.Go(func() { f.replay(ctx, missed) })
 	f.Sender.Run(ctx)
-	again.Wait()
+	replaying.Wait()
 	return nil
 }
 
-// handlers of one kind. What objects tell that were there before is past; of one that comes later it is news.
-func (f Follower) handlers(ctx context.Context, kind int, past *past) toolscache.ResourceEventHandler {
-	news := kinds[kind].news
+// handlers returns the handlers for one kind. Events from the initial list go to the backlog, and later ones to the
+// queue.
+func (f Follower) handlers(ctx context.Context, kind int, missed *backlog) toolscache.ResourceEventHandler {
+	eventsOf := kinds[kind].eventsOf
 	return toolscache.ResourceEventHandlerDetailedFuncs{
 		AddFunc: func(o any, before bool) {
 			object := o.(client.Object)
-			for _, e := range news(object) {
+			for _, e := range eventsOf(object) {
 				switch {
-				case !e.Time.After(past.since):
+				case !e.Time.After(missed.since):
 				case before:
-					past.add(echo{e.ID, e.Time, kind, object.GetNamespace(), object.GetName()})
+					missed.add(eventRef{e.ID, e.Time, kind, object.GetNamespace(), object.GetName()})
 				default:
-					f.tell(ctx, e)
+					f.enqueue(ctx, e)
 				}
 			}
 		},
 		UpdateFunc: func(before, now any) {
-			for _, e := range fresh(news(before.(client.Object)), news(now.(client.Object))) {
-				f.tell(ctx, e)
+			for _, e := range addedEvents(eventsOf(before.(client.Object)), eventsOf(now.(client.Object))) {
+				f.enqueue(ctx, e)
 			}
 		},
 	}
 }
 
-// past is what has happened before the start, and may not have been delivered. A day of a large fleet is tens of thousands of events, so it has only what
-// it takes to find them again.
-type past struct {
+// backlog holds the events from before the start, which may not have been delivered. It keeps only references, because
+// a large fleet has tens of thousands of events a day.
+type backlog struct {
 	since time.Time
 
 	mu  sync.Mutex
-	all []echo
+	all []eventRef
 }
 
-type echo struct {
+type eventRef struct {
 	id              string
 	at              time.Time
 	kind            int
-	namespace, name string // of the object that tells it
+	namespace, name string // of the source object
 }
 
-func (p *past) add(e echo) {
+func (p *backlog) add(e eventRef) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.all = append(p.all, e)
 }
 
-// replay tells the past again, in its order, whenever there is little else to tell.
-func (f Follower) replay(ctx context.Context, past *past) {
-	slices.SortStableFunc(past.all, func(a, b echo) int { return a.at.Compare(b.at) })
-	for _, one := range past.all {
-		if f.Sender.room(ctx) != nil {
+// replay enqueues the backlog in order, whenever the queue is short.
+func (f Follower) replay(ctx context.Context, missed *backlog) {
+	slices.SortStableFunc(missed.all, func(a, b eventRef) int { return a.at.Compare(b.at) })
+	for _, ref := range missed.all {
+		if f.Sender.waitForShortQueue(ctx) != nil {
 			return
 		}
-		kind := &kinds[one.kind]
+		kind := &kinds[ref.kind]
 		object := kind.object.DeepCopyObject().(client.Object)
-		if f.Cache.Get(ctx, client.ObjectKey{Namespace: one.namespace, Name: one.name}, object, client.UnsafeDisableDeepCopy) != nil {
-			continue // it is gone, and what it told with it
+		if f.Cache.Get(ctx, client.ObjectKey{Namespace: ref.namespace, Name: ref.name}, object, client.UnsafeDisableDeepCopy) != nil {
+			continue // The object was deleted.
 		}
-		for _, e := range kind.news(object) {
-			if e.ID == one.id {
-				f.tell(ctx, e)
+		for _, e := range kind.eventsOf(object) {
+			if e.ID == ref.id {
+				f.enqueue(ctx, e)
 			}
 		}
 	}
 }
 
-// tell adds the tenant, which records do not name.
-func (f Follower) tell(ctx context.Context, e Event) {
+// enqueue adds the tenant's name, which ScalingRecords lack, and queues the event.
+func (f Follower) enqueue(ctx context.Context, e Event) {
 	if e.Data.Tenant == "" {
 		var cs v1alpha1.ClusterScaler
 		if err := f.Cache.Get(ctx, client.ObjectKey{Namespace: e.Data.Namespace, Name: e.Data.Scaler}, &cs, client.UnsafeDisableDeepCopy); err == nil {
 			e.Data.Tenant = target.TenantOf(&cs)
 		}
 	}
-	f.Sender.Tell(e)
+	f.Sender.Enqueue(e)
 }
 
-// Recorder passes on what is recorded, and tells of what is about a whole fleet.
+// Recorder wraps an event recorder, so that fleet-wide Kubernetes Events are also sent as CloudEvents.
 func (s *Sender) Recorder(next events.EventRecorder) events.EventRecorder { return recorder{next, s} }
 
 type recorder struct {
@@ -149,10 +150,10 @@ type recorder struct {
 	sender *Sender
 }
 
-// Eventf is for whoever records.
+// Eventf implements events.EventRecorder.
 func (r recorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
 	r.EventRecorder.Eventf(regarding, related, kind, reason, action, note, args...)
-	if e, about := ofReason(reason, fmt.Sprintf(note, args...), r.sender.clock.Now()); about {
-		r.sender.Tell(e)
+	if e, isFleetEvent := fleetEvent(reason, fmt.Sprintf(note, args...), r.sender.clock.Now()); isFleetEvent {
+		r.sender.Enqueue(e)
 	}
 }

@@ -93,14 +93,14 @@ func TestADayIsToldAgain(t *testing.T) {
 	ended := make(chan error)
 	go func() { ended <- Follower{Cache: all, Sender: s}.Start(ctx) }()
 	eventually(t, func() string {
-		if n := s.queue.size(); n != fewWaiting {
+		if n := s.queue.size(); n != shortQueue {
 			return fmt.Sprintf("%d events wait", n)
 		}
 		return ""
 	})
 	all.records.Add(heldAt("news", noon))
 	eventually(t, func() string {
-		if s.queue.size() == fewWaiting {
+		if s.queue.size() == shortQueue {
 			return "the news does not wait with them"
 		}
 		return ""
@@ -112,7 +112,7 @@ func TestADayIsToldAgain(t *testing.T) {
 		}
 		return ""
 	})
-	if ids := r.ids(); slices.Index(ids, "fleet/news/held") > 2*fewWaiting || slices.Contains(ids, "fleet/old/held") {
+	if ids := r.ids(); slices.Index(ids, "fleet/news/held") > 2*shortQueue || slices.Contains(ids, "fleet/old/held") {
 		t.Errorf("they came as %v", ids)
 	}
 	if gone() != 0 {

@@ -5,17 +5,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 )
 
-// What is measured of events for an operations centre.
 var (
-	told = prometheus.NewCounterVec(prometheus.CounterOpts{
+	eventsTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_scaler_events_total", Help: "CloudEvents by delivery result. The result retried counts " +
 			"attempts, not events.",
 	}, []string{"result"})
-	waiting = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_events_waiting",
+	queueLength = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_events_waiting",
 		Help: "Number of CloudEvents queued for delivery."})
 )
 
-// Results of events.
+// Values of the result label.
 const (
 	delivered = "delivered"
 	refused   = "refused"
@@ -24,8 +23,8 @@ const (
 )
 
 func init() {
-	metrics.Registry.MustRegister(told, waiting)
+	metrics.Registry.MustRegister(eventsTotal, queueLength)
 	for _, result := range []string{delivered, refused, dropped, retried} {
-		told.WithLabelValues(result)
+		eventsTotal.WithLabelValues(result)
 	}
 }

@@ -12,21 +12,20 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Options say where events go, and how.
+// Options configure the delivery of events.
 type Options struct {
-	URL    string // of the receiver; empty for none
-	Source string // of the events, by which a receiver tells meta clusters apart
-	// Files, each empty for none. All are read again when they change.
+	URL    string // of the receiver; empty disables events
+	Source string // the source attribute, which identifies the meta cluster
+	// The files are optional, and are reloaded when they change.
 	TokenFile, CAFile, CertificateFile, KeyFile string
 	PlainHTTP                                   bool          // the receiver's URL may be http
-	Timeout                                     time.Duration // of one try
-	Replay                                      time.Duration // so far back events are sent again after a start
+	Timeout                                     time.Duration // of one attempt
+	Replay                                      time.Duration // the age up to which events are sent again after a start
 }
 
-// mostReplay is for how long events are worth sending.
-const mostReplay = 24 * time.Hour
+const maxReplay = 24 * time.Hour
 
-// Check tells what is wrong with the options.
+// Check validates the options.
 func (o *Options) Check() error {
 	if o.URL == "" {
 		if o.TokenFile+o.CAFile+o.CertificateFile+o.KeyFile != "" {
@@ -41,16 +40,16 @@ func (o *Options) Check() error {
 	switch {
 	case o.Timeout < 100*time.Millisecond || o.Timeout > time.Minute:
 		return fmt.Errorf("--events-timeout %s: must be between 100ms and 1m", model.ShortDuration(o.Timeout))
-	case o.Replay < 0 || o.Replay > mostReplay:
+	case o.Replay < 0 || o.Replay > maxReplay:
 		return fmt.Errorf("--events-replay %s: must be between 0 (no replay) and %s",
-			model.ShortDuration(o.Replay), model.ShortDuration(mostReplay))
+			model.ShortDuration(o.Replay), model.ShortDuration(maxReplay))
 	case (o.CertificateFile == "") != (o.KeyFile == ""):
 		return errors.New("--events-certificate-file and --events-key-file must be set together")
 	}
 	return o.checkURL()
 }
 
-// checkURL never repeats the URL: it may have a secret.
+// checkURL keeps the URL out of its errors, because it may contain a secret.
 func (o *Options) checkURL() error {
 	u, err := url.Parse(o.URL)
 	switch {
@@ -68,15 +67,15 @@ func (o *Options) checkURL() error {
 	return nil
 }
 
-// client of the receiver. It follows no redirect: the token is for the receiver that was named.
+// client returns an HTTP client that follows no redirects, so that the token reaches only the configured receiver.
 func (o *Options) client() (*http.Client, error) {
-	to, err := transport.New(&transport.Config{
+	roundTripper, err := transport.New(&transport.Config{
 		UserAgent: "metapilot-events", BearerTokenFile: o.TokenFile, TLS: transport.TLSConfig{CAFile: o.CAFile, CertFile: o.CertificateFile, KeyFile: o.KeyFile},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("reading the token (%q) or the certificates (%q, %q, %q) for events: %w", o.TokenFile, o.CAFile, o.CertificateFile, o.KeyFile, err)
 	}
 	return &http.Client{
-		Transport: to, Timeout: o.Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Transport: roundTripper, Timeout: o.Timeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, nil
 }

@@ -83,7 +83,7 @@ func TestShowsWhoItIs(t *testing.T) {
 		CertificateFile: write(t, "tls.crt", certificate.Cert), KeyFile: write(t, "tls.key", certificate.Key),
 		CAFile: write(t, "ca.crt", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})),
 	}
-	r.sends(o).Tell(one("a", 1))
+	r.sends(o).Enqueue(one("a", 1))
 	r.awaits(1)
 }
 
@@ -94,7 +94,7 @@ func TestStrangerGetsNothing(t *testing.T) {
 	t.Cleanup(server.Close)
 	again := counted(retried)
 	o := Options{URL: server.URL, Source: "/metapilot/eu-1", Timeout: 10 * time.Second}
-	r.sends(o).Tell(one("a", 1))
+	r.sends(o).Enqueue(one("a", 1))
 	eventually(t, func() string {
 		if again() < 3 {
 			return "it was not tried"

@@ -12,54 +12,54 @@ import (
 )
 
 const (
-	mostRead    = 64 << 10  // bytes of an answer, which says nothing that is looked at
-	longestWait = time.Hour // that a receiver may ask for
-	retiredFor  = time.Hour // a receiver that is gone is not asked
+	maxResponseBytes = 64 << 10 // the body is discarded
+	maxRetryAfter    = time.Hour
+	gonePause        = time.Hour // after 410 Gone
 )
 
-// answer of a receiver to one event.
-type answer struct {
-	result string
-	pause  time.Duration // nothing is sent meanwhile
-	says   string
+// attempt is the result of one POST.
+type attempt struct {
+	result  string
+	pause   time.Duration // requested by the receiver, for all events
+	message string
 }
 
-// post sends a letter once.
-func (s *Sender) post(ctx context.Context, l *letter) answer {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.options.URL, bytes.NewReader(l.body))
+// post makes one delivery attempt.
+func (s *Sender) post(ctx context.Context, d *delivery) attempt {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.options.URL, bytes.NewReader(d.body))
 	if err != nil {
-		return answer{result: refused, says: "invalid receiver URL"}
+		return attempt{result: refused, message: "invalid receiver URL"}
 	}
 	request.Header.Set("Content-Type", "application/cloudevents+json; charset=utf-8")
 	response, err := s.http.Do(request)
 	if err != nil {
-		return answer{result: retried, says: withoutURL(err)}
+		return attempt{result: retried, message: withoutURL(err)}
 	}
 	defer response.Body.Close()
-	_, _ = io.CopyN(io.Discard, response.Body, mostRead) // so that the connection can be used again; what it says is known
-	return s.read(response)
+	_, _ = io.CopyN(io.Discard, response.Body, maxResponseBytes) // Drain it, so that the connection is reused.
+	return s.classify(response)
 }
 
-// withoutURL is the error without the receiver's address, which may have a secret.
+// withoutURL returns the error's message without the URL, which may contain a secret.
 func withoutURL(err error) string {
-	var about *url.Error
-	if errors.As(err, &about) {
-		err = about.Err
+	var urlErr *url.Error
+	if errors.As(err, &urlErr) {
+		err = urlErr.Err
 	}
 	return err.Error()
 }
 
-// read what a status says about the event (docs/reference/cloudevents.md).
-func (s *Sender) read(r *http.Response) answer {
-	a := answer{says: r.Status}
+// classify maps an HTTP status to a result, as docs/reference/cloudevents.md specifies.
+func (s *Sender) classify(r *http.Response) attempt {
+	a := attempt{message: r.Status}
 	switch r.StatusCode {
-	case http.StatusConflict: // it has the event already, as after a start
+	case http.StatusConflict: // A duplicate, as after a restart.
 		a.result = delivered
 	case http.StatusGone:
-		a.result, a.pause = refused, retiredFor
+		a.result, a.pause = refused, gonePause
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
-		a.result = refused // this very event, and always
-	default: // also a token that has run out, or a route that is missing: people mend these, and events wait for them
+		a.result = refused // A retry cannot succeed.
+	default: // This includes 401 and 404, which an operator can fix.
 		a.result, a.pause = retried, s.retryAfter(r.Header.Get("Retry-After"))
 		if r.StatusCode/100 == 2 {
 			a.result, a.pause = delivered, 0
@@ -68,13 +68,13 @@ func (s *Sender) read(r *http.Response) answer {
 	return a
 }
 
-// retryAfter is what a receiver asks for, in seconds or as a time; zero if it does not.
-func (s *Sender) retryAfter(says string) time.Duration {
+// retryAfter parses a Retry-After header. It returns zero if that is missing or invalid.
+func (s *Sender) retryAfter(header string) time.Duration {
 	wait := time.Duration(0)
-	if seconds, err := strconv.ParseUint(says, 10, 31); err == nil {
+	if seconds, err := strconv.ParseUint(header, 10, 31); err == nil {
 		wait = time.Duration(seconds) * time.Second
-	} else if at, err := http.ParseTime(says); err == nil {
+	} else if at, err := http.ParseTime(header); err == nil {
 		wait = at.Sub(s.clock.Now())
 	}
-	return min(max(wait, 0), longestWait)
+	return min(max(wait, 0), maxRetryAfter)
 }

@@ -11,133 +11,133 @@ import (
 	"k8s.io/utils/lru"
 )
 
-// letter is an event that waits to be delivered.
-type letter struct {
+// delivery is a queued event.
+type delivery struct {
 	id, subject string
 	at          time.Time // when it happened
 	body        []byte
 	queued      time.Time
-	next        time.Time // not tried again before
+	retryAt     time.Time // the earliest retry; zero before the first attempt
 	backoff     wait.Backoff
-	place       int // in the heap
+	index       int // in the heap
 }
 
-// queue of letters, of which the oldest goes when there are too many. Letters about one subject have an order; of several subjects none waits for another.
+// queue is a bounded queue that drops its oldest event. Events are ordered within a subject, and subjects are
+// independent.
 type queue struct {
-	most int
-	told *lru.Cache // ids
+	capacity int
+	seen     *lru.Cache // event IDs, for deduplication
 
 	mu       sync.Mutex
-	all      letters
-	subjects map[string][]*letter // in the order of time
+	all      deliveryHeap
+	subjects map[string][]*delivery // oldest first
 }
 
-func newQueue(most int) *queue {
-	return &queue{most: most, told: lru.New(most), subjects: map[string][]*letter{}}
+func newQueue(capacity int) *queue {
+	return &queue{capacity: capacity, seen: lru.New(capacity), subjects: map[string][]*delivery{}}
 }
 
-// add tells whether the letter is new, and whether another one had to go.
-func (q *queue) add(l *letter) (fresh, dropped bool) {
+// add reports whether the event is new, and whether another one was dropped for it.
+func (q *queue) add(d *delivery) (added, dropped bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if _, known := q.told.Get(l.id); known {
+	if _, known := q.seen.Get(d.id); known {
 		return false, false
 	}
-	q.told.Add(l.id, nil)
-	same := q.subjects[l.subject]
-	place := len(same)
-	for place > 0 && l.at.Before(same[place-1].at) {
-		place--
+	q.seen.Add(d.id, nil)
+	pending := q.subjects[d.subject]
+	index := len(pending)
+	for index > 0 && d.at.Before(pending[index-1].at) {
+		index--
 	}
-	q.subjects[l.subject] = slices.Insert(same, place, l)
-	if heap.Push(&q.all, l); len(q.all) > q.most {
-		q.take(q.all[0])
+	q.subjects[d.subject] = slices.Insert(pending, index, d)
+	heap.Push(&q.all, d)
+	if len(q.all) > q.capacity {
+		q.removeLocked(q.all[0])
 		dropped = true
 	}
-	waiting.Set(float64(len(q.all)))
+	queueLength.Set(float64(len(q.all)))
 	return true, dropped
 }
 
-// first letter about a subject; nil if there is none.
-func (q *queue) first(subject string) *letter {
+// first returns the oldest delivery of a subject, or nil.
+func (q *queue) first(subject string) *delivery {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if same := q.subjects[subject]; len(same) > 0 {
-		return same[0]
+	if pending := q.subjects[subject]; len(pending) > 0 {
+		return pending[0]
 	}
 	return nil
 }
 
-// waits are the subjects that have a letter.
-func (q *queue) waits() []string {
+func (q *queue) pendingSubjects() []string {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return slices.Collect(maps.Keys(q.subjects))
 }
 
-// count letters that are so.
-func (q *queue) count(so func(*letter) bool) (n int) {
+func (q *queue) count(matches func(*delivery) bool) (n int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, l := range q.all {
-		if so(l) {
+	for _, d := range q.all {
+		if matches(d) {
 			n++
 		}
 	}
 	return n
 }
 
-// size is how many letters wait.
 func (q *queue) size() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.all)
 }
 
-// remove a letter, unless that was done already.
-func (q *queue) remove(l *letter) (there bool) {
+// remove reports whether the delivery was still queued.
+func (q *queue) remove(d *delivery) (queued bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	there = l.place >= 0
-	if there {
-		q.take(l)
+	queued = d.index >= 0
+	if queued {
+		q.removeLocked(d)
 	}
-	waiting.Set(float64(len(q.all)))
-	return there
+	queueLength.Set(float64(len(q.all)))
+	return queued
 }
 
-func (q *queue) take(l *letter) {
-	heap.Remove(&q.all, l.place)
-	same := q.subjects[l.subject]
-	if same = slices.DeleteFunc(same, func(o *letter) bool { return o == l }); len(same) == 0 {
-		delete(q.subjects, l.subject)
+func (q *queue) removeLocked(d *delivery) {
+	heap.Remove(&q.all, d.index)
+	pending := q.subjects[d.subject]
+	pending = slices.DeleteFunc(pending, func(o *delivery) bool { return o == d })
+	if len(pending) == 0 {
+		delete(q.subjects, d.subject)
 		return
 	}
-	q.subjects[l.subject] = same
+	q.subjects[d.subject] = pending
 }
 
-// letters are a heap with the oldest first.
-type letters []*letter
+// deliveryHeap implements heap.Interface, with the oldest event first.
+type deliveryHeap []*delivery
 
-func (l letters) Len() int           { return len(l) }
-func (l letters) Less(i, j int) bool { return l[i].at.Before(l[j].at) }
-func (l letters) Swap(i, j int) {
-	l[i], l[j] = l[j], l[i]
-	l[i].place, l[j].place = i, j
+func (h deliveryHeap) Len() int           { return len(h) }
+func (h deliveryHeap) Less(i, j int) bool { return h[i].at.Before(h[j].at) }
+func (h deliveryHeap) Swap(i, j int) {
+	h[i], h[j] = h[j], h[i]
+	h[i].index, h[j].index = i, j
 }
 
 // Push is for heap.Push.
-func (l *letters) Push(x any) {
-	one := x.(*letter)
-	one.place = len(*l)
-	*l = append(*l, one)
+func (h *deliveryHeap) Push(x any) {
+	item := x.(*delivery)
+	item.index = len(*h)
+	*h = append(*h, item)
 }
 
 // Pop is for heap.Remove.
-func (l *letters) Pop() any {
-	last := len(*l) - 1
-	one := (*l)[last]
-	(*l)[last], *l = nil, (*l)[:last]
-	one.place = -1
-	return one
+func (h *deliveryHeap) Pop() any {
+	last := len(*h) - 1
+	item := (*h)[last]
+	(*h)[last], *h = nil, (*h)[:last]
+	item.index = -1
+	return item
 }

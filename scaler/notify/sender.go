@@ -16,81 +16,81 @@ import (
 )
 
 const (
-	mostWaiting = 10_000         // events; one has about a kilobyte
-	fewWaiting  = 100            // a second or two of them
-	parallel    = 8              // events that are sent at the same time: with a receiver that takes 100 ms, 80 in a second
-	tooOld      = 24 * time.Hour // to be worth another try
+	queueCapacity = 10_000 // events of about 1 KiB each
+	shortQueue    = 100    // the backlog is replayed below this queue length
+	workers       = 8      // concurrent requests
+	maxRetryAge   = 24 * time.Hour
 )
 
-// Sender delivers events. Telling it of one never waits.
+// Sender queues and delivers events.
 type Sender struct {
-	options Options
-	http    *http.Client
-	clock   clock.WithTicker
-	log     logr.Logger
-	queue   *queue
-	turns   workqueue.TypedDelayingInterface[string] // subjects that have a letter
-	gate    *gate
-	refuses rate.Sometimes // says that the receiver refuses
+	options      Options
+	http         *http.Client
+	clock        clock.WithTicker
+	log          logr.Logger
+	queue        *queue
+	subjects     workqueue.TypedDelayingInterface[string] // those with a queued event
+	breaker      *breaker
+	rejectionLog rate.Sometimes
 }
 
-// New reads the files that the options name; it does not send yet.
+// New validates the options and reads their files. Delivery starts with Run.
 func New(o Options, c clock.WithTicker) (*Sender, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
-	to, err := o.client()
+	client, err := o.client()
 	if err != nil {
 		return nil, err
 	}
 	return &Sender{
-		options: o, http: to, clock: c, log: ctrl.Log.WithName("events"), queue: newQueue(mostWaiting), gate: newGate(c),
-		turns:   workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[string]{Clock: c}),
-		refuses: rate.Sometimes{Interval: time.Minute},
+		options: o, http: client, clock: c, log: ctrl.Log.WithName("events"), queue: newQueue(queueCapacity), breaker: newBreaker(c),
+		subjects:     workqueue.NewTypedDelayingQueueWithConfig(workqueue.TypedDelayingQueueConfig[string]{Clock: c}),
+		rejectionLog: rate.Sometimes{Interval: time.Minute},
 	}, nil
 }
 
-// Tell puts an event into the queue, unless it has been there already.
-func (s *Sender) Tell(e Event) {
+// Enqueue queues an event, unless its ID was seen recently. It never blocks.
+func (s *Sender) Enqueue(e Event) {
 	e.SpecVersion, e.Source, e.DataContentType, e.Time = "1.0", s.options.Source, "application/json", e.Time.UTC()
 	body, err := json.Marshal(e)
 	if err != nil {
 		s.log.Error(err, "Dropping a CloudEvent that cannot be encoded as JSON", "id", e.ID)
 		return
 	}
-	fresh, full := s.queue.add(&letter{id: e.ID, subject: e.Subject, at: e.Time, body: body, queued: s.clock.Now(), backoff: patience})
+	added, full := s.queue.add(&delivery{id: e.ID, subject: e.Subject, at: e.Time, body: body, queued: s.clock.Now(), backoff: retryBackoff})
 	if full {
-		told.WithLabelValues(dropped).Inc()
+		eventsTotal.WithLabelValues(dropped).Inc()
 	}
-	if fresh {
-		s.turns.Add(e.Subject)
+	if added {
+		s.subjects.Add(e.Subject)
 	}
 }
 
 // Run delivers events until the context ends.
 func (s *Sender) Run(ctx context.Context) {
 	var all sync.WaitGroup
-	for range parallel {
+	for range workers {
 		all.Go(func() { s.work(ctx) })
 	}
 	<-ctx.Done()
-	s.turns.ShutDown()
+	s.subjects.ShutDown()
 	all.Wait()
-	s.leave()
+	s.countLost()
 }
 
-// leave counts what waits and is not sent again by the next sender: what no object keeps, and what is too old by then.
-func (s *Sender) leave() {
-	lost := s.queue.count(func(l *letter) bool { return l.subject == fleetSubject || s.clock.Since(l.at) >= s.options.Replay })
-	told.WithLabelValues(dropped).Add(float64(lost))
+// countLost counts the queued events that the next leader will not replay: fleet-wide ones, and those that are too old.
+func (s *Sender) countLost() {
+	lost := s.queue.count(func(d *delivery) bool { return d.subject == fleetSubject || s.clock.Since(d.at) >= s.options.Replay })
+	eventsTotal.WithLabelValues(dropped).Add(float64(lost))
 	if n := s.queue.size(); n > 0 {
 		s.log.Info("Shutting down with undelivered CloudEvents", "sentAgain", n-lost, "lost", lost)
 	}
 }
 
-// room waits until few events wait, so that what is sent again holds up no news.
-func (s *Sender) room(ctx context.Context) error {
-	for s.queue.size() >= fewWaiting {
+// waitForShortQueue keeps replayed events from delaying new ones.
+func (s *Sender) waitForShortQueue(ctx context.Context) error {
+	for s.queue.size() >= shortQueue {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -102,67 +102,67 @@ func (s *Sender) room(ctx context.Context) error {
 
 func (s *Sender) work(ctx context.Context) {
 	for {
-		subject, ended := s.turns.Get()
-		if ended || ctx.Err() != nil {
+		subject, shutdown := s.subjects.Get()
+		if shutdown || ctx.Err() != nil {
 			return
 		}
 		s.deliver(ctx, subject)
-		s.turns.Done(subject)
+		s.subjects.Done(subject)
 	}
 }
 
-// deliver the first letter about a subject, and see to it that the subject has another turn if it needs one.
+// deliver sends a subject's oldest event if it is due, and requeues the subject.
 func (s *Sender) deliver(ctx context.Context, subject string) {
-	l := s.queue.first(subject)
-	if l == nil {
+	d := s.queue.first(subject)
+	if d == nil {
 		return
 	}
-	early := l.next.Sub(s.clock.Now())
-	if early <= 0 {
-		early = s.gate.left(l.next.IsZero())
+	delay := d.retryAt.Sub(s.clock.Now())
+	if delay <= 0 {
+		delay = s.breaker.reserve(d.retryAt.IsZero())
 	}
-	if early > 0 {
-		s.turns.AddAfter(subject, early)
+	if delay > 0 {
+		s.subjects.AddAfter(subject, delay)
 		return
 	}
-	if a := s.post(ctx, l); ctx.Err() == nil {
-		s.settle(l, a)
-		s.turns.AddAfter(subject, l.next.Sub(s.clock.Now()))
+	if a := s.post(ctx, d); ctx.Err() == nil {
+		s.handleResult(d, a)
+		s.subjects.AddAfter(subject, d.retryAt.Sub(s.clock.Now()))
 	}
 }
 
-// settle what came of a letter.
-func (s *Sender) settle(l *letter, a answer) {
+// handleResult updates the queue, the breaker and the metrics after an attempt.
+func (s *Sender) handleResult(d *delivery, a attempt) {
 	switch {
-	case a.result == retried && s.clock.Since(l.queued) < tooOld:
-		if (l.next.IsZero() || a.pause > 0) && s.gate.fail(a.pause) { // what fails again may be to blame itself
-			s.log.Info("CloudEvents receiver is unavailable; queuing events", "answer", a.says)
+	case a.result == retried && s.clock.Since(d.queued) < maxRetryAge:
+		if (d.retryAt.IsZero() || a.pause > 0) && s.breaker.trip(a.pause) { // A failed retry may be the event's fault.
+			s.log.Info("CloudEvents receiver is unavailable; queuing events", "answer", a.message)
 		}
-		told.WithLabelValues(retried).Inc()
-		l.next = s.clock.Now().Add(l.backoff.Step())
+		eventsTotal.WithLabelValues(retried).Inc()
+		d.retryAt = s.clock.Now().Add(d.backoff.Step())
 		return
 	case a.result == retried:
 		a.result = dropped
 	case a.pause > 0:
-		s.gate.fail(a.pause)
-	case s.gate.open():
+		s.breaker.trip(a.pause)
+	case s.breaker.reset():
 		s.log.Info("CloudEvents receiver has recovered")
-		for _, subject := range s.queue.waits() {
-			s.turns.Add(subject)
+		for _, subject := range s.queue.pendingSubjects() {
+			s.subjects.Add(subject)
 		}
 	}
 	if a.result == refused {
-		s.refuses.Do(func() {
-			s.log.Info("CloudEvents receiver rejected an event; it will not be retried", "id", l.id, "answer", a.says)
+		s.rejectionLog.Do(func() {
+			s.log.Info("CloudEvents receiver rejected an event; it will not be retried", "id", d.id, "answer", a.message)
 		})
 	}
-	if s.queue.remove(l) {
-		told.WithLabelValues(a.result).Inc()
+	if s.queue.remove(d) {
+		eventsTotal.WithLabelValues(a.result).Inc()
 	}
-	l.next = time.Time{}
+	d.retryAt = time.Time{}
 }
 
-// host of the receiver; the rest of its address may be a secret.
+// host returns the receiver's host, for logs. The rest of the URL may be secret.
 func (s *Sender) host() string {
 	u, err := url.Parse(s.options.URL)
 	if err != nil {

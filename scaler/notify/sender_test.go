@@ -18,8 +18,8 @@ import (
 
 // counted tells by how much more a result was counted than at the start.
 func counted(result string) func() float64 {
-	before := valueOf(told.WithLabelValues(result))
-	return func() float64 { return valueOf(told.WithLabelValues(result)) - before }
+	before := valueOf(eventsTotal.WithLabelValues(result))
+	return func() float64 { return valueOf(eventsTotal.WithLabelValues(result)) - before }
 }
 
 func valueOf(m prometheus.Metric) float64 {
@@ -58,7 +58,7 @@ func TestTriesAgain(t *testing.T) {
 			o := r.serve()
 			o.Timeout = 200 * time.Millisecond
 			again, arrived := counted(retried), counted(delivered)
-			r.sends(o).Tell(one("a", 1))
+			r.sends(o).Enqueue(one("a", 1))
 			r.awaits(1)
 			eventually(t, func() string {
 				if again() != 3 || arrived() != 1 {
@@ -75,7 +75,7 @@ func TestWhatTheReceiverHasIsDelivered(t *testing.T) {
 	r := newReceiver(t)
 	r.answer = func(w http.ResponseWriter, _ *http.Request, _ int) { w.WriteHeader(http.StatusConflict) }
 	arrived := counted(delivered)
-	r.sends(r.serve()).Tell(one("a", 1))
+	r.sends(r.serve()).Enqueue(one("a", 1))
 	eventually(t, func() string {
 		if arrived() != 1 {
 			return fmt.Sprintf("it is not taken for delivered after %d tries", len(r.requests()))
@@ -98,8 +98,8 @@ func TestRefusalIsFinal(t *testing.T) {
 			}
 			no := counted(refused)
 			s := r.sends(r.serve())
-			s.Tell(one("a", 1))
-			s.Tell(one("a", 2))
+			s.Enqueue(one("a", 1))
+			s.Enqueue(one("a", 2))
 			r.awaits(1)
 			if ids := r.ids(); ids[0] != "a/2" || no() != 1 || len(r.requests()) != 2 {
 				t.Errorf("the receiver has %v after %v, and %g refusals were counted", ids, r.requests(), no())
@@ -116,15 +116,15 @@ func TestRetiredReceiverIsLeftAlone(t *testing.T) {
 		}
 	}
 	s := r.sends(r.serve())
-	s.Tell(one("a", 1))
+	s.Enqueue(one("a", 1))
 	eventually(t, func() string {
 		if len(r.requests()) == 0 {
 			return "it was not asked"
 		}
 		return ""
 	})
-	s.Tell(one("a", 2))
-	s.Tell(one("b", 1))
+	s.Enqueue(one("a", 2))
+	s.Enqueue(one("b", 1))
 	r.awaits(2)
 	if all := r.requests(); len(all) != 3 || all[1].at.Sub(all[0].at) < time.Hour-2*time.Second {
 		t.Errorf("it was asked %v", all)
@@ -149,7 +149,7 @@ func TestWaitsAsLongAsItIsAsked(t *testing.T) {
 				}
 			}
 			s := r.sends(r.serve())
-			s.Tell(one("a", 1))
+			s.Enqueue(one("a", 1))
 			r.awaits(1)
 			if all := r.requests(); len(all) != 2 || all[1].at.Sub(all[0].at) < tc.least || all[1].at.Sub(all[0].at) > 2*time.Hour {
 				t.Errorf("it was asked %v", all)
@@ -167,7 +167,7 @@ func TestReceiverComesBack(t *testing.T) {
 	again := counted(retried)
 	s := r.sends(plainly("http://" + address))
 	for i := range 30 {
-		s.Tell(one(fmt.Sprint("s", i%10), i))
+		s.Enqueue(one(fmt.Sprint("s", i%10), i))
 	}
 	began := r.clock.Now()
 	eventually(t, func() string {
@@ -211,10 +211,10 @@ func TestOneBadEventHoldsNobodyElse(t *testing.T) {
 	}
 	gone := counted(dropped)
 	s := r.sends(r.serve())
-	s.Tell(one("bad", 1))
-	s.Tell(one("bad", 2))
+	s.Enqueue(one("bad", 1))
+	s.Enqueue(one("bad", 2))
 	for i := range 20 {
-		s.Tell(one(fmt.Sprint("good", i), 1))
+		s.Enqueue(one(fmt.Sprint("good", i), 1))
 	}
 	r.awaits(20)
 	eventually(t, func() string {
@@ -244,10 +244,10 @@ func TestBadEventsHoldNoNews(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range fewWaiting {
-		s.Tell(one(fmt.Sprint("bad", i), 1))
+	for i := range shortQueue {
+		s.Enqueue(one(fmt.Sprint("bad", i), 1))
 	}
-	s.Tell(one("news", 1))
+	s.Enqueue(one("news", 1))
 	go s.Run(t.Context())
 	r.awaits(1)
 }
@@ -270,10 +270,10 @@ func TestSlowReceiverDelaysNobody(t *testing.T) {
 	s.queue = newQueue(50)
 	gone := counted(dropped)
 	for i := range 200 {
-		s.Tell(one(fmt.Sprint("s", i), i))
+		s.Enqueue(one(fmt.Sprint("s", i), i))
 	}
-	if gone() != 150 || valueOf(waiting) != 50 {
-		t.Errorf("%g were dropped and %g wait", gone(), valueOf(waiting))
+	if gone() != 150 || valueOf(queueLength) != 50 {
+		t.Errorf("%g were dropped and %g wait", gone(), valueOf(queueLength))
 	}
 	slow.Store(false)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -300,7 +300,7 @@ func TestWhatIsLostIsCounted(t *testing.T) {
 	lately, old, fleet := one("lately", 1), one("old", 1), one("fleet", 1)
 	lately.Time, old.Time, fleet.Time = r.clock.Now(), r.clock.Now().Add(-2*time.Hour), r.clock.Now()
 	for _, e := range []Event{lately, old, fleet} {
-		s.Tell(e)
+		s.Enqueue(e)
 	}
 	gone := counted(dropped)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -314,11 +314,11 @@ func TestTellsOnce(t *testing.T) {
 	r := newReceiver(t)
 	s := r.sends(r.serve())
 	for range 3 {
-		s.Tell(one("a", 1))
+		s.Enqueue(one("a", 1))
 	}
 	r.awaits(1)
-	s.Tell(one("a", 1))
-	s.Tell(one("a", 2))
+	s.Enqueue(one("a", 1))
+	s.Enqueue(one("a", 2))
 	r.awaits(2)
 	if all := r.requests(); len(all) != 2 {
 		t.Errorf("it was asked %v", all)
@@ -333,7 +333,7 @@ func TestOrderIsThatOfTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range []int{3, 1, 4, 2} {
-		s.Tell(one("a", n))
+		s.Enqueue(one("a", n))
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -359,7 +359,7 @@ func TestAnswerIsNotReadToItsEnd(t *testing.T) {
 	arrived := counted(delivered)
 	o := r.serve()
 	o.Timeout = time.Minute
-	r.sends(o).Tell(one("a", 1))
+	r.sends(o).Enqueue(one("a", 1))
 	eventually(t, func() string {
 		if arrived() != 1 {
 			return "it was not delivered"

@@ -44,7 +44,7 @@ func BenchmarkYear(b *testing.B) {
 				}, Config{From: start, Policy: Always(p), Profile: recommending(tc.cpu, tc.memory)})
 				for i := range 365 * 288 {
 					wave := int64(i%288-144) * int64(i%288-144) // 0 to 20736
-					run.Go(5*time.Minute, Need{CPU: tc.cpu * (60000 + wave) / 90000, Memory: tc.memory * (60000 + wave) / 90000})
+					run.Advance(5*time.Minute, Demand{CPU: tc.cpu * (60000 + wave) / 90000, Memory: tc.memory * (60000 + wave) / 90000})
 					steps++
 				}
 			}

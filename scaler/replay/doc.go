@@ -1,20 +1,11 @@
-// Package replay takes one component through time: what it needed is given step by step, and the decisions that the cluster-scaler would have made are
-// made by plan.Decide and carried out, so that each changes what comes after it.
+// Package replay simulates the cluster-scaler for one component. The caller supplies the demand step by step, and the
+// decisions of plan.Decide are applied, so that each affects the following ones. A replay reads no clock and is
+// deterministic.
 //
-// It owns what lies between two decisions: what a source would have read, kills where more memory is needed than there is, what records would remember,
-// and the sums of it all. It decides nothing itself, reads no clock, and the same needs give the same bytes. A year of a component in steps of five
-// minutes takes a tenth of a second.
+// It reconciles at the end of each step, after each OOM kill, when usage has been above a threshold for long enough,
+// and when a decision asks for a recheck. A step may therefore last minutes or an hour.
 //
-//	run := replay.New(replay.Component{Name: "etcd", Quorum: true, Replicas: 3, Size: size}, replay.Config{
-//		From: from, Policy: replay.Always(plan.Defaults()), Profile: recommender,
-//	})
-//	for _, need := range history {
-//		step := run.Go(5*time.Minute, need) // what happened: size, kills, changes, what was held, what a dry run would have done
-//	}
-//	totals := run.Totals()
-//
-// How near it is to a real cluster-scaler: it looks at the end of each step, at each kill, and where usage is above a threshold as soon as that has
-// lasted, and again as soon as a decision asks for it; so a step may be minutes or an hour long. A new size is there at once. All replicas have what the
-// hungriest one needs, and that one is killed. What no history tells is taken for unknown, as the cluster-scaler does: probes, nodes, the programs' own
-// metrics. CPU boosts are left out, because they change no size. No growth is held for want of room on a node, nor CPU because it would not help, and the number of replicas stays as it is.
+// The model is simplified. A resize takes effect at once. All replicas have the demand of the busiest one, which is the
+// one that gets killed, and their number is fixed. Probes, node capacity, root causes and the components' own metrics
+// are unknown. CPU boosts are left out, because they change no stored size.
 package replay

@@ -19,13 +19,13 @@ func TestScaleDownWindowCountsTimeAwake(t *testing.T) {
 	r := New(Component{Name: "kube-apiserver", Size: size}, Config{From: from, Policy: Always(policy), Profile: profile})
 	awake := func(hours int) model.Size {
 		for range hours * 12 {
-			r.Go(5*time.Minute, Need{Memory: 200 << 20})
+			r.Advance(5*time.Minute, Demand{Memory: 200 << 20})
 		}
 		return r.Size()
 	}
 	awake(8)
 	requested := r.Totals().Requests
-	r.Go(16*time.Hour, Need{Asleep: true})
+	r.Advance(16*time.Hour, Demand{Asleep: true})
 	if got := r.Totals().Requests; got != requested {
 		t.Errorf("while asleep, the total of requests goes from %+v to %+v", requested, got)
 	}

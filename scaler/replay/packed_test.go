@@ -26,12 +26,12 @@ func TestPackedComponentRequestsMeanAndDeviationUntilPackingEnds(t *testing.T) {
 		Config{From: from, Policy: Always(policy), Profile: profile})
 	run := func(days int) (request int64) {
 		for step := range days * 288 {
-			r.Go(5*time.Minute, Need{CPU: 130 + int64(step%10/9*700)})
+			r.Advance(5*time.Minute, Demand{CPU: 130 + int64(step%10/9*700)})
 		}
 		return r.Size().Requests.CPU
 	}
-	for i := range r.o.Pods {
-		r.o.Pods[i].NodeCPU = model.NodeCPU{Used: 900, Allocatable: 1000} // Busy, as a packed node is at its peak.
+	for i := range r.observed.Pods {
+		r.observed.Pods[i].NodeCPU = model.NodeCPU{Used: 900, Allocatable: 1000} // Busy, as a packed node is at its peak.
 	}
 	packed := run(4)
 	if packed < 300 || packed > 550 || r.Totals().Up > 0 {
@@ -41,7 +41,7 @@ func TestPackedComponentRequestsMeanAndDeviationUntilPackingEnds(t *testing.T) {
 	if request := run(1); request != packed {
 		t.Errorf("with a stale profile, the request goes from %dm to %dm", packed, request)
 	}
-	profile.status.Frozen, r.o.Packed = "", false
+	profile.status.Frozen, r.observed.Packed = "", false
 	if request := run(1); request*(100+policy.Tolerance)/100 < 900 {
 		t.Errorf("without packing, it requests %dm", request)
 	}

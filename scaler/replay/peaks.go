@@ -5,28 +5,28 @@ import (
 	"time"
 )
 
-// peaks of CPU in the half hours of the last day, as a WorkloadProfile tells them.
+// peaks holds the peak CPU usage in each half hour of the last day, as a WorkloadProfile does.
 type peaks struct {
-	newest time.Time // half hour
-	all    []int64   // the oldest first; -1 where nothing was seen
+	newest time.Time // the start of the newest slot
+	slots  []int64   // oldest first; -1 for a slot without samples
 }
 
 const (
-	half   = 30 * time.Minute
-	perDay = 48
+	peakSlot    = 30 * time.Minute
+	slotsPerDay = 48
 )
 
-// see what was used until now.
-func (p *peaks) see(now time.Time, used int64) {
-	at := now.Add(-1).Truncate(half)
-	if p.newest.IsZero() || at.Sub(p.newest) >= perDay*half {
-		p.newest, p.all = at.Add(-half), p.all[:0]
+// add records the usage of a step that ends now.
+func (p *peaks) add(now time.Time, used int64) {
+	at := now.Add(-1).Truncate(peakSlot)
+	if p.newest.IsZero() || at.Sub(p.newest) >= slotsPerDay*peakSlot {
+		p.newest, p.slots = at.Add(-peakSlot), p.slots[:0]
 	}
-	for ; p.newest.Before(at); p.newest = p.newest.Add(half) {
-		if len(p.all) == perDay {
-			p.all = slices.Delete(p.all, 0, 1)
+	for ; p.newest.Before(at); p.newest = p.newest.Add(peakSlot) {
+		if len(p.slots) == slotsPerDay {
+			p.slots = slices.Delete(p.slots, 0, 1)
 		}
-		p.all = append(p.all, -1)
+		p.slots = append(p.slots, -1)
 	}
-	p.all[len(p.all)-1] = max(p.all[len(p.all)-1], used)
+	p.slots[len(p.slots)-1] = max(p.slots[len(p.slots)-1], used)
 }

@@ -13,17 +13,17 @@ func TestPeaksAreThoseOfADay(t *testing.T) {
 		at   time.Duration
 		used int64
 	}{{5 * time.Minute, 10}, {30 * time.Minute, 30}, {35 * time.Minute, 20}, {2 * time.Hour, 40}} {
-		p.see(midnight.Add(seen.at), seen.used)
+		p.add(midnight.Add(seen.at), seen.used)
 	}
-	if want := []int64{30, 20, -1, 40}; !slices.Equal(p.all, want) {
-		t.Errorf("got %v, want %v", p.all, want)
+	if want := []int64{30, 20, -1, 40}; !slices.Equal(p.slots, want) {
+		t.Errorf("got %v, want %v", p.slots, want)
 	}
-	p.see(midnight.Add(25*time.Hour), 50)
-	if len(p.all) != perDay || p.all[0] != -1 || p.all[1] != 40 || p.all[perDay-1] != 50 {
-		t.Errorf("a day later %v", p.all)
+	p.add(midnight.Add(25*time.Hour), 50)
+	if len(p.slots) != slotsPerDay || p.slots[0] != -1 || p.slots[1] != 40 || p.slots[slotsPerDay-1] != 50 {
+		t.Errorf("a day later %v", p.slots)
 	}
-	p.see(midnight.Add(100*time.Hour), 60)
-	if want := []int64{60}; !slices.Equal(p.all, want) {
-		t.Errorf("days later %v, want %v", p.all, want)
+	p.add(midnight.Add(100*time.Hour), 60)
+	if want := []int64{60}; !slices.Equal(p.slots, want) {
+		t.Errorf("days later %v, want %v", p.slots, want)
 	}
 }

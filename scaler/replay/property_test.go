@@ -14,7 +14,7 @@ import (
 const mi = 1 << 20
 
 // randomLife is a component, a policy and some days of needs.
-func randomLife(seed uint64) (Component, Config, time.Duration, []Need) {
+func randomLife(seed uint64) (Component, Config, time.Duration, []Demand) {
 	d := rand.New(rand.NewPCG(seed, 5))
 	one := func(of int) bool { return d.IntN(of) == 0 }
 	c := Component{
@@ -92,8 +92,8 @@ func randomPolicy(d *rand.Rand) model.Policy {
 }
 
 // randomNeeds wander, jump and leak, and are not seen now and then.
-func randomNeeds(d *rand.Rand) []Need {
-	needs := make([]Need, 1500)
+func randomNeeds(d *rand.Rand) []Demand {
+	needs := make([]Demand, 1500)
 	cpu, memory, leak := 10+d.Int64N(1000), 64*mi+d.Int64N(1024*mi), int64(0)
 	for i := range needs {
 		switch d.IntN(200) {
@@ -131,9 +131,9 @@ func TestLookingLessThoroughlyComesToTheSame(t *testing.T) {
 		}
 		thorough := New(c, config)
 		for i, need := range needs {
-			got, want := quick.Go(length, need), thorough.Go(length, need)
-			if got != want || quick.o.Idle != thorough.o.Idle {
-				t.Fatalf("seed %d, step %d, %+v:\ngot  %+v %+v\nwant %+v %+v", seed, i, need, got, quick.o.Idle, want, thorough.o.Idle)
+			got, want := quick.Advance(length, need), thorough.Advance(length, need)
+			if got != want || quick.observed.Idle != thorough.observed.Idle {
+				t.Fatalf("seed %d, step %d, %+v:\ngot  %+v %+v\nwant %+v %+v", seed, i, need, got, quick.observed.Idle, want, thorough.observed.Idle)
 			}
 		}
 		if got, want := quick.Totals(), thorough.Totals(); !reflect.DeepEqual(got, want) {
@@ -152,7 +152,7 @@ func TestTotalsAreTheSumOfSteps(t *testing.T) {
 		c, config, length, needs := randomLife(seed)
 		run, steps := New(c, config), Totals{}
 		for _, need := range needs {
-			s := run.Go(length, need)
+			s := run.Advance(length, need)
 			steps.Add(&Totals{Time: length, Kills: s.Kills, Up: s.Up, Down: s.Down, Restarts: s.Restarts, Regrets: s.Regrets})
 		}
 		got := run.Totals()

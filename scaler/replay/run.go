@@ -14,209 +14,208 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// Run is one component on its way through time.
+// Run is the state of one component's replay.
 type Run struct {
-	config    Config
-	component Component
-	o         model.Observed // as the cluster-scaler knows it now
-	policy    model.Policy   // of the last decision
-	need      Need
-	usage     []model.Sample // of the hungriest pod, since its container was started
-	others    []model.Sample // the last one, of all others
-	throttled []model.Throttle
-	peaks     peaks
-	told      int // kills that the recommender knows
-	killed    int // in all
-	down      down
-	wait      time.Duration // after which the last decision wants to be made again; zero if it does not
-	holding   string        // the guard that holds something
-	would     model.Decision
-	lower     model.Size
-	mood      mood      // in which the last decision was made
-	stands    time.Time // until when it stands, in the same mood
-	held      time.Time // until when the guard holds that was told; zero if that is not known
-	spells    model.Spells
-	step      Step
-	totals    Totals
+	config        Config
+	component     Component
+	observed      model.Observed // as the cluster-scaler knows it now
+	policy        model.Policy   // of the last decision
+	demand        Demand
+	usage         []model.Sample // of the busiest pod, since its container started
+	latest        []model.Sample // the latest sample, which the other pods share
+	throttled     []model.Throttle
+	peaks         peaks
+	reportedKills int // entries of observed.Kills that the recommender has seen
+	killCount     int
+	crash         crashLoop
+	recheck       time.Duration // zero if the last decision needs no recheck
+	blockedBy     string        // the guard that blocks a change
+	dryRun        model.Decision
+	queuedSize    model.Size
+	lastKey       decisionKey
+	expiry        time.Time // of the last decision
+	blockedUntil  time.Time // zero if unknown
+	nextIdle      model.Spells
+	step          Step
+	totals        Totals
 }
 
-// down is the hungriest pod's container after a kill.
-type down struct {
-	until   time.Time // when the kubelet starts it again; zero if it runs
-	backOff time.Duration
-	since   time.Time // of the last start after a kill
+// crashLoop is the state of the busiest pod's container after an OOM kill.
+type crashLoop struct {
+	restartAt time.Time // when the kubelet starts it again; zero if it runs
+	backOff   time.Duration
+	startedAt time.Time // of the last start after a kill
 }
 
-// idleNode always has CPU to spare: no history tells whether a pod had to wait for it.
+// idleNode always has spare CPU, because recorded usage does not show contention.
 var idleNode = model.NodeCPU{Used: 1, Allocatable: 1000}
 
-// New begins a run. A component has to have a replica.
+// New starts a replay.
 func New(c Component, config Config) *Run {
-	c.Replicas, c.Size = max(c.Replicas, 1), c.Size.Pod() // what each of more or fewer pods would need, no history tells
+	c.Replicas, c.Size = max(c.Replicas, 1), c.Size.Pod() // The replica count is fixed.
 	r := &Run{config: config, component: c}
-	r.o = model.Observed{
+	r.observed = model.Observed{
 		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Resizable: true, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
 		Pods: make([]model.Pod, c.Replicas), Packed: c.Packed,
 	}
-	r.o.Initial = cmp.Or(c.Initial, c.Size)
-	if c.Replaced { // the cluster-scaler knows no more of a plain workload
-		r.o.Initial = model.Size{Requests: model.Amounts{CPU: r.o.Initial.Requests.CPU}}
+	r.observed.Initial = cmp.Or(c.Initial, c.Size)
+	if c.Replaced { // For a plain workload, the scaler knows only the initial CPU request.
+		r.observed.Initial = model.Size{Requests: model.Amounts{CPU: r.observed.Initial.Requests.CPU}}
 	}
-	if r.o.BySize == (model.BySize{}) {
-		r.o.BySize.Unknown = "the cluster size is unknown"
+	if r.observed.BySize == (model.BySize{}) {
+		r.observed.BySize.Unknown = "the cluster size is unknown"
 	}
-	r.o.Profile.Unknown = "it has no WorkloadProfile"
-	for i := range r.o.Pods {
-		r.o.Pods[i] = model.Pod{Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i), Placed: true, Running: true, Ready: true, Throttled: -1, NodeCPU: idleNode}
+	r.observed.Profile.Unknown = "it has no WorkloadProfile"
+	for i := range r.observed.Pods {
+		r.observed.Pods[i] = model.Pod{Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i), Placed: true, Running: true, Ready: true, Throttled: -1, NodeCPU: idleNode}
 	}
 	r.resize(c.Size)
-	r.restart()
+	r.restartPods()
 	return r
 }
 
-// Size that the component has now.
-func (r *Run) Size() model.Size { return r.o.Size }
+// Size returns the component's current size.
+func (r *Run) Size() model.Size { return r.observed.Size }
 
-// Totals until now.
+// Totals returns the totals so far.
 func (r *Run) Totals() Totals {
 	t := r.totals
 	t.Holds = maps.Clone(t.Holds)
 	return t
 }
 
-// Decide what would be done now, and do nothing.
+// Decide returns the current plan without applying it.
 func (r *Run) Decide() model.Plan {
 	r.observe()
-	r.surround()
-	return plan.Decide(&r.o, &r.policy)
+	r.observeSchedules()
+	return plan.Decide(&r.observed, &r.policy)
 }
 
-// Go on for so long, with what is needed in that time.
-func (r *Run) Go(length time.Duration, need Need) Step {
-	end := r.o.Now.Add(length)
-	r.need, r.step = need, Step{}
-	if need.Asleep {
+// Advance replays one step with a constant demand.
+func (r *Run) Advance(length time.Duration, demand Demand) Step {
+	end := r.observed.Now.Add(length)
+	r.demand, r.step = demand, Step{}
+	if demand.Asleep {
 		r.sleep(end)
 	}
-	for next := r.first(end); r.o.Now.Before(end); next = r.next(end) {
-		if r.overflows() {
+	for next := r.firstReconcile(end); r.observed.Now.Before(end); next = r.nextReconcile(end) {
+		if r.exceedsMemoryLimit() {
 			r.kill()
-			r.look()
-			next = r.next(end)
+			r.reconcile()
+			next = r.nextReconcile(end)
 		}
-		r.pass(r.awake(next))
-		if r.o.Now.Equal(end) {
-			r.recommend()
+		r.advanceClock(r.nextEvent(next))
+		if r.observed.Now.Equal(end) {
+			r.updateProfile()
 		}
-		r.look()
+		r.reconcile()
 	}
-	r.step.At, r.step.Size, r.step.Held, r.step.Would, r.step.Lower = end, r.o.Size, r.holding, r.would, r.lower
+	r.step.At, r.step.Size, r.step.Held, r.step.Would, r.step.Lower = end, r.observed.Size, r.blockedBy, r.dryRun, r.queuedSize
 	return r.step
 }
 
 // sleep skips to the end of a hibernation, when the component gets new pods.
 func (r *Run) sleep(end time.Time) {
-	r.totals.Time += end.Sub(r.o.Now)
-	r.o.Now, r.usage, r.others, r.throttled = end, nil, nil, nil
-	r.o.Idle.Resume(end)
-	r.start()
-	r.restart()
+	r.totals.Time += end.Sub(r.observed.Now)
+	r.observed.Now, r.usage, r.latest, r.throttled = end, nil, nil, nil
+	r.observed.Idle.Resume(end)
+	r.startContainer()
+	r.restartPods()
 }
 
-// minute is how often a cluster-scaler looks at least where something goes on.
-const minute = time.Minute
+// reconcileInterval is the shortest time between two periodic reconciles.
+const reconcileInterval = time.Minute
 
-// first look of a step: at its end, or as soon as usage above a threshold has lasted for long enough.
-func (r *Run) first(end time.Time) time.Time {
-	p, size := r.config.Policy(r.o.Now), &r.o.Size
-	cpu, _ := estimator.CPUSource(&r.o, p)
-	lasts := time.Duration(0)
-	if have := size.Steered(model.CPU); have > 0 && r.need.CPU*100 > have*cpu.Above {
-		lasts = cpu.For + minute
+// firstReconcile returns the end of the step, or the time when usage has been above a threshold for long enough.
+func (r *Run) firstReconcile(end time.Time) time.Time {
+	p, size := r.config.Policy(r.observed.Now), &r.observed.Size
+	cpu, _ := estimator.CPUSource(&r.observed, p)
+	delay := time.Duration(0)
+	if have := size.Steered(model.CPU); have > 0 && r.demand.CPU*100 > have*cpu.Above {
+		delay = cpu.For + reconcileInterval
 	}
-	if have := size.Steered(model.Memory); have > 0 && r.need.Memory*100 > have*p.Memory.Above {
-		lasts = max(lasts, p.Memory.For+minute)
+	if have := size.Steered(model.Memory); have > 0 && r.demand.Memory*100 > have*p.Memory.Above {
+		delay = max(delay, p.Memory.For+reconcileInterval)
 	}
-	if lasts == 0 || r.need.Unknown {
+	if delay == 0 || r.demand.Unknown {
 		return end
 	}
-	return timeutil.Earlier(r.o.Now.Add(lasts), end)
+	return timeutil.Earlier(r.observed.Now.Add(delay), end)
 }
 
-// next look: when the last decision wants to be made again, or at the end.
-func (r *Run) next(end time.Time) time.Time {
-	if r.wait == 0 {
+// nextReconcile returns when the last decision must be rechecked, or the end of the step.
+func (r *Run) nextReconcile(end time.Time) time.Time {
+	if r.recheck == 0 {
 		return end
 	}
-	return timeutil.Earlier(r.o.Now.Add(max(r.wait, minute)), end)
+	return timeutil.Earlier(r.observed.Now.Add(max(r.recheck, reconcileInterval)), end)
 }
 
-// awake is the next look, or before it the time at which a killed container runs again.
-func (r *Run) awake(next time.Time) time.Time {
-	if r.down.until.IsZero() {
+// nextEvent returns the next reconcile, or the restart of a killed container if that is earlier.
+func (r *Run) nextEvent(next time.Time) time.Time {
+	if r.crash.restartAt.IsZero() {
 		return next
 	}
-	return timeutil.Earlier(r.down.until, next)
+	return timeutil.Earlier(r.crash.restartAt, next)
 }
 
-// overflows: the container runs, and needs more memory than its limit.
-func (r *Run) overflows() bool {
-	limit := r.o.Size.Limits.Memory
-	return limit > 0 && r.need.Memory > limit && r.down.until.IsZero() && !r.need.Unknown
+// exceedsMemoryLimit reports whether the running container needs more memory than its limit.
+func (r *Run) exceedsMemoryLimit() bool {
+	limit := r.observed.Size.Limits.Memory
+	return limit > 0 && r.demand.Memory > limit && r.crash.restartAt.IsZero() && !r.demand.Unknown
 }
 
-// The kubelet starts a killed container again after 10 seconds, then after twice as long, up to 5 minutes; one that has run for 10 minutes begins anew
-// (kubernetes.io/docs, Pod Lifecycle, Container restarts). A container with another size than the one that was killed does not have to wait for long,
-// for the master-operator replaces its pod.
+// The kubelet's restart backoff doubles from 10 seconds to 5 minutes, and is reset after 10 minutes of running. A
+// resize also resets it, because the master-operator replaces the crashing pod.
 const (
 	firstBackOff = 10 * time.Second
-	mostBackOff  = 5 * time.Minute
-	settled      = 10 * time.Minute
+	maxBackOff   = 5 * time.Minute
+	backOffReset = 10 * time.Minute
 )
 
-// kept are as many kills as the status of a ClusterScaler takes.
-const kept = 16
+// maxHistory is the number of OOM kills that a ClusterScaler's status holds. It also bounds the other histories.
+const maxHistory = 16
 
 func (r *Run) kill() {
-	pod, now := &r.o.Pods[0], r.o.Now
-	r.killed++
-	r.o.Kills = append(r.o.Kills, model.Kill{Pod: pod.Name, Container: strconv.Itoa(r.killed), At: now, Limit: r.o.Size.Limits.Memory})
-	if extra := len(r.o.Kills) - kept; extra > 0 {
-		r.o.Kills, r.told = append(r.o.Kills[:0], r.o.Kills[extra:]...), max(r.told-extra, 0)
+	pod, now := &r.observed.Pods[0], r.observed.Now
+	r.killCount++
+	r.observed.Kills = append(r.observed.Kills, model.Kill{Pod: pod.Name, Container: strconv.Itoa(r.killCount), At: now, Limit: r.observed.Size.Limits.Memory})
+	if extra := len(r.observed.Kills) - maxHistory; extra > 0 {
+		r.observed.Kills, r.reportedKills = append(r.observed.Kills[:0], r.observed.Kills[extra:]...), max(r.reportedKills-extra, 0)
 	}
 	pod.Running, pod.Ready, pod.Turned = false, false, now
 	r.usage, r.throttled = r.usage[:0], r.throttled[:0]
-	if r.down.backOff = min(2*r.down.backOff, mostBackOff); r.down.backOff == 0 || now.Sub(r.down.since) >= settled {
-		r.down.backOff = firstBackOff
+	r.crash.backOff = min(2*r.crash.backOff, maxBackOff)
+	if r.crash.backOff == 0 || now.Sub(r.crash.startedAt) >= backOffReset {
+		r.crash.backOff = firstBackOff
 	}
-	r.down.until = now.Add(r.down.backOff)
+	r.crash.restartAt = now.Add(r.crash.backOff)
 	r.step.Kills++
 	r.totals.Kills++
 }
 
-// start the killed container again.
-func (r *Run) start() {
-	pod := &r.o.Pods[0]
-	r.down.until, r.down.since = time.Time{}, r.o.Now
-	pod.Running, pod.Ready, pod.Turned = true, true, r.o.Now
+func (r *Run) startContainer() {
+	pod := &r.observed.Pods[0]
+	r.crash.restartAt, r.crash.startedAt = time.Time{}, r.observed.Now
+	pod.Running, pod.Ready, pod.Turned = true, true, r.observed.Now
 }
 
-// resize all pods, which they get at once.
+// resize gives all pods a new size at once.
 func (r *Run) resize(to model.Size) {
-	r.o.Size = to
-	for i := range r.o.Pods {
-		r.o.Pods[i].Size, r.o.Pods[i].Actual = to, to
+	r.observed.Size = to
+	for i := range r.observed.Pods {
+		r.observed.Pods[i].Size, r.observed.Pods[i].Actual = to, to
 	}
-	if !r.down.until.IsZero() {
-		r.down.until, r.down.backOff = timeutil.Earlier(r.down.until, r.o.Now.Add(firstBackOff)), 0
+	if !r.crash.restartAt.IsZero() {
+		r.crash.restartAt, r.crash.backOff = timeutil.Earlier(r.crash.restartAt, r.observed.Now.Add(firstBackOff)), 0
 	}
 }
 
-// restart tells programs their memory.
-func (r *Run) restart() {
-	for i := range r.o.Pods {
-		if r.component.GoMemLimit && r.o.Size.Limits.Memory > 0 {
-			r.o.Pods[i].GoMemLimit = units.GoMemLimit(r.o.Size.Limits.Memory)
+// restartPods updates GOMEMLIMIT, as a rolling restart does.
+func (r *Run) restartPods() {
+	for i := range r.observed.Pods {
+		if r.component.GoMemLimit && r.observed.Size.Limits.Memory > 0 {
+			r.observed.Pods[i].GoMemLimit = units.GoMemLimit(r.observed.Size.Limits.Memory)
 		}
 	}
 }

@@ -6,37 +6,36 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Totals of a run, or of many.
+// Totals sums up one or more replays.
 type Totals struct {
-	Time     time.Duration // that has gone by
-	Unseen   time.Duration // of it, in which nobody knows what was needed
+	Time     time.Duration // replayed
+	Unseen   time.Duration // the part of Time without usage data
 	Requests Sum           // over all replicas
 	Kills    int
-	Short    Short // for how long more was needed than there was
+	Short    Shortage
 	Up, Down int
-	Restarts int // of all pods of a component, one after the other
-	Regrets  int // steps down that were taken back while they were watched
-	Would    int // dry runs, those that are told again each hour once
+	Restarts int // rolling restarts
+	Regrets  int // rollbacks of a scale-down
+	Would    int // recorded dry-run decisions
 	Holds    map[string]Hold
 }
 
-// Short is for how long the hungriest replica needed more than its CPU request, and was down or on its way down for want of memory.
-type Short struct{ CPU, Memory time.Duration }
+// Shortage is how long the busiest replica was above its CPU request, and how long it was down after OOM kills.
+type Shortage struct{ CPU, Memory time.Duration }
 
-// Hold is what one guard held.
+// Hold is how often and how long one guard blocked a change.
 type Hold struct {
-	Times int // that it began to
+	Times int
 	For   time.Duration
 }
 
-// Sum of amounts over time. It is kept in whole numbers, so that it does not matter in which order sums are added: thousandths of a core, and KiB, times
-// seconds.
+// Sum is requests multiplied by time. It uses integers, so that the order of additions does not affect the result.
 type Sum struct{ MilliSeconds, KiBSeconds int64 }
 
-// CoreHours that were requested.
+// CoreHours returns the requested core-hours.
 func (s Sum) CoreHours() float64 { return float64(s.MilliSeconds) / 1000 / 3600 }
 
-// GiBHours that were requested.
+// GiBHours returns the requested GiB-hours.
 func (s Sum) GiBHours() float64 { return float64(s.KiBSeconds) / (1 << 20) / 3600 }
 
 func (s *Sum) add(a model.Amounts, replicas int, d time.Duration) {
@@ -44,7 +43,7 @@ func (s *Sum) add(a model.Amounts, replicas int, d time.Duration) {
 	s.MilliSeconds, s.KiBSeconds = s.MilliSeconds+a.CPU*seconds, s.KiBSeconds+a.Memory>>10*seconds
 }
 
-// Add the totals of another run.
+// Add adds the totals of another replay.
 func (t *Totals) Add(o *Totals) {
 	t.Time, t.Unseen = t.Time+o.Time, t.Unseen+o.Unseen
 	t.Requests.MilliSeconds, t.Requests.KiBSeconds = t.Requests.MilliSeconds+o.Requests.MilliSeconds, t.Requests.KiBSeconds+o.Requests.KiBSeconds

@@ -9,31 +9,31 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// tick is a line of the grid.
+// tick is a grid line.
 type tick struct {
 	Position float64
 	Label    string
 }
 
-// spans between the lines of a time axis.
-var spans = []time.Duration{
+// tickIntervals are the possible intervals of a time axis.
+var tickIntervals = []time.Duration{
 	time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour,
 	day, 2 * day, 7 * day, 14 * day, 28 * day, 91 * day, 364 * day,
 }
 
 const day = 24 * time.Hour
 
-// most lines of a time axis, and of an axis of amounts: a grid is there to read values off, not to be looked at.
+// The maximum number of intervals on each axis.
 const (
-	mostTimes   = 8
-	mostAmounts = 4
+	maxTimeTicks   = 8
+	maxAmountTicks = 4
 )
 
-// timeTicks are round times of UTC, at most mostTimes.
-func timeTicks(from, to time.Time, place func(time.Time) float64) (all []tick) {
-	step := spans[len(spans)-1]
-	for _, s := range spans {
-		if to.Sub(from)/s < mostTimes {
+// timeTicks returns ticks at round UTC times.
+func timeTicks(from, to time.Time, toX func(time.Time) float64) (all []tick) {
+	step := tickIntervals[len(tickIntervals)-1]
+	for _, s := range tickIntervals {
+		if to.Sub(from)/s < maxTimeTicks {
 			step = s
 			break
 		}
@@ -51,14 +51,14 @@ func timeTicks(from, to time.Time, place func(time.Time) float64) (all []tick) {
 		if date := t.Format("Jan 2"); step < day && date != last {
 			label, last = date+" "+label, date
 		}
-		all = append(all, tick{place(t), label})
+		all = append(all, tick{toX(t), label})
 	}
 	return all
 }
 
-// amountTicks start at zero and end at or above the highest amount.
+// amountTicks returns ticks from zero to at least the highest amount.
 func amountTicks(r model.Resource, highest int64) (amounts []int64) {
-	step := stepOf(r, highest)
+	step := tickStep(r, highest)
 	for at := int64(0); ; at += step {
 		amounts = append(amounts, at)
 		if at >= highest {
@@ -67,18 +67,18 @@ func amountTicks(r model.Resource, highest int64) (amounts []int64) {
 	}
 }
 
-// stepOf an axis: powers of two of memory, and 1, 2 or 5 of CPU.
-func stepOf(r model.Resource, highest int64) int64 {
+// tickStep returns a power of two for memory, and 1, 2 or 5 times a power of ten for CPU.
+func tickStep(r model.Resource, highest int64) int64 {
 	if r == model.Memory {
 		step := int64(16 << 20)
-		for highest > step*mostAmounts && step < 1<<60 {
+		for highest > step*maxAmountTicks && step < 1<<60 {
 			step *= 2
 		}
 		return step
 	}
 	for step := int64(10); step < 1e17; step *= 10 {
 		for _, s := range [...]int64{step, 2 * step, 5 * step} {
-			if highest <= s*mostAmounts {
+			if highest <= s*maxAmountTicks {
 				return s
 			}
 		}
@@ -86,8 +86,8 @@ func stepOf(r model.Resource, highest int64) int64 {
 	return 1e17
 }
 
-// amount with its unit, as short as it can be said.
-func amount(r model.Resource, value int64) string {
+// formatAmount uses the largest unit that fits.
+func formatAmount(r model.Resource, value int64) string {
 	if value == 0 {
 		return "0"
 	}
@@ -95,21 +95,21 @@ func amount(r model.Resource, value int64) string {
 		return fmt.Sprintf("%dm", value)
 	}
 	if r == model.CPU {
-		return trimmed(float64(value)/1000) + " cores"
+		return formatFloat(float64(value)/1000) + " cores"
 	}
 	for _, unit := range [...]struct {
 		size int64
 		name string
 	}{{1 << 40, "TiB"}, {1 << 30, "GiB"}, {1 << 20, "MiB"}} {
 		if value >= unit.size {
-			return trimmed(float64(value)/float64(unit.size)) + " " + unit.name
+			return formatFloat(float64(value)/float64(unit.size)) + " " + unit.name
 		}
 	}
 	return fmt.Sprint(value)
 }
 
-// trimmed has three digits, and no zeros behind the point.
-func trimmed(f float64) string {
+// formatFloat rounds to three digits, and drops trailing zeros.
+func formatFloat(f float64) string {
 	digits := 2
 	for limit := 10.0; f >= limit && digits > 0; limit *= 10 {
 		digits--

@@ -18,30 +18,30 @@ import (
 	"github.com/metapilot/metapilot/scaler/record"
 )
 
-// Options say what to report on.
+// Options select what a report covers.
 type Options struct {
 	Namespace string // of the ClusterScalers; all if empty
 	From, To  time.Time
-	By        []string // what CheckBy takes
-	Top       int      // lines of each list
+	By        []string // groupings; see CheckBy
+	Top       int      // maximum length of each list
 }
 
-// Builder takes the objects of a fleet: first TenantClusters, then ClusterScalers, then ScalingRecords.
+// Builder aggregates a fleet's objects. Add TenantClusters first, then ClusterScalers, then ScalingRecords.
 type Builder struct {
-	options   Options
-	groupings []grouping
-	labels    map[name]map[string]string // of TenantClusters
-	tenants   map[name]*tenant           // by ClusterScaler
-	total     *line
-	lines     []map[string]*line // for each grouping
-	holds     map[string]*hold
-	reactions map[string]*reaction
-	causes    map[string]*v1alpha1.ReportCause
-	onSaving  func(Item)
-	podless   int // changes of which it is not known how many pods they were about
-	sizeless  int // components of which it is not known how many pods they have
-	gone      int // decisions of ClusterScalers that are no more
-	earlier   int // statuses of a scaler that told not yet what would be done
+	options         Options
+	groupings       []grouping
+	labels          map[name]map[string]string // of TenantClusters
+	tenants         map[name]*tenant           // by ClusterScaler
+	total           *line
+	lines           []map[string]*line // for each grouping
+	guards          map[string]*guardCount
+	latencies       map[string]*latencies
+	causes          map[string]*v1alpha1.ReportCause
+	onSaving        func(Item)
+	unknownPods     int // changes
+	unknownReplicas int // components
+	orphanedRecords int // of deleted ClusterScalers
+	legacyStatuses  int // from a cluster-scaler that did not report pending changes
 
 	awake      map[name]bool // TenantClusters for which mayHibernate holds
 	candidates []v1alpha1.ReportHibernationCandidate
@@ -49,32 +49,32 @@ type Builder struct {
 
 type name struct{ namespace, name string }
 
-// tenant is what one ClusterScaler looks after.
+// tenant is the target of one ClusterScaler.
 type tenant struct {
 	name
-	scaler string
-	labels map[string]string
-	parts  map[string]*part
-	risks  []risk
-	would  change
-	steps  []string
-	keeps  v1alpha1.RecordRetention
+	scaler     string
+	labels     map[string]string
+	components map[string]*component
+	risks      []risk
+	pending    change
+	steps      []string
+	retention  v1alpha1.RecordRetention
 }
 
-// part is one component.
-type part struct {
-	tenant    *tenant
-	component string
-	replicas  int32
-	lines     []*line // that it counts in; none if only records from before the time tell of it
-	past      [record.Sorts]past
+// component is one scaled component of a tenant.
+type component struct {
+	tenant   *tenant
+	name     string
+	replicas int32
+	lines    []*line // that count it; nil if it has only records from before the period
+	retained [record.Sorts]retained
 }
 
-// New makes an empty report.
+// New returns an empty Builder.
 func New(o Options) (*Builder, error) {
 	b := &Builder{
 		options: o, labels: map[name]map[string]string{}, tenants: map[name]*tenant{}, total: newLine(""),
-		holds: map[string]*hold{}, reactions: map[string]*reaction{}, causes: map[string]*v1alpha1.ReportCause{}, awake: map[name]bool{},
+		guards: map[string]*guardCount{}, latencies: map[string]*latencies{}, causes: map[string]*v1alpha1.ReportCause{}, awake: map[name]bool{},
 	}
 	if o.To.Before(o.From) {
 		return nil, errors.New("the end of the report period is before its start")
@@ -89,7 +89,7 @@ func New(o Options) (*Builder, error) {
 	return b, nil
 }
 
-// Tenant notes the labels of a TenantCluster.
+// Tenant adds a TenantCluster.
 func (b *Builder) Tenant(tc *v1alpha1.TenantCluster) {
 	if b.mayHibernate(tc) {
 		b.awake[name{tc.Namespace, tc.Name}] = true
@@ -99,9 +99,10 @@ func (b *Builder) Tenant(tc *v1alpha1.TenantCluster) {
 	}
 }
 
-// Scaler counts what stands now. The target is the name of the TenantCluster, empty for plain workloads, which have the ClusterScaler's own labels.
+// Scaler adds a ClusterScaler's status. Target is the name of its TenantCluster. It is empty for plain workloads, which
+// are grouped by the ClusterScaler's labels.
 func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
-	t := &tenant{name: name{cs.Namespace, cmp.Or(target, cs.Name)}, scaler: cs.Name, parts: map[string]*part{}, labels: cs.Labels, keeps: cs.Spec.Records}
+	t := &tenant{name: name{cs.Namespace, cmp.Or(target, cs.Name)}, scaler: cs.Name, components: map[string]*component{}, labels: cs.Labels, retention: cs.Spec.Records}
 	if target != "" {
 		t.labels = b.labels[t.name]
 		b.addCandidate(t.name, cs)
@@ -112,23 +113,23 @@ func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
 		return c.Type == v1alpha1.ReadyCondition && c.Reason == v1alpha1.HibernatedReason
 	})
 	if len(cs.Status.Components) == 0 || hibernated { // It requests nothing.
-		b.part(t, "")
+		b.countedComponent(t, "")
 		return
 	}
 	for i := range cs.Status.Components {
-		b.component(t, &cs.Status.Components[i])
+		b.addComponent(t, &cs.Status.Components[i])
 	}
 }
 
-// part of a tenant, which counts in the total and in one line of each grouping.
-func (b *Builder) part(t *tenant, component string) *part {
-	p := t.part(component)
+// countedComponent returns a component, and on first use counts it in the total and in one line of each grouping.
+func (b *Builder) countedComponent(t *tenant, name string) *component {
+	p := t.component(name)
 	if p.lines != nil {
 		return p
 	}
 	p.lines = []*line{b.total}
 	for i, g := range b.groupings {
-		key := g.of(p)
+		key := g.lineName(p)
 		if b.lines[i][key] == nil {
 			b.lines[i][key] = newLine(key)
 		}
@@ -140,67 +141,67 @@ func (b *Builder) part(t *tenant, component string) *part {
 	return p
 }
 
-func (t *tenant) part(component string) *part {
-	if t.parts[component] == nil {
-		t.parts[component] = &part{tenant: t, component: component}
+func (t *tenant) component(name string) *component {
+	if t.components[name] == nil {
+		t.components[name] = &component{tenant: t, name: name}
 	}
-	return t.parts[component]
+	return t.components[name]
 }
 
-func (b *Builder) component(t *tenant, c *v1alpha1.ScaledComponent) {
-	p := b.part(t, c.Name)
+func (b *Builder) addComponent(t *tenant, c *v1alpha1.ScaledComponent) {
+	p := b.countedComponent(t, c.Name)
 	p.replicas = c.Replicas
-	b.sizeless += boolean(c.Replicas == 0)
+	b.unknownReplicas += oneIf(c.Replicas == 0)
 	size := plan.SizeOf(c.Size)
-	kills := b.kills(c.Kills)
+	kills := b.countKills(c.Kills)
 	for _, l := range p.lines {
-		l.requested = plus(l.requested, size, int64(c.Replicas))
+		l.requested = addPods(l.requested, size, int64(c.Replicas))
 		l.kills += kills
 	}
-	b.stands(p, c)
-	b.causesOf(c)
+	b.addPending(p, c)
+	b.addCauses(c)
 }
 
-// stands counts what would be done or is held.
-func (b *Builder) stands(p *part, c *v1alpha1.ScaledComponent) {
+// addPending counts a component's pending, dry-run or blocked change.
+func (b *Builder) addPending(p *component, c *v1alpha1.ScaledComponent) {
 	w := c.Would
 	switch {
-	case w == nil && c.Held != nil: // a restart, which keeps the size; or of a scaler that told not yet what would be done
-		b.earlier += boolean(plan.SizeOf(c.Held.Wants) != plan.SizeOf(c.Size))
+	case w == nil && c.Held != nil: // A blocked restart, or the status of an older cluster-scaler.
+		b.legacyStatuses += oneIf(plan.SizeOf(c.Held.Wants) != plan.SizeOf(c.Size))
 		w = &v1alpha1.Rehearsal{Decision: v1alpha1.DecisionHold, To: c.Held.Wants, Guard: c.Held.Guard}
 	case w == nil:
 		return
 	}
-	one := b.changeOf(w.Decision, plan.SizeOf(c.Size), plan.SizeOf(w.To), c.Replicas)
+	entry := b.changeOf(w.Decision, plan.SizeOf(c.Size), plan.SizeOf(w.To), c.Replicas)
 	for _, l := range p.lines {
 		if w.Decision == v1alpha1.DecisionHold {
-			l.held.add(one)
+			l.blocked.add(entry)
 		} else {
-			l.would.add(one)
+			l.pending.add(entry)
 		}
 	}
-	b.itemize(p, one, Item{Status: c, Next: w})
-	p.tenant.would.add(one)
-	p.tenant.steps = append(p.tenant.steps, short(stepWords(c, w)))
+	b.itemize(p, entry, Item{Status: c, Next: w})
+	p.tenant.pending.add(entry)
+	p.tenant.steps = append(p.tenant.steps, truncate(formatPending(c, w)))
 	if w.Decision == v1alpha1.DecisionHold {
-		b.hold(w.Guard).stands(one, c.Held)
+		b.guardCount(w.Guard).add(entry, c.Held)
 	}
 }
 
-func (b *Builder) kills(all []v1alpha1.OOMKill) (n int) {
+func (b *Builder) countKills(all []v1alpha1.OOMKill) (n int) {
 	for _, k := range all {
-		if k.OOMKilled() && b.within(k.Time.Time) {
+		if k.OOMKilled() && b.inPeriod(k.Time.Time) {
 			n++
 		}
 	}
 	return n
 }
 
-func (b *Builder) within(at time.Time) bool {
+func (b *Builder) inPeriod(at time.Time) bool {
 	return !at.Before(b.options.From) && !at.After(b.options.To)
 }
 
-// Record counts a decision of the time. Those from before tell that none of the time is missing.
+// Record adds a ScalingRecord. Records from before the period only show that none within it was pruned.
 func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
 	if r.Spec.Decision != v1alpha1.DecisionProtect { // a gateway rule changes no size
 		b.sizingRecord(r)
@@ -210,50 +211,50 @@ func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
 func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 	t := b.tenants[name{r.Namespace, r.Spec.Scaler}]
 	if t != nil {
-		t.part(r.Spec.Component).past[record.SortOf(r)].take(r, &b.options)
+		t.component(r.Spec.Component).retained[record.SortOf(r)].add(r, &b.options)
 	}
 	switch {
-	case !b.within(r.Spec.DecidedAt.Time):
+	case !b.inPeriod(r.Spec.DecidedAt.Time):
 		return
 	case t == nil:
-		b.gone++
+		b.orphanedRecords++
 		return
 	}
-	p := b.part(t, r.Spec.Component)
+	p := b.countedComponent(t, r.Spec.Component)
 	t.risks = append(t.risks, risksOfRecord(r)...)
 	switch s := &r.Spec; {
 	case r.Status.Phase == v1alpha1.PhaseFailed:
-		p.each(func(l *line) { l.failed++ })
+		p.eachLine(func(l *line) { l.failed++ })
 	case s.Decision == v1alpha1.DecisionHold:
-		b.hold(guardOf(r)).written++
+		b.guardCount(guardOf(r)).records++
 	case s.DryRun && model.IsRescue(s.Source):
-		p.each(func(l *line) { l.dryRunRescues++ })
-	case s.DryRun, r.Status.Phase == "", r.Status.Phase == v1alpha1.PhaseDecided: // not done, or not yet
+		p.eachLine(func(l *line) { l.dryRunRescues++ })
+	case s.DryRun, r.Status.Phase == "", r.Status.Phase == v1alpha1.PhaseDecided: // Not applied.
 	default:
-		b.done(p, r)
+		b.addApplied(p, r)
 	}
 }
 
-// done counts what was carried out.
-func (b *Builder) done(p *part, r *v1alpha1.ScalingRecord) {
+// addApplied counts an applied change and its outcome.
+func (b *Builder) addApplied(p *component, r *v1alpha1.ScalingRecord) {
 	from, to := plan.SizeOf(r.Spec.From), plan.SizeOf(r.Spec.To)
-	one := b.changeOf(r.Spec.Decision, from, withoutBoost(&r.Spec, from, to), podsOf(r, p.replicas))
-	one.up = boolean(grows(from, to)) // a boost is a scale-up, although it adds nothing that lasts
-	b.itemize(p, one, Item{Record: r})
-	p.each(func(l *line) {
-		l.done.add(one)
+	entry := b.changeOf(r.Spec.Decision, from, withoutBoost(&r.Spec, from, to), podsOf(r, p.replicas))
+	entry.up = oneIf(grows(from, to)) // a boost is a scale-up, although it adds nothing that lasts
+	b.itemize(p, entry, Item{Record: r})
+	p.eachLine(func(l *line) {
+		l.applied.add(entry)
 		switch r.Status.Phase {
 		case v1alpha1.PhaseRegretted:
-			l.regrets++
+			l.rollbacks++
 		case v1alpha1.PhaseEscalated:
 			l.escalated++
 		case v1alpha1.PhaseDegraded:
 			l.degraded++
-		default: // nothing to be sorry for
+		default:
 		}
 	})
 	if r.Spec.Decision == v1alpha1.DecisionUp && r.Spec.Source != "" {
-		b.reaction(r.Spec.Source).take(&r.Status)
+		b.latenciesOf(r.Spec.Source).add(&r.Status)
 	}
 }
 
@@ -270,13 +271,13 @@ func withoutBoost(s *v1alpha1.ScalingRecordSpec, from, to model.Size) model.Size
 	return to
 }
 
-func (p *part) each(do func(*line)) {
+func (p *component) eachLine(do func(*line)) {
 	for _, l := range p.lines {
 		do(l)
 	}
 }
 
-// podsOf a change: those that the record tells of, or else as many as there should be now.
+// podsOf returns the recorded number of pods, or else the current number of replicas.
 func podsOf(r *v1alpha1.ScalingRecord, replicas int32) int32 {
 	if s := r.Spec.Saving; s != nil && r.Spec.Pods == 0 {
 		return s.Pods
@@ -284,7 +285,7 @@ func podsOf(r *v1alpha1.ScalingRecord, replicas int32) int32 {
 	return cmp.Or(r.Spec.Pods, replicas)
 }
 
-// guardOf a record is the guard that held it.
+// guardOf returns the guard that blocked a decision.
 func guardOf(r *v1alpha1.ScalingRecord) string {
 	for i := range r.Spec.Guards {
 		if g := &r.Spec.Guards[i]; g.Held {
@@ -294,33 +295,33 @@ func guardOf(r *v1alpha1.ScalingRecord) string {
 	return "unknown"
 }
 
-// changeOf is one change over all pods. That nothing is known of a limit, or that there is none, is no change of it.
+// changeOf returns the effect of one decision on all pods.
 func (b *Builder) changeOf(d v1alpha1.Decision, from, to model.Size, pods int32) change {
-	c := change{up: boolean(grows(from, to)), down: boolean(grows(to, from) && !grows(from, to))}
+	c := change{up: oneIf(grows(from, to)), down: oneIf(grows(to, from) && !grows(from, to))}
 	if d == v1alpha1.DecisionRestart {
 		return change{restarts: 1}
 	}
 	if pods == 0 {
-		b.podless++
+		b.unknownPods++
 	}
-	c.differ(from, to, int64(pods))
-	c.count(from, to)
+	c.setResize(from, to, int64(pods))
+	c.addReplicaChange(from, to)
 	return c
 }
 
-// Report is what all that was taken comes to. Same objects, same report, in whatever order they came.
+// Report returns the result. It does not depend on the order of the objects within a kind.
 func (b *Builder) Report() *v1alpha1.FleetReport {
 	o := &b.options
 	r := &v1alpha1.FleetReport{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "FleetReport"},
 		Spec:     v1alpha1.FleetReportSpec{Namespace: o.Namespace, From: metav1.NewTime(o.From), To: metav1.NewTime(o.To), By: o.By, Top: int32(o.Top)},
 		Status: v1alpha1.FleetReportStatus{
-			Total: b.total.api(), Holds: b.holdsFound(), Reactions: b.reactionsFound(), Causes: b.causesFound(), Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.unknown(),
+			Total: b.total.api(), Holds: b.topGuards(), Reactions: b.latencySummaries(), Causes: b.topCauses(), Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.caveats(),
 			Hibernation: b.hibernation(),
 		},
 	}
 	for i, by := range o.By {
-		lines := slices.SortedFunc(maps.Values(b.lines[i]), largest)
+		lines := slices.SortedFunc(maps.Values(b.lines[i]), byMagnitude)
 		s := v1alpha1.ReportSummary{By: by, More: int32(max(0, len(lines)-o.Top)), Lines: []v1alpha1.ReportLine{}}
 		for _, l := range lines[:min(len(lines), o.Top)] {
 			s.Lines = append(s.Lines, l.api())
@@ -330,27 +331,27 @@ func (b *Builder) Report() *v1alpha1.FleetReport {
 	return r
 }
 
-func (b *Builder) unknown() (all []string) {
-	done, undone := b.forgotten()
-	for _, one := range []struct {
-		n    int
-		says string
+func (b *Builder) caveats() (all []string) {
+	applied, unapplied := b.countPruned()
+	for _, entry := range []struct {
+		n      int
+		format string
 	}{
-		{b.podless, "changes excluded from the totals because their pod count is unknown: %s"},
-		{b.sizeless, "components excluded from the requested total because their replica count is unknown: %s"},
-		{b.gone, "decisions excluded from the totals because their ClusterScaler was deleted: %s"},
-		{b.earlier, "components whose status, from an older cluster-scaler, has blocked but no pending changes: %s"},
-		{done, "components whose applied changes may be undercounted because old records were pruned: %s"},
-		{undone, "components whose failed or blocked changes may be undercounted because old records were pruned: %s"},
+		{b.unknownPods, "changes excluded from the totals because their pod count is unknown: %s"},
+		{b.unknownReplicas, "components excluded from the requested total because their replica count is unknown: %s"},
+		{b.orphanedRecords, "decisions excluded from the totals because their ClusterScaler was deleted: %s"},
+		{b.legacyStatuses, "components whose status, from an older cluster-scaler, has blocked but no pending changes: %s"},
+		{applied, "components whose applied changes may be undercounted because old records were pruned: %s"},
+		{unapplied, "components whose failed or blocked changes may be undercounted because old records were pruned: %s"},
 	} {
-		if one.n > 0 {
-			all = append(all, fmt.Sprintf(one.says, render.Thousands(one.n)))
+		if entry.n > 0 {
+			all = append(all, fmt.Sprintf(entry.format, render.Thousands(entry.n)))
 		}
 	}
 	return all
 }
 
-func boolean(b bool) int {
+func oneIf(b bool) int {
 	if b {
 		return 1
 	}

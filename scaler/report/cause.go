@@ -7,22 +7,23 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// causesOf a component. Of what helps, the first by the alphabet stays, whichever comes first.
-func (b *Builder) causesOf(c *v1alpha1.ScaledComponent) {
+// addCauses counts a component's root causes. It keeps the alphabetically first remedy, to be independent of input
+// order.
+func (b *Builder) addCauses(c *v1alpha1.ScaledComponent) {
 	for i := range c.Causes {
-		one := &c.Causes[i]
-		if b.causes[one.Type] == nil {
-			b.causes[one.Type] = &v1alpha1.ReportCause{Helps: one.Helps}
+		cause := &c.Causes[i]
+		if b.causes[cause.Type] == nil {
+			b.causes[cause.Type] = &v1alpha1.ReportCause{Helps: cause.Helps}
 		}
-		found := b.causes[one.Type]
-		found.Components++
-		found.Helps = min(found.Helps, one.Helps)
+		total := b.causes[cause.Type]
+		total.Components++
+		total.Helps = min(total.Helps, cause.Helps)
 	}
 }
 
-func (b *Builder) causesFound() (all []v1alpha1.ReportCause) {
+func (b *Builder) topCauses() (all []v1alpha1.ReportCause) {
 	for name, c := range b.causes {
-		all = append(all, v1alpha1.ReportCause{Type: short(name), Components: c.Components, Helps: short(c.Helps)})
+		all = append(all, v1alpha1.ReportCause{Type: truncate(name), Components: c.Components, Helps: truncate(c.Helps)})
 	}
 	slices.SortFunc(all, func(x, y v1alpha1.ReportCause) int {
 		return cmp.Or(cmp.Compare(y.Components, x.Components), cmp.Compare(x.Type, y.Type))

@@ -13,11 +13,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Chart is the history of one component, drawn: memory, CPU and decisions on one time axis. All positions are in the units of its view box.
+// Chart is an SVG chart of one component's memory, CPU and decisions over time. Positions are in view box units.
 type Chart struct {
 	ID                               string // of its title in the page
 	Namespace, Tenant, Scaler, Title string
-	Says                             string // for those who do not see it
+	Says                             string // alternative text
 	Width, Height                    float64
 	Left, Right, Top, Bottom         float64
 	Panels                           []panel
@@ -34,9 +34,9 @@ type panel struct {
 	Labels      []label
 }
 
-// curve is a line, an area below it, or dots where nothing is known between them.
+// curve is a line with an optional area below it, or unconnected dots.
 type curve struct {
-	Class string // usage, request or limit; and assumed
+	Class string // usage, request or limit, optionally with "assumed"
 	Path  string
 	Area  string
 	Dots  []dot
@@ -44,7 +44,7 @@ type curve struct {
 
 type dot struct{ X, Y float64 }
 
-// label at the end of a line.
+// label is the text at the end of a line.
 type label struct {
 	Class, Text string
 	Y           float64
@@ -52,64 +52,63 @@ type label struct {
 
 // mark is one decision.
 type mark struct {
-	Class string // up, down, revert, restart; and hollow for what was not done
+	Class string // the decision, with "hollow" if it was not applied
 	X     float64
 	Shape string
 	Title string
 }
 
-// Sizes of a chart.
+// Dimensions of a chart.
 const (
 	width       = 960.0
 	left        = 72.0
 	right       = 838.0
 	panelHeight = 110.0
-	between     = 34.0
+	panelGap    = 34.0
 	top         = 30.0
 	lane        = 26.0 // of decisions, below the panels
 )
 
-// mostPoints of a line, mostMarks of a chart: what is denser cannot be seen.
+// More points in a line, or marks in a chart, could not be told apart.
 const (
-	mostPoints = 320
-	mostMarks  = 150
+	maxPoints = 320
+	maxMarks  = 150
 )
 
-// ChartOf draws a history over a time.
+// ChartOf draws a history for a period.
 func ChartOf(h *History, from, to time.Time) Chart {
 	c := Chart{
 		Namespace: h.Namespace, Tenant: h.Tenant, Scaler: h.Scaler, Title: h.Component, Width: width, Left: left, Right: right, Top: top,
-		Height: top + 2*panelHeight + between + lane + 24,
+		Height: top + 2*panelHeight + panelGap + lane + 24,
 	}
-	place := func(t time.Time) float64 {
-		return tenths(left + (right-left)*float64(t.Sub(from))/float64(max(to.Sub(from), 1)))
+	toX := func(t time.Time) float64 {
+		return roundToTenth(left + (right-left)*float64(t.Sub(from))/float64(max(to.Sub(from), 1)))
 	}
 	y := top
 	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
-		c.Panels = append(c.Panels, panelOf(h, r, y, from, to, place))
-		y += panelHeight + between
+		c.Panels = append(c.Panels, panelOf(h, r, y, from, to, toX))
+		y += panelHeight + panelGap
 	}
-	c.Bottom = y - between + lane
-	c.Times = timeTicks(from, to, place)
-	c.Marks = marksOf(h, from, to, place)
-	c.Says = c.words(h)
+	c.Bottom = y - panelGap + lane
+	c.Times = timeTicks(from, to, toX)
+	c.Marks = marksOf(h, from, to, toX)
+	c.Says = c.altText(h)
 	return c
 }
 
-// tenths are as fine as anybody sees.
-func tenths(f float64) float64 { return math.Round(f*10) / 10 }
+func roundToTenth(f float64) float64 { return math.Round(f*10) / 10 }
 
-// drawn is a line before it is placed.
-type drawn struct {
+// plot is a line's data, before it is scaled to the panel.
+type plot struct {
 	class  string
 	name   string
 	points []Point
 	steps  bool // the amount stays until the next point
-	dots   bool // nothing is known between the points
+	dots   bool // the points must not be joined
 }
 
-func panelOf(h *History, r model.Resource, y float64, from, to time.Time, place func(time.Time) float64) panel {
-	all := []drawn{h.usage(r), h.sized("request", r, h.Request, from, to), h.sized("limit", r, h.Limit, from, to)}
+func panelOf(h *History, r model.Resource, y float64, from, to time.Time, toX func(time.Time) float64) panel {
+	all := []plot{h.usagePlot(r), h.sizePlot("request", r, h.Request, from, to), h.sizePlot("limit", r, h.Limit, from, to)}
 	highest := int64(1)
 	for i := range all {
 		all[i].points = within(all[i].points, from, to)
@@ -120,89 +119,89 @@ func panelOf(h *History, r model.Resource, y float64, from, to time.Time, place 
 	amounts := amountTicks(r, highest)
 	scale := amounts[len(amounts)-1]
 	p := panel{Name: map[model.Resource]string{model.CPU: "CPU", model.Memory: "memory"}[r], Top: y, Bottom: y + panelHeight}
-	rise := func(v int64) float64 { return tenths(p.Bottom - panelHeight*float64(v)/float64(scale)) }
+	toY := func(v int64) float64 { return roundToTenth(p.Bottom - panelHeight*float64(v)/float64(scale)) }
 	for _, a := range amounts {
-		p.Grid = append(p.Grid, tick{rise(a), amount(r, a)})
+		p.Grid = append(p.Grid, tick{toY(a), formatAmount(r, a)})
 	}
 	for _, d := range all {
 		if len(d.points) == 0 {
 			continue
 		}
-		p.Lines = append(p.Lines, d.curve(place, rise, p.Bottom))
+		p.Lines = append(p.Lines, d.curve(toX, toY, p.Bottom))
 		last := d.points[len(d.points)-1].Value
-		p.Labels = append(p.Labels, label{Class: d.class, Text: d.name + " " + amount(r, last), Y: rise(last)})
+		p.Labels = append(p.Labels, label{Class: d.class, Text: d.name + " " + formatAmount(r, last), Y: toY(last)})
 	}
-	spread(p.Labels, p.Top, p.Bottom)
+	spreadLabels(p.Labels, p.Top, p.Bottom)
 	return p
 }
 
-// usage is measured, or what records know.
-func (h *History) usage(r model.Resource) drawn {
+// usagePlot uses measurements, or else the samples in the ScalingRecords.
+func (h *History) usagePlot(r model.Resource) plot {
 	if measured := h.Usage[r]; len(measured) > 0 {
-		return drawn{class: "usage", name: "used", points: measured}
+		return plot{class: "usage", name: "used", points: measured}
 	}
-	return drawn{class: "usage", name: "used", points: h.uses(r), dots: true}
+	return plot{class: "usage", name: "used", points: h.recordedUsage(r), dots: true}
 }
 
-// sized is a request or a limit. No limit is drawn where there is none.
-func (h *History) sized(class string, r model.Resource, measured map[model.Resource][]Point, from, to time.Time) drawn {
+// sizePlot returns a request or a limit. It has no points if that is unset.
+func (h *History) sizePlot(class string, r model.Resource, measured map[model.Resource][]Point, from, to time.Time) plot {
 	if known := measured[r]; len(known) > 0 {
-		return drawn{class: class, name: class, points: known, steps: true}
+		return plot{class: class, name: class, points: known, steps: true}
 	}
-	of := func(s model.Size) int64 { return s.Requests.Of(r) }
+	amountOf := func(s model.Size) int64 { return s.Requests.Of(r) }
 	if class == "limit" {
-		of = func(s model.Size) int64 { return s.Limits.Of(r) }
+		amountOf = func(s model.Size) int64 { return s.Limits.Of(r) }
 	}
-	points, known := h.course(of, from, to)
+	points, known := h.sizeSteps(amountOf, from, to)
 	if !known {
 		class += " assumed"
 	}
 	if slices.ContainsFunc(points, func(p Point) bool { return p.Value == 0 }) {
 		points = nil
 	}
-	return drawn{class: class, name: strings.Fields(class)[0], points: points, steps: true}
+	return plot{class: class, name: strings.Fields(class)[0], points: points, steps: true}
 }
 
 func within(all []Point, from, to time.Time) []Point {
 	return slices.DeleteFunc(slices.Clone(all), func(p Point) bool { return p.At.Before(from) || p.At.After(to) })
 }
 
-// thinned keeps the highest of each stretch: it is peaks that sizes are for.
-func thinned(all []Point) []Point {
-	if len(all) <= mostPoints {
+// downsample keeps the highest point of each bucket, because sizes are chosen for peaks.
+func downsample(all []Point) []Point {
+	if len(all) <= maxPoints {
 		return all
 	}
-	var some []Point
-	for i := range mostPoints {
-		stretch := all[i*len(all)/mostPoints : (i+1)*len(all)/mostPoints]
-		some = append(some, slices.MaxFunc(stretch, func(a, b Point) int { return cmp.Compare(a.Value, b.Value) }))
+	var peaks []Point
+	for i := range maxPoints {
+		bucket := all[i*len(all)/maxPoints : (i+1)*len(all)/maxPoints]
+		peaks = append(peaks, slices.MaxFunc(bucket, func(a, b Point) int { return cmp.Compare(a.Value, b.Value) }))
 	}
-	return some
+	return peaks
 }
 
-func (d *drawn) curve(place func(time.Time) float64, rise func(int64) float64, bottom float64) curve {
+func (d *plot) curve(toX func(time.Time) float64, toY func(int64) float64, bottom float64) curve {
 	c := curve{Class: d.class}
 	if d.dots {
-		for _, p := range thinned(d.points) {
-			c.Dots = append(c.Dots, dot{place(p.At), rise(p.Value)})
+		for _, p := range downsample(d.points) {
+			c.Dots = append(c.Dots, dot{toX(p.At), toY(p.Value)})
 		}
 		return c
 	}
 	points := d.points
 	if !d.steps {
-		points = thinned(points)
+		points = downsample(points)
 	}
-	gap := 3 * stretch(points)
+	gap := 3 * medianInterval(points)
 	var b, area strings.Builder
 	for i, p := range points {
-		x, y := place(p.At), rise(p.Value)
+		x, y := toX(p.At), toY(p.Value)
 		switch {
 		case i == 0:
 			fmt.Fprintf(&b, "M%.1f %.1f", x, y)
 			fmt.Fprintf(&area, "M%.1f %.1fV%.1f", x, bottom, y)
 		case d.steps:
 			fmt.Fprintf(&b, "H%.1fV%.1f", x, y)
-		case p.At.Sub(points[i-1].At) > gap: // nothing is known in between
+		case p.At.Sub(points[i-1].At) > gap: // A gap in the data.
 			fmt.Fprintf(&b, "M%.1f %.1f", x, y)
 			fmt.Fprintf(&area, "V%.1fM%.1f %.1fV%.1f", bottom, x, bottom, y)
 		default:
@@ -210,14 +209,14 @@ func (d *drawn) curve(place func(time.Time) float64, rise func(int64) float64, b
 			fmt.Fprintf(&area, "L%.1f %.1f", x, y)
 		}
 	}
-	if c.Path = b.String(); !d.steps {
+	c.Path = b.String()
+	if !d.steps {
 		c.Area = area.String() + fmt.Sprintf("V%.1fZ", bottom)
 	}
 	return c
 }
 
-// stretch is the usual time between two points.
-func stretch(points []Point) time.Duration {
+func medianInterval(points []Point) time.Duration {
 	var all []time.Duration
 	for i := 1; i < len(points); i++ {
 		all = append(all, points[i].At.Sub(points[i-1].At))
@@ -229,24 +228,24 @@ func stretch(points []Point) time.Duration {
 	return all[len(all)/2]
 }
 
-// apart is how far the baselines of two labels are at least.
-const apart = 13.0
+// labelSpacing is the minimum distance between the baselines of two labels.
+const labelSpacing = 13.0
 
-// spread moves labels away from each other, in their order, within the panel.
-func spread(labels []label, top, bottom float64) {
+// spreadLabels separates overlapping labels, keeping them in order and within the panel.
+func spreadLabels(labels []label, top, bottom float64) {
 	slices.SortStableFunc(labels, func(a, b label) int { return cmp.Compare(a.Y, b.Y) })
 	for i := range labels {
 		labels[i].Y = max(labels[i].Y, top+4)
 		if i > 0 {
-			labels[i].Y = max(labels[i].Y, labels[i-1].Y+apart)
+			labels[i].Y = max(labels[i].Y, labels[i-1].Y+labelSpacing)
 		}
 	}
-	for i, low := len(labels)-1, bottom; i >= 0; i, low = i-1, labels[i].Y-apart {
+	for i, low := len(labels)-1, bottom; i >= 0; i, low = i-1, labels[i].Y-labelSpacing {
 		labels[i].Y = min(labels[i].Y, low)
 	}
 }
 
-// shapes of decisions around the origin.
+// shapes has the SVG path of each decision's mark, centered on the origin.
 var shapes = map[v1alpha1.Decision]string{
 	v1alpha1.DecisionUp:      "M0-6L6 5H-6Z",
 	v1alpha1.DecisionDown:    "M0 6L6-5H-6Z",
@@ -256,9 +255,9 @@ var shapes = map[v1alpha1.Decision]string{
 	v1alpha1.DecisionHold:    "M-5-2H5V2H-5Z",
 }
 
-// marksOf are the newest decisions of the time.
-func marksOf(h *History, from, to time.Time, place func(time.Time) float64) (all []mark) {
-	for _, r := range h.inOrder() {
+// marksOf returns the marks of the period's latest decisions.
+func marksOf(h *History, from, to time.Time, toX func(time.Time) float64) (all []mark) {
+	for _, r := range h.sortedRecords() {
 		at := r.Spec.DecidedAt.Time
 		if at.Before(from) || at.After(to) || shapes[r.Spec.Decision] == "" {
 			continue
@@ -268,15 +267,15 @@ func marksOf(h *History, from, to time.Time, place func(time.Time) float64) (all
 			class += " hollow"
 		}
 		all = append(all, mark{
-			Class: class, X: place(at), Shape: shapes[r.Spec.Decision],
-			Title: fmt.Sprintf("%s UTC: %s, %s: %s", at.UTC().Format(time.DateTime), r.Spec.Decision, cmp.Or(r.Status.Phase, "Unknown"), short(r.Spec.Reason)),
+			Class: class, X: toX(at), Shape: shapes[r.Spec.Decision],
+			Title: fmt.Sprintf("%s UTC: %s, %s: %s", at.UTC().Format(time.DateTime), r.Spec.Decision, cmp.Or(r.Status.Phase, "Unknown"), truncate(r.Spec.Reason)),
 		})
 	}
-	return all[max(0, len(all)-mostMarks):]
+	return all[max(0, len(all)-maxMarks):]
 }
 
-// words are the chart for those who do not see it.
-func (c *Chart) words(h *History) string {
+// altText describes the chart for screen readers.
+func (c *Chart) altText(h *History) string {
 	var parts []string
 	for i := range c.Panels {
 		var ends []string
@@ -292,5 +291,5 @@ func (c *Chart) words(h *History) string {
 	return fmt.Sprintf("%s; %s; %s", strings.Join(parts, "; "), render.Count(len(c.Marks), "decision"), measured)
 }
 
-// Lane is where the middle of the marks is.
+// Lane returns the vertical position of the marks.
 func (c Chart) Lane() float64 { return c.Bottom - lane/2 }

@@ -14,34 +14,34 @@ import (
 	"github.com/metapilot/metapilot/scaler/replay"
 )
 
-// Difference is what another policy would have done in the past, beside the one that there was.
+// Difference compares the old and the new policy on recorded usage.
 type Difference struct {
-	// Wrong is what is wrong with the other policy: it comes first, for some of it may not do what was meant.
+	// Wrong lists the problems of the new policy.
 	Wrong      []string  `json:"wrong,omitempty"`
 	From       time.Time `json:"from"`
 	To         time.Time `json:"to"`
-	Usage      string    `json:"usage"` // where it is from
+	Usage      string    `json:"usage"` // the source of the usage data
 	Scalers    int       `json:"clusterScalers"`
-	Components int       `json:"components"` // of which enough is known
-	Ruled      int       `json:"ruled"`      // of them, those that another policy holds for
-	Differing  int       `json:"differing"`  // of them, those with which something else would have happened
+	Components int       `json:"components"` // those with usage data
+	Ruled      int       `json:"ruled"`      // components whose settings change
+	Differing  int       `json:"differing"`  // components whose outcome changes
 	Old        Side      `json:"old"`
 	New        Side      `json:"new"`
-	// Riskiest of the differing ones come first; More are left out.
+	// Riskiest lists the differing components by risk. More counts those that are omitted.
 	Riskiest []ComponentDifference `json:"riskiest"`
 	More     int                   `json:"more"`
-	// Unplayed is what the other policy changes, and what no replay follows.
+	// Unplayed lists the changed settings that are not simulated.
 	Unplayed []string `json:"notReplayed,omitempty"`
 	Unknown  []string `json:"unknown,omitempty"`
 }
 
-// Side is what one policy comes to.
+// Side has the totals under one policy. Regrets are rollbacks.
 type Side struct {
 	CoreHours          float64         `json:"coreHours"` // requested, over all replicas
 	GiBHours           float64         `json:"gibHours"`
 	Kills              int             `json:"oomKills"`
-	ShortMemorySeconds int64           `json:"shortOfMemorySeconds"` // for which a container was down for want of memory
-	ShortCPUSeconds    int64           `json:"shortOfCPUSeconds"`    // for which more was used than requested
+	ShortMemorySeconds int64           `json:"shortOfMemorySeconds"` // downtime after OOM kills
+	ShortCPUSeconds    int64           `json:"shortOfCPUSeconds"`    // time above the CPU request
 	Up                 int             `json:"up"`
 	Down               int             `json:"down"`
 	Restarts           int             `json:"restarts"`
@@ -50,13 +50,13 @@ type Side struct {
 	Holds              map[string]Hold `json:"holds,omitempty"`
 }
 
-// Hold is what one guard held.
+// Hold is how often and how long one guard blocked a change.
 type Hold struct {
 	Times   int   `json:"times"`
 	Seconds int64 `json:"seconds"`
 }
 
-// SideOf totals.
+// SideOf converts the totals of a replay.
 func SideOf(t *replay.Totals) Side {
 	s := Side{
 		CoreHours: t.Requests.CoreHours(), GiBHours: t.Requests.GiBHours(), Kills: t.Kills, ShortMemorySeconds: int64(t.Short.Memory.Seconds()),
@@ -68,45 +68,45 @@ func SideOf(t *replay.Totals) Side {
 	return s
 }
 
-// Course of one component by one policy.
-type Course struct {
+// Outcome is the result for one component under one policy. Says describes it.
+type Outcome struct {
 	Side
-	From   v1alpha1.Size `json:"from"`
-	To     v1alpha1.Size `json:"to"`
-	Lowest model.Amounts `json:"-"` // steered amounts that it has had
-	Killed time.Time     `json:"firstKill,omitzero"`
-	Held   *Standing     `json:"held,omitempty"` // at the end
-	Says   string        `json:"says"`
+	From   v1alpha1.Size  `json:"from"`
+	To     v1alpha1.Size  `json:"to"`
+	Lowest model.Amounts  `json:"-"` // the smallest size during the replay
+	Killed time.Time      `json:"firstKill,omitzero"`
+	Held   *BlockedChange `json:"held,omitempty"` // at the end
+	Says   string         `json:"says"`
 }
 
-// Standing is what a guard holds.
-type Standing struct {
+// BlockedChange is a change that a guard blocks. Says is the guard's message.
+type BlockedChange struct {
 	Guard string        `json:"guard"`
 	Says  string        `json:"says"`
-	Wants v1alpha1.Size `json:"wants"` // the size that it would have without it
+	Wants v1alpha1.Size `json:"wants"` // the desired size
 }
 
-// ComponentDifference is one component by both.
+// ComponentDifference compares one component under both policies.
 type ComponentDifference struct {
 	Namespace string   `json:"namespace"`
 	Scaler    string   `json:"clusterScaler"`
 	Component string   `json:"component"`
 	Risks     []string `json:"risks,omitempty"`
-	Old       Course   `json:"old"`
-	New       Course   `json:"new"`
+	Old       Outcome  `json:"old"`
+	New       Outcome  `json:"new"`
 }
 
-// Words fills in what both would have done, and what is worse with the new one.
-func (d *ComponentDifference) Words() {
-	d.Old.Says, d.New.Says = d.Old.words(), d.New.words()
-	for _, one := range [...]struct {
+// Describe fills in the description of both outcomes, and the regressions of the new one.
+func (d *ComponentDifference) Describe() {
+	d.Old.Says, d.New.Says = d.Old.description(), d.New.description()
+	for _, regression := range [...]struct {
 		more int64
-		what string
+		noun string
 	}{
 		{int64(d.New.Kills - d.Old.Kills), "OOM kill"}, {int64(d.New.Regrets - d.Old.Regrets), "rollback"}, {int64(d.New.Restarts - d.Old.Restarts), "restart"},
 	} {
-		if one.more > 0 {
-			d.Risks = append(d.Risks, render.Count(one.more, "more "+one.what))
+		if regression.more > 0 {
+			d.Risks = append(d.Risks, render.Count(regression.more, "more "+regression.noun))
 		}
 	}
 	if more := d.New.ShortCPUSeconds - d.Old.ShortCPUSeconds; more > 0 {
@@ -114,25 +114,26 @@ func (d *ComponentDifference) Words() {
 	}
 }
 
-// Differs tells whether anything else was done, and not only told or held.
-func (c *Course) Differs(o *Course) bool {
+// Differs compares two outcomes, ignoring dry runs and blocked changes.
+func (c *Outcome) Differs(o *Outcome) bool {
 	a, b := c.Side, o.Side
 	a.DryRuns, a.Holds, b.DryRuns, b.Holds = 0, nil, 0, nil
 	return !reflect.DeepEqual(a, b) || plan.SizeOf(c.To) != plan.SizeOf(o.To)
 }
 
-// words are the size that it came to, and how.
-func (c *Course) words() string {
-	text, began, ended := "", plan.SizeOf(c.From), plan.SizeOf(c.To)
+// description summarizes the sizes and the OOM kills.
+func (c *Outcome) description() string {
+	text, initial, final := "", plan.SizeOf(c.From), plan.SizeOf(c.To)
 	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU} {
-		from, to := began.Steered(r), ended.Steered(r)
+		from, to := initial.Steered(r), final.Steered(r)
 		if from == 0 && to == 0 || r == model.MemoryRequest && from == to {
 			continue
 		}
 		if text != "" {
 			text += ", "
 		}
-		if text += string(r) + " " + model.Short(r, from); from != to {
+		text += string(r) + " " + model.Short(r, from)
+		if from != to {
 			text += " -> " + model.Short(r, to)
 		}
 		if least := c.Lowest.Of(r); r != model.MemoryRequest && least < min(from, to) {
@@ -145,23 +146,24 @@ func (c *Course) words() string {
 	return text
 }
 
-// Riskier orders differences: what kills more comes first, then what is taken back, what is short of CPU, what restarts, and then what moves most.
+// Riskier sorts by additional OOM kills, downtime, rollbacks, CPU shortage and restarts, and then by the change in
+// requests.
 func Riskier(a, b *ComponentDifference) int {
-	worse := func(d *ComponentDifference, of func(*Side) int64) int64 {
-		return max(of(&d.New.Side)-of(&d.Old.Side), 0)
+	increase := func(d *ComponentDifference, metric func(*Side) int64) int64 {
+		return max(metric(&d.New.Side)-metric(&d.Old.Side), 0)
 	}
-	for _, of := range [...]func(*Side) int64{
+	for _, metric := range [...]func(*Side) int64{
 		func(s *Side) int64 { return int64(s.Kills) }, func(s *Side) int64 { return s.ShortMemorySeconds }, func(s *Side) int64 { return int64(s.Regrets) },
 		func(s *Side) int64 { return s.ShortCPUSeconds }, func(s *Side) int64 { return int64(s.Restarts) },
 	} {
-		if order := cmp.Compare(worse(b, of), worse(a, of)); order != 0 {
+		if order := cmp.Compare(increase(b, metric), increase(a, metric)); order != 0 {
 			return order
 		}
 	}
-	return cmp.Or(cmp.Compare(b.moves(), a.moves()), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Scaler, b.Scaler), cmp.Compare(a.Component, b.Component))
+	return cmp.Or(cmp.Compare(b.magnitude(), a.magnitude()), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Scaler, b.Scaler), cmp.Compare(a.Component, b.Component))
 }
 
-// moves is how much is requested more or less, in core-hours.
-func (d *ComponentDifference) moves() float64 {
+// magnitude returns the absolute change in requests, in core-hours.
+func (d *ComponentDifference) magnitude() float64 {
 	return math.Abs(d.New.CoreHours-d.Old.CoreHours) + math.Abs(d.New.GiBHours-d.Old.GiBHours)/gibPerCore
 }

@@ -1,6 +1,6 @@
-// Package report sums up what was decided about a fleet and what would be done with it, and renders that: as a table, as Markdown, as JSON, and as one
-// HTML page with charts that needs no network.
+// Package report summarizes a fleet's applied, pending and blocked changes, and the results of simulations. It renders
+// them as text, Markdown, JSON, YAML or a self-contained HTML page.
 //
-// It reads objects as values, one at a time, so that a fleet need not fit into memory, and keeps sums alone. It never reads or writes anything itself, knows
-// no clock, and never guesses: what cannot be told is said in FleetReport.status.unknown.
+// It takes objects one at a time and keeps only sums, so a fleet need not fit in memory. It uses no client or clock.
+// Missing data is listed in FleetReport.status.unknown.
 package report

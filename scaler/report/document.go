@@ -55,7 +55,7 @@ func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") 
 func totals(t *v1alpha1.ReportLine) []render.Field {
 	return []render.Field{
 		{Name: "Fleet", Value: fmt.Sprintf("%s with %s, requesting %s",
-			render.Count(t.Tenants, "tenant"), render.Count(t.Components, "component"), amountWords(t.Requested))},
+			render.Count(t.Tenants, "tenant"), render.Count(t.Components, "component"), formatSize(t.Requested))},
 		{Name: "Applied", Value: changeSummary(&t.Done)},
 		{Name: "Pending", Value: changeSummary(&t.Would)},
 		{Name: "Blocked", Value: changeSummary(&t.Held)},
@@ -68,7 +68,7 @@ func changeSummary(c *v1alpha1.ReportChange) string {
 	if c.Changes == 0 {
 		return "none"
 	}
-	return fmt.Sprintf("%s: adds %s; saves %s", changeWords(c), amountWords(c.Added), amountWords(c.Saved))
+	return fmt.Sprintf("%s: adds %s; saves %s", formatCounts(c), formatSize(c.Added), formatSize(c.Saved))
 }
 
 func numeric(name string) render.Column { return render.Column{Name: name, Numeric: true} }
@@ -137,7 +137,7 @@ func appliedTable(s *v1alpha1.ReportSummary) render.Table {
 	}
 	for i := range s.Lines {
 		if l := &s.Lines[i]; l.Done.Changes+l.Regrets+l.Failed+l.OOMKills > 0 {
-			t.Add(l.Name, render.Thousands(l.Tenants), render.Thousands(l.Components), changeWords(&l.Done),
+			t.Add(l.Name, render.Thousands(l.Tenants), render.Thousands(l.Components), formatCounts(&l.Done),
 				coresOf(l.Done.Added), gibOf(l.Done.Added), coresOf(l.Done.Saved), gibOf(l.Done.Saved),
 				countOrDash(l.Regrets), countOrDash(l.Failed), countOrDash(l.OOMKills))
 		}
@@ -157,9 +157,9 @@ func pendingTable(s *v1alpha1.ReportSummary) render.Table {
 	}
 	for i := range s.Lines {
 		if l := &s.Lines[i]; l.Would.Changes+l.Held.Changes > 0 {
-			t.Add(l.Name, render.Thousands(l.Tenants), render.Thousands(l.Components), changeWords(&l.Would),
+			t.Add(l.Name, render.Thousands(l.Tenants), render.Thousands(l.Components), formatCounts(&l.Would),
 				coresOf(l.Would.Added), gibOf(l.Would.Added), coresOf(l.Would.Saved), gibOf(l.Would.Saved),
-				changeWords(&l.Held), coresOf(l.Held.Saved), gibOf(l.Held.Saved))
+				formatCounts(&l.Held), coresOf(l.Held.Saved), gibOf(l.Held.Saved))
 		}
 	}
 	return withOmitted(t, s)

@@ -6,29 +6,28 @@ import (
 	"strings"
 )
 
-// grouping is by what components are summed up. To add one, write a function that names the line of a component, and a line in groupings.
+// grouping assigns each component to a line of a summary.
 type grouping struct {
-	name string
-	of   func(*part) string
+	name     string
+	lineName func(*component) string
 }
 
-// groupings that need no key.
+// groupings are those without a parameter.
 var groupings = []grouping{
-	{"owner", func(p *part) string { return p.tenant.namespace }},
-	{"namespace", func(p *part) string { return p.tenant.namespace }},
-	{"component", func(p *part) string { return cmp.Or(p.component, "(not yet reconciled)") }},
+	{"owner", func(p *component) string { return p.tenant.namespace }},
+	{"namespace", func(p *component) string { return p.tenant.namespace }},
+	{"component", func(p *component) string { return cmp.Or(p.name, "(not yet reconciled)") }},
 }
 
-// byLabel is the start of the one that needs a key.
+// byLabel is the prefix of a grouping by label.
 const byLabel = "label="
 
-// CheckBy says what is wrong with owner, component or label=<key>.
+// CheckBy validates a grouping: namespace, owner, component or label=<key>.
 func CheckBy(by string) error {
 	_, err := parseBy(by)
 	return err
 }
 
-// parseBy reads owner, component or label=<key>.
 func parseBy(by string) (grouping, error) {
 	for _, g := range groupings {
 		if g.name == by {
@@ -36,7 +35,7 @@ func parseBy(by string) (grouping, error) {
 		}
 	}
 	if key, ok := strings.CutPrefix(by, byLabel); ok && key != "" {
-		return grouping{by, func(p *part) string { return cmp.Or(p.tenant.labels[key], "(no "+key+" label)") }}, nil
+		return grouping{by, func(p *component) string { return cmp.Or(p.tenant.labels[key], "(no "+key+" label)") }}, nil
 	}
 	return grouping{}, fmt.Errorf("cannot group by %q: use namespace (or owner), component, or label=<TenantCluster label key>", by)
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// History is what is known of one component over the time of a report.
+// History is one component's data for the period of a report.
 type History struct {
 	Namespace, Tenant, Scaler, Component string
-	Workload                             string     // that its pods are named after; empty for the component
-	Container                            string     // that is scaled; empty if that is not known
+	Workload                             string     // the prefix of its pods' names; defaults to Component
+	Container                            string     // the scaled container, if known
 	Size                                 model.Size // now
 	Records                              []*v1alpha1.ScalingRecord
-	// Measured usage, request and limit by resource, the highest of all pods; nil where only records tell.
+	// Usage, Request and Limit are the measured maximum across pods. They are nil without measurements.
 	Usage, Request, Limit map[model.Resource][]Point
 }
 
@@ -29,7 +29,7 @@ type Point struct {
 	Value int64
 }
 
-// Ordered are points by their time.
+// Ordered returns the points sorted by time.
 func Ordered(points map[time.Time]int64) []Point {
 	all := make([]Point, 0, len(points))
 	for _, at := range slices.SortedFunc(maps.Keys(points), time.Time.Compare) {
@@ -38,16 +38,16 @@ func Ordered(points map[time.Time]int64) []Point {
 	return all
 }
 
-// inOrder are the records, oldest first.
-func (h *History) inOrder() []*v1alpha1.ScalingRecord {
+// sortedRecords returns the records, oldest first.
+func (h *History) sortedRecords() []*v1alpha1.ScalingRecord {
 	return slices.SortedFunc(slices.Values(h.Records), func(a, b *v1alpha1.ScalingRecord) int {
 		return cmp.Or(a.Spec.DecidedAt.Compare(b.Spec.DecidedAt.Time), cmp.Compare(a.Name, b.Name))
 	})
 }
 
-// uses are the samples that records tell of: the highest of the pods of each record.
-func (h *History) uses(r model.Resource) (all []Point) {
-	for _, rec := range h.inOrder() {
+// recordedUsage returns the highest usage sample of each record.
+func (h *History) recordedUsage(r model.Resource) (all []Point) {
+	for _, rec := range h.sortedRecords() {
 		var highest Point
 		for i := range rec.Spec.Evidence {
 			e := &rec.Spec.Evidence[i]
@@ -62,9 +62,9 @@ func (h *History) uses(r model.Resource) (all []Point) {
 	return all
 }
 
-// changes of the size that were carried out, oldest first, each from the time on at which pods had it, as far as that is known.
-func (h *History) changes() (all []*v1alpha1.ScalingRecord) {
-	for _, r := range h.inOrder() {
+// appliedResizes returns the records of applied resizes, oldest first.
+func (h *History) appliedResizes() (all []*v1alpha1.ScalingRecord) {
+	for _, r := range h.sortedRecords() {
 		switch r.Status.Phase {
 		case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld:
 		default:
@@ -86,15 +86,15 @@ func tookEffect(r *v1alpha1.ScalingRecord) time.Time {
 	return r.Spec.DecidedAt.Time
 }
 
-// course is the amount of a size over time: steps where records tell of changes, and at the end what it is now, or was when a report was made that a later
-// change came after. Known tells whether a record says so, or it is only known how it is now.
-func (h *History) course(of func(model.Size) int64, from, to time.Time) (steps []Point, known bool) {
-	now := of(h.Size)
-	changes := h.changes()
+// sizeSteps reconstructs one amount of the size from the records. Without any, it assumes the current size throughout,
+// and known is false.
+func (h *History) sizeSteps(amountOf func(model.Size) int64, from, to time.Time) (steps []Point, known bool) {
+	now := amountOf(h.Size)
+	changes := h.appliedResizes()
 	if len(changes) == 0 {
 		return []Point{{from, now}, {to, now}}, false
 	}
-	steps = append(steps, Point{from, of(plan.SizeOf(changes[0].Spec.From))})
+	steps = append(steps, Point{from, amountOf(plan.SizeOf(changes[0].Spec.From))})
 	for _, r := range changes {
 		at := tookEffect(r)
 		if at.After(to) {
@@ -102,7 +102,7 @@ func (h *History) course(of func(model.Size) int64, from, to time.Time) (steps [
 			break
 		}
 		at = timeutil.Later(at, from)
-		steps = append(steps, Point{at, of(plan.SizeOf(r.Spec.To))})
+		steps = append(steps, Point{at, amountOf(plan.SizeOf(r.Spec.To))})
 	}
 	return append(steps, Point{to, now}), true
 }

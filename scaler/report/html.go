@@ -16,35 +16,35 @@ var pageText string
 
 var page = render.MustParsePage(pageText)
 
-// sheet is what the page shows.
-type sheet struct {
+// pageData is the input of the HTML template.
+type pageData struct {
 	*render.Document
 	Figures []figure
 	Lists   []tenantList
 	Drawn   bool
 }
 
-// figure is one large number.
-type figure struct{ Value, Unit, Says string }
+// figure is a headline number.
+type figure struct{ Value, Unit, Caption string }
 
 // tenantList is the riskiest or the most saving tenants, with their charts.
 type tenantList struct {
 	Title, More string
-	Tenants     []tenantSheet
+	Tenants     []tenantCard
 }
 
-type tenantSheet struct {
+type tenantCard struct {
 	Name   string
 	Badge  string
-	Risk   string // how bad: high, some or none
+	Risk   string // high, some or none
 	Lines  []string
 	Charts []Chart
-	Seen   string // where its charts stand already
+	Seen   string // the ID of its first chart, if an earlier list has it
 }
 
-// HTML is one page that needs no network: no script, no font, no picture from elsewhere.
+// HTML writes a self-contained page, without scripts or external resources.
 func HTML(out io.Writer, r *v1alpha1.FleetReport, charts []Chart) error {
-	s := sheet{Document: fleetDocument(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
+	s := pageData{Document: fleetDocument(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
 	byScaler := map[name][]Chart{}
 	for i, c := range charts {
 		c.ID = fmt.Sprintf("chart-%d", i)
@@ -68,30 +68,30 @@ func figuresOf(s *v1alpha1.FleetReportStatus) []figure {
 	}
 	return []figure{
 		{render.Thousands(t.Tenants), "tenants", render.Thousands(t.Components) + " components"},
-		{cores(saved.Requests.CPU), "cores", "to be saved" + besides(cores(added.Requests.CPU))},
-		{gib(saved.Requests.Memory), "GiB", "to be saved" + besides(gib(added.Requests.Memory))},
+		{cores(saved.Requests.CPU), "cores", "to be saved" + addedSuffix(cores(added.Requests.CPU))},
+		{gib(saved.Requests.Memory), "GiB", "to be saved" + addedSuffix(gib(added.Requests.Memory))},
 		{countOrDash(growth), "blocked", "scale-ups"},
-		{render.Thousands(t.Done.Changes), "applied", changeWords(&t.Done)},
+		{render.Thousands(t.Done.Changes), "applied", formatCounts(&t.Done)},
 		{render.Thousands(t.Regrets), "rollbacks", render.Count(t.OOMKills, "OOM kill")},
 	}
 }
 
-func besides(added string) string {
+func addedSuffix(added string) string {
 	if added == "-" {
 		return ""
 	}
 	return ", " + added + " to be added"
 }
 
-// listOf a report. A tenant that was drawn before is not drawn again.
-func listOf(title string, of *v1alpha1.ReportTenants, charts map[name][]Chart, drawn map[name]bool) tenantList {
-	l := tenantList{Title: title, More: render.More(of.More)}
-	for i := range of.Tenants {
-		one := &of.Tenants[i]
-		key := name{one.Namespace, one.Scaler}
-		t := tenantSheet{Name: one.Namespace + "/" + one.Name, Badge: fmt.Sprint("risk ", one.Risk), Risk: grade(one.Risk), Lines: slices.Concat(one.Risks, one.Steps)}
-		if worth(plan.SizeOf(one.Saved)) > 0 {
-			t.Lines = append(t.Lines, "saves "+amountWords(one.Saved))
+// listOf builds a list of tenants. It links to the charts of those that were already drawn.
+func listOf(title string, list *v1alpha1.ReportTenants, charts map[name][]Chart, drawn map[name]bool) tenantList {
+	l := tenantList{Title: title, More: render.More(list.More)}
+	for i := range list.Tenants {
+		entry := &list.Tenants[i]
+		key := name{entry.Namespace, entry.Scaler}
+		t := tenantCard{Name: entry.Namespace + "/" + entry.Name, Badge: fmt.Sprint("risk ", entry.Risk), Risk: grade(entry.Risk), Lines: slices.Concat(entry.Risks, entry.Steps)}
+		if coreEquivalent(plan.SizeOf(entry.Saved)) > 0 {
+			t.Lines = append(t.Lines, "saves "+formatSize(entry.Saved))
 		}
 		switch known := charts[key]; {
 		case len(known) > 0 && drawn[key]:

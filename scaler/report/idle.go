@@ -35,7 +35,7 @@ func (b *Builder) addCandidate(tenant name, cs *v1alpha1.ClusterScaler) {
 	var requested model.Size
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		requested = plus(requested, plan.SizeOf(c.Size), int64(c.Replicas))
+		requested = addPods(requested, plan.SizeOf(c.Size), int64(c.Replicas))
 		if aux, _ := auxiliary.Parse(c.Name); !aux.Sidecar {
 			candidate.Pods += c.Replicas
 		}
@@ -74,7 +74,8 @@ func hibernationField(h *v1alpha1.ReportHibernation, groups []v1alpha1.ReportNod
 		largest := slices.MaxFunc(groups, func(a, b v1alpha1.ReportNodeGroup) int { return cmp.Compare(a.Nodes, b.Nodes) })
 		if size := convert.AmountsFromAPI(largest.NodeSize); size.CPU > 0 && size.Memory > 0 && largest.Nodes > 0 {
 			nodes := max(float64(requests.CPU)/float64(size.CPU), float64(requests.Memory)/float64(size.Memory))
-			if value += fmt.Sprintf(", or %.1f nodes of %s", nodes, largest.Name); largest.MonthlyCost > 0 {
+			value += fmt.Sprintf(", or %.1f nodes of %s", nodes, largest.Name)
+			if largest.MonthlyCost > 0 {
 				value += fmt.Sprintf(" and %s a month", render.Thousands(int64(nodes*float64(largest.MonthlyCost)/float64(largest.Nodes))))
 			}
 		}

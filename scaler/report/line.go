@@ -9,54 +9,54 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// line sums up some components.
+// line is one row of a summary.
 type line struct {
-	name                                        string
-	seen                                        map[*tenant]bool
-	components                                  int
-	requested                                   model.Size
-	done, would, held                           change
-	regrets, escalated, degraded, failed, kills int
-	dryRunRescues                               int
+	name                                          string
+	seen                                          map[*tenant]bool
+	components                                    int
+	requested                                     model.Size
+	applied, pending, blocked                     change
+	rollbacks, escalated, degraded, failed, kills int
+	dryRunRescues                                 int
 }
 
 func newLine(name string) *line { return &line{name: name, seen: map[*tenant]bool{}} }
 
-func (l *line) count(p *part) {
+func (l *line) count(p *component) {
 	l.seen[p.tenant] = true
-	if p.component != "" {
+	if p.name != "" {
 		l.components++
 	}
 }
 
 func (l *line) api() v1alpha1.ReportLine {
 	return v1alpha1.ReportLine{
-		Name: short(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.InAPI(l.requested),
-		Done: l.done.api(), Would: l.would.api(), Held: l.held.api(),
-		Regrets: int32(l.regrets), Escalated: int32(l.escalated), Degraded: int32(l.degraded), Failed: int32(l.failed), OOMKills: int32(l.kills),
+		Name: truncate(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.InAPI(l.requested),
+		Done: l.applied.api(), Would: l.pending.api(), Held: l.blocked.api(),
+		Regrets: int32(l.rollbacks), Escalated: int32(l.escalated), Degraded: int32(l.degraded), Failed: int32(l.failed), OOMKills: int32(l.kills),
 		DryRunRescues: int32(l.dryRunRescues),
 	}
 }
 
-// largest changes come first, and what has none by its name.
-func largest(a, b *line) int {
-	return cmp.Or(cmp.Compare(b.moves(), a.moves()), cmp.Compare(a.name, b.name))
+// byMagnitude sorts lines with the largest changes first, and then by name.
+func byMagnitude(a, b *line) int {
+	return cmp.Or(cmp.Compare(b.magnitude(), a.magnitude()), cmp.Compare(a.name, b.name))
 }
 
-// moves is how much is moved, in cores.
-func (l *line) moves() float64 {
+// magnitude returns the sum of all additions and savings, in cores.
+func (l *line) magnitude() float64 {
 	sum := 0.0
-	for _, c := range [...]*change{&l.done, &l.would, &l.held} {
-		sum += worth(c.added) + worth(c.saved)
+	for _, c := range [...]*change{&l.applied, &l.pending, &l.blocked} {
+		sum += coreEquivalent(c.added) + coreEquivalent(c.saved)
 	}
 	return sum
 }
 
-// gibPerCore is how much memory the general-purpose machines of the large clouds have for each core: it makes one order of both.
+// gibPerCore converts memory to cores for ranking. It is the ratio of common general-purpose machines.
 const gibPerCore = 4
 
-// worth is what a size requests, in cores. Limits cost nobody anything, and only order what is equal.
-func worth(s model.Size) float64 {
+// coreEquivalent converts a size's requests to cores. Limits only break ties.
+func coreEquivalent(s model.Size) float64 {
 	inCores := func(a model.Amounts) float64 { return float64(a.CPU)/1000 + float64(a.Memory)/(gibPerCore<<30) }
 	return inCores(s.Requests) + inCores(s.Limits)/1e6
 }
@@ -69,31 +69,31 @@ type change struct {
 
 func (c *change) add(o change) {
 	c.up, c.down, c.restarts = c.up+o.up, c.down+o.down, c.restarts+o.restarts
-	c.added, c.saved = plus(c.added, o.added, 1), plus(c.saved, o.saved, 1)
+	c.added, c.saved = addPods(c.added, o.added, 1), addPods(c.saved, o.saved, 1)
 }
 
-// differ takes what is between two sizes of so many pods.
-func (c *change) differ(from, to model.Size, pods int64) {
-	had, gets := amounts(&from), amounts(&to)
+// setResize records a resize of all pods. An amount that is unset on either side is ignored.
+func (c *change) setResize(from, to model.Size, pods int64) {
+	before, after := amounts(&from), amounts(&to)
 	added, saved := amounts(&c.added), amounts(&c.saved)
-	for i := range had {
+	for i := range before {
 		switch {
-		case *had[i] == 0 || *gets[i] == 0:
-		case *gets[i] > *had[i]:
-			*added[i] = times(*gets[i]-*had[i], pods)
+		case *before[i] == 0 || *after[i] == 0:
+		case *after[i] > *before[i]:
+			*added[i] = saturatingMul(*after[i]-*before[i], pods)
 		default:
-			*saved[i] = times(*had[i]-*gets[i], pods)
+			*saved[i] = saturatingMul(*before[i]-*after[i], pods)
 		}
 	}
 }
 
-// count takes the pods that come or go, where their number is told.
-func (c *change) count(from, to model.Size) {
+// addReplicaChange records added or removed pods, if both sizes have a replica count.
+func (c *change) addReplicaChange(from, to model.Size) {
 	if from.Replicas == 0 || to.Replicas == 0 {
 		return
 	}
-	c.added = plus(c.added, to, max(to.Replicas-from.Replicas, 0))
-	c.saved = plus(c.saved, from, max(from.Replicas-to.Replicas, 0))
+	c.added = addPods(c.added, to, max(to.Replicas-from.Replicas, 0))
+	c.saved = addPods(c.saved, from, max(from.Replicas-to.Replicas, 0))
 }
 
 func (c *change) api() v1alpha1.ReportChange {
@@ -111,10 +111,10 @@ func amounts(s *model.Size) [4]*int64 {
 	return [...]*int64{&s.Requests.CPU, &s.Requests.Memory, &s.Limits.CPU, &s.Limits.Memory}
 }
 
-func plus(sum, one model.Size, pods int64) model.Size {
-	into, more := amounts(&sum), amounts(&one)
+func addPods(sum, size model.Size, pods int64) model.Size {
+	into, more := amounts(&sum), amounts(&size)
 	for i := range into {
-		if add := times(*more[i], pods); *into[i] > math.MaxInt64-add {
+		if add := saturatingMul(*more[i], pods); *into[i] > math.MaxInt64-add {
 			*into[i] = math.MaxInt64
 		} else {
 			*into[i] += add
@@ -123,22 +123,22 @@ func plus(sum, one model.Size, pods int64) model.Size {
 	return sum
 }
 
-// times stays at the largest number: somebody has written a size that no machine has.
-func times(amount, n int64) int64 {
+// saturatingMul does not overflow, even for an absurd size in a manifest.
+func saturatingMul(amount, n int64) int64 {
 	if n > 0 && amount > math.MaxInt64/n {
 		return math.MaxInt64
 	}
 	return amount * n
 }
 
-// longest text that a report takes from objects, in bytes, so that a report of any fleet fits into an object.
-const longest = 200
+// maxTextBytes limits text that is copied from objects, so that any fleet's report fits in a FleetReport.
+const maxTextBytes = 200
 
-func short(text string) string {
-	if len(text) <= longest {
+func truncate(text string) string {
+	if len(text) <= maxTextBytes {
 		return text
 	}
-	end := longest
+	end := maxTextBytes
 	for end > 0 && text[end]&0xC0 == 0x80 { // within a character
 		end--
 	}

@@ -61,7 +61,8 @@ func nodeCosts(groups []v1alpha1.ReportNodeGroup) []render.Field {
 	unpriced := 0
 	for i := range groups {
 		g := &groups[i]
-		if cost, saving = cost+g.MonthlyCost, saving+g.MonthlySaving; g.MonthlyCost == 0 && g.Nodes > 0 {
+		cost, saving = cost+g.MonthlyCost, saving+g.MonthlySaving
+		if g.MonthlyCost == 0 && g.Nodes > 0 {
 			unpriced++
 		}
 	}

@@ -14,19 +14,19 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// risk is one reason to look at a tenant.
+// risk is one reason why a tenant needs attention.
 type risk struct {
-	points int
-	says   string
+	points  int
+	message string
 }
 
-// risksOfComponent are what a component's status tells. The points order tenants and mean nothing else: what takes help away weighs most, then what hurt
-// already, then what would not be seen. To add one, write a function, and a line here.
-var risksOfComponent = []func(*Builder, *v1alpha1.ScaledComponent) risk{growthHeld, doesNotFit, needsPeople, killed, usageUnknown, restartDue}
+// componentChecks find risks in a component's status. Points only rank tenants: blocked help weighs most, then past
+// harm, then missing data.
+var componentChecks = []func(*Builder, *v1alpha1.ScaledComponent) risk{scaleUpBlocked, resizePending, needsManualFix, killed, usageUnknown, restartDue}
 
-func growthHeld(b *Builder, c *v1alpha1.ScaledComponent) risk {
+func scaleUpBlocked(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) && !requestIsQueued(c) {
-		return risk{40, fmt.Sprintf("scale-up blocked by guard %s for %s: %s", h.Guard, age(b.options.To.Sub(h.Since.Time)), h.Reason)}
+		return risk{40, fmt.Sprintf("scale-up blocked by guard %s for %s: %s", h.Guard, formatAge(b.options.To.Sub(h.Since.Time)), h.Reason)}
 	}
 	return risk{}
 }
@@ -38,22 +38,22 @@ func requestIsQueued(c *v1alpha1.ScaledComponent) bool {
 	return c.Held.Guard == "fleet-budget" && !grows(have, want)
 }
 
-func doesNotFit(_ *Builder, c *v1alpha1.ScaledComponent) risk {
+func resizePending(_ *Builder, c *v1alpha1.ScaledComponent) risk {
 	if c.Waits == "" {
 		return risk{}
 	}
 	return risk{30, c.Waits}
 }
 
-func needsPeople(_ *Builder, c *v1alpha1.ScaledComponent) risk {
-	if i := slices.IndexFunc(c.Causes, func(one v1alpha1.Cause) bool { return !one.Mends }); i >= 0 {
+func needsManualFix(_ *Builder, c *v1alpha1.ScaledComponent) risk {
+	if i := slices.IndexFunc(c.Causes, func(result v1alpha1.Cause) bool { return !result.Mends }); i >= 0 {
 		return risk{25, c.Causes[i].Type + ": " + c.Causes[i].Says}
 	}
 	return risk{}
 }
 
 func killed(b *Builder, c *v1alpha1.ScaledComponent) risk {
-	n := b.kills(c.Kills)
+	n := b.countKills(c.Kills)
 	if n == 0 {
 		return risk{}
 	}
@@ -74,7 +74,7 @@ func restartDue(_ *Builder, c *v1alpha1.ScaledComponent) risk {
 	return risk{5, "a restart is pending"}
 }
 
-// risksOf what a ClusterScaler tells of itself and of its components.
+// risksOf returns the risks in a ClusterScaler's status.
 func (b *Builder) risksOf(cs *v1alpha1.ClusterScaler) (all []risk) {
 	stalled := apimeta.FindStatusCondition(cs.Status.Conditions, v1alpha1.StalledCondition)
 	switch {
@@ -90,69 +90,69 @@ func (b *Builder) risksOf(cs *v1alpha1.ClusterScaler) (all []risk) {
 	}
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		for _, of := range risksOfComponent {
-			if r := of(b, c); r.points > 0 {
-				all = append(all, risk{r.points, short(c.Name + ": " + r.says)})
+		for _, check := range componentChecks {
+			if r := check(b, c); r.points > 0 {
+				all = append(all, risk{r.points, truncate(c.Name + ": " + r.message)})
 			}
 		}
 	}
 	return all
 }
 
-// bad is how much it weighs what came of a decision.
-var bad = map[v1alpha1.RecordPhase]int{v1alpha1.PhaseFailed: 25, v1alpha1.PhaseEscalated: 20, v1alpha1.PhaseRegretted: 20, v1alpha1.PhaseDegraded: 15}
+// outcomePoints weighs the bad outcomes of a decision.
+var outcomePoints = map[v1alpha1.RecordPhase]int{v1alpha1.PhaseFailed: 25, v1alpha1.PhaseEscalated: 20, v1alpha1.PhaseRegretted: 20, v1alpha1.PhaseDegraded: 15}
 
 func risksOfRecord(r *v1alpha1.ScalingRecord) []risk {
-	points := bad[r.Status.Phase]
+	points := outcomePoints[r.Status.Phase]
 	if points == 0 {
 		return nil
 	}
-	return []risk{{points, short(fmt.Sprintf("%s: %s %s: %s", r.Spec.Component, r.Spec.Decision, r.Status.Phase, r.Status.Message))}}
+	return []risk{{points, truncate(fmt.Sprintf("%s: %s %s: %s", r.Spec.Component, r.Spec.Decision, r.Status.Phase, r.Status.Message))}}
 }
 
-// mostRisk is where the sum of points ends.
-const mostRisk = 100
+// maxRisk caps a tenant's points.
+const maxRisk = 100
 
-// told are the reasons that are shown of a tenant.
-const told = 3
+// maxReasons is the number of risks that are shown for a tenant.
+const maxReasons = 3
 
 func (t *tenant) risk() int32 {
 	sum := 0
 	for _, r := range t.risks {
 		sum += r.points
 	}
-	return int32(min(sum, mostRisk))
+	return int32(min(sum, maxRisk))
 }
 
-// why are the worst risks, each once.
-func (t *tenant) why() (all []string) {
-	worst := slices.SortedFunc(slices.Values(t.risks), func(a, b risk) int { return cmp.Or(cmp.Compare(b.points, a.points), cmp.Compare(a.says, b.says)) })
+// topReasons returns the messages of the highest risks, without duplicates.
+func (t *tenant) topReasons() (all []string) {
+	worst := slices.SortedFunc(slices.Values(t.risks), func(a, b risk) int { return cmp.Or(cmp.Compare(b.points, a.points), cmp.Compare(a.message, b.message)) })
 	for _, r := range worst {
-		if says := short(r.says); len(all) < told && !slices.Contains(all, says) {
-			all = append(all, says)
+		if message := truncate(r.message); len(all) < maxReasons && !slices.Contains(all, message) {
+			all = append(all, message)
 		}
 	}
 	return all
 }
 
 func (b *Builder) riskiest() v1alpha1.ReportTenants {
-	return b.first(func(t *tenant) float64 { return float64(t.risk()) })
+	return b.topTenants(func(t *tenant) float64 { return float64(t.risk()) })
 }
 
 func (b *Builder) saving() v1alpha1.ReportTenants {
-	return b.first(func(t *tenant) float64 { return worth(t.would.saved) })
+	return b.topTenants(func(t *tenant) float64 { return coreEquivalent(t.pending.saved) })
 }
 
-// first are the tenants with the most of something; those that have none of it are left out.
-func (b *Builder) first(most func(*tenant) float64) (found v1alpha1.ReportTenants) {
+// topTenants returns the tenants with the highest positive score.
+func (b *Builder) topTenants(score func(*tenant) float64) (found v1alpha1.ReportTenants) {
 	var all []*tenant
 	for _, t := range b.tenants {
-		if most(t) > 0 {
+		if score(t) > 0 {
 			all = append(all, t)
 		}
 	}
 	slices.SortFunc(all, func(x, y *tenant) int {
-		return cmp.Or(cmp.Compare(most(y), most(x)), cmp.Compare(x.namespace, y.namespace), cmp.Compare(x.scaler, y.scaler))
+		return cmp.Or(cmp.Compare(score(y), score(x)), cmp.Compare(x.namespace, y.namespace), cmp.Compare(x.scaler, y.scaler))
 	})
 	found.More = int32(max(0, len(all)-b.options.Top))
 	for _, t := range all[:min(len(all), b.options.Top)] {
@@ -162,18 +162,17 @@ func (b *Builder) first(most func(*tenant) float64) (found v1alpha1.ReportTenant
 }
 
 func (t *tenant) api() v1alpha1.ReportTenant {
-	one := v1alpha1.ReportTenant{
-		Namespace: t.namespace, Name: t.name.name, Scaler: t.scaler, Risk: t.risk(), Risks: t.why(),
-		Added: plan.InAPI(t.would.added), Saved: plan.InAPI(t.would.saved),
+	result := v1alpha1.ReportTenant{
+		Namespace: t.namespace, Name: t.name.name, Scaler: t.scaler, Risk: t.risk(), Risks: t.topReasons(),
+		Added: plan.InAPI(t.pending.added), Saved: plan.InAPI(t.pending.saved),
 	}
 	for _, s := range slices.Sorted(slices.Values(t.steps))[:min(len(t.steps), 6)] {
-		one.Steps = append(one.Steps, short(s))
+		result.Steps = append(result.Steps, truncate(s))
 	}
-	return one
+	return result
 }
 
-// age of something, as people say it.
-func age(d time.Duration) string {
+func formatAge(d time.Duration) string {
 	switch {
 	case d >= 48*time.Hour:
 		return fmt.Sprintf("%dd", d/(24*time.Hour))

@@ -15,10 +15,10 @@ type Series struct {
 
 // Series returns the measured values of a period, or else those that the records hold.
 func (h *History) Series(r model.Resource, from, to time.Time) Series {
-	usage := h.usage(r)
+	usage := h.usagePlot(r)
 	return Series{
 		Usage: within(usage.points, from, to), Sparse: usage.dots,
-		Request: within(h.sized("request", r, h.Request, from, to).points, from, to),
-		Limit:   within(h.sized("limit", r, h.Limit, from, to).points, from, to),
+		Request: within(h.sizePlot("request", r, h.Request, from, to).points, from, to),
+		Limit:   within(h.sizePlot("limit", r, h.Limit, from, to).points, from, to),
 	}
 }

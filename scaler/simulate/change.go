@@ -11,13 +11,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// Change is what is tried: objects in the place of those of their names, or beside all others.
+// Change is the change to simulate. Its objects replace those with the same name, or are added.
 type Change struct {
 	Policies []v1alpha1.ScalingPolicy
 	Scalers  []v1alpha1.ClusterScaler
 }
 
-// apply the change to the policies of a snapshot.
+// apply returns a snapshot's policies after the change.
 func (c *Change) apply(before []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy {
 	return append(withoutNamed(before, c.Policies), c.Policies...)
 }
@@ -48,7 +48,7 @@ func appliedObjects(cs *v1alpha1.ClusterScaler, layers *policy.Layers) map[objec
 	return applied
 }
 
-// layersOf a ClusterScaler. It alone knows how what people say is merged.
+// layersOf merges the defaults, the policies and the ClusterScaler's own spec.
 func layersOf(cs *v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy) *policy.Layers {
 	return policy.For(plan.Defaults(), cs, policies)
 }
@@ -57,9 +57,9 @@ func scalerIn(s *snapshot.Scaler) *v1alpha1.ClusterScaler {
 	return &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: s.Namespace, Name: s.Name, Labels: s.Labels}, Spec: s.Spec}
 }
 
-func policiesIn(all []snapshot.Policy) (some []v1alpha1.ScalingPolicy) {
+func policiesIn(all []snapshot.Policy) (policies []v1alpha1.ScalingPolicy) {
 	for i := range all {
-		some = append(some, v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: all[i].Namespace, Name: all[i].Name}, Spec: all[i].Spec})
+		policies = append(policies, v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: all[i].Namespace, Name: all[i].Name}, Spec: all[i].Spec})
 	}
-	return some
+	return policies
 }

@@ -11,55 +11,55 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// Revision is what people say about a fleet at one time, as their repository has it.
+// Revision holds the scaling configuration of a fleet at one commit.
 type Revision struct {
 	Policies []v1alpha1.ScalingPolicy
 	Scalers  []v1alpha1.ClusterScaler
 }
 
-// Revised is what another revision does with one ClusterScaler of a snapshot.
-type Revised struct {
+// ScalerDifference is the effect of a new revision on one ClusterScaler.
+type ScalerDifference struct {
 	Of        *snapshot.Scaler             // as the snapshot has it
-	Abandoned bool                         // the other revision has no such ClusterScaler any more: sizes stay
-	Ruled     []report.ComponentDifference // components that something else is said about, also where nothing else comes of it
-	Unknown   []string                     // of these, those without usage
-	was       sayings
-	wrong     sayings
-	unplayed  sayings
+	Abandoned bool                         // the new revision removes it, so its sizes stay fixed
+	Ruled     []report.ComponentDifference // the components whose settings change, even without an effect
+	Unknown   []string                     // the components whose settings change, but that have no usage data
+	was       messageSet
+	wrong     messageSet
+	unplayed  messageSet
 }
 
-// Findings are about all ClusterScalers together.
+// Findings are the results that concern the whole fleet.
 type Findings struct {
 	Scalers  int
-	Wrong    []string // what is wrong with the other revision and was not before
-	Unplayed []string // pauses, and what else it changes and no replay follows
+	Wrong    []string // policy problems that the new revision introduces
+	Unplayed []string // pauses, and changed settings that are not simulated
 }
 
-// Between replays a snapshot by two revisions, and tells of each ClusterScaler in their order. What neither revision has is as the snapshot says. Components of which both say the
-// same are not replayed.
-func (s *Simulation) Between(ctx context.Context, r *snapshot.Reader, old, next *Revision, tell func(*Revised)) (*Findings, error) {
+// CompareRevisions replays a snapshot under two revisions, and calls visit for each ClusterScaler in order. Objects
+// that are in neither revision come from the snapshot. Components whose settings do not change are not replayed.
+func (s *Simulation) CompareRevisions(ctx context.Context, r *snapshot.Reader, old, next *Revision, visit func(*ScalerDifference)) (*Findings, error) {
 	if r.Steps() == 0 {
 		return nil, errors.New("the snapshot covers no time; take one with a longer --since")
 	}
 	others := withoutNamed(policiesIn(r.Policies), slices.Concat(old.Policies, next.Policies))
 	before, after := slices.Concat(others, old.Policies), slices.Concat(others, next.Policies)
-	var was, wrong, unplayed sayings
-	was.add(wrongAlone(before, r.From)...)
-	wrong.add(wrongAlone(after, r.From)...)
-	mine, theirs := byName(old.Scalers), byName(next.Scalers)
+	var was, wrong, unplayed messageSet
+	was.add(policyProblems(before, r.From)...)
+	wrong.add(policyProblems(after, r.From)...)
+	oldScalers, newScalers := byName(old.Scalers), byName(next.Scalers)
 	found := &Findings{}
 	var err error
-	found.Scalers, err = each(ctx, s, r, func(of *snapshot.Scaler) Revised {
-		return s.revise(&r.Header, of, mine, theirs, before, after)
-	}, func(one *Revised) {
-		was.add(one.was.says...)
-		wrong.add(one.wrong.says...)
-		unplayed.add(one.unplayed.says...)
-		tell(one)
+	found.Scalers, err = forEachScaler(ctx, s, r, func(scaler *snapshot.Scaler) ScalerDifference {
+		return s.compareScaler(&r.Header, scaler, oldScalers, newScalers, before, after)
+	}, func(one *ScalerDifference) {
+		was.add(one.was.messages...)
+		wrong.add(one.wrong.messages...)
+		unplayed.add(one.unplayed.messages...)
+		visit(one)
 	})
-	unplayed.add(unplayedFleet(before, after, nil)...)
-	found.Unplayed = unplayed.says
-	for _, one := range wrong.says {
+	unplayed.add(fleetCaveats(before, after, nil)...)
+	found.Unplayed = unplayed.messages
+	for _, one := range wrong.messages {
 		if !was.known[one] {
 			found.Wrong = append(found.Wrong, one)
 		}
@@ -67,42 +67,42 @@ func (s *Simulation) Between(ctx context.Context, r *snapshot.Reader, old, next 
 	return found, err
 }
 
-// revise one ClusterScaler.
-func (s *Simulation) revise(h *snapshot.Header, of *snapshot.Scaler, mine, theirs map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy) Revised {
-	one := Revised{Of: of}
-	key := of.Namespace + "/" + of.Name
-	old, next := mine[key], theirs[key]
-	if one.Abandoned = old != nil && next == nil; one.Abandoned {
-		next = abandoned(old)
+func (s *Simulation) compareScaler(h *snapshot.Header, scaler *snapshot.Scaler, oldScalers, newScalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy) ScalerDifference {
+	one := ScalerDifference{Of: scaler}
+	key := scaler.Namespace + "/" + scaler.Name
+	old, next := oldScalers[key], newScalers[key]
+	one.Abandoned = old != nil && next == nil
+	if one.Abandoned {
+		next = disabled(old)
 	}
-	old = cmp.Or(old, scalerIn(of))
+	old = cmp.Or(old, scalerIn(scaler))
 	next = cmp.Or(next, old)
 	said, says := layersOf(old, before), layersOf(next, after)
-	one.was.add(wrongTogether(old, said, h.From)...)
-	one.wrong.add(wrongTogether(next, says, h.From)...)
-	one.unplayed.add(unplayedPause(h.From, said, says)...)
-	for i := range of.Components {
-		part := &of.Components[i]
-		was, is := rulesOf(said, part.Name), rulesOf(says, part.Name)
+	one.was.add(scalerProblems(old, said, h.From)...)
+	one.wrong.add(scalerProblems(next, says, h.From)...)
+	one.unplayed.add(pauseCaveats(h.From, said, says)...)
+	for i := range scaler.Components {
+		component := &scaler.Components[i]
+		was, is := rulesOf(said, component.Name), rulesOf(says, component.Name)
 		switch {
-		case was.same(&is):
-		case part.Unknown != "":
-			one.Unknown = append(one.Unknown, part.Name+": "+part.Unknown)
+		case was.equal(&is):
+		case component.Unknown != "":
+			one.Unknown = append(one.Unknown, component.Name+": "+component.Unknown)
 		default:
-			a, b := s.compare(h, part, was, is)
-			d := report.ComponentDifference{Namespace: of.Namespace, Scaler: of.Name, Component: part.Name, Old: a.course(), New: b.course()}
-			d.Words()
+			a, b := s.compare(h, component, was, is)
+			d := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name, Old: a.toReport(), New: b.toReport()}
+			d.Describe()
 			one.Ruled = append(one.Ruled, d)
 		}
 		if !one.Abandoned {
-			one.unplayed.add(unplayedOf(part.Name, said, says)...)
+			one.unplayed.add(componentCaveats(component.Name, said, says)...)
 		}
 	}
 	return one
 }
 
-// abandoned is a ClusterScaler that does as much as none.
-func abandoned(cs *v1alpha1.ClusterScaler) *v1alpha1.ClusterScaler {
+// disabled returns a ClusterScaler that has the same effect as none.
+func disabled(cs *v1alpha1.ClusterScaler) *v1alpha1.ClusterScaler {
 	none := &v1alpha1.ClusterScaler{ObjectMeta: cs.ObjectMeta}
 	none.Spec.Mode = v1alpha1.ScalingMode{Up: v1alpha1.ModeOff, Down: v1alpha1.ModeOff}
 	return none
@@ -116,7 +116,7 @@ func byName(all []v1alpha1.ClusterScaler) map[string]*v1alpha1.ClusterScaler {
 	return named
 }
 
-// withoutNamed are the policies whose names none of the others has.
+// withoutNamed returns the policies that have no namesake among the others.
 func withoutNamed(all, others []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy {
 	named := make(map[[2]string]bool, len(others))
 	for i := range others {

@@ -115,7 +115,7 @@ func (w *world) simulate(t *testing.T, change *Change, output string) string {
 func (w *world) run(t *testing.T, change *Change, workers int) (*report.Difference, error) {
 	r, err := snapshot.NewReader(bytes.NewReader(w.file(t)))
 	must(t, err)
-	s := Simulation{Workers: workers, Top: 5, Lessons: func() Lessons {
+	s := Simulation{Workers: workers, Top: 5, Lessons: func() OOMFloor {
 		return func(_ time.Time, k model.Kill) int64 { return k.Limit * 3 / 2 }
 	}}
 	return s.Run(t.Context(), r, change)
@@ -184,7 +184,7 @@ func (w *world) live(t *testing.T, d *datadriven.TestData, c *snapshot.Component
 }
 
 // peaks of all that was, and a fifth more.
-func peaks(used []int32, every int) (a snapshot.Advised) {
+func peaks(used []int32, every int) (a snapshot.AdviceSeries) {
 	most := int32(0)
 	for i, u := range used {
 		if most = max(most, u); (i+1)%every == 0 {

@@ -23,30 +23,30 @@ import (
 
 // Simulation replays snapshots.
 type Simulation struct {
-	Lessons  func() Lessons // begins anew for each component that is killed
-	Workers  int            // ClusterScalers that are replayed at the same time
-	Top      int            // components that are told of
+	Lessons  func() OOMFloor // creates the OOM floor of a component at its first kill
+	Workers  int             // ClusterScalers that are replayed at the same time
+	Top      int             // components to list
 	Progress func(scalers int)
 	// Recommender recalculates recommendations for another target exceedance. Without it the recorded ones are used.
 	Recommender snapshot.Recommender
 }
 
-// outcome of one ClusterScaler.
+// outcome is the result for one ClusterScaler, or the sum for several.
 type outcome struct {
-	applied          map[objectKey]bool
-	old, new         replay.Totals
-	components       int
-	ruled, differing int
-	counted          int // components whose number of replicas a policy decides about
-	partial          int // ClusterScalers whose usage came from a partial response
-	differences      []report.ComponentDifference
-	unknown          []string
-	was, wrong       sayings           // what is wrong with the policy that there was, and with the other one
-	unplayed         sayings           // pauses, and what else the other one changes and no replay follows
-	downs            map[time.Time]int // steps down by the other one
+	applied                 map[objectKey]bool
+	old, new                replay.Totals
+	components              int
+	reconfigured, differing int
+	replicaScaled           int // components with replica autoscaling
+	partial                 int // ClusterScalers whose usage came from a partial response
+	differences             []report.ComponentDifference
+	unknown                 []string
+	was, wrong              messageSet        // what is wrong with the policy that there was, and with the other one
+	unplayed                messageSet        // pauses, and what else the other one changes and no replay follows
+	downs                   map[time.Time]int // scale-downs under the new policy
 }
 
-// Run replays a snapshot by its own policy and with a change of it. The same snapshot and the same change give the same difference.
+// Run replays a snapshot with and without a change. The result is deterministic.
 func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*report.Difference, error) {
 	if r.Steps() == 0 {
 		return nil, errors.New("the snapshot covers no time; take one with a longer --since")
@@ -56,24 +56,25 @@ func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*r
 	after := c.apply(before)
 	scalers := byName(c.Scalers)
 	sum := outcome{applied: map[objectKey]bool{}, downs: map[time.Time]int{}}
-	sum.was.add(wrongAlone(before, r.From)...)
-	sum.wrong.add(wrongAlone(after, r.From)...)
+	sum.was.add(policyProblems(before, r.From)...)
+	sum.wrong.add(policyProblems(after, r.From)...)
 	var err error
-	d.Scalers, err = each(ctx, s, r, func(of *snapshot.Scaler) outcome { return s.one(&r.Header, of, scalers, before, after) }, sum.add)
+	d.Scalers, err = forEachScaler(ctx, s, r, func(of *snapshot.Scaler) outcome { return s.simulateScaler(&r.Header, of, scalers, before, after) }, sum.add)
 	if err != nil {
 		return nil, err
 	}
-	sum.unplayed.add(unplayedFleet(before, after, sum.downs)...)
-	return d, s.conclude(d, c, &sum)
+	sum.unplayed.add(fleetCaveats(before, after, sum.downs)...)
+	return d, s.summarize(d, c, &sum)
 }
 
-// each ClusterScaler of a snapshot, some at a time; what came of them is told in their order.
-func each[T any](ctx context.Context, s *Simulation, r *snapshot.Reader, one func(*snapshot.Scaler) T, tell func(*T)) (scalers int, err error) {
+// forEachScaler processes a snapshot's ClusterScalers in concurrent batches, and visits the results in order.
+func forEachScaler[T any](ctx context.Context, s *Simulation, r *snapshot.Reader, one func(*snapshot.Scaler) T, visit func(*T)) (scalers int, err error) {
 	for end := false; !end; {
 		var batch []*snapshot.Scaler
 		for len(batch) < 16*max(s.Workers, 1) {
 			next, err := r.Next()
-			if end = errors.Is(err, io.EOF); end {
+			end = errors.Is(err, io.EOF)
+			if end {
 				break
 			}
 			if err != nil {
@@ -82,12 +83,13 @@ func each[T any](ctx context.Context, s *Simulation, r *snapshot.Reader, one fun
 			batch = append(batch, next)
 		}
 		for _, came := range replayed(ctx, s.Workers, batch, one) {
-			tell(&came)
+			visit(&came)
 		}
 		if err := ctx.Err(); err != nil {
 			return scalers, err
 		}
-		if scalers += len(batch); s.Progress != nil {
+		scalers += len(batch)
+		if s.Progress != nil {
 			s.Progress(scalers)
 		}
 	}
@@ -101,8 +103,7 @@ func replayed[T any](ctx context.Context, workers int, batch []*snapshot.Scaler,
 	return all
 }
 
-// one ClusterScaler by both.
-func (s *Simulation) one(
+func (s *Simulation) simulateScaler(
 	h *snapshot.Header, of *snapshot.Scaler, scalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy,
 ) outcome {
 	o := outcome{downs: map[time.Time]int{}}
@@ -113,34 +114,35 @@ func (s *Simulation) one(
 	next := cmp.Or(scalers[of.Namespace+"/"+of.Name], old)
 	said, says := layersOf(old, before), layersOf(next, after)
 	o.applied = appliedObjects(next, says)
-	o.was.add(wrongTogether(old, said, h.From)...)
-	o.wrong.add(wrongTogether(next, says, h.From)...)
-	o.unplayed.add(unplayedPause(h.From, said, says)...)
+	o.was.add(scalerProblems(old, said, h.From)...)
+	o.wrong.add(scalerProblems(next, says, h.From)...)
+	o.unplayed.add(pauseCaveats(h.From, said, says)...)
 	for i := range of.Components {
-		part := &of.Components[i]
-		if part.Unknown != "" {
-			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", part.Name, of.Namespace, of.Name, part.Unknown))
+		component := &of.Components[i]
+		if component.Unknown != "" {
+			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", component.Name, of.Namespace, of.Name, component.Unknown))
 			continue
 		}
-		was, is := rulesOf(said, part.Name), rulesOf(says, part.Name)
-		one := report.ComponentDifference{Namespace: of.Namespace, Scaler: of.Name, Component: part.Name}
-		a, b := s.compare(h, part, was, is)
+		was, is := rulesOf(said, component.Name), rulesOf(says, component.Name)
+		one := report.ComponentDifference{Namespace: of.Namespace, Scaler: of.Name, Component: component.Name}
+		a, b := s.compare(h, component, was, is)
 		o.components++
 		o.old.Add(&a.totals)
 		o.new.Add(&b.totals)
 		if of := was.policy.Replicas; of != (model.Count{}) && of == is.policy.Replicas {
-			o.counted++
+			o.replicaScaled++
 		}
-		if !was.same(&is) {
-			o.ruled++
-			o.unplayed.add(unplayedOf(part.Name, said, says)...)
+		if !was.equal(&is) {
+			o.reconfigured++
+			o.unplayed.add(componentCaveats(component.Name, said, says)...)
 		}
 		for _, at := range b.downs {
 			o.downs[at]++
 		}
-		if one.Old, one.New = a.course(), b.course(); one.Old.Differs(&one.New) {
+		one.Old, one.New = a.toReport(), b.toReport()
+		if one.Old.Differs(&one.New) {
 			o.differing++
-			one.Words()
+			one.Describe()
 			o.differences = append(o.differences, one)
 		}
 	}
@@ -151,20 +153,20 @@ func (o *outcome) add(other *outcome) {
 	maps.Copy(o.applied, other.applied)
 	o.old.Add(&other.old)
 	o.new.Add(&other.new)
-	o.components, o.ruled, o.differing = o.components+other.components, o.ruled+other.ruled, o.differing+other.differing
-	o.counted += other.counted
+	o.components, o.reconfigured, o.differing = o.components+other.components, o.reconfigured+other.reconfigured, o.differing+other.differing
+	o.replicaScaled += other.replicaScaled
 	o.partial += other.partial
-	o.was.add(other.was.says...)
-	o.wrong.add(other.wrong.says...)
-	o.unplayed.add(other.unplayed.says...)
+	o.was.add(other.was.messages...)
+	o.wrong.add(other.wrong.messages...)
+	o.unplayed.add(other.unplayed.messages...)
 	for at, n := range other.downs {
 		o.downs[at] += n
 	}
 	o.differences, o.unknown = append(o.differences, other.differences...), append(o.unknown, other.unknown...)
 }
 
-// conclude what all outcomes come to.
-func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) error {
+// summarize fills in the report from the sum of all outcomes.
+func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) error {
 	unmatched := c.unmatchedWarnings(sum.applied)
 	switch {
 	case len(unmatched) > 0 && len(unmatched) == len(c.Policies)+len(c.Scalers):
@@ -175,8 +177,8 @@ func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) err
 	case sum.components == 0:
 		return errors.New("the snapshot contains no components")
 	}
-	d.Wrong, d.Unplayed = sum.wrong.since(&sum.was, max(s.Top, 1)), sum.unplayed.since(&sayings{}, max(s.Top, 1))
-	d.Components, d.Ruled, d.Differing = sum.components, sum.ruled, sum.differing
+	d.Wrong, d.Unplayed = sum.wrong.list(&sum.was, max(s.Top, 1)), sum.unplayed.list(&messageSet{}, max(s.Top, 1))
+	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, sum.differing
 	d.Old, d.New = report.SideOf(&sum.old), report.SideOf(&sum.new)
 	slices.SortFunc(sum.differences, func(a, b report.ComponentDifference) int { return report.Riskier(&a, &b) })
 	top := min(max(s.Top, 0), len(sum.differences))
@@ -188,15 +190,15 @@ func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) err
 	if unseen := sum.old.Unseen; unseen > 0 {
 		d.Unknown = append(d.Unknown, fmt.Sprintf("usage data is missing for %.1f%% of the time", 100*unseen.Hours()/sum.old.Time.Hours()))
 	}
-	if sum.counted > 0 {
+	if sum.replicaScaled > 0 {
 		d.Unknown = append(d.Unknown, "replica autoscaling is not simulated; the current replica count was used for "+
-			render.Count(sum.counted, "component"))
+			render.Count(sum.replicaScaled, "component"))
 	}
 	if sum.partial > 0 {
 		d.Unknown = append(d.Unknown, snapshot.PartialWarning(sum.partial))
 	}
-	var unused sayings
+	var unused messageSet
 	unused.add(unmatched...)
-	d.Unknown = append(d.Unknown, unused.since(&sayings{}, max(s.Top, 1))...)
+	d.Unknown = append(d.Unknown, unused.list(&messageSet{}, max(s.Top, 1))...)
 	return nil
 }

@@ -1,5 +1,6 @@
-// Package sizetable is the least that a control plane of a given scale needs, as a table that people can read and replace.
+// Package sizetable maps the scale of a tenant's cluster to the minimum size of its control plane. Users can replace
+// the default table.
 //
-// It owns the table's format and its default, which says of each row where its numbers come from. It never says what would be right: published numbers
-// for clusters of one scale differ by ten times, so a row is a floor, and something to begin with as long as nothing was measured.
+// Published sizes for the same scale differ tenfold, so a row is only a floor, and a starting point until usage is
+// measured.
 package sizetable

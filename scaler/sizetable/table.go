@@ -16,28 +16,28 @@ import (
 )
 
 //go:embed default.yaml
-var standard []byte
+var defaultTable []byte
 
-// Table has of each component its rows, from small to large.
+// Table lists the rows of each component, from small to large.
 type Table struct {
 	Version    int              `json:"version"`
 	Components map[string][]Row `json:"components"`
 }
 
-// Row is what clusters up to a scale need at least.
+// Row is the minimum size for clusters up to a scale.
 type Row struct {
-	UpTo   *Most  `json:"upTo,omitempty"` // nothing in the last row
-	Floor  Amount `json:"floor"`
-	Source string `json:"source"` // where the numbers come from
+	UpTo   *MaxScale `json:"upTo,omitempty"` // nil in the last row
+	Floor  Amount    `json:"floor"`
+	Source string    `json:"source"` // where the numbers come from
 }
 
-// Most is the scale up to which a row holds; what is left out does not count.
-type Most struct {
+// MaxScale is the largest scale that a row applies to. Unset fields are unlimited.
+type MaxScale struct {
 	Nodes    *int64             `json:"nodes,omitempty"`
 	Pods     *int64             `json:"pods,omitempty"`
 	Objects  *int64             `json:"objects,omitempty"`
 	Bytes    *resource.Quantity `json:"bytes,omitempty"`
-	Requests *int64             `json:"requests,omitempty"` // in a second
+	Requests *int64             `json:"requests,omitempty"` // per second
 }
 
 // Amount is a container's CPU request and memory limit.
@@ -46,13 +46,13 @@ type Amount struct {
 	Memory resource.Quantity `json:"memory"`
 }
 
-// Default is the table that the program has with it.
-func Default() (Table, error) { return Parse(standard) }
+// Default returns the built-in table.
+func Default() (Table, error) { return Parse(defaultTable) }
 
-// version of the format.
+// version is the only supported format version.
 const version = 1
 
-// Parse reads a table and says what is wrong with it, and where.
+// Parse decodes and validates a table.
 func Parse(text []byte) (Table, error) {
 	var t Table
 	if err := yaml.UnmarshalStrict(text, &t); err != nil {
@@ -71,22 +71,22 @@ func Parse(text []byte) (Table, error) {
 		if err := checkComponent(name); err != nil {
 			return Table{}, err
 		}
-		if err := check(t.Components[name]); err != nil {
+		if err := validateRows(t.Components[name]); err != nil {
 			return Table{}, fmt.Errorf("components.%s%w", name, err)
 		}
 	}
 	return t, nil
 }
 
-// check that the rows cover every scale once: each is for larger clusters than the one before it, and needs no less.
-func check(rows []Row) error {
+// validateRows checks that every scale matches a row, and that scales and floors increase.
+func validateRows(rows []Row) error {
 	for i := range rows {
 		row := &rows[i]
-		if err := alone(row, i == len(rows)-1); err != nil {
+		if err := validateRow(row, i == len(rows)-1); err != nil {
 			return fmt.Errorf("[%d]%w", i, err)
 		}
 		if i > 0 {
-			if err := rises(&rows[i-1], row); err != nil {
+			if err := validateOrder(&rows[i-1], row); err != nil {
 				return fmt.Errorf("[%d].%w", i, err)
 			}
 		}
@@ -97,8 +97,7 @@ func check(rows []Row) error {
 	return nil
 }
 
-// alone checks a row by itself.
-func alone(row *Row, last bool) error {
+func validateRow(row *Row, last bool) error {
 	switch {
 	case strings.TrimSpace(row.Source) == "":
 		return errors.New(".source is empty: state where the numbers come from")
@@ -106,52 +105,52 @@ func alone(row *Row, last bool) error {
 		return errors.New(" has no upTo, so later rows are unreachable: move it to the end")
 	case row.UpTo != nil && last:
 		return errors.New(" is the last row but has upTo, so larger clusters match no row: remove upTo")
-	case row.UpTo != nil && *row.UpTo == Most{}:
+	case row.UpTo != nil && *row.UpTo == MaxScale{}:
 		return errors.New(".upTo is empty: set nodes, pods, objects, bytes or requests")
 	}
-	if why := unfit(row.Floor); why != "" {
-		return fmt.Errorf(".floor.%s", why)
+	if problem := floorProblem(row.Floor); problem != "" {
+		return fmt.Errorf(".floor.%s", problem)
 	}
 	return nil
 }
 
 // Floors beyond these are typing mistakes.
 var (
-	least = Amount{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")}
-	most  = Amount{CPU: resource.MustParse("1k"), Memory: resource.MustParse("4Ti")}
+	minFloor = Amount{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")}
+	maxFloor = Amount{CPU: resource.MustParse("1k"), Memory: resource.MustParse("4Ti")}
 )
 
-func unfit(a Amount) string {
+func floorProblem(a Amount) string {
 	switch {
-	case a.CPU.Cmp(least.CPU) < 0 || a.CPU.Cmp(most.CPU) > 0:
+	case a.CPU.Cmp(minFloor.CPU) < 0 || a.CPU.Cmp(maxFloor.CPU) > 0:
 		return fmt.Sprintf("cpu is %s: must be between 10m and 1k", a.CPU.String())
-	case a.Memory.Cmp(least.Memory) < 0 || a.Memory.Cmp(most.Memory) > 0:
+	case a.Memory.Cmp(minFloor.Memory) < 0 || a.Memory.Cmp(maxFloor.Memory) > 0:
 		return fmt.Sprintf("memory is %s: must be between 32Mi and 4Ti", a.Memory.String())
 	}
 	return ""
 }
 
-// rises: a row is for no smaller scale than the one before it in anything, and its floor is no lower.
-func rises(before, row *Row) error {
+// validateOrder compares a row with the previous one.
+func validateOrder(before, row *Row) error {
 	if before.Floor.CPU.Cmp(row.Floor.CPU) > 0 || before.Floor.Memory.Cmp(row.Floor.Memory) > 0 {
 		return errors.New("floor is below that of the previous row: floors must not decrease")
 	}
 	if row.UpTo == nil {
 		return nil
 	}
-	return widens(before, row)
+	return validateScaleGrows(before, row)
 }
 
-// widens: it is for larger clusters in one dimension at least, and for smaller ones in none.
-func widens(before, row *Row) error {
+// validateScaleGrows requires a larger scale in at least one dimension, and a smaller one in none.
+func validateScaleGrows(before, row *Row) error {
 	larger := false
-	for i, of := range before.UpTo.limits() {
-		switch has := row.UpTo.limits()[i]; {
-		case has.known && !of.known:
-			return fmt.Errorf("upTo.%s is missing from the previous row: add it there, or remove it here", of.name)
-		case has.known && has.most < of.most:
-			return fmt.Errorf("upTo.%s is below that of the previous row: order rows from small to large", of.name)
-		case !has.known && of.known || has.most > of.most:
+	for i, previous := range before.UpTo.limits() {
+		switch current := row.UpTo.limits()[i]; {
+		case current.set && !previous.set:
+			return fmt.Errorf("upTo.%s is missing from the previous row: add it there, or remove it here", previous.name)
+		case current.set && current.value < previous.value:
+			return fmt.Errorf("upTo.%s is below that of the previous row: order rows from small to large", previous.name)
+		case !current.set && previous.set || current.value > previous.value:
 			larger = true
 		}
 	}
@@ -161,72 +160,73 @@ func widens(before, row *Row) error {
 	return nil
 }
 
-// limit of one dimension.
+// limit is one dimension of a MaxScale.
 type limit struct {
-	name  string
-	most  int64
-	known bool
-	of    func(*model.Scale) int64
+	name   string
+	value  int64
+	set    bool
+	actual func(*model.Scale) int64
 }
 
-func (m *Most) limits() []limit {
-	bytes := limit{name: "bytes", of: func(s *model.Scale) int64 { return s.Bytes }}
+func (m *MaxScale) limits() []limit {
+	bytes := limit{name: "bytes", actual: func(s *model.Scale) int64 { return s.Bytes }}
 	if m.Bytes != nil {
-		bytes.most, bytes.known = m.Bytes.Value(), true
+		bytes.value, bytes.set = m.Bytes.Value(), true
 	}
 	return []limit{
-		count("nodes", m.Nodes, func(s *model.Scale) int64 { return s.Nodes }),
-		count("pods", m.Pods, func(s *model.Scale) int64 { return s.Pods }),
-		count("objects", m.Objects, func(s *model.Scale) int64 { return s.Objects }),
+		countLimit("nodes", m.Nodes, func(s *model.Scale) int64 { return s.Nodes }),
+		countLimit("pods", m.Pods, func(s *model.Scale) int64 { return s.Pods }),
+		countLimit("objects", m.Objects, func(s *model.Scale) int64 { return s.Objects }),
 		bytes,
-		count("requests", m.Requests, func(s *model.Scale) int64 { return s.Requests }),
+		countLimit("requests", m.Requests, func(s *model.Scale) int64 { return s.Requests }),
 	}
 }
 
-func count(name string, most *int64, of func(*model.Scale) int64) limit {
-	if most == nil {
-		return limit{name: name, of: of}
+func countLimit(name string, value *int64, actual func(*model.Scale) int64) limit {
+	if value == nil {
+		return limit{name: name, actual: actual}
 	}
-	return limit{name: name, most: *most, known: true, of: of}
+	return limit{name: name, value: *value, set: true, actual: actual}
 }
 
-// Floor is the least that a component of a cluster of this scale needs, and the row that says so. A component that the table does not know has none.
+// Floor returns a component's minimum size at a scale, and describes the matching row. It is zero for an unlisted
+// component.
 func (t *Table) Floor(component string, s *model.Scale) (model.Amounts, string) {
 	rows := t.Components[component]
 	if rows == nil && component == "etcd-pods" { // Pods are most of what the rows of etcd were measured with.
 		rows = t.Components["etcd"]
 	}
-	passed := ""
+	reason := ""
 	for i := range rows {
 		row := &rows[i]
-		beyond := passes(row.UpTo, s)
-		if beyond == "" {
-			return model.Amounts{CPU: row.Floor.CPU.MilliValue(), Memory: row.Floor.Memory.Value()}, fmt.Sprintf("row %d of %d%s", i+1, len(rows), passed)
+		exceeded := exceededLimit(row.UpTo, s)
+		if exceeded == "" {
+			return model.Amounts{CPU: row.Floor.CPU.MilliValue(), Memory: row.Floor.Memory.Value()}, fmt.Sprintf("row %d of %d%s", i+1, len(rows), reason)
 		}
-		passed = ", because it has " + beyond
+		reason = ", because it has " + exceeded
 	}
 	return model.Amounts{}, ""
 }
 
-// passes tells in what a scale is beyond a row; empty if it is in nothing.
-func passes(m *Most, s *model.Scale) string {
+// exceededLimit describes the first limit that a scale exceeds, or returns the empty string.
+func exceededLimit(m *MaxScale, s *model.Scale) string {
 	if m == nil {
 		return ""
 	}
 	for _, l := range m.limits() {
-		if l.known && l.of(s) > l.most {
-			return "more than " + l.says()
+		if l.set && l.actual(s) > l.value {
+			return "more than " + l.describe()
 		}
 	}
 	return ""
 }
 
-func (l limit) says() string {
+func (l limit) describe() string {
 	switch l.name {
 	case "bytes":
-		return model.Short(model.Memory, l.most) + " in etcd"
+		return model.Short(model.Memory, l.value) + " in etcd"
 	case "requests":
-		return fmt.Sprintf("%d requests/s", l.most)
+		return fmt.Sprintf("%d requests/s", l.value)
 	}
-	return fmt.Sprintf("%d %s", l.most, l.name)
+	return fmt.Sprintf("%d %s", l.value, l.name)
 }

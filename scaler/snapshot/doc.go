@@ -1,5 +1,6 @@
-// Package snapshot writes down what decisions of a fleet rested on, in one file that can be replayed elsewhere, and reads such files.
+// Package snapshot records a fleet's usage, sizes and policies in one file that can be replayed elsewhere, and reads
+// such files. docs/reference/snapshot.md describes the format.
 //
-// It owns the format (docs/reference/snapshot.md) and what is in it: numbers, times, and the names and labels that policies go by. Each of them is copied by
-// name; no object is. So what people or programs have written into annotations, variables, arguments or reasons never gets there.
+// Fields are copied one by one, so that annotations, environment variables, arguments and other free text never end up
+// in a snapshot.
 package snapshot

@@ -16,7 +16,7 @@ var monday = time.Date(2026, 11, 30, 0, 0, 0, 0, time.UTC)
 
 func small() (Header, []Policy, []Scaler) {
 	series := func(n int) []int32 { return make([]int32, n) }
-	advised := Advised{Target: series(2), Upper: series(2), Peak: series(2)}
+	advised := AdviceSeries{Target: series(2), Upper: series(2), Peak: series(2)}
 	return Header{From: monday, To: monday.Add(time.Hour), StepSeconds: 300, AdviceSeconds: 1800, Usage: "prometheus"},
 		[]Policy{{Namespace: "a", Name: "one"}, {Namespace: "a", Name: "two"}},
 		[]Scaler{

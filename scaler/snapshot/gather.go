@@ -20,17 +20,17 @@ import (
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
-// Recommender is the workload-recommender, as far as a snapshot needs it. It is asked by several at a time.
+// Recommender runs the workload-recommender's algorithms. It must be safe for concurrent use.
 type Recommender interface {
-	// Remembered is the usage that a checkpoint of a container tells of, in the steps of the snapshot.
+	// Remembered extracts the usage in each step of the snapshot from a container's checkpoint.
 	Remembered(h *Header, state []byte) (cpu, memory []int32, err error)
-	// Advise is what it would have recommended at each time of advice.
+	// Advise returns what would have been recommended at each advice interval.
 	Advise(h *Header, container string, spec *v1alpha1.WorkloadProfileSpec, algorithm string, cpu, memory []int32) Advice
 }
 
-// Usage of containers over time.
+// Usage is a source of containers' usage history.
 type Usage interface {
-	Used(ctx context.Context, home string, from, to time.Time, step time.Duration, all []report.History) error
+	Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error
 }
 
 // Gatherer takes snapshots. It reads page by page, and keeps of each object only what is in the snapshot.
@@ -38,21 +38,22 @@ type Gatherer struct {
 	Reader      fleetreport.Reader
 	Namespace   string // of the ClusterScalers; all if empty
 	Recommender Recommender
-	Usage       Usage // nil for what the workload-recommender remembers
-	Workers     int   // tenants whose usage is asked for at the same time
+	Usage       Usage // nil to use the workload-recommender's checkpoints
+	Workers     int   // concurrent usage queries
 	Progress    func(scalers int)
 }
 
-// Summary of a snapshot.
+// Summary counts what a snapshot contains.
 type Summary struct {
-	Scalers, Components, Unknown int    // components without any usage
-	Why                          string // one of them has none
+	Scalers, Components, Unknown int    // Unknown counts the components without usage data
+	Why                          string // the reason, for one of those
 	Partial                      int    // ClusterScalers whose usage came from a partial response
 }
 
 // Write takes the snapshot.
 func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summary, err error) {
-	if h.Usage = "checkpoints"; g.Usage != nil {
+	h.Usage = "checkpoints"
+	if g.Usage != nil {
 		h.Usage = "prometheus"
 	}
 	if h.NodeGroups, err = g.nodeGroups(ctx); err != nil {
@@ -62,22 +63,23 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	if err != nil {
 		return s, err
 	}
-	if err := g.policies(ctx, w); err != nil {
+	if err := g.writePolicies(ctx, w); err != nil {
 		return s, err
 	}
-	list, problem, known := &v1alpha1.ClusterScalerList{}, error(nil), map[string]*place{}
+	list, pageErr, fleets := &v1alpha1.ClusterScalerList{}, error(nil), map[string]*fleetNamespace{}
 	err = g.Reader.Each(ctx, list, func() {
-		if problem == nil {
-			if known, problem = g.places(ctx, &h, known, list.Items); problem == nil {
-				problem = g.page(ctx, w, &h, known, list.Items, &s)
+		if pageErr == nil {
+			fleets, pageErr = g.loadFleets(ctx, &h, fleets, list.Items)
+			if pageErr == nil {
+				pageErr = g.writePage(ctx, w, &h, fleets, list.Items, &s)
 			}
 		}
 	}, client.InNamespace(g.Namespace))
 	switch {
 	case err != nil:
 		return s, fleetreport.ListError("ClusterScalers", err)
-	case problem != nil:
-		return s, problem
+	case pageErr != nil:
+		return s, pageErr
 	}
 	return s, w.Close()
 }
@@ -105,8 +107,8 @@ func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup,
 	return &all, nil
 }
 
-// policies that may reach the ClusterScalers are written first.
-func (g *Gatherer) policies(ctx context.Context, w *Writer) error {
+// writePolicies writes the ScalingPolicies that may select the ClusterScalers.
+func (g *Gatherer) writePolicies(ctx context.Context, w *Writer) error {
 	from := []string{g.Namespace}
 	if g.Namespace != "" && g.Namespace != v1alpha1.SystemNamespace {
 		from = []string{v1alpha1.SystemNamespace, g.Namespace}
@@ -130,29 +132,29 @@ func (g *Gatherer) policies(ctx context.Context, w *Writer) error {
 	return nil
 }
 
-// list all of a kind in a namespace, or everywhere. Where the kind is not installed there is nothing.
-func (g *Gatherer) list(ctx context.Context, what, namespace string, list client.ObjectList, took func()) error {
-	if err := g.Reader.Each(ctx, list, took, client.InNamespace(namespace)); err != nil && !apimeta.IsNoMatchError(err) {
-		return fleetreport.ListError(what, err)
+// list calls onPage for each page of a list. A missing CRD counts as an empty list.
+func (g *Gatherer) list(ctx context.Context, kind, namespace string, list client.ObjectList, onPage func()) error {
+	if err := g.Reader.Each(ctx, list, onPage, client.InNamespace(namespace)); err != nil && !apimeta.IsNoMatchError(err) {
+		return fleetreport.ListError(kind, err)
 	}
 	return nil
 }
 
-// page of ClusterScalers: what is known of them is looked for by several at a time, and written in their order.
-func (g *Gatherer) page(ctx context.Context, w *Writer, h *Header, known map[string]*place, all []v1alpha1.ClusterScaler, s *Summary) error {
-	found, problems, homes := make([]*Scaler, len(all)), make([]error, len(all)), g.homes(ctx, known, all)
+// writePage gathers a page of ClusterScalers concurrently, and writes them in order.
+func (g *Gatherer) writePage(ctx context.Context, w *Writer, h *Header, fleets map[string]*fleetNamespace, all []v1alpha1.ClusterScaler, s *Summary) error {
+	found, errs, namespaces := make([]*Scaler, len(all)), make([]error, len(all)), g.podNamespaces(ctx, fleets, all)
 	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(all), func(i int) {
-		found[i], problems[i] = g.scaler(ctx, h, known[all[i].Namespace], homes[i], &all[i])
-		homes[i] = nil // and with the last one of it go its histories
+		found[i], errs[i] = g.gatherScaler(ctx, h, fleets[all[i].Namespace], namespaces[i], &all[i])
+		namespaces[i] = nil // Release the checkpoints after the namespace's last ClusterScaler.
 	})
-	if err := cmp.Or(problems...); err != nil {
+	if err := cmp.Or(errs...); err != nil {
 		return err
 	}
-	for _, one := range found {
-		if err := w.Scaler(one); err != nil {
+	for _, scaler := range found {
+		if err := w.Scaler(scaler); err != nil {
 			return err
 		}
-		s.count(one)
+		s.count(scaler)
 	}
 	if g.Progress != nil {
 		g.Progress(s.Scalers)
@@ -160,44 +162,46 @@ func (g *Gatherer) page(ctx context.Context, w *Writer, h *Header, known map[str
 	return nil
 }
 
-func (s *Summary) count(one *Scaler) {
+func (s *Summary) count(scaler *Scaler) {
 	s.Scalers++
-	if one.Partial {
+	if scaler.Partial {
 		s.Partial++
 	}
-	for i := range one.Components {
-		if s.Components++; one.Components[i].Unknown != "" {
-			s.Unknown, s.Why = s.Unknown+1, fmt.Sprintf("%s of %s/%s: %s", one.Components[i].Name, one.Namespace, one.Name, one.Components[i].Unknown)
+	for i := range scaler.Components {
+		s.Components++
+		if scaler.Components[i].Unknown != "" {
+			s.Unknown, s.Why = s.Unknown+1, fmt.Sprintf("%s of %s/%s: %s", scaler.Components[i].Name, scaler.Namespace, scaler.Name, scaler.Components[i].Unknown)
 		}
 	}
 }
 
-// scaler with all that is known of its components. A Prometheus that does not answer ends the snapshot, for it would be waited for at each of them.
-func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, cs *v1alpha1.ClusterScaler) (*Scaler, error) {
+// gatherScaler collects the data of one ClusterScaler. A failed query is fatal, because every other one would wait for
+// the same timeout.
+func (g *Gatherer) gatherScaler(ctx context.Context, h *Header, fleet *fleetNamespace, pods *podNamespace, cs *v1alpha1.ClusterScaler) (*Scaler, error) {
 	s := scalerOf(cs)
-	s.Created = in.created[s.Tenant]
-	profiles, err := at.profiles()
+	s.Created = fleet.created[s.Tenant]
+	profiles, err := pods.profiles()
 	if err != nil {
 		return nil, err
 	}
-	asked := make([]report.History, len(cs.Status.Components))
+	histories := make([]report.History, len(cs.Status.Components))
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		asked[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(cs, c.Name).Container}
-		s.Components = append(s.Components, componentOf(h, cs, c, in.past[pastKey{cs.Name, c.Name, c.TargetUID}]))
-		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), in.initial[componentKey{s.Tenant, c.Name}])
+		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(cs, c.Name).Container}
+		s.Components = append(s.Components, componentOf(h, cs, c, fleet.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
+		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), fleet.initial[componentKey{s.Tenant, c.Name}])
 	}
-	if g.Usage != nil && at.namespace != "" && len(asked) > 0 {
-		err := g.Usage.Used(ctx, at.namespace, h.From, h.To, h.Step(), asked)
+	if g.Usage != nil && pods.namespace != "" && len(histories) > 0 {
+		err := g.Usage.Used(ctx, pods.namespace, h.From, h.To, h.Step(), histories)
 		s.Partial = errors.Is(err, fleetreport.ErrPartial)
-		if err != nil && !s.Partial && !errors.Is(err, fleetreport.ErrNothing) {
+		if err != nil && !s.Partial && !errors.Is(err, fleetreport.ErrNoUsage) {
 			return nil, fmt.Errorf("reading the usage of %s/%s: %w", s.Namespace, s.Name, err)
 		}
 	}
 	for i := range s.Components {
 		name := s.Components[i].Name
-		of := workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}
-		g.measure(h, s.Created, &s.Components[i], profiles[of], &asked[i])
+		key := workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}
+		g.measure(h, s.Created, &s.Components[i], profiles[key], &histories[i])
 	}
 	return s, ctx.Err()
 }

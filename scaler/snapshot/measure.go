@@ -15,45 +15,46 @@ import (
 
 func asMicro(t time.Time) *metav1.MicroTime { return &metav1.MicroTime{Time: t} }
 
-// componentOf a ClusterScaler, as it is and was.
-func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, before *past) Component {
+// componentOf returns a component's sizes, resizes and OOM kills. Records may be nil.
+func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
 	part := target.PartOf(cs, c.Name)
-	one := Component{
+	component := Component{
 		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
 	}
 	kills := slices.Clone(c.Kills)
-	if before != nil {
-		kills = append(kills, before.kills...)
-		one.Changes = slices.SortedStableFunc(slices.Values(before.changes), func(a, b Change) int { return a.At.Compare(b.At) })
+	if records != nil {
+		kills = append(kills, records.kills...)
+		component.Changes = slices.SortedStableFunc(slices.Values(records.changes), func(a, b Change) int { return a.At.Compare(b.At) })
 	}
-	if len(one.Changes) > 0 {
-		one.Began = one.Changes[0].From // also of one after the end: the size of now is not the one of that time
-		one.Changes = slices.DeleteFunc(one.Changes, func(c Change) bool { return c.At.After(h.To) })
+	if len(component.Changes) > 0 {
+		component.Began = component.Changes[0].From // Even if that change is after the end of the period.
+		component.Changes = slices.DeleteFunc(component.Changes, func(c Change) bool { return c.At.After(h.To) })
 	}
 	seen := map[string]bool{}
 	for _, k := range kills {
 		atLimit := k.Cause == "" || k.Cause == v1alpha1.KillCauseExitAtLimit // a replay takes the limit as a lower bound of what was needed
 		if atLimit && !seen[k.Container] && !k.Time.Time.Before(h.From) && !k.Time.After(h.To) {
-			one.Kills = append(one.Kills, Kill{At: k.Time.UTC(), Limit: k.Limit})
+			component.Kills = append(component.Kills, Kill{At: k.Time.UTC(), Limit: k.Limit})
 		}
 		seen[k.Container] = true
 	}
-	slices.SortFunc(one.Kills, func(a, b Kill) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Limit, b.Limit)) })
-	return one
+	slices.SortFunc(component.Kills, func(a, b Kill) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Limit, b.Limit)) })
+	return component
 }
 
-// measure finds the usage of a component, and what would have been recommended by it; or says why nothing is known.
-func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profile, asked *report.History) {
-	container := asked.Container
+// measure fills in a component's usage and recommendations, or sets Unknown.
+func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profile, history *report.History) {
+	container := history.Container
 	switch {
 	case g.Usage != nil:
-		c.CPU, c.Memory = stepped(h, asked.Usage[model.CPU], 1), stepped(h, asked.Usage[model.Memory], 1<<20)
+		c.CPU, c.Memory = resample(h, history.Usage[model.CPU], 1), resample(h, history.Usage[model.Memory], 1<<20)
 	case p == nil:
 		c.Unknown = "it has no WorkloadProfile, and no Prometheus URL was given"
 		return
 	default:
 		state := []byte(nil)
-		if state, container = p.stateOf(container); state == nil {
+		state, container = p.checkpointOf(container)
+		if state == nil {
 			c.Unknown = "its WorkloadProfile has no checkpoint for the container yet"
 			return
 		}
@@ -63,7 +64,8 @@ func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profil
 			return
 		}
 	}
-	if c.dropBefore(h, created); c.Unknown != "" {
+	c.dropBefore(h, created)
+	if c.Unknown != "" {
 		return
 	}
 	spec, algorithm := &v1alpha1.WorkloadProfileSpec{}, ""
@@ -73,10 +75,10 @@ func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profil
 	c.Advice = g.Recommender.Advise(h, container, spec, algorithm, c.CPU, c.Memory)
 }
 
-func known(amount int32) bool { return amount >= 0 }
+func isKnown(amount int32) bool { return amount >= 0 }
 
-// stateOf a container; of the only one if none is named.
-func (p *profile) stateOf(container string) ([]byte, string) {
+// checkpointOf returns a container's checkpoint and name. An empty name selects the only container.
+func (p *profile) checkpointOf(container string) ([]byte, string) {
 	for i := range p.containers {
 		if c := &p.containers[i]; c.Name == container || container == "" && len(p.containers) == 1 {
 			return c.State, c.Name
@@ -85,8 +87,8 @@ func (p *profile) stateOf(container string) ([]byte, string) {
 	return nil, container
 }
 
-// stepped puts points into the steps that they end. What is not told is not known.
-func stepped(h *Header, points []report.Point, unit int64) []int32 {
+// resample assigns each point to the step that it ends. Steps without a point are -1.
+func resample(h *Header, points []report.Point, unit int64) []int32 {
 	all := slices.Repeat([]int32{-1}, h.Steps())
 	for _, p := range points {
 		if i := int(p.At.Sub(h.From)/h.Step()) - 1; i >= 0 && i < len(all) {
@@ -106,7 +108,7 @@ func (c *Component) dropBefore(h *Header, created time.Time) {
 	switch {
 	case !created.Before(h.To):
 		c.Unknown = "the tenant was created after the end of this period"
-	case !slices.ContainsFunc(c.Memory, known) || !slices.ContainsFunc(c.CPU, known):
+	case !slices.ContainsFunc(c.Memory, isKnown) || !slices.ContainsFunc(c.CPU, isKnown):
 		c.Unknown = "it has no usage samples in this period"
 	default:
 		return

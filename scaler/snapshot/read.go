@@ -16,31 +16,31 @@ type Reader struct {
 	Header
 	Policies []Policy
 	lines    *bufio.Reader
-	ahead    *line // that was read while looking for policies
+	ahead    *line // read ahead, and not yet returned
 	scalers  int
 }
 
-var errForeign = errors.New("not a snapshot; use a file written by metapilot snapshot")
+var errNotSnapshot = errors.New("not a snapshot; use a file written by metapilot snapshot")
 
 // NewReader reads the header and the policies.
 func NewReader(in io.Reader) (*Reader, error) {
 	z, err := gzip.NewReader(in)
 	if err != nil {
-		return nil, errForeign
+		return nil, errNotSnapshot
 	}
 	r := &Reader{lines: bufio.NewReaderSize(z, 1<<16)}
-	first, err := r.text()
+	first, err := r.readLine()
 	if err != nil {
 		return nil, err
 	}
 	if json.Unmarshal(first, &r.Header) != nil && r.Kind == "" || r.Kind != kind {
-		return nil, errForeign
+		return nil, errNotSnapshot
 	}
-	if err := r.check(); err != nil {
+	if err := r.checkHeader(); err != nil {
 		return nil, err
 	}
 	for {
-		l, err := r.next()
+		l, err := r.decodeLine()
 		if err != nil {
 			return nil, err
 		}
@@ -52,54 +52,55 @@ func NewReader(in io.Reader) (*Reader, error) {
 	}
 }
 
-func (r *Reader) check() error {
+func (r *Reader) checkHeader() error {
 	switch h := &r.Header; {
 	case h.Version != Version:
 		return fmt.Errorf("snapshot format version %d is not supported, only version %d; take a new snapshot, "+
 			"or use the metapilot version that wrote it", h.Version, Version)
-	case h.StepSeconds < 1 || h.AdviceSeconds < h.StepSeconds || h.AdviceSeconds%h.StepSeconds != 0 || h.To.Before(h.From) || h.To.Sub(h.From) > mostTime || h.Steps() > MostSteps:
+	case h.StepSeconds < 1 || h.AdviceSeconds < h.StepSeconds || h.AdviceSeconds%h.StepSeconds != 0 || h.To.Before(h.From) || h.To.Sub(h.From) > maxPeriod || h.Steps() > MaxSteps:
 		return fmt.Errorf("invalid time range in the snapshot (%s to %s, step %ds); take a new snapshot",
 			h.From.Format(time.RFC3339), h.To.Format(time.RFC3339), h.StepSeconds)
 	}
 	return nil
 }
 
-// What a snapshot has at most: two years, and a year in steps of five minutes.
+// A snapshot covers at most two years, and has at most as many steps as a year has five-minute periods.
 const (
-	mostTime  = 2 * 365 * 24 * time.Hour
-	MostSteps = 366 * 288
-	// mostLine in bytes, of a ClusterScaler with six components and as many steps.
-	mostLine = 64 << 20
+	maxPeriod = 2 * 365 * 24 * time.Hour
+	MaxSteps  = 366 * 288
+	// maxLineBytes fits a ClusterScaler with six components and MaxSteps steps.
+	maxLineBytes = 64 << 20
 )
 
-// Next scaler; io.EOF after the last one.
+// Next returns the next ClusterScaler, or io.EOF after the last one.
 func (r *Reader) Next() (*Scaler, error) {
 	l := r.ahead
-	if r.ahead = nil; l == nil {
+	r.ahead = nil
+	if l == nil {
 		var err error
-		if l, err = r.next(); err != nil {
+		if l, err = r.decodeLine(); err != nil {
 			return nil, err
 		}
 	}
 	switch {
 	case l.Scaler != nil:
 		r.scalers++
-		return l.Scaler, r.fits(l.Scaler)
+		return l.Scaler, r.checkSeries(l.Scaler)
 	case l.End == nil:
 		return nil, fmt.Errorf("corrupt snapshot: line %d after the policies is not a ClusterScaler", r.scalers+1)
 	case l.End.Scalers != r.scalers || l.End.Policies != len(r.Policies):
 		return nil, fmt.Errorf("corrupt snapshot: expected %d ClusterScalers and %d ScalingPolicies, found %d and %d",
 			l.End.Scalers, l.End.Policies, r.scalers, len(r.Policies))
 	}
-	r.ahead = l                                                // whoever asks again is told the same
-	if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) { // the checksum comes last
-		return nil, broken(err)
+	r.ahead = l                                                // Further calls also return io.EOF.
+	if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) { // This verifies gzip's checksum.
+		return nil, readError(err)
 	}
 	return nil, io.EOF
 }
 
-// fits tells what is wrong with the series of a scaler.
-func (r *Reader) fits(s *Scaler) error {
+// checkSeries verifies the length of each series.
+func (r *Reader) checkSeries(s *Scaler) error {
 	steps := r.Steps()
 	advice := steps / (r.AdviceSeconds / r.StepSeconds)
 	for i := range s.Components {
@@ -125,8 +126,8 @@ func (r *Reader) fits(s *Scaler) error {
 	return nil
 }
 
-func (r *Reader) next() (*line, error) {
-	text, err := r.text()
+func (r *Reader) decodeLine() (*line, error) {
+	text, err := r.readLine()
 	if err != nil {
 		return nil, err
 	}
@@ -137,25 +138,25 @@ func (r *Reader) next() (*line, error) {
 	return l, nil
 }
 
-// text of the next line.
-func (r *Reader) text() ([]byte, error) {
+func (r *Reader) readLine() ([]byte, error) {
 	var all []byte
 	for {
 		part, err := r.lines.ReadSlice('\n')
-		if all = append(all, part...); err == nil {
+		all = append(all, part...)
+		if err == nil {
 			return bytes.TrimSpace(all), nil
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
-			return nil, broken(err)
+			return nil, readError(err)
 		}
-		if len(all) > mostLine {
-			return nil, fmt.Errorf("not a snapshot: a line is longer than %d MiB", mostLine>>20)
+		if len(all) > maxLineBytes {
+			return nil, fmt.Errorf("not a snapshot: a line is longer than %d MiB", maxLineBytes>>20)
 		}
 	}
 }
 
-// broken says what to do about a file that cannot be read on; nil is one that goes on after its end.
-func broken(err error) error {
+// readError adds a remedy to a read error. Nil stands for data after the end marker.
+func readError(err error) error {
 	switch {
 	case err == nil:
 		return errors.New("corrupt snapshot: unexpected data after the end marker")

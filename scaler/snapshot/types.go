@@ -7,32 +7,32 @@ import (
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// Version of the format. It is raised when an older program would read a file wrongly.
+// Version is the format's version. It is raised when an older reader would misread a file.
 const Version = 1
 
-// kind is how a file says what it is.
+// kind identifies a snapshot file.
 const kind = "metapilot-snapshot"
 
 // Header is the first line.
 type Header struct {
 	Kind    string `json:"kind"`
 	Version int    `json:"version"`
-	// From when to when usage is told, in steps of so many seconds.
+	// From and To are the recorded period, and StepSeconds is the interval of its samples.
 	From        time.Time `json:"from"`
 	To          time.Time `json:"to"`
 	StepSeconds int       `json:"stepSeconds"`
-	// AdviceSeconds are between two recommendations.
+	// AdviceSeconds is the interval between recommendations.
 	AdviceSeconds int `json:"adviceSeconds"`
-	// Usage is where it is from: a Prometheus, or what the workload-recommender keeps.
+	// Usage names the source of the usage data, such as prometheus or checkpoints.
 	Usage string `json:"usage"`
 	// NodeGroups is nil if there were none. It is a pointer so that headers stay comparable.
 	NodeGroups *[]v1alpha1.ReportNodeGroup `json:"nodeGroups,omitempty"`
 }
 
-// Step of the usage.
+// Step returns the interval between samples.
 func (h *Header) Step() time.Duration { return time.Duration(h.StepSeconds) * time.Second }
 
-// Steps are how many there are.
+// Steps returns the number of samples in a series.
 func (h *Header) Steps() int { return int(h.To.Sub(h.From) / h.Step()) }
 
 // Policy is a ScalingPolicy without its free text.
@@ -61,33 +61,33 @@ func PartialWarning(scalers int) string {
 	return "Prometheus returned partial responses for " + render.Count(scalers, "ClusterScaler") + ", so usage may be understated"
 }
 
-// Component of what a ClusterScaler looks after.
+// Component is the history of one scaled component.
 type Component struct {
 	Name       string        `json:"name"`
 	Quorum     bool          `json:"quorum,omitempty"`
-	Replaced   bool          `json:"replaced,omitempty"`   // its pods are replaced when its size is written
-	GoMemLimit bool          `json:"goMemLimit,omitempty"` // its program is told its memory limit when a pod starts
+	Replaced   bool          `json:"replaced,omitempty"`   // a resize replaces its pods
+	GoMemLimit bool          `json:"goMemLimit,omitempty"` // GOMEMLIMIT is set when a pod starts
 	Replicas   int32         `json:"replicas"`
 	Size       v1alpha1.Size `json:"size"`             // now
-	Began      v1alpha1.Size `json:"began"`            // at the beginning of the usage
+	Began      v1alpha1.Size `json:"began"`            // at the start of the period
 	Initial    v1alpha1.Size `json:"initial,omitzero"` // without any decision of the scaler; Began stands in if it is missing
 	Kills      []Kill        `json:"kills,omitempty"`
 	Changes    []Change      `json:"changes,omitempty"`
 	// Unknown says why there is no usage.
 	Unknown string `json:"unknown,omitempty"`
-	// CPU in thousandths of a core, and memory in MiB, that the hungriest replica has used in each step; -1 where nobody knows.
+	// CPU and Memory are the busiest replica's usage in each step, in millicores and MiB. Missing samples are -1.
 	CPU    []int32 `json:"cpu,omitempty"`
 	Memory []int32 `json:"memory,omitempty"`
 	Advice Advice  `json:"advice,omitzero"`
 }
 
-// Kill is a container killed for want of memory.
+// Kill is an OOM kill.
 type Kill struct {
 	At    time.Time `json:"at"`
 	Limit int64     `json:"limit"` // bytes
 }
 
-// Change of the size that was carried out.
+// Change is an applied resize.
 type Change struct {
 	At       time.Time         `json:"at"`
 	Decision v1alpha1.Decision `json:"decision"`
@@ -95,15 +95,16 @@ type Change struct {
 	To       v1alpha1.Size     `json:"to"`
 }
 
-// Advice is what a WorkloadProfile would have said through all the time, by the usage alone: what kills teach is learnt in a replay, from its own.
+// Advice is what a WorkloadProfile would have recommended from usage alone. A replay adds the effect of its own OOM
+// kills.
 type Advice struct {
-	Algorithm string  `json:"algorithm"`
-	CPU       Advised `json:"cpu"`
-	Memory    Advised `json:"memory"`
+	Algorithm string       `json:"algorithm"`
+	CPU       AdviceSeries `json:"cpu"`
+	Memory    AdviceSeries `json:"memory"`
 }
 
-// Advised of one resource, in thousandths of a core or MiB, at each time of advice.
-type Advised struct {
+// AdviceSeries has the recommendations for one resource at each advice interval, in millicores or MiB.
+type AdviceSeries struct {
 	Target   []int32 `json:"target"`
 	Upper    []int32 `json:"upper"`
 	Uncapped []int32 `json:"uncapped,omitempty"` // left out if it is the target
@@ -115,14 +116,14 @@ type Advised struct {
 	Usual  []int32 `json:"usual,omitempty"`  // of memory
 }
 
-// line of the file after the first one has one of these.
+// line is any line after the header. Exactly one field is set.
 type line struct {
 	Policy *Policy `json:"policy,omitempty"`
 	Scaler *Scaler `json:"scaler,omitempty"`
 	End    *end    `json:"end,omitempty"`
 }
 
-// end tells that nothing was cut off.
+// end is the last line. Its counts detect a truncated file.
 type end struct {
 	Policies int `json:"policies"`
 	Scalers  int `json:"scalers"`

@@ -13,7 +13,7 @@ type Writer struct {
 	end  end
 }
 
-// NewWriter begins a snapshot.
+// NewWriter writes the header.
 func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	z := gzip.NewWriter(out)
 	w := &Writer{zip: z, json: json.NewEncoder(z)}
@@ -21,19 +21,19 @@ func NewWriter(out io.Writer, h Header) (*Writer, error) {
 	return w, w.json.Encode(h)
 }
 
-// Policy writes one.
+// Policy writes a ScalingPolicy.
 func (w *Writer) Policy(p *Policy) error {
 	w.end.Policies++
 	return w.json.Encode(line{Policy: p})
 }
 
-// Scaler writes one.
+// Scaler writes a ClusterScaler.
 func (w *Writer) Scaler(s *Scaler) error {
 	w.end.Scalers++
 	return w.json.Encode(line{Scaler: s})
 }
 
-// Close ends the snapshot. What is not closed is refused when it is read.
+// Close writes the end marker, without which readers reject the snapshot.
 func (w *Writer) Close() error {
 	if err := w.json.Encode(line{End: &w.end}); err != nil {
 		return err

@@ -67,7 +67,7 @@ func live(h *snapshot.Header, name string, d *rand.Rand) snapshot.Component {
 }
 
 // peaks of all that was, and a fifth more.
-func peaks(used []int32, every int) (a snapshot.Advised) {
+func peaks(used []int32, every int) (a snapshot.AdviceSeries) {
 	most := int32(0)
 	for i, u := range used {
 		if most = max(most, u); (i+1)%every == 0 {

@@ -20,7 +20,7 @@ func printDecisions(out io.Writer, sets []*set, name string) error {
 	}
 	table := newTable(out)
 	fmt.Fprintln(table, "TIME\tDAY\tDECISION\tCPU REQUEST\tMEMORY REQUEST\tMEMORY LIMIT\tUSAGE\tRECOMMENDED\tREASON")
-	replayOurs(w, v1alpha1.ModeAuto, func(now time.Time, p *model.Plan, need replay.Need, profile *model.Profile) {
+	replayOurs(w, v1alpha1.ModeAuto, func(now time.Time, p *model.Plan, need replay.Demand, profile *model.Profile) {
 		fmt.Fprintf(table, "%s\t%.2f\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
 			now.Format(time.DateTime), max(0, now.Sub(w.cpu.Points[0].At).Hours()/24), p.Decision,
 			formatChange(model.CPU, p.From.Requests, p.To.Requests),

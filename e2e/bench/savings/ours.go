@@ -22,7 +22,7 @@ type sample struct {
 }
 
 // observer is told of each decision that would get a ScalingRecord, and of the demand and the profile at that time.
-type observer func(now time.Time, p *model.Plan, need replay.Need, profile *model.Profile)
+type observer func(now time.Time, p *model.Plan, need replay.Demand, profile *model.Profile)
 
 // policyLayers returns the default policy with the given mode.down and a weekly maintenance window.
 func policyLayers(down v1alpha1.ModeType) *policy.Layers {
@@ -42,7 +42,7 @@ func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample 
 // replayWith reads the recommender through source, which may be a cache.
 func replayWith(source replay.Recommender, recommender *profile, w *workload, down v1alpha1.ModeType, observe observer) []sample {
 	var current sample
-	var need replay.Need
+	var need replay.Demand
 	interval, layers, windows := w.cpu.Interval(), policyLayers(down), calendar.New()
 	now := w.cpu.Points[0].At.Add(-interval)
 	run := replay.New(w.component, replay.Config{
@@ -63,7 +63,7 @@ func replayWith(source replay.Recommender, recommender *profile, w *workload, do
 		},
 	})
 	advance := func(until time.Time) {
-		step := run.Go(until.Sub(now), need)
+		step := run.Advance(until.Sub(now), need)
 		now, current.kills, current.restarts = until, current.kills+step.Kills, current.restarts+step.Restarts
 	}
 	samples := make([]sample, len(w.cpu.Points))
@@ -71,18 +71,18 @@ func replayWith(source replay.Recommender, recommender *profile, w *workload, do
 		current = sample{}
 		switch begin := p.At.Add(-interval); {
 		case w.wakes(i, interval):
-			need = replay.Need{Asleep: true}
+			need = replay.Demand{Asleep: true}
 			recommender.sleep(now, begin)
 			advance(begin)
 		case begin.Sub(now) >= interval: // At least one sample is missing.
-			need = replay.Need{Unknown: true}
+			need = replay.Demand{Unknown: true}
 			advance(begin)
 		}
 		if w.starts(i, interval) {
 			recommender.start(now)
 		}
 		current.requests, current.meanCPU = run.Size().Requests, recommender.status.CPU.Mean
-		need = replay.Need{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}
+		need = replay.Demand{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}
 		advance(p.At)
 		current.recommendedCPU = recommender.status.CPU.Target
 		samples[i] = current

@@ -38,7 +38,7 @@ func simulate(s *scenario.Scenario, metapilot cli) {
 	}
 	usage := slices.Repeat([]int32{200}, header.Steps())
 	amounts := slices.Repeat([]int32{250}, header.Steps()*header.StepSeconds/header.AdviceSeconds)
-	advised := snapshot.Advised{Target: amounts, Upper: amounts, Peak: amounts}
+	advised := snapshot.AdviceSeries{Target: amounts, Upper: amounts, Peak: amounts}
 	advice := snapshot.Advice{Algorithm: "peak-trend", CPU: advised, Memory: advised}
 	dir := filepath.Dir(string(metapilot))
 	if err := errors.Join(

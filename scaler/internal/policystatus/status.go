@@ -62,7 +62,7 @@ func readyMessage(p *v1alpha1.ScalingPolicy, selected int) string {
 func (r *Reconciler) problem(p *v1alpha1.ScalingPolicy, finding *policy.Finding, now time.Time) (reason, message string) {
 	reason, message = policy.Validate(p)
 	conflicts := finding.Conflicts
-	switch invalidWindow := r.calendar.Wrong(p, now); {
+	switch invalidWindow := r.calendar.PolicyProblems(p, now); {
 	case invalidWindow != "" && reason != reasonBadSelector:
 		return reasonBadWindow, invalidWindow
 	case reason != "":

@@ -89,9 +89,9 @@ func (so *snapshotOptions) check() error {
 		return fmt.Errorf("invalid --step %s: must be 1m, 2m, 3m, 5m, 6m, 10m, 15m or 30m", so.step)
 	case so.since < time.Hour || so.since > 366*24*time.Hour:
 		return fmt.Errorf("invalid --since %s: must be between 1h and 8784h", so.since)
-	case so.since > snapshot.MostSteps*so.step:
+	case so.since > snapshot.MaxSteps*so.step:
 		return fmt.Errorf("--since %s is too long for --step %s; use at most %s, or a longer step",
-			so.since, so.step, policy.Short(snapshot.MostSteps*so.step))
+			so.since, so.step, policy.Short(snapshot.MaxSteps*so.step))
 	}
 	return nil
 }

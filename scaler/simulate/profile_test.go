@@ -11,8 +11,8 @@ import (
 // What a kill has taught holds from that moment on, and what is recommended by the usage where it is more.
 func TestAdviceLearnsFromKills(t *testing.T) {
 	h := &snapshot.Header{From: monday, To: monday.Add(2 * time.Hour), StepSeconds: 300, AdviceSeconds: 1800}
-	of := snapshot.Advised{Target: []int32{100, 100, 900}, Upper: []int32{120, 120, 950}, Peak: []int32{90, 90, 800}}
-	a := &advice{header: h, of: &snapshot.Advice{CPU: of, Memory: of}, begin: func() Lessons {
+	of := snapshot.AdviceSeries{Target: []int32{100, 100, 900}, Upper: []int32{120, 120, 950}, Peak: []int32{90, 90, 800}}
+	a := &recordedProfile{header: h, advice: &snapshot.Advice{CPU: of, Memory: of}, newFloor: func() OOMFloor {
 		return func(_ time.Time, k model.Kill) int64 { return 3 * k.Limit / 2 }
 	}}
 	for _, step := range []struct {

@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// stepWords is what would be done with a component.
-func stepWords(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
+// formatPending describes a component's pending change.
+func formatPending(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
 	from, to := plan.SizeOf(c.Size), plan.SizeOf(w.To)
 	var parts []string
 	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas} {
@@ -30,7 +30,7 @@ func stepWords(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
 	return text
 }
 
-// cores and GiB of a sum; a dash for nothing.
+// cores formats millicores, with a dash for zero.
 func cores(milli int64) string {
 	if milli == 0 {
 		return "-"
@@ -45,7 +45,7 @@ func gib(bytes int64) string {
 	return fmt.Sprintf("%.2f", float64(bytes)/(1<<30))
 }
 
-// seconds of a distribution; a dash for none.
+// seconds formats a percentile, with a dash if there are no samples.
 func seconds(t v1alpha1.ReportTimes, ms int64) string {
 	if t.Count == 0 {
 		return "-"
@@ -53,15 +53,15 @@ func seconds(t v1alpha1.ReportTimes, ms int64) string {
 	return fmt.Sprintf("%.1fs", float64(ms)/1000)
 }
 
-// changeWords counts changes by their kind.
-func changeWords(c *v1alpha1.ReportChange) string {
+// formatCounts lists the number of changes of each kind.
+func formatCounts(c *v1alpha1.ReportChange) string {
 	var parts []string
-	for _, one := range []struct {
-		n    int32
-		what string
+	for _, count := range []struct {
+		n         int32
+		direction string
 	}{{c.Up, "up"}, {c.Down, "down"}} {
-		if one.n > 0 {
-			parts = append(parts, render.Thousands(one.n)+" "+one.what)
+		if count.n > 0 {
+			parts = append(parts, render.Thousands(count.n)+" "+count.direction)
 		}
 	}
 	if c.Restarts > 0 {
@@ -70,8 +70,8 @@ func changeWords(c *v1alpha1.ReportChange) string {
 	return render.OrDash(strings.Join(parts, ", "))
 }
 
-// amountWords are cores and GiB, of requests and of limits.
-func amountWords(s v1alpha1.Size) string {
+// formatSize lists requests and limits in cores and GiB.
+func formatSize(s v1alpha1.Size) string {
 	size := plan.SizeOf(s)
 	var parts []string
 	if size.Requests.CPU > 0 {

@@ -9,8 +9,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/policy"
 )
 
-// Wrong tells what is wrong with the windows of a ScalingPolicy: they cannot be read, never come, or never end. It is empty if nothing is.
-func (c *Calendar) Wrong(p *v1alpha1.ScalingPolicy, now time.Time) string {
+// PolicyProblems describes a ScalingPolicy's windows that are invalid, never open or never end. It is empty if there
+// are none.
+func (c *Calendar) PolicyProblems(p *v1alpha1.ScalingPolicy, now time.Time) string {
 	var all []string
 	for i := range p.Spec.Freezes {
 		f := &p.Spec.Freezes[i]
@@ -23,14 +24,14 @@ func (c *Calendar) Wrong(p *v1alpha1.ScalingPolicy, now time.Time) string {
 				i, f.Schedule, policy.Short(f.Duration.Duration)))
 		}
 	}
-	return strings.Join(append(all, c.Unread(p.Spec.Maintenance, now)...), "; ")
+	return strings.Join(append(all, c.WindowProblems(p.Spec.Maintenance, now)...), "; ")
 }
 
-// Unread tells of maintenance windows which ones are never open, and what to write instead.
-func (c *Calendar) Unread(windows []v1alpha1.MaintenanceWindow, now time.Time) (all []string) {
+// WindowProblems describes the maintenance windows that can never open, each with a remedy.
+func (c *Calendar) WindowProblems(windows []v1alpha1.MaintenanceWindow, now time.Time) (all []string) {
 	for i := range windows {
-		if wrong := c.At(windows[i], now).Wrong; wrong != "" {
-			all = append(all, fmt.Sprintf("spec.maintenance[%d]: %s", i, wrong))
+		if problem := c.At(windows[i], now).Wrong; problem != "" {
+			all = append(all, fmt.Sprintf("spec.maintenance[%d]: %s", i, problem))
 		}
 	}
 	return all

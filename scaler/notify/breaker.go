@@ -1,0 +1,68 @@
+package notify
+
+import (
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/utils/clock"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
+)
+
+// retryBackoff applies both to an unavailable receiver and to a single event that keeps failing.
+var retryBackoff = wait.Backoff{Duration: 500 * time.Millisecond, Factor: 2, Jitter: 0.5, Steps: 20, Cap: time.Minute}
+
+// breaker is a circuit breaker for the receiver. While it is tripped, retries pass one at a time with growing delays,
+// and the first success resets it. First attempts still pass unless the receiver has requested a pause, so that
+// undeliverable events cannot block new ones.
+type breaker struct {
+	clock clock.PassiveClock
+
+	mu      sync.Mutex
+	tripped bool
+	paused  bool      // at the receiver's request
+	until   time.Time // the time of the next attempt
+	backoff wait.Backoff
+}
+
+func newBreaker(c clock.PassiveClock) *breaker { return &breaker{clock: c, backoff: retryBackoff} }
+
+// reserve returns how long a delivery must wait. If that is zero although the breaker is tripped, the next one waits.
+func (b *breaker) reserve(firstAttempt bool) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.tripped || firstAttempt && !b.paused {
+		return 0
+	}
+	now := b.clock.Now()
+	if left := b.until.Sub(now); left > 0 {
+		return left
+	}
+	b.until = now.Add(b.backoff.Step())
+	return 0
+}
+
+// trip trips the breaker for at least the requested pause, and reports whether it was not tripped before.
+func (b *breaker) trip(pause time.Duration) (first bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	first = !b.tripped
+	if !first && pause == 0 {
+		return false
+	}
+	b.tripped, b.paused = true, b.paused || pause > 0
+	b.until = timeutil.Later(b.until, b.clock.Now().Add(max(pause, b.backoff.Step())))
+	return first
+}
+
+// reset reports whether the breaker was tripped.
+func (b *breaker) reset() (first bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.tripped {
+		return false
+	}
+	b.tripped, b.paused, b.until, b.backoff = false, false, time.Time{}, retryBackoff
+	return true
+}

@@ -1,0 +1,157 @@
+package replay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// cheapEstimators allocate nothing when they abstain. The others format a message, so needsScaleUp stands in for them.
+var cheapEstimators = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Estimator) bool {
+	return slices.Contains([]string{
+		"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request",
+		"memory-initial", "memory-peer",
+	}, e.Name)
+})
+
+// isSteady reports whether no scale-up, restart or rollback is due, so that a decision can only be to stay or scale
+// down.
+func (r *Run) isSteady() bool {
+	o, p := &r.observed, &r.policy
+	if o.Metrics != "" || !r.crash.restartAt.IsZero() || r.needsScaleUp() {
+		return false
+	}
+	if _, watched := estimator.Watched(o, p); watched || plan.Debt(o, p) != "" {
+		return false
+	}
+	for i := range cheapEstimators {
+		if cheapEstimators[i].Propose(o, p).Value > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// needsScaleUp reports whether the profile or the size table calls for a scale-up.
+func (r *Run) needsScaleUp() bool {
+	o, p := &r.observed, &r.policy
+	for _, of := range [...]model.Resource{model.CPU, model.Memory} {
+		if p.BySize && max(o.BySize.Floor.Of(of), o.BySize.Fleet.Of(of).Amount) > o.Size.Steered(of) {
+			return true
+		}
+		if estimator.Asks(o, p, of) {
+			return true
+		}
+	}
+	return !o.Replaced && estimator.Asks(o, p, model.MemoryRequest)
+}
+
+// decisionKey holds all inputs of a steady decision except the time. Most steps leave it unchanged, so the last
+// decision can be reused until it expires, which is much cheaper than plan.Decide.
+type decisionKey struct {
+	steady      bool
+	policy      *model.Policy
+	size        model.Size
+	killCount   int
+	cpu, memory scaleDown
+	request     scaleDown // of the memory request
+	headroom    int64     // for list requests; the memory limit stays above it
+	windows     model.Maintenance
+	freeze      model.Freeze
+	turn        model.Turn
+}
+
+// scaleDown is the proposed reduction of one resource.
+type scaleDown struct {
+	to          int64  // zero for none, or stepLimited if the step size decides
+	missingData string // why there is too little data to apply it
+}
+
+const stepLimited = -1
+
+// currentKey computes the decision key, and the idle periods that it is based on.
+func (r *Run) currentKey(configured *model.Policy) decisionKey {
+	o, p := &r.observed, &r.policy
+	for _, of := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
+		*r.nextIdle.Of(of) = estimator.NextIdle(o, p, of)
+	}
+	key := decisionKey{steady: true, policy: configured, size: o.Size, killCount: r.killCount, cpu: r.scaleDownOf(model.CPU), memory: r.scaleDownOf(model.Memory), request: r.scaleDownOf(model.MemoryRequest)}
+	if key.memory.to != 0 {
+		key.headroom = estimator.ListRoom(o, p).Value
+	}
+	if !key.isNoop() {
+		r.observeSchedules()
+		key.windows, key.freeze, key.turn = o.Windows, o.Freeze, o.Turn
+	}
+	return key
+}
+
+// isNoop reports whether nothing is proposed at all.
+func (key *decisionKey) isNoop() bool {
+	return key.steady && key.cpu.to == 0 && key.memory.to == 0 && key.request.to == 0
+}
+
+// scaleDownOf returns what the profile estimator would propose for a resource.
+func (r *Run) scaleDownOf(of model.Resource) scaleDown {
+	o, p, s := &r.observed, &r.policy, r.nextIdle.Of(of)
+	if s.Since.IsZero() {
+		return scaleDown{}
+	}
+	have, shrinks := o.Size.Steered(of), estimator.Shrinks(o, p, of)
+	if o.Now.Sub(s.Since) < shrinks.Window {
+		return scaleDown{}
+	}
+	to := estimator.Enough(o, p, of, s)
+	if to >= have || of == model.Memory && have <= o.Initial.Limits.Memory {
+		return scaleDown{}
+	}
+	if to < have-have*max(shrinks.Step, p.Tolerance)/100-roundingMargin.Of(of) {
+		to = stepLimited
+	}
+	return scaleDown{to, cmp.Or(estimator.Blind(o), o.Profile.Thin(of, o.Now, p.History))}
+}
+
+// roundingMargin exceeds the amounts by which sizes are rounded.
+var roundingMargin = model.Amounts{CPU: 20, Memory: 2 << 20}
+
+// reuseDecision repeats the last decision, or clears it if nothing is proposed.
+func (r *Run) reuseDecision(key decisionKey) {
+	r.observed.Idle = r.nextIdle
+	if key.isNoop() {
+		r.recheck, r.blockedBy, r.dryRun, r.queuedSize, r.lastKey = 0, "", model.Stay, model.Size{}, key
+		return
+	}
+	if !r.blockedUntil.IsZero() {
+		r.recheck = max(r.blockedUntil.Sub(r.observed.Now), time.Second)
+	}
+}
+
+// expiryOf returns until when a decision can be reused: until a guard's verdict ends, or a dry run is recorded again.
+func (r *Run) expiryOf(p *model.Plan) time.Time {
+	if p.Acts() {
+		return time.Time{}
+	}
+	end := r.observed.Now.Add(24 * time.Hour)
+	if p.DryRun {
+		recorded := r.observed.LastDown.At
+		if p.Decision != model.Down {
+			recorded = r.observed.Last.At
+		}
+		end = timeutil.Earlier(end, recorded.Add(plan.DownAgain))
+	}
+	r.blockedUntil = time.Time{}
+	if p.Held != nil {
+		r.blockedUntil = p.Held.Until
+	}
+	for i := range p.Verdicts {
+		if v := &p.Verdicts[i]; !v.Until.IsZero() {
+			end = timeutil.Earlier(end, v.Until)
+		}
+	}
+	return end
+}

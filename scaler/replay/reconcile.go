@@ -1,0 +1,252 @@
+package replay
+
+import (
+	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// The utilization source keeps 16 minutes of samples. Usage is constant within a step, so one sample a minute is
+// enough.
+const (
+	usageWindow  = 16 * time.Minute
+	maxSampleAge = 2 * time.Minute
+)
+
+// advanceClock moves the clock forward under the current demand.
+func (r *Run) advanceClock(until time.Time) {
+	r.accumulate(until.Sub(r.observed.Now))
+	if !r.demand.Unknown {
+		r.sampleUsage(until)
+	}
+	r.observed.Now = until
+	if r.crash.restartAt.Equal(until) {
+		r.startContainer()
+	}
+}
+
+// sampleUsage records the demand, capped by the limits, once a minute.
+func (r *Run) sampleUsage(until time.Time) {
+	s := model.Sample{CPU: r.demand.CPU, Memory: r.demand.Memory}
+	if limit := r.observed.Size.Limits.CPU; limit > 0 && s.CPU > limit {
+		s.CPU = limit
+	}
+	if limit := r.observed.Size.Limits.Memory; limit > 0 && s.Memory > limit {
+		s.Memory = limit
+	}
+	at := timeutil.Later(r.observed.Now, until.Add(-usageWindow))
+	for at.Before(until) {
+		at = timeutil.Earlier(at.Add(reconcileInterval), until)
+		r.addSample(at, s)
+	}
+}
+
+// addSample records one sample of usage and of CPU throttling.
+func (r *Run) addSample(at time.Time, s model.Sample) {
+	s.At = at
+	r.latest = append(r.latest[:0], s)
+	if !r.crash.restartAt.IsZero() {
+		return
+	}
+	if len(r.usage) == cap(r.usage) && len(r.usage) > 0 { // Reuse the buffer.
+		r.usage = append(r.usage[:0], inWindow(r.usage, at)...)
+	}
+	r.usage = append(r.usage, s)
+	if r.observed.Size.Limits.CPU == 0 || r.demand.CPU <= r.observed.Size.Limits.CPU {
+		r.throttled = r.throttled[:0]
+		return
+	}
+	if n := len(r.throttled); n >= maxHistory {
+		r.throttled = append(r.throttled[:0], r.throttled[n-maxHistory/2:]...)
+	}
+	r.throttled = append(r.throttled, model.Throttle{At: at, Over: reconcileInterval, Percent: 100})
+}
+
+// inWindow drops the samples that are older than the usage window.
+func inWindow(all []model.Sample, now time.Time) []model.Sample {
+	for start := now.Add(-usageWindow); len(all) > 0 && !all[0].At.After(start); {
+		all = all[1:]
+	}
+	return all
+}
+
+// accumulate adds a period to the totals.
+func (r *Run) accumulate(d time.Duration) {
+	t := &r.totals
+	t.Time += d
+	t.Requests.add(r.observed.Size.Requests, r.component.Replicas, d)
+	if r.blockedBy != "" {
+		h := t.Holds[r.blockedBy]
+		h.For += d
+		t.Holds[r.blockedBy] = h
+	}
+	switch {
+	case r.demand.Unknown:
+		t.Unseen += d
+	case !r.crash.restartAt.IsZero():
+		t.Short.Memory += d
+	case r.demand.CPU > r.observed.Size.Requests.CPU:
+		t.Short.CPU += d
+	}
+}
+
+// updateProfile passes the step's usage and OOM kills to the recommender.
+func (r *Run) updateProfile() {
+	if r.config.Profile == nil {
+		return
+	}
+	var used *model.Sample
+	last := r.observed.Profile.LastSample
+	if n := len(r.latest); n > 0 && !r.demand.Unknown {
+		used, last = &r.latest[n-1], r.observed.Now
+		r.peaks.add(r.observed.Now, used.CPU)
+	}
+	r.observed.Profile = *r.config.Profile.Profile(r.observed.Now, used, r.observed.Kills[r.reportedKills:])
+	r.observed.Profile.LastSample, r.observed.Profile.CPU.Recent, r.reportedKills = last, r.peaks.slots, len(r.observed.Kills)
+}
+
+// reconcile observes, decides and acts, as the cluster-scaler does.
+func (r *Run) reconcile() {
+	configured := r.observe()
+	now := decisionKey{}
+	if !r.config.Thorough && r.isSteady() {
+		now = r.currentKey(configured)
+		if now.isNoop() || now == r.lastKey && r.observed.Now.Before(r.expiry) {
+			r.reuseDecision(now)
+			return
+		}
+	}
+	r.observeSchedules()
+	p := plan.Decide(&r.observed, &r.policy)
+	r.observed.Idle = p.Idle
+	r.recordDecision(&p)
+	if p.Acts() {
+		r.apply(&p)
+	}
+	r.lastKey, r.expiry = now, r.expiryOf(&p)
+}
+
+// observeSchedules reads the maintenance windows, the freezes and the fleet's scale-down queue.
+func (r *Run) observeSchedules() {
+	if r.config.Windows != nil {
+		r.observed.Windows = r.config.Windows(r.observed.Now)
+	} else {
+		r.observed.Windows.Says = "spec.maintenance has none"
+	}
+	if r.config.Freeze != nil {
+		r.observed.Freeze = r.config.Freeze(r.observed.Now)
+	}
+	r.observed.Turn.Open = true
+	if r.config.Turn != nil {
+		r.observed.Turn = r.config.Turn(r.observed.Now)
+	}
+}
+
+// observe updates the pods' metrics and the profile's age. It returns the configured policy.
+func (r *Run) observe() *model.Policy {
+	o, configured := &r.observed, r.config.Policy(r.observed.Now)
+	r.policy = *configured
+	r.policy.Causes = false
+	o.Metrics = "no pod metrics yet"
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		pod.Usage, pod.Throttling = r.latest, nil
+		if i == 0 {
+			pod.Usage, pod.Throttling = inWindow(r.usage, o.Now), r.throttled
+		}
+		if n := len(pod.Usage); n == 0 || o.Now.Sub(pod.Usage[n-1].At) > maxSampleAge {
+			pod.Usage, pod.Throttling = nil, nil
+			continue
+		}
+		o.Metrics = ""
+	}
+	if o.Metrics != "" {
+		return configured
+	}
+	if r.config.Profile != nil && !o.Profile.LastSample.IsZero() {
+		o.Profile.LastSample = o.Now
+	}
+	for _, idle := range [...]*model.Idle{&o.Idle.CPU, &o.Idle.Memory, &o.Idle.MemoryRequest} { // A real scaler reconciles between steps.
+		if before := o.Now.Add(-reconcileInterval); !idle.Since.IsZero() && before.After(idle.Seen) {
+			idle.Seen = before
+		}
+	}
+	return configured
+}
+
+// recordDecision keeps what a ScalingRecord would.
+func (r *Run) recordDecision(p *model.Plan) {
+	r.recheck = p.Recheck
+	r.queuedSize, r.dryRun = p.Lower, model.Stay
+	r.recordBlock(p.Held)
+	if p.DryRun {
+		r.dryRun = p.Decision
+	}
+	if !p.Record() {
+		return
+	}
+	d := p.Decided(r.observed.Now)
+	d.Stored = true
+	if p.DryRun {
+		r.totals.Would++
+	} else if _, watched := estimator.Watched(&r.observed, &r.policy); watched && d.Undoes(&r.observed.Lowered) {
+		r.step.Regrets++
+		r.totals.Regrets++
+	}
+	r.observed.Remember(d)
+	if r.config.Tell != nil {
+		r.config.Tell(r.observed.Now, p)
+	}
+}
+
+func (r *Run) recordBlock(held *model.Verdict) {
+	guard := ""
+	if held != nil {
+		guard = held.Guard
+	}
+	if guard != "" && guard != r.blockedBy {
+		if r.totals.Holds == nil {
+			r.totals.Holds = map[string]Hold{}
+		}
+		h := r.totals.Holds[guard]
+		h.Times++
+		r.totals.Holds[guard] = h
+	}
+	r.blockedBy = guard
+}
+
+// apply carries out a plan at once, in place of the controllers and kubelets.
+func (r *Run) apply(p *model.Plan) {
+	o := &r.observed
+	r.recheck = reconcileInterval
+	replacesPods := p.Decision == model.Restart || o.Replaced
+	switch p.Decision {
+	case model.Up:
+		o.Grown = o.Now
+		r.step.Up++
+		r.totals.Up++
+	case model.Down, model.Revert:
+		o.Shrunk = o.Now
+		r.step.Down++
+		r.totals.Down++
+	case model.Restart:
+		o.Restarted = o.Now
+		r.restartPods()
+	case model.Follow:
+		r.step.Down++
+		r.totals.Down++
+	case model.Stay, model.Hold:
+	}
+	r.resize(p.To)
+	if p.Decision == model.Down {
+		o.Lowered.Had = o.Now
+	}
+	if replacesPods {
+		o.Moves = append(o.Moves[max(0, len(o.Moves)-maxHistory):], o.Now)
+		r.step.Restarts++
+		r.totals.Restarts++
+	}
+}

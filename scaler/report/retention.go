@@ -1,0 +1,66 @@
+package report
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/record"
+)
+
+// The cluster-scaler's default retention of ScalingRecords; see docs/reference/scaling-records.md.
+const (
+	fleetRecordBudget = 25_000 // for each component name, shared by all tenants
+	defaultKeep       = 50
+	defaultMaxAge     = 30 * 24 * time.Hour
+)
+
+// retained describes a component's remaining records of one category.
+type retained struct {
+	exists   bool
+	records  int32 // since the start of the period
+	complete bool  // an older record remains, so none in the period was pruned
+}
+
+func (p *retained) add(r *v1alpha1.ScalingRecord, o *Options) {
+	p.exists = true
+	if r.Spec.DecidedAt.Time.Before(o.From) {
+		p.complete = p.complete || !record.Lingers(r, o.To.Sub(r.Spec.DecidedAt.Time))
+	} else {
+		p.records++
+	}
+}
+
+// countPruned counts the components whose records of applied and of unapplied changes may have been pruned.
+func (b *Builder) countPruned() (applied, unapplied int) {
+	span := b.options.To.Sub(b.options.From)
+	for _, t := range b.tenants {
+		kept := b.retention(t)
+		for _, p := range t.components {
+			categories := 0
+			for _, remaining := range p.retained {
+				categories += oneIf(remaining.exists)
+			}
+			pruned := func(category record.Sort) bool {
+				remaining := p.retained[category]
+				return remaining.records > 0 && !remaining.complete && (span > kept.MaxAge || int(remaining.records) >= kept.Room(categories, span))
+			}
+			applied += oneIf(pruned(record.Resize) || pruned(record.StepDown) || pruned(record.Restart))
+			unapplied += oneIf(pruned(record.Nothing))
+		}
+	}
+	return applied, unapplied
+}
+
+// retention returns the retention of a tenant's records. A report on one namespace does not know the fleet's size, and
+// assumes the smallest share.
+func (b *Builder) retention(t *tenant) record.Retention {
+	kept := record.Retention{Keep: int(cmp.Or(t.retention.Keep, defaultKeep)), MaxAge: defaultMaxAge}
+	if b.options.Namespace == "" {
+		kept.Share = fleetRecordBudget / len(b.tenants)
+	}
+	if t.retention.MaxAge != nil {
+		kept.MaxAge = t.retention.MaxAge.Duration
+	}
+	return kept
+}

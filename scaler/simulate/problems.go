@@ -1,0 +1,71 @@
+package simulate
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/calendar"
+	"github.com/metapilot/metapilot/scaler/policy"
+)
+
+// messageSet holds unique messages in the order of insertion.
+type messageSet struct {
+	messages []string
+	known    map[string]bool
+}
+
+func (s *messageSet) add(says ...string) {
+	if s.known == nil {
+		s.known = map[string]bool{}
+	}
+	for _, message := range says {
+		if !s.known[message] {
+			s.known[message] = true
+			s.messages = append(s.messages, message)
+		}
+	}
+}
+
+// list returns at most limit messages, starting with those that are not in before.
+func (s *messageSet) list(before *messageSet, limit int) []string {
+	var now, old []string
+	for _, message := range s.messages {
+		if before.known[message] {
+			old = append(old, message+" (also in the old policy)")
+		} else {
+			now = append(now, message)
+		}
+	}
+	all := append(now, old...)
+	if more := len(all) - limit; more > 0 {
+		all = append(all[:limit:limit], fmt.Sprintf("and %d more", more))
+	}
+	return all
+}
+
+// policyProblems returns the problems that the status of each ScalingPolicy would report.
+func policyProblems(all []v1alpha1.ScalingPolicy, now time.Time) (says []string) {
+	cal := calendar.New()
+	for i := range all {
+		p := &all[i]
+		_, ignored := policy.Unheard(p)
+		for _, problem := range [...]string{ignored, cal.PolicyProblems(p, now)} {
+			if problem != "" {
+				says = append(says, policy.Name(p)+": "+problem)
+			}
+		}
+	}
+	return says
+}
+
+// scalerProblems returns a ClusterScaler's invalid maintenance windows, and the contradictions in its merged policy.
+func scalerProblems(cs *v1alpha1.ClusterScaler, l *policy.Layers, now time.Time) (says []string) {
+	for _, problem := range calendar.New().WindowProblems(cs.Spec.Maintenance, now) {
+		says = append(says, "ClusterScaler "+cs.Namespace+"/"+cs.Name+": "+problem)
+	}
+	for _, c := range l.Contradictions() {
+		says = append(says, c.Says)
+	}
+	return says
+}

@@ -1,0 +1,6 @@
+package sizetable
+
+// This file keeps the names that earlier releases exported.
+
+// Deprecated: use MaxScale.
+type Most = MaxScale

@@ -1,0 +1,176 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// fleetNamespace holds what the TenantClusters and ScalingRecords of one namespace add to its ClusterScalers.
+type fleetNamespace struct {
+	homes     map[string]string // where the pods of a TenantCluster run
+	histories map[historyKey]*recordHistory
+	created   map[string]time.Time // By the name of the TenantCluster.
+	initial   map[componentKey]v1alpha1.Size
+}
+
+func newFleetNamespace() *fleetNamespace {
+	return &fleetNamespace{
+		homes: map[string]string{}, histories: map[historyKey]*recordHistory{}, created: map[string]time.Time{},
+		initial: map[componentKey]v1alpha1.Size{},
+	}
+}
+
+type componentKey struct{ tenant, component string }
+
+type historyKey struct {
+	scaler, component string
+	uid               types.UID
+}
+
+// recordHistory is what a component's ScalingRecords show.
+type recordHistory struct {
+	changes []Change
+	kills   []v1alpha1.OOMKill
+}
+
+// loadFleets returns the namespaces of a page of ClusterScalers. Pages are sorted by namespace, so only those of the
+// previous page are worth keeping.
+func (g *Gatherer) loadFleets(ctx context.Context, h *Header, before map[string]*fleetNamespace, all []v1alpha1.ClusterScaler) (map[string]*fleetNamespace, error) {
+	fleets := map[string]*fleetNamespace{}
+	var missing []string
+	for i := range all {
+		namespace := all[i].Namespace
+		if fleets[namespace] == nil {
+			fleets[namespace] = before[namespace]
+			if fleets[namespace] == nil {
+				fleets[namespace], missing = newFleetNamespace(), append(missing, namespace)
+			}
+		}
+	}
+	errs := make([]error, len(missing))
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(missing), func(i int) { errs[i] = g.loadFleet(ctx, h, fleets[missing[i]], missing[i]) })
+	return fleets, cmp.Or(errs...)
+}
+
+func (g *Gatherer) loadFleet(ctx context.Context, h *Header, p *fleetNamespace, namespace string) error {
+	tenants, records := &v1alpha1.TenantClusterList{}, &v1alpha1.ScalingRecordList{}
+	if err := g.list(ctx, "TenantClusters", namespace, tenants, func() {
+		for i := range tenants.Items {
+			p.homes[strings.Clone(tenants.Items[i].Name)] = strings.Clone(tenants.Items[i].Status.Namespace)
+			p.created[strings.Clone(tenants.Items[i].Name)] = tenants.Items[i].CreationTimestamp.UTC()
+			for _, size := range tenants.Items[i].Status.Sizes {
+				p.initial[componentKey{strings.Clone(tenants.Items[i].Name), strings.Clone(size.Name)}] = *size.Initial.DeepCopy()
+			}
+		}
+	}); err != nil {
+		return err
+	}
+	return g.list(ctx, "ScalingRecords", namespace, records, func() { p.addRecords(records.Items, h) })
+}
+
+// addRecords collects the applied resizes and the OOM kills.
+func (p *fleetNamespace) addRecords(all []v1alpha1.ScalingRecord, h *Header) {
+	for i := range all {
+		r := &all[i]
+		if r.Spec.DecidedAt.Before(asMicro(h.From)) {
+			continue
+		}
+		key := historyKey{r.Spec.Scaler, r.Spec.Component, r.Spec.TargetUID}
+		if p.histories[key] == nil {
+			p.histories[key] = &recordHistory{}
+		}
+		p.histories[key].add(r)
+	}
+}
+
+func (p *recordHistory) add(r *v1alpha1.ScalingRecord) {
+	p.kills = append(p.kills, r.Spec.Kills...)
+	switch r.Status.Phase {
+	case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld:
+		return
+	default: // It was applied.
+	}
+	if plan.SizeOf(r.Spec.From) != plan.SizeOf(r.Spec.To) {
+		p.changes = append(p.changes, Change{At: r.Spec.DecidedAt.UTC(), Decision: r.Spec.Decision, From: *r.Spec.From.DeepCopy(), To: *r.Spec.To.DeepCopy()})
+	}
+}
+
+// podNamespace is a namespace in which components run. Its profiles are read on first use.
+type podNamespace struct {
+	namespace string // empty if a tenant has none yet
+	wanted    map[workload]bool
+	profiles  func() (map[workload]*profile, error)
+}
+
+type workload struct{ kind, name string }
+
+type profile struct {
+	spec       v1alpha1.WorkloadProfileSpec
+	algorithm  string
+	containers []v1alpha1.ContainerCheckpoint
+}
+
+// podNamespaces returns the namespace of each ClusterScaler's pods. Equal namespaces share one value.
+func (g *Gatherer) podNamespaces(ctx context.Context, fleets map[string]*fleetNamespace, all []v1alpha1.ClusterScaler) []*podNamespace {
+	homes, named := make([]*podNamespace, len(all)), map[string]*podNamespace{}
+	for i := range all {
+		cs := &all[i]
+		namespace := cs.Namespace
+		if tenant := target.TenantOf(cs); tenant != "" {
+			namespace = fleets[cs.Namespace].homes[tenant]
+		}
+		if named[namespace] == nil {
+			entry := &podNamespace{namespace: namespace, wanted: map[workload]bool{}}
+			entry.profiles = sync.OnceValues(func() (map[workload]*profile, error) { return g.readProfiles(ctx, entry) })
+			named[namespace] = entry
+		}
+		homes[i] = named[namespace]
+		for j := range cs.Status.Components {
+			name := cs.Status.Components[j].Name
+			homes[i].wanted[workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
+		}
+	}
+	return homes
+}
+
+// readProfiles reads the wanted WorkloadProfiles, and their checkpoints unless usage comes from Prometheus.
+func (g *Gatherer) readProfiles(ctx context.Context, pods *podNamespace) (map[workload]*profile, error) {
+	found, named := map[workload]*profile{}, map[string]*profile{}
+	if pods.namespace == "" || len(pods.wanted) == 0 {
+		return found, nil
+	}
+	list, checkpoints := &v1alpha1.WorkloadProfileList{}, &v1alpha1.WorkloadProfileCheckpointList{}
+	err := g.list(ctx, "WorkloadProfiles", pods.namespace, list, func() {
+		for i := range list.Items {
+			p := &list.Items[i]
+			if key := (workload{p.Spec.TargetRef.Kind, p.Spec.TargetRef.Name}); pods.wanted[key] {
+				entry := &profile{spec: *p.Spec.DeepCopy(), algorithm: strings.Clone(p.Status.Algorithm)}
+				if entry.spec.TargetExceedance == "" { // The workload-recommender's flag applies.
+					entry.spec.TargetExceedance = strings.Clone(p.Status.TargetExceedance)
+				}
+				found[key], named[strings.Clone(p.Name)] = entry, entry
+			}
+		}
+	})
+	if err != nil || g.Usage != nil || len(found) == 0 {
+		return found, err
+	}
+	return found, g.list(ctx, "WorkloadProfileCheckpoints", pods.namespace, checkpoints, func() {
+		for i := range checkpoints.Items {
+			if p := named[checkpoints.Items[i].Name]; p != nil {
+				p.containers = slices.Clone(checkpoints.Items[i].Spec.Containers)
+			}
+		}
+	})
+}
