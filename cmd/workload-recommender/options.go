@@ -19,7 +19,6 @@ import (
 	"github.com/metapilot/metapilot/recommender/source/prometheus"
 )
 
-// options are the flags.
 type options struct {
 	program.Options
 	profile    profile.Options
@@ -28,7 +27,7 @@ type options struct {
 	matchers   string
 	window     time.Duration
 	selector   string
-	others     []string
+	extraKinds []string
 }
 
 func (o *options) flagSet() *pflag.FlagSet {
@@ -50,7 +49,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Sources of usage data, in order of precedence: "+metricsserver.Name+", "+prometheus.Name+".")
 	f.StringVar(&o.selector, "workload-selector", v1alpha1.TenantLabel,
 		"Label selector for the workloads that get a WorkloadProfile.")
-	f.StringSliceVar(&o.others, "extra-workload-kind", nil,
+	f.StringSliceVar(&o.extraKinds, "extra-workload-kind", nil,
 		"Additional workload kinds to profile, as Kind.version.group. They must have a scale subresource.")
 	program.Alias(f, "period", "recommender-interval")
 	program.Alias(f, "save-period", "checkpoint-interval")
@@ -110,19 +109,19 @@ func (o *options) check() error {
 	return o.Check()
 }
 
-// kinds that get profiles, and the selector of their workloads.
+// kinds returns the workload kinds to profile, and their label selector.
 func (o *options) kinds() ([]profile.Kind, labels.Selector, error) {
 	selector, err := labels.Parse(o.selector)
 	if err != nil {
 		return nil, nil, fmt.Errorf("invalid --workload-selector %q: %w", o.selector, err)
 	}
 	all := slices.Clone(profile.Kinds)
-	for _, other := range o.others {
+	for _, other := range o.extraKinds {
 		kind, _ := schema.ParseKindArg(other)
 		if kind == nil {
 			return nil, nil, fmt.Errorf("invalid --extra-workload-kind %q: expected Kind.version.group, such as ReplicaSet.v1.apps", other)
 		}
-		all = append(all, profile.Other(*kind))
+		all = append(all, profile.ExtraKind(*kind))
 	}
 	return all, selector, nil
 }

@@ -20,11 +20,11 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	m, err := o.Manager(profile.Owner, profile.Cached(selector), vpav1.AddToScheme)
+	m, err := o.Manager(profile.Owner, profile.CacheOptions(selector), vpav1.AddToScheme)
 	if err != nil {
 		return err
 	}
-	sources, err := o.open(m)
+	sources, err := o.newSources(m)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	for _, kind := range kinds {
-		k := &profile.Keeper{Client: m.GetClient(), Live: m.GetAPIReader(), Clock: clock.RealClock{}, Kind: kind, Selector: selector, Workers: o.Workers}
+		k := &profile.WorkloadReconciler{Client: m.GetClient(), Live: m.GetAPIReader(), Clock: clock.RealClock{}, Kind: kind, Selector: selector, Workers: o.Workers}
 		if err := k.SetupWithManager(m); err != nil {
 			return err
 		}
@@ -44,8 +44,8 @@ func run(ctx context.Context, o options) error {
 	return program.Run(ctx, m)
 }
 
-// open makes the sources, in the order of their precedence.
-func (o *options) open(m ctrl.Manager) (all []source.Source, err error) {
+// newSources returns the configured sources in order of precedence.
+func (o *options) newSources(m ctrl.Manager) (all []source.Source, err error) {
 	for _, name := range o.sources {
 		var s source.Source
 		switch name {

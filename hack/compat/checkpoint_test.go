@@ -40,7 +40,7 @@ func restoredFacts(t *testing.T, state []byte) []string {
 	}
 	facts := jsonFacts(t, "container", map[string]any{
 		"floor": c.Floor(), "learned": c.Learned[model.CPU], "replicas": c.Replicas(), "duplicates": c.Faults(model.Duplicate),
-		"lasting": fmt.Sprintf("%.4g", c.Lasting()), "lastMemory": fmt.Sprintf("%.4g", c.LastMemory("pod-0").Amount),
+		"lasting": fmt.Sprintf("%.4g", c.SustainedCPU()), "lastMemory": fmt.Sprintf("%.4g", c.LastMemory("pod-0").Amount),
 	})
 	for name, u := range map[string]*model.Usage{"cpu": c.Usage(model.CPU), "memory": c.Usage(model.Memory)} {
 		facts = append(facts,

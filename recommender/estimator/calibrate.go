@@ -29,7 +29,7 @@ const (
 	lowerTailDivisor = 8
 	// idleToLower is the unused capacity after which the recommendation is lowered: an hour of all of it, or ten hours
 	// of a tenth. Its unit is tenths of the recommendation times slots.
-	idleToLower = 10 * quick
+	idleToLower = 10 * slotsPerHour
 
 	secondsPerDay = 24 * 60 * 60
 )
@@ -65,16 +65,16 @@ func (s *Settings) calibrate(c *model.Container, elapsed int) {
 		settings: s, container: c, usage: u, state: state, day: day, week: week, weekPeak: highest(week),
 		debt: debt, margin: s.Margin(c), tail: s.TailFactor * s.TargetExceedance * math.Exp(-tailGain*debt),
 	}
-	if c.DailyLow && c.WokeWithin(young) { // The low may have ended during the sleep.
+	if c.DailyLow && c.WokeWithin(minHistory) { // The low may have ended during the sleep.
 		target, _ := k.estimate()
 		k.hold(max(held, target), false)
 		return
 	}
 	// The oldest slots of the day are the next ones, as they were yesterday.
-	if max(peak, highest(day[:lead])) > held && k.raise() {
+	if max(peak, highest(day[:leadSlots])) > held && k.raise() {
 		return
 	}
-	if observed > 0 && state.Raised >= quick && u.Span() >= young {
+	if observed > 0 && state.Raised >= slotsPerHour && u.Span() >= minHistory {
 		k.lower(observed)
 	}
 }
@@ -114,9 +114,9 @@ func (k *calibration) estimate() (target, sustained float64) {
 	measured := k.above(k.tail)
 	extrapolated := min(2*measured-k.above(4*k.tail), k.weekPeak)
 
-	var hour [quick]float64
-	copy(hour[:], k.day[model.Day-quick:])
-	sustained = max(k.container.Lasting(), again(hour[:]), k.unprecedented())
+	var hour [slotsPerHour]float64
+	copy(hour[:], k.day[model.Day-slotsPerHour:])
+	sustained = max(k.container.SustainedCPU(), recurringPeak(hour[:]), k.unprecedented())
 	return min(k.withMargin(max(extrapolated, sustained)), k.weekPeak*peakHeadroom), sustained
 }
 
@@ -140,7 +140,7 @@ func (k *calibration) withMargin(estimate float64) float64 {
 func (k *calibration) unprecedented() float64 {
 	const factor = 3
 	newest := k.day[model.Day-1]
-	if k.usage.Span() < young || newest < k.weekPeak/peakHeadroom || newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
+	if k.usage.Span() < minHistory || newest < k.weekPeak/peakHeadroom || newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
 		return 0
 	}
 	return newest
@@ -201,9 +201,9 @@ func calibrated(c *model.Container) Recommendation {
 		return PeakTrend(c, model.CPU) // Learn has not been called.
 	}
 	if !c.DailyLow {
-		return around(held, "calibrated to the target exceedance")
+		return withBounds(held, "calibrated to the target exceedance")
 	}
-	got := around(held, "peak usage at this time of day, plus the calibrated margin")
+	got := withBounds(held, "peak usage at this time of day, plus the calibrated margin")
 	got.Later = c.Usage(model.CPU).Peak(model.Day) * peakHeadroom
 	return got
 }

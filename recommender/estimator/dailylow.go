@@ -38,7 +38,7 @@ func (k *calibration) dailyLow(full float64) (target float64) {
 		if level*factor >= full {
 			break
 		}
-		if s := (full - level*factor) * float64(ahead-lead); s > saving {
+		if s := (full - level*factor) * float64(ahead-leadSlots); s > saving {
 			saving, target = s, level*factor
 		}
 	}
@@ -50,13 +50,13 @@ func (k *calibration) dailyLow(full float64) (target float64) {
 
 // knowsTimeOfDay reports whether the last days are known, with no sleep that has moved their peaks to other hours.
 func (k *calibration) knowsTimeOfDay() bool {
-	return k.usage.Span() >= enough*young && !k.container.WokeWithin(lowDays*young)
+	return k.usage.Span() >= minSeasonDays*minHistory && !k.container.WokeWithin(lowDays*minHistory)
 }
 
 // earlierDays returns the peak, on the days before yesterday, of the 3-hour period that is ahead periods from now.
 func (k *calibration) earlierDays(ahead int) (peak float64) {
 	for days := 2; days <= lowDays; days++ {
-		peak = max(peak, k.week[model.Week-1+ahead-days*aday])
+		peak = max(peak, k.week[model.Week-1+ahead-days*periodsPerDay])
 	}
 	return peak
 }
@@ -72,7 +72,7 @@ func bestSaving(day []float64, full, factor float64) (best float64) {
 				continue
 			}
 			slots, peak = slots+1, max(peak, used)
-			best = max(best, (full-peak*factor)*float64(slots-lead-lowConfirmed))
+			best = max(best, (full-peak*factor)*float64(slots-leadSlots-lowConfirmed))
 		}
 	}
 	return best

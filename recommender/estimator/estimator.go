@@ -12,15 +12,14 @@ type Algorithm struct {
 	Recommend func(*model.Container, model.Resource) Recommendation
 }
 
-// Recommendation is an amount in thousandths of a core or bytes, and between which bounds it need not be followed. Zero abstains.
+// Recommendation is a target in millicores or bytes, or 0 for none. A request from Lower to Upper needs no change.
 type Recommendation struct {
 	Target, Lower, Upper float64
-	Later                float64 // the target once the low of the day is over; 0 if it is not for a part of the day alone
-	Reason               string  // in a person's words, also when it abstains
+	Later                float64 // during a daily low, the target after it ends; otherwise 0
+	Reason               string  // human-readable; also set if there is no target
 }
 
-// All algorithms that auto chooses from, in the order in which they are shown and in which a container keeps their scores. Where two do equally
-// well the first one stays.
+// All lists the algorithms that auto selects from. Checkpoints store scores in this order, and the first wins a tie.
 var All = [model.Candidates]Algorithm{
 	{"peak-trend", PeakTrend},
 	{"window", Window},
@@ -29,7 +28,7 @@ var All = [model.Candidates]Algorithm{
 	{"vpa", VPA},
 }
 
-// Named finds an algorithm; auto is one, too.
+// Named returns the algorithm with the given name, which may be "auto".
 func Named(name string) (Algorithm, bool) {
 	for _, a := range All {
 		if a.Name == name {
@@ -39,7 +38,7 @@ func Named(name string) (Algorithm, bool) {
 	return Algorithm{"auto", Auto}, name == "auto"
 }
 
-// Names of all algorithms, auto first.
+// Names returns the names of all algorithms, auto first.
 func Names() []string {
 	names := []string{"auto"}
 	for _, a := range All {
@@ -48,47 +47,46 @@ func Names() []string {
 	return names
 }
 
-func abstain(why string) Recommendation { return Recommendation{Reason: why} }
+func abstain(reason string) Recommendation { return Recommendation{Reason: reason} }
 
-const nothingSeen = "no samples yet"
+const reasonNoSamples = "no samples yet"
 
-// spare is how much more than a peak is recommended. Memory that is missing is a kill, so a fifth: what grows by a tenth in a minute is raised before
-// it is killed. CPU that is missing is waited for, and on traces of services four hundredths do better than a tenth in slack and no worse in what
-// exceeds (VPA adds 15 %, Autopilot 10 to 15 %, both to percentiles below the peak).
-var spare = [model.Resources]float64{1.04, 1.2}
+// peakMargin multiplies an observed peak. Memory gets 20%, because a shortage is an OOM kill. A CPU shortage only delays
+// work, and on service traces 4% wastes less than 10% with the same exceedance.
+var peakMargin = [model.Resources]float64{1.04, 1.2}
 
-// quick is for how many slots each algorithm but vpa keeps a new peak: an hour, as Autopilot takes the maximum of an hour's outputs.
-const quick = 12
+const slotsPerHour = 12
 
-// around gives a target bounds: below 90 % of it a size is too small, above a fifth more it is wasteful.
-func around(target float64, reason string) Recommendation {
+// withBounds returns a recommendation with the default lower and upper bound.
+func withBounds(target float64, reason string) Recommendation {
 	return Recommendation{Target: target, Lower: target * 0.9, Upper: target * 1.2, Reason: reason}
 }
 
-// atLeastNow keeps a target above what is used now, so that no algorithm needs history to follow a step. Of CPU that is what lasts, or comes again
-// within the hour: following every single peak would change a request many times a day and come too late each time.
-func atLeastNow(c *model.Container, r model.Resource, target float64, reason string) Recommendation {
+// atLeastCurrentUsage raises a target to the last hour's usage, so that algorithms follow a step without history. Only
+// sustained or recurring CPU usage counts: following each spike would resize often, and always too late.
+func atLeastCurrentUsage(c *model.Container, r model.Resource, target float64, reason string) Recommendation {
 	u := c.Usage(r)
-	peak := u.Peak(quick)
+	peak := u.Peak(slotsPerHour)
 	if r == model.CPU {
-		var room [quick]float64
-		peak = max(c.Lasting(), again(u.Recent(quick, room[:0])))
+		var buffer [slotsPerHour]float64
+		peak = max(c.SustainedCPU(), recurringPeak(u.Recent(slotsPerHour, buffer[:0])))
 	}
-	if peak *= nowSpare; peak > target {
-		return around(peak, "usage in the last hour plus 5%")
+	peak *= currentUsageMargin
+	if peak > target {
+		return withBounds(peak, "usage in the last hour plus 5%")
 	}
-	return around(target, reason)
+	return withBounds(target, reason)
 }
 
-// again is the amount that was reached in several slots; it sorts the peaks.
-func again(peaks []float64) float64 {
+// recurringPeak returns the highest usage that was reached in recurringSlots slots. It sorts peaks in place.
+func recurringPeak(peaks []float64) float64 {
 	slices.Sort(peaks)
-	return peaks[len(peaks)-several]
+	return peaks[len(peaks)-recurringSlots]
 }
 
 const (
-	// several is in how many slots of the hour an amount has to be reached: two that are alike are still chance where one sample in ten is high.
-	several = 3
-	// nowSpare is the margin on top of what is used now. It is small, for it is only held until history says more.
-	nowSpare = 1.05
+	// recurringSlots is 3 because two high slots in an hour often happen by chance.
+	recurringSlots = 3
+	// currentUsageMargin is small, because it applies only until the history reflects the new usage.
+	currentUsageMargin = 1.05
 )

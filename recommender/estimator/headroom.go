@@ -3,21 +3,20 @@ package estimator
 import "github.com/metapilot/metapilot/recommender/model"
 
 const (
-	// cpuHeadroom is the percentile of CPU. KRR takes the 95th; a request that follows it has to be changed twice as often as one by the 97th.
-	cpuHeadroom = 0.97
-	// memoryHeadroom is what KRR adds to the peak of memory: 15 %.
-	memoryHeadroom = 1.15
+	// KRR uses the 95th percentile, which causes twice as many resizes as the 97th.
+	headroomCPUPercentile = 0.97
+	headroomMemoryMargin  = 1.15
 )
 
-// Headroom recommends as KRR does: a percentile of CPU as it is, and the peak of memory of a week with a buffer.
+// Headroom follows Robusta's KRR: a percentile of CPU usage without a margin, and the week's memory peak plus 15%.
 func Headroom(c *model.Container, r model.Resource) Recommendation {
 	u := c.Usage(r)
 	if u.Samples() == 0 {
-		return abstain(nothingSeen)
+		return abstain(reasonNoSamples)
 	}
 	if r == model.CPU {
-		return atLeastNow(c, r, u.Percentile(cpuHeadroom)*1000, "97th percentile of CPU usage")
+		return atLeastCurrentUsage(c, r, u.Percentile(headroomCPUPercentile)*1000, "97th percentile of CPU usage")
 	}
-	var room [model.Week]float64
-	return atLeastNow(c, r, highest(u.Weekly(model.Week, room[:0]))*memoryHeadroom, "7d peak plus 15%")
+	var buffer [model.Week]float64
+	return atLeastCurrentUsage(c, r, highest(u.Weekly(model.Week, buffer[:0]))*headroomMemoryMargin, "7d peak plus 15%")
 }

@@ -52,7 +52,7 @@ func TestLimit(t *testing.T) {
 		"a cap below kills": {model.Memory, Bounds{Max: 256 * mi}, 120 * mi, 256 * mi, 300 * mi},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := Limit(c, tc.r, now, Published{}, tc.b, around(tc.target, "test"))
+			l := Limit(c, tc.r, now, Published{}, tc.b, withBounds(tc.target, "test"))
 			if l.Target != tc.want || l.Uncapped != tc.wantUncapt {
 				t.Errorf("target %v, uncapped %v, want %v and %v", l.Target, l.Uncapped, tc.want, tc.wantUncapt)
 			}
@@ -67,7 +67,7 @@ func TestDoubtHoldsWhatWasPublished(t *testing.T) {
 	c := model.NewContainer()
 	now := feed(c, start, 25*time.Hour, steady(100, 1<<28))
 	for _, before := range []float64{50, 4000} {
-		l := Limit(c, model.CPU, now, Published{before, "nobody knows"}, Bounds{}, around(100, "test"))
+		l := Limit(c, model.CPU, now, Published{before, "nobody knows"}, Bounds{}, withBounds(100, "test"))
 		if want := max(before, 100); l.Target != want {
 			t.Errorf("target %v after %v, want %v", l.Target, before, want)
 		}
@@ -91,7 +91,7 @@ func TestProportionRaisesAndNeverLowers(t *testing.T) {
 		"not even a thousandth": {1, 4 * gi, Proportion{0, 8 * gi}, Bounds{}, 500, 4 * gi},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cpu, memory := Limited{Recommendation: around(tc.cpu, "test")}, Limited{Recommendation: around(tc.memory, "test")}
+			cpu, memory := Limited{Recommendation: withBounds(tc.cpu, "test")}, Limited{Recommendation: withBounds(tc.memory, "test")}
 			tc.p.Keep(&cpu, &memory, Bounds{}, tc.bounds)
 			if cpu.Target != tc.wantCPU || memory.Target != tc.wantMemory {
 				t.Errorf("%v and %v, want %v and %v", cpu.Target, memory.Target, tc.wantCPU, tc.wantMemory)

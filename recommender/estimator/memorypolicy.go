@@ -37,6 +37,6 @@ func (p MemoryPolicy) recommend(c *model.Container, a Algorithm) Recommendation 
 		var buffer [model.Week]float64
 		peak = max(peak, highest(u.Weekly(periods(model.Long), buffer[:0])))
 	}
-	target := max(peak*spare[model.Memory], growth(u, model.Memory))
-	return around(target, "based on the peak of the memory aggregation window")
+	target := max(peak*peakMargin[model.Memory], projectedMemory(u, model.Memory))
+	return withBounds(target, "based on the peak of the memory aggregation window")
 }

@@ -93,7 +93,7 @@ func TestSeasonalLeavesMemory(t *testing.T) {
 		cpu, _ := day(at)
 		return cpu, cpu * (1 << 20)
 	})
-	if got := Seasonal(known, model.Memory).Target / (1 << 20); got < peak*spare[model.Memory] {
+	if got := Seasonal(known, model.Memory).Target / (1 << 20); got < peak*peakMargin[model.Memory] {
 		t.Errorf("%v of memory at night, and %v is used by day", got, peak)
 	}
 	if got := Seasonal(known, model.CPU); got.Target > 1.06*little || got.Later < peak {

@@ -14,11 +14,11 @@ const (
 	vpaDay                        = 24 * time.Hour
 )
 
-// VPA recommends what VPA does, to the unit, before its floors for a pod: those are a matter of policy here.
+// VPA returns exactly what the Vertical Pod Autoscaler recommends, before it applies its per-pod minimums.
 func VPA(c *model.Container, r model.Resource) Recommendation {
 	u := c.Usage(r)
 	if u.Samples() == 0 {
-		return abstain(nothingSeen)
+		return abstain(reasonNoSamples)
 	}
 	confidence := vpaConfidence(c.Usage(model.CPU))
 	estimate := func(percentile, multiplier, exponent float64) float64 {
@@ -43,12 +43,12 @@ func vpaBase(u *model.Usage, r model.Resource, percentile float64) float64 {
 	return amount + vpaScale(amount, vpaMargin)
 }
 
-// vpaScale cuts to whole units as VPA does, which has a bound of its own.
-func vpaScale(amount, factor float64) float64 { return math.Trunc(min(amount*factor, vpaMost)) }
+// vpaScale multiplies, caps and truncates an amount as VPA does.
+func vpaScale(amount, factor float64) float64 { return math.Trunc(min(amount*factor, vpaMaxAmount)) }
 
-const vpaMost = 1e14
+const vpaMaxAmount = 1e14
 
-// vpaConfidence is in days of one sample a minute.
+// vpaConfidence returns the length of the history in days, assuming at least one sample a minute.
 func vpaConfidence(cpu *model.Usage) float64 {
 	return min(float64(cpu.End()-cpu.First())/vpaDay.Seconds(), float64(cpu.Samples())/vpaDay.Minutes())
 }

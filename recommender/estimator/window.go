@@ -6,24 +6,23 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// covered is the share of a day's slots of CPU that the window covers: Autopilot takes the 95th percentile for services, of samples; of peaks of five
-// minutes 99 % is about as much. Memory is covered in full, for it cannot be had late.
-const covered = 0.99
+// windowCPUQuantile applies to 5-minute peaks. It roughly matches Autopilot's 95th percentile of raw samples.
+const windowCPUQuantile = 0.99
 
-// Window recommends statistics of a moving window of a day, as in Google's Autopilot: a high percentile of the peaks of CPU, the highest of memory.
+// Window follows Google's Autopilot: a high percentile of the last day's CPU peaks, and the day's memory peak.
 func Window(c *model.Container, r model.Resource) Recommendation {
 	u := c.Usage(r)
 	if u.Samples() == 0 {
-		return abstain(nothingSeen)
+		return abstain(reasonNoSamples)
 	}
 	if r == model.Memory {
-		return atLeastNow(c, r, u.Peak(model.Day)*spare[r], "based on the 24h peak")
+		return atLeastCurrentUsage(c, r, u.Peak(model.Day)*peakMargin[r], "based on the 24h peak")
 	}
-	var room [model.Day]float64
-	return atLeastNow(c, r, quantile(u.Recent(model.Day, room[:0]), covered)*spare[r], "based on the 99th percentile of peaks over 24h")
+	var buffer [model.Day]float64
+	return atLeastCurrentUsage(c, r, quantile(u.Recent(model.Day, buffer[:0]), windowCPUQuantile)*peakMargin[r], "based on the 99th percentile of peaks over 24h")
 }
 
-// quantile of what was seen. It is so close to the highest that only those above it are put in order: sorting a day was a third of a whole pass.
+// quantile returns a high quantile of the peaks, skipping gaps. It sorts only the top values, which is much faster.
 func quantile(peaks []float64, share float64) float64 {
 	seen := 0
 	for _, p := range peaks {
@@ -31,8 +30,8 @@ func quantile(peaks []float64, share float64) float64 {
 			seen++
 		}
 	}
-	var room [8]float64
-	above := room[:0] // and itself, the lowest first
+	var buffer [8]float64
+	above := buffer[:0] // the quantile and the values above it, ascending
 	for wanted := seen - min(seen-1, int(share*float64(seen))); len(peaks) > 0; peaks = peaks[1:] {
 		switch p := peaks[0]; {
 		case p < 0 || len(above) == wanted && p <= above[0]:

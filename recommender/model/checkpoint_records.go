@@ -25,7 +25,7 @@ const (
 )
 
 func (c *Container) replicasWithRecords() []replica {
-	calibration := replica{name: calibrationRecord, peak: int64(math.Float32bits(c.use[CPU].Excess))}
+	calibration := replica{name: calibrationRecord, peak: int64(math.Float32bits(c.usage[CPU].Excess))}
 	if c.DailyLow {
 		calibration.oomPeak = 1
 	}
@@ -38,7 +38,7 @@ func (c *Container) replicasWithRecords() []replica {
 		{name: startupRecord, peak: int64(math.Float32bits(c.startupCPU))},
 	}
 	for r := range Resources {
-		slept := c.use[r].slept
+		slept := c.usage[r].slept
 		records = append(records, replica{
 			name: sleptRecord + r.String(), peak: int64(slept.beforeEnd), oomPeak: int64(slept.afterEnd), windowEnd: slept.since,
 		})
@@ -52,7 +52,7 @@ func (c *Container) replicasWithRecords() []replica {
 // records moves the records out of the container's replicas.
 func (r *reader) records(c *Container) {
 	if record, found := c.takeRecord(calibrationRecord); found {
-		c.use[CPU].Excess, c.DailyLow = r.finite(record.peak), record.oomPeak == 1
+		c.usage[CPU].Excess, c.DailyLow = r.finite(record.peak), record.oomPeak == 1
 	}
 	startup, _ := c.takeRecord(startupRecord)
 	c.startupCPU = max(0, r.finite(startup.peak))
@@ -71,17 +71,17 @@ func (r *reader) meanRecords(c *Container) {
 		return
 	}
 	if !hasMean {
-		c.meanCPU = meanFromHistogram(&c.use[CPU])
+		c.meanCPU = meanFromHistogram(&c.usage[CPU])
 	}
 	if !hasVariance || variance.oomPeak != mean.oomPeak {
-		c.meanCPU.variance = varianceFromHistogram(&c.use[CPU], c.MeanCPU())
+		c.meanCPU.variance = varianceFromHistogram(&c.usage[CPU], c.MeanCPU())
 	}
 }
 
 func (r *reader) sleepRecords(c *Container) {
 	for resource := range Resources {
 		record, _ := c.takeRecord(sleptRecord + resource.String())
-		c.use[resource].slept = sleepTime{beforeEnd: uint32(record.peak), afterEnd: uint32(record.oomPeak), since: record.windowEnd}
+		c.usage[resource].slept = sleepTime{beforeEnd: uint32(record.peak), afterEnd: uint32(record.oomPeak), since: record.windowEnd}
 	}
 	for range maxSleeps {
 		record, found := c.takeRecord(sleepRecord)

@@ -29,7 +29,7 @@ func used(seed uint64, days int) (*Container, time.Time) {
 	}
 	c.Add(now, CPU, Sample{"pod-0", now, math.NaN()})
 	c.Learned[CPU] = Learned{Scores: [Candidates]Score{{Held: 100, Over: 0.5}}, Held: 130, Slot: 77, Raised: 9, Chosen: 2, Slots: 5}
-	c.use[CPU].Excess, c.DailyLow = -12.5, true
+	c.usage[CPU].Excess, c.DailyLow = -12.5, true
 	return c, now
 }
 
@@ -72,10 +72,10 @@ func alike(t *testing.T, a, b *Container) {
 			t.Fatalf("%v: peak, trend, samples and span are %v, and %v after a restart", r, figures(x), figures(y))
 		}
 	}
-	if a.Floor() != b.Floor() || a.Learned != b.Learned || a.DailyLow != b.DailyLow || a.use[CPU].Excess != b.use[CPU].Excess {
+	if a.Floor() != b.Floor() || a.Learned != b.Learned || a.DailyLow != b.DailyLow || a.usage[CPU].Excess != b.usage[CPU].Excess {
 		t.Fatal("after a restart the floor or what was learned is another one")
 	}
-	if a.Lasting() != b.Lasting() || a.Replicas() != b.Replicas() || a.Faults(Invalid) != b.Faults(Invalid) {
+	if a.SustainedCPU() != b.SustainedCPU() || a.Replicas() != b.Replicas() || a.Faults(Invalid) != b.Faults(Invalid) {
 		t.Fatal("after a restart the replicas or the faults are others")
 	}
 }
@@ -133,8 +133,8 @@ func TestDamageIsSeen(t *testing.T) {
 }
 
 func TestANewerCheckpointIsToldApart(t *testing.T) {
-	w := writer{buffer: []byte{format + 1, 1, 2, 3}}
-	if _, err := Restore(w.sealed()); !errors.Is(err, ErrNewer) {
+	w := writer{buffer: []byte{formatVersion + 1, 1, 2, 3}}
+	if _, err := Restore(w.withChecksum()); !errors.Is(err, ErrNewer) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -148,7 +148,7 @@ func FuzzRestore(f *testing.F) {
 	f.Add(empty[:len(empty)-4])
 	f.Fuzz(func(t *testing.T, body []byte) {
 		w := writer{buffer: bytes.Clone(body)}
-		c, err := Restore(w.sealed())
+		c, err := Restore(w.withChecksum())
 		if err != nil {
 			return
 		}

@@ -7,15 +7,15 @@ import (
 	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util"
 )
 
-// Container is what is known about one container of a workload, over all its replicas. Its peaks are those of the hungriest replica.
+// Container is the usage history of one container of a workload. Its peaks are the maximum over all replicas.
 type Container struct {
-	use        [Resources]Usage
-	replicas   []replica // that were seen within a day; the order says nothing
+	usage      [Resources]Usage
+	replicas   []replica // seen within the last day, unordered
 	floor      Floor
 	meanCPU    decayingMean
 	startupCPU float32
 	sleeps     []sleep // the latest, oldest first
-	faults     [faults]uint8
+	faults     [faultCount]uint8
 	// MatchVPA makes the histograms age during a sleep, as VPA's do. It is a setting, and is not saved.
 	MatchVPA bool
 	// DailyLow is true while the CPU recommendation is lowered for the quiet hours of the day.
@@ -23,67 +23,67 @@ type Container struct {
 	Learned  [Resources]Learned
 }
 
-// replica is what has to be known of each one. Times are unix seconds.
+// replica is the per-pod state. Times are Unix seconds, and exponents are those of ring.
 type replica struct {
-	name      string
-	last      [Resources]uint32
-	windowEnd uint32 // of VPA's daily peak of memory
-	peak      int64  // bytes, of this window by samples
-	oomPeak   int64  // bytes, of this window by kills
-	latest    int16  // exponent of the last sample of CPU
-	lasting   int16  // exponent of the lower one of the last two
-	memory    int16  // exponent of the last sample of memory
+	name         string
+	lastSample   [Resources]uint32
+	windowEnd    uint32 // end of the current daily window for VPA's memory peak
+	peak         int64  // highest memory sample in the window, in bytes
+	oomPeak      int64  // highest memory estimate from an OOM kill in the window, in bytes
+	latestCPU    int16  // exponent of the last CPU sample
+	sustainedCPU int16  // exponent of the lower of the last two CPU samples
+	latestMemory int16  // exponent of the last memory sample
 }
 
-// NewContainer knows nothing.
+// NewContainer returns an empty history.
 func NewContainer() *Container {
-	return &Container{use: [Resources]Usage{newUsage(CPU), newUsage(Memory)}}
+	return &Container{usage: [Resources]Usage{newUsage(CPU), newUsage(Memory)}}
 }
 
-// Usage of one resource.
-func (c *Container) Usage(r Resource) *Usage { return &c.use[r] }
+// Usage returns the history of one resource.
+func (c *Container) Usage(r Resource) *Usage { return &c.usage[r] }
 
-// Floor is what kills have taught.
+// Floor returns the minimum memory learned from OOM kills.
 func (c *Container) Floor() Floor { return c.floor }
 
-// Faults is how many samples had this fault; the count ends at 255.
+// Faults returns the number of samples with the given fault. The count saturates at 255.
 func (c *Container) Faults(f Fault) int { return int(c.faults[f]) }
 
-// Replicas is how many were seen within a day.
+// Replicas returns the number of replicas that had a sample within a day of the newest one.
 func (c *Container) Replicas() (n int) {
 	for i := range c.replicas {
-		if last := c.replicas[i].last; max(last[CPU], last[Memory])+uint32(24*time.Hour/time.Second) >= c.end() {
+		if last := c.replicas[i].lastSample; max(last[CPU], last[Memory])+uint32(24*time.Hour/time.Second) >= c.end() {
 			n++
 		}
 	}
 	return n
 }
 
-// gone is after how long a replica that nothing is told of uses nothing.
-const gone = 10 * time.Minute
+// replicaTimeout is how long a replica's last sample counts as its current usage.
+const replicaTimeout = 10 * time.Minute
 
-// Lasting is the CPU that a replica used in both of its last two samples, of the one that used most: one high sample is noise more often than not.
-func (c *Container) Lasting() float64 {
-	most := int16(0)
+// SustainedCPU returns the highest usage that a replica reached in both of its last two samples, which ignores spikes.
+func (c *Container) SustainedCPU() float64 {
+	highest := int16(0)
 	for i := range c.replicas {
-		if p := &c.replicas[i]; p.last[CPU]+uint32(gone/time.Second) >= c.use[CPU].end {
-			most = max(most, p.lasting)
+		if p := &c.replicas[i]; p.lastSample[CPU]+uint32(replicaTimeout/time.Second) >= c.usage[CPU].end {
+			highest = max(highest, p.sustainedCPU)
 		}
 	}
-	return power(int(most))
+	return power(int(highest))
 }
 
-// LastMemory is what was last seen of a replica's memory, a fiftieth too high at most; zero if nothing was.
+// LastMemory returns a replica's last memory sample, rounded up by at most 2%, or the zero Sample.
 func (c *Container) LastMemory(name string) Sample {
 	for i := range c.replicas {
-		if p := &c.replicas[i]; p.name == name && p.last[Memory] > 0 {
-			return Sample{name, time.Unix(int64(p.last[Memory]), 0), power(int(p.memory))}
+		if p := &c.replicas[i]; p.name == name && p.lastSample[Memory] > 0 {
+			return Sample{name, time.Unix(int64(p.lastSample[Memory]), 0), power(int(p.latestMemory))}
 		}
 	}
 	return Sample{}
 }
 
-// Add counts a sample, or says why not. Now is when it is added.
+// Add records a sample, or returns why it was rejected.
 func (c *Container) Add(now time.Time, r Resource, s Sample) Fault {
 	fault := c.add(now, r, s)
 	if fault != None && c.faults[fault] < 255 {
@@ -96,64 +96,64 @@ func (c *Container) add(now time.Time, r Resource, s Sample) Fault {
 	switch {
 	case !s.valid(r):
 		return Invalid
-	case s.At.After(now.Add(skew)):
+	case s.At.After(now.Add(maxClockSkew)):
 		return Future
 	}
-	jumped := c.comeBack(now)
+	jumped := c.rewindAfterClockJump(now)
 	p, at := c.replica(s.Replica, s.At), uint32(s.At.Unix())
-	switch last := p.last[r]; {
+	switch last := p.lastSample[r]; {
 	case at == last:
 		return Duplicate
 	case at < last:
 		return OutOfOrder
 	}
-	if at > c.use[r].slept.since {
+	if at > c.usage[r].slept.since {
 		c.Wake(s.At)
 	}
-	interval := at - p.last[r]
-	p.last[r] = at
+	interval := at - p.lastSample[r]
+	p.lastSample[r] = at
 	if r == CPU {
 		c.countExcess(p, s.Amount, interval)
-		c.meanCPU.add(s.Amount, interval, int64(at), c.use[CPU].End()+int64(c.use[CPU].slept.afterEnd))
+		c.meanCPU.add(s.Amount, interval, int64(at), c.usage[CPU].End()+int64(c.usage[CPU].slept.afterEnd))
 	}
-	c.learn(p, r, s)
+	c.record(p, r, s)
 	if jumped {
 		return ClockJump
 	}
 	return None
 }
 
-// learn counts a sample that is right.
-func (c *Container) learn(p *replica, r Resource, s Sample) {
-	u := &c.use[r]
-	before := u.day.newest
-	u.see(s.At.Unix(), s.Amount)
+// record adds a validated sample to the peaks and the histogram.
+func (c *Container) record(p *replica, r Resource, s Sample) {
+	u := &c.usage[r]
+	before := u.recentRing.newest
+	u.addPeak(s.At.Unix(), s.Amount)
 	if r == CPU {
 		u.histogram.AddSample(float64(int64(s.Amount))/1000, cpuWeight, s.At)
 		e := exponent(s.Amount)
-		p.latest, p.lasting = e, min(p.latest, e)
+		p.latestCPU, p.sustainedCPU = e, min(p.latestCPU, e)
 		return
 	}
-	p.memory = exponent(s.Amount)
-	p.daily(u.histogram, int64(s.Amount), s.At.Unix(), false)
-	c.floor.contradict(s.Amount, u.day.newest > before)
+	p.latestMemory = exponent(s.Amount)
+	p.addDailyPeak(u.histogram, int64(s.Amount), s.At.Unix(), false)
+	c.floor.observeUsage(s.Amount, u.recentRing.newest > before)
 }
 
-// comeBack takes history back to now if the clock was ahead when it was made, or nothing would be counted until that time comes again.
-func (c *Container) comeBack(now time.Time) bool {
-	latest := uint32(now.Add(skew).Unix())
+// rewindAfterClockJump drops history that lies in the future. Otherwise new samples would be rejected as out of order.
+func (c *Container) rewindAfterClockJump(now time.Time) bool {
+	latest := uint32(now.Add(maxClockSkew).Unix())
 	if max(c.end(), c.lastSleep().to) <= latest {
 		return false
 	}
 	c.sleeps = slices.DeleteFunc(c.sleeps, func(s sleep) bool { return s.to > latest })
-	for r := range c.use {
-		c.use[r].rewind(now.Unix())
+	for r := range c.usage {
+		c.usage[r].rewind(now.Unix())
 	}
 	for i := range c.replicas {
 		p := &c.replicas[i]
-		for r, last := range p.last {
+		for r, last := range p.lastSample {
 			if last > latest {
-				p.last[r] = 0
+				p.lastSample[r] = 0
 			}
 		}
 		p.windowEnd = min(p.windowEnd, uint32(now.Add(vpaPeakWindow).Unix()))
@@ -161,22 +161,22 @@ func (c *Container) comeBack(now time.Time) bool {
 	return true
 }
 
-// replica finds the one of that name, or makes it, in place of one that was not seen for a day then: the past may be told after it has passed.
-func (c *Container) replica(name string, then time.Time) *replica {
+// replica returns the named replica, adding it if needed. Adding one drops those without a sample in the day before
+// sampleTime, which is in the past during a backfill.
+func (c *Container) replica(name string, sampleTime time.Time) *replica {
 	for i := range c.replicas {
 		if c.replicas[i].name == name {
 			return &c.replicas[i]
 		}
 	}
-	old := uint32(max(0, then.Add(-24*time.Hour).Unix()))
-	c.replicas = slices.DeleteFunc(c.replicas, func(p replica) bool { return max(p.last[CPU], p.last[Memory]) < old })
+	cutoff := uint32(max(0, sampleTime.Add(-24*time.Hour).Unix()))
+	c.replicas = slices.DeleteFunc(c.replicas, func(p replica) bool { return max(p.lastSample[CPU], p.lastSample[Memory]) < cutoff })
 	c.replicas = append(c.replicas, replica{name: name})
 	return &c.replicas[len(c.replicas)-1]
 }
 
-// daily keeps the highest amount of each day in the histogram, as VPA's ContainerState.addMemorySample does: a higher one takes the place of the
-// one before.
-func (p *replica) daily(h util.Histogram, amount, at int64, oom bool) {
+// addDailyPeak keeps only each day's highest amount in the histogram, like VPA's ContainerState.addMemorySample.
+func (p *replica) addDailyPeak(h util.Histogram, amount, at int64, oom bool) {
 	if p.windowEnd == 0 {
 		p.windowEnd = uint32(at)
 	}

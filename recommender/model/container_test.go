@@ -67,7 +67,7 @@ func TestReplicasThatAreGoneUseNothing(t *testing.T) {
 	for minute := range 26 * 60 {
 		at = at.Add(time.Minute)
 		c.Add(at, CPU, Sample{"new", at, 200})
-		if got := c.Lasting(); minute < 9 && got < 2000 || minute > 10 && got > 210 {
+		if got := c.SustainedCPU(); minute < 9 && got < 2000 || minute > 10 && got > 210 {
 			t.Fatalf("%v lasts after %d minutes of 200", got, minute+1)
 		}
 		if got := c.Replicas(); minute < 20*60 && got != 2 || minute > 24*60 && got != 1 {
@@ -137,7 +137,7 @@ func TestRingKeepsPeaksWithinTwoPercent(t *testing.T) {
 		want := 50 + 45*math.Sin(float64(i)/9)
 		r.add(codes, 100+i, want)
 		got := r.last(codes, 1, nil)[0]
-		if got < want*0.9999 || got > want*step*1.0001 {
+		if got < want*0.9999 || got > want*codeRatio*1.0001 {
 			t.Fatalf("slot %d: %v instead of %v", i, got, want)
 		}
 	}
@@ -321,7 +321,7 @@ func check(t *testing.T, c *Container, now time.Time) {
 
 func checkPeaks(t *testing.T, u *Usage) {
 	for _, p := range u.Recent(Day, nil) {
-		if p != -1 && !(p > 0 && p <= mostMemory*step) {
+		if p != -1 && !(p > 0 && p <= maxMemory*codeRatio) {
 			t.Fatalf("peak %v", p)
 		}
 	}
@@ -376,8 +376,8 @@ func TestKillsThatOthersKnowAreHeeded(t *testing.T) {
 	one.OOM(start, early)
 	other.OOM(start.Add(time.Hour), late)
 	larger, newer := one.Floor(), other.Floor()
-	one.Heed(newer)
-	other.Heed(larger)
+	one.MergeFloor(newer)
+	other.MergeFloor(larger)
 	for _, c := range []*Container{one, other} {
 		if got := c.Floor(); got.At != newer.At || got.Need != larger.Need || got.Limit != larger.Limit || got.Level != 1 {
 			t.Errorf("%+v of %+v and %+v", got, larger, newer)
@@ -386,7 +386,7 @@ func TestKillsThatOthersKnowAreHeeded(t *testing.T) {
 			t.Errorf("a kill that was heeded is learned from again: %v", again)
 		}
 		before := c.Floor()
-		if c.Heed(NewContainer().Floor()); c.Floor() != before {
+		if c.MergeFloor(NewContainer().Floor()); c.Floor() != before {
 			t.Errorf("it was forgotten: %+v", c.Floor())
 		}
 		if _, err := Restore(c.Save()); err != nil {

@@ -1,5 +1,5 @@
-// Package model holds what is known about the use of a container: samples, what they add up to, what they lacked, and what kills have taught.
+// Package model stores a container's usage history and OOM kills, and encodes them as a checkpoint of about 4 KiB.
 //
-// It owns the history and its compact form, about 4 KiB for a container, and the rule that what was not seen is a gap and never zero. It
-// proposes nothing (that is package estimator), reads no clock, and knows no source.
+// A period without samples is a gap, never zero usage. The package does no I/O and reads no clock. Package estimator turns
+// the history into recommendations.
 package model

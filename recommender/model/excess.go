@@ -14,9 +14,9 @@ func (c *Container) countExcess(p *replica, amount float64, interval uint32) {
 	above := 1
 	for i := range c.replicas {
 		other := &c.replicas[i]
-		if other != p && other.last[CPU]+slotSeconds >= p.last[CPU] && power(int(other.latest)) > held {
+		if other != p && other.lastSample[CPU]+slotSeconds >= p.lastSample[CPU] && power(int(other.latestCPU)) > held {
 			above++
 		}
 	}
-	c.use[CPU].Excess += float32(min(interval, slotSeconds)) / float32(above)
+	c.usage[CPU].Excess += float32(min(interval, slotSeconds)) / float32(above)
 }

@@ -2,26 +2,26 @@ package model
 
 import "slices"
 
-// Candidates is how many algorithms a container can keep scores of.
+// Candidates is the number of algorithms that are scored for each container.
 const Candidates = 5
 
-// Learned is what the choice of an algorithm rests on. Package estimator fills it; it is kept here because it is as old as the history. A byte more of
-// it, and the allocator takes 128 for each container.
+// Learned is the state of the auto algorithm. Package estimator updates it, and it is checkpointed with the history. Keep
+// it small: one more byte moves Container to an allocation size class that is 128 bytes larger.
 type Learned struct {
 	Scores [Candidates]Score
-	Held   float32 // thousandths of a core or bytes: what was recommended last
-	Slot   uint8   // up to which was scored, in its lower bits
-	Raised uint8   // how many slots ago more was recommended than before, 255 at most
-	Chosen uint8   // candidate; unused for CPU
-	Slots  uint8   // memory: for which another one has been clearly better; CPU: unused capacity towards a decrease
+	Held   float32 // the last recommendation, in millicores or bytes
+	Slot   uint8   // the last scored slot, modulo 256
+	Raised uint8   // slots since the last increase; saturates at 255
+	Chosen uint8   // index of the selected algorithm; unused for CPU
+	Slots  uint8   // memory: slots in which another algorithm scored better; CPU: unused capacity towards a decrease
 }
 
-// Score is how one algorithm would have done.
+// Score is the result of backtesting one algorithm, as moving averages.
 type Score struct {
-	Held    float32 // thousandths of a core or bytes: what would be applied
+	Held    float32 // the simulated request, in millicores or bytes
 	Over    float32 // share of the request that was not used
-	Under   float32 // share of slots in which more was used
-	Changes float32 // a slot
+	Under   float32 // share of slots in which usage exceeded the request
+	Changes float32 // changes of the request per slot
 }
 
 func median(values []float64) float64 {

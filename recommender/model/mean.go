@@ -8,10 +8,10 @@ import (
 // meanAge is the time constant of the mean. Its samples are then as old, on average, as those of a whole week.
 const meanAge = 84 * time.Hour
 
-// decayingMean is a mean and variance in which each sample weighs the seconds that it stands for, and fades with age.
+// decayingMean is an exponentially decaying mean and variance. Each sample is weighted by its duration in seconds.
 type decayingMean struct{ value, variance, weight float32 }
 
-// add takes a sample that lasted for an interval. Both times are Unix seconds: its own, and the newest so far.
+// add records a sample that covers interval seconds. at is its Unix time, and newest that of the newest sample so far.
 func (m *decayingMean) add(amount float64, interval uint32, at, newest int64) {
 	kept, added := float64(m.weight), min(float64(interval), Slot.Seconds())
 	if int64(interval) == at { // The first sample of a replica has no interval.
@@ -55,5 +55,5 @@ func varianceFromHistogram(u *Usage, mean float64) float32 {
 		squares += float64(weights[i]) * deviation * deviation
 		total += float64(weights[i])
 	}
-	return float32(min(2*squares/max(1, total), mostCPU*mostCPU))
+	return float32(min(2*squares/max(1, total), maxCPU*maxCPU))
 }

@@ -5,27 +5,27 @@ import (
 	"slices"
 )
 
-// A ring keeps the peaks of the newest slots, one byte each: a logarithm, counted from the highest. A byte reaches from the highest peak down to a
-// 156th of it, in steps of 2 %, rounded up; what is lower counts as that. Zero is a slot in which nothing was seen.
+// ring describes a ring buffer of peaks, one byte (a code) per slot. Codes are logarithmic in steps of 2%, rounded up: 255
+// is the highest peak, 1 is 1/156 of it or less, and 0 is a slot without samples. The caller stores the codes.
 type ring struct {
-	newest uint32 // slot since 1970; 0 if there is none
+	newest uint32 // newest slot, counted from the Unix epoch; 0 if the ring is empty
 	top    int16  // exponent of the code 255
 }
 
-// step is how much more a code says than the one below it.
-const step = 1.02
+// codeRatio is the ratio between the amounts of two adjacent codes.
+const codeRatio = 1.02
 
-var logStep = math.Log(step)
+var logCodeRatio = math.Log(codeRatio)
 
-// exponent is the least whole power of step that is not below the amount; an amount below one (millicore, byte) counts as one.
+// exponent returns the logarithm of amount to the base codeRatio, rounded up and at least 0.
 func exponent(amount float64) int16 {
 	if amount <= 1 {
 		return 0
 	}
-	return int16(math.Ceil(math.Log(amount)/logStep - 1e-9))
+	return int16(math.Ceil(math.Log(amount)/logCodeRatio - 1e-9))
 }
 
-// amount is what a code stands for; -1 if it stands for a gap.
+// amount decodes a code. It returns -1 for a gap.
 func (r ring) amount(code uint8) float64 {
 	if code == 0 {
 		return -1
@@ -33,10 +33,10 @@ func (r ring) amount(code uint8) float64 {
 	return power(int(r.top) - 255 + int(code))
 }
 
-// powers of step from -255 on, up to what the highest believed amount comes to: they are asked for many times a pass.
+// powers caches the powers of codeRatio, from exponent -255 to that of the largest valid sample.
 var powers = func() (all [2048]float64) {
 	for i := range all {
-		all[i] = math.Pow(step, float64(i-255))
+		all[i] = math.Pow(codeRatio, float64(i-255))
 	}
 	return all
 }()
@@ -45,18 +45,18 @@ func power(exponent int) float64 {
 	if i := exponent + 255; i >= 0 && i < len(powers) {
 		return powers[i]
 	}
-	return math.Pow(step, float64(exponent))
+	return math.Pow(codeRatio, float64(exponent))
 }
 
-// shares are what the codes stand for, in shares of the highest.
-var shares = func() (all [256]float64) {
+// fractionOfTop maps each code to its amount relative to code 255.
+var fractionOfTop = func() (all [256]float64) {
 	for code := range all {
-		all[code] = math.Pow(step, float64(code)-255)
+		all[code] = math.Pow(codeRatio, float64(code)-255)
 	}
 	return all
 }()
 
-// add sees an amount in a slot that is not older than the ring.
+// add records an amount. The slot must not be older than the ring's oldest.
 func (r *ring) add(codes []uint8, slot uint32, amount float64) {
 	r.advance(codes, slot)
 	e := exponent(amount)
@@ -67,7 +67,7 @@ func (r *ring) add(codes []uint8, slot uint32, amount float64) {
 	*at = max(*at, uint8(max(1, 255-int(r.top-e))))
 }
 
-// advance forgets the slots that the new ones take the place of, and makes the most of the codes when the highest peak has gone.
+// advance makes slot the newest and clears the reused slots. It rescales the codes if the highest peak has dropped out.
 func (r *ring) advance(codes []uint8, slot uint32) {
 	if slot <= r.newest {
 		return
@@ -85,14 +85,14 @@ func (r *ring) advance(codes []uint8, slot uint32) {
 	}
 }
 
-// postpone moves all peaks so many slots later.
+// postpone shifts all peaks later by the given number of slots.
 func (r *ring) postpone(codes []uint8, slots uint32) {
 	split := len(codes) - int(slots%uint32(len(codes)))
 	copy(codes, slices.Concat(codes[split:], codes[:split]))
 	r.newest += slots
 }
 
-// rewind forgets what is later than the slot.
+// rewind clears all slots after the given one.
 func (r *ring) rewind(codes []uint8, slot uint32) {
 	for s := slot + 1; s <= r.newest && s-slot <= uint32(len(codes)); s++ {
 		codes[s%uint32(len(codes))] = 0
@@ -100,7 +100,7 @@ func (r *ring) rewind(codes []uint8, slot uint32) {
 	r.newest = min(r.newest, slot)
 }
 
-// rebase counts from another highest exponent.
+// rebase re-encodes the codes relative to a new top exponent.
 func (r *ring) rebase(codes []uint8, top int16) {
 	shift := int(r.top) - int(top)
 	for i, c := range codes {
@@ -120,9 +120,10 @@ func (r ring) last(codes []uint8, n int, into []float64) []float64 {
 		if code := codes[at]; code == 0 {
 			into = append(into, -1)
 		} else {
-			into = append(into, top*shares[code])
+			into = append(into, top*fractionOfTop[code])
 		}
-		if at++; at == length {
+		at++
+		if at == length {
 			at = 0
 		}
 	}

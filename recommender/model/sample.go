@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Resource is what is used. Its values are indices, so that a container holds one array for both.
+// Resource is CPU or Memory. Its values are array indices.
 type Resource uint8
 
-// The two resources that are recommended.
+// The resources. Resources is their number.
 const (
-	CPU    Resource = iota // in thousandths of a core
+	CPU    Resource = iota // in millicores
 	Memory                 // in bytes, working set
 	Resources
 )
@@ -22,42 +22,42 @@ func (r Resource) String() string {
 	return "memory"
 }
 
-// Sample is what one replica's container used.
+// Sample is one measurement of a container in one pod.
 type Sample struct {
 	Replica string // name of the pod
 	At      time.Time
-	Amount  float64 // thousandths of a core or bytes
+	Amount  float64 // millicores or bytes
 }
 
-// Fault is why a sample was not counted.
+// Fault is the reason why a sample was rejected.
 type Fault uint8
 
-// What can be wrong with a sample.
+// The possible results of adding a sample.
 const (
 	None       Fault = iota
-	Invalid          // negative, not a number, or more than any machine has
-	Duplicate        // of the last one of its replica
-	OutOfOrder       // older than the last one of its replica
-	Future           // later than now
-	ClockJump        // history was later than now, and was taken back to now; the sample itself is counted
-	faults
+	Invalid          // negative, NaN or implausibly large
+	Duplicate        // same timestamp as the replica's last sample
+	OutOfOrder       // older than the replica's last sample
+	Future           // timestamp is in the future
+	ClockJump        // the clock went backwards and the history was rewound; the sample was accepted
+	faultCount
 )
 
 func (f Fault) String() string {
-	return [faults]string{"None", "Invalid", "Duplicate", "OutOfOrder", "Future", "ClockJump"}[f]
+	return [faultCount]string{"None", "Invalid", "Duplicate", "OutOfOrder", "Future", "ClockJump"}[f]
 }
 
 const (
-	// skew is how far the clocks of two machines may be apart (leases of Kubernetes bear more; certificates are dated back by minutes).
-	skew = time.Minute
-	// most is the highest amount that is believed of either resource: a million cores, a pebibyte.
-	mostCPU, mostMemory = 1e9, 1 << 50
+	// maxClockSkew is how far in the future a timestamp may be.
+	maxClockSkew = time.Minute
+	// The largest valid samples: a million cores and a pebibyte.
+	maxCPU, maxMemory = 1e9, 1 << 50
 )
 
 func (s Sample) valid(r Resource) bool {
-	bound := float64(mostCPU)
+	bound := float64(maxCPU)
 	if r == Memory {
-		bound = mostMemory
+		bound = maxMemory
 	}
 	return !math.IsNaN(s.Amount) && s.Amount >= 0 && s.Amount <= bound && s.At.Unix() > 0
 }

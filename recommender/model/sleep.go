@@ -35,29 +35,29 @@ func (c *Container) Sleep(at time.Time) {
 	if since <= c.end()+uint32(Slot/time.Second) { // No sample is missing: pods end between two of them.
 		since = c.end()
 	}
-	for r := range c.use {
-		c.use[r].slept.since = max(since, c.lastSleep().to)
+	for r := range c.usage {
+		c.usage[r].slept.since = max(since, c.lastSleep().to)
 	}
 }
 
 // Asleep reports whether Sleep was called, and neither Wake nor a newer sample has followed.
-func (c *Container) Asleep() bool { return c.use[CPU].slept.since != 0 }
+func (c *Container) Asleep() bool { return c.usage[CPU].slept.since != 0 }
 
 // Wake ends the current sleep, if there is one. Time without samples is a gap from then on.
 func (c *Container) Wake(at time.Time) {
 	if !c.Asleep() {
 		return
 	}
-	s := sleep{from: max(c.use[CPU].slept.since, c.end()), to: uint32(max(0, at.Unix()))}
-	c.use[CPU].slept.since, c.use[Memory].slept.since = 0, 0
+	s := sleep{from: max(c.usage[CPU].slept.since, c.end()), to: uint32(max(0, at.Unix()))}
+	c.usage[CPU].slept.since, c.usage[Memory].slept.since = 0, 0
 	if s.to <= s.from || s.slots(Slot) == 0 { // Too short to leave a gap, as when a pod is replaced.
 		return
 	}
-	for r := range c.use {
-		if u := &c.use[r]; u.samples > 0 {
+	for r := range c.usage {
+		if u := &c.usage[r]; u.samples > 0 {
 			u.slept.afterEnd += s.to - s.from
-			u.day.postpone(u.recent[:], s.slots(Slot))
-			u.days.postpone(u.week[:], s.slots(Long))
+			u.recentRing.postpone(u.recent[:], s.slots(Slot))
+			u.weekRing.postpone(u.week[:], s.slots(Long))
 			c.Learned[r].Slot += uint8(s.slots(Slot))
 		}
 	}
@@ -72,12 +72,12 @@ func (c *Container) postponeHistograms(seconds uint32) {
 	by := time.Duration(seconds) * time.Second
 	whole := by.Truncate(halfLife) // VPA requires the reference time to be a multiple of the half-life.
 	for r := range Resources {
-		all, reference := dissect(c.use[r].histogram, r)
+		all, reference := splitIntoLayers(c.usage[r].histogram, r)
 		for i := range all {
 			all[i].unit *= math.Exp2(float64(by-whole) / float64(halfLife))
 		}
-		if moved, err := assemble(all, reference.Add(whole), r); err == nil {
-			c.use[r].histogram = moved
+		if moved, err := joinLayers(all, reference.Add(whole), r); err == nil {
+			c.usage[r].histogram = moved
 		}
 	}
 	for i := range c.replicas {
@@ -87,7 +87,7 @@ func (c *Container) postponeHistograms(seconds uint32) {
 	}
 }
 
-func (c *Container) end() uint32 { return max(c.use[CPU].end, c.use[Memory].end) }
+func (c *Container) end() uint32 { return max(c.usage[CPU].end, c.usage[Memory].end) }
 
 func (c *Container) lastSleep() sleep {
 	if len(c.sleeps) == 0 {
@@ -114,10 +114,10 @@ func (c *Container) WokeWithin(d time.Duration) bool {
 
 // PeakAt returns the peak of the slot that contains a Unix time, or -1 if it is unknown. The length is Slot or Long.
 func (c *Container) PeakAt(r Resource, length time.Duration, at int64) float64 {
-	u := &c.use[r]
-	peaks, codes := u.day, u.recent[:]
+	u := &c.usage[r]
+	peaks, codes := u.recentRing, u.recent[:]
 	if length == Long {
-		peaks, codes = u.days, u.week[:]
+		peaks, codes = u.weekRing, u.week[:]
 	}
 	if len(c.sleeps) == maxSleeps && at < int64(c.sleeps[0].from) {
 		return -1

@@ -16,7 +16,7 @@ func DuringStartup(started, at time.Time, window time.Duration) bool {
 
 // AddStartup takes a CPU sample from the container's startup, which does not enter the history.
 func (c *Container) AddStartup(s Sample) {
-	if s.valid(CPU) && c.use[CPU].samples == 0 && c.use[Memory].Span() >= crashLoop {
+	if s.valid(CPU) && c.usage[CPU].samples == 0 && c.usage[Memory].Span() >= crashLoop {
 		c.startupCPU = max(c.startupCPU, float32(s.Amount), 1)
 	}
 }

@@ -25,7 +25,7 @@ const (
 
 // Summary returns the statistics of a resource.
 func (c *Container) Summary(r Resource, now time.Time) Summary {
-	u := &c.use[r]
+	u := &c.usage[r]
 	s := Summary{GapsPercent: int32(math.Ceil(100*u.Gaps(now) - 1e-9))}
 	var buffer [Week]float64
 	peaks := withoutGaps(u.Weekly(Week, buffer[:0]))
@@ -49,7 +49,7 @@ func (c *Container) Summary(r Resource, now time.Time) Summary {
 // lastingMemory returns the lowest peak of the last hour that has samples. A new process uses little at first, so the
 // hour before a sleep also counts until an hour after it.
 func (c *Container) lastingMemory() float64 {
-	u := &c.use[Memory]
+	u := &c.usage[Memory]
 	var buffer [Day]float64
 	day := u.Recent(Day, buffer[:0])
 	lasting := lowestOfLastHour(day)
@@ -81,7 +81,7 @@ func withoutGaps(peaks []float64) []float64 {
 // HalfHourPeaks returns the peaks of the 24 hours before the last sample, oldest first, from the first one that is
 // known. A half hour without samples, asleep or not, is -1.
 func (c *Container) HalfHourPeaks(r Resource) (peaks []float64) {
-	u := &c.use[r]
+	u := &c.usage[r]
 	var buffer [Day]float64
 	day := u.Recent(Day, buffer[:0])
 	if c.WokeWithin(Day * Slot) {

@@ -44,7 +44,7 @@ func TestUsualMemory(t *testing.T) {
 		"rise that lasts for an hour": {day + 60, highDuring(day, once, once), 900},
 	} {
 		c := NewContainer()
-		if got := c.Summary(Memory, addMinutes(c, Memory, 0, tc.minutes, tc.usage)).Usual; got < tc.want || got > tc.want*step {
+		if got := c.Summary(Memory, addMinutes(c, Memory, 0, tc.minutes, tc.usage)).Usual; got < tc.want || got > tc.want*codeRatio {
 			t.Errorf("%s: got %.0f, want %.0f", name, got, tc.want)
 		}
 	}
@@ -97,7 +97,7 @@ func TestSleepDoesNotChangeTheHistogramsOfVPA(t *testing.T) {
 	addMinutes(plain, CPU, 0, 1440, usage)
 	addMinutes(slept, CPU, 9000, 9100, usage)
 	addMinutes(plain, CPU, 9000, 9100, usage)
-	if !slept.use[CPU].histogram.Equals(plain.use[CPU].histogram) {
+	if !slept.usage[CPU].histogram.Equals(plain.usage[CPU].histogram) {
 		t.Error("the histograms differ")
 	}
 }

@@ -8,13 +8,13 @@ import (
 )
 
 const (
-	// Slot is the time of one recent peak (Autopilot aggregates over five minutes, too).
+	// Slot is the resolution of the last day's peaks. Google's Autopilot also aggregates over five minutes.
 	Slot = 5 * time.Minute
-	// Day is how many slots are kept.
+	// Day is the number of slots in a day.
 	Day = 288
-	// Long is the time of one coarse peak: fine enough to tell night from day, coarse enough for a week in 56 bytes.
+	// Long is the resolution of the last week's peaks. It distinguishes night from day, and a week fits in 56 bytes.
 	Long = 3 * time.Hour
-	// Week is how many coarse peaks are kept.
+	// Week is the number of Long periods in a week.
 	Week = 56
 )
 
@@ -43,15 +43,15 @@ func exponential(last, first float64) util.HistogramOptions {
 	return o
 }
 
-// Usage is what is known about one resource of a container.
+// Usage is the history of one resource of a container.
 type Usage struct {
-	histogram  util.Histogram // as VPA has it: all samples of CPU in cores, daily peaks of memory in bytes, of all replicas alike
-	recent     [Day]uint8     // of the replica that used most in the slot, and so is week
-	week       [Week]uint8
-	day, days  ring
-	first, end uint32 // unix seconds of the first and of the last sample
-	samples    uint32
-	slept      sleepTime
+	histogram            util.Histogram // as in VPA: CPU samples in cores, or daily memory peaks in bytes
+	recent               [Day]uint8     // peak codes; see ring
+	week                 [Week]uint8
+	recentRing, weekRing ring
+	first, end           uint32 // times of the first and last sample, in Unix seconds
+	samples              uint32
+	slept                sleepTime
 	// Excess is the time in seconds that CPU usage was above Learned.Held. Package estimator subtracts the time that the
 	// target exceedance allows, so it can be negative. It is always 0 for memory.
 	Excess float32
@@ -61,8 +61,8 @@ func newUsage(r Resource) Usage {
 	return Usage{histogram: util.NewDecayingHistogram(histogramOptions[r], halfLife)}
 }
 
-// see counts an amount into the rings.
-func (u *Usage) see(at int64, amount float64) {
+// addPeak records a sample in both rings.
+func (u *Usage) addPeak(at int64, amount float64) {
 	if u.first == 0 || uint32(at) < u.first {
 		u.first = uint32(at)
 	}
@@ -71,29 +71,29 @@ func (u *Usage) see(at int64, amount float64) {
 		u.slept.beforeEnd, u.slept.afterEnd = u.slept.beforeEnd+u.slept.afterEnd, 0
 	}
 	u.samples++
-	if slot := slotOf(at, Slot); slot+Day > u.day.newest {
-		u.day.add(u.recent[:], slot, amount)
+	if slot := slotOf(at, Slot); slot+Day > u.recentRing.newest {
+		u.recentRing.add(u.recent[:], slot, amount)
 	}
-	if slot := slotOf(at, Long); slot+Week > u.days.newest {
-		u.days.add(u.week[:], slot, amount)
+	if slot := slotOf(at, Long); slot+Week > u.weekRing.newest {
+		u.weekRing.add(u.week[:], slot, amount)
 	}
 }
 
 func slotOf(at int64, length time.Duration) uint32 { return uint32(at / int64(length/time.Second)) }
 
-// Percentile of all samples, newer ones weighing more: in cores or bytes, as VPA's histogram has it; 0 if there is none.
+// Percentile returns a percentile of the decaying histogram in cores or bytes, or 0 if it is empty.
 func (u *Usage) Percentile(p float64) float64 { return u.histogram.Percentile(p) }
 
-// Histogram in the form in which VPA keeps it.
+// Histogram returns the histogram in VPA's checkpoint format.
 func (u *Usage) Histogram() vpav1.HistogramCheckpoint {
 	saved, err := u.histogram.SaveToChekpoint()
-	if err != nil || u.histogram.IsEmpty() { // it never fails in v1.7.3, and of nothing it makes weights that are no numbers
+	if err != nil || u.histogram.IsEmpty() { // VPA saves an empty histogram with NaN weights.
 		return vpav1.HistogramCheckpoint{}
 	}
 	return *saved
 }
 
-// Samples is how many were counted.
+// Samples returns the number of accepted samples.
 func (u *Usage) Samples() int { return int(u.samples) }
 
 // First is the time of the first sample in unix seconds; 0 if there is none.
@@ -108,63 +108,65 @@ func (u *Usage) Span() time.Duration {
 }
 
 // Recent appends the peaks of the newest n slots, the oldest first; -1 is a gap.
-func (u *Usage) Recent(n int, into []float64) []float64 { return u.day.last(u.recent[:], n, into) }
-
-// Weekly appends the newest n coarse peaks, the oldest first; -1 is a gap.
-func (u *Usage) Weekly(n int, into []float64) []float64 { return u.days.last(u.week[:], n, into) }
-
-// Newest is the slot of the last sample, counted from 1970.
-func (u *Usage) Newest() int { return int(u.day.newest) }
-
-// Peak is the highest amount of the newest n slots; 0 if nothing was seen.
-func (u *Usage) Peak(n int) (highest float64) {
-	var code uint8
-	at := u.day.newest % Day
-	for range min(n, Day) {
-		code = max(code, u.recent[at])
-		at = before(at)
-	}
-	return max(0, u.day.amount(code))
+func (u *Usage) Recent(n int, into []float64) []float64 {
+	return u.recentRing.last(u.recent[:], n, into)
 }
 
-// before is where the slot before one is: divisions were a quarter of a pass.
-func before(at uint32) uint32 {
+// Weekly appends the peaks of the newest n Long periods, oldest first; -1 is a gap.
+func (u *Usage) Weekly(n int, into []float64) []float64 { return u.weekRing.last(u.week[:], n, into) }
+
+// Newest returns the slot of the last sample, counted from the Unix epoch.
+func (u *Usage) Newest() int { return int(u.recentRing.newest) }
+
+// Peak returns the highest usage in the newest n slots, or 0 if they have no samples.
+func (u *Usage) Peak(n int) (highest float64) {
+	var code uint8
+	at := u.recentRing.newest % Day
+	for range min(n, Day) {
+		code = max(code, u.recent[at])
+		at = previousIndex(at)
+	}
+	return max(0, u.recentRing.amount(code))
+}
+
+// previousIndex steps back in the day's ring. It avoids a division, which is slow in these hot loops.
+func previousIndex(at uint32) uint32 {
 	if at == 0 {
 		return Day - 1
 	}
 	return at - 1
 }
 
-// Gaps is the share of the last 24 hours awake, or of those since the first sample, in which nothing was seen until now; 1 if nothing ever was. The slot
-// that is not over yet counts once something was seen in it.
+// Gaps returns the share of slots without samples in the last 24 hours awake, or since the first sample if that is later.
+// The current slot counts only if it has a sample.
 func (u *Usage) Gaps(now time.Time) float64 {
 	if u.samples == 0 {
 		return 1
 	}
 	slot := slotOf(u.lastAwake(now), Slot)
-	if slot > u.day.newest {
+	if slot > u.recentRing.newest {
 		slot--
 	}
 	first := slotOf(u.First()+int64(u.slept.beforeEnd)+int64(u.slept.afterEnd), Slot)
-	known := min(Day, int(slot-min(slot, first))+1)
+	total := min(Day, int(slot-min(slot, first))+1)
 	seen, at := 0, slot%Day
-	for back := range uint32(known) {
-		if slot-back <= u.day.newest && u.day.newest < slot-back+Day && u.recent[at] > 0 {
+	for back := range uint32(total) {
+		if slot-back <= u.recentRing.newest && u.recentRing.newest < slot-back+Day && u.recent[at] > 0 {
 			seen++
 		}
-		at = before(at)
+		at = previousIndex(at)
 	}
-	return 1 - float64(seen)/float64(known)
+	return 1 - float64(seen)/float64(total)
 }
 
-// Trend is by how much the peaks of the last n slots grow in one slot, by the median of the slopes between its thirds, which one spike does not
-// move; 0 while a third of them was not seen.
+// Trend returns the growth per slot over the last n slots, or 0 if there are too few samples. It is the median slope
+// between the first and the last third, so a single spike does not affect it.
 func (u *Usage) Trend(n int) float64 {
-	var room [Day]float64
-	peaks := u.Recent(n, room[:0])
+	var buffer [Day]float64
+	peaks := u.Recent(n, buffer[:0])
 	third := len(peaks) / 3
-	var rises [Day / 3]float64
-	slopes := rises[:0]
+	var slopeBuffer [Day / 3]float64
+	slopes := slopeBuffer[:0]
 	for i := range third {
 		if a, b := peaks[i], peaks[i+2*third]; a >= 0 && b >= 0 {
 			slopes = append(slopes, (b-a)/float64(2*third))
@@ -176,10 +178,10 @@ func (u *Usage) Trend(n int) float64 {
 	return median(slopes)
 }
 
-// rewind forgets what is later than now.
+// rewind drops the history after now.
 func (u *Usage) rewind(now int64) {
-	u.day.rewind(u.recent[:], slotOf(now, Slot))
-	u.days.rewind(u.week[:], slotOf(now, Long))
+	u.recentRing.rewind(u.recent[:], slotOf(now, Slot))
+	u.weekRing.rewind(u.week[:], slotOf(now, Long))
 	u.end, u.first = min(u.end, uint32(now)), min(u.first, uint32(now))
 	u.slept = sleepTime{beforeEnd: min(u.slept.beforeEnd, u.end-u.first)}
 }

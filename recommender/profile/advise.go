@@ -14,49 +14,47 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// advised is what one container gets.
-type advised struct {
+// containerAdvice is the recommendation for one container.
+type containerAdvice struct {
 	container string
 	limited   [model.Resources]estimator.Limited
 }
 
-// targets were recommended last.
-type targets map[string][model.Resources]float64
+// containerTargets holds recommended amounts by container name.
+type containerTargets map[string][model.Resources]float64
 
-// advise recommends for all containers.
-func (h *history) advise(now time.Time, p *v1alpha1.WorkloadProfile, c choice) (all []advised) {
+// advise computes the recommendation of each container.
+func (h *history) advise(now time.Time, p *v1alpha1.WorkloadProfile, c algorithmChoice) (all []containerAdvice) {
 	if h.published == nil {
-		h.published = published(&p.Status)
+		h.published = targetsFromStatus(&p.Status)
 	}
 	for _, name := range h.names() {
 		var previous [model.Resources]estimator.Published
 		for r := range model.Resources {
-			previous[r] = estimator.Published{Target: h.published[name][r], Doubt: c.unknown}
+			previous[r] = estimator.Published{Target: h.published[name][r], Doubt: c.unknownMessage}
 		}
-		all = append(all, advised{name, estimator.Advise(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
+		all = append(all, containerAdvice{name, estimator.Advise(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
 	}
 	return all
 }
 
-// published reads the targets from a status: what was recommended before a restart is not decreased for want of data after it.
-func published(s *v1alpha1.WorkloadProfileStatus) targets {
-	all := targets{}
+// targetsFromStatus recovers the published targets, so that missing data cannot lower them after a restart.
+func targetsFromStatus(s *v1alpha1.WorkloadProfileStatus) containerTargets {
+	all := containerTargets{}
 	for i := range s.Containers {
 		c := &s.Containers[i]
-		all[c.Name] = [model.Resources]float64{number(model.CPU, c.CPU.Target), number(model.Memory, c.Memory.Target)}
+		all[c.Name] = [model.Resources]float64{fromQuantity(model.CPU, c.CPU.Target), fromQuantity(model.Memory, c.Memory.Target)}
 	}
 	return all
 }
 
-// publish remembers what was told.
-func (h *history) publish(advice []advised) {
+func (h *history) recordPublished(advice []containerAdvice) {
 	for _, a := range advice {
 		h.published[a.container] = [model.Resources]float64{a.limited[model.CPU].Target, a.limited[model.Memory].Target}
 	}
 }
 
-// differs from what was told.
-func (h *history) differs(advice []advised) bool {
+func (h *history) targetsChanged(advice []containerAdvice) bool {
 	for _, a := range advice {
 		for r, l := range a.limited {
 			if l.Target != h.published[a.container][r] {
@@ -74,16 +72,16 @@ const (
 )
 
 // statisticsChanged reports whether a statistic that sets requests has moved away from its value in the status.
-func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.Time, advice []advised) bool {
+func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.Time, advice []containerAdvice) bool {
 	for i := range s.Containers {
 		stored := &s.Containers[i]
-		if !slices.ContainsFunc(advice, func(a advised) bool { return a.container == stored.Name }) {
+		if !slices.ContainsFunc(advice, func(a containerAdvice) bool { return a.container == stored.Name }) {
 			continue
 		}
 		c := h.containers[stored.Name]
 		cpu, memory := c.Summary(model.CPU, now), c.Summary(model.Memory, now)
-		storedCPU := number(model.CPU, stored.CPU.Mean) + number(model.CPU, stored.CPU.StdDev)
-		storedMemory := number(model.Memory, stored.Memory.Usual)
+		storedCPU := fromQuantity(model.CPU, stored.CPU.Mean) + fromQuantity(model.CPU, stored.CPU.StdDev)
+		storedMemory := fromQuantity(model.Memory, stored.Memory.Usual)
 		// A field that is unset waits too, so that an upgrade does not write all profiles in every pass until the CRD has it.
 		if stored.CPU.StdDev != nil && math.Abs(cpu.Mean+cpu.StdDev-storedCPU) > max(cpuDrift*storedCPU, minCPUDrift) ||
 			stored.Memory.Usual != nil && math.Abs(memory.Usual-storedMemory) > max(memoryDrift*storedMemory, minMemoryDrift) {
@@ -93,8 +91,8 @@ func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.
 	return false
 }
 
-// number is a quantity in the model's unit; 0 if there is none.
-func number(r model.Resource, q *resource.Quantity) float64 {
+// fromQuantity converts to millicores or bytes. It returns 0 for nil.
+func fromQuantity(r model.Resource, q *resource.Quantity) float64 {
 	switch {
 	case q == nil:
 		return 0
@@ -104,8 +102,8 @@ func number(r model.Resource, q *resource.Quantity) float64 {
 	return float64(q.Value())
 }
 
-// amount is a quantity of so much; memory in whole MiB where that is exact enough to read.
-func amount(r model.Resource, n float64) *resource.Quantity {
+// toQuantity converts from millicores or bytes. Memory of 1 MiB or more is rounded up to whole MiB.
+func toQuantity(r model.Resource, n float64) *resource.Quantity {
 	switch {
 	case r == model.CPU:
 		return resource.NewMilliQuantity(int64(math.Ceil(n)), resource.DecimalSI)
@@ -115,37 +113,36 @@ func amount(r model.Resource, n float64) *resource.Quantity {
 	return resource.NewQuantity(int64(math.Ceil(n)), resource.BinarySI)
 }
 
-// reason in a person's words.
 func reasonFor(l estimator.Limited) string {
 	return strings.Join(append([]string{l.Reason}, l.Why...), "; ")
 }
 
-// sized is a container's size with other requests. Limits keep their proportion, and what is not written stays unwritten, so that the QoS class stays. A kill
-// is a matter of the limit: it raises the request only where that is the limit, or where there is none.
-func sized(now corev1.ResourceRequirements, a advised) (size v1alpha1.Size) {
+// recommendedSize applies the advice to a container's resources. Limits keep their ratio and unset resources stay unset,
+// which preserves the QoS class. The OOM floor raises the request only if there is no higher limit.
+func recommendedSize(current corev1.ResourceRequirements, a containerAdvice) (size v1alpha1.Size) {
 	for r, name := range map[model.Resource]corev1.ResourceName{model.CPU: corev1.ResourceCPU, model.Memory: corev1.ResourceMemory} {
 		l := a.limited[r]
-		request, requested := now.Requests[name]
-		limit, limited := now.Limits[name]
+		request, requested := current.Requests[name]
+		limit, limited := current.Limits[name]
 		if l.Target == 0 || !requested && !limited {
 			continue
 		}
-		share, base := 1.0, l.Target // a limit alone is its own request
+		limitRatio, base := 1.0, l.Target // The request defaults to the limit.
 		if requested && limited && !request.IsZero() {
-			share = max(1, number(r, &limit)/number(r, &request))
+			limitRatio = max(1, fromQuantity(r, &limit)/fromQuantity(r, &request))
 		}
-		if share > 1 && l.Usual > 0 {
+		if limitRatio > 1 && l.Usual > 0 {
 			base = min(l.Usual, l.Target)
 		}
-		into(&size.Requests, r, amount(r, base))
+		setQuantity(&size.Requests, r, toQuantity(r, base))
 		if limited {
-			into(&size.Limits, r, amount(r, max(l.Target, base*share)))
+			setQuantity(&size.Limits, r, toQuantity(r, max(l.Target, base*limitRatio)))
 		}
 	}
 	return size
 }
 
-func into(q *v1alpha1.Quantities, r model.Resource, n *resource.Quantity) {
+func setQuantity(q *v1alpha1.Quantities, r model.Resource, n *resource.Quantity) {
 	if r == model.CPU {
 		q.CPU = n
 		return
@@ -153,8 +150,8 @@ func into(q *v1alpha1.Quantities, r model.Resource, n *resource.Quantity) {
 	q.Memory = n
 }
 
-// asks is what the workload's containers of the name ask for now; nothing if it has no pod.
-func asks(t target, container string) (now corev1.ResourceRequirements) {
+// currentResources returns the container's resources in the workload's newest pod, if there is one.
+func currentResources(t target, container string) (current corev1.ResourceRequirements) {
 	var newest *corev1.Pod
 	for _, pod := range t.pods {
 		if newest == nil || newest.CreationTimestamp.Before(&pod.CreationTimestamp) {
@@ -162,12 +159,12 @@ func asks(t target, container string) (now corev1.ResourceRequirements) {
 		}
 	}
 	if newest == nil {
-		return now
+		return current
 	}
 	for _, c := range newest.Spec.Containers {
 		if c.Name == container {
 			return c.Resources
 		}
 	}
-	return now
+	return current
 }

@@ -17,11 +17,11 @@ import (
 
 const mi = 1 << 20
 
-func targeted(cpu, memory float64) advised {
+func targeted(cpu, memory float64) containerAdvice {
 	limited := func(target float64) estimator.Limited {
 		return estimator.Limited{Recommendation: estimator.Recommendation{Target: target, Lower: target * 0.9, Upper: target * 1.2}, Uncapped: target}
 	}
-	return advised{container: "app", limited: [model.Resources]estimator.Limited{limited(cpu), limited(memory)}}
+	return containerAdvice{container: "app", limited: [model.Resources]estimator.Limited{limited(cpu), limited(memory)}}
 }
 
 func list(cpu, memory string) corev1.ResourceList {
@@ -49,7 +49,7 @@ func TestSizesKeepTheQoSClass(t *testing.T) {
 		"nothing of CPU written": {corev1.ResourceRequirements{Requests: list("", "512Mi")}, "- 300Mi - -"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := sized(tc.now, targeted(200, 300*mi))
+			s := recommendedSize(tc.now, targeted(200, 300*mi))
 			got := words(s.Requests.CPU) + " " + words(s.Requests.Memory) + " " + words(s.Limits.CPU) + " " + words(s.Limits.Memory)
 			if got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
@@ -68,7 +68,7 @@ func TestAKillRaisesTheLimit(t *testing.T) {
 		"900Mi 900Mi":  {Requests: list("", "1Gi"), Limits: list("", "1Gi")},
 		"900Mi -":      {Requests: list("", "1Gi")},
 	} {
-		s := sized(now, a)
+		s := recommendedSize(now, a)
 		if got := words(s.Requests.Memory) + " " + words(s.Limits.Memory); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -122,7 +122,7 @@ func TestPodsOfThePast(t *testing.T) {
 		{"DaemonSet", "other-x2v4q", false},
 		{"Rollout", "api-7f9-x2v4q", false},
 	} {
-		if got := madeFor(v1alpha1.ProfileTarget{Kind: tc.kind, Name: "api"}, tc.pod); got != tc.want {
+		if got := podNameMatches(v1alpha1.ProfileTarget{Kind: tc.kind, Name: "api"}, tc.pod); got != tc.want {
 			t.Errorf("%s of %s api: %v", tc.pod, tc.kind, got)
 		}
 	}
@@ -143,7 +143,7 @@ func TestRecommendationWithinThePolicyOfAnAutoscaler(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := &vpav1.VerticalPodAutoscaler{Spec: vpav1.VerticalPodAutoscalerSpec{ResourcePolicy: &vpav1.PodResourcePolicy{ContainerPolicies: tc.policies}}}
-			got := recommendation(v, []advised{targeted(200, 300*mi)})
+			got := vpaRecommendation(v, []containerAdvice{targeted(200, 300*mi)})
 			switch {
 			case tc.want == "" && got != nil:
 				t.Errorf("got %+v", got)

@@ -17,41 +17,41 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// checkpoint is what is known of the object that keeps a history.
-type checkpoint struct {
-	version string    // resource version; empty if there is none
-	samples int64     // that it rests on
-	saved   time.Time // zero if it was not
-	retries int       // failed saves while its tenant leaves the shard
-	trouble fault     // why it cannot be written, or what was wrong with it
-	locked  bool      // it must not be written over
+// checkpointState tracks a profile's WorkloadProfileCheckpoint.
+type checkpointState struct {
+	resourceVersion string    // empty if the object does not exist
+	samples         int64     // number of samples in the stored object
+	saved           time.Time // zero if never saved
+	retries         int       // failed saves while its tenant leaves the shard
+	fault           fault     // the last read or write error
+	readOnly        bool      // the object must not be overwritten
 }
 
-// page is how many checkpoints are read at once: of one tenant each has some KiB.
-const page = 200
+// pageSize is the limit of uncached list requests.
+const pageSize = 200
 
-// restore reads the checkpoints of the wanted profiles. Nothing is recommended before: a history that begins anew would
-// take the place of one that is longer.
+// restore loads the wanted profiles' checkpoints. It must come first, or an empty history could replace a saved one.
 func (r *Recommender) restore(ctx context.Context, wanted func(profile types.UID) bool) error {
 	next := ""
 	for {
-		r.alive()
+		r.heartbeat()
 		var list v1alpha1.WorkloadProfileCheckpointList
-		if err := r.Live.List(ctx, &list, client.Limit(page), client.Continue(next)); err != nil {
+		if err := r.Live.List(ctx, &list, client.Limit(pageSize), client.Continue(next)); err != nil {
 			return fmt.Errorf("reading checkpoints: %w", err)
 		}
 		for i := range list.Items {
 			if uid := profileOf(&list.Items[i]); uid != "" && wanted(uid) {
-				r.histories[uid] = r.restored(ctx, &list.Items[i])
+				r.histories[uid] = r.decodeCheckpoint(ctx, &list.Items[i])
 			}
 		}
-		if next = list.Continue; next == "" {
+		next = list.Continue
+		if next == "" {
 			return nil
 		}
 	}
 }
 
-// profileOf is the profile that a checkpoint belongs to; empty if it belongs to none, and then it is somebody else's.
+// profileOf returns the UID of the profile that owns a checkpoint, or "".
 func profileOf(c *v1alpha1.WorkloadProfileCheckpoint) types.UID {
 	for _, o := range c.OwnerReferences {
 		if o.Kind == "WorkloadProfile" && o.Name == c.Name && strings.HasPrefix(o.APIVersion, v1alpha1.GroupVersion.Group+"/") {
@@ -61,46 +61,46 @@ func profileOf(c *v1alpha1.WorkloadProfileCheckpoint) types.UID {
 	return ""
 }
 
-// restored is the history that a checkpoint holds. What cannot be read of it is put aside before anything is written over it.
-func (r *Recommender) restored(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) *history {
+// decodeCheckpoint returns the stored history. It backs up a checkpoint that it cannot decode completely.
+func (r *Recommender) decodeCheckpoint(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) *history {
 	h := newHistory()
-	h.checkpoint = checkpoint{version: c.ResourceVersion, samples: c.Spec.Samples, saved: c.Spec.Saved.Time}
-	var broken error
+	h.checkpoint = checkpointState{resourceVersion: c.ResourceVersion, samples: c.Spec.Samples, saved: c.Spec.Saved.Time}
+	var decodeErr error
 	for _, saved := range c.Spec.Containers {
 		container, err := model.Restore(saved.State)
 		if err != nil {
-			broken = errors.Join(broken, fmt.Errorf("container %s: %w", saved.Name, err))
+			decodeErr = errors.Join(decodeErr, fmt.Errorf("container %s: %w", saved.Name, err))
 			continue
 		}
 		h.containers[saved.Name] = container
-		h.last = timeutil.Later(h.last, time.Unix(max(container.Usage(model.CPU).End(), container.Usage(model.Memory).End()), 0))
+		h.lastSample = timeutil.Later(h.lastSample, time.Unix(max(container.Usage(model.CPU).End(), container.Usage(model.Memory).End()), 0))
 	}
-	if broken != nil {
-		h.checkpoint.damaged(broken, r.putAside(ctx, c))
+	if decodeErr != nil {
+		h.checkpoint.markDamaged(decodeErr, r.backUpCheckpoint(ctx, c))
 	}
 	return h
 }
 
-// damaged says what is wrong, and whether the checkpoint may be written over.
-func (c *checkpoint) damaged(broken error, aside string) {
+// markDamaged records a decoding error, and decides whether the checkpoint may be overwritten.
+func (c *checkpointState) markDamaged(decodeErr error, backupName string) {
 	switch {
-	case errors.Is(broken, model.ErrNewer):
-		c.locked = true
-		c.trouble = fault{"NewerCheckpoint", fmt.Sprintf(
-			"%v; run that version, or delete the WorkloadProfileCheckpoint to reset the history", broken)}
-	case aside == "":
-		c.locked = true
-		c.trouble = fault{"DamagedCheckpoint", fmt.Sprintf("%v; the checkpoint could not be backed up and will not be "+
-			"overwritten; delete the WorkloadProfileCheckpoint to resume saving", broken)}
+	case errors.Is(decodeErr, model.ErrNewer):
+		c.readOnly = true
+		c.fault = fault{"NewerCheckpoint", fmt.Sprintf(
+			"%v; run that version, or delete the WorkloadProfileCheckpoint to reset the history", decodeErr)}
+	case backupName == "":
+		c.readOnly = true
+		c.fault = fault{"DamagedCheckpoint", fmt.Sprintf("%v; the checkpoint could not be backed up and will not be "+
+			"overwritten; delete the WorkloadProfileCheckpoint to resume saving", decodeErr)}
 	default:
 		c.samples = 0
-		c.trouble = fault{"DamagedCheckpoint", fmt.Sprintf(
-			"%v; the checkpoint was backed up as %s, and that container's history was reset", broken, aside)}
+		c.fault = fault{"DamagedCheckpoint", fmt.Sprintf(
+			"%v; the checkpoint was backed up as %s, and that container's history was reset", decodeErr, backupName)}
 	}
 }
 
-// putAside copies a checkpoint that cannot be read, and gives the copy's name; empty if that failed.
-func (r *Recommender) putAside(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) string {
+// backUpCheckpoint copies a checkpoint and returns the name of the copy, or "" on failure.
+func (r *Recommender) backUpCheckpoint(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) string {
 	copied := &v1alpha1.WorkloadProfileCheckpoint{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: fmt.Sprintf("%s.damaged-%s", c.Name, c.ResourceVersion), Namespace: c.Namespace, Labels: c.Labels,
@@ -114,31 +114,31 @@ func (r *Recommender) putAside(ctx context.Context, c *v1alpha1.WorkloadProfileC
 	return copied.Name
 }
 
-// save keeps the history if it says more than what is kept already.
+// save writes the checkpoint, unless the stored one has more samples. Errors are recorded in h.checkpoint.fault.
 func (r *Recommender) save(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history) {
 	now := r.Clock.Now()
 	c := &h.checkpoint
-	if c.locked || h.samples() == 0 && h.kills == 0 {
+	if c.readOnly || h.samples() == 0 && h.unsavedKills == 0 {
 		return
 	}
 	if h.samples() < c.samples {
-		c.trouble = fault{"LessHistory", fmt.Sprintf("not overwriting the WorkloadProfileCheckpoint: it has %d samples, "+
+		c.fault = fault{"LessHistory", fmt.Sprintf("not overwriting the WorkloadProfileCheckpoint: it has %d samples, "+
 			"but only %d are in memory; delete it if it is wrong", c.samples, h.samples())}
 		return
 	}
 	o := checkpointOf(p, h, now)
-	err := r.put(ctx, o, c.version)
+	err := r.writeCheckpoint(ctx, o, c.resourceVersion)
 	saves.WithLabelValues(resultOf(err)).Inc()
 	switch {
 	case err == nil:
-		c.version, c.samples, c.saved, h.kills = o.ResourceVersion, o.Spec.Samples, now, 0
-		if c.trouble.reason != "DamagedCheckpoint" { // which is told as long as this program runs
-			c.trouble = fault{}
+		c.resourceVersion, c.samples, c.saved, h.unsavedKills = o.ResourceVersion, o.Spec.Samples, now, 0
+		if c.fault.reason != "DamagedCheckpoint" { // That fault is reported until the process restarts.
+			c.fault = fault{}
 		}
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err), apierrors.IsNotFound(err):
-		c.trouble = r.reread(ctx, p, h, err)
+		c.fault = r.resolveConflict(ctx, p, h, err)
 	default:
-		c.trouble = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
+		c.fault = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
 	}
 }
 
@@ -149,7 +149,7 @@ func resultOf(err error) string {
 	return "saved"
 }
 
-func (r *Recommender) put(ctx context.Context, o *v1alpha1.WorkloadProfileCheckpoint, version string) error {
+func (r *Recommender) writeCheckpoint(ctx context.Context, o *v1alpha1.WorkloadProfileCheckpoint, version string) error {
 	if version == "" {
 		return r.Client.Create(ctx, o, client.FieldOwner(Owner))
 	}
@@ -157,41 +157,41 @@ func (r *Recommender) put(ctx context.Context, o *v1alpha1.WorkloadProfileCheckp
 	return r.Client.Update(ctx, o, client.FieldOwner(Owner))
 }
 
-// reread finds out what is there in the place of the checkpoint that was expected.
-func (r *Recommender) reread(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history, refused error) fault {
+// resolveConflict reads the stored checkpoint after a conflicting write, so that the next save can succeed.
+func (r *Recommender) resolveConflict(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history, writeErr error) fault {
 	c := &h.checkpoint
-	var there v1alpha1.WorkloadProfileCheckpoint
-	err := r.Live.Get(ctx, client.ObjectKeyFromObject(p), &there)
+	var stored v1alpha1.WorkloadProfileCheckpoint
+	err := r.Live.Get(ctx, client.ObjectKeyFromObject(p), &stored)
 	switch {
-	case apierrors.IsNotFound(err): // somebody has deleted it, so that a new one is made
-		c.version, c.samples = "", 0
-		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", refused)}
+	case apierrors.IsNotFound(err): // The next save creates it again.
+		c.resourceVersion, c.samples = "", 0
+		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", writeErr)}
 	case err != nil:
 		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
-	case profileOf(&there) != p.UID:
+	case profileOf(&stored) != p.UID:
 		return fault{"ForeignCheckpoint", fmt.Sprintf(
 			"WorkloadProfileCheckpoint %s is not owned by this profile; delete or rename it", p.Name)}
 	}
-	if err := h.heed(&there); errors.Is(err, model.ErrNewer) {
-		c.damaged(err, "")
-		return c.trouble
+	if err := h.mergeFloors(&stored); errors.Is(err, model.ErrNewer) {
+		c.markDamaged(err, "")
+		return c.fault
 	}
-	c.version, c.samples = there.ResourceVersion, there.Spec.Samples
+	c.resourceVersion, c.samples = stored.ResourceVersion, stored.Spec.Samples
 	return fault{"NotSaved", "the checkpoint was modified by another client"}
 }
 
-// heed takes over the kills that somebody else has learned from, who led for a moment, too. The error is of what cannot be read.
-func (h *history) heed(theirs *v1alpha1.WorkloadProfileCheckpoint) error {
-	var broken error
-	for _, saved := range theirs.Spec.Containers {
+// mergeFloors adopts the OOM floors that another leader has saved. It returns the decoding errors.
+func (h *history) mergeFloors(stored *v1alpha1.WorkloadProfileCheckpoint) error {
+	var decodeErr error
+	for _, saved := range stored.Spec.Containers {
 		c, err := model.Restore(saved.State)
 		if err != nil {
-			broken = errors.Join(broken, fmt.Errorf("container %s: %w", saved.Name, err))
+			decodeErr = errors.Join(decodeErr, fmt.Errorf("container %s: %w", saved.Name, err))
 			continue
 		}
-		h.container(saved.Name).Heed(c.Floor())
+		h.container(saved.Name).MergeFloor(c.Floor())
 	}
-	return broken
+	return decodeErr
 }
 
 func checkpointOf(p *v1alpha1.WorkloadProfile, h *history, now time.Time) *v1alpha1.WorkloadProfileCheckpoint {

@@ -1,5 +1,5 @@
-// Package profile keeps a WorkloadProfile for every workload that is admitted, and fills it: feed, estimate, limit, write.
+// Package profile has the recommender's controllers. WorkloadReconciler creates a WorkloadProfile for each selected
+// workload. Recommender samples usage, and writes each profile's status and checkpoint.
 //
-// It owns the WorkloadProfiles' statuses and their checkpoints, and is the only place of the recommender that reads a clock or an API server. It never
-// changes a workload, and it never forgets: what is not there for a moment is frozen.
+// Neither modifies a workload. While a workload is missing, its recommendations are frozen and its history is kept.
 package profile

@@ -59,22 +59,22 @@ func (r *Recommender) load(ctx context.Context, profiles []*v1alpha1.WorkloadPro
 			missing[p.UID] = client.ObjectKeyFromObject(p)
 		}
 	}
-	if len(missing) > page { // as after a start
-		r.recalled = 0
+	if len(missing) > pageSize { // as after a start
+		r.evictionAttempts = 0
 		return r.restore(ctx, func(uid types.UID) bool { return missing[uid].Name != "" })
 	}
 	for uid, key := range missing {
-		r.alive()
+		r.heartbeat()
 		c := &v1alpha1.WorkloadProfileCheckpoint{}
-		bounded, cancel := context.WithTimeout(ctx, brief)
+		bounded, cancel := context.WithTimeout(ctx, apiTimeout)
 		err := r.Live.Get(bounded, key, c)
 		cancel()
 		if client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("reading checkpoint %s: %w", key, err)
 		}
 		if profileOf(c) == uid {
-			r.histories[uid] = r.restored(ctx, c)
-			r.recalled = 0 // a pod may have been evicted while no shard had the tenant
+			r.histories[uid] = r.decodeCheckpoint(ctx, c)
+			r.evictionAttempts = 0 // a pod may have been evicted while no shard had the tenant
 		}
 	}
 	return nil
@@ -113,19 +113,21 @@ func (r *Recommender) release(ctx context.Context, tenant client.ObjectKey) erro
 }
 
 func (r *Recommender) saveForRelease(ctx context.Context, uid types.UID, h *history) error {
-	r.alive()
-	ctx, cancel := context.WithTimeout(ctx, brief)
+	r.heartbeat()
+	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
 	defer cancel()
 	p := &v1alpha1.WorkloadProfile{}
 	if err := r.Client.Get(ctx, h.profile, p); err != nil || p.UID != uid {
 		return client.IgnoreNotFound(err)
 	}
 	c := &h.checkpoint
-	if r.save(ctx, p, h); c.trouble.reason != "NotSaved" { // no retry helps with the other reasons
+	r.save(ctx, p, h)
+	if c.fault.reason != "NotSaved" { // no retry helps with the other reasons
 		return nil
 	}
-	err := fmt.Errorf("WorkloadProfile %s: %s", h.profile, c.trouble.message)
-	if c.retries++; c.retries <= maxReleaseRetries {
+	err := fmt.Errorf("WorkloadProfile %s: %s", h.profile, c.fault.message)
+	c.retries++
+	if c.retries <= maxReleaseRetries {
 		return err
 	}
 	ctrl.LoggerFrom(ctx).Error(err, "Releasing a tenant without the samples since its last checkpoint")

@@ -15,23 +15,23 @@ import (
 	"github.com/metapilot/metapilot/recommender/source/oom"
 )
 
-// history is what is known of one workload.
+// history is the in-memory state of one WorkloadProfile.
 type history struct {
-	containers map[string]*model.Container
-	newest     map[string]time.Time // sample of each source
-	last       time.Time            // newest of all samples
-	fillings   int                  // how often the past was asked for since the last sample, in vain
-	checkpoint checkpoint
-	tenant     types.NamespacedName    // set only with shards
-	profile    types.NamespacedName    // the same
-	told       time.Time               // when the status was written last
-	kills      int                     // that were learned and are not saved yet
-	published  targets                 // nil until the status was read
-	lent       map[types.UID]time.Time // when it was written in VPA's form, by VerticalPodAutoscaler
+	containers       map[string]*model.Container
+	lastBySource     map[string]time.Time // time of each source's newest sample
+	lastSample       time.Time
+	backfillAttempts int // since the last accepted sample
+	checkpoint       checkpointState
+	tenant           types.NamespacedName // set only with shards
+	profile          types.NamespacedName // set only with shards
+	statusWritten    time.Time
+	unsavedKills     int
+	published        containerTargets        // nil until the status was read
+	vpaCheckpointed  map[types.UID]time.Time // by VerticalPodAutoscaler
 }
 
 func newHistory() *history {
-	return &history{containers: map[string]*model.Container{}, newest: map[string]time.Time{}, lent: map[types.UID]time.Time{}}
+	return &history{containers: map[string]*model.Container{}, lastBySource: map[string]time.Time{}, vpaCheckpointed: map[types.UID]time.Time{}}
 }
 
 func (h *history) container(name string) *model.Container {
@@ -43,10 +43,10 @@ func (h *history) container(name string) *model.Container {
 	return c
 }
 
-// names of its containers, in order.
+// names returns the sorted container names.
 func (h *history) names() []string { return slices.Sorted(maps.Keys(h.containers)) }
 
-// samples that it rests on.
+// samples returns the total number of samples.
 func (h *history) samples() (all int64) {
 	for _, c := range h.containers {
 		for r := range model.Resources {
@@ -56,23 +56,23 @@ func (h *history) samples() (all int64) {
 	return all
 }
 
-// add counts what a source has told of a container, and says what is wrong with it.
-func (h *history) add(now time.Time, from string, r source.Reading) model.Fault {
+// add records a reading, or returns why it was rejected.
+func (h *history) add(now time.Time, sourceName string, r source.Reading) model.Fault {
 	fault := h.container(r.Container).Add(now, r.Resource, model.Sample{Replica: r.Pod, At: r.At, Amount: r.Amount})
 	if fault != model.None && fault != model.ClockJump {
 		return fault
 	}
-	if r.At.After(h.newest[from]) {
-		h.newest[from] = r.At
+	if r.At.After(h.lastBySource[sourceName]) {
+		h.lastBySource[sourceName] = r.At
 	}
-	if r.At.After(h.last) {
-		h.last, h.fillings = r.At, 0
+	if r.At.After(h.lastSample) {
+		h.lastSample, h.backfillAttempts = r.At, 0
 	}
 	return fault
 }
 
-// replay counts the past, and has auto learn from it as it would have at the time.
-func (h *history) replay(now time.Time, from string, past []source.Reading, settings *estimator.Settings) {
+// replay adds past readings in order and updates the auto algorithm after each slot, as if they had arrived live.
+func (h *history) replay(now time.Time, sourceName string, past []source.Reading, settings *estimator.Settings) {
 	slices.SortStableFunc(past, func(a, b source.Reading) int { return cmp.Compare(a.At.UnixNano(), b.At.UnixNano()) })
 	var slot time.Time
 	for _, r := range past {
@@ -80,7 +80,7 @@ func (h *history) replay(now time.Time, from string, past []source.Reading, sett
 			slot = next
 			h.learn(settings)
 		}
-		h.add(now, from, r)
+		h.add(now, sourceName, r)
 	}
 	h.learn(settings)
 }
@@ -91,43 +91,43 @@ func (h *history) learn(settings *estimator.Settings) {
 	}
 }
 
-// clean forgets containers that the workload has no longer, when others were seen for as long after them as any of their history counts.
-func (h *history) clean(t target) {
+// pruneContainers drops the history of containers that were removed from the workload long ago.
+func (h *history) pruneContainers(t target) {
 	before := h.samples()
 	maps.DeleteFunc(h.containers, func(name string, c *model.Container) bool {
 		end := max(c.Usage(model.CPU).End(), c.Usage(model.Memory).End())
-		return end > 0 && !t.has(name) && h.last.Sub(time.Unix(end, 0)) > forgotten
+		return end > 0 && !t.hasContainer(name) && h.lastSample.Sub(time.Unix(end, 0)) > removedContainerTTL
 	})
-	h.checkpoint.samples -= before - h.samples() // this is no loss
+	h.checkpoint.samples -= before - h.samples() // Otherwise save would refuse to write fewer samples.
 }
 
-// forgotten is twice what rings keep, and 14 half-lives of VPA's histograms.
-const forgotten = 2 * model.Week * model.Long
+// removedContainerTTL is twice the retention of peaks, and 14 half-lives of the histograms.
+const removedContainerTTL = 2 * model.Week * model.Long
 
-// absorb learns from the kills that pods tell of, and from others that are known. It tells in which containers something was learned.
-func (h *history) absorb(now time.Time, pods []*corev1.Pod, events func(*corev1.Pod) ([]*corev1.Event, bool), all ...oom.Kill) (taught []string) {
+// recordKills records the given kills and those in the pods' statuses. It returns the container name of each new one.
+func (h *history) recordKills(now time.Time, pods []*corev1.Pod, events func(*corev1.Pod) ([]*corev1.Event, bool), all ...oom.Kill) (killedContainers []string) {
 	for _, pod := range pods {
-		if harmed(pod) {
+		if mayBeOOMKilled(pod) {
 			all = append(all, h.killsOf(pod, events)...)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b oom.Kill) int { return a.At.Compare(b.At) })
 	for _, k := range all {
 		if h.container(k.Container).OOM(now, k.Kill) == model.None {
-			taught = append(taught, k.Container)
+			killedContainers = append(killedContainers, k.Container)
 		}
 	}
-	h.kills += len(taught)
-	return taught
+	h.unsavedKills += len(killedContainers)
+	return killedContainers
 }
 
-// killsOf a pod; without events nobody can tell whether what ended with 137 was killed for want of memory, so that waits.
+// killsOf returns a pod's OOM kills. A plain exit code 137 is ignored until the pod's events could be read.
 func (h *history) killsOf(pod *corev1.Pod, events func(*corev1.Pod) ([]*corev1.Event, bool)) []oom.Kill {
-	told, asked := events(pod)
+	podEvents, eventsKnown := events(pod)
 	return oom.OfPod(pod, func(container string) model.Sample {
-		if c, ok := h.containers[container]; ok && asked {
+		if c, ok := h.containers[container]; ok && eventsKnown {
 			return c.LastMemory(pod.Name)
 		}
 		return model.Sample{}
-	}, told)
+	}, podEvents)
 }

@@ -41,11 +41,11 @@ func silent(*corev1.Pod) ([]*corev1.Event, bool) { return nil, true }
 // Whoever resizes the pod without a note makes the same kill seem to be one at the new limit.
 func TestAKillThatIsToldAgainTeachesNothing(t *testing.T) {
 	h := newHistory()
-	if taught := h.absorb(start, []*corev1.Pod{ended("256Mi", 137, "OOMKilled")}, silent); len(taught) != 1 || taught[0] != "app" {
+	if taught := h.recordKills(start, []*corev1.Pod{ended("256Mi", 137, "OOMKilled")}, silent); len(taught) != 1 || taught[0] != "app" {
 		t.Fatalf("taught %v", taught)
 	}
 	for _, limit := range []string{"384Mi", "1152Mi", "8Gi"} {
-		if taught := h.absorb(start.Add(time.Minute), []*corev1.Pod{ended(limit, 137, "OOMKilled")}, silent); len(taught) > 0 || h.kills != 1 {
+		if taught := h.recordKills(start.Add(time.Minute), []*corev1.Pod{ended(limit, 137, "OOMKilled")}, silent); len(taught) > 0 || h.unsavedKills != 1 {
 			t.Errorf("resized to %s, it was learned from again: floor %.0f", limit, h.containers["app"].Floor().Need/mi)
 		}
 	}
@@ -56,10 +56,10 @@ func TestADoubtfulEndWaitsForItsEvents(t *testing.T) {
 	h := newHistory()
 	h.add(start.Add(-time.Minute), "test", source.Reading{Pod: "app-0", Container: "app", Resource: model.Memory, At: start.Add(-time.Minute), Amount: 250 * mi})
 	pods := []*corev1.Pod{ended("256Mi", 137, "Error")}
-	if taught := h.absorb(start, pods, func(*corev1.Pod) ([]*corev1.Event, bool) { return nil, false }); len(taught) > 0 {
+	if taught := h.recordKills(start, pods, func(*corev1.Pod) ([]*corev1.Event, bool) { return nil, false }); len(taught) > 0 {
 		t.Errorf("taught %v without asking", taught)
 	}
-	if taught := h.absorb(start, pods, silent); len(taught) != 1 {
+	if taught := h.recordKills(start, pods, silent); len(taught) != 1 {
 		t.Errorf("taught %v", taught)
 	}
 }
@@ -72,12 +72,12 @@ func TestNothingIsForgottenForItsAge(t *testing.T) {
 	}
 	now := target{pods: []*corev1.Pod{ended("1Gi", 0, "")}}
 	h.checkpoint.samples = h.samples()
-	if h.clean(now); len(h.containers) != 2 {
+	if h.pruneContainers(now); len(h.containers) != 2 {
 		t.Errorf("%d containers", len(h.containers))
 	}
 	later := start.Add(30 * 24 * time.Hour)
 	h.add(later, "test", source.Reading{Pod: "app-0", Container: "app", Resource: model.CPU, At: later, Amount: 100})
-	if h.clean(now); len(h.containers) != 1 || h.containers["app"] == nil || h.checkpoint.samples != 1 {
+	if h.pruneContainers(now); len(h.containers) != 1 || h.containers["app"] == nil || h.checkpoint.samples != 1 {
 		t.Errorf("%v, checkpoint of %d samples", h.names(), h.checkpoint.samples)
 	}
 }
@@ -88,10 +88,10 @@ func TestTheRecommendedSizeIsHeldAsTheTargetIs(t *testing.T) {
 	for r, amount := range []float64{50, 100 * mi} {
 		h.add(start, "test", source.Reading{Pod: "app-0", Container: "app", Resource: model.Resource(r), At: start, Amount: amount})
 	}
-	h.published = targets{"app": {2000, 4096 * mi}}
+	h.published = containerTargets{"app": {2000, 4096 * mi}}
 	auto, _ := estimator.Named("auto")
-	advice := h.advise(start, &v1alpha1.WorkloadProfile{}, choice{algorithm: auto})
-	size := sized(corev1.ResourceRequirements{Requests: list("1", "1Gi"), Limits: list("2", "2Gi")}, advice[0])
+	advice := h.advise(start, &v1alpha1.WorkloadProfile{}, algorithmChoice{algorithm: auto})
+	size := recommendedSize(corev1.ResourceRequirements{Requests: list("1", "1Gi"), Limits: list("2", "2Gi")}, advice[0])
 	if got := words(size.Requests.CPU) + " " + words(size.Requests.Memory); got != "2 4Gi" {
 		t.Errorf("requests %s", got)
 	}
@@ -108,15 +108,15 @@ func TestNativeSidecarsAreContainers(t *testing.T) {
 		s.Name = name
 		pod.Status.InitContainerStatuses = append(pod.Status.InitContainerStatuses, s)
 	}
-	kept, err := slim(pod)
+	kept, err := trimPod(pod)
 	if err != nil {
 		t.Fatal(err)
 	}
 	h := newHistory()
-	if taught := h.absorb(start, []*corev1.Pod{kept.(*corev1.Pod)}, silent); !slices.Equal(taught, []string{"app", "proxy"}) {
+	if taught := h.recordKills(start, []*corev1.Pod{kept.(*corev1.Pod)}, silent); !slices.Equal(taught, []string{"app", "proxy"}) {
 		t.Errorf("kills of %v", taught)
 	}
-	if now := (target{pods: []*corev1.Pod{kept.(*corev1.Pod)}}); !now.has("proxy") || now.has("migrate") {
+	if now := (target{pods: []*corev1.Pod{kept.(*corev1.Pod)}}); !now.hasContainer("proxy") || now.hasContainer("migrate") {
 		t.Errorf("containers %+v", kept.(*corev1.Pod).Spec.Containers)
 	}
 }
@@ -128,7 +128,7 @@ func TestALoopThatHangsIsNotHealthy(t *testing.T) {
 	if err := r.Healthy(nil); err != nil {
 		t.Errorf("one that does not lead: %v", err)
 	}
-	r.alive()
+	r.heartbeat()
 	for _, step := range []struct {
 		after time.Duration
 		well  bool
@@ -147,38 +147,38 @@ type hanging struct {
 }
 
 func (h *hanging) Name() string { return "hanging" }
-func (h *hanging) Read(context.Context, []string) source.Answer {
-	return source.Answer{Fault: "no answer"}
+func (h *hanging) Read(context.Context, []string) source.Result {
+	return source.Result{Fault: "no answer"}
 }
-func (h *hanging) History(context.Context, string, time.Time, time.Time) source.Answer {
+func (h *hanging) History(context.Context, string, time.Time, time.Time) source.Result {
 	h.asked++
-	h.clock.Step(longest)
-	return source.Answer{Fault: "no answer", Partial: true}
+	h.clock.Step(backfillTimeout)
+	return source.Result{Fault: "no answer", Partial: true}
 }
 
 // A source that knows the past and does not answer keeps nobody for longer than its tries from what another one tells of now.
 func TestAHistorianThatHangsSilencesNobody(t *testing.T) {
 	clock := clocktesting.NewFakeClock(start)
 	h := &hanging{clock: clock}
-	r := &Recommender{Clock: clock, Sources: []source.Source{h}, Options: Options{Period: 15 * time.Second}, faults: map[string]string{}}
+	r := &Recommender{Clock: clock, Sources: []source.Source{h}, Options: Options{Period: 15 * time.Second}, sourceFaults: map[string]string{}}
 	p := &v1alpha1.WorkloadProfile{ObjectMeta: metav1.ObjectMeta{Namespace: "shop"}}
 	all := make([]*history, 20)
 	for i := range all {
 		all[i] = newHistory()
 	}
-	for range tries {
-		r.past = archive{until: clock.Now().Add(r.Options.Period / 2)}
+	for range maxAttempts {
+		r.backfills = backfillState{deadline: clock.Now().Add(r.Options.Period / 2)}
 		for _, one := range all {
-			r.fill(t.Context(), p, target{}, one)
+			r.backfill(t.Context(), p, target{}, one)
 		}
 	}
-	r.past = archive{until: clock.Now()}
+	r.backfills = backfillState{deadline: clock.Now()}
 	for i, one := range all {
-		if !r.fill(t.Context(), p, target{}, one) {
+		if !r.backfill(t.Context(), p, target{}, one) {
 			t.Errorf("profile %d waits still", i)
 		}
 	}
-	if h.asked != tries {
+	if h.asked != maxAttempts {
 		t.Errorf("asked %d times, although nothing came", h.asked)
 	}
 }

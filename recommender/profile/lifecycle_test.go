@@ -50,23 +50,23 @@ func (l *lifecycle) run(d time.Duration, amounts ...float64) v1alpha1.ContainerP
 	h, p := l.history, &l.profile
 	for left := d; left > 0; left -= time.Minute {
 		l.clock.Step(time.Minute)
-		now, c := l.clock.Now(), l.choose(p, l.target)
-		var readings []source.Known
+		now, c := l.clock.Now(), l.chooseAlgorithm(p, l.target)
+		var readings []source.MergedReading
 		for r, amount := range amounts {
-			readings = append(readings, source.Known{Source: "test", Reading: source.Reading{
+			readings = append(readings, source.MergedReading{Source: "test", Reading: source.Reading{
 				Pod: "app-0", Container: "app", Resource: model.Resource(r), At: now, Window: time.Minute, Amount: amount,
 			}})
 		}
-		l.observe(l.t.Context(), p, l.target, h, usage{{Name: "app-0"}: readings})
+		l.observe(l.t.Context(), p, l.target, h, podReadings{{Name: "app-0"}: readings})
 		advice := h.advise(now, p, c)
 		changed := h.statisticsChanged(&p.Status, now, advice)
 		if changed {
 			l.writes++
 		}
 		if changed || left == time.Minute {
-			h.describe(&p.Status, now, l.target, c, advice)
+			h.fillStatus(&p.Status, now, l.target, c, advice)
 		}
-		h.publish(advice)
+		h.recordPublished(advice)
 	}
 	return p.Status.Containers[0]
 }
@@ -75,7 +75,7 @@ func (l *lifecycle) run(d time.Duration, amounts ...float64) v1alpha1.ContainerP
 func (l *lifecycle) hibernate(d time.Duration) {
 	l.target.pods = nil
 	l.run(10 * time.Minute)
-	l.history = l.restored(l.t.Context(), checkpointOf(&l.profile, l.history, l.clock.Now()))
+	l.history = l.decodeCheckpoint(l.t.Context(), checkpointOf(&l.profile, l.history, l.clock.Now()))
 	l.clock.Step(d - 11*time.Minute)
 	l.run(time.Minute)
 	l.startPod()
@@ -97,7 +97,7 @@ func TestStartupCountsForJobsAndVPA(t *testing.T) {
 	job.target.pods[0].OwnerReferences = []metav1.OwnerReference{{Kind: "Job", Controller: new(true)}}
 	vpa.profile.Spec.Algorithm = "vpa"
 	for name, l := range map[string]*lifecycle{"job": job, "vpa": vpa} {
-		if cpu := l.run(time.Minute, 330, 200*mi).CPU; number(model.CPU, cpu.Target) < 330 {
+		if cpu := l.run(time.Minute, 330, 200*mi).CPU; fromQuantity(model.CPU, cpu.Target) < 330 {
 			t.Errorf("%s: target %v for a usage of 330m", name, cpu.Target)
 		}
 	}
@@ -109,7 +109,7 @@ func TestCrashLoopGetsAProvisionalRecommendation(t *testing.T) {
 		l.startPod()
 		l.run(time.Minute, 330, 200*mi)
 	}
-	if got := l.run(time.Minute).CPU.Target; number(model.CPU, got) != 330 {
+	if got := l.run(time.Minute).CPU.Target; fromQuantity(model.CPU, got) != 330 {
 		t.Errorf("target %v in the crash loop, want 330m", got)
 	}
 	if got := l.run(5*time.Minute, 40, 200*mi).CPU.Target; got.MilliValue() > 50 {

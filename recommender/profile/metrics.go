@@ -13,7 +13,7 @@ var (
 		Help:    "Duration of one pass that queries the sources and updates all WorkloadProfiles, in seconds.",
 		Buckets: []float64{0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30},
 	})
-	known = prometheus.NewGauge(prometheus.GaugeOpts{
+	profileCount = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "metapilot_recommender_profiles", Help: "Number of WorkloadProfiles that the recommender maintains.",
 	})
 	samples = prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -31,6 +31,10 @@ var (
 	}, []string{"result"})
 )
 
-func init() { metrics.Registry.MustRegister(passSeconds, known, samples, sourceFaults, kills, saves) }
+func init() {
+	metrics.Registry.MustRegister(passSeconds, profileCount, samples, sourceFaults, kills, saves)
+}
 
-func count(from string, fault model.Fault) { samples.WithLabelValues(from, fault.String()).Inc() }
+func countSample(sourceName string, fault model.Fault) {
+	samples.WithLabelValues(sourceName, fault.String()).Inc()
+}

@@ -90,7 +90,7 @@ func TestOtherKindsOfWorkloads(t *testing.T) {
 	} {
 		p := &v1alpha1.WorkloadProfile{ObjectMeta: metav1.ObjectMeta{Namespace: "default"}}
 		p.Spec.TargetRef = v1alpha1.ProfileTarget{APIVersion: tc.apiVersion, Kind: tc.kind, Name: tc.name}
-		got, err := r.find(t.Context(), p)
+		got, err := r.resolveTarget(t.Context(), p)
 		var pods []string
 		for _, pod := range got.pods {
 			pods = append(pods, pod.Name)

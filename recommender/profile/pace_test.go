@@ -11,11 +11,11 @@ func TestPaceOfLargeFleets(t *testing.T) {
 		100: 5 * time.Minute, 15_000: 5 * time.Minute, 40_000: 800 * time.Second, 200_000: 20 * time.Minute,
 	} {
 		r := &Recommender{}
-		r.profiled.Store(profiles)
-		if got := r.pace(5 * time.Minute); got != want {
+		r.profileCount.Store(profiles)
+		if got := r.writeInterval(5 * time.Minute); got != want {
 			t.Errorf("of %d profiles each is written every %s, want %s", profiles, got, want)
 		}
-		if got := r.pace(time.Hour); got != time.Hour {
+		if got := r.writeInterval(time.Hour); got != time.Hour {
 			t.Errorf("of %d profiles each is written every %s, though an hour is asked for", profiles, got)
 		}
 	}

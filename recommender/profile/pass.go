@@ -22,65 +22,65 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// pass feeds and fills every profile once. What goes wrong with one keeps nobody else from theirs.
+// pass samples usage and updates every profile once. An error in one profile does not stop the others.
 func (r *Recommender) pass(ctx context.Context) {
-	begun := r.Clock.Now()
-	profiles, rivals, err := r.profiles(ctx)
+	start := r.Clock.Now()
+	profiles, duplicates, err := r.listProfiles(ctx)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to list WorkloadProfiles")
 		return
 	}
-	r.profiled.Store(int64(len(profiles)))
-	vpas, err := r.autoscalers(ctx)
-	all := slices.Concat(profiles, rivals) // of every shard
-	problem := errors.Join(err, r.adopt(ctx, vpas, all))
+	r.profileCount.Store(int64(len(profiles)))
+	vpas, err := r.listVPAs(ctx)
+	all := slices.Concat(profiles, duplicates) // of every shard
+	errs := errors.Join(err, r.createVPAProfiles(ctx, vpas, all))
 	profiles, leave := r.acquire(ctx, profiles)
 	defer leave()
-	rivals, leaveRivals := r.acquire(ctx, rivals)
-	defer leaveRivals()
-	r.recall(ctx, profiles)
-	used := r.ask(ctx, profiles)
-	r.past = archive{until: r.Clock.Now().Add(r.Options.Period / 2)} // the rest is for what is used now
-	due, missing := r.attendAll(ctx, profiles, used, vpas)
-	problem = errors.Join(problem, missing, r.writeAll(ctx, due))
-	for _, p := range rivals {
-		problem = errors.Join(problem, r.reportDuplicate(ctx, p))
+	duplicates, leaveDuplicates := r.acquire(ctx, duplicates)
+	defer leaveDuplicates()
+	r.loadMissedEvictions(ctx, profiles)
+	used := r.readUsage(ctx, profiles)
+	r.backfills = backfillState{deadline: r.Clock.Now().Add(r.Options.Period / 2)} // Backfills get half of the period.
+	due, updateErr := r.updateHistories(ctx, profiles, used, vpas)
+	errs = errors.Join(errs, updateErr, r.writeAll(ctx, due))
+	for _, p := range duplicates {
+		errs = errors.Join(errs, r.reportDuplicate(ctx, p))
 	}
-	r.forget(all)
-	maps.DeleteFunc(r.told, func(types.UID, testimony) bool { return len(r.told) > mostTold })
-	if problem != nil && ctx.Err() == nil {
-		ctrl.LoggerFrom(ctx).Error(problem, "Failed to update some WorkloadProfiles; retrying in the next pass")
+	r.pruneHistories(all)
+	maps.DeleteFunc(r.eventCache, func(types.UID, cachedEvents) bool { return len(r.eventCache) > maxCachedPodEvents })
+	if errs != nil && ctx.Err() == nil {
+		ctrl.LoggerFrom(ctx).Error(errs, "Failed to update some WorkloadProfiles; retrying in the next pass")
 	}
-	passSeconds.Observe(r.Clock.Since(begun).Seconds())
-	known.Set(float64(len(profiles)))
+	passSeconds.Observe(r.Clock.Since(start).Seconds())
+	profileCount.Set(float64(len(profiles)))
 }
 
-// written is a profile that was fed, on its way to be told.
-type written struct {
+// pendingWrite is a profile whose history is up to date, and whose status and checkpoint may be due.
+type pendingWrite struct {
 	profile *v1alpha1.WorkloadProfile
 	target  target
 	history *history
 	vpas    []*vpav1.VerticalPodAutoscaler
 }
 
-// attendAll feeds the profiles one after the other. Kills that are told of meanwhile go first.
-func (r *Recommender) attendAll(ctx context.Context, profiles []*v1alpha1.WorkloadProfile, used usage, vpas map[string][]*vpav1.VerticalPodAutoscaler) (due []written, problem error) {
+// updateHistories updates the profiles sequentially. OOM kills that arrive meanwhile are handled between two profiles.
+func (r *Recommender) updateHistories(ctx context.Context, profiles []*v1alpha1.WorkloadProfile, used podReadings, vpas map[string][]*vpav1.VerticalPodAutoscaler) (due []pendingWrite, errs error) {
 	for _, p := range profiles {
-		r.alive()
+		r.heartbeat()
 		select {
-		case pod := <-r.suspects:
-			r.rescue(ctx, pod)
+		case pod := <-r.killedPods:
+			r.handleKilledPod(ctx, pod)
 		default:
 		}
-		t, err := r.attend(ctx, p, used)
-		problem = errors.Join(problem, err)
-		due = append(due, written{p, t, r.history(p), vpas[about(p.Namespace, p.Spec.TargetRef)]})
+		t, err := r.updateHistory(ctx, p, used)
+		errs = errors.Join(errs, err)
+		due = append(due, pendingWrite{p, t, r.history(p), vpas[targetKey(p.Namespace, p.Spec.TargetRef)]})
 	}
-	return due, problem
+	return due, errs
 }
 
-// writeAll saves and tells what is due, several at a time: each touches its own history alone.
-func (r *Recommender) writeAll(ctx context.Context, due []written) error {
+// writeAll writes the profiles concurrently. That is safe because each write touches only its own history.
+func (r *Recommender) writeAll(ctx context.Context, due []pendingWrite) error {
 	problems := make([]error, len(due))
 	var all sync.WaitGroup
 	next := make(chan int)
@@ -99,25 +99,25 @@ func (r *Recommender) writeAll(ctx context.Context, due []written) error {
 	return errors.Join(problems...)
 }
 
-func (r *Recommender) write(ctx context.Context, w written) error {
-	r.alive()
-	ctx, cancel := context.WithTimeout(ctx, 2*brief)
+func (r *Recommender) write(ctx context.Context, w pendingWrite) error {
+	r.heartbeat()
+	ctx, cancel := context.WithTimeout(ctx, 2*apiTimeout)
 	defer cancel()
 	for _, v := range w.vpas {
-		w.history.inherit(w.profile, v)
+		w.history.inheritVPATargets(w.profile, v)
 	}
-	problem := r.finish(ctx, w.profile, w.target, w.history)
+	errs := r.saveAndReport(ctx, w.profile, w.target, w.history)
 	for _, v := range w.vpas {
-		advice := w.target.current(w.history.adviseAutoscaler(r.Clock.Now(), w.profile, r.choose(w.profile, w.target), v))
-		problem = errors.Join(problem, r.serve(ctx, v, w.target, w.history, advice))
+		advice := w.target.withoutRemoved(w.history.adviseAutoscaler(r.Clock.Now(), w.profile, r.chooseAlgorithm(w.profile, w.target), v))
+		errs = errors.Join(errs, r.updateVPA(ctx, v, w.target, w.history, advice))
 	}
-	return problem
+	return errs
 }
 
-// profiles are those that are worked on, and those whose workload has an older one already.
-func (r *Recommender) profiles(ctx context.Context, of ...client.ListOption) (work, rivals []*v1alpha1.WorkloadProfile, err error) {
+// listProfiles returns the oldest profile of each workload, and separately the others.
+func (r *Recommender) listProfiles(ctx context.Context, options ...client.ListOption) (active, duplicates []*v1alpha1.WorkloadProfile, err error) {
 	var list v1alpha1.WorkloadProfileList
-	if err := r.Client.List(ctx, &list, append(of, client.UnsafeDisableDeepCopy)...); err != nil {
+	if err := r.Client.List(ctx, &list, append(options, client.UnsafeDisableDeepCopy)...); err != nil {
 		return nil, nil, err
 	}
 	first := map[string]*v1alpha1.WorkloadProfile{}
@@ -126,24 +126,25 @@ func (r *Recommender) profiles(ctx context.Context, of ...client.ListOption) (wo
 		if !p.DeletionTimestamp.IsZero() {
 			continue
 		}
-		target := about(p.Namespace, p.Spec.TargetRef)
-		switch rival := first[target]; {
-		case rival == nil:
+		target := targetKey(p.Namespace, p.Spec.TargetRef)
+		switch other := first[target]; {
+		case other == nil:
 			first[target] = p
-		case older(p, rival):
-			first[target], rivals = p, append(rivals, rival)
+		case older(p, other):
+			first[target], duplicates = p, append(duplicates, other)
 		default:
-			rivals = append(rivals, p)
+			duplicates = append(duplicates, p)
 		}
 	}
-	work = slices.SortedFunc(maps.Values(first), func(a, b *v1alpha1.WorkloadProfile) int { // those of a namespace share the answer about its past
+	// Sorting lets the profiles of a namespace share one backfill query.
+	active = slices.SortedFunc(maps.Values(first), func(a, b *v1alpha1.WorkloadProfile) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
 	})
-	return work, rivals, nil
+	return active, duplicates, nil
 }
 
-// mostTold is how many pods' events are kept, before they are asked for anew.
-const mostTold = 1000
+// maxCachedPodEvents bounds the number of pods whose events are cached.
+const maxCachedPodEvents = 1000
 
 func older(a, b *v1alpha1.WorkloadProfile) bool {
 	if x, y := a.CreationTimestamp.Time, b.CreationTimestamp.Time; !x.Equal(y) {
@@ -161,20 +162,20 @@ func (r *Recommender) history(p *v1alpha1.WorkloadProfile) *history {
 	return h
 }
 
-// forget drops the histories of profiles that were removed. Those that are refused keep theirs.
-func (r *Recommender) forget(profiles []*v1alpha1.WorkloadProfile) {
-	there := map[types.UID]bool{}
+// pruneHistories drops the histories of deleted profiles.
+func (r *Recommender) pruneHistories(profiles []*v1alpha1.WorkloadProfile) {
+	exists := map[types.UID]bool{}
 	for _, p := range profiles {
-		there[p.UID] = true
+		exists[p.UID] = true
 	}
-	maps.DeleteFunc(r.histories, func(uid types.UID, _ *history) bool { return !there[uid] })
+	maps.DeleteFunc(r.histories, func(uid types.UID, _ *history) bool { return !exists[uid] })
 }
 
-// attend feeds one profile with what was used.
-func (r *Recommender) attend(ctx context.Context, p *v1alpha1.WorkloadProfile, used usage) (target, error) {
-	bounded, cancel := context.WithTimeout(ctx, brief)
+// updateHistory resolves a profile's target and records its usage.
+func (r *Recommender) updateHistory(ctx context.Context, p *v1alpha1.WorkloadProfile, used podReadings) (target, error) {
+	bounded, cancel := context.WithTimeout(ctx, apiTimeout)
 	defer cancel()
-	t, err := r.find(bounded, p)
+	t, err := r.resolveTarget(bounded, p)
 	if err != nil {
 		t.fault = fault{"Unreadable", fmt.Sprintf("%v; recommendations are frozen until the workload can be read", err)}
 	}
@@ -190,7 +191,7 @@ func (r *Recommender) attend(ctx context.Context, p *v1alpha1.WorkloadProfile, u
 }
 
 // observe adds to the history what has happened to an existing workload since the last pass.
-func (r *Recommender) observe(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history, used usage) {
+func (r *Recommender) observe(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history, used podReadings) {
 	for _, c := range h.containers {
 		c.MatchVPA = r.matchesVPA(p, t)
 	}
@@ -198,70 +199,69 @@ func (r *Recommender) observe(ctx context.Context, p *v1alpha1.WorkloadProfile, 
 	if awake {
 		h.wake(since)
 	}
-	r.absorb(ctx, p, h, t.pods)
-	if r.fill(ctx, p, t, h) {
-		r.feed(h, t, used, r.countsStartup(p, t))
+	r.recordKills(ctx, p, h, t.pods)
+	if r.backfill(ctx, p, t, h) {
+		r.addReadings(h, t, used, r.countsStartup(p, t))
 		if !awake {
 			h.sleep(r.Clock.Now())
 		}
 	}
 	h.learn(settingsFor(r.targetExceedance(p)))
-	h.clean(t)
+	h.pruneContainers(t)
 }
 
-// feed counts what the pods of a target have used.
-func (r *Recommender) feed(h *history, t target, used usage, countsStartup bool) {
+func (r *Recommender) addReadings(h *history, t target, used podReadings, countsStartup bool) {
 	now := r.Clock.Now()
 	for _, pod := range t.pods {
-		for _, one := range used[client.ObjectKeyFromObject(pod)] {
-			if !t.has(one.Container) {
-				continue // whoever says so is mistaken
-			}
-			if !countsStartup && duringStartup(pod, one.Reading) {
-				h.container(one.Container).AddStartup(model.Sample{Replica: one.Pod, At: one.At, Amount: one.Amount})
+		for _, reading := range used[client.ObjectKeyFromObject(pod)] {
+			if !t.hasContainer(reading.Container) {
 				continue
 			}
-			fault := h.add(now, one.Source, one.Reading)
-			count(one.Source, fault)
+			if !countsStartup && duringStartup(pod, reading.Reading) {
+				h.container(reading.Container).AddStartup(model.Sample{Replica: reading.Pod, At: reading.At, Amount: reading.Amount})
+				continue
+			}
+			fault := h.add(now, reading.Source, reading.Reading)
+			countSample(reading.Source, fault)
 		}
 	}
 }
 
-// finish saves and tells, if it is time to.
-func (r *Recommender) finish(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
+// saveAndReport writes the checkpoint and the status if they are due.
+func (r *Recommender) saveAndReport(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
 	now := r.Clock.Now()
-	if h.kills > 0 || now.Sub(h.checkpoint.saved) >= apart(p.UID, r.pace(r.Options.Save)) {
+	if h.unsavedKills > 0 || now.Sub(h.checkpoint.saved) >= jitter(p.UID, r.writeInterval(r.Options.Save)) {
 		r.save(ctx, p, h)
 	}
 	return r.report(ctx, p, t, h)
 }
 
-// writesEach is how many statuses of profiles, and how many checkpoints, are written in a second when nothing is new: each costs an API server some ms of CPU.
-const writesEach = 50
+// periodicWritesPerSecond limits the load on the API server. It applies to statuses and to checkpoints separately.
+const periodicWritesPerSecond = 50
 
-// slowest is the longest pause that a fleet's size makes: the cluster-scaler takes a profile for out of date 30 minutes after its last sample.
-const slowest = 20 * time.Minute
+// maxWriteInterval stays below the 30 minutes after which the cluster-scaler considers a profile stale.
+const maxWriteInterval = 20 * time.Minute
 
-// pace is the time between two writes of a profile, which is longer in a large fleet.
-func (r *Recommender) pace(period time.Duration) time.Duration {
-	return max(period, min(slowest, time.Duration(r.profiled.Load())*time.Second/writesEach))
+// writeInterval extends the period between a profile's writes in a large fleet.
+func (r *Recommender) writeInterval(period time.Duration) time.Duration {
+	return max(period, min(maxWriteInterval, time.Duration(r.profileCount.Load())*time.Second/periodicWritesPerSecond))
 }
 
-// apart spreads what is due in a period by up to a quarter, so that not all profiles are written at once.
-func apart(uid types.UID, period time.Duration) time.Duration {
+// jitter shortens a period by up to a quarter, depending on the UID, so that writes are spread out.
+func jitter(uid types.UID, period time.Duration) time.Duration {
 	sum := fnv.New32a()
 	sum.Write([]byte(uid))
 	return period - time.Duration(sum.Sum32()%1024)*period/4096
 }
 
-// learned tells of kills.
-func (r *Recommender) learned(p *v1alpha1.WorkloadProfile, h *history, taught []string) {
-	kills.Add(float64(len(taught)))
-	for _, name := range taught {
+// reportKills counts new OOM kills and emits an event for each.
+func (r *Recommender) reportKills(p *v1alpha1.WorkloadProfile, h *history, killedContainers []string) {
+	kills.Add(float64(len(killedContainers)))
+	for _, name := range killedContainers {
 		f := h.containers[name].Floor()
 		r.Recorder.Eventf(p, nil, corev1.EventTypeWarning, "OOMKilled", "Learn",
 			"container %s of %s was OOM-killed at %s; recommending at least %s",
-			name, named(p.Spec.TargetRef), amount(model.Memory, f.Limit), amount(model.Memory, f.Need))
+			name, displayName(p.Spec.TargetRef), toQuantity(model.Memory, f.Limit), toQuantity(model.Memory, f.Need))
 	}
 }
 

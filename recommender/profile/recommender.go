@@ -22,61 +22,61 @@ import (
 	"github.com/metapilot/metapilot/recommender/source/oom"
 )
 
-// Recommender is the loop that fills all profiles. One works at a time, and it alone touches what it remembers.
+// Recommender is the loop that updates all profiles. It runs on the leader, and only its goroutine owns the histories.
 type Recommender struct {
 	Client   client.Client // reads come from the cache
 	Live     client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.WithTicker
-	Sources  []source.Source // the first one that knows an amount is believed
+	Sources  []source.Source // in order of precedence
 	Options  Options
-	Workers  int // profiles that are written at the same time
+	Workers  int // concurrent profile writes
 
-	histories map[types.UID]*history // of profiles
-	faults    map[string]string      // of the sources, at the last pass
-	suspects  chan *corev1.Pod       // that tell of a kill
-	requests  chan client.ObjectKey  // profiles with a pending reconcile request
-	gate      *shard.Gate            // its objects are TenantClusters
-	releases  chan release           // tenants that leave the shard
-	past      archive
-	told      map[types.UID]testimony   // of pods that have ended in a doubtful way
-	recalled  int                       // how often it was asked what happened while nobody watched
-	evicted   map[types.UID][]oom.Kill  // what was told of that, by profile, until it is learned from
-	beat      atomic.Pointer[time.Time] // the last sign of life; nil while the loop does not work
-	profiled  atomic.Int64              // workloads
+	histories        map[types.UID]*history // by profile
+	sourceFaults     map[string]string      // from the last pass, by source name
+	killedPods       chan *corev1.Pod       // pods that may have been OOM-killed
+	requests         chan client.ObjectKey  // profiles with a pending reconcile request
+	gate             *shard.Gate            // its objects are TenantClusters
+	releases         chan release           // tenants that leave the shard
+	backfills        backfillState
+	eventCache       map[types.UID]cachedEvents // by pod
+	evictionAttempts int                        // attempts to load missedEvictions
+	missedEvictions  map[types.UID][]oom.Kill   // not yet recorded, by profile
+	lastHeartbeat    atomic.Pointer[time.Time]  // nil while the loop is not running
+	profileCount     atomic.Int64
 }
 
-// testimony is what events say of a pod at one of its versions.
-type testimony struct {
-	version string
-	events  []*corev1.Event
-	asked   bool
+// cachedEvents holds the events of a pod, as listed at one resource version of the pod.
+type cachedEvents struct {
+	podVersion string
+	events     []*corev1.Event
+	ok         bool
 }
 
 // Options are the settings of the loop.
 type Options struct {
-	Algorithm string        // of workloads that name none
-	Period    time.Duration // between two passes
-	Save      time.Duration // between two checkpoints of a profile
-	Tell      time.Duration // between two statuses of a profile that change nothing but figures
+	Algorithm string        // default algorithm
+	Period    time.Duration // interval between passes
+	Save      time.Duration // interval between checkpoints of a profile
+	Tell      time.Duration // interval between status updates while the recommendation is unchanged
 
 	// TargetExceedance applies to profiles that state none. Empty means estimator.DefaultTargetExceedance.
 	TargetExceedance string
 }
 
-// SetupWithManager registers the loop, which begins when this program leads.
+// SetupWithManager registers the loop and its event handlers.
 func (r *Recommender) SetupWithManager(m ctrl.Manager) error {
-	r.histories, r.faults = map[types.UID]*history{}, map[string]string{}
-	r.suspects, r.told = make(chan *corev1.Pod, 1024), map[types.UID]testimony{}
+	r.histories, r.sourceFaults = map[types.UID]*history{}, map[string]string{}
+	r.killedPods, r.eventCache = make(chan *corev1.Pod, 1024), map[types.UID]cachedEvents{}
 	r.gate, r.releases = &shard.Gate{Release: r.requestRelease}, make(chan release)
-	pods, err := m.GetCache().GetInformer(context.Background(), &corev1.Pod{}) // registering waits for nothing
+	pods, err := m.GetCache().GetInformer(context.Background(), &corev1.Pod{})
 	if err != nil {
 		return err
 	}
 	if _, err := pods.AddEventHandler(cache.ResourceEventHandlerFuncs{
-		AddFunc:    r.suspect,
-		UpdateFunc: func(_, o any) { r.suspect(o) },
-		DeleteFunc: r.suspect, // a pod that was evicted may be gone before it is looked at
+		AddFunc:    r.enqueueIfKilled,
+		UpdateFunc: func(_, o any) { r.enqueueIfKilled(o) },
+		DeleteFunc: r.enqueueIfKilled, // An evicted pod may be deleted before the next pass.
 	}); err != nil {
 		return err
 	}
@@ -91,36 +91,36 @@ func (r *Recommender) SetupWithManager(m ctrl.Manager) error {
 	return errors.Join(m.AddHealthzCheck("loop", r.Healthy), m.Add(r))
 }
 
-// suspect hands a pod that may have been killed to the loop. What does not fit is found by the next pass, which looks at every pod.
-func (r *Recommender) suspect(o any) {
-	if gone, ok := o.(cache.DeletedFinalStateUnknown); ok {
-		o = gone.Obj
+// enqueueIfKilled passes a possibly OOM-killed pod to the loop. If the queue is full, the next pass finds the pod.
+func (r *Recommender) enqueueIfKilled(o any) {
+	if tombstone, ok := o.(cache.DeletedFinalStateUnknown); ok {
+		o = tombstone.Obj
 	}
 	pod, ok := o.(*corev1.Pod)
-	if !ok || !harmed(pod) {
+	if !ok || !mayBeOOMKilled(pod) {
 		return
 	}
 	select {
-	case r.suspects <- pod:
+	case r.killedPods <- pod:
 	default:
 	}
 }
 
-// harmed: something of the pod has ended by a signal that memory may be the cause of, or the kubelet has evicted it.
-func harmed(pod *corev1.Pod) bool {
-	return pod.Status.Reason == evicted || slices.ContainsFunc(ends(pod), func(end *corev1.ContainerStateTerminated) bool {
-		return end.Reason == oomKilled || end.ExitCode == killed
+// mayBeOOMKilled reports whether the pod was evicted, or one of its containers got SIGKILL.
+func mayBeOOMKilled(pod *corev1.Pod) bool {
+	return pod.Status.Reason == reasonEvicted || slices.ContainsFunc(terminations(pod), func(end *corev1.ContainerStateTerminated) bool {
+		return end.Reason == reasonOOMKilled || end.ExitCode == exitCodeSIGKILL
 	})
 }
 
-// doubtful: something has ended by a signal, and nobody says why.
-func doubtful(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(ends(pod), func(end *corev1.ContainerStateTerminated) bool {
-		return end.Reason != oomKilled && end.ExitCode == killed
+// hasUnexplainedKill reports whether a container got SIGKILL without the runtime reporting an OOM kill.
+func hasUnexplainedKill(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(terminations(pod), func(end *corev1.ContainerStateTerminated) bool {
+		return end.Reason != reasonOOMKilled && end.ExitCode == exitCodeSIGKILL
 	})
 }
 
-func ends(pod *corev1.Pod) (all []*corev1.ContainerStateTerminated) {
+func terminations(pod *corev1.Pod) (all []*corev1.ContainerStateTerminated) {
 	for _, s := range pod.Status.ContainerStatuses {
 		for _, end := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {
 			if end != nil {
@@ -132,35 +132,34 @@ func ends(pod *corev1.Pod) (all []*corev1.ContainerStateTerminated) {
 }
 
 const (
-	evicted   = "Evicted" // k8s.io/kubernetes/pkg/kubelet/eviction
-	oomKilled = "OOMKilled"
-	killed    = 137 // 128 + SIGKILL
+	reasonEvicted   = "Evicted" // k8s.io/kubernetes/pkg/kubelet/eviction
+	reasonOOMKilled = "OOMKilled"
+	exitCodeSIGKILL = 137 // 128 + SIGKILL
 )
 
-// events are those of a pod that has ended in a doubtful way, and whether they could be asked for. They are asked for again only when its status is
-// another one.
-func (r *Recommender) events(ctx context.Context) func(*corev1.Pod) ([]*corev1.Event, bool) {
+// eventLookup returns a function that gets the events of a pod with an unexplained kill, and false on an error.
+func (r *Recommender) eventLookup(ctx context.Context) func(*corev1.Pod) ([]*corev1.Event, bool) {
 	return func(pod *corev1.Pod) ([]*corev1.Event, bool) {
-		have, known := r.told[pod.UID]
+		cached, known := r.eventCache[pod.UID]
 		switch {
-		case !doubtful(pod):
+		case !hasUnexplainedKill(pod):
 			return nil, true
-		case !known || have.version != pod.ResourceVersion:
-			have = r.question(ctx, pod)
-			r.told[pod.UID] = have
+		case !known || cached.podVersion != pod.ResourceVersion:
+			cached = r.listPodEvents(ctx, pod)
+			r.eventCache[pod.UID] = cached
 		}
-		return have.events, have.asked
+		return cached.events, cached.ok
 	}
 }
 
-func (r *Recommender) question(ctx context.Context, pod *corev1.Pod) testimony {
-	ctx, cancel := context.WithTimeout(ctx, brief)
+func (r *Recommender) listPodEvents(ctx context.Context, pod *corev1.Pod) cachedEvents {
+	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
 	defer cancel()
-	said := testimony{version: pod.ResourceVersion, asked: true}
+	said := cachedEvents{podVersion: pod.ResourceVersion, ok: true}
 	var list corev1.EventList
-	if err := r.Live.List(ctx, &list, client.InNamespace(pod.Namespace), client.MatchingFields{"involvedObject.uid": string(pod.UID)}, client.Limit(page)); err != nil {
+	if err := r.Live.List(ctx, &list, client.InNamespace(pod.Namespace), client.MatchingFields{"involvedObject.uid": string(pod.UID)}, client.Limit(pageSize)); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to list pod events; cannot determine whether it was OOM-killed", "pod", client.ObjectKeyFromObject(pod))
-		return testimony{} // of no version, so that it is asked again
+		return cachedEvents{} // of no version, so that it is asked again
 	}
 	for i := range list.Items {
 		said.events = append(said.events, &list.Items[i])
@@ -168,17 +167,17 @@ func (r *Recommender) question(ctx context.Context, pod *corev1.Pod) testimony {
 	return said
 }
 
-// brief is how long one question to the API server may take: others wait behind it.
-const brief = 5 * time.Second
+// apiTimeout is short, because a request to the API server blocks the loop.
+const apiTimeout = 5 * time.Second
 
-// NeedLeaderElection is so that one history is kept and not two.
+// NeedLeaderElection implements manager.LeaderElectionRunnable.
 func (r *Recommender) NeedLeaderElection() bool { return true }
 
-// Start works until the context ends, and then saves what it knows.
+// Start runs the loop until ctx is canceled, and then saves all checkpoints.
 func (r *Recommender) Start(ctx context.Context) error {
-	defer r.beat.Store(nil)
+	defer r.lastHeartbeat.Store(nil)
 	for shard.From(ctx) == nil { // a shard restores the checkpoints of each tenant that it gets
-		r.alive()
+		r.heartbeat()
 		err := r.restore(ctx, func(types.UID) bool { return true })
 		if err == nil {
 			break
@@ -187,34 +186,33 @@ func (r *Recommender) Start(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-r.Clock.After(again):
+		case <-r.Clock.After(restoreRetryDelay):
 		}
 	}
-	defer r.leave(ctx)
+	defer r.saveOnShutdown(ctx)
 	ticker := r.Clock.NewTicker(r.Options.Period)
 	defer ticker.Stop()
 	for {
 		r.pass(ctx)
-		if !r.rest(ctx, ticker.C()) {
+		if !r.waitForNextPass(ctx, ticker.C()) {
 			return nil
 		}
 	}
 }
 
-// again is how long to wait before what failed is tried again.
-const again = 5 * time.Second
+const restoreRetryDelay = 5 * time.Second
 
-// rest looks after kills until it is time for the next pass; false if it is time to end.
-func (r *Recommender) rest(ctx context.Context, tick <-chan time.Time) bool {
+// waitForNextPass handles kills, reconcile requests and shard releases until the next tick. It returns false on shutdown.
+func (r *Recommender) waitForNextPass(ctx context.Context, tick <-chan time.Time) bool {
 	for {
-		r.alive()
+		r.heartbeat()
 		select {
 		case <-ctx.Done():
 			return false
 		case <-tick:
 			return true
-		case pod := <-r.suspects:
-			r.rescue(ctx, pod)
+		case pod := <-r.killedPods:
+			r.handleKilledPod(ctx, pod)
 		case key := <-r.requests:
 			r.handleRequest(ctx, key)
 		case request := <-r.releases:
@@ -223,9 +221,9 @@ func (r *Recommender) rest(ctx context.Context, tick <-chan time.Time) bool {
 	}
 }
 
-// rescue learns at once what a pod tells of its end, so that not even a restart right after it loses that.
-func (r *Recommender) rescue(ctx context.Context, pod *corev1.Pod) {
-	profiles, _, err := r.profiles(ctx, client.InNamespace(pod.Namespace))
+// handleKilledPod records and checkpoints an OOM kill immediately, so that a restart cannot lose it.
+func (r *Recommender) handleKilledPod(ctx context.Context, pod *corev1.Pod) {
+	profiles, _, err := r.listProfiles(ctx, client.InNamespace(pod.Namespace))
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to find the WorkloadProfile of a killed pod", "pod", client.ObjectKeyFromObject(pod))
 		return
@@ -233,48 +231,47 @@ func (r *Recommender) rescue(ctx context.Context, pod *corev1.Pod) {
 	profiles, leave := r.acquire(ctx, profiles)
 	defer leave()
 	for _, p := range profiles {
-		t, err := r.find(ctx, p)
+		t, err := r.resolveTarget(ctx, p)
 		if err != nil || t.object == nil || !t.selector.Matches(labelsOf(pod)) || !owns(t.object, pod) {
 			continue
 		}
 		h := r.history(p)
-		taught := r.absorb(ctx, p, h, with(t.pods, pod))
-		if len(taught) == 0 {
+		killedContainers := r.recordKills(ctx, p, h, withPod(t.pods, pod))
+		if len(killedContainers) == 0 {
 			continue
 		}
-		if err := r.finish(ctx, p, t, h); err != nil {
+		if err := r.saveAndReport(ctx, p, t, h); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to update the WorkloadProfile after an OOM kill", "profile", client.ObjectKeyFromObject(p))
 		}
 	}
 }
 
-// absorb learns from all kills that are told of at once, for an older one teaches nothing after a newer one.
-func (r *Recommender) absorb(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history, pods []*corev1.Pod) []string {
-	taught := h.absorb(r.Clock.Now(), pods, r.events(ctx), r.evicted[p.UID]...)
-	delete(r.evicted, p.UID)
-	r.learned(p, h, taught)
-	return taught
+// recordKills records kills and missed evictions in one batch, because the model rejects kills that are out of order.
+func (r *Recommender) recordKills(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history, pods []*corev1.Pod) []string {
+	killedContainers := h.recordKills(r.Clock.Now(), pods, r.eventLookup(ctx), r.missedEvictions[p.UID]...)
+	delete(r.missedEvictions, p.UID)
+	r.reportKills(p, h, killedContainers)
+	return killedContainers
 }
 
-// with a pod that may be gone from the cache already, or be newer there.
-func with(pods []*corev1.Pod, pod *corev1.Pod) []*corev1.Pod {
+// withPod adds a pod that may already have left the cache.
+func withPod(pods []*corev1.Pod, pod *corev1.Pod) []*corev1.Pod {
 	if slices.ContainsFunc(pods, func(one *corev1.Pod) bool { return one.UID == pod.UID }) {
 		return pods
 	}
 	return append(slices.Clone(pods), pod)
 }
 
-// leave saves all histories, in the time that a pod has to end.
-func (r *Recommender) leave(ended context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ended), farewell)
+func (r *Recommender) saveOnShutdown(ended context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ended), shutdownTimeout)
 	defer cancel()
-	profiles, _, err := r.profiles(ctx)
+	profiles, _, err := r.listProfiles(ctx)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to save checkpoints on shutdown")
 	}
 	work := make(chan *v1alpha1.WorkloadProfile)
 	var all sync.WaitGroup
-	for range savers {
+	for range shutdownWorkers {
 		all.Go(func() {
 			for p := range work {
 				r.save(ctx, p, r.histories[p.UID])
@@ -291,6 +288,6 @@ func (r *Recommender) leave(ended context.Context) {
 }
 
 const (
-	farewell = 20 * time.Second // of the 30 s that Kubernetes gives a pod to end
-	savers   = 16
+	shutdownTimeout = 20 * time.Second // within the default termination grace period of 30s
+	shutdownWorkers = 16
 )

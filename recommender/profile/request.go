@@ -33,9 +33,9 @@ func (r *Recommender) enqueueRequest(_, updated any) {
 // handleRequest recomputes one profile from its current spec and history. Usage is sampled only by the periodic pass,
 // which also takes the profiles that have no history yet.
 func (r *Recommender) handleRequest(ctx context.Context, key client.ObjectKey) {
-	ctx, cancel := context.WithTimeout(ctx, 2*brief)
+	ctx, cancel := context.WithTimeout(ctx, 2*apiTimeout)
 	defer cancel()
-	profiles, _, err := r.profiles(ctx, client.InNamespace(key.Namespace))
+	profiles, _, err := r.listProfiles(ctx, client.InNamespace(key.Namespace))
 	profiles, leave := r.acquire(ctx, profiles)
 	defer leave()
 	for _, p := range profiles {
@@ -43,7 +43,7 @@ func (r *Recommender) handleRequest(ctx context.Context, key client.ObjectKey) {
 			continue
 		}
 		var t target
-		if t, err = r.find(ctx, p); err == nil {
+		if t, err = r.resolveTarget(ctx, p); err == nil {
 			err = r.report(ctx, p, t, r.histories[p.UID])
 		}
 	}

@@ -38,7 +38,7 @@ func (h *history) wake(at time.Time) {
 
 // missingSince returns the time from which samples may be missing. None are missing from a sleep.
 func (h *history) missingSince(now time.Time) time.Time {
-	since := h.last
+	since := h.lastSample
 	for _, c := range h.containers {
 		if c.Asleep() {
 			return now

@@ -11,7 +11,7 @@ import (
 
 // matchesVPA reports whether the profile's algorithm must give VPA's results, and so needs the history that VPA has.
 func (r *Recommender) matchesVPA(p *v1alpha1.WorkloadProfile, t target) bool {
-	return r.choose(p, t).algorithm.Name == "vpa"
+	return r.chooseAlgorithm(p, t).algorithm.Name == "vpa"
 }
 
 // countsStartup reports whether CPU usage during startup is history. For a Job it is part of the work, or all of it.

@@ -24,35 +24,35 @@ import (
 func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
 	now := r.Clock.Now()
 	after := p.DeepCopy()
-	choice := r.choose(p, t)
-	var advice []advised
+	choice := r.chooseAlgorithm(p, t)
+	var advice []containerAdvice
 	if t.fault.reason == "" {
-		advice = t.current(h.advise(now, p, choice))
+		advice = t.withoutRemoved(h.advise(now, p, choice))
 	}
 	setConditions(after, now, r.conditions(h, t, choice, advice)...)
 	changed := !equality.Semantic.DeepEqual(after.Status.Conditions, p.Status.Conditions) ||
 		after.Status.ObservedGeneration != p.Status.ObservedGeneration ||
-		after.Status.LastHandledReconcileAt != p.Status.LastHandledReconcileAt || h.differs(advice) ||
+		after.Status.LastHandledReconcileAt != p.Status.LastHandledReconcileAt || h.targetsChanged(advice) ||
 		h.statisticsChanged(&p.Status, now, advice)
-	if !changed && now.Sub(h.told) < apart(p.UID, r.pace(r.Options.Tell)) {
+	if !changed && now.Sub(h.statusWritten) < jitter(p.UID, r.writeInterval(r.Options.Tell)) {
 		return nil
 	}
-	after.Status.Sources = r.sources(h)
+	after.Status.Sources = r.sourceStatuses(h)
 	if t.fault.reason == "" {
-		h.describe(&after.Status, now, t, choice, advice)
+		h.fillStatus(&after.Status, now, t, choice, advice)
 	}
 	err := r.Client.Status().Patch(ctx, after, client.MergeFrom(p), client.FieldOwner(Owner))
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("writing the status of WorkloadProfile %s: %w", client.ObjectKeyFromObject(p), err)
 	}
-	h.told = now
-	h.publish(advice)
+	h.statusWritten = now
+	h.recordPublished(advice)
 	return nil
 }
 
 // reportDuplicate stalls a profile whose workload already has an older one.
 func (r *Recommender) reportDuplicate(ctx context.Context, p *v1alpha1.WorkloadProfile) error {
-	message := fmt.Sprintf("an older WorkloadProfile already targets %s; delete one of the two", named(p.Spec.TargetRef))
+	message := fmt.Sprintf("an older WorkloadProfile already targets %s; delete one of the two", displayName(p.Spec.TargetRef))
 	after := p.DeepCopy()
 	setConditions(after, r.Clock.Now(), conditions.Is(v1alpha1.StalledCondition, "TargetTaken", message))
 	return conditions.Patch(ctx, r.Client, p, after, Owner)
@@ -67,11 +67,11 @@ func setConditions(p *v1alpha1.WorkloadProfile, now time.Time, desired ...metav1
 	}
 }
 
-// choice is the algorithm that a profile gets.
-type choice struct {
+// algorithmChoice is the algorithm that applies to a profile.
+type algorithmChoice struct {
 	algorithm        estimator.Algorithm
 	targetExceedance string
-	unknown          string // what was asked for instead, and who has; empty if it is known
+	unknownMessage   string // set if the requested algorithm does not exist and the default is used
 }
 
 func (r *Recommender) targetExceedance(p *v1alpha1.WorkloadProfile) string {
@@ -83,38 +83,38 @@ func settingsFor(targetExceedance string) *estimator.Settings {
 	return &s
 }
 
-func (r *Recommender) choose(p *v1alpha1.WorkloadProfile, t target) choice {
+func (r *Recommender) chooseAlgorithm(p *v1alpha1.WorkloadProfile, t target) algorithmChoice {
 	exceedance := r.targetExceedance(p)
-	name, who := p.Spec.Algorithm, "spec.algorithm"
+	name, origin := p.Spec.Algorithm, "spec.algorithm"
 	if name == "" && t.object != nil {
-		name, who = t.object.GetAnnotations()[v1alpha1.AlgorithmAnnotation], fmt.Sprintf("the annotation %s of %s", v1alpha1.AlgorithmAnnotation, named(p.Spec.TargetRef))
+		name, origin = t.object.GetAnnotations()[v1alpha1.AlgorithmAnnotation], fmt.Sprintf("the annotation %s of %s", v1alpha1.AlgorithmAnnotation, displayName(p.Spec.TargetRef))
 	}
 	fallback, _ := estimator.Named(r.Options.Algorithm)
 	if name == "" {
-		return choice{algorithm: fallback, targetExceedance: exceedance}
+		return algorithmChoice{algorithm: fallback, targetExceedance: exceedance}
 	}
 	if a, ok := estimator.Named(name); ok {
-		return choice{algorithm: a, targetExceedance: exceedance}
+		return algorithmChoice{algorithm: a, targetExceedance: exceedance}
 	}
-	return choice{fallback, exceedance, fmt.Sprintf("%s specifies unknown algorithm %q; use one of %s; "+
+	return algorithmChoice{fallback, exceedance, fmt.Sprintf("%s specifies unknown algorithm %q; use one of %s; "+
 		"until then, %s is used and recommendations are not decreased",
-		who, name, strings.Join(estimator.Names(), ", "), fallback.Name)}
+		origin, name, strings.Join(estimator.Names(), ", "), fallback.Name)}
 }
 
-// conditions are those of a profile that is worked on.
-func (r *Recommender) conditions(h *history, t target, c choice, advice []advised) []metav1.Condition {
+// conditions returns the conditions of a profile that is not a duplicate.
+func (r *Recommender) conditions(h *history, t target, c algorithmChoice, advice []containerAdvice) []metav1.Condition {
 	ready := readiness(t, advice)
 	return []metav1.Condition{
 		conditionFor(v1alpha1.TargetFoundCondition, t.fault, "Found", "the workload exists"),
-		conditionFor(v1alpha1.AlgorithmKnownCondition, fault{"UnknownAlgorithm", c.unknown}, "Known", "using algorithm "+c.algorithm.Name),
-		conditionFor(v1alpha1.SourcesAnswerCondition, fault{"Faulty", r.accusations()}, "Answer", "all sources returned complete data"),
+		conditionFor(v1alpha1.AlgorithmKnownCondition, fault{"UnknownAlgorithm", c.unknownMessage}, "Known", "using algorithm "+c.algorithm.Name),
+		conditionFor(v1alpha1.SourcesAnswerCondition, fault{"Faulty", r.sourceFaultMessage()}, "Answer", "all sources returned complete data"),
 		checkpointCondition(h.checkpoint),
 		ready,
 		progress(ready),
 	}
 }
 
-// conditionFor a fault that has a message.
+// conditionFor returns a false condition if the fault has a message, and otherwise a true one.
 func conditionFor(kind string, f fault, reason, message string) metav1.Condition {
 	if f.message != "" {
 		return conditions.IsNot(kind, f.reason, f.message)
@@ -122,30 +122,29 @@ func conditionFor(kind string, f fault, reason, message string) metav1.Condition
 	return conditions.Is(kind, reason, message)
 }
 
-// accusations are the faults of all sources, in their order.
-func (r *Recommender) accusations() string {
+func (r *Recommender) sourceFaultMessage() string {
 	var all []string
 	for _, s := range r.Sources {
-		if f := r.faults[s.Name()]; f != "" {
+		if f := r.sourceFaults[s.Name()]; f != "" {
 			all = append(all, s.Name()+": "+f)
 		}
 	}
 	return strings.Join(all, "; ")
 }
 
-func checkpointCondition(c checkpoint) metav1.Condition {
+func checkpointCondition(c checkpointState) metav1.Condition {
 	switch {
-	case c.trouble.reason == "DamagedCheckpoint" && !c.locked:
-		return conditions.Is(v1alpha1.CheckpointSavedCondition, c.trouble.reason, c.trouble.message)
-	case c.trouble.reason != "":
-		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, c.trouble.reason, c.trouble.message)
+	case c.fault.reason == "DamagedCheckpoint" && !c.readOnly:
+		return conditions.Is(v1alpha1.CheckpointSavedCondition, c.fault.reason, c.fault.message)
+	case c.fault.reason != "":
+		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, c.fault.reason, c.fault.message)
 	case c.saved.IsZero():
 		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, "NotYet", "no checkpoint has been saved yet")
 	}
 	return conditions.Is(v1alpha1.CheckpointSavedCondition, "Saved", "the history is saved in a checkpoint")
 }
 
-func readiness(t target, advice []advised) metav1.Condition {
+func readiness(t target, advice []containerAdvice) metav1.Condition {
 	if t.fault.reason != "" {
 		return conditions.IsNot(v1alpha1.ReadyCondition, t.fault.reason, t.fault.message)
 	}
@@ -178,14 +177,13 @@ func progress(ready metav1.Condition) metav1.Condition {
 	return conditions.Is(v1alpha1.ReconcilingCondition, ready.Reason, ready.Message)
 }
 
-// sources are all that are asked, and what this workload has from them.
-func (r *Recommender) sources(h *history) (all []v1alpha1.ProfileSource) {
+func (r *Recommender) sourceStatuses(h *history) (all []v1alpha1.ProfileSource) {
 	for _, s := range r.Sources {
-		one := v1alpha1.ProfileSource{Name: s.Name(), Fault: r.faults[s.Name()]}
-		if at := h.newest[s.Name()]; !at.IsZero() {
-			one.LastSample = timeOf(at)
+		status := v1alpha1.ProfileSource{Name: s.Name(), Fault: r.sourceFaults[s.Name()]}
+		if at := h.lastBySource[s.Name()]; !at.IsZero() {
+			status.LastSample = timeOf(at)
 		}
-		all = append(all, one)
+		all = append(all, status)
 	}
 	return all
 }

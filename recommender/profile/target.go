@@ -24,11 +24,11 @@ type target struct {
 	object   client.Object
 	selector labels.Selector
 	pods     []*corev1.Pod
-	fault    fault // why nothing can be said of it
+	fault    fault // set if the workload could not be resolved
 }
 
-// has tells whether the workload's pods have a container of this name; of a workload without pods nobody knows.
-func (t target) has(container string) bool {
+// hasContainer reports whether any pod has the container. Without pods, it assumes so.
+func (t target) hasContainer(container string) bool {
 	for _, pod := range t.pods {
 		for _, c := range pod.Spec.Containers {
 			if c.Name == container {
@@ -39,32 +39,31 @@ func (t target) has(container string) bool {
 	return len(t.pods) == 0
 }
 
-// current drops the advice for containers that no pod has any more, such as renamed ones. Their history is kept.
-func (t target) current(advice []advised) []advised {
-	return slices.DeleteFunc(advice, func(a advised) bool { return !t.has(a.container) })
+// withoutRemoved drops the advice for containers that no pod has any more, such as renamed ones. Their history is kept.
+func (t target) withoutRemoved(advice []containerAdvice) []containerAdvice {
+	return slices.DeleteFunc(advice, func(a containerAdvice) bool { return !t.hasContainer(a.container) })
 }
 
-// fault is a reason, as conditions have it, and what a person has to know.
+// fault is the reason and message of a failing condition.
 type fault struct{ reason, message string }
 
 const reasonTargetNotFound = "TargetNotFound"
 
-// named is how people call the target of a profile.
-func named(ref v1alpha1.ProfileTarget) string { return ref.Kind + " " + ref.Name }
+func displayName(ref v1alpha1.ProfileTarget) string { return ref.Kind + " " + ref.Name }
 
-// find looks for the target of a profile and its pods. A target that is not there is no error: the profile is frozen until it is.
-func (r *Recommender) find(ctx context.Context, p *v1alpha1.WorkloadProfile) (target, error) {
-	t, err := r.workload(ctx, p.Namespace, p.Spec.TargetRef)
+// resolveTarget reads a profile's workload and pods. A missing workload is a fault of the target, not an error.
+func (r *Recommender) resolveTarget(ctx context.Context, p *v1alpha1.WorkloadProfile) (target, error) {
+	t, err := r.getWorkload(ctx, p.Namespace, p.Spec.TargetRef)
 	switch {
 	case apierrors.IsNotFound(err):
-		t.fault = fault{reasonTargetNotFound, named(p.Spec.TargetRef) + " not found; recommendations are frozen until it exists again"}
+		t.fault = fault{reasonTargetNotFound, displayName(p.Spec.TargetRef) + " not found; recommendations are frozen until it exists again"}
 		return t, nil
 	case apimeta.IsNoMatchError(err):
 		t.fault = fault{reasonUnknownKind, fmt.Sprintf("the cluster has no kind %s in %s with a scale subresource; "+
 			"recreate the profile with a valid targetRef", p.Spec.TargetRef.Kind, p.Spec.TargetRef.APIVersion)}
 		return t, nil
 	case err != nil:
-		return t, fmt.Errorf("reading %s: %w", named(p.Spec.TargetRef), err)
+		return t, fmt.Errorf("reading %s: %w", displayName(p.Spec.TargetRef), err)
 	case t.fault.reason != "":
 		return t, nil
 	}
@@ -80,15 +79,15 @@ func (r *Recommender) find(ctx context.Context, p *v1alpha1.WorkloadProfile) (ta
 	return t, nil
 }
 
-// workload reads a target, from the cache if it is one of those that are watched.
-func (r *Recommender) workload(ctx context.Context, namespace string, ref v1alpha1.ProfileTarget) (target, error) {
+// getWorkload reads a workload, from the cache if its kind is watched.
+func (r *Recommender) getWorkload(ctx context.Context, namespace string, ref v1alpha1.ProfileTarget) (target, error) {
 	key := client.ObjectKey{Namespace: namespace, Name: ref.Name}
-	o := builtin(ref)
+	o := newBuiltinObject(ref)
 	if o == nil {
 		return r.otherWorkload(ctx, key, ref)
 	}
 	err := r.Client.Get(ctx, key, o)
-	if apierrors.IsNotFound(err) { // the cache has only what the selector admits
+	if apierrors.IsNotFound(err) { // The cache has only the selected workloads.
 		err = r.Live.Get(ctx, key, o)
 	}
 	if err != nil {
@@ -98,8 +97,8 @@ func (r *Recommender) workload(ctx context.Context, namespace string, ref v1alph
 	return target{object: o, selector: selector}, err
 }
 
-// builtin is an empty object of the kind; nil if it is none of those that are watched.
-func builtin(ref v1alpha1.ProfileTarget) client.Object {
+// newBuiltinObject returns an empty object of the target's kind, or nil if that is not in Kinds.
+func newBuiltinObject(ref v1alpha1.ProfileTarget) client.Object {
 	for _, k := range Kinds {
 		if k.APIVersion == ref.APIVersion && k.Name == ref.Kind {
 			return k.empty()
@@ -120,7 +119,7 @@ func selectorOf(o client.Object) *metav1.LabelSelector {
 	return nil // selects nothing
 }
 
-// owns tells the workload's own pods from those of another one whose selector is too wide. ReplicaSets are named after their Deployment.
+// owns excludes pods that match the workload's selector but belong to another workload.
 func owns(workload client.Object, pod *corev1.Pod) bool {
 	owner := metav1.GetControllerOf(pod)
 	switch w := workload.(type) {
@@ -141,29 +140,28 @@ func owns(workload client.Object, pod *corev1.Pod) bool {
 	return !slices.ContainsFunc(Kinds, func(k Kind) bool { return k.Name == owner.Kind })
 }
 
-// madeFor tells from a pod's name whether it may have been one of the workload's, for pods that history knows and the cluster no longer does.
-func madeFor(ref v1alpha1.ProfileTarget, pod string) bool {
+// podNameMatches reports whether the workload could have generated a pod name. It attributes pods that no longer exist.
+func podNameMatches(ref v1alpha1.ProfileTarget, pod string) bool {
 	rest, ok := strings.CutPrefix(pod, ref.Name+"-")
 	if !ok {
 		return false
 	}
-	first, second, two := strings.Cut(rest, "-")
+	hash, suffix, found := strings.Cut(rest, "-")
 	switch ref.Kind {
 	case "Deployment":
-		return two && made(first) && made(second) && len(second) == generated
+		return found && isRandomSuffix(hash) && isRandomSuffix(suffix) && len(suffix) == suffixLength
 	case "StatefulSet":
 		return strings.Trim(rest, "0123456789") == ""
 	case "DaemonSet", "ReplicaSet", "ReplicationController", "Job":
-		return made(rest) && len(rest) == generated
+		return isRandomSuffix(rest) && len(rest) == suffixLength
 	}
 	return false
 }
 
-// made: the API server or a controller has made this part of a name.
-func made(part string) bool { return part != "" && strings.Trim(part, alphabet) == "" }
+func isRandomSuffix(part string) bool { return part != "" && strings.Trim(part, suffixAlphabet) == "" }
 
-// k8s.io/apimachinery/pkg/util/rand, and k8s.io/apiserver/pkg/storage/names for the length of the last part.
+// The format of generated names, from k8s.io/apimachinery/pkg/util/rand and k8s.io/apiserver/pkg/storage/names.
 const (
-	alphabet  = "bcdfghjklmnpqrstvwxz2456789"
-	generated = 5
+	suffixAlphabet = "bcdfghjklmnpqrstvwxz2456789"
+	suffixLength   = 5
 )

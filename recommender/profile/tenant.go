@@ -29,10 +29,10 @@ func tenantOfCached(ctx context.Context, cache client.Reader, key client.ObjectK
 }
 
 func tenantOfWorkload(ctx context.Context, cache client.Reader, namespace string, ref v1alpha1.ProfileTarget) client.ObjectKey {
-	return tenantOfCached(ctx, cache, client.ObjectKey{Namespace: namespace, Name: ref.Name}, builtin(ref))
+	return tenantOfCached(ctx, cache, client.ObjectKey{Namespace: namespace, Name: ref.Name}, newBuiltinObject(ref))
 }
 
-// tenantOf prefers the labels that the Keeper copied to the profile, because they outlast the workload's.
+// tenantOf prefers the labels that the WorkloadReconciler copied to the profile, because they outlast the workload's.
 func (r *Recommender) tenantOf(ctx context.Context, p *v1alpha1.WorkloadProfile) client.ObjectKey {
 	if tenant := tenantInLabels(p); tenant != noTenant {
 		return tenant
@@ -41,7 +41,7 @@ func (r *Recommender) tenantOf(ctx context.Context, p *v1alpha1.WorkloadProfile)
 }
 
 // tenantOf follows the same rule as Recommender.tenantOf, starting from the workload.
-func (k *Keeper) tenantOf(ctx context.Context, workload client.ObjectKey) client.ObjectKey {
+func (k *WorkloadReconciler) tenantOf(ctx context.Context, workload client.ObjectKey) client.ObjectKey {
 	profile := client.ObjectKey{Namespace: workload.Namespace, Name: NameFor(k.Kind.Name, workload.Name)}
 	if tenant := tenantOfCached(ctx, k.Client, profile, &v1alpha1.WorkloadProfile{}); tenant != noTenant {
 		return tenant

@@ -23,16 +23,16 @@ import (
 )
 
 const (
-	// RecommenderName is what a VerticalPodAutoscaler's spec.recommenders says to get its recommendation from here.
+	// RecommenderName selects this recommender in a VerticalPodAutoscaler's spec.recommenders.
 	RecommenderName = "metapilot"
 	// checkpointVersion is model.SupportedCheckpointVersion of VPA v1.7.3.
 	checkpointVersion = "v3"
 	vpaKind           = "VerticalPodAutoscaler"
 )
 
-// autoscalers are the VerticalPodAutoscalers that name us, by their target. Where VPA is not installed there is none.
-func (r *Recommender) autoscalers(ctx context.Context) (map[string][]*vpav1.VerticalPodAutoscaler, error) {
-	ctx, cancel := context.WithTimeout(ctx, brief) // the cache waits for as long as they cannot be listed
+// listVPAs returns the VerticalPodAutoscalers that select this recommender, by targetKey. Their CRD is optional.
+func (r *Recommender) listVPAs(ctx context.Context) (map[string][]*vpav1.VerticalPodAutoscaler, error) {
+	ctx, cancel := context.WithTimeout(ctx, apiTimeout) // The cache blocks while they cannot be listed.
 	defer cancel()
 	var list vpav1.VerticalPodAutoscalerList
 	err := r.Client.List(ctx, &list, client.UnsafeDisableDeepCopy)
@@ -42,16 +42,16 @@ func (r *Recommender) autoscalers(ctx context.Context) (map[string][]*vpav1.Vert
 	ours := map[string][]*vpav1.VerticalPodAutoscaler{}
 	for i := range list.Items {
 		v := &list.Items[i]
-		if v.Spec.TargetRef == nil || !v.DeletionTimestamp.IsZero() || !namesUs(v) {
+		if v.Spec.TargetRef == nil || !v.DeletionTimestamp.IsZero() || !selectsMetapilot(v) {
 			continue
 		}
-		key := about(v.Namespace, targetOf(v))
+		key := targetKey(v.Namespace, targetOf(v))
 		ours[key] = append(ours[key], v)
 	}
 	return ours, err
 }
 
-func namesUs(v *vpav1.VerticalPodAutoscaler) bool {
+func selectsMetapilot(v *vpav1.VerticalPodAutoscaler) bool {
 	return len(v.Spec.Recommenders) > 0 && v.Spec.Recommenders[0] != nil && v.Spec.Recommenders[0].Name == RecommenderName
 }
 
@@ -60,16 +60,16 @@ func targetOf(v *vpav1.VerticalPodAutoscaler) v1alpha1.ProfileTarget {
 	return v1alpha1.ProfileTarget{APIVersion: cmp.Or(ref.APIVersion, "apps/v1"), Kind: ref.Kind, Name: ref.Name}
 }
 
-// about is what identifies the workload of a profile.
-func about(namespace string, ref v1alpha1.ProfileTarget) string {
+// targetKey identifies a workload.
+func targetKey(namespace string, ref v1alpha1.ProfileTarget) string {
 	return fmt.Sprint(namespace, " ", ref.APIVersion, " ", ref.Kind, " ", ref.Name)
 }
 
-// adopt makes profiles for the targets of VerticalPodAutoscalers that have none: what is known of a workload is known once.
-func (r *Recommender) adopt(ctx context.Context, vpas map[string][]*vpav1.VerticalPodAutoscaler, profiles []*v1alpha1.WorkloadProfile) (problem error) {
+// createVPAProfiles creates a profile for each VerticalPodAutoscaler target that has none.
+func (r *Recommender) createVPAProfiles(ctx context.Context, vpas map[string][]*vpav1.VerticalPodAutoscaler, profiles []*v1alpha1.WorkloadProfile) (errs error) {
 	has := map[string]bool{}
 	for _, p := range profiles {
-		has[about(p.Namespace, p.Spec.TargetRef)] = true
+		has[targetKey(p.Namespace, p.Spec.TargetRef)] = true
 	}
 	for key, all := range vpas {
 		if has[key] {
@@ -88,70 +88,70 @@ func (r *Recommender) adopt(ctx context.Context, vpas map[string][]*vpav1.Vertic
 			Spec: v1alpha1.WorkloadProfileSpec{TargetRef: targetOf(v)},
 		}, client.FieldOwner(Owner))
 		leave()
-		problem = errors.Join(problem, client.IgnoreAlreadyExists(err))
+		errs = errors.Join(errs, client.IgnoreAlreadyExists(err))
 	}
-	return problem
+	return errs
 }
 
-// inherit takes what was recommended before by somebody else for what was published: less is not recommended for want of data.
-func (h *history) inherit(p *v1alpha1.WorkloadProfile, v *vpav1.VerticalPodAutoscaler) {
+// inheritVPATargets treats the previous recommender's targets as published, so that a short history cannot lower them.
+func (h *history) inheritVPATargets(p *v1alpha1.WorkloadProfile, v *vpav1.VerticalPodAutoscaler) {
 	if v.Status.Recommendation == nil {
 		return
 	}
 	if h.published == nil {
-		h.published = published(&p.Status)
+		h.published = targetsFromStatus(&p.Status)
 	}
-	for _, one := range v.Status.Recommendation.ContainerRecommendations {
-		before := h.published[one.ContainerName]
+	for _, entry := range v.Status.Recommendation.ContainerRecommendations {
+		before := h.published[entry.ContainerName]
 		for r := range model.Resources {
-			if q, told := one.Target[corev1.ResourceName(r.String())]; told && before[r] == 0 {
-				before[r] = number(r, &q)
+			if q, found := entry.Target[corev1.ResourceName(r.String())]; found && before[r] == 0 {
+				before[r] = fromQuantity(r, &q)
 			}
 		}
-		h.published[one.ContainerName] = before
+		h.published[entry.ContainerName] = before
 	}
 }
 
-// serve writes what a VerticalPodAutoscaler gets: the same recommendation, within its own bounds.
-func (r *Recommender) serve(ctx context.Context, v *vpav1.VerticalPodAutoscaler, t target, h *history, advice []advised) error {
+// updateVPA writes a VerticalPodAutoscaler's status and, if they are due, its checkpoints.
+func (r *Recommender) updateVPA(ctx context.Context, v *vpav1.VerticalPodAutoscaler, t target, h *history, advice []containerAdvice) error {
 	now := r.Clock.Now()
 	after := v.DeepCopy()
 	after.Status.ObservedGeneration = &v.Generation
-	if got := recommendation(v, advice); t.fault.reason == "" && got != nil {
-		after.Status.Recommendation = got // else what somebody has recommended before is better than nothing
+	if rec := vpaRecommendation(v, advice); t.fault.reason == "" && rec != nil {
+		after.Status.Recommendation = rec // Otherwise keep the previous one.
 	}
 	for _, c := range vpaConditions(t, after.Status.Recommendation) {
 		c.ObservedGeneration = v.Generation
 		setCondition(&after.Status, c, now)
 	}
-	var problem error
+	var errs error
 	if !equality.Semantic.DeepEqual(after.Status, v.Status) {
-		problem = client.IgnoreNotFound(r.Client.Status().Patch(ctx, after, client.MergeFrom(v), client.FieldOwner(Owner)))
+		errs = client.IgnoreNotFound(r.Client.Status().Patch(ctx, after, client.MergeFrom(v), client.FieldOwner(Owner)))
 	}
-	if len(advice) > 0 && now.Sub(h.lent[v.UID]) >= apart(v.UID, r.pace(r.Options.Save)) {
-		h.lent[v.UID] = now
-		problem = errors.Join(problem, r.lend(ctx, v, h, now))
+	if len(advice) > 0 && now.Sub(h.vpaCheckpointed[v.UID]) >= jitter(v.UID, r.writeInterval(r.Options.Save)) {
+		h.vpaCheckpointed[v.UID] = now
+		errs = errors.Join(errs, r.writeVPACheckpoints(ctx, v, h, now))
 	}
-	return problem
+	return errs
 }
 
-// recommendation within the policy of a VerticalPodAutoscaler. Containers that it switches off have none.
-func recommendation(v *vpav1.VerticalPodAutoscaler, advice []advised) *vpav1.RecommendedPodResources {
+// vpaRecommendation applies the autoscaler's resource policy to the advice. It returns nil if nothing remains.
+func vpaRecommendation(v *vpav1.VerticalPodAutoscaler, advice []containerAdvice) *vpav1.RecommendedPodResources {
 	all := &vpav1.RecommendedPodResources{}
 	for _, a := range advice {
 		policy := policyFor(v.Spec.ResourcePolicy, a.container)
 		if policy.Mode != nil && *policy.Mode == vpav1.ContainerScalingModeOff {
 			continue
 		}
-		one := vpav1.RecommendedContainerResources{
+		entry := vpav1.RecommendedContainerResources{
 			ContainerName: a.container, Target: corev1.ResourceList{}, LowerBound: corev1.ResourceList{},
 			UpperBound: corev1.ResourceList{}, UncappedTarget: corev1.ResourceList{},
 		}
 		for r, l := range a.limited {
-			offer(&one, policy, model.Resource(r), l)
+			setVPAResource(&entry, policy, model.Resource(r), l)
 		}
-		if len(one.Target) > 0 {
-			all.ContainerRecommendations = append(all.ContainerRecommendations, one)
+		if len(entry.Target) > 0 {
+			all.ContainerRecommendations = append(all.ContainerRecommendations, entry)
 		}
 	}
 	if len(all.ContainerRecommendations) == 0 {
@@ -160,24 +160,24 @@ func recommendation(v *vpav1.VerticalPodAutoscaler, advice []advised) *vpav1.Rec
 	return all
 }
 
-func offer(one *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.Limited) {
+func setVPAResource(entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.Limited) {
 	name := corev1.ResourceName(r.String())
 	if l.Target == 0 || policy.ControlledResources != nil && !slices.Contains(*policy.ControlledResources, name) {
 		return
 	}
-	least, most := policy.MinAllowed[name], policy.MaxAllowed[name]
-	within := func(n float64) float64 {
-		n = max(n, number(r, &least))
-		if highest := number(r, &most); highest > 0 {
+	minAllowed, maxAllowed := policy.MinAllowed[name], policy.MaxAllowed[name]
+	clamp := func(n float64) float64 {
+		n = max(n, fromQuantity(r, &minAllowed))
+		if highest := fromQuantity(r, &maxAllowed); highest > 0 {
 			n = min(n, highest)
 		}
 		return n
 	}
-	one.Target[name], one.LowerBound[name] = *amount(r, within(l.Target)), *amount(r, within(l.Lower))
-	one.UpperBound[name], one.UncappedTarget[name] = *amount(r, within(l.Upper)), *amount(r, l.Uncapped)
+	entry.Target[name], entry.LowerBound[name] = *toQuantity(r, clamp(l.Target)), *toQuantity(r, clamp(l.Lower))
+	entry.UpperBound[name], entry.UncappedTarget[name] = *toQuantity(r, clamp(l.Upper)), *toQuantity(r, l.Uncapped)
 }
 
-// policyFor a container is its own, or that of the name *.
+// policyFor returns the container's own policy, or else the one named "*".
 func policyFor(p *vpav1.PodResourcePolicy, container string) (found vpav1.ContainerResourcePolicy) {
 	if p == nil {
 		return found
@@ -193,9 +193,9 @@ func policyFor(p *vpav1.PodResourcePolicy, container string) (found vpav1.Contai
 	return found
 }
 
-func vpaConditions(t target, got *vpav1.RecommendedPodResources) []vpav1.VerticalPodAutoscalerCondition {
+func vpaConditions(t target, rec *vpav1.RecommendedPodResources) []vpav1.VerticalPodAutoscalerCondition {
 	provided := vpav1.VerticalPodAutoscalerCondition{Type: vpav1.RecommendationProvided, Status: corev1.ConditionTrue}
-	if got == nil {
+	if rec == nil {
 		provided.Status, provided.Reason, provided.Message = corev1.ConditionFalse, "NothingSeen", "no usage samples for its pods yet"
 	}
 	unsupported := vpav1.VerticalPodAutoscalerCondition{Type: vpav1.ConfigUnsupported, Status: corev1.ConditionFalse}
@@ -210,7 +210,7 @@ func vpaConditions(t target, got *vpav1.RecommendedPodResources) []vpav1.Vertica
 }
 
 func setCondition(s *vpav1.VerticalPodAutoscalerStatus, c vpav1.VerticalPodAutoscalerCondition, now time.Time) {
-	i := slices.IndexFunc(s.Conditions, func(one vpav1.VerticalPodAutoscalerCondition) bool { return one.Type == c.Type })
+	i := slices.IndexFunc(s.Conditions, func(entry vpav1.VerticalPodAutoscalerCondition) bool { return entry.Type == c.Type })
 	c.LastTransitionTime = metav1.NewTime(now.Truncate(time.Second))
 	switch {
 	case i < 0:
@@ -223,30 +223,30 @@ func setCondition(s *vpav1.VerticalPodAutoscalerStatus, c vpav1.VerticalPodAutos
 	}
 }
 
-// lend writes the histories in VPA's own form, so that VPA's recommender can take over where this one ends.
-func (r *Recommender) lend(ctx context.Context, v *vpav1.VerticalPodAutoscaler, h *history, now time.Time) (problem error) {
+// writeVPACheckpoints saves the history in VPA's format, so that users can switch back to VPA's recommender.
+func (r *Recommender) writeVPACheckpoints(ctx context.Context, v *vpav1.VerticalPodAutoscaler, h *history, now time.Time) (errs error) {
 	for _, name := range h.names() {
 		o := vpaCheckpoint(v, name, h.containers[name], now)
-		there := &vpav1.VerticalPodAutoscalerCheckpoint{}
-		err := r.Live.Get(ctx, client.ObjectKeyFromObject(o), there)
+		stored := &vpav1.VerticalPodAutoscalerCheckpoint{}
+		err := r.Live.Get(ctx, client.ObjectKeyFromObject(o), stored)
 		switch {
 		case apierrors.IsNotFound(err):
 			err = r.Client.Create(ctx, o, client.FieldOwner(Owner))
-		case err == nil && there.Status.TotalSamplesCount > o.Status.TotalSamplesCount:
-			continue // VPA's own, from before, which knows more
+		case err == nil && stored.Status.TotalSamplesCount > o.Status.TotalSamplesCount:
+			continue // Keep VPA's longer history.
 		case err == nil:
-			o.ResourceVersion = there.ResourceVersion
+			o.ResourceVersion = stored.ResourceVersion
 			err = r.Client.Update(ctx, o, client.FieldOwner(Owner))
 		}
-		problem = errors.Join(problem, err)
+		errs = errors.Join(errs, err)
 	}
-	return problem
+	return errs
 }
 
 func vpaCheckpoint(v *vpav1.VerticalPodAutoscaler, container string, c *model.Container, now time.Time) *vpav1.VerticalPodAutoscalerCheckpoint {
 	cpu, memory := c.Usage(model.CPU), c.Usage(model.Memory)
 	return &vpav1.VerticalPodAutoscalerCheckpoint{
-		ObjectMeta: metav1.ObjectMeta{Name: v.Name + "-" + container, Namespace: v.Namespace}, // VPA's own names
+		ObjectMeta: metav1.ObjectMeta{Name: v.Name + "-" + container, Namespace: v.Namespace},
 		Spec:       vpav1.VerticalPodAutoscalerCheckpointSpec{VPAObjectName: v.Name, ContainerName: container},
 		Status: vpav1.VerticalPodAutoscalerCheckpointStatus{
 			LastUpdateTime: metav1.NewTime(now), Version: checkpointVersion, CPUHistogram: cpu.Histogram(), MemoryHistogram: memory.Histogram(),

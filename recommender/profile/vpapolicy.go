@@ -22,8 +22,8 @@ const (
 
 // adviseAutoscaler returns the profile's recommendations, recomputed for containers whose policy has memory settings.
 func (h *history) adviseAutoscaler(
-	now time.Time, p *v1alpha1.WorkloadProfile, c choice, v *vpav1.VerticalPodAutoscaler,
-) []advised {
+	now time.Time, p *v1alpha1.WorkloadProfile, c algorithmChoice, v *vpav1.VerticalPodAutoscaler,
+) []containerAdvice {
 	advice := h.advise(now, p, c)
 	for i := range advice {
 		name := advice[i].container
@@ -32,8 +32,8 @@ func (h *history) adviseAutoscaler(
 			continue
 		}
 		previous := [model.Resources]estimator.Published{
-			model.CPU:    {Target: h.published[name][model.CPU], Doubt: c.unknown},
-			model.Memory: {Target: publishedMemory(v, name), Doubt: c.unknown},
+			model.CPU:    {Target: h.published[name][model.CPU], Doubt: c.unknownMessage},
+			model.Memory: {Target: publishedMemory(v, name), Doubt: c.unknownMessage},
 		}
 		advice[i].limited = policy.Advise(h.containers[name], c.algorithm, &p.Spec, name, now, previous)
 	}
@@ -66,7 +66,7 @@ func publishedMemory(v *vpav1.VerticalPodAutoscaler, container string) float64 {
 	for _, c := range v.Status.Recommendation.ContainerRecommendations {
 		if c.ContainerName == container {
 			target := c.Target[corev1.ResourceMemory]
-			return number(model.Memory, &target)
+			return fromQuantity(model.Memory, &target)
 		}
 	}
 	return 0

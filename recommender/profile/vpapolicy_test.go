@@ -38,7 +38,7 @@ func TestMemorySettingsOfAnAutoscaler(t *testing.T) {
 			h, now := newHistory(), start
 			c := h.container("app")
 			for _, period := range []struct{ hours, mib int }{{12, 1000}, {84, 400}, {12, 100}} {
-				for range period.hours * perHour {
+				for range period.hours * slotsPerHour {
 					now = now.Add(model.Slot)
 					c.Add(now, model.Memory, model.Sample{Replica: "app-0", At: now, Amount: float64(period.mib) * mi})
 				}
@@ -50,7 +50,7 @@ func TestMemorySettingsOfAnAutoscaler(t *testing.T) {
 			v := &vpav1.VerticalPodAutoscaler{}
 			v.Spec.ResourcePolicy = &vpav1.PodResourcePolicy{ContainerPolicies: []policy{tc.policy}}
 			window, _ := estimator.Named("window")
-			got := recommendation(v, h.adviseAutoscaler(now, &v1alpha1.WorkloadProfile{}, choice{algorithm: window}, v))
+			got := vpaRecommendation(v, h.adviseAutoscaler(now, &v1alpha1.WorkloadProfile{}, algorithmChoice{algorithm: window}, v))
 			target := got.ContainerRecommendations[0].Target[corev1.ResourceMemory]
 			if mib := float64(target.Value()) / mi; mib < tc.wantMiB || mib > 1.03*tc.wantMiB {
 				t.Errorf("got %v MiB, want %v", mib, tc.wantMiB)

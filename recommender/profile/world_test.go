@@ -79,7 +79,7 @@ func (w *world) start() {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	options := profile.Cached(admitted)
+	options := profile.CacheOptions(admitted)
 	m, err := w.shard.NewManager(w.config, ctrl.Options{
 		Scheme: w.scheme, Cache: options, Metrics: metricsserver.Options{BindAddress: "0"},
 		Controller: ctrlconfig.Controller{SkipNameValidation: &again}, // a program starts it once
@@ -95,7 +95,7 @@ func (w *world) start() {
 		w.t.Fatal(err)
 	}
 	for _, kind := range profile.Kinds {
-		k := &profile.Keeper{Client: m.GetClient(), Live: m.GetAPIReader(), Clock: w.clock, Kind: kind, Selector: admitted, Workers: 4}
+		k := &profile.WorkloadReconciler{Client: m.GetClient(), Live: m.GetAPIReader(), Clock: w.clock, Kind: kind, Selector: admitted, Workers: 4}
 		if err := k.SetupWithManager(m); err != nil {
 			w.t.Fatal(err)
 		}
@@ -138,14 +138,14 @@ func (m *meter) change(f func()) {
 	f()
 }
 
-func (m *meter) Read(context.Context, []string) source.Answer {
+func (m *meter) Read(context.Context, []string) source.Result {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.asked++
 	if m.fault != "" {
-		return source.Answer{Fault: m.fault}
+		return source.Result{Fault: m.fault}
 	}
-	return source.Answer{Readings: append(m.at(m.clock.Now()), m.late...)}
+	return source.Result{Readings: append(m.at(m.clock.Now()), m.late...)}
 }
 
 func (m *meter) at(now time.Time) (all []source.Reading) {
@@ -157,11 +157,11 @@ func (m *meter) at(now time.Time) (all []source.Reading) {
 	return all
 }
 
-func (m *meter) History(_ context.Context, namespace string, from, to time.Time) (a source.Answer) {
+func (m *meter) History(_ context.Context, namespace string, from, to time.Time) (a source.Result) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fault != "" || namespace != m.namespace {
-		return source.Answer{Fault: m.fault}
+		return source.Result{Fault: m.fault}
 	}
 	begin := to.Add(-m.past)
 	if m.half--; m.half >= 0 {

@@ -7,60 +7,57 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// ahead is how far the clock of a source may be before ours without its readings counting as wrong. The model bears as much.
-const ahead = time.Minute
+// maxClockSkew is how far in the future a reading may be. It matches the model's tolerance.
+const maxClockSkew = time.Minute
 
-// Known is a reading, and which source it came from.
-type Known struct {
+// MergedReading is a reading with the name of its source.
+type MergedReading struct {
 	Reading
 	Source string
 }
 
-// subject is what sources are compared in.
-type subject struct {
+type seriesKey struct {
 	namespace, pod, container string
 	resource                  model.Resource
 }
 
-// Merge chooses among what several sources tell, given in order of precedence: of each resource of each container the first reading that is not
-// older than fresh, which is two periods of asking for most; if there is none, the one closest to now. Amounts that no container can use never win
-// and are always among the result, so that the model counts how often a source lies while another one tells the truth.
-//
-// Faults stay with their answers: that one source knows everything does not make another one well.
-func Merge(now time.Time, fresh time.Duration, told []Told) []Known {
-	var known []Known
-	chosen := map[subject]int{} // where in known
-	for _, t := range told {
+// Merge picks one reading per container and resource from results, which are in order of precedence: the first that is at
+// most maxAge old, or else the one closest to now. Invalid readings never displace a valid one, but are returned too, so
+// that the model can count them.
+func Merge(now time.Time, maxAge time.Duration, results []NamedResult) []MergedReading {
+	var merged []MergedReading
+	chosen := map[seriesKey]int{} // index in merged
+	for _, t := range results {
 		for _, r := range t.Answer.Readings {
-			s := subject{r.Namespace, r.Pod, r.Container, r.Resource}
-			i, rival := chosen[s]
+			s := seriesKey{r.Namespace, r.Pod, r.Container, r.Resource}
+			i, seen := chosen[s]
 			switch {
-			case impossible(r.Amount):
-				known = append(known, Known{r, t.Source})
-			case !rival:
-				chosen[s] = len(known)
-				known = append(known, Known{r, t.Source})
-			case better(now.Sub(r.At), now.Sub(known[i].At), fresh):
-				known[i] = Known{r, t.Source}
+			case isInvalid(r.Amount):
+				merged = append(merged, MergedReading{r, t.Source})
+			case !seen:
+				chosen[s] = len(merged)
+				merged = append(merged, MergedReading{r, t.Source})
+			case replaces(now.Sub(r.At), now.Sub(merged[i].At), maxAge):
+				merged[i] = MergedReading{r, t.Source}
 			}
 		}
 	}
-	return known
+	return merged
 }
 
-// impossible leaves out amounts that are only too large to be believed: where that begins is for the model to say.
-func impossible(amount float64) bool {
+// isInvalid does not check for implausibly large amounts; the model does.
+func isInvalid(amount float64) bool {
 	return math.IsNaN(amount) || math.IsInf(amount, 0) || amount < 0
 }
 
-// better: a reading of the first age takes the place of one of the second age, which has precedence.
-func better(age, preferred, fresh time.Duration) bool {
-	within := func(d time.Duration) bool { return d <= fresh && d >= -ahead }
+// replaces reports whether a reading of the given age wins over one from a source with higher precedence.
+func replaces(age, preferredAge, maxAge time.Duration) bool {
+	isFresh := func(d time.Duration) bool { return d <= maxAge && d >= -maxClockSkew }
 	switch {
-	case within(preferred):
+	case isFresh(preferredAge):
 		return false
-	case within(age):
+	case isFresh(age):
 		return true
 	}
-	return age.Abs() < preferred.Abs()
+	return age.Abs() < preferredAge.Abs()
 }

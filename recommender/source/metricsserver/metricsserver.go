@@ -1,7 +1,4 @@
-// Package metricsserver asks the metrics API (metrics.k8s.io), which metrics-server serves, or an adapter in its place.
-//
-// It owns one question for all pods of a selector. It knows no past: the API has one reading of each container. It never asks for old answers
-// (resourceVersion) nor for pages (limit), for the API has neither; pages that are given all the same are followed.
+// Package metricsserver reads current usage from the metrics API (metrics.k8s.io), which has no history.
 package metricsserver
 
 import (
@@ -26,11 +23,11 @@ import (
 const (
 	// Name of the source.
 	Name = "metrics-server"
-	// DefaultSelector takes the pods of all tenants.
+	// DefaultSelector selects the pods of all tenants.
 	DefaultSelector = v1alpha1.TenantLabel
 )
 
-// resources are those that the API tells, and how many of ours one of theirs is.
+// resources has each resource's name in the API, and the factor that converts it to the model's unit.
 var resources = [model.Resources]struct {
 	name corev1.ResourceName
 	unit float64
@@ -39,7 +36,7 @@ var resources = [model.Resources]struct {
 	model.Memory: {corev1.ResourceMemory, 1},
 }
 
-// Source is the source.
+// Source implements source.Source.
 type Source struct {
 	pods     metricsclient.PodMetricsesGetter
 	selector string
@@ -47,7 +44,7 @@ type Source struct {
 
 var _ source.Source = (*Source)(nil)
 
-// New makes a source of the pods that a label selector takes; an empty one takes all.
+// New returns a source for the pods that match a label selector. An empty selector matches all.
 func New(pods metricsclient.PodMetricsesGetter, selector string) (*Source, error) {
 	if _, err := labels.Parse(selector); err != nil {
 		return nil, fmt.Errorf("invalid pod label selector %q: %w", selector, err)
@@ -55,39 +52,39 @@ func New(pods metricsclient.PodMetricsesGetter, selector string) (*Source, error
 	return &Source{pods, selector}, nil
 }
 
-// Name is Name.
+// Name implements source.Source.
 func (*Source) Name() string { return Name }
 
-// Read asks for all namespaces at once: the API server answers from the memory of metrics-server, and one question is cheaper than many.
-func (s *Source) Read(ctx context.Context, namespaces []string) source.Answer {
+// Read lists all namespaces in one request, which is cheaper than one for each. It follows pages if an adapter sends any.
+func (s *Source) Read(ctx context.Context, namespaces []string) source.Result {
 	if len(namespaces) == 0 {
-		return source.Answer{}
+		return source.Result{}
 	}
-	told := answer{wanted: sets.New(namespaces...)}
+	collected := collector{wanted: sets.New(namespaces...)}
 	for page := ""; ; {
 		list, err := s.pods.PodMetricses(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: s.selector, Continue: page})
 		if err != nil {
-			return source.Answer{Readings: told.readings, Fault: inWords(err)}
+			return source.Result{Readings: collected.readings, Fault: describeError(err)}
 		}
 		for i := range list.Items {
-			told.take(&list.Items[i])
+			collected.addPod(&list.Items[i])
 		}
-		if page = list.Continue; page == "" {
-			return source.Answer{Readings: told.readings, Fault: told.fault()}
+		page = list.Continue
+		if page == "" {
+			return source.Result{Readings: collected.readings, Fault: collected.fault()}
 		}
 	}
 }
 
-// answer is what was told until now.
-type answer struct {
-	wanted   sets.Set[string]
-	readings []source.Reading
-	lacking  int    // amounts
-	first    string // of those that are lacking
+// collector accumulates the readings of one Read.
+type collector struct {
+	wanted       sets.Set[string]
+	readings     []source.Reading
+	missing      int // number of missing values
+	firstMissing string
 }
 
-// take adds what is there of a pod. The time is that of the end of the window which the API names.
-func (a *answer) take(pod *metricsv1beta1.PodMetrics) {
+func (a *collector) addPod(pod *metricsv1beta1.PodMetrics) {
 	if !a.wanted.Has(pod.Namespace) {
 		return
 	}
@@ -95,7 +92,7 @@ func (a *answer) take(pod *metricsv1beta1.PodMetrics) {
 		for r, resource := range resources {
 			amount, known := c.Usage[resource.name]
 			if !known {
-				a.lack(fmt.Sprintf("%s of %s/%s/%s", resource.name, pod.Namespace, pod.Name, c.Name))
+				a.addMissing(fmt.Sprintf("%s of %s/%s/%s", resource.name, pod.Namespace, pod.Name, c.Name))
 				continue
 			}
 			a.readings = append(a.readings, source.Reading{
@@ -106,19 +103,20 @@ func (a *answer) take(pod *metricsv1beta1.PodMetrics) {
 	}
 }
 
-func (a *answer) lack(what string) {
-	if a.lacking++; a.lacking == 1 {
-		a.first = what
+func (a *collector) addMissing(what string) {
+	a.missing++
+	if a.missing == 1 {
+		a.firstMissing = what
 	}
 }
 
-func (a *answer) fault() string {
+func (a *collector) fault() string {
 	switch {
-	case a.lacking > 1:
+	case a.missing > 1:
 		return fmt.Sprintf("the metrics API returned no %s, and %d more values are missing; check the metrics-server logs",
-			a.first, a.lacking-1)
-	case a.lacking == 1:
-		return fmt.Sprintf("the metrics API returned no %s; check the metrics-server logs", a.first)
+			a.firstMissing, a.missing-1)
+	case a.missing == 1:
+		return fmt.Sprintf("the metrics API returned no %s; check the metrics-server logs", a.firstMissing)
 	case len(a.readings) == 0:
 		return "the metrics API returned no matching pods; unless metrics-server has just started, check its logs and " +
 			"that the pods match the label selector"
@@ -126,17 +124,17 @@ func (a *answer) fault() string {
 	return ""
 }
 
-// inWords says what a person can do about an answer that did not come. The API server answers for a metrics API that is not there.
-func inWords(err error) string {
-	advice, said := advise(err), source.Quote(err.Error())
-	if said == "" {
+// describeError returns a message with the likely remedy and the original error.
+func describeError(err error) string {
+	advice, detail := remedyFor(err), source.Quote(err.Error())
+	if detail == "" {
 		return advice
 	}
-	return fmt.Sprintf("%s (%s)", advice, said)
+	return fmt.Sprintf("%s (%s)", advice, detail)
 }
 
-func advise(err error) string {
-	var broken net.Error
+func remedyFor(err error) string {
+	var netErr net.Error
 	switch {
 	case apierrors.IsNotFound(err):
 		return "the metrics API (metrics.k8s.io/v1beta1) is not installed; install metrics-server, or remove it from --source"
@@ -147,7 +145,7 @@ func advise(err error) string {
 		return "access to the metrics API was denied; grant RBAC permission to list pods.metrics.k8s.io"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), apierrors.IsTimeout(err), apierrors.IsServerTimeout(err):
 		return "the metrics API request timed out; check the load on metrics-server and the API server"
-	case errors.As(err, &broken):
+	case errors.As(err, &netErr):
 		return "cannot query the metrics API: the API server is unreachable"
 	}
 	return "unexpected response from the metrics API; check the metrics-server logs"

@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// What the kubelet writes when it evicts a pod: k8s.io/kubernetes/pkg/kubelet/eviction/helpers.go, 1.36. Before 1.26 the sentence about a container
-// was another one, which clusters that are old enough still write.
+// The kubelet's eviction texts, from k8s.io/kubernetes/pkg/kubelet/eviction/helpers.go in 1.36. offenderPattern also
+// matches the wording before 1.26.
 const (
 	evictedReason = "Evicted"
 	lowOnMemory   = "The node was low on resource: memory. "
@@ -21,45 +21,40 @@ const (
 	usagesKey    = "offending_containers_usage"
 	starvedKey   = "starved_resource"
 
-	// most is a pebibyte; no machine has more.
-	most = 1 << 50
+	maxBytes = 1 << 50
 )
 
-var offender = regexp.MustCompile(`Container ([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?) was using ([0-9.]+[A-Za-z]{0,2}), (request is|which exceeds its request of) `)
+var offenderPattern = regexp.MustCompile(`Container ([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?) was using ([0-9.]+[A-Za-z]{0,2}), (request is|which exceeds its request of) `)
 
-// evicted are the kills of a pod that the kubelet has evicted for want of memory. Containers that used less than they had requested were not to
-// blame, and learn nothing from it.
-func evicted(pod *corev1.Pod) []Kill {
+// evictionKills returns a kill for each container that exceeded its request in a pod evicted for memory pressure.
+func evictionKills(pod *corev1.Pod) []Kill {
 	if pod.Status.Phase != corev1.PodFailed || pod.Status.Reason != evictedReason {
 		return nil
 	}
-	subject := corev1.ObjectReference{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID}
-	return atEviction(subject, evictedAt(pod), usages(pod.Status.Message))
+	ref := corev1.ObjectReference{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID}
+	return killsFromUsage(ref, evictedAt(pod), usageFromMessage(pod.Status.Message))
 }
 
-// OfEvent are the kills that an event tells of. The event of an eviction is there before the pod says so, and often longer: the pod of a
-// StatefulSet is replaced at once.
+// OfEvent returns the kills in an eviction event, which often outlives its pod.
 func OfEvent(event *corev1.Event) []Kill {
 	o := event.InvolvedObject
 	if event.Reason != evictedReason || o.Kind != "Pod" || o.UID == "" {
 		return nil
 	}
-	offenders := annotated(event.Annotations)
+	offenders := usageFromAnnotations(event.Annotations)
 	if len(offenders) == 0 {
-		offenders = usages(event.Message)
+		offenders = usageFromMessage(event.Message)
 	}
-	_, at := between(event)
-	return atEviction(o, at, offenders)
+	_, at := eventTimeRange(event)
+	return killsFromUsage(o, at, offenders)
 }
 
-// usage of a container in bytes.
-type usage struct {
+type containerUsage struct {
 	container string
 	bytes     int64
 }
 
-// atEviction makes kills of usages.
-func atEviction(pod corev1.ObjectReference, at time.Time, offenders []usage) []Kill {
+func killsFromUsage(pod corev1.ObjectReference, at time.Time, offenders []containerUsage) []Kill {
 	var all []Kill
 	for _, u := range offenders {
 		all = append(all, Kill{
@@ -70,7 +65,7 @@ func atEviction(pod corev1.ObjectReference, at time.Time, offenders []usage) []K
 	return all
 }
 
-// evictedAt is when the kubelet told so; its condition is from 1.26 on.
+// evictedAt returns the time of the DisruptionTarget condition or, before Kubernetes 1.26, of the last termination.
 func evictedAt(pod *corev1.Pod) time.Time {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.DisruptionTarget && c.Reason == corev1.PodReasonTerminationByKubelet {
@@ -86,37 +81,35 @@ func evictedAt(pod *corev1.Pod) time.Time {
 	return latest
 }
 
-// annotated are the usages in an event's annotations: two lists of equal length, and one resource for all. (VPA takes that for a list too, and so
-// loses every eviction with two containers to blame.)
-func annotated(annotations map[string]string) []usage {
+// usageFromAnnotations parses an eviction event's annotations: two lists of equal length, and a single resource name.
+func usageFromAnnotations(annotations map[string]string) []containerUsage {
 	containers, amounts := strings.Split(annotations[offendersKey], ","), strings.Split(annotations[usagesKey], ",")
 	if annotations[starvedKey] != string(corev1.ResourceMemory) || len(containers) != len(amounts) {
 		return nil
 	}
-	var all []usage
+	var all []containerUsage
 	for i := range containers {
 		all = appendUsage(all, containers[i], amounts[i])
 	}
 	return all
 }
 
-// usages are those that the message of an eviction for want of memory tells.
-func usages(message string) []usage {
+func usageFromMessage(message string) []containerUsage {
 	if !strings.HasPrefix(message, lowOnMemory) {
 		return nil
 	}
-	var all []usage
-	for _, said := range offender.FindAllStringSubmatch(message, -1) {
-		all = appendUsage(all, said[1], said[3])
+	var all []containerUsage
+	for _, match := range offenderPattern.FindAllStringSubmatch(message, -1) {
+		all = appendUsage(all, match[1], match[3])
 	}
 	return all
 }
 
-// appendUsage leaves out what is no amount, so that nothing is learnt from a message that was not understood.
-func appendUsage(all []usage, container, amount string) []usage {
+// appendUsage skips entries that are malformed or implausible.
+func appendUsage(all []containerUsage, container, amount string) []containerUsage {
 	q, err := resource.ParseQuantity(amount)
-	if err != nil || q.Value() <= 0 || q.Value() > most || container == "" {
+	if err != nil || q.Value() <= 0 || q.Value() > maxBytes || container == "" {
 		return all
 	}
-	return append(all, usage{container, q.Value()})
+	return append(all, containerUsage{container, q.Value()})
 }

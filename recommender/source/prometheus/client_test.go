@@ -88,7 +88,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 	elsewhere := &heard{Handler: http.NotFoundHandler()}
 	other := httptest.NewServer(elsewhere)
 	defer other.Close()
-	_, fault := told(t, http.RedirectHandler(other.URL+"/login", http.StatusFound), Options{TokenFile: file(t, "secret")}, func(s *Source) source.Answer {
+	_, fault := told(t, http.RedirectHandler(other.URL+"/login", http.StatusFound), Options{TokenFile: file(t, "secret")}, func(s *Source) source.Result {
 		return s.Read(t.Context(), []string{"tc-one"})
 	})
 	want := fmt.Sprintf("querying Prometheus at URL: HTTP 302: redirect to %q not followed; check the URL and the credentials", other.URL+"/login")
@@ -105,7 +105,7 @@ func TestProxyThatAllowsOnlyGET(t *testing.T) {
 				return
 			}
 			saying(200, asJSON, vector(one("", `"5"`)))(w, r)
-		}), Options{}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) })
+		}), Options{}, func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-one"}) })
 		if len(lines) != 1 {
 			t.Errorf("after status %d it tells %q", refusal, lines)
 		}
@@ -114,7 +114,7 @@ func TestProxyThatAllowsOnlyGET(t *testing.T) {
 
 func TestTimeoutIsToldToPrometheus(t *testing.T) {
 	server := &heard{Handler: serve(nil)}
-	told(t, server, Options{Timeout: time.Minute}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) })
+	told(t, server, Options{Timeout: time.Minute}, func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-one"}) })
 	var seconds float64
 	if _, err := fmt.Sscan(server.forms[0].Get("timeout"), &seconds); err != nil || seconds <= 0 || seconds > 60 {
 		t.Errorf("the timeout is %v, %v; want at most a minute", server.forms[0]["timeout"], err)
@@ -128,7 +128,7 @@ func TestAnswerThatNeverEnds(t *testing.T) {
 				return
 			}
 		}
-	}), Options{MaxAnswer: 1 << 20}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) })
+	}), Options{MaxAnswer: 1 << 20}, func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-one"}) })
 	if want := "querying Prometheus at URL: response too large (limit: 1048576 bytes); narrow the query"; fault != want {
 		t.Errorf("it says %q, want %q", fault, want)
 	}
@@ -137,7 +137,7 @@ func TestAnswerThatNeverEnds(t *testing.T) {
 func TestAnswerOfTheLargestSize(t *testing.T) {
 	text := vector(one("", `"5"`))
 	for most, want := range map[int]int{len(text): 1, len(text) - 1: 0} {
-		lines, fault := told(t, saying(200, asJSON, text), Options{MaxAnswer: int64(most)}, func(s *Source) source.Answer {
+		lines, fault := told(t, saying(200, asJSON, text), Options{MaxAnswer: int64(most)}, func(s *Source) source.Result {
 			return s.Read(t.Context(), []string{"tc-one"})
 		})
 		if len(lines) != want {
@@ -158,7 +158,7 @@ func TestAnswerThatStops(t *testing.T) {
 		fmt.Fprint(w, `{"status":`)
 		http.NewResponseController(w).Flush() //nolint:errcheck // see above
 		<-r.Context().Done()
-	}), Options{Timeout: 500 * time.Millisecond}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) })
+	}), Options{Timeout: 500 * time.Millisecond}, func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-one"}) })
 	if want := "querying Prometheus at URL: context deadline exceeded; check the server's load, or raise the timeout of 500ms"; fault != want || len(lines) != 1 {
 		t.Errorf("it tells %q, %s; want %s", lines, fault, want)
 	}
@@ -166,9 +166,9 @@ func TestAnswerThatStops(t *testing.T) {
 
 func TestPartialResponseIsMarked(t *testing.T) {
 	for _, field := range []string{`"warnings":["store down"]`, `"isPartial":true`} {
-		var got source.Answer
+		var got source.Result
 		text := strings.Replace(vector(one("", `"5"`)), "{", "{"+field+",", 1)
-		told(t, saying(200, asJSON, text), Options{}, func(s *Source) source.Answer {
+		told(t, saying(200, asJSON, text), Options{}, func(s *Source) source.Result {
 			got = s.Read(t.Context(), []string{"tc-one"})
 			return got
 		})

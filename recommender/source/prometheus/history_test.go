@@ -43,11 +43,11 @@ func (h *heard) all(key string) (values []string) {
 func TestQueries(t *testing.T) {
 	for name, tc := range map[string]struct {
 		options Options
-		ask     func(*Source) source.Answer
+		ask     func(*Source) source.Result
 		want    []string
 	}{
 		"now": {
-			Options{}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-two", "tc-one", "tc-two"}) },
+			Options{}, func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-two", "tc-one", "tc-two"}) },
 			[]string{
 				`max without (cpu, id, image, instance, name, node) (rate(container_cpu_usage_seconds_total` +
 					`{namespace=~"tc-one|tc-two",pod!="",container!="",container!="POD"}[120s]))`,
@@ -56,7 +56,7 @@ func TestQueries(t *testing.T) {
 			},
 		},
 		"the past": {
-			Options{}, func(s *Source) source.Answer { return s.History(t.Context(), "tc-one", noon, noon) },
+			Options{}, func(s *Source) source.Result { return s.History(t.Context(), "tc-one", noon, noon) },
 			[]string{
 				`max without (cpu, id, image, instance, name, node) (max_over_time(rate(container_cpu_usage_seconds_total` +
 					`{namespace=~"tc-one",pod!="",container!="",container!="POD"}[120s])[300s:60s]))`,
@@ -66,7 +66,7 @@ func TestQueries(t *testing.T) {
 		},
 		"labels, matchers and window of one's own": {
 			Options{Labels: Labels{"kubernetes_namespace", "pod_name", "name"}, Matchers: `cluster="a b",job=~"x|\"y"`, Window: time.Minute},
-			func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) },
+			func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-one"}) },
 			[]string{
 				`max without (cpu, id, image, instance, node) (rate(container_cpu_usage_seconds_total` +
 					`{kubernetes_namespace=~"tc-one",pod_name!="",name!="",name!="POD",cluster="a b",job=~"x|\"y"}[60s]))`,
@@ -75,7 +75,7 @@ func TestQueries(t *testing.T) {
 			},
 		},
 		"a namespace that is none stays text": {
-			Options{}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{`.*"} or {x="`}) },
+			Options{}, func(s *Source) source.Result { return s.Read(t.Context(), []string{`.*"} or {x="`}) },
 			[]string{
 				`max without (cpu, id, image, instance, name, node) (rate(container_cpu_usage_seconds_total` +
 					`{namespace=~"\\.\\*\"\\} or \\{x=\"",pod!="",container!="",container!="POD"}[120s]))`,
@@ -103,7 +103,7 @@ func TestManyNamespacesAreAskedForInParts(t *testing.T) {
 		all = append(all, fmt.Sprintf("tc-%d", i))
 	}
 	server := &heard{Handler: serve(nil)}
-	told(t, server, Options{}, func(s *Source) source.Answer { return s.Read(t.Context(), all) })
+	told(t, server, Options{}, func(s *Source) source.Result { return s.Read(t.Context(), all) })
 	if len(server.forms) != 6 {
 		t.Errorf("there are %d queries, want 6", len(server.forms))
 	}
@@ -112,7 +112,7 @@ func TestManyNamespacesAreAskedForInParts(t *testing.T) {
 func TestHistoryIsAskedForDayByDay(t *testing.T) {
 	server := &heard{Handler: serve(nil)}
 	from := noon.Add(-49*time.Hour - time.Second)
-	told(t, server, Options{}, func(s *Source) source.Answer { return s.History(t.Context(), "tc-one", from, noon.Add(time.Second)) })
+	told(t, server, Options{}, func(s *Source) source.Result { return s.History(t.Context(), "tc-one", from, noon.Add(time.Second)) })
 	var got []string
 	for i, start := range server.all("start") {
 		got = append(got, hours(start)+" to "+hours(server.all("end")[i]))
@@ -168,7 +168,7 @@ func TestHistoryOfOneContainer(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			lines, fault := told(t, tc.server, Options{}, func(s *Source) source.Answer {
+			lines, fault := told(t, tc.server, Options{}, func(s *Source) source.Result {
 				got := s.History(t.Context(), "tc-one", noon, noon.Add(time.Hour))
 				if got.Partial {
 					t.Error("it is told to be asked again, and everything was answered")
@@ -191,8 +191,8 @@ func TestHistoryTooLargeForOneAnswer(t *testing.T) {
 		}
 	}
 	server := &heard{Handler: serve(past)}
-	var got source.Answer
-	ask := func(s *Source) source.Answer {
+	var got source.Result
+	ask := func(s *Source) source.Result {
 		got = s.History(t.Context(), "tc-one", noon, noon.Add(24*time.Hour-step))
 		return got
 	}
@@ -218,8 +218,8 @@ func TestHistoryUntilItsContextEnds(t *testing.T) {
 		}
 		past.ServeHTTP(w, r)
 	})
-	var got source.Answer
-	lines, fault := told(t, server, Options{}, func(s *Source) source.Answer {
+	var got source.Result
+	lines, fault := told(t, server, Options{}, func(s *Source) source.Result {
 		got = s.History(ctx, "tc-one", noon, noon.Add(48*time.Hour))
 		return got
 	})

@@ -11,19 +11,17 @@ import (
 	"github.com/metapilot/metapilot/internal/promclient"
 )
 
-// Options say which Prometheus is asked, and how. Only URL has to be given.
+// Options configure the source. Only URL is required.
 type Options struct {
-	// URL of its HTTP API, without /api/v1.
+	// URL is the base URL of the HTTP API, without /api/v1.
 	URL string
-	// Matchers that every query has besides those of namespaces, as PromQL writes them: cluster="one". A Prometheus that knows several clusters
-	// needs them, or containers of one name in two clusters are taken for one.
+	// Matchers are added to every query, such as cluster="one". They are required if the server has several clusters.
 	Matchers string
-	// Window over which CPU is a mean and memory a peak. Two scrapes of the kubelets must lie within, or CPU is not known; a peak of CPU that is
-	// shorter shows as less: two to four times the interval of scraping is best. 2 minutes if it is not given.
+	// Window is the range for the CPU rate and the memory peak. It should cover two to four scrapes. Default: 2m.
 	Window time.Duration
-	// Labels that name the container.
+	// Labels identify the container in a series.
 	Labels Labels
-	// Header that every request has, such as "X-Scope-OrgID: one" for the tenant of a Mimir.
+	// Header is added to every request, in the form "Name: value".
 	Header string
 	// Tenant is sent in the X-Scope-OrgID header.
 	Tenant string
@@ -33,15 +31,15 @@ type Options struct {
 	Username, PasswordFile string
 	// CertFile and KeyFile hold the client certificate and key for mutual TLS.
 	CertFile, KeyFile string
-	// CAFile holds the certificates of who has signed that of the server, instead of those of the machine. It is read again when it changes.
+	// CAFile replaces the system's CA certificates. It is read again when it changes.
 	CAFile string
-	// Timeout of one query. 30 seconds if it is not given.
+	// Timeout limits each query. Default: 30s.
 	Timeout time.Duration
-	// MaxAnswer is how many bytes of one answer are read. 64 MiB if it is not given: a hundred thousand containers.
+	// MaxAnswer limits the size of a response in bytes. Default: 64 MiB, enough for 100,000 containers.
 	MaxAnswer int64
 }
 
-// Labels are the names of the labels of cAdvisor's series; kubelets say namespace, pod and container.
+// Labels are the label names of cAdvisor's series. The defaults are namespace, pod and container.
 type Labels struct{ Namespace, Pod, Container string }
 
 var (
@@ -51,7 +49,7 @@ var (
 
 const matcher = `\s*[a-zA-Z_][a-zA-Z0-9_]*\s*(=|!=|=~|!~)\s*"([^"\\\n]|\\.)*"\s*`
 
-// complete fills in what was not given, and refuses what cannot work.
+// complete applies the defaults and validates the options.
 func (o Options) complete() (Options, error) {
 	o.Window = cmp.Or(o.Window, 2*time.Minute)
 	o.Labels = Labels{cmp.Or(o.Labels.Namespace, "namespace"), cmp.Or(o.Labels.Pod, "pod"), cmp.Or(o.Labels.Container, "container")}

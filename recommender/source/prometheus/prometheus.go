@@ -1,7 +1,4 @@
-// Package prometheus asks a Prometheus, or what speaks its HTTP API, for what the cAdvisor of the kubelets has measured.
-//
-// It owns the queries. It never asks without naming namespaces, never follows a redirect, where its token would go along, never takes a sample
-// that is missing for a zero, and chooses among several series of one container only to say that it did.
+// Package prometheus reads current and past cAdvisor metrics from a server with the Prometheus HTTP API.
 package prometheus
 
 import (
@@ -21,28 +18,27 @@ import (
 const Name = "prometheus"
 
 const (
-	// step of history; the model keeps a day of peaks in steps of this length.
+	// step is the resolution of history queries. It equals model.Slot.
 	step = 5 * time.Minute
-	// chunk is how much of history one query asks for: 288 points of a series, where Prometheus refuses more than 11,000. A namespace of a hundred
-	// containers is some 900 KiB.
-	chunk = 24 * time.Hour
-	// perQuery is how many namespaces one query names: it stays below 20 kB, and a query that fails takes no more with it.
-	perQuery = 300
+	// maxQueryRange gives 288 points per series, or about 900 KiB for 100 containers.
+	maxQueryRange = 24 * time.Hour
+	// namespacesPerQuery keeps a query below 20 kB, and limits the effect of a failed one.
+	namespacesPerQuery = 300
 )
 
-// Source is the source.
+// Source implements source.Source.
 type Source struct {
-	api    *promclient.Client
-	words  language
-	labels Labels
+	api     *promclient.Client
+	queries queryBuilder
+	labels  Labels
 }
 
 var (
-	_ source.Historian     = (*Source)(nil)
+	_ source.HistoryReader = (*Source)(nil)
 	_ source.StartupFilter = (*Source)(nil)
 )
 
-// New makes the source. It reads the files that the options name, and asks nobody yet.
+// New validates the options and reads the files that they name. It sends no request.
 func New(o Options) (*Source, error) {
 	o, err := o.complete()
 	if err != nil {
@@ -52,125 +48,123 @@ func New(o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Source{api, language{labels: o.Labels, matchers: o.Matchers, window: o.Window}, o.Labels}, nil
+	return &Source{api, queryBuilder{labels: o.Labels, matchers: o.Matchers, window: o.Window}, o.Labels}, nil
 }
 
-// Name is Name.
+// Name implements source.Source.
 func (*Source) Name() string { return Name }
 
-// Read asks by instant queries. They leave the time to Prometheus: one whose clock differs from ours is then seen by the model, and not hidden.
-func (s *Source) Read(ctx context.Context, namespaces []string) source.Answer {
-	var all collected
+// Read runs instant queries at the server's own time, so that the model can detect clock skew.
+func (s *Source) Read(ctx context.Context, namespaces []string) source.Result {
+	var all collector
 	wanted := slices.Compact(slices.Sorted(slices.Values(namespaces)))
-	for some := range slices.Chunk(wanted, perQuery) {
+	for batch := range slices.Chunk(wanted, namespacesPerQuery) {
 		for r := range model.Resources {
-			all.add(s.now(ctx, r, some))
+			all.add(s.queryCurrent(ctx, r, batch))
 		}
 	}
 	for r := range model.Resources {
 		if all.counts[r] == 0 && len(all.faults) == 0 && len(wanted) > 0 {
-			all.fault(s.words.advise(r))
+			all.addFault(s.queries.noSeriesHint(r))
 		}
 	}
-	return all.answer()
+	return all.result()
 }
 
-func (s *Source) now(ctx context.Context, r model.Resource, namespaces []string) ([]source.Reading, error) {
-	series, err := s.api.Query(ctx, s.words.now(r, namespaces))
+func (s *Source) queryCurrent(ctx context.Context, r model.Resource, namespaces []string) ([]source.Reading, error) {
+	series, err := s.api.Query(ctx, s.queries.current(r, namespaces))
 	if err != nil {
-		err = unanswered{err}
+		err = retryableError{err}
 	}
-	told := s.fold(series, namespaces)
-	for i := range told.containers {
-		told.containers[i].newest()
+	grouped := s.groupByContainer(series, namespaces)
+	for i := range grouped.containers {
+		grouped.containers[i].keepNewest()
 	}
-	readings := told.readings(r)
+	readings := grouped.readings(r)
 	for i := range readings {
-		readings[i].Window = s.words.window
+		readings[i].Window = s.queries.window
 	}
-	return readings, errors.Join(err, told.fault())
+	return readings, errors.Join(err, grouped.fault())
 }
 
-// History asks by range queries, day by day, the oldest first, both resources of a day before the next one. The times are whole steps, so that
-// asking again tells nothing twice.
-func (s *Source) History(ctx context.Context, namespace string, from, to time.Time) source.Answer {
-	var all collected
+// History runs one range query per day and resource, oldest first. Times are aligned to steps, so they are repeatable.
+func (s *Source) History(ctx context.Context, namespace string, from, to time.Time) source.Result {
+	var all collector
 	start := from.Truncate(step)
 	if start.Before(from) {
 		start = start.Add(step)
 	}
-	for ; !start.After(to); start = start.Add(chunk) {
-		end := start.Add(chunk - step)
+	for ; !start.After(to); start = start.Add(maxQueryRange) {
+		end := start.Add(maxQueryRange - step)
 		if end.After(to) {
 			end = to.Truncate(step)
 		}
 		for r := range model.Resources {
-			all.add(s.past(ctx, r, namespace, start, end))
+			all.add(s.queryRange(ctx, r, namespace, start, end))
 		}
 	}
-	return all.answer()
+	return all.result()
 }
 
 // HistoryWithoutStartup implements source.StartupFilter.
-func (s *Source) HistoryWithoutStartup(ctx context.Context, namespace string, from, to time.Time) source.Answer {
+func (s *Source) HistoryWithoutStartup(ctx context.Context, namespace string, from, to time.Time) source.Result {
 	filtered := *s
-	filtered.words.skipStartup = true
+	filtered.queries.skipStartup = true
 	return filtered.History(ctx, namespace, from, to)
 }
 
-// past asks for less at a time when there is too much for one answer.
-func (s *Source) past(ctx context.Context, r model.Resource, namespace string, from, to time.Time) ([]source.Reading, error) {
-	series, err := s.api.QueryRange(ctx, s.words.past(r, namespace), from, to, step)
+// queryRange splits the range in half if the response is too large.
+func (s *Source) queryRange(ctx context.Context, r model.Resource, namespace string, from, to time.Time) ([]source.Reading, error) {
+	series, err := s.api.QueryRange(ctx, s.queries.history(r, namespace), from, to, step)
 	if steps := to.Sub(from) / step; errors.Is(err, promclient.ErrTooLarge) && steps > 0 {
 		middle := from.Add(steps / 2 * step)
-		older, first := s.past(ctx, r, namespace, from, middle)
-		newer, second := s.past(ctx, r, namespace, middle.Add(step), to)
-		return append(older, newer...), errors.Join(first, second)
+		older, olderErr := s.queryRange(ctx, r, namespace, from, middle)
+		newer, newerErr := s.queryRange(ctx, r, namespace, middle.Add(step), to)
+		return append(older, newer...), errors.Join(olderErr, newerErr)
 	}
 	if err != nil {
-		err = unanswered{err}
+		err = retryableError{err}
 	}
-	told := s.fold(series, []string{namespace})
-	return told.readings(r), errors.Join(err, told.fault())
+	grouped := s.groupByContainer(series, []string{namespace})
+	return grouped.readings(r), errors.Join(err, grouped.fault())
 }
 
-// unanswered is what is wrong with an answer that may be another one the next time.
-type unanswered struct{ error }
+// retryableError marks a failed query, as opposed to a successful one with bad series.
+type retryableError struct{ error }
 
-// collected is what several queries have brought.
-type collected struct {
+// collector accumulates the results of several queries.
+type collector struct {
 	readings []source.Reading
 	counts   [model.Resources]int
 	partial  bool
-	faults   []string // without those that were told before: what is wrong with one query is mostly wrong with all
+	faults   []string // deduplicated, because queries usually fail alike
 }
 
-func (c *collected) add(readings []source.Reading, err error) {
+func (c *collector) add(readings []source.Reading, err error) {
 	c.readings = append(c.readings, readings...)
 	for _, r := range readings {
 		c.counts[r.Resource]++
 	}
 	if err != nil {
-		c.partial = c.partial || errors.As(err, new(unanswered))
+		c.partial = c.partial || errors.As(err, new(retryableError))
 		for line := range strings.Lines(err.Error()) {
-			c.fault(strings.TrimSpace(line))
+			c.addFault(strings.TrimSpace(line))
 		}
 	}
 }
 
-func (c *collected) fault(words string) {
-	if !slices.Contains(c.faults, words) {
-		c.faults = append(c.faults, words)
+func (c *collector) addFault(message string) {
+	if !slices.Contains(c.faults, message) {
+		c.faults = append(c.faults, message)
 	}
 }
 
-// inFull is how many faults are told, before the others are counted.
-const inFull = 2
+const maxListedFaults = 2
 
-func (c *collected) answer() source.Answer {
-	words := strings.Join(c.faults[:min(inFull, len(c.faults))], "; ")
-	if more := len(c.faults) - inFull; more > 0 {
-		words += fmt.Sprintf("; and %d more errors", more)
+func (c *collector) result() source.Result {
+	message := strings.Join(c.faults[:min(maxListedFaults, len(c.faults))], "; ")
+	if more := len(c.faults) - maxListedFaults; more > 0 {
+		message += fmt.Sprintf("; and %d more errors", more)
 	}
-	return source.Answer{Readings: c.readings, Fault: words, Partial: c.partial}
+	return source.Result{Readings: c.readings, Fault: message, Partial: c.partial}
 }

@@ -123,7 +123,7 @@ func saying(code int, kind, text string) http.HandlerFunc {
 }
 
 // told is what the source tells of an answer, with the URL as URL.
-func told(t *testing.T, server http.Handler, o Options, ask func(*Source) source.Answer) (lines []string, fault string) {
+func told(t *testing.T, server http.Handler, o Options, ask func(*Source) source.Result) (lines []string, fault string) {
 	t.Helper()
 	running := httptest.NewServer(server)
 	defer running.Close()
@@ -230,7 +230,7 @@ func TestWhatPrometheusCanSay(t *testing.T) {
 			if kind == "" {
 				kind = asJSON
 			}
-			lines, fault := told(t, saying(code, kind, tc.text), Options{}, func(s *Source) source.Answer {
+			lines, fault := told(t, saying(code, kind, tc.text), Options{}, func(s *Source) source.Result {
 				return s.Read(t.Context(), []string{"tc-one"})
 			})
 			if tc.fault == "" && len(tc.want) > 0 { // the test's server knows nothing of CPU

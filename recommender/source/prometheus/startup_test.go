@@ -57,7 +57,7 @@ func containerRun(id string, started time.Time) promql.Series {
 	return s
 }
 
-func cpuPeak(a source.Answer) (peak float64, readings int) {
+func cpuPeak(a source.Result) (peak float64, readings int) {
 	for _, r := range a.Readings {
 		if r.Resource == model.CPU {
 			peak, readings = max(peak, math.Round(r.Amount)), readings+1

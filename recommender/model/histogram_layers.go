@@ -11,17 +11,17 @@ import (
 	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util"
 )
 
-// VPA saves a histogram in steps of a 10,000th of its highest weight. That is too coarse to go on from: what weighs less is lost, and what weighs
-// a hundred steps no longer fades if it is rounded every few minutes. So a histogram is taken apart in several layers, each of what the ones before have left.
+// VPA's checkpoint rounds bucket weights to 1/10,000 of the largest. With a checkpoint every few minutes, that loses small
+// weights and stops others from decaying. So we save several layers, each with the remainder of those before it.
 const (
-	layers = 3
-	// taken is what share of what VPA's checkpoint says is taken into a layer: it may say more than there is, by the rounding of all buckets.
-	taken = 0.98
+	maxLayers = 3
+	// layerShare is the part of each rounded weight that goes into a layer. It keeps the remainder from being negative.
+	layerShare = 0.98
 )
 
 // layer is a part of a histogram's weights.
 type layer struct {
-	unit    float64 // weight of one
+	unit    float64 // histogram weight of one unit
 	buckets []bucket
 }
 
@@ -30,25 +30,25 @@ type bucket struct {
 	weight uint16 // in units
 }
 
-// dissect takes a histogram apart. What the layers add up to is at most a 10,000,000th of the highest weight away from it.
-func dissect(h util.Histogram, r Resource) (all []layer, reference time.Time) {
-	rest := util.NewDecayingHistogram(histogramOptions[r], halfLife)
-	rest.Merge(h)
-	for i := range layers {
-		saved, err := rest.SaveToChekpoint()
-		if err != nil || rest.IsEmpty() {
-			break // it never fails in v1.7.3
+// splitIntoLayers returns layers whose sum differs from h by at most 1e-7 of its largest weight.
+func splitIntoLayers(h util.Histogram, r Resource) (layers []layer, reference time.Time) {
+	remainder := util.NewDecayingHistogram(histogramOptions[r], halfLife)
+	remainder.Merge(h)
+	for i := range maxLayers {
+		saved, err := remainder.SaveToChekpoint()
+		if err != nil || remainder.IsEmpty() {
+			break
 		}
-		share := taken
-		if i == layers-1 {
+		share := layerShare
+		if i == maxLayers-1 {
 			share = 1
 		}
 		reference = saved.ReferenceTimestamp.Time
 		l := layerOf(saved, share)
-		l.takeFrom(rest, r, reference)
-		all = append(all, l)
+		l.subtractFrom(remainder, r, reference)
+		layers = append(layers, l)
 	}
-	return all, reference
+	return layers, reference
 }
 
 func layerOf(saved *vpav1.HistogramCheckpoint, share float64) layer {
@@ -65,28 +65,27 @@ func layerOf(saved *vpav1.HistogramCheckpoint, share float64) layer {
 	return l
 }
 
-// takeFrom leaves in a histogram what is not in the layer.
-func (l layer) takeFrom(h util.Histogram, r Resource, reference time.Time) {
+func (l layer) subtractFrom(h util.Histogram, r Resource, reference time.Time) {
 	for _, b := range l.buckets {
 		start := histogramOptions[r].GetBucketStart(int(b.index))
-		h.SubtractSample(start*(1+bucketMiddle)+bucketMiddle*first(r), float64(b.weight)*l.unit, reference)
+		h.SubtractSample(start*(1+bucketOffset)+bucketOffset*firstBucketSize(r), float64(b.weight)*l.unit, reference)
 	}
 }
 
-// bucketMiddle brings the start of a bucket well into it: buckets are at least as wide as the first one, and a twentieth of what they start at.
-const bucketMiddle = 0.01
+// bucketOffset moves a bucket's lower bound safely inside it. A bucket's width is at least 5% of that bound.
+const bucketOffset = 0.01
 
-func first(r Resource) float64 {
+func firstBucketSize(r Resource) float64 {
 	if r == CPU {
 		return firstCPU
 	}
 	return firstMemory
 }
 
-// assemble makes the histogram that layers add up to.
-func assemble(all []layer, reference time.Time, r Resource) (util.Histogram, error) {
+// joinLayers is the inverse of splitIntoLayers.
+func joinLayers(layers []layer, reference time.Time, r Resource) (util.Histogram, error) {
 	h := util.NewDecayingHistogram(histogramOptions[r], halfLife)
-	for _, l := range all {
+	for _, l := range layers {
 		saved := &vpav1.HistogramCheckpoint{ReferenceTimestamp: metav1.NewTime(reference), BucketWeights: map[int]uint32{}}
 		for _, b := range l.buckets {
 			saved.BucketWeights[int(b.index)] = uint32(b.weight)

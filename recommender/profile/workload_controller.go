@@ -29,7 +29,7 @@ import (
 	"github.com/metapilot/metapilot/internal/shard"
 )
 
-// Names of this program where field managers, labels and leases need one.
+// Owner is the recommender's name in field managers, labels and leases.
 const (
 	Owner        = "workload-recommender"
 	managedBy    = "app.kubernetes.io/managed-by"
@@ -39,18 +39,18 @@ const (
 // Kind is a kind of workload that gets profiles.
 type Kind struct {
 	APIVersion, Name string
-	Object           client.Object // an empty one
+	Object           client.Object // an empty object of the kind
 }
 
-// Kinds that are watched. A profile may name others, if they have a scale subresource.
+// Kinds are the built-in kinds that are watched. A profile may also target any kind with a scale subresource.
 var Kinds = []Kind{
 	{"apps/v1", "Deployment", &appsv1.Deployment{}},
 	{"apps/v1", "StatefulSet", &appsv1.StatefulSet{}},
 	{"apps/v1", "DaemonSet", &appsv1.DaemonSet{}},
 }
 
-// Other is a kind of which only metadata is watched, to make profiles.
-func Other(kind schema.GroupVersionKind) Kind {
+// ExtraKind returns a Kind whose objects are watched as metadata only.
+func ExtraKind(kind schema.GroupVersionKind) Kind {
 	o := &metav1.PartialObjectMetadata{}
 	o.SetGroupVersionKind(kind)
 	return Kind{kind.GroupVersion().String(), kind.Kind, o}
@@ -58,18 +58,18 @@ func Other(kind schema.GroupVersionKind) Kind {
 
 func (k Kind) empty() client.Object { return k.Object.DeepCopyObject().(client.Object) }
 
-// Keeper is the workload-controller for one kind: every workload that the selector admits has a profile.
-type Keeper struct {
+// WorkloadReconciler maintains a WorkloadProfile for each workload of one kind that matches Selector.
+type WorkloadReconciler struct {
 	Client   client.Client
 	Live     client.Reader
 	Clock    clock.PassiveClock
 	Kind     Kind
 	Selector labels.Selector
-	Workers  int // workloads that are worked on at the same time
+	Workers  int // concurrent reconciles
 }
 
 // SetupWithManager registers the controller.
-func (k *Keeper) SetupWithManager(m ctrl.Manager) error {
+func (k *WorkloadReconciler) SetupWithManager(m ctrl.Manager) error {
 	ours := predicate.NewPredicateFuncs(func(o client.Object) bool { return o.GetLabels()[profileLabel] == strings.ToLower(k.Kind.Name) })
 	changed := predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
 	gate := &shard.Gate{TenantOf: k.tenantOf}
@@ -87,94 +87,94 @@ func workloadOf(_ context.Context, o client.Object) []reconcile.Request {
 
 // Reconcile creates the workload's profile, and deletes it once the workload has been missing or unselected for a day.
 // Until then the workload may be recreated, or a mistake in a label or the selector corrected.
-func (k *Keeper) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	w, err := k.look(ctx, request.NamespacedName)
+func (k *WorkloadReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	w, err := k.getWorkload(ctx, request.NamespacedName)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
 	p := &v1alpha1.WorkloadProfile{}
 	err = k.Client.Get(ctx, client.ObjectKey{Namespace: request.Namespace, Name: NameFor(k.Kind.Name, request.Name)}, p)
-	missing, admitted := apierrors.IsNotFound(err), w != nil && k.Selector.Matches(labels.Set(w.GetLabels()))
-	var again time.Duration
+	missing, selected := apierrors.IsNotFound(err), w != nil && k.Selector.Matches(labels.Set(w.GetLabels()))
+	var requeueAfter time.Duration
 	switch {
-	case missing && admitted:
+	case missing && selected:
 		err = client.IgnoreAlreadyExists(k.Client.Create(ctx, k.profileFor(w), client.FieldOwner(Owner)))
 	case err != nil || !k.manages(p):
 		err = client.IgnoreNotFound(err)
-	case admitted:
-		err = k.mark(ctx, p, "")
+	case selected:
+		err = k.setOrphanedSince(ctx, p, "")
 	default:
-		again, err = k.part(ctx, p)
+		requeueAfter, err = k.deleteAfterGracePeriod(ctx, p)
 	}
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("reconciling the WorkloadProfile of %s %s: %w", k.Kind.Name, request.NamespacedName, err)
 	}
-	return reconcile.Result{RequeueAfter: again}, nil
+	return reconcile.Result{RequeueAfter: requeueAfter}, nil
 }
 
-// isGenerated reports whether a Keeper created the profile, rather than a user or a VerticalPodAutoscaler.
+// isGenerated reports whether a WorkloadReconciler created the profile, rather than a user or a VerticalPodAutoscaler.
 func isGenerated(p *v1alpha1.WorkloadProfile) bool {
 	ref := p.Spec.TargetRef
 	return p.Labels[managedBy] == Owner && p.Labels[profileLabel] != "" && p.Name == NameFor(ref.Kind, ref.Name)
 }
 
 // manages also compares the API group, because two groups can have kinds of the same name.
-func (k *Keeper) manages(p *v1alpha1.WorkloadProfile) bool {
+func (k *WorkloadReconciler) manages(p *v1alpha1.WorkloadProfile) bool {
 	target := schema.FromAPIVersionAndKind(p.Spec.TargetRef.APIVersion, p.Spec.TargetRef.Kind)
 	return isGenerated(p) && target.GroupKind() == schema.FromAPIVersionAndKind(k.Kind.APIVersion, k.Kind.Name).GroupKind()
 }
 
 // deleteIfAbandoned deletes a generated profile whose workload has been missing for a day, if it is of an extra kind.
-// Such a kind has no Keeper once it is removed from the configuration.
+// Such a kind has no WorkloadReconciler once it is removed from the configuration.
 func (r *Recommender) deleteIfAbandoned(ctx context.Context, p *v1alpha1.WorkloadProfile, t target) error {
 	missing := t.fault.reason == reasonTargetNotFound || t.fault.reason == reasonUnknownKind
-	if !missing || !isGenerated(p) || builtin(p.Spec.TargetRef) != nil {
+	if !missing || !isGenerated(p) || newBuiltinObject(p.Spec.TargetRef) != nil {
 		return nil
 	}
 	found := apimeta.FindStatusCondition(p.Status.Conditions, v1alpha1.TargetFoundCondition)
-	if found == nil || found.Reason != t.fault.reason || r.Clock.Since(found.LastTransitionTime.Time) < grace {
+	if found == nil || found.Reason != t.fault.reason || r.Clock.Since(found.LastTransitionTime.Time) < orphanGracePeriod {
 		return nil
 	}
 	return client.IgnoreNotFound(r.Client.Delete(ctx, p, client.Preconditions{UID: &p.UID}))
 }
 
-// part notes since when a workload is not admitted, and removes its profile when that was so for long.
-func (k *Keeper) part(ctx context.Context, p *v1alpha1.WorkloadProfile) (again time.Duration, err error) {
+// deleteAfterGracePeriod marks a profile as orphaned, and deletes it once the grace period has passed.
+func (k *WorkloadReconciler) deleteAfterGracePeriod(ctx context.Context, p *v1alpha1.WorkloadProfile) (requeueAfter time.Duration, err error) {
 	now := k.Clock.Now()
-	since, err := time.Parse(time.RFC3339, p.Annotations[unadmitted])
+	since, err := time.Parse(time.RFC3339, p.Annotations[orphanedAnnotation])
 	if err != nil {
-		return grace, k.mark(ctx, p, now.UTC().Format(time.RFC3339))
+		return orphanGracePeriod, k.setOrphanedSince(ctx, p, now.UTC().Format(time.RFC3339))
 	}
-	if left := since.Add(grace).Sub(now); left > 0 {
-		return left, k.mark(ctx, p, p.Annotations[unadmitted])
+	if left := since.Add(orphanGracePeriod).Sub(now); left > 0 {
+		return left, k.setOrphanedSince(ctx, p, p.Annotations[orphanedAnnotation])
 	}
 	return 0, client.IgnoreNotFound(k.Client.Delete(ctx, p, client.Preconditions{UID: &p.UID}))
 }
 
 const (
-	// unadmitted on a profile says since when its workload is missing, or no selector admits it.
-	unadmitted = "metapilot.io/not-admitted-since"
-	// grace is until when that may be a mistake.
-	grace = 24 * time.Hour
+	// orphanedAnnotation holds the time since which a profile's workload has been missing or unselected.
+	orphanedAnnotation = "metapilot.io/not-admitted-since"
+	orphanGracePeriod  = 24 * time.Hour
 )
 
-// mark writes or removes the annotation. It also removes the owner reference that earlier releases set, with which the
+// setOrphanedSince writes or removes the annotation. It also removes the owner reference that earlier releases set, with which the
 // garbage collector would delete the profile together with its workload.
-func (k *Keeper) mark(ctx context.Context, p *v1alpha1.WorkloadProfile, since string) error {
+func (k *WorkloadReconciler) setOrphanedSince(ctx context.Context, p *v1alpha1.WorkloadProfile, since string) error {
 	isWorkload := func(o metav1.OwnerReference) bool { return o.Kind == k.Kind.Name && o.Name == p.Spec.TargetRef.Name }
-	if p.Annotations[unadmitted] == since && !slices.ContainsFunc(p.OwnerReferences, isWorkload) {
+	if p.Annotations[orphanedAnnotation] == since && !slices.ContainsFunc(p.OwnerReferences, isWorkload) {
 		return nil
 	}
 	after := p.DeepCopy()
 	after.OwnerReferences = slices.DeleteFunc(after.OwnerReferences, isWorkload)
-	if delete(after.Annotations, unadmitted); since != "" {
-		metav1.SetMetaDataAnnotation(&after.ObjectMeta, unadmitted, since)
+	delete(after.Annotations, orphanedAnnotation)
+	if since != "" {
+		metav1.SetMetaDataAnnotation(&after.ObjectMeta, orphanedAnnotation, since)
 	}
 	return client.IgnoreNotFound(k.Client.Patch(ctx, after, client.MergeFrom(p), client.FieldOwner(Owner)))
 }
 
-// look reads the workload, and asks the API server itself for one that the cache has not: its labels may have changed. It is nil if it is gone or going.
-func (k *Keeper) look(ctx context.Context, key types.NamespacedName) (client.Object, error) {
+// getWorkload returns nil for a missing or terminating workload. Unselected workloads are not cached, and are read live.
+func (k *WorkloadReconciler) getWorkload(ctx context.Context, key types.NamespacedName) (client.Object, error) {
 	w := k.Kind.empty()
 	err := k.Client.Get(ctx, key, w)
 	if apierrors.IsNotFound(err) {
@@ -186,7 +186,7 @@ func (k *Keeper) look(ctx context.Context, key types.NamespacedName) (client.Obj
 	return w, nil
 }
 
-func (k *Keeper) profileFor(w client.Object) *v1alpha1.WorkloadProfile {
+func (k *WorkloadReconciler) profileFor(w client.Object) *v1alpha1.WorkloadProfile {
 	p := &v1alpha1.WorkloadProfile{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: NameFor(k.Kind.Name, w.GetName()), Namespace: w.GetNamespace(),
@@ -202,14 +202,14 @@ func (k *Keeper) profileFor(w client.Object) *v1alpha1.WorkloadProfile {
 	return p
 }
 
-// NameFor is the name of the profile that is made for a workload.
+// NameFor returns the name of a workload's generated profile.
 func NameFor(kind, workload string) string {
 	name := strings.ToLower(kind) + "-" + workload
-	if len(name) <= longestName {
+	if len(name) <= maxNameLength {
 		return name
 	}
 	sum := sha256.Sum256([]byte(name))
-	return strings.TrimRight(name[:longestName-9], "-.") + "-" + hex.EncodeToString(sum[:4])
+	return strings.TrimRight(name[:maxNameLength-9], "-.") + "-" + hex.EncodeToString(sum[:4])
 }
 
-const longestName = 253 // of an object
+const maxNameLength = 253

@@ -13,20 +13,20 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Cached keeps of each object what recommendations need, and of workloads those that the selector admits.
-func Cached(admitted labels.Selector) cache.Options {
-	kept := cache.ByObject{Label: admitted, Transform: bare}
+// CacheOptions caches only the workloads that match the selector, and only the fields that the recommender reads.
+func CacheOptions(selector labels.Selector) cache.Options {
+	kept := cache.ByObject{Label: selector, Transform: trimWorkload}
 	return cache.Options{
 		DefaultTransform: cache.TransformStripManagedFields(),
 		ByObject: map[client.Object]cache.ByObject{
-			&v1alpha1.WorkloadProfile{}: {Transform: told},
-			&corev1.Pod{}:               {Transform: slim}, &appsv1.Deployment{}: kept, &appsv1.StatefulSet{}: kept, &appsv1.DaemonSet{}: kept,
+			&v1alpha1.WorkloadProfile{}: {Transform: trimProfile},
+			&corev1.Pod{}:               {Transform: trimPod}, &appsv1.Deployment{}: kept, &appsv1.StatefulSet{}: kept, &appsv1.DaemonSet{}: kept,
 		},
 	}
 }
 
-// told keeps of a profile what was recommended, and not why: of forty thousand that would be half a gigabyte. What is written is always whole.
-func told(o any) (any, error) {
+// trimProfile drops the explanatory status fields, about 500 MB for 40,000 profiles. Status writes recompute them.
+func trimProfile(o any) (any, error) {
 	p, ok := o.(*v1alpha1.WorkloadProfile)
 	if !ok {
 		return o, nil // a tombstone
@@ -40,8 +40,8 @@ func told(o any) (any, error) {
 	return p, nil
 }
 
-// bare takes from a workload all but its selector and what names it.
-func bare(o any) (any, error) {
+// trimWorkload keeps a workload's metadata and selector.
+func trimWorkload(o any) (any, error) {
 	switch w := o.(type) {
 	case *appsv1.Deployment:
 		w.Spec, w.Status, w.ManagedFields = appsv1.DeploymentSpec{Selector: w.Spec.Selector}, appsv1.DeploymentStatus{}, nil
@@ -53,8 +53,8 @@ func bare(o any) (any, error) {
 	return o, nil
 }
 
-// slim takes from a pod what says nothing of its use or its end.
-func slim(o any) (any, error) {
+// trimPod keeps the fields about resources and terminations, and lists native sidecars as regular containers.
+func trimPod(o any) (any, error) {
 	pod, ok := o.(*corev1.Pod)
 	if !ok {
 		return o, nil // a tombstone
@@ -80,7 +80,7 @@ func slim(o any) (any, error) {
 	return kept, nil
 }
 
-// sidecars are the init containers that run on beside the others, and so are sized as they are.
+// sidecars returns the pod's native sidecars: the init containers that keep running.
 func sidecars(pod *corev1.Pod) []corev1.Container {
 	return slices.DeleteFunc(slices.Clone(pod.Spec.InitContainers), func(c corev1.Container) bool {
 		return c.RestartPolicy == nil || *c.RestartPolicy != corev1.ContainerRestartPolicyAlways
