@@ -46,7 +46,7 @@ func coordinatorCommand() *cobra.Command {
 func run(ctx context.Context, o *options) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	klog.SetSlogLogger(log)
-	// Garbage is collected harder before the container's limit is met. It is read again, as containers are resized in place.
+	// Derive GOMEMLIMIT from the container's limit, and refresh it because containers are resized in place.
 	if _, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
 		log.Info("Running without a soft memory limit", "reason", err)
 	}
@@ -56,21 +56,21 @@ func run(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
-	provider, candidate, err := o.surroundings(kube, log)
+	provider, candidate, err := o.providerAndCandidate(kube, log)
 	if err != nil {
 		return err
 	}
-	found, err := discovery.New(ctx, log, registry, o.hold)
+	targets, err := discovery.New(ctx, log, registry, o.removalDelay)
 	if err != nil {
 		return err
 	}
-	found.Kubeconfig = o.kubeconfig
+	targets.Kubeconfig = o.kubeconfig
 	client, err := o.access.Client()
 	if err != nil {
 		return err
 	}
 	c := coordinator.New(o.Options, coordinator.Deps{
-		Discovery: found, Estimator: estimate.New(ctx, log, o.estimate), Shards: provider, HTTP: client, Log: log, Registry: registry,
+		Discovery: targets, Estimator: estimate.New(ctx, log, o.estimate), Shards: provider, HTTP: client, Log: log, Registry: registry,
 		LastGood: o.lastGoodStore(kube),
 	})
 	listener, err := net.Listen("tcp", o.listen)
@@ -86,16 +86,16 @@ func run(ctx context.Context, o *options) error {
 	if err := c.Follow(ctx, o.config); err != nil {
 		return err
 	}
-	go found.Run(ctx)
+	go targets.Run(ctx)
 	go c.Run(ctx)
 	go func() { failed <- campaign(ctx, candidate, c, log) }()
 	return <-failed
 }
 
-// pause after a term that was lost: whoever leads now has time to be followed.
-const pause = 10 * time.Second
+// rejoinDelay lets another coordinator take over after this one has lost its term.
+const rejoinDelay = 10 * time.Second
 
-// campaign for the leadership again and again.
+// campaign takes part in the leader election until ctx is canceled.
 func campaign(ctx context.Context, candidate lead.Candidate, c *coordinator.Coordinator, log *slog.Logger) error {
 	for ctx.Err() == nil {
 		if err := candidate.Run(ctx, c.Lead); err != nil {
@@ -103,7 +103,7 @@ func campaign(ctx context.Context, candidate lead.Candidate, c *coordinator.Coor
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(pause):
+		case <-time.After(rejoinDelay):
 			log.Info("Rejoining leader election")
 		}
 	}
@@ -112,7 +112,7 @@ func campaign(ctx context.Context, candidate lead.Candidate, c *coordinator.Coor
 
 // kubernetesClient returns nil if no flag needs the API server.
 func (o *options) kubernetesClient() (kubernetes.Interface, error) {
-	if len(o.sets) == 0 && o.leaderLease == "" && o.lastGoodSecret == "" {
+	if len(o.statefulSets) == 0 && o.leaderLease == "" && o.lastGoodSecret == "" {
 		return nil, nil
 	}
 	config, err := clientcmd.BuildConfigFromFlags("", o.kubeconfig)
@@ -124,25 +124,25 @@ func (o *options) kubernetesClient() (kubernetes.Interface, error) {
 
 // lastGoodStore returns nil without --config.last-good-secret.
 func (o *options) lastGoodStore(client kubernetes.Interface) coordinator.Store {
-	namespace, name, found := strings.Cut(o.lastGoodSecret, "/")
-	if !found {
+	namespace, name, targets := strings.Cut(o.lastGoodSecret, "/")
+	if !targets {
 		return nil
 	}
 	return coordinator.SecretStore{Client: client, Namespace: namespace, Name: name}
 }
 
-// surroundings are where shards come from, and who else may lead.
-func (o *options) surroundings(client kubernetes.Interface, log *slog.Logger) (shards.Provider, lead.Candidate, error) {
+// providerAndCandidate returns the shard provider and the leader election that the flags select.
+func (o *options) providerAndCandidate(client kubernetes.Interface, log *slog.Logger) (shards.Provider, lead.Candidate, error) {
 	candidate, err := o.candidate(client)
 	if o.shardsFile != "" {
 		return shards.Static{Path: o.shardsFile}, candidate, err
 	}
-	if len(o.sets) == 0 {
-		folder, unknown := filepath.Abs(o.folder)
-		return &shards.Processes{Command: strings.Fields(o.command), Folder: folder, Scheme: o.scheme, Port: o.port, Log: log}, candidate, errors.Join(err, unknown)
+	if len(o.statefulSets) == 0 {
+		folder, absErr := filepath.Abs(o.folder)
+		return &shards.Processes{Command: strings.Fields(o.command), Folder: folder, Scheme: o.scheme, Port: o.port, Log: log}, candidate, errors.Join(err, absErr)
 	}
 	return &shards.StatefulSet{
-		Client: client, Namespace: o.namespace, Names: o.sets, Scheme: o.scheme, Port: o.port, Zones: o.Zone != "", Log: log,
+		Client: client, Namespace: o.namespace, Names: o.statefulSets, Scheme: o.scheme, Port: o.port, Zones: o.Zone != "", Log: log,
 	}, candidate, err
 }
 

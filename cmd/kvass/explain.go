@@ -29,7 +29,7 @@ func explainCommand() *cobra.Command {
 		},
 		Example: "  kvass explain 10.0.0.1:9100\n  kvass explain http://10.0.0.1:9100/metrics\n  kvass explain 'tenant=\"a\"'",
 		RunE: func(c *cobra.Command, args []string) error {
-			found, err := ask(c.Context(), &access, address, args[0])
+			found, err := fetchExplanations(c.Context(), &access, address, args[0])
 			if err != nil {
 				return err
 			}
@@ -40,7 +40,7 @@ func explainCommand() *cobra.Command {
 				return fmt.Errorf("no target has %q in its URL or labels; check whether the job's relabel_configs drop it", args[0])
 			}
 			for i := range found.Targets {
-				show(c.OutOrStdout(), &found.Targets[i])
+				printExplanation(c.OutOrStdout(), &found.Targets[i])
 			}
 			return nil
 		},
@@ -50,7 +50,7 @@ func explainCommand() *cobra.Command {
 	return c
 }
 
-func ask(ctx context.Context, access *wire.Access, address, target string) (*web.Explanations, error) {
+func fetchExplanations(ctx context.Context, access *wire.Access, address, target string) (*web.Explanations, error) {
 	client, err := access.Client()
 	if err != nil {
 		return nil, err
@@ -65,14 +65,14 @@ func ask(ctx context.Context, access *wire.Access, address, target string) (*web
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		said, _ := io.ReadAll(io.LimitReader(response.Body, 1000)) // as much as there is
-		return nil, fmt.Errorf("%s returned %s: %s", address, response.Status, strings.TrimSpace(string(said)))
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 1000)) // The status suffices if this fails.
+		return nil, fmt.Errorf("%s returned %s: %s", address, response.Status, strings.TrimSpace(string(body)))
 	}
 	found := &web.Explanations{}
 	return found, json.NewDecoder(response.Body).Decode(found)
 }
 
-func show(w io.Writer, e *web.Explanation) {
+func printExplanation(w io.Writer, e *web.Explanation) {
 	fmt.Fprintf(w, "%s\n  job %s, key %s\n", e.Target, e.Job, e.Key)
 	if e.Shard == "" {
 		fmt.Fprintf(w, "  not scraped: no shard has free capacity\n")

@@ -35,7 +35,7 @@ func (o *options) flags(f *pflag.FlagSet) {
 			"so that it outlives the pod. Needs the RBAC verbs get and patch.")
 	f.StringVar(&o.listen, "web.listen-address", "127.0.0.1:9096",
 		"Address of the status page and API. A non-loopback address requires a token or mTLS.")
-	f.StringVar(&o.view, "storage.mode", string(assign.Dedup),
+	f.StringVar(&o.storageMode, "storage.mode", string(assign.Dedup),
 		"How targets are handed over between shards: dedup (scrapes overlap; for Thanos and other deduplicating "+
 			"queriers) or single (scrapes never overlap; for one shared remote storage).")
 	f.StringVar(&o.Tenant, "label.tenant", "", "Target label that identifies the tenant, for --tenant.series.")
@@ -65,11 +65,11 @@ func (o *options) flags(f *pflag.FlagSet) {
 func (o *options) discoveryFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.Patience, "discovery.timeout", time.Minute,
 		"How long the first assignment waits for service discovery.")
-	f.Float64Var(&o.hold.Share, "discovery.max-removal-ratio", 0.3,
+	f.Float64Var(&o.removalDelay.Share, "discovery.max-removal-ratio", 0.3,
 		"Fraction of a job's targets that may disappear at once. Larger removals wait for --discovery.removal-delay.")
-	f.IntVar(&o.hold.Few, "discovery.removal-allowance", 3,
+	f.IntVar(&o.removalDelay.Few, "discovery.removal-allowance", 3,
 		"Number of a job's targets that may always disappear at once, regardless of the ratio.")
-	f.DurationVar(&o.hold.For, "discovery.removal-delay", 5*time.Minute,
+	f.DurationVar(&o.removalDelay.For, "discovery.removal-delay", 5*time.Minute,
 		"How long targets are still scraped after a large removal. Also how long a new coordinator leaves "+
 			"undiscovered targets on their shards.")
 	f.IntVar(&o.estimate.AtOnce, "probe.concurrency", 16, "Maximum number of concurrent size probes of new targets.")
@@ -84,7 +84,7 @@ func (o *options) shardFlags(f *pflag.FlagSet) {
 	f.DurationVar(&o.Look, "shards.interval", 5*time.Second, "How often the state of each sidecar is polled.")
 	f.StringVar(&o.shardsFile, "shards.file", "", "YAML file that lists the shards, as in "+
 		`shards: [{name: a, zone: z, replicas: ["http://10.0.0.1:9095"]}]. Reloaded on change.`)
-	f.StringSliceVar(&o.sets, "shards.statefulset", nil,
+	f.StringSliceVar(&o.statefulSets, "shards.statefulset", nil,
 		"StatefulSet whose pods are the shards. Several StatefulSets are replicas of each other.")
 	f.StringVar(&o.namespace, "shards.namespace", "default", "Namespace of the StatefulSets.")
 	f.StringVar(&o.command, "shards.command", "",

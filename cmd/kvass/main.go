@@ -1,5 +1,4 @@
-// Command kvass spreads the targets of one Prometheus configuration over many Prometheus servers by what each target really costs: a coordinator decides, a
-// sidecar beside each server follows.
+// Command kvass shards one Prometheus configuration over many servers by the measured load of its targets.
 package main
 
 import (

@@ -15,7 +15,7 @@ import (
 func TestAlertsAndDashboardAskForWhatIsExported(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	coordinator.New(coordinator.Options{}, coordinator.Deps{HTTP: http.DefaultClient, Log: slog.New(slog.DiscardHandler), Registry: registry})
-	if _, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), registry, discovery.Hold{}); err != nil {
+	if _, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), registry, discovery.RemovalDelay{}); err != nil {
 		t.Fatal(err)
 	}
 	monitoringtest.Check(t, "kvass", registry)

@@ -13,19 +13,19 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// options of the coordinator, as its flags give them.
+// options are the coordinator's flags.
 type options struct {
 	config, listen string
 	coordinator.Options
-	hold     discovery.Hold
-	estimate estimate.Options
-	access   wire.Access
-	view     string
+	removalDelay discovery.RemovalDelay
+	estimate     estimate.Options
+	access       wire.Access
+	storageMode  string
 
 	targetShare float64
 
 	shardsFile     string
-	sets           []string
+	statefulSets   []string
 	command        string
 	folder         string
 	namespace      string
@@ -39,8 +39,8 @@ type options struct {
 
 func (o *options) check() error {
 	switch {
-	case o.view != string(assign.Dedup) && o.view != string(assign.Single):
-		return fmt.Errorf("invalid --storage.mode %q: expected dedup or single", o.view)
+	case o.storageMode != string(assign.Dedup) && o.storageMode != string(assign.Single):
+		return fmt.Errorf("invalid --storage.mode %q: expected dedup or single", o.storageMode)
 	case o.Policy.Max > 0 && o.Policy.Max < o.Policy.Min:
 		return fmt.Errorf("--shards.max %d is less than --shards.min %d", o.Policy.Max, o.Policy.Min)
 	case o.leaderFile != "" && o.leaderLease != "":
@@ -53,20 +53,19 @@ func (o *options) check() error {
 		return fmt.Errorf("invalid --cap.target-ratio %v: expected a ratio from 0 to 1, such as 0.5", o.targetShare)
 	}
 	o.SampleLimit = uint(min(max(o.targetShare*o.Cap.Series, 0), math.MaxInt32))
-	o.View, o.Doubt, o.estimate.Bytes = assign.View(o.view), o.hold.For, o.Cap.Bytes > 0
-	return errors.Join(o.source(), o.shares(), o.access.Check(o.listen))
+	o.View, o.Doubt, o.estimate.Bytes = assign.StorageMode(o.storageMode), o.removalDelay.For, o.Cap.Bytes > 0
+	return errors.Join(o.checkShardSource(), o.checkRatios(), o.access.Check(o.listen))
 }
 
-// source of the shards. There is one, and those on this machine are no other machine's.
-func (o *options) source() error {
-	ways, processes := 0, len(strings.Fields(o.command)) > 0
-	for _, given := range []bool{o.shardsFile != "", len(o.sets) > 0, processes} {
+func (o *options) checkShardSource() error {
+	sources, processes := 0, len(strings.Fields(o.command)) > 0
+	for _, given := range []bool{o.shardsFile != "", len(o.statefulSets) > 0, processes} {
 		if given {
-			ways++
+			sources++
 		}
 	}
 	switch {
-	case ways != 1:
+	case sources != 1:
 		return errors.New("set exactly one of --shards.file, --shards.statefulset or --shards.command")
 	case processes && o.Policy.Max == 0:
 		return errors.New("--shards.command requires a limit on the number of shards, such as --shards.max=4")
@@ -77,14 +76,14 @@ func (o *options) source() error {
 	return nil
 }
 
-// shares are written as such: a percentage would switch off what it is to limit.
-func (o *options) shares() error {
-	for name, share := range map[string]float64{
+// checkRatios rejects percentages, which would silently disable a limit.
+func (o *options) checkRatios() error {
+	for name, ratio := range map[string]float64{
 		"load.high": o.Policy.High, "load.low": o.Policy.Low,
-		"scale-down.threshold": o.Policy.Shrink, "discovery.max-removal-ratio": o.hold.Share,
+		"scale-down.threshold": o.Policy.Shrink, "discovery.max-removal-ratio": o.removalDelay.Share,
 	} {
-		if !(share > 0 && share <= 1) { // what is no number, too
-			return fmt.Errorf("invalid --%s %v: expected a ratio above 0 and at most 1, such as 0.8", name, share)
+		if !(ratio > 0 && ratio <= 1) { // This also rejects NaN.
+			return fmt.Errorf("invalid --%s %v: expected a ratio above 0 and at most 1, such as 0.8", name, ratio)
 		}
 	}
 	return nil

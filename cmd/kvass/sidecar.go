@@ -25,7 +25,7 @@ func sidecarCommand() *cobra.Command {
 			return serveShard(c.Context(), o, access, listen)
 		},
 	}
-	host, _ := os.Hostname() // a shard without a name is told apart by its address
+	host, _ := os.Hostname() // The name is optional.
 	f := c.Flags()
 	f.StringVar(&o.Name, "name", host, "Name of the shard; the host name if unset.")
 	f.StringVar(&o.Config, "config.file", "prometheus.yml",

@@ -93,7 +93,7 @@ func (m manifest) mounts(container string) map[string]corev1.VolumeSource {
 
 func TestShardConfigIsValid(t *testing.T) {
 	text := manifestsOf(t, Region, thanosShards)["ConfigMap prometheus"].Data["prometheus.yml"]
-	f, err := config.Again("prometheus.yml", []byte(text), nil)
+	f, err := config.Parse("prometheus.yml", []byte(text), nil)
 	if err != nil || len(f.Warnings) > 0 || len(f.Jobs) != 4 {
 		t.Fatalf("got %v and %+v for:\n%s", err, f, text)
 	}

@@ -26,7 +26,7 @@ func (t tally) String() string {
 }
 
 // handed says whether at least so many targets moved, all as the view demands.
-func (t tally) handed(view assign.View, least int) error {
+func (t tally) handed(view assign.StorageMode, least int) error {
 	switch {
 	case t.moves < least:
 		return fmt.Errorf("%v; want at least %d moves", t, least)

@@ -45,7 +45,7 @@ func startCoordinator(t *testing.T, folder string) (jobs []string) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	registry := prometheus.NewRegistry()
-	d, err := discovery.New(ctx, quiet, registry, discovery.Hold{})
+	d, err := discovery.New(ctx, quiet, registry, discovery.RemovalDelay{})
 	must(t, err)
 	c := coordinator.New(coordinator.Options{Kept: filepath.Join(folder, "kept.json")},
 		coordinator.Deps{Discovery: d, HTTP: http.DefaultClient, Log: quiet, Registry: registry})

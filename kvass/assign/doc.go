@@ -1,12 +1,9 @@
-// Package assign decides which shard scrapes which target, and how many shards there have to be. A coordinator calls, in each pass,
+// Package assign decides which shard scrapes each target, and how many shards are needed. In each pass, call:
 //
-//	Locate   reports of shards       -> which of them answer, where each target is
-//	Decide   shards and targets      -> a shard for each target, moves, the number of shards, notes
-//	Handover the plan and the reports -> what each shard scrapes now, so that a move misses no scrape, or never has two
+//  1. Locate, to derive the shards' states and the targets' locations from the shards' reports.
+//  2. Decide, to get a Plan.
+//  3. Handover, to get what each replica must scrape now.
 //
-// and gives back with the next pass what the plan says in Spare, the shard of each target, when it moved, and From and Up as Locate wrote them; one that has just begun
-// has none of that, and moves nothing for it.
-//
-// All are pure: the same input gives the same bytes, on every replica and after every restart. It owns no state, and never looks at a target's health to decide
-// whether it is scraped: a target that is down has to show up=0.
+// The package is deterministic and stateless. The caller carries Plan.Spare and each Target's location over to the next
+// pass; losing them in a restart causes no moves. Targets that are down are assigned too, so that they report up=0.
 package assign

@@ -2,69 +2,68 @@ package assign
 
 import "time"
 
-// Load of a target, or what a shard can bear.
+// Load is the cost of a target, or the capacity of a shard.
 type Load struct {
-	Series  float64 // that the shard keeps in memory
-	Samples float64 // a second
-	Bytes   float64 // a second, as the target sends them
+	Series  float64 // in the head block
+	Samples float64 // per second
+	Bytes   float64 // scraped per second
 }
 
-// None is where a target is that no shard has.
+// None is the index of no shard or target.
 const None = -1
 
-// Fleet is what was observed.
+// Fleet is the observed state of all shards and targets.
 type Fleet struct {
 	Now     time.Time
 	Shards  []Shard
 	Targets []Target
-	Spare   Spare // as the last plan says; zero if there is none
+	Spare   Spare // from the previous plan, if any
 }
 
-// Shard is one Prometheus, or several replicas of it that hold the same targets. Its place in Fleet.Shards is its number, also as a pod of a StatefulSet.
+// Shard is one Prometheus, or several replicas with the same targets. Its index in Fleet.Shards is its ordinal.
 type Shard struct {
 	Name string
-	Zone string // empty if that does not matter
-	Cap  Load   // by which loads are measured; 0 is no cap
+	Zone string // optional
+	Cap  Load   // capacity; 0 is unlimited
 	// StaleSeries belong to targets that have left, and stay in memory until the head block is truncated.
 	StaleSeries float64
 	// Debt is the former name of StaleSeries. The larger of the two counts.
 	Debt  float64
 	State State
-	// Saved says that nothing is lost when it goes: no samples that wait, no blocks that are nowhere else, and nothing for so long that retention has passed.
+	// Saved is true if removing the shard loses no data: all is uploaded, and its retention has passed.
 	Saved bool
 }
 
-// State of a shard, as Locate finds it.
+// State is the reachability of a shard. Locate sets it.
 type State int
 
-// States.
+// The states of a shard.
 const (
-	Answers   State = iota // it does what it is told
-	Suspected              // it does not answer, and may be scraping: it keeps what it has, and gets nothing
-	Lost                   // it has not answered for so long that its targets are somebody else's
-	Starting               // it was asked for, and has never answered: it will take targets
+	Responding State = iota // reachable and ready
+	Suspected               // unreachable but possibly scraping; keeps its targets and gets no new ones
+	Lost                    // unreachable for so long that its targets are reassigned
+	Starting                // has never responded
 )
 
-// Target to be scraped. Targets are sorted by Key, and no two have the same.
+// Target is a scrape target. Fleet.Targets must be sorted by unique keys. Locate updates On, Moved, From, Up and Back.
 type Target struct {
 	Key      uint64
 	Load     Load
-	Interval time.Duration // between two scrapes
-	Tenant   string        // whose budget it counts against; empty for nobody's
-	Zone     string        // where it would best be scraped; empty for anywhere
-	On       int           // shard that has it by the last plan; None if it is new, or nobody knows. Locate corrects it
-	Moved    time.Time     // when it was last given to another shard; zero if never. Locate corrects it
-	// From is the shard that scraped it last, or that did before it moved, and Up whether it was up there: if the new one cannot do as well, it goes back. None if nobody
-	// knows. Locate corrects both.
+	Interval time.Duration // scrape interval
+	Tenant   string        // for Policy.Budget; optional
+	Zone     string        // preferred zone; optional
+	On       int           // its shard in the previous plan, or None
+	Moved    time.Time     // time of its last move, if any
+	// From is the last shard known to scrape it, or None, and Up is its health there. A failed move returns it to From.
 	From int
 	Up   bool
-	Back time.Time // when it came back from a shard that could not scrape it as well; zero if it never did. Locate corrects it
+	Back time.Time // time of its last failed move, if any
 	// Isolated keeps the target on the shard On even if that is lost, and moves all other targets off that shard. The
 	// caller sets both after Locate, for a target that is suspected of crashing shards.
 	Isolated bool
 }
 
-// state of a shard by its number. One that is not there is lost.
+// state returns the state of shard n, or Lost if there is no such shard.
 func (f *Fleet) state(n int) State {
 	if n < 0 || n >= len(f.Shards) {
 		return Lost
@@ -72,8 +71,7 @@ func (f *Fleet) state(n int) State {
 	return f.Shards[n].State
 }
 
-// has says whether a shard is there, and may be scraping.
-func (f *Fleet) has(n int) bool {
+func (f *Fleet) mayBeScraping(n int) bool {
 	state := f.state(n)
 	return state != Lost && state != Starting
 }

@@ -2,23 +2,23 @@ package assign
 
 import "fmt"
 
-func (d *decision) note(n Note) { d.plan.Notes = append(d.plan.Notes, n) }
+func (d *planner) note(n Note) { d.plan.Notes = append(d.plan.Notes, n) }
 
 // noteTargets warns about isolated, oversized and unassigned targets.
-func (d *decision) noteTargets() {
+func (d *planner) noteTargets() {
 	waiting := 0
 	for i, on := range d.plan.On {
 		if on == None {
 			waiting++
-		} else if d.f.Targets[i].Isolated {
+		} else if d.fleet.Targets[i].Isolated {
 			d.note(Note{Why: Isolated, Shard: on, Target: i, Says: "target is isolated on this shard, because two " +
 				"shards crashed while scraping it; reduce its metrics, or set sample_limit and body_size_limit in its job"})
-		} else if d.kinds[i] == own {
-			load := d.f.Targets[i].Load
+		} else if d.kinds[i] == dedicated {
+			load := d.fleet.Targets[i].Load
 			d.note(Note{Why: Oversized, Shard: on, Target: i, Says: fmt.Sprintf(
 				"target exceeds the capacity of a shard (%s series, %s samples/s, %s bytes/s) and has a dedicated shard; "+
 					"drop unused metrics or raise the capacity (--cap.*)",
-				count(load.Series), count(load.Samples), count(load.Bytes))})
+				formatCount(load.Series), formatCount(load.Samples), formatCount(load.Bytes))})
 		}
 	}
 	if waiting > 0 {
@@ -28,8 +28,8 @@ func (d *decision) noteTargets() {
 	}
 }
 
-// count in three digits, as people read it.
-func count(v float64) string {
+// formatCount rounds to three digits with an SI suffix, such as 1.25M.
+func formatCount(v float64) string {
 	for _, unit := range []string{"", "k", "M"} {
 		if v < 999.5 {
 			return fmt.Sprintf("%.3g%s", v, unit)

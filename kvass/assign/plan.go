@@ -2,71 +2,70 @@ package assign
 
 import "time"
 
-// Policy is what users set.
+// Policy holds the user's settings.
 type Policy struct {
-	Min, Max int // shards
-	// High is the share of its cap above which a shard is relieved, and Low that down to which it is, or to the mean of all if that is more.
+	Min, Max int // number of shards
+	// A shard with a utilization above High sheds targets until it reaches Low, or a higher level if all shards are busy.
 	High, Low float64
-	// Moves is how many targets may be given to another shard in one plan, and Cool for how long one stays then. Targets of shards that are lost, and of shards
-	// over their caps, are moved all the same.
+	// Moves limits the moves per plan, and Cool is a target's cooldown after one. Lost and overloaded shards are exempt.
 	Moves int
 	Cool  time.Duration
-	// Shrink is the share of all caps but the last shard's below which there is one shard too many, when that was so for Hold.
+	// A shard is removed once the others could have stayed below the utilization Shrink for the duration Hold.
 	Shrink float64
 	Hold   time.Duration
-	// Budget is how many series a tenant may have. What goes beyond is scraped by quarantine shards alone, so that it is nobody else's trouble; 0 is no budget.
+	// Budget is the number of series per tenant; 0 is unlimited. Targets over it go to separate quarantine shards.
 	Budget float64
 }
 
-// Defaults of a policy. Tenants have no budgets.
+// Defaults returns the default policy, which has no tenant budget.
 func Defaults() Policy {
 	return Policy{Min: 1, Max: 1000, High: 1, Low: 0.85, Moves: 100, Cool: 10 * time.Minute, Shrink: 0.8, Hold: time.Hour}
 }
 
-// Plan is where each target is scraped, and why.
+// Plan is the result of Decide.
 type Plan struct {
-	On     []int  // by place in Fleet.Targets: number of the shard. None if no shard answers, or all are full and others are about to come
-	Moves  []Move // targets that had a shard, and get another one
-	Shards int    // how many there should be. Those that are new are not in On yet
-	Spare  Spare  // the caller gives it back with the next look
-	Notes  []Note // what people should know
+	On     []int  // the shard of each target, or None if no reachable shard has capacity
+	Moves  []Move // targets that change their shard
+	Shards int    // desired number of shards; new ones have no targets yet
+	Spare  Spare  // to be passed to the next Decide in Fleet.Spare
+	Notes  []Note // warnings for the user
 }
 
-// Spare says since when so many shards would do; zero if all are needed.
+// Spare records since when a smaller number of shards would suffice. It is zero if all are needed.
 type Spare struct {
 	Shards int
 	Since  time.Time
 }
 
-// Move of a target.
+// Move is the reassignment of a target.
 type Move struct {
-	Target   int // place in Fleet.Targets
+	Target   int // index in Fleet.Targets
 	From, To int // shards
-	Why      Why
+	Why      Reason
 }
 
-// Why a target moves or a note is made.
-type Why string
+// Reason is the cause of a Move or a Note.
+type Reason string
 
 // Reasons.
 const (
-	ShardLost  Why = "ShardLost"  // its shard does not answer any more
-	ShardFull  Why = "ShardFull"  // its shard has more than Policy.High of its cap
-	Uneven     Why = "Uneven"     // its shard has much more than the mean
-	ShardSpare Why = "ShardSpare" // there is a shard too many
-	Oversized  Why = "Oversized"  // a target is more than a shard can bear with others
-	OverBudget Why = "OverBudget" // a tenant has more series than it may
-	Waiting    Why = "Waiting"    // targets that no shard has yet
-	MoveFailed Why = "MoveFailed" // a shard could not scrape what it was given as well as the one before
-	Isolated   Why = "Isolated"   // a target is suspected of crashing shards
-	MaxShards  Why = "MaxShards"  // more shards are needed than there may be
+	ShardLost  Reason = "ShardLost"  // the shard is unreachable
+	ShardFull  Reason = "ShardFull"  // the shard's utilization is above Policy.High
+	Uneven     Reason = "Uneven"     // the shard's utilization is well above the mean
+	ShardSpare Reason = "ShardSpare" // the shard is being drained
+	Oversized  Reason = "Oversized"  // the target needs a dedicated shard
+	OverBudget Reason = "OverBudget" // the tenant exceeds Policy.Budget
+	Waiting    Reason = "Waiting"    // some targets are unassigned
+	MoveFailed Reason = "MoveFailed" // the new shard could not scrape the target
+	Isolated   Reason = "Isolated"   // a target is suspected of crashing shards
+	MaxShards  Reason = "MaxShards"  // more than Policy.Max shards are needed
 )
 
-// Note is something that people should know about a shard, a target or a tenant.
+// Note is a warning about a shard, a target or a tenant. Says is its message.
 type Note struct {
-	Why    Why
-	Shard  int    // None if it is about none
-	Target int    // None if it is about none
-	Tenant string // empty if it is about none
+	Why    Reason
+	Shard  int    // or None
+	Target int    // or None
+	Tenant string // or empty
 	Says   string
 }

@@ -19,8 +19,8 @@ func TestSubsetIsEnoughAndLittleMore(t *testing.T) {
 		for n := range all {
 			all[n] = item{int32(n), math.Exp(r.NormFloat64())}
 		}
-		slices.SortFunc(all, heaviest)
-		need := r.Float64() * sum(all)
+		slices.SortFunc(all, heaviestFirst)
+		need := r.Float64() * totalWeight(all)
 		best := math.Inf(1)
 		for chosen := range uint(1) << len(all) {
 			weight := 0.0
@@ -31,7 +31,7 @@ func TestSubsetIsEnoughAndLittleMore(t *testing.T) {
 				best = min(best, weight)
 			}
 		}
-		got := sum(subset(all, need))
+		got := totalWeight(coveringSubset(all, need))
 		if got < need-1e-9 {
 			t.Fatalf("seed %d: %v of %v, and %v is needed", seed, got, all, need)
 		}
@@ -49,19 +49,19 @@ func TestChoiceIsNearlyTheBest(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 300 {
 		f, p := drawn(r)
-		d := newDecision(f, p)
-		d.budgets()
+		d := newPlanner(f, p)
+		d.applyBudgets()
 		for i := range f.Targets {
-			got := d.choose(i, d.kinds[i], fitsButStale)
+			got := d.chooseShard(i, d.kinds[i], fitsWithoutStale)
 			best, lowest := d.slowChoice(i)
 			if (got == None) != (best == None) {
 				t.Fatalf("seed %d: target %d gets shard %d, and %d has room", seed, i, got, best)
 			}
-			if got == None || d.kinds[i] == own {
+			if got == None || d.kinds[i] == dedicated {
 				continue
 			}
 			// Zones, tenants, and that eight are tried, not all: what has least in one respect may have more in another.
-			if _, load := d.room(&d.shards[got], f.Targets[i].Load); load > lowest+zoneTie+tenantTie+1e-9 && len(f.Shards) <= tried {
+			if _, load := d.fitOn(&d.shards[got], f.Targets[i].Load); load > lowest+zoneBonus+tenantBonus+1e-9 && len(f.Shards) <= maxCandidates {
 				t.Fatalf("seed %d: target %d gets shard %d with %.3f, and %d has %.3f", seed, i, got, load, best, lowest)
 			}
 		}
@@ -69,12 +69,12 @@ func TestChoiceIsNearlyTheBest(t *testing.T) {
 }
 
 // slowChoice looks at all shards, and not at zones and tenants.
-func (d *decision) slowChoice(i int) (best int, lowest float64) {
+func (d *planner) slowChoice(i int) (best int, lowest float64) {
 	best, lowest = None, math.Inf(1)
 	for n := range d.shards {
 		s := &d.shards[n]
-		room, load := d.room(s, d.f.Targets[i].Load)
-		if s.takes(d.kinds[i]) && n != d.plan.On[i] && (room <= fitsButStale || d.kinds[i] == own) && load < lowest {
+		room, load := d.fitOn(s, d.fleet.Targets[i].Load)
+		if s.accepts(d.kinds[i]) && n != d.plan.On[i] && (room <= fitsWithoutStale || d.kinds[i] == dedicated) && load < lowest {
 			best, lowest = n, load
 		}
 	}
@@ -111,7 +111,7 @@ func TestDecidingAgainChangesNothing(t *testing.T) {
 func drawn(r *rand.Rand) (*Fleet, *Policy) {
 	w := newWorld()
 	f := &Fleet{Now: w.now}
-	for range 1 + r.IntN(tried) {
+	for range 1 + r.IntN(maxCandidates) {
 		f.Shards = append(f.Shards, Shard{Cap: Load{Series: 10, Samples: 8}, Zone: []string{"", "a", "b"}[r.IntN(3)]})
 	}
 	for i := range 5 + r.IntN(60) {

@@ -101,7 +101,7 @@ func policy(t *testing.T, w *world, d *datadriven.TestData) string {
 		case spans[a.Key] != nil:
 			*spans[a.Key] = span(t, d, v)
 		case a.Key == "view":
-			w.view = View(v)
+			w.view = StorageMode(v)
 		default:
 			d.Fatalf(t, "there is no such policy: %s", a.Key)
 		}
@@ -167,7 +167,7 @@ func describe(w *world, f *Fleet, plan *Plan) string {
 				who += "/" + strconv.Itoa(r)
 			}
 			fmt.Fprintf(&b, "%s:%s", who, w.holds(one, n, plan))
-			if n < len(f.Shards) && f.Shards[n].State != Answers {
+			if n < len(f.Shards) && f.Shards[n].State != Responding {
 				fmt.Fprintf(&b, " %s", [...]string{Suspected: "suspected", Lost: "lost", Starting: "starting"}[f.Shards[n].State])
 			}
 			b.WriteString("\n")

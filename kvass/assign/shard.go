@@ -1,69 +1,66 @@
 package assign
 
-// brink is the share of its cap up to which a shard is filled when there is no room, until others have come. kvass 0.3 plans 750,000 series for a shard whose
-// limit is a million; beyond that one Prometheus after the other would run out of memory, and nothing be scraped.
-const brink = 4.0 / 3
+// maxOverload is the highest utilization that is accepted while waiting for more shards. tkestack/kvass 0.3 plans 750,000
+// series for a shard that runs out of memory at a million.
+const maxOverload = 4.0 / 3
 
-// kind of targets that a shard has, or that a target belongs to.
+// kind classifies targets and shards. Targets of different kinds do not share a shard.
 type kind uint8
 
 const (
-	common     kind = iota
-	quarantine      // what tenants have beyond their budgets
-	own             // more than a shard can bear with others
-	anything        // when there is no choice
+	shared     kind = iota
+	quarantine      // targets over their tenant's budget
+	dedicated       // one oversized or isolated target
+	anyKind         // matches every shard, as a last resort
 )
 
-// shard is what the plan makes of one.
+// shard is the planner's state of a Shard. Utilization is load divided by capacity.
 type shard struct {
-	per   Load    // one by its cap; 0 is no cap
-	has   Load    // of the targets that it has by the plan
-	extra Load    // of these, what it has only until there are more shards
-	stale float64 // series in its memory of targets that it has no longer
-	held  float64 // share of its cap that these and its targets are
-	zone  int32   // number of its zone; None if that does not matter
-	count int     // targets
-	kind  kind
-	owner int  // of an own shard: its target
-	open  bool // for more targets
-	// reserve shards are empty, and get something only if others have no room for it.
-	reserve  bool
+	invCap    Load    // 1/capacity; 0 is unlimited
+	assigned  Load    // load of its planned targets
+	temporary Load    // the part of assigned that will move when more shards exist
+	stale     float64 // series of targets that have left
+	withStale float64 // utilization including stale series
+	zone      int32   // zone ID, or None
+	count     int     // targets
+	kind      kind
+	owner     int  // the target of a dedicated shard
+	open      bool // accepts more targets
+	// A reserved shard is empty, and gets targets only if they fit nowhere else.
+	reserved bool
 	isolated bool // It has isolated targets.
 }
 
 func newShard(s *Shard) shard {
-	per := func(limit float64) float64 {
+	inverse := func(limit float64) float64 {
 		if limit <= 0 {
 			return 0
 		}
 		return 1 / limit
 	}
-	one := shard{
-		per:   Load{Series: per(s.Cap.Series), Samples: per(s.Cap.Samples), Bytes: per(s.Cap.Bytes)},
-		stale: max(s.StaleSeries, s.Debt), zone: None, owner: None, open: s.State == Answers,
+	result := shard{
+		invCap: Load{Series: inverse(s.Cap.Series), Samples: inverse(s.Cap.Samples), Bytes: inverse(s.Cap.Bytes)},
+		stale:  max(s.StaleSeries, s.Debt), zone: None, owner: None, open: s.State == Responding,
 	}
-	one.weigh()
-	return one
+	result.updateWithStale()
+	return result
 }
 
-// share of its cap that a load is.
+// share returns the fraction of the shard's capacity that a load takes, in its worst dimension.
 func (s *shard) share(l Load) float64 {
-	return max(l.Series*s.per.Series, l.Samples*s.per.Samples, l.Bytes*s.per.Bytes)
+	return max(l.Series*s.invCap.Series, l.Samples*s.invCap.Samples, l.Bytes*s.invCap.Bytes)
 }
 
-// load is what its targets are of its cap.
-func (s *shard) load() float64 { return s.share(s.has) }
+func (s *shard) utilization() float64 { return s.share(s.assigned) }
 
-// lasting is the same without what it has only until there are more shards.
-func (s *shard) lasting() float64 { return s.share(s.has.minus(s.extra)) }
+func (s *shard) lastingUtilization() float64 { return s.share(s.assigned.minus(s.temporary)) }
 
-// with is what its targets and one more were of its cap.
-func (s *shard) with(l Load) float64 { return s.share(s.has.plus(l)) }
+func (s *shard) utilizationWith(l Load) float64 { return s.share(s.assigned.plus(l)) }
 
-// tightest is how loads weigh in what the shard has least room for.
-func (s *shard) tightest() func(Load) float64 {
-	per, series, samples := s.per, s.has.Series*s.per.Series, s.has.Samples*s.per.Samples
-	switch load := s.load(); load {
+// bottleneckShare returns a function that measures loads in the shard's most utilized dimension.
+func (s *shard) bottleneckShare() func(Load) float64 {
+	per, series, samples := s.invCap, s.assigned.Series*s.invCap.Series, s.assigned.Samples*s.invCap.Samples
+	switch load := s.utilization(); load {
 	case series:
 		return func(l Load) float64 { return l.Series * per.Series }
 	case samples:
@@ -72,30 +69,32 @@ func (s *shard) tightest() func(Load) float64 {
 	return func(l Load) float64 { return l.Bytes * per.Bytes }
 }
 
-func (s *shard) take(l Load) {
-	s.has, s.count = s.has.plus(l), s.count+1
-	s.weigh()
+func (s *shard) add(l Load) {
+	s.assigned, s.count = s.assigned.plus(l), s.count+1
+	s.updateWithStale()
 }
 
-// drop a target. Its series stay in memory until that is truncated.
-func (s *shard) drop(l Load) {
-	s.has, s.count, s.stale = s.has.minus(l), s.count-1, s.stale+l.Series
-	s.weigh()
+// remove takes a target off the shard. Its series become stale.
+func (s *shard) remove(l Load) {
+	s.assigned, s.count, s.stale = s.assigned.minus(l), s.count-1, s.stale+l.Series
+	s.updateWithStale()
 }
 
-func (s *shard) weigh() { s.held = max(s.load(), (s.has.Series+s.stale)*s.per.Series) }
+func (s *shard) updateWithStale() {
+	s.withStale = max(s.utilization(), (s.assigned.Series+s.stale)*s.invCap.Series)
+}
 
-// takes says whether a target of the kind may be put beside what the shard has.
-func (s *shard) takes(k kind) bool {
+// accepts reports whether a target of the kind may join the shard.
+func (s *shard) accepts(k kind) bool {
 	switch {
 	case !s.open:
 		return false
-	case k == anything:
+	case k == anyKind:
 		return true
-	case k == own:
+	case k == dedicated:
 		return s.count == 0 && s.kind != quarantine
 	}
-	return s.kind == k || s.count == 0 && s.kind == common
+	return s.kind == k || s.count == 0 && s.kind == shared
 }
 
 func (l Load) plus(m Load) Load {

@@ -26,7 +26,7 @@ func TestFleetsWithFaults(t *testing.T) {
 			seeds = testseed.Corpus(t, uint64(size.seeds))
 		}
 		for _, seed := range seeds {
-			for _, view := range []View{Dedup, Single} {
+			for _, view := range []StorageMode{Dedup, Single} {
 				size.run(t, seed, view)
 			}
 			if t.Failed() {
@@ -55,7 +55,7 @@ type sim struct {
 
 const tick = 10 * time.Second
 
-func (size fleet) run(t *testing.T, seed uint64, view View) {
+func (size fleet) run(t *testing.T, seed uint64, view StorageMode) {
 	s := &sim{world: newWorld(), T: t, r: rand.New(rand.NewPCG(seed, 7)), fleet: size, seed: seed, seen: map[uint64]time.Time{}}
 	s.view, s.slow, s.delay, s.trunc = view, true, 2*tick, 5*time.Minute // a shard dies every few minutes, so memory has to be as quick
 	s.births = Shard{Cap: Load{Series: 1.2 * 3300 * float64(size.targets) / float64(size.shards), Samples: 1e6}, Saved: true}
@@ -197,14 +197,14 @@ func (s *sim) look() {
 // to end first.
 func (s *sim) excuse(f *Fleet, plan *Plan, h *Holdings, missed []bool) {
 	for i, on := range plan.On {
-		if on == None || f.Shards[on].State != Answers || missed[on] && (h.held(i, on, 0) == nil || s.shards[on].replicas[0].idle) {
+		if on == None || f.Shards[on].State != Responding || missed[on] && (h.held(i, on, 0) == nil || s.shards[on].replicas[0].idle) {
 			s.seen[f.Targets[i].Key] = s.now
-		} else if before := h.before(i, on); before != nil && (s.view == Single || f.Shards[before.shard].State != Answers) {
+		} else if before := h.previousHolder(i, on); before != nil && (s.view == Single || f.Shards[before.shard].State != Responding) {
 			s.seen[f.Targets[i].Key] = s.now
 		}
 	}
 	for _, m := range plan.Moves {
-		if f.Shards[m.From].State != Answers {
+		if f.Shards[m.From].State != Responding {
 			s.seen[f.Targets[m.Target].Key] = s.now
 		}
 	}
@@ -216,14 +216,14 @@ func (s *sim) checkPlan(f *Fleet, plan *Plan) {
 		before[n], after[n] = newShard(&f.Shards[n]), newShard(&f.Shards[n])
 	}
 	got := make([]bool, len(f.Shards))
-	calm := !slices.ContainsFunc(f.Shards, func(s Shard) bool { return s.State != Answers })
+	calm := !slices.ContainsFunc(f.Shards, func(s Shard) bool { return s.State != Responding })
 	for i, on := range plan.On {
 		t := &f.Targets[i]
 		if t.On != None {
-			before[t.On].take(t.Load)
+			before[t.On].add(t.Load)
 		}
 		if on != None {
-			after[on].take(t.Load)
+			after[on].add(t.Load)
 			got[on] = got[on] || t.On != on
 		} else if calm && plan.Shards <= len(f.Shards) {
 			s.Errorf("target %d has no shard, though all answer and no more are to come", i)
@@ -236,18 +236,18 @@ func (s *sim) checkPlan(f *Fleet, plan *Plan) {
 // checkLoads of shards that got targets by the plan.
 func (s *sim) checkLoads(f *Fleet, plan *Plan, after []shard, got []bool) {
 	for n := range after {
-		if got[n] && f.Shards[n].State != Answers {
+		if got[n] && f.Shards[n].State != Responding {
 			s.Errorf("shard %d gets targets, and does not answer", n)
 		}
-		if got[n] && after[n].load() > s.policy.High+1e-9 && after[n].count > 1 && !s.short(f, plan) {
-			s.Errorf("shard %d gets targets and has %.2f of its cap then, with %d shards of %d", n, after[n].load(), plan.Shards, len(f.Shards))
+		if got[n] && after[n].utilization() > s.policy.High+1e-9 && after[n].count > 1 && !s.short(f, plan) {
+			s.Errorf("shard %d gets targets and has %.2f of its cap then, with %d shards of %d", n, after[n].utilization(), plan.Shards, len(f.Shards))
 		}
 	}
 }
 
 // short says whether there are fewer shards that answer than are needed, and the plan knows.
 func (s *sim) short(f *Fleet, plan *Plan) bool {
-	return plan.Shards > len(f.Shards) || plan.Shards >= s.policy.Max || slices.ContainsFunc(f.Shards, func(s Shard) bool { return s.State != Answers })
+	return plan.Shards > len(f.Shards) || plan.Shards >= s.policy.Max || slices.ContainsFunc(f.Shards, func(s Shard) bool { return s.State != Responding })
 }
 
 func (s *sim) checkMoves(f *Fleet, plan *Plan, before []shard) {
@@ -258,7 +258,7 @@ func (s *sim) checkMoves(f *Fleet, plan *Plan, before []shard) {
 		switch {
 		case m.Why == ShardLost:
 			s.sum.lost++
-		case before[m.From].load() <= 1:
+		case before[m.From].utilization() <= 1:
 			if bounded++; f.Now.Sub(t.Moved) < s.policy.Cool {
 				s.Errorf("target %d moves again after %s (%s)", m.Target, f.Now.Sub(t.Moved), m.Why)
 			}

@@ -10,7 +10,7 @@ import (
 type world struct {
 	now     time.Time
 	policy  Policy
-	view    View
+	view    StorageMode
 	targets []Target // as discovery finds them, by Key
 	shards  []*machine
 	births  Shard // what a new shard is like

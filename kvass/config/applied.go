@@ -16,14 +16,14 @@ type position struct {
 
 // checkApplied rejects unknown fields in relabel_configs and service discovery. The coordinator evaluates those
 // sections and removes them from the shards' configuration, so an unknown field would be ignored and change which
-// targets are scraped. unknownFields are matches of the expression unknown.
+// targets are scraped. unknownFields are matches of unknownFieldPattern.
 func checkApplied(path string, d *document, unknownFields [][]string) error {
 	if d.root == nil || len(unknownFields) == 0 {
 		return nil
 	}
 	sections := appliedFields(d.root)
 	for _, field := range unknownFields {
-		if section, found := sections[position{number(field[1]), field[2]}]; found {
+		if section, found := sections[position{lineNumber(field[1]), field[2]}]; found {
 			return fmt.Errorf("%s:%s: unsupported field %s in %s: kvass evaluates this section itself, and ignoring "+
 				"the field could change the targets; correct or remove it (vmagent's extensions are not supported)",
 				path, field[1], field[2], section)
@@ -37,7 +37,8 @@ func appliedFields(root *yaml.Node) map[position]string {
 	fields, visited := map[position]string{}, map[*yaml.Node]bool{}
 	var collect func(n *yaml.Node, section string)
 	collect = func(n *yaml.Node, section string) {
-		if n = resolve(n); visited[n] {
+		n = resolve(n)
+		if visited[n] {
 			return
 		}
 		visited[n] = true
@@ -52,13 +53,13 @@ func appliedFields(root *yaml.Node) map[position]string {
 		switch section.key.Value {
 		case "global": // vmagent prepends global relabel_configs to those of each job.
 			for _, e := range entries(section.value, nil) {
-				if applied(e.key.Value) {
+				if isDiscoveryField(e.key.Value) {
 					fields[position{e.key.Line, e.key.Value}] = "global"
 				}
 			}
 		case "scrape_configs":
 			for _, e := range entries(section.value, nil) {
-				if applied(e.key.Value) {
+				if isDiscoveryField(e.key.Value) {
 					collect(e.value, e.key.Value)
 				}
 			}
@@ -74,7 +75,7 @@ func unsupportedJobs(d *document, unknownFields [][]string) (names []string) {
 	}
 	unknownAt := map[position]bool{}
 	for _, field := range unknownFields {
-		unknownAt[position{number(field[1]), field[2]}] = strings.HasSuffix(field[2], "_sd_configs")
+		unknownAt[position{lineNumber(field[1]), field[2]}] = strings.HasSuffix(field[2], "_sd_configs")
 	}
 	for _, section := range entries(d.root, nil) {
 		if section.key.Value != "scrape_configs" {
@@ -99,7 +100,8 @@ type entry struct{ key, value *yaml.Node }
 
 // entries returns the entries of a mapping or of a list of mappings, including merged ones. parents breaks cycles.
 func entries(n *yaml.Node, parents []*yaml.Node) (all []entry) {
-	if n = resolve(n); slices.Contains(parents, n) {
+	n = resolve(n)
+	if slices.Contains(parents, n) {
 		return nil
 	}
 	parents = append(parents, n)

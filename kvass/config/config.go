@@ -1,7 +1,5 @@
-// Package config reads a user's Prometheus configuration as it is, and rewrites it for a shard: each job gets its targets from a file, and all else stays
-// byte for byte.
-//
-// It owns what the file means and how it is edited. It never prints a secret, scrapes nothing, and does not decide who scrapes what.
+// Package config reads a Prometheus configuration and rewrites it for a shard. The rewrite replaces each job's service
+// discovery with a target file, and keeps the remaining text as it is. Error messages never contain secrets.
 package config
 
 import (
@@ -22,22 +20,22 @@ import (
 	"go.yaml.in/yaml/v2"
 )
 
-// File is a configuration as it was read.
+// File is a parsed configuration.
 type File struct {
 	Path string
 	Raw  []byte
 	Hash string // of Raw and of the files in Parts
-	// Names is the hash of the names of the jobs in Raw. It tells whether two files have the same ones, whatever comes and goes in Parts.
+	// Names is a hash of the job names in Raw, without those in Parts.
 	Names string
 	// Parts are the files that scrape_config_files names, in Prometheus's order.
 	Parts []Part
 	// Jobs are the scrape configurations, those of scrape_config_files among them, with defaults filled in and paths absolute.
 	Jobs []*config.ScrapeConfig
-	// Warnings are for people: fields that this version does not know, and what means something else on shards than in one Prometheus.
+	// Warnings describe unknown fields, and settings that behave differently on shards.
 	Warnings []string
 	// Blind is true if Unsupported is not empty. It remains for compatibility.
 	Blind bool
-	// Unsupported are the names of the jobs with such a service discovery.
+	// Unsupported lists the jobs that use a service discovery which kvass does not know.
 	Unsupported []string
 	// Global is the global section, with defaults filled in.
 	Global config.GlobalConfig
@@ -47,9 +45,9 @@ type File struct {
 	text      []byte // Raw, as the Loader prepared it
 	templated bool   // The text was written for a config reloader.
 
-	own  int                    // how many of Jobs are in Raw; they come first
-	seen map[string]os.FileInfo // before the files were read, by path
-	glob func(pattern string) ([]string, error)
+	mainJobs  int                    // how many of Jobs are in Raw; they come first
+	fileInfos map[string]os.FileInfo // by path, taken before each file was read
+	glob      func(pattern string) ([]string, error)
 }
 
 // Part is a file of scrape configurations.
@@ -57,37 +55,38 @@ type Part struct {
 	Path string
 	Raw  []byte
 
-	jobs []*config.ScrapeConfig // as Prometheus reads them, in the text's order
+	jobs []*config.ScrapeConfig // in file order
 }
 
-// Read a configuration. The error says what is wrong where, and what to write instead.
+// Read loads and validates the configuration at path.
 func Read(path string) (*File, error) { return Loader{}.Read(path) }
 
-// Again reads a configuration from the texts that it had, whatever is on the disk now.
-func Again(path string, raw []byte, parts []Part) (*File, error) {
-	return Loader{}.Again(path, raw, parts)
+// Parse loads a configuration from saved texts instead of the disk.
+func Parse(path string, raw []byte, parts []Part) (*File, error) {
+	return Loader{}.Parse(path, raw, parts)
 }
 
-// FromText is like [Again], but reads the files of scrape_config_files from the disk.
+// FromText is like [Parse], but reads the files of scrape_config_files from the disk.
 func FromText(path string, raw []byte) (*File, error) { return Loader{}.FromText(path, raw) }
 
 // Read is [Read] with the loader's settings.
 func (l Loader) Read(path string) (_ *File, err error) {
-	defer strange(path, &err)
-	f := &File{Path: path, seen: map[string]os.FileInfo{}}
-	if f.Raw, err = f.read(path); err != nil {
+	defer recoverAsError(path, &err)
+	f := &File{Path: path, fileInfos: map[string]os.FileInfo{}}
+	f.Raw, err = f.read(path)
+	if err != nil {
 		return nil, err
 	}
 	return f, f.parse(l, f.readParts)
 }
 
-// Again is [Again] with the loader's settings.
-func (l Loader) Again(path string, raw []byte, parts []Part) (_ *File, err error) {
-	defer strange(path, &err)
-	f := &File{Path: path, Raw: raw, seen: map[string]os.FileInfo{path: nil}} // no file is the Same
+// Parse is [Parse] with the loader's settings.
+func (l Loader) Parse(path string, raw []byte, parts []Part) (_ *File, err error) {
+	defer recoverAsError(path, &err)
+	f := &File{Path: path, Raw: raw, fileInfos: map[string]os.FileInfo{path: nil}} // Unchanged is always false.
 	return f, f.parse(l, func(c *config.Config) error {
 		for _, part := range parts {
-			if err := f.add(part.Path, part.Raw, c.GlobalConfig); err != nil {
+			if err := f.addPart(part.Path, part.Raw, c.GlobalConfig); err != nil {
 				return err
 			}
 		}
@@ -97,39 +96,39 @@ func (l Loader) Again(path string, raw []byte, parts []Part) (_ *File, err error
 
 // FromText is [FromText] with the loader's settings.
 func (l Loader) FromText(path string, raw []byte) (_ *File, err error) {
-	defer strange(path, &err)
-	f := &File{Path: path, Raw: raw, seen: map[string]os.FileInfo{path: nil}}
+	defer recoverAsError(path, &err)
+	f := &File{Path: path, Raw: raw, fileInfos: map[string]os.FileInfo{path: nil}}
 	return f, f.parse(l, f.readParts)
 }
 
 // ParseJobs parses one file of scrape_config_files. The result has that file's jobs and warnings.
 func ParseJobs(path string, raw []byte, global config.GlobalConfig) (_ *File, err error) {
-	defer strange(path, &err)
+	defer recoverAsError(path, &err)
 	f := &File{Path: path}
-	if err := f.add(path, raw, global); err != nil {
+	if err := f.addPart(path, raw, global); err != nil {
 		return nil, err
 	}
-	return f, f.unique()
+	return f, f.checkUniqueNames()
 }
 
-// parse the main file, and the others as they are given.
-func (f *File) parse(l Loader, others func(*config.Config) error) error {
+// parse parses the main file, and then calls loadParts for the included files.
+func (f *File) parse(l Loader, loadParts func(*config.Config) error) error {
 	if err := l.prepare(f); err != nil {
 		return err
 	}
-	c, err := f.load()
+	c, err := f.loadMain()
 	if err != nil {
 		return err
 	}
 	c.SetDirectory(filepath.Dir(f.Path))
-	f.Jobs, f.own, f.Names = c.ScrapeConfigs, len(c.ScrapeConfigs), names(c.ScrapeConfigs)
+	f.Jobs, f.mainJobs, f.Names = c.ScrapeConfigs, len(c.ScrapeConfigs), hashJobNames(c.ScrapeConfigs)
 	f.Global, f.Patterns, f.glob = c.GlobalConfig, c.ScrapeConfigFiles, l.Glob
 	if f.glob == nil {
 		f.glob = filepath.Glob
 	}
-	f.warnLocal(f.Path, f.Jobs)
+	f.warnLoopback(f.Path, f.Jobs)
 	f.reviewRules(f.Path, f.Jobs)
-	if err := others(c); err != nil {
+	if err := loadParts(c); err != nil {
 		return err
 	}
 	if f.hasRules(c.RuleFiles) {
@@ -138,7 +137,7 @@ func (f *File) parse(l Loader, others func(*config.Config) error) error {
 			"move them to a global evaluator such as Thanos Ruler")
 	}
 	f.Hash = f.hash()
-	return f.unique()
+	return f.checkUniqueNames()
 }
 
 // hasRules reports whether shards would evaluate rules. The Prometheus Operator names rule files that exist only where
@@ -150,25 +149,25 @@ func (f *File) hasRules(patterns []string) bool {
 	})
 }
 
-// strange makes an error of what nobody foresaw: YAML can be written in more ways than people and programs do, and a shard must not end by one.
-func strange(path string, err *error) {
+// recoverAsError turns a panic on unusual YAML into an error, so that a configuration cannot crash a shard.
+func recoverAsError(path string, err *error) {
 	if recover() != nil {
 		*err = fmt.Errorf("%s uses YAML syntax that kvass does not support; "+
 			"use the block style of the Prometheus documentation", path)
 	}
 }
 
-// Same says whether a file and its parts are as they were read, without reading them again: with a part for each of thousands of tenants that takes seconds.
-func (f *File) Same() bool {
+// Unchanged reports whether all files are as they were when read. It compares only their metadata, which is fast.
+func (f *File) Unchanged() bool {
 	parts := 0
 	for _, pattern := range f.Patterns {
-		found, _ := f.glob(pattern) // it was tried before
+		found, _ := f.glob(pattern) // The pattern was validated when the file was read.
 		parts += len(found)
 	}
 	if parts != len(f.Parts) {
 		return false
 	}
-	for path, before := range f.seen {
+	for path, before := range f.fileInfos {
 		now, err := os.Stat(path)
 		if err != nil || !os.SameFile(now, before) || now.Size() != before.Size() || !now.ModTime().Equal(before.ModTime()) {
 			return false
@@ -182,31 +181,31 @@ func (f *File) read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.seen[path] = info
+	f.fileInfos[path] = info
 	return os.ReadFile(path)
 }
 
-// load the main file. What is not about scraping may be as a newer or older Prometheus wants it.
-func (f *File) load() (c *config.Config, err error) {
+// loadMain parses the main file. Errors outside the scrape sections are warnings, because shards may run another version.
+func (f *File) loadMain() (c *config.Config, err error) {
 	read := func(text []byte) (err error) {
 		defer func() {
-			if recover() != nil { // Prometheus 3.14 panics at lists with nothing in them (alertmanagers: [null])
+			if recover() != nil { // Prometheus 3.14 panics on null items, as in "alertmanagers: [null]".
 				err = errors.New("a list has an empty item: remove it or give it a value")
 			}
 		}()
 		c, err = config.Load(string(text), slog.New(slog.DiscardHandler))
 		return err
 	}
-	problem := f.understand(f.Path, f.text, read)
-	if problem == nil {
+	loadErr := f.parseLenient(f.Path, f.text, read)
+	if loadErr == nil {
 		return c, nil
 	}
-	scraping, err := only(f.text, "global", "scrape_configs", "scrape_config_files")
-	if err != nil || f.understand(f.Path, scraping, read) != nil {
-		return nil, problem
+	scraping, err := keepSections(f.text, "global", "scrape_configs", "scrape_config_files")
+	if err != nil || f.parseLenient(f.Path, scraping, read) != nil {
+		return nil, loadErr
 	}
 	f.Warnings = append(f.Warnings, fmt.Sprintf(
-		"%v (passed through unchanged: it does not affect scraping, and your Prometheus may accept it)", problem))
+		"%v (passed through unchanged: it does not affect scraping, and your Prometheus may accept it)", loadErr))
 	return c, nil
 }
 
@@ -220,7 +219,7 @@ func (f *File) readParts(c *config.Config) error {
 		for _, path := range paths {
 			raw, err := f.read(path)
 			if err == nil {
-				err = f.add(path, raw, c.GlobalConfig)
+				err = f.addPart(path, raw, c.GlobalConfig)
 			}
 			if err != nil {
 				return err
@@ -230,10 +229,10 @@ func (f *File) readParts(c *config.Config) error {
 	return nil
 }
 
-// add a file of scrape_config_files.
-func (f *File) add(path string, raw []byte, global config.GlobalConfig) error {
+// addPart parses one file of scrape_config_files.
+func (f *File) addPart(path string, raw []byte, global config.GlobalConfig) error {
 	var jobs config.ScrapeConfigs
-	err := f.understand(path, raw, func(text []byte) error {
+	err := f.parseLenient(path, raw, func(text []byte) error {
 		jobs = config.ScrapeConfigs{}
 		if err := yaml.UnmarshalStrict(text, &jobs); err != nil {
 			return err
@@ -253,15 +252,15 @@ func (f *File) add(path string, raw []byte, global config.GlobalConfig) error {
 	}
 	f.Jobs = append(f.Jobs, jobs.ScrapeConfigs...)
 	f.Parts = append(f.Parts, Part{Path: path, Raw: raw, jobs: jobs.ScrapeConfigs})
-	f.warnLocal(path, jobs.ScrapeConfigs)
+	f.warnLoopback(path, jobs.ScrapeConfigs)
 	f.reviewRules(path, jobs.ScrapeConfigs)
 	return nil
 }
 
-// warnLocal of static targets that are another program beside each shard. Where relabel_configs write the address, they may be names for something else.
-func (f *File) warnLocal(path string, jobs []*config.ScrapeConfig) {
+// warnLoopback warns about static loopback targets, unless relabeling rewrites the address.
+func (f *File) warnLoopback(path string, jobs []*config.ScrapeConfig) {
 	for _, job := range jobs {
-		if address := local(job); address != "" && !Names(job, model.AddressLabel) {
+		if address := loopbackTarget(job); address != "" && !WritesLabel(job, model.AddressLabel) {
 			f.Warnings = append(f.Warnings, fmt.Sprintf(
 				"%s: job %q: %s is a loopback address, so only the instance next to one shard is scraped; "+
 					"list every instance, for example with dns_sd_configs on the shards' headless Service",
@@ -270,8 +269,8 @@ func (f *File) warnLocal(path string, jobs []*config.ScrapeConfig) {
 	}
 }
 
-// local is the first static target of a job that is an address of the machine itself; empty if there is none.
-func local(job *config.ScrapeConfig) string {
+// loopbackTarget returns a job's first static target with a loopback address, or "".
+func loopbackTarget(job *config.ScrapeConfig) string {
 	for _, found := range job.ServiceDiscoveryConfigs {
 		groups, _ := found.(discovery.StaticConfig)
 		for _, group := range groups {
@@ -292,8 +291,7 @@ func local(job *config.ScrapeConfig) string {
 
 var loopback = []string{"localhost", "127.0.0.1", "::1"}
 
-// unique jobs are needed: their names tell them apart.
-func (f *File) unique() error {
+func (f *File) checkUniqueNames() error {
 	seen := map[string]bool{}
 	for _, job := range f.Jobs {
 		if seen[job.JobName] {
@@ -305,7 +303,7 @@ func (f *File) unique() error {
 	return nil
 }
 
-// hash is over bytes alone: environment variables in external_labels are other ones on every shard, and folders may be too.
+// hash covers only the raw text, because environment variables and directories differ between shards.
 func (f *File) hash() string {
 	sum := sha256.New()
 	_, _ = sum.Write(f.Raw) // hashes never fail
@@ -316,7 +314,7 @@ func (f *File) hash() string {
 	return hex.EncodeToString(sum.Sum(nil))
 }
 
-func names(jobs []*config.ScrapeConfig) string {
+func hashJobNames(jobs []*config.ScrapeConfig) string {
 	all := make([]string, len(jobs))
 	for i, job := range jobs {
 		all[i] = job.JobName

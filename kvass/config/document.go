@@ -9,10 +9,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// document is a YAML text with its tree. The library says where nodes begin; end finds where they end, so that text can be edited in place.
+// document is YAML text with its syntax tree. The parser records only where nodes start. The methods here compute byte
+// offsets, including where nodes end, so that the text can be edited in place.
 type document struct {
 	raw   []byte
-	lines []int      // where each line begins
+	lines []int      // offset of each line
 	root  *yaml.Node // nil if the text is empty
 }
 
@@ -22,22 +23,21 @@ func parse(raw []byte) (*document, error) {
 	}
 	d := &document{raw: raw, lines: []int{len(raw) - len(bytes.TrimPrefix(raw, []byte("\uFEFF")))}}
 	for i := 0; i < len(raw); {
-		n := lineBreak(raw[i:])
+		n := lineBreakLength(raw[i:])
 		if n > 0 {
 			d.lines = append(d.lines, i+n)
 		}
 		i += max(n, 1)
 	}
 	var err error
-	d.root, err = first(raw)
+	d.root, err = parseFirstDocument(raw)
 	return d, err
 }
 
-// marker of a document's end or another one's begin.
-var marker = regexp.MustCompile(`(?m)^(\.\.\.|---|%)`)
+var documentMarker = regexp.MustCompile(`(?m)^(\.\.\.|---|%)`)
 
-// first document's tree. The library also reads the begin of the next one, and fails if that is broken; Prometheus never gets there.
-func first(raw []byte) (*yaml.Node, error) {
+// parseFirstDocument ignores syntax errors in later documents, as Prometheus does.
+func parseFirstDocument(raw []byte) (*yaml.Node, error) {
 	var top yaml.Node
 	err := yaml.Unmarshal(raw, &top)
 	if err == nil && len(top.Content) == 0 {
@@ -46,7 +46,7 @@ func first(raw []byte) (*yaml.Node, error) {
 	if err == nil {
 		return top.Content[0], nil
 	}
-	for _, at := range marker.FindAllIndex(raw, -1) {
+	for _, at := range documentMarker.FindAllIndex(raw, -1) {
 		if yaml.Unmarshal(raw[:at[0]], &top) == nil && len(top.Content) > 0 {
 			return top.Content[0], nil
 		}
@@ -54,8 +54,8 @@ func first(raw []byte) (*yaml.Node, error) {
 	return nil, err
 }
 
-// lineBreak is how many bytes the line break takes that the text begins with; 0 if it begins with none. YAML 1.1 has five.
-func lineBreak(b []byte) int {
+// lineBreakLength returns the length of the YAML 1.1 line break at the start of b, or 0.
+func lineBreakLength(b []byte) int {
 	for _, end := range []string{"\r\n", "\n", "\r", "\u0085", "\u2028", "\u2029"} {
 		if bytes.HasPrefix(b, []byte(end)) {
 			return len(end)
@@ -64,7 +64,7 @@ func lineBreak(b []byte) int {
 	return 0
 }
 
-// start of a node, of its anchor if it has one. A value that is left out at the end of the text may be said to stand in the line after it.
+// start returns the offset of a node, including its anchor. An omitted last value may be reported past the last line.
 func (d *document) start(n *yaml.Node) int {
 	if n.Line > len(d.lines) {
 		return len(d.raw)
@@ -77,7 +77,7 @@ func (d *document) start(n *yaml.Node) int {
 	return at
 }
 
-// entryStart of a mapping's entry: its key, or the ? before it.
+// entryStart returns the offset of a mapping key, including a leading "?".
 func (d *document) entryStart(key *yaml.Node) int {
 	at := d.start(key)
 	before := bytes.TrimRight(d.raw[:at], " \t")
@@ -87,8 +87,8 @@ func (d *document) entryStart(key *yaml.Node) int {
 	return at
 }
 
-// content is where a node's own text begins, after its anchor and tag. If it has none, that is where they end.
-func (d *document) content(n *yaml.Node) int {
+// contentStart returns the offset after a node's anchor and tag.
+func (d *document) contentStart(n *yaml.Node) int {
 	at := d.start(n)
 	if n.Kind == yaml.AliasNode {
 		return at
@@ -96,13 +96,13 @@ func (d *document) content(n *yaml.Node) int {
 	next := at
 	for next < len(d.raw) && (d.raw[next] == '&' && n.Anchor != "" || d.raw[next] == '!') {
 		if d.raw[next] == '&' {
-			at = next + len("&") + len(n.Anchor) // a colon may come right after it, and belongs to the value
+			at = next + len("&") + len(n.Anchor) // A colon directly after the anchor belongs to the value.
 		} else {
-			for at = next; at < len(d.raw) && !blank(d.raw[at]); {
+			for at = next; at < len(d.raw) && !isSpace(d.raw[at]); {
 				at++
 			}
 		}
-		next = d.skip(at)
+		next = d.skipSpace(at)
 	}
 	if n.Kind == yaml.ScalarNode && n.Value == "" && n.Style&^yaml.TaggedStyle == 0 {
 		return at
@@ -110,15 +110,15 @@ func (d *document) content(n *yaml.Node) int {
 	return next
 }
 
-func blank(b byte) bool { return b == ' ' || b == '\t' || b == '\n' || b == '\r' }
+func isSpace(b byte) bool { return b == ' ' || b == '\t' || b == '\n' || b == '\r' }
 
-// skip what means nothing: blanks, line breaks and comments.
-func (d *document) skip(at int) int {
+// skipSpace returns the next offset that is not whitespace or a comment.
+func (d *document) skipSpace(at int) int {
 	for at < len(d.raw) {
-		switch n := lineBreak(d.raw[at:]); {
+		switch n := lineBreakLength(d.raw[at:]); {
 		case n > 0:
 			at += n
-		case blank(d.raw[at]):
+		case isSpace(d.raw[at]):
 			at++
 		case d.raw[at] == '#':
 			at = d.lineEnd(at)
@@ -129,15 +129,15 @@ func (d *document) skip(at int) int {
 	return at
 }
 
-// lineEnd is where the line's break begins, or the end of the text.
+// lineEnd returns the offset of the next line break, or the end of the text.
 func (d *document) lineEnd(at int) int {
-	for at < len(d.raw) && lineBreak(d.raw[at:]) == 0 {
+	for at < len(d.raw) && lineBreakLength(d.raw[at:]) == 0 {
 		at++
 	}
 	return at
 }
 
-// end of a node: after the last byte that means something. Indent is the column, from 0, of the block that it lies in; -1 at the top.
+// end returns the offset after a node. indent is the zero-based column of the enclosing block, or -1 at the top level.
 func (d *document) end(n *yaml.Node, indent int) int {
 	switch {
 	case n.Kind == yaml.AliasNode:
@@ -145,15 +145,16 @@ func (d *document) end(n *yaml.Node, indent int) int {
 	case n.Kind == yaml.ScalarNode:
 		return d.scalarEnd(n, indent)
 	case n.Style&yaml.FlowStyle != 0:
-		begin := d.content(n)
+		begin := d.contentStart(n)
 		at := begin + 1
 		if len(n.Content) > 0 {
 			at = d.end(n.Content[len(n.Content)-1], indent)
 		}
-		if d.raw[begin] != '[' && d.raw[begin] != '{' || len(n.Content) > 0 && d.start(n.Content[0]) <= begin { // [a: b] is a list of a mapping without braces
+		// The mapping in "[a: b]" has no braces of its own.
+		if d.raw[begin] != '[' && d.raw[begin] != '{' || len(n.Content) > 0 && d.start(n.Content[0]) <= begin {
 			return at
 		}
-		for at = d.skip(at); d.raw[at] != ']' && d.raw[at] != '}'; at = d.skip(at) {
+		for at = d.skipSpace(at); d.raw[at] != ']' && d.raw[at] != '}'; at = d.skipSpace(at) {
 			at++ // a comma, or the colon of a key without a value
 		}
 		return at + 1
@@ -162,9 +163,9 @@ func (d *document) end(n *yaml.Node, indent int) int {
 	}
 }
 
-// column of a block's first entry, from 0. An anchor may stand in the line before it.
+// column returns the zero-based column of a block's first entry, which may be on the line after its anchor.
 func (d *document) column(n *yaml.Node) int {
-	at := d.content(n)
+	at := d.contentStart(n)
 	if n.Kind == yaml.MappingNode {
 		at = d.entryStart(n.Content[0])
 	}
@@ -176,7 +177,7 @@ func (d *document) column(n *yaml.Node) int {
 }
 
 func (d *document) scalarEnd(n *yaml.Node, indent int) int {
-	at := d.content(n)
+	at := d.contentStart(n)
 	switch {
 	case n.Style&yaml.DoubleQuotedStyle != 0:
 		for at++; d.raw[at] != '"'; at++ {
@@ -199,7 +200,7 @@ func (d *document) scalarEnd(n *yaml.Node, indent int) int {
 	}
 }
 
-// plainEnd compares the text with the value: they differ in blanks alone.
+// plainEnd finds the end of a plain scalar, whose text differs from its value only in whitespace.
 func (d *document) plainEnd(at int, value string) int {
 	if value == "" {
 		return min(at, len(d.raw))
@@ -208,7 +209,7 @@ func (d *document) plainEnd(at int, value string) int {
 		if r == ' ' || r == '\t' || r == '\n' {
 			continue
 		}
-		for blank(d.raw[at]) {
+		for isSpace(d.raw[at]) {
 			at++
 		}
 		at += utf8.RuneLen(r)
@@ -216,31 +217,31 @@ func (d *document) plainEnd(at int, value string) int {
 	return at
 }
 
-// blockEnd is the end of a text after | or >: of the last line that is indented as deeply as the first one that is not empty.
+// blockEnd finds the end of a "|" or ">" scalar: the last line that has the scalar's indentation.
 func (d *document) blockEnd(at, indent int) int {
 	end := d.lineEnd(at)
-	deep, told := max(indent+1, 1), false
+	minIndent, indentKnown := max(indent+1, 1), false
 	for _, c := range d.raw[at+1 : min(at+3, end)] {
 		if c >= '1' && c <= '9' {
-			deep, told = max(indent, 0)+int(c-'0'), true
+			minIndent, indentKnown = max(indent, 0)+int(c-'0'), true
 		}
 	}
-	for next := end + lineBreak(d.raw[end:]); next < len(d.raw); {
+	for next := end + lineBreakLength(d.raw[end:]); next < len(d.raw); {
 		text := next
 		for text < len(d.raw) && d.raw[text] == ' ' {
 			text++
 		}
 		last := d.lineEnd(text)
 		if last > text {
-			if text-next < deep {
+			if text-next < minIndent {
 				break
 			}
-			if !told {
-				deep, told = text-next, true
+			if !indentKnown {
+				minIndent, indentKnown = text-next, true
 			}
 			end = last
 		}
-		next = last + max(lineBreak(d.raw[last:]), 1)
+		next = last + max(lineBreakLength(d.raw[last:]), 1)
 	}
 	return end
 }

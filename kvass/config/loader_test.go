@@ -93,7 +93,7 @@ func TestEachShardExpandsItsOwnEnvironment(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		saved, err := config.Again(f.Path, f.Raw, f.Parts)
+		saved, err := config.Parse(f.Path, f.Raw, f.Parts)
 		if err != nil {
 			t.Fatal(err)
 		}

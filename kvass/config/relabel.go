@@ -16,15 +16,15 @@ import (
 // JobLabel names the job of a target in a shared file. Prometheus drops it after discovery.
 const JobLabel = "__meta_kvass_job"
 
-// Jobless marks a target from which relabel_configs have taken the label job: Prometheus gives it one again before the rewritten job's rules. It is dropped, too.
+// Jobless marks a target whose job label was removed by relabeling, so that the shard removes it again.
 const Jobless = "__meta_kvass_jobless"
 
-// rules that a rewritten job has in the place of its relabel_configs, which were applied to the targets already.
-func rules(job *config.ScrapeConfig) (all []string) {
-	if Shares(job.JobName) {
+// shardRelabelRules returns the rules that replace a job's relabel_configs, which the coordinator has already applied.
+func shardRelabelRules(job *config.ScrapeConfig) (all []string) {
+	if SharesTargetFile(job.JobName) {
 		all = append(all, fmt.Sprintf("{source_labels: [%s], regex: %s, action: keep}", JobLabel, strconv.Quote(regexp.QuoteMeta(job.JobName))))
 	}
-	if slices.ContainsFunc(job.RelabelConfigs, takesJob) {
+	if slices.ContainsFunc(job.RelabelConfigs, mayDropJobLabel) {
 		all = append(all, fmt.Sprintf(`{source_labels: [%s], regex: ".+", target_label: job, replacement: ""}`, Jobless))
 	}
 	// Prometheus 2 overwrites discovered __param_ labels with the job's params, but not relabeled ones.
@@ -46,8 +46,7 @@ func mayWrite(job *config.ScrapeConfig, label string) bool {
 	})
 }
 
-// takesJob says whether a rule can leave a target without the label job.
-func takesJob(r *relabel.Config) bool {
+func mayDropJobLabel(r *relabel.Config) bool {
 	named := r.TargetLabel == model.JobLabel || strings.Contains(r.TargetLabel, "$")
 	switch r.Action {
 	case relabel.LabelDrop:
@@ -55,7 +54,7 @@ func takesJob(r *relabel.Config) bool {
 	case relabel.LabelKeep:
 		return !r.Regex.MatchString(model.JobLabel)
 	case relabel.Replace:
-		return named && len(r.Regex.ExpandString(nil, r.Replacement, "", nil)) == 0 // nothing is left when all that it refers to is empty
+		return named && len(r.Regex.ExpandString(nil, r.Replacement, "", nil)) == 0 // The replacement can be empty.
 	case relabel.Lowercase, relabel.Uppercase:
 		return named
 	default:
@@ -63,7 +62,7 @@ func takesJob(r *relabel.Config) bool {
 	}
 }
 
-// Names says whether a job's relabel_configs have a rule for the label.
-func Names(job *config.ScrapeConfig, label string) bool {
+// WritesLabel reports whether one of a job's relabel_configs has the label as its target_label.
+func WritesLabel(job *config.ScrapeConfig, label string) bool {
 	return slices.ContainsFunc(job.RelabelConfigs, func(r *relabel.Config) bool { return r.TargetLabel == label })
 }

@@ -15,21 +15,20 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Main is the name of the rewritten main file, and Others fits those of the others.
+// Main is the name of the rewritten main file. Others is a glob pattern for the rewritten included files.
 const (
 	Main   = "prometheus.yml"
 	Others = "scrape-*.yml"
 )
 
-// other is the name of a rewritten file of scrape_config_files. It is made of the source's path, seen from the main file, so that a new one among thousands leaves the rest as
-// they are.
-func (f *File) other(source string) (string, error) {
-	home, err := filepath.Abs(filepath.Dir(f.Path))
-	path, problem := filepath.Abs(source)
-	if err := errors.Join(err, problem); err != nil {
+// partName returns the rewritten name of an included file. It hashes the relative path, so other files do not affect it.
+func (f *File) partName(source string) (string, error) {
+	mainDir, err := filepath.Abs(filepath.Dir(f.Path))
+	path, absErr := filepath.Abs(source)
+	if err := errors.Join(err, absErr); err != nil {
 		return "", err
 	}
-	if path, err = filepath.Rel(home, path); err != nil {
+	if path, err = filepath.Rel(mainDir, path); err != nil {
 		return "", err
 	}
 	sum := fnv.New64a()
@@ -37,19 +36,18 @@ func (f *File) other(source string) (string, error) {
 	return fmt.Sprintf("scrape-%016x.yml", sum.Sum64()), nil
 }
 
-// Shares says whether a job shares its file of targets with others. Prometheus watches each file by an inotify instance, of which Linux gives a user 128 by default, and
-// there can be thousands of generated jobs. These have a slash in their names, from kvass tenants as from the Prometheus operator; people hardly ever write one. A name
-// decides, and not how many jobs there are, so that one more never gives others another file.
-func Shares(job string) bool { return strings.Contains(job, "/") }
+// SharesTargetFile reports whether a job is generated, which a slash in its name indicates. There can be thousands, and
+// they share target files because Linux allows only 128 inotify instances per user by default.
+func SharesTargetFile(job string) bool { return strings.Contains(job, "/") }
 
-// sharedFiles is how many files such jobs have in all. Each job looks at all targets of its file, so few files cost CPU.
+// sharedFiles is the number of shared target files. Fewer cost more CPU, because each job filters its whole file.
 const sharedFiles = 32
 
-// TargetsFile is where the job's targets are in a shard's folder. Jobs may have names that files cannot.
+// TargetsFile returns the path of a job's target file in a shard's directory.
 func TargetsFile(folder, job string) string {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(job)) // hashes never fail
-	if Shares(job) {
+	if SharesTargetFile(job) {
 		return filepath.Join(folder, fmt.Sprintf("targets-shared-%02d.json", sum.Sum32()%sharedFiles))
 	}
 	name := strings.Map(func(r rune) rune {
@@ -61,9 +59,8 @@ func TargetsFile(folder, job string) string {
 	return filepath.Join(folder, fmt.Sprintf("targets-%s-%08x.json", name[:min(len(name), 64)], sum.Sum32()))
 }
 
-// Rewrite the configuration for a shard whose files are in the folder. The main file is the last: it names the others.
-//
-// In each job, the discovery goes, and relabel_configs with it, which were applied to the targets already. target_limit is 0, as it is one over all shards.
+// Rewrite returns the files for a shard's directory, with the main file last. Each job loses its service discovery,
+// relabel_configs and target_limit, because the coordinator applies those.
 func (f *File) Rewrite(folder string) (parts []Part, err error) {
 	return f.RewriteFor(Shard{Folder: folder})
 }
@@ -80,24 +77,25 @@ type Shard struct {
 // RewriteJobs rewrites one file of scrape_config_files. It also returns the file's jobs and warnings. The jobs are
 // not validated against the global section.
 func RewriteJobs(path string, raw []byte, shard Shard) (rewritten []byte, f *File, err error) {
-	defer strange(path, &err)
+	defer recoverAsError(path, &err)
 	f = &File{Path: path}
-	if f.Jobs, err = f.decodeJobs(Part{Path: path, Raw: raw}); err != nil {
+	f.Jobs, err = f.decodeJobs(Part{Path: path, Raw: raw})
+	if err != nil {
 		return nil, nil, err
 	}
 	if rewritten, err = rewrite(Part{Path: path, Raw: raw, jobs: f.Jobs}, shard, nil); err != nil {
 		return nil, nil, err
 	}
-	return rewritten, f, f.check([]Part{{Path: path, Raw: rewritten}}, shard.Folder)
+	return rewritten, f, f.verifyRewrite([]Part{{Path: path, Raw: rewritten}}, shard.Folder)
 }
 
 // RewriteFor is [File.Rewrite] with more settings.
 func (f *File) RewriteFor(shard Shard) (parts []Part, err error) {
-	defer strange(f.Path, &err)
+	defer recoverAsError(f.Path, &err)
 	folder := shard.Folder
 	var names []string
 	for _, part := range f.Parts {
-		name, err := f.other(part.Path)
+		name, err := f.partName(part.Path)
 		if err != nil {
 			return nil, err
 		}
@@ -111,15 +109,15 @@ func (f *File) RewriteFor(shard Shard) (parts []Part, err error) {
 	if shard.Include != "" {
 		names = append(names, strconv.Quote(shard.Include))
 	}
-	raw, err := rewrite(Part{Path: f.Path, Raw: f.text, jobs: f.Jobs[:f.own]}, shard, names)
+	raw, err := rewrite(Part{Path: f.Path, Raw: f.text, jobs: f.Jobs[:f.mainJobs]}, shard, names)
 	if err != nil {
 		return nil, err
 	}
 	parts = append(parts, Part{Path: filepath.Join(folder, Main), Raw: raw})
-	return parts, f.check(parts, folder)
+	return parts, f.verifyRewrite(parts, folder)
 }
 
-// rewrite one file. Names are those of the rewritten parts.
+// rewrite rewrites one file. names are the quoted paths for its scrape_config_files.
 func rewrite(p Part, shard Shard, names []string) ([]byte, error) {
 	d, err := parse(p.Raw)
 	if err != nil || d.root == nil || d.root.Kind != yaml.MappingNode {
@@ -129,105 +127,103 @@ func rewrite(p Part, shard Shard, names []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &edit{document: d, folder: source}
+	e := &editor{document: d, baseDir: source}
 	for i := 0; i < len(d.root.Content); i += 2 {
 		key, value := d.root.Content[i].Value, d.root.Content[i+1]
 		switch key {
 		case "scrape_configs":
-			err = e.jobs(p, value, shard)
+			err = e.rewriteJobs(p, value, shard)
 		case "global":
-			e.unlimited(value)
+			e.clearTargetLimit(value)
 		case "scrape_config_files":
-			e.set(d.root.Content[i], value, "["+strings.Join(names, ", ")+"]")
+			e.setValue(d.root.Content[i], value, "["+strings.Join(names, ", ")+"]")
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	e.absolute(d.root, "")
+	e.makePathsAbsolute(d.root, "")
 	return e.apply(), nil
 }
 
-// unlimited sets target_limit, if the mapping has it, to no limit.
-func (e *edit) unlimited(n *yaml.Node) {
+func (e *editor) clearTargetLimit(n *yaml.Node) {
 	for i := 0; n.Kind == yaml.MappingNode && i < len(n.Content); i += 2 {
-		if value := n.Content[i+1]; n.Content[i].Value == limit {
-			e.set(n.Content[i], value, "0")
+		if value := n.Content[i+1]; n.Content[i].Value == targetLimitKey {
+			e.setValue(n.Content[i], value, "0")
 		}
 	}
 }
 
-// limit of a job's targets is one over all shards.
-const limit = "target_limit"
+const targetLimitKey = "target_limit"
 
-func (e *edit) jobs(p Part, list *yaml.Node, shard Shard) error {
+func (e *editor) rewriteJobs(p Part, list *yaml.Node, shard Shard) error {
 	for i, job := range list.Content {
 		if job.Kind != yaml.MappingNode || i >= len(p.jobs) {
 			return fmt.Errorf("%s:%d: a job cannot be a YAML alias: list its fields or merge them with <<", p.Path, job.Line)
 		}
-		e.job(job, p.jobs[i], shard)
+		e.rewriteJob(job, p.jobs[i], shard)
 	}
 	return nil
 }
 
-// applied says whether a job's field is about finding targets, which is done before a shard gets them.
-func applied(key string) bool {
+// isDiscoveryField reports whether the coordinator, not the shard, evaluates a job's field.
+func isDiscoveryField(key string) bool {
 	return strings.HasSuffix(key, "_sd_configs") || key == "static_configs" || key == "relabel_configs"
 }
 
-// job gets its targets from a file, which is named where its first discovery was.
-func (e *edit) job(m *yaml.Node, c *config.ScrapeConfig, shard Shard) {
-	found := []string{fmt.Sprintf("file_sd_configs: [{files: [%s]}]", strconv.Quote(TargetsFile(shard.Folder, c.JobName)))}
-	if all := rules(c); len(all) > 0 {
-		found = append(found, "relabel_configs: ["+strings.Join(all, ", ")+"]")
+// rewriteJob replaces a job's discovery fields with file_sd_configs.
+func (e *editor) rewriteJob(m *yaml.Node, c *config.ScrapeConfig, shard Shard) {
+	fields := []string{fmt.Sprintf("file_sd_configs: [{files: [%s]}]", strconv.Quote(TargetsFile(shard.Folder, c.JobName)))}
+	if all := shardRelabelRules(c); len(all) > 0 {
+		fields = append(fields, "relabel_configs: ["+strings.Join(all, ", ")+"]")
 	}
 	explicit := slices.ContainsFunc(entries(m, nil), func(field entry) bool { return field.key.Value == "sample_limit" })
 	if shard.SampleLimit > 0 && c.SampleLimit == 0 && !explicit {
-		found = append(found, fmt.Sprintf("sample_limit: %d", shard.SampleLimit))
+		fields = append(fields, fmt.Sprintf("sample_limit: %d", shard.SampleLimit))
 	}
-	named := false
+	replaced := false
 	for i := 0; i < len(m.Content); i += 2 {
 		switch key := m.Content[i]; {
 		case key.ShortTag() == "!!merge":
-			e.merged(key, m.Content[i+1])
-		case applied(key.Value) && !named:
-			e.swap(m, i/2, found)
-			named = true
-		case applied(key.Value):
-			e.remove(m, i/2)
+			e.filterMerge(key, m.Content[i+1])
+		case isDiscoveryField(key.Value) && !replaced:
+			e.replaceEntry(m, i/2, fields)
+			replaced = true
+		case isDiscoveryField(key.Value):
+			e.removeEntry(m, i/2)
 		}
 	}
-	e.unlimited(m)
-	if !named {
-		e.insert(m, found)
+	e.clearTargetLimit(m)
+	if !replaced {
+		e.prependEntries(m, fields)
 	}
 }
 
-// merged fields are written out if there are some among them that the job must not get.
-func (e *edit) merged(key, value *yaml.Node) {
-	if inherits(value) {
-		e.replace(e.start(value), e.end(value, 0), instead(key, value, e.flowMerged(value, func(key string) bool { return !applied(key) && key != limit })))
+// filterMerge inlines a "<<" merge without the fields that a rewritten job must not inherit.
+func (e *editor) filterMerge(key, value *yaml.Node) {
+	if mergeNeedsFilter(value) {
+		e.replace(e.start(value), e.end(value, 0), indentReplacement(key, value, e.flowMerged(value, func(key string) bool { return !isDiscoveryField(key) && key != targetLimitKey })))
 	}
 }
 
-// inherits says whether a merged value has such fields. Each job has, when it is rewritten, and a later << wins over what a job says before it.
-func inherits(n *yaml.Node) bool {
+// mergeNeedsFilter is also true for a merged job, whose rewritten file_sd_configs would be inherited.
+func mergeNeedsFilter(n *yaml.Node) bool {
 	if n.Kind == yaml.AliasNode {
-		return inherits(n.Alias)
+		return mergeNeedsFilter(n.Alias)
 	}
 	if n.Kind == yaml.SequenceNode {
-		return slices.ContainsFunc(n.Content, inherits)
+		return slices.ContainsFunc(n.Content, mergeNeedsFilter)
 	}
 	for i := 0; i < len(n.Content); i += 2 {
-		if key := n.Content[i]; applied(key.Value) || key.Value == limit || key.Value == "job_name" || key.ShortTag() == "!!merge" && inherits(n.Content[i+1]) {
+		if key := n.Content[i]; isDiscoveryField(key.Value) || key.Value == targetLimitKey || key.Value == "job_name" || key.ShortTag() == "!!merge" && mergeNeedsFilter(n.Content[i+1]) {
 			return true
 		}
 	}
 	return false
 }
 
-// check that what was written is understood as it was meant. Some ways to write YAML are so rare that nobody has tried them here.
-func (f *File) check(parts []Part, folder string) error {
+// verifyRewrite parses the result, to catch unusual YAML that the editor got wrong.
+func (f *File) verifyRewrite(parts []Part, folder string) error {
 	var jobs []*config.ScrapeConfig
 	for _, part := range parts {
 		found, err := new(File).decodeJobs(part)
@@ -237,12 +233,12 @@ func (f *File) check(parts []Part, folder string) error {
 		}
 		jobs = append(jobs, found...)
 	}
-	has := make(map[string]int, len(f.Jobs))
+	ruleCounts := make(map[string]int, len(f.Jobs))
 	for _, job := range f.Jobs {
-		has[job.JobName] = len(rules(job))
+		ruleCounts[job.JobName] = len(shardRelabelRules(job))
 	}
 	for _, job := range jobs {
-		if len(job.RelabelConfigs) != has[job.JobName] || !fromFile(job, TargetsFile(folder, job.JobName)) {
+		if len(job.RelabelConfigs) != ruleCounts[job.JobName] || !usesOnlyTargetFile(job, TargetsFile(folder, job.JobName)) {
 			return fmt.Errorf("%s: job %q cannot be rewritten for a shard; "+
 				"use the block style of the Prometheus documentation", f.Path, job.JobName)
 		}
@@ -256,19 +252,19 @@ func (f *File) check(parts []Part, folder string) error {
 
 // decodeJobs returns the jobs of a file without defaults, and adds its warnings to f.
 func (f *File) decodeJobs(part Part) ([]*config.ScrapeConfig, error) {
-	text, err := only(part.Raw, "scrape_configs")
+	text, err := keepSections(part.Raw, "scrape_configs")
 	if err != nil {
 		return nil, err
 	}
 	var c config.ScrapeConfigs
-	err = f.understand(part.Path, text, func(text []byte) error {
+	err = f.parseLenient(part.Path, text, func(text []byte) error {
 		c = config.ScrapeConfigs{}
 		return strict.UnmarshalStrict(text, &c)
 	})
 	return c.ScrapeConfigs, err
 }
 
-func fromFile(job *config.ScrapeConfig, path string) bool {
+func usesOnlyTargetFile(job *config.ScrapeConfig, path string) bool {
 	if len(job.ServiceDiscoveryConfigs) != 1 || job.TargetLimit > 0 {
 		return false
 	}

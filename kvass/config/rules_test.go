@@ -59,7 +59,7 @@ scrape_configs:
 
 func TestScrapeConfigFilesAreCheckedToo(t *testing.T) {
 	part := config.Part{Path: "part.yml", Raw: []byte("scrape_configs:\n- job_name: a\n  relabel_configs:\n  - {action: drop, regexp: a}\n")}
-	_, err := config.Again(filepath.Join(t.TempDir(), "prometheus.yml"), []byte("scrape_config_files: [part.yml]\n"), []config.Part{part})
+	_, err := config.Parse(filepath.Join(t.TempDir(), "prometheus.yml"), []byte("scrape_config_files: [part.yml]\n"), []config.Part{part})
 	if err == nil || !strings.Contains(err.Error(), "part.yml:4: unsupported field regexp in relabel_configs") {
 		t.Errorf("got %v", err)
 	}

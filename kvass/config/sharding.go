@@ -37,7 +37,8 @@ func (f *File) reviewRules(path string, jobs []*config.ScrapeConfig) {
 		hashed := map[model.LabelName]bool{}
 		for i, rule := range job.RelabelConfigs {
 			warning := ruleWarning(rule, hashed)
-			if count[warning]++; count[warning] == 1 {
+			count[warning]++
+			if count[warning] == 1 {
 				first[warning] = fmt.Sprintf("%s: job %q: relabel_configs[%d] (%s)", path, job.JobName, i, rule.Action)
 			}
 		}

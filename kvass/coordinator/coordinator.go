@@ -1,7 +1,7 @@
-// Package coordinator keeps every target scraped by one shard.
+// Package coordinator assigns scrape targets to Prometheus shards.
 //
-// It owns the loop: look at what is to be scraped and at what shards do, decide (kvass/assign), give orders, tell. What shards hold is its only memory, so it can
-// die at any time. It never scrapes for others, and shards go on without it.
+// Each pass observes the discovered targets and the shards, plans with package assign, and sends the changes to the
+// sidecars. The shards store the assignment, so the coordinator can restart at any time without interrupting scrapes.
 package coordinator
 
 import (
@@ -25,24 +25,23 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// Options of a coordinator.
+// Options configure a Coordinator.
 type Options struct {
-	// Policy with Max 0 says that the number of shards is not the coordinator's to change.
+	// Policy.Max of 0 disables shard autoscaling.
 	Policy assign.Policy
-	View   assign.View
-	Cap    assign.Load // of each shard
-	// Look is how often the states of shards are read.
+	View   assign.StorageMode
+	Cap    assign.Load // capacity of each shard
+	// Look is the interval at which the shards are polled.
 	Look time.Duration
-	// Patience is how long the first plan waits for service discoveries that are silent.
+	// Patience is how long the first plan waits for service discovery.
 	Patience time.Duration
-	// Doubt is how long after the coordinator's start shards keep what no service discovery knows: some providers find nothing while they fail, and others tell
-	// piece by piece.
+	// Doubt is how long after startup shards keep undiscovered targets, because early discovery results may be partial.
 	Doubt time.Duration
-	// Retention is how long a Prometheus keeps samples that are nowhere else: so long it stays when it has no targets any more.
+	// Retention is how long a drained Prometheus keeps running to serve its local data.
 	Retention time.Duration
-	// Tenant and Zone are the names of the labels that say whose a target is, and where.
+	// Tenant and Zone name the target labels that hold the tenant and the zone.
 	Tenant, Zone string
-	// Kept is the file that keeps the last good configuration for the next start; empty if none does.
+	// Kept is the optional file that stores the last good configuration.
 	Kept string
 	// Loader reads the configuration. It is a pointer so that Options stay comparable; nil has the defaults.
 	Loader *config.Loader
@@ -50,7 +49,7 @@ type Options struct {
 	SampleLimit uint
 }
 
-// Deps are what a coordinator works with.
+// Deps are the dependencies of a Coordinator.
 type Deps struct {
 	Discovery *discovery.Discovery
 	Estimator *estimate.Estimator
@@ -62,94 +61,93 @@ type Deps struct {
 	LastGood Store
 }
 
-// Coordinator of shards.
+// Coordinator runs the planning loop.
 type Coordinator struct {
 	Options
 	Deps
-	peers   *peers
-	metrics *metrics
-	view    atomic.Pointer[View]
-	term    atomic.Pointer[tenure] // nil if somebody else leads
-	list    atomic.Pointer[roster]
-	passed  chan struct{} // sent to after a pass
-	scaling atomic.Bool
-	config  atomic.Pointer[activeConfig]
-	scaled  atomic.Pointer[string] // why the last scaling failed; empty if it did not
+	peers      *peers
+	metrics    *metrics
+	view       atomic.Pointer[View]
+	term       atomic.Pointer[leaderTerm] // nil on a standby
+	shardList  atomic.Pointer[shardList]
+	passDone   chan struct{}
+	scaling    atomic.Bool
+	config     atomic.Pointer[activeConfig]
+	scaleError atomic.Pointer[string] // from the last attempt; empty on success
 
-	// What follows belongs to the goroutine of Run.
-	began   time.Time
-	placed  map[wire.Key]placed // by series: an edited interval moves nothing
-	known   map[wire.Key]bool   // targets that were planned
-	pulled  map[string]*pulled  // by name of the shard
-	churns  map[string]*churn   // also by that
-	crashes crashTracker
-	spare   assign.Spare
-	moves   []Move
-	asked   int  // for so many shards, and they are not there yet; 0 if none is lacking
-	ready   bool // a plan was made
+	// Only the goroutine of Run uses the remaining fields.
+	started         time.Time
+	placements      map[wire.Key]placement  // by Target.Series, so that editing a job moves no target
+	known           map[wire.Key]bool       // targets that were planned
+	httpSDShards    map[string]*httpSDShard // by shard name
+	churns          map[string]*churnWindow // by shard name
+	crashes         crashTracker
+	spare           assign.Spare
+	moves           []Move
+	requestedShards int  // 0 unless scaling is in progress
+	ready           bool // a plan was made
 }
 
-// roster is the shards as they were listed last.
-type roster struct {
+// shardList is the last successful listing of the shards.
+type shardList struct {
 	shards  []shards.Shard
-	problem string // why it is not newer
+	problem string // the error of a later attempt
 }
 
-// placed is where a target was planned last, and the rest that the planner wants to know again.
-type placed struct {
+// placement carries the location fields of an assign.Target from one pass to the next.
+type placement struct {
 	on, from    int
 	moved, back time.Time
 	up          bool
 }
 
-// New coordinator, which follows until it is given a term.
+// New returns a coordinator, which is a standby until Lead is called.
 func New(o Options, d Deps) *Coordinator {
 	o.Loader = cmp.Or(o.Loader, &config.Loader{})
 	c := &Coordinator{
-		Options: o, Deps: d, peers: newPeers(d.HTTP), metrics: newMetrics(d.Registry), passed: make(chan struct{}, 1),
-		placed: map[wire.Key]placed{}, known: map[wire.Key]bool{}, pulled: map[string]*pulled{}, churns: map[string]*churn{},
+		Options: o, Deps: d, peers: newPeers(d.HTTP), metrics: newMetrics(d.Registry), passDone: make(chan struct{}, 1),
+		placements: map[wire.Key]placement{}, known: map[wire.Key]bool{}, httpSDShards: map[string]*httpSDShard{}, churns: map[string]*churnWindow{},
 		crashes: crashTracker{suspects: map[wire.Key]*suspect{}},
 	}
 	c.view.Store(&View{Set: &discovery.Set{}, Waits: "the coordinator is starting"})
-	c.scaled.Store(new(string))
+	c.scaleError.Store(new(string))
 	c.config.Store(&activeConfig{File: &config.File{}, all: &jobfiles.Snapshot{}})
 	return c
 }
 
-// View of now.
+// View returns the result of the last pass.
 func (c *Coordinator) View() *View { return c.view.Load() }
 
-// tenure is a term that is served.
-type tenure struct {
+// leaderTerm is the state of the current leadership.
+type leaderTerm struct {
 	*lead.Term
-	followed atomic.Bool // by a shard: one that refuses later has another leader
-	end      context.CancelFunc
-	answered time.Time // by a sidecar last, or when the term began. It belongs to the goroutine of Run
+	accepted     atomic.Bool // a shard accepted an order, so a later rejection means another leader
+	end          context.CancelFunc
+	lastResponse time.Time // from any sidecar; used only by the goroutine of Run
 }
 
-// Lead for a term. Without one, a coordinator looks and plans all the same, and gives no orders: so it can take over at once.
+// Lead sends orders until ctx ends or the term is lost. A standby observes and plans too, so it can take over at once.
 func (c *Coordinator) Lead(ctx context.Context, term *lead.Term) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	c.Log.Info("Started leading", "epoch", term.Epoch())
-	c.term.Store(&tenure{Term: term, end: end, answered: time.Now()})
+	c.term.Store(&leaderTerm{Term: term, end: end, lastResponse: time.Now()})
 	c.peers.notify()
 	<-ctx.Done()
 	c.term.Store(nil)
 	c.Log.Info("Stopped leading", "epoch", term.Epoch())
 }
 
-// Changes are collected after a plan for three times as long as it took, so that a large fleet leaves time for others, and within these bounds: on a busy machine
-// plans take long for no fault of their own.
+// The pause after a pass batches changes. It is three times the duration of the pass, within these bounds.
 const (
-	shortest = 100 * time.Millisecond
-	longest  = 500 * time.Millisecond
+	minPassPause = 100 * time.Millisecond
+	maxPassPause = 500 * time.Millisecond
 )
 
-// Run until the context ends.
+// Run plans after every change until ctx is canceled.
 func (c *Coordinator) Run(ctx context.Context) {
-	c.began = time.Now()
-	go c.watch(ctx)
+	c.started = time.Now()
+	go c.pollShards(ctx)
 	for {
 		select {
 		case <-ctx.Done():
@@ -161,41 +159,42 @@ func (c *Coordinator) Run(ctx context.Context) {
 		start := time.Now()
 		c.pass(ctx, start)
 		select {
-		case c.passed <- struct{}{}:
+		case c.passDone <- struct{}{}:
 		default:
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(min(max(shortest, 3*time.Since(start)), longest)):
+		case <-time.After(min(max(minPassPause, 3*time.Since(start)), maxPassPause)):
 		}
 	}
 }
 
-// watch the shards. One that is being asked gets no order meanwhile, so before they are asked again a pass has its turn: states of a large fleet can take
-// longer to read than Look.
-func (c *Coordinator) watch(ctx context.Context) {
+// pollShards reads the shards' states periodically. A sidecar gets no order while it is polled, so each poll waits for a
+// pass. Otherwise slow polls of a large fleet would starve the orders.
+func (c *Coordinator) pollShards(ctx context.Context) {
 	tick := time.NewTicker(c.Look)
 	defer tick.Stop()
 	for {
-		now := &roster{}
+		current := &shardList{}
 		listed, err := c.Shards.List(ctx)
-		if now.shards = listed; err != nil {
-			now.problem = "listing the shards: " + err.Error()
-			if last := c.list.Load(); last != nil {
-				now.shards = last.shards
+		current.shards = listed
+		if err != nil {
+			current.problem = "listing the shards: " + err.Error()
+			if last := c.shardList.Load(); last != nil {
+				current.shards = last.shards
 			}
 		}
-		c.list.Store(now)
-		c.peers.forget(now.shards)
-		c.peers.read(ctx, now.shards)
-		read := time.Now() // before others are told: the pass that follows may begin at once, and there may be no other
+		c.shardList.Store(current)
+		c.peers.prune(current.shards)
+		c.peers.poll(ctx, current.shards)
+		polled := time.Now() // Before notify, because the only pass may start immediately.
 		c.peers.notify()
-		for c.View().At.Before(read) {
+		for c.View().At.Before(polled) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-c.passed:
+			case <-c.passDone:
 			}
 		}
 		select {
@@ -209,7 +208,8 @@ func (c *Coordinator) watch(ctx context.Context) {
 // pass observes, decides, acts and reports once.
 func (c *Coordinator) pass(ctx context.Context, now time.Time) {
 	obs := c.observe(now)
-	if obs.waits = c.waits(obs); obs.waits != "" {
+	obs.notReady = c.notReadyReason(obs)
+	if obs.notReady != "" {
 		c.report(obs, &assign.Plan{On: slices.Repeat([]int{assign.None}, len(obs.set.Targets))}, nil)
 		return
 	}
@@ -221,26 +221,26 @@ func (c *Coordinator) pass(ctx context.Context, now time.Time) {
 	plan.Notes = append(notes, plan.Notes...)
 	orders := assign.Handover(&plan, holdings, c.Options.View)
 	if term := c.term.Load(); term != nil && c.checkLeadership(ctx, term, obs) {
-		c.order(ctx, term, obs, orders)
+		c.sendOrders(ctx, term, obs, orders)
 		c.scale(ctx, obs, plan.Shards)
 	}
 	c.recordPlan(obs, &plan, orders)
 	c.report(obs, &plan, orders)
 }
 
-// waits is why no plan is made yet. The first one has to know what there is: it would give up, or move, what it does not see.
-func (c *Coordinator) waits(obs *observation) string {
+// notReadyReason returns why the first plan must wait, or "". A plan from partial input would move or drop targets.
+func (c *Coordinator) notReadyReason(obs *observation) string {
 	if c.ready {
 		return ""
 	}
 	switch {
-	case obs.roster == nil:
+	case obs.shardList == nil:
 		return "the shards have not been listed yet"
-	case len(obs.roster.shards) == 0 && obs.roster.problem != "":
-		return obs.roster.problem
+	case len(obs.shardList.shards) == 0 && obs.shardList.problem != "":
+		return obs.shardList.problem
 	case c.config.Load().Path == "":
 		return "the configuration has not been loaded yet"
-	case obs.set.Silent() && obs.now.Sub(c.began) < c.Patience:
+	case obs.set.Pending() && obs.now.Sub(c.started) < c.Patience:
 		return "service discovery has not returned results for all jobs yet"
 	}
 	return obs.pendingShard()

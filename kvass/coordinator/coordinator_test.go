@@ -55,7 +55,7 @@ func TestSlowShardsGetOrders(t *testing.T) {
 		return path
 	}
 	log, registry := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
-	found, err := discovery.New(t.Context(), log, registry, discovery.Hold{})
+	found, err := discovery.New(t.Context(), log, registry, discovery.RemovalDelay{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func (c *counted) List(context.Context) ([]shards.Shard, error) {
 func TestShardsAreLookedAtAgainAndAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, registry, list := slog.New(slog.DiscardHandler), prometheus.NewRegistry(), &counted{}
-		found, err := discovery.New(t.Context(), log, registry, discovery.Hold{})
+		found, err := discovery.New(t.Context(), log, registry, discovery.RemovalDelay{})
 		if err != nil {
 			t.Fatal(err)
 		}

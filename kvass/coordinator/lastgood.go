@@ -111,5 +111,5 @@ func load(ctx context.Context, store Store, loader *config.Loader, path string) 
 		jobs, err := jobfiles.GeneratedJobs(part.Raw)
 		return err == nil && len(jobs) > 0
 	})
-	return loader.Again(path, saved.Raw, saved.Parts)
+	return loader.Parse(path, saved.Raw, saved.Parts)
 }

@@ -45,7 +45,7 @@ func TestShardsThatRefuseTheTokenAreAlive(t *testing.T) {
 		}
 
 		w.now(estrange, "a")
-		time.Sleep(strange + time.Minute)
+		time.Sleep(tokenRotationGrace + time.Minute)
 		if v := c.View(); !slices.Equal(lost(v), []string{"a"}) || v.Shards[1].Targets != 20 {
 			t.Errorf("it has another token for good: lost %v, %d targets are on the other", lost(v), v.Shards[1].Targets)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// metrics of a coordinator. Target-seconds are how long targets were in a state, added up: a gap that is over by the next scrape shows all the same.
+// metrics are the coordinator's own metrics. The target-seconds counters reveal gaps shorter than a scrape interval.
 type metrics struct {
 	targets     *prometheus.GaugeVec
 	seconds     *prometheus.CounterVec
@@ -87,7 +87,7 @@ func (m *metrics) report(before, v *View, holders []uint8) {
 	if v.Leads {
 		m.leads.Set(1)
 	}
-	if !before.At.IsZero() && v.Leads && v.Waits == "" { // shards scrape on while the first plan waits
+	if !before.At.IsZero() && v.Leads && v.Waits == "" { // Shards keep scraping before the first plan.
 		passed := v.At.Sub(before.At).Seconds()
 		for stage, n := range stages {
 			m.seconds.WithLabelValues(string(stage)).Add(n * passed)

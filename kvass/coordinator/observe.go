@@ -16,10 +16,10 @@ import (
 // observation is the input of one pass: the discovered targets, the state of the shards, and the planner's view of
 // both.
 type observation struct {
-	now      time.Time
-	waits    string // why no plan can be made yet
-	roster   *roster
-	replicas [][]replicaState // by shard; empty for a shard without a sidecar
+	now       time.Time
+	notReady  string // why no plan can be made yet
+	shardList *shardList
+	replicas  [][]replicaState // by shard; empty for a shard without a sidecar
 
 	set      *discovery.Set
 	loads    []estimate.Load   // by index in set
@@ -40,18 +40,18 @@ type observation struct {
 }
 
 func (c *Coordinator) observe(now time.Time) *observation {
-	obs := &observation{now: now, set: c.Discovery.Set(), roster: c.list.Load(), known: c.known}
-	obs.discoverySettled = now.Sub(c.began) >= c.Doubt && !c.config.Load().refused
+	obs := &observation{now: now, set: c.Discovery.Set(), shardList: c.shardList.Load(), known: c.known}
+	obs.discoverySettled = now.Sub(c.started) >= c.Doubt && !c.config.Load().refused
 	obs.files, obs.sampleLimit = c.config.Load().all.Tenants, c.SampleLimit
 	obs.fleet = assign.Fleet{Now: now, Spare: c.spare}
 	obs.holders = make([]uint8, len(obs.set.Targets))
-	if obs.roster != nil {
+	if obs.shardList != nil {
 		c.observeShards(obs)
 	}
 	obs.loads = c.Estimator.Loads(now, obs.set.Targets)
 	for i := range obs.unsized {
-		for _, place := range obs.unsized[i] {
-			obs.fleet.Shards[i].StaleSeries -= obs.loads[place].Series
+		for _, index := range obs.unsized[i] {
+			obs.fleet.Shards[i].StaleSeries -= obs.loads[index].Series
 		}
 		obs.fleet.Shards[i].StaleSeries = max(obs.fleet.Shards[i].StaleSeries, 0)
 		if len(obs.replicas[i]) > 0 {
@@ -59,53 +59,53 @@ func (c *Coordinator) observe(now time.Time) *observation {
 		}
 	}
 	obs.deferProbing()
-	c.targets(obs)
+	c.buildFleetTargets(obs)
 	obs.policy = &c.Policy
 	if c.Policy.Max == 0 {
-		given := c.Policy
-		given.Min, given.Max = len(obs.fleet.Shards), len(obs.fleet.Shards)
-		obs.policy = &given
+		fixed := c.Policy
+		fixed.Min, fixed.Max = len(obs.fleet.Shards), len(obs.fleet.Shards)
+		obs.policy = &fixed
 	}
 	return obs
 }
 
 // observeShards converts the last state of each replica into the planner's shards and reports.
 func (c *Coordinator) observeShards(obs *observation) {
-	obs.replicas, obs.unsized = make([][]replicaState, len(obs.roster.shards)), make([][]int, len(obs.roster.shards))
-	for i, shard := range obs.roster.shards {
+	obs.replicas, obs.unsized = make([][]replicaState, len(obs.shardList.shards)), make([][]int, len(obs.shardList.shards))
+	for i, shard := range obs.shardList.shards {
 		s := assign.Shard{Name: shard.Name, Zone: shard.Zone, Cap: c.Cap}
 		reports := make([]assign.Report, len(shard.Replicas))
-		has := false
+		hasTargets := false
 		for r, url := range shard.Replicas {
 			if !c.ready {
-				c.peers.at(url).assume(c.began)
+				c.peers.get(url).assumeReadyAt(c.started)
 			}
-			one := c.peers.at(url).last()
-			obs.replicas[i] = append(obs.replicas[i], one)
-			reports[r] = assign.Report{Heard: one.heard, Answers: one.ready(), Waits: one.waits(), Holds: c.observeTargets(obs, &one, i, r == 0)}
-			if one.heard.IsZero() {
-				reports[r].Heard = one.there
+			replica := c.peers.get(url).snapshot()
+			obs.replicas[i] = append(obs.replicas[i], replica)
+			reports[r] = assign.Report{Heard: replica.lastReady, Answers: replica.ready(), Waits: replica.awaitsOrder(), Holds: c.observeTargets(obs, &replica, i, r == 0)}
+			if replica.lastReady.IsZero() {
+				reports[r].Heard = replica.assumedReady
 			}
-			has = has || len(one.held) > 0
-			if c.Options.View == assign.Single && obs.now.Sub(one.heard) < assign.Patience {
-				obs.wait(one.leaving)
+			hasTargets = hasTargets || len(replica.held) > 0
+			if c.Options.View == assign.Single && obs.now.Sub(replica.lastReady) < assign.UnreachableTimeout {
+				obs.recordLeaving(replica.leaving)
 			}
 			if r == 0 {
-				s.StaleSeries = staleSeries(one.state)
+				s.StaleSeries = staleSeries(replica.state)
 			}
 		}
 		if len(shard.Replicas) == 0 {
-			reports = []assign.Report{c.pull(shard.Name).report(obs.now)}
+			reports = []assign.Report{c.httpSDShard(shard.Name).report(obs.now)}
 			c.trackWithoutSidecar(obs, reports[0].Holds)
 		}
-		s.Saved = !has && c.saved(obs.now, obs.replicas[i])
+		s.Saved = !hasTargets && c.safeToRemove(obs.now, obs.replicas[i])
 		obs.fleet.Shards, obs.reports = append(obs.fleet.Shards, s), append(obs.reports, reports)
 	}
 }
 
-// wait records the targets that a server still scrapes after their removal, also under the keys that they have after an
+// recordLeaving records the targets that a server still scrapes after their removal, also under the keys that they have after an
 // edit of their job.
-func (obs *observation) wait(leaving []wire.Status) {
+func (obs *observation) recordLeaving(leaving []wire.Status) {
 	for i := range leaving {
 		if obs.leaving == nil {
 			obs.leaving = map[wire.Key]bool{}
@@ -130,7 +130,7 @@ func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, sh
 			c.trackOnAgent(obs.now, t, s, &replica.state.Server)
 		}
 		if t.Key != s.Key {
-			renamed = append(renamed, holding(t.Key, s))
+			renamed = append(renamed, heldTarget(t.Key, s))
 		}
 		if first {
 			obs.holders[at]++
@@ -170,11 +170,11 @@ func (obs *observation) statuses(replica *replicaState) iter.Seq2[int, *wire.Sta
 			s := &replica.state.Targets[i]
 			n, ok := slices.BinarySearchFunc(targets[at:], s.Key, func(t discovery.Target, key wire.Key) int { return cmp.Compare(t.Key, key) })
 			at += n
-			place := at
+			index := at
 			if !ok {
-				place = obs.set.Successor(s)
+				index = obs.set.Successor(s)
 			}
-			if place >= 0 && !yield(place, s) {
+			if index >= 0 && !yield(index, s) {
 				return
 			}
 		}
@@ -200,14 +200,14 @@ func staleSeries(state *wire.State) float64 {
 	left := state.Server.Head
 	for i := range state.Targets {
 		if state.Targets[i].Kept >= 0 {
-			left -= state.Targets[i].Kept + estimate.Own
+			left -= state.Targets[i].Kept + estimate.ScrapeSeries
 		}
 	}
 	return float64(left)
 }
 
-// saved reports whether an empty shard is known to be removable without losing data.
-func (c *Coordinator) saved(now time.Time, replicas []replicaState) bool {
+// safeToRemove reports whether an empty shard is known to be removable without losing data.
+func (c *Coordinator) safeToRemove(now time.Time, replicas []replicaState) bool {
 	for _, r := range replicas {
 		switch {
 		case r.state == nil || !r.ready() || r.state.Server.Pending > 0:
@@ -236,11 +236,11 @@ func (obs *observation) deferProbing() {
 	obs.set, obs.loads, obs.holders = kept, loads, holders
 }
 
-func (c *Coordinator) targets(obs *observation) {
+func (c *Coordinator) buildFleetTargets(obs *observation) {
 	obs.fleet.Targets = make([]assign.Target, len(obs.set.Targets))
 	for i := range obs.set.Targets {
 		t := &obs.set.Targets[i]
-		p, ok := c.placed[t.Series]
+		p, ok := c.placements[t.Series]
 		if !ok {
 			p.on, p.from = assign.None, assign.None
 		}
@@ -258,8 +258,8 @@ func (c *Coordinator) targets(obs *observation) {
 func (obs *observation) pendingShard() string {
 	for i, replicas := range obs.replicas {
 		for _, r := range replicas {
-			if r.heard.IsZero() && obs.now.Sub(r.there) < assign.Patience {
-				return "shard " + obs.roster.shards[i].Name + " is not ready yet: " + cmp.Or(r.problem, "waiting for its first response")
+			if r.lastReady.IsZero() && obs.now.Sub(r.assumedReady) < assign.UnreachableTimeout {
+				return "shard " + obs.shardList.shards[i].Name + " is not ready yet: " + cmp.Or(r.problem, "waiting for its first response")
 			}
 		}
 	}

@@ -65,7 +65,7 @@ func TestOrdersAreChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			set.Jobs[0].Silent = tc.silent
-			o := (&observation{set: set, discoverySettled: !tc.early, known: map[wire.Key]bool{tc.known: true}}).change(5, tc.said, tc.want)
+			o := (&observation{set: set, discoverySettled: !tc.early, known: map[wire.Key]bool{tc.known: true}}).nextOrder(5, tc.said, tc.want)
 			if (o == nil) != tc.none {
 				t.Fatalf("got %+v, want one: %v", o, !tc.none)
 			}
@@ -94,10 +94,10 @@ func TestAnotherIntervalMovesNothing(t *testing.T) {
 	c := New(Options{}, Deps{Registry: prometheus.NewRegistry()})
 	looked := func(key, series wire.Key) *observation {
 		obs := &observation{set: &discovery.Set{Targets: []discovery.Target{{Key: key, Series: series}}}, loads: make([]estimate.Load, 1)}
-		c.targets(obs)
+		c.buildFleetTargets(obs)
 		return obs
 	}
-	c.place(looked(1, 7), &assign.Plan{On: []int{2}})
+	c.recordPlacements(looked(1, 7), &assign.Plan{On: []int{2}})
 	if on := looked(2, 7).fleet.Targets[0].On; on != 2 {
 		t.Errorf("the target was on shard 2, and is taken to be on %d", on)
 	}
@@ -110,8 +110,8 @@ func TestAnotherIntervalMovesNothing(t *testing.T) {
 func TestWhatStillLeavesIsNotBegun(t *testing.T) {
 	job := &config.ScrapeConfig{JobName: "a"}
 	obs := &observation{set: &discovery.Set{Targets: []discovery.Target{{Key: 10, Series: 1, Job: job}, {Key: 20, Series: 2, Job: job}, {Key: 30, Series: 3, Job: job}}}}
-	obs.wait([]wire.Status{{Key: 10, Lasting: 1}, {Key: 99, Lasting: 2}, {Key: 98, Lasting: 9}, {Key: 97}})
-	if added := keysOf(obs.change(5, state(0, 0), []int{0, 1, 2}).Add); !slices.Equal(added, []wire.Key{30}) {
+	obs.recordLeaving([]wire.Status{{Key: 10, Lasting: 1}, {Key: 99, Lasting: 2}, {Key: 98, Lasting: 9}, {Key: 97}})
+	if added := keysOf(obs.nextOrder(5, state(0, 0), []int{0, 1, 2}).Add); !slices.Equal(added, []wire.Key{30}) {
 		t.Errorf("%v are begun, want 30 alone: 10 is scraped by another shard, and 20 in another way", added)
 	}
 }

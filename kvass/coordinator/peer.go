@@ -16,124 +16,123 @@ import (
 )
 
 const (
-	atOnce      = 64               // requests to sidecars
-	readTimeout = 5 * time.Second  // of a state
-	sendTimeout = 15 * time.Second // of an order, which can have many thousand targets
-	// strange is how long a replica that refuses the token counts as heard: a Secret that was replaced gets to all pods within two minutes, and shards scrape on meanwhile.
-	strange = 5 * time.Minute
+	maxConcurrentRequests = 64               // to sidecars
+	readTimeout           = 5 * time.Second  // for a state
+	sendTimeout           = 15 * time.Second // for an order, which can have thousands of targets
+	// tokenRotationGrace is how long a replica that rejects the token counts as alive. A Secret takes minutes to propagate.
+	tokenRotationGrace = 5 * time.Minute
 )
 
 // peer is the sidecar of one replica.
 type peer struct {
 	client wire.Client
-	// talk is held during a request: of two at once, the older answer could come last.
-	talk sync.Mutex
+	// requestLock serializes requests, so that an older response cannot overwrite a newer one.
+	requestLock sync.Mutex
 
 	lock    sync.Mutex
 	current replicaState
 }
 
-// replicaState is what is known of a replica. What it points to is never changed.
+// replicaState is the last known state of a replica. The data that it points to is immutable.
 type replicaState struct {
-	state   *wire.State // last; nil if there was none
-	heard   time.Time   // when its server was ready last, as far as is known; zero if it never was
-	there   time.Time   // since when it may have been ready without being heard: the coordinator's start, for those that were there then
-	denied  time.Time   // since when it refuses the token; zero if it does not
-	silent  bool        // there was no answer to the last request
-	reached bool        // by the last request
-	problem string
-	held    []assign.Held // what it has by its state, and what it was told since to begin with, unless it refused
-	leaving []wire.Status // what its server still scrapes although it has not to
-	told    bool          // an order is on its way
-	refused int           // orders, one after the other, because of their base
+	state          *wire.State // nil before the first response
+	lastReady      time.Time   // zero if its server was never seen ready
+	assumedReady   time.Time   // stands in for lastReady if the replica is older than the coordinator
+	deniedSince    time.Time   // zero unless it rejects the token
+	noResponse     bool        // the last request got no response, not even a rejection
+	reached        bool        // the last request succeeded
+	problem        string
+	held           []assign.Held // reported targets, plus those of an unacknowledged order
+	leaving        []wire.Status // removed targets that the server still scrapes
+	orderInFlight  bool
+	baseMismatches int // consecutive orders rejected with wire.OtherBase
 }
 
-func (p *peer) last() replicaState {
+func (p *peer) snapshot() replicaState {
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	return p.current
 }
 
-// assume that the replica was there before the coordinator: it may scrape, so that it is not new but lost if it never answers.
-func (p *peer) assume(there time.Time) {
+// assumeReadyAt marks a replica that may already be scraping. If it never responds, it is lost rather than starting.
+func (p *peer) assumeReadyAt(at time.Time) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	if p.current.there.IsZero() {
-		p.current.there = there
+	if p.current.assumedReady.IsZero() {
+		p.current.assumedReady = at
 	}
 }
 
-func (p *peer) hear(state *wire.State, err error) {
+func (p *peer) recordResponse(state *wire.State, err error) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	told := p.current.told
-	p.current.reached, p.current.told, p.current.problem = err == nil, false, ""
-	p.current.silent = err != nil && !errors.As(err, new(*wire.Problem))
+	wasOrder := p.current.orderInFlight
+	p.current.reached, p.current.orderInFlight, p.current.problem = err == nil, false, ""
+	p.current.noResponse = err != nil && !errors.As(err, new(*wire.Problem))
 	if err != nil {
 		p.current.problem = err.Error()
 		if wire.Refused(err, wire.Unauthorized) {
-			p.current.deny(time.Now())
+			p.current.recordUnauthorized(time.Now())
 		}
-		if told && !p.current.silent { // it has refused the order; one whose answer is lost may be followed
-			p.current.held = holds(p.current.state)
+		if wasOrder && !p.current.noResponse { // The order was rejected. Without a response, it may have been applied.
+			p.current.held = heldTargets(p.current.state)
 		}
 		return
 	}
-	p.current.leaving, p.current.denied = nil, time.Time{}
+	p.current.leaving, p.current.deniedSince = nil, time.Time{}
 	state.Targets = slices.DeleteFunc(state.Targets, func(s wire.Status) bool {
 		if s.Leaving {
 			p.current.leaving = append(p.current.leaving, s)
 		}
 		return s.Leaving
 	})
-	p.current.state, p.current.held = state, holds(state)
+	p.current.state, p.current.held = state, heldTargets(state)
 	if state.Server.Ready {
-		p.current.heard = time.Now()
+		p.current.lastReady = time.Now()
 	}
 	p.current.problem = cmp.Or(state.Server.Problem, state.Config.Problem)
 }
 
-// deny the token. Whoever does so is alive, and may have been ready ever since.
-func (s *replicaState) deny(now time.Time) {
-	if s.denied.IsZero() {
-		s.denied = now
+// recordUnauthorized extends the replica's liveness for up to tokenRotationGrace.
+func (s *replicaState) recordUnauthorized(now time.Time) {
+	if s.deniedSince.IsZero() {
+		s.deniedSince = now
 	}
 	switch {
-	case now.Sub(s.denied) >= strange:
-	case !s.heard.IsZero():
-		s.heard = now
-	case !s.there.IsZero():
-		s.there = now
+	case now.Sub(s.deniedSince) >= tokenRotationGrace:
+	case !s.lastReady.IsZero():
+		s.lastReady = now
+	case !s.assumedReady.IsZero():
+		s.assumedReady = now
 	}
 }
 
-func holds(state *wire.State) []assign.Held {
+func heldTargets(state *wire.State) []assign.Held {
 	all := make([]assign.Held, len(state.Targets))
 	for i := range state.Targets {
-		all[i] = holding(state.Targets[i].Key, &state.Targets[i])
+		all[i] = heldTarget(state.Targets[i].Key, &state.Targets[i])
 	}
 	return all
 }
 
-func holding(key wire.Key, s *wire.Status) assign.Held {
+func heldTarget(key wire.Key, s *wire.Status) assign.Held {
 	return assign.Held{Key: uint64(key), Since: s.Since, Scraped: s.Scraped, Up: s.Health == wire.Up}
 }
 
-// expect that the replica will have the new targets of an order: another plan may be made before it answers. What it shall end stays until it says so.
-func (p *peer) expect(o *wire.Order) {
+// recordOrder counts an order's new targets as held, for plans made before the response. Removals need confirmation.
+func (p *peer) recordOrder(o *wire.Order) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	added := make([]assign.Held, len(o.Add))
 	for i := range o.Add {
 		added[i] = assign.Held{Key: uint64(o.Add[i].Key), Since: time.Now()}
 	}
-	p.current.held, p.current.told = assign.Join(p.current.held, added), true
+	p.current.held, p.current.orderInFlight = assign.Join(p.current.held, added), true
 }
 
-// waits says that it scrapes nothing: it has started anew, and was not told anything since.
-func (s *replicaState) waits() bool { return s.state != nil && s.state.Waits && !s.told }
+// awaitsOrder reports whether the replica has restarted and scrapes nothing until it gets an order.
+func (s *replicaState) awaitsOrder() bool { return s.state != nil && s.state.Waits && !s.orderInFlight }
 
-// ready tells whether the replica answers and scrapes.
 func (s *replicaState) ready() bool { return s.reached && s.state.Server.Ready }
 
 // peers are the sidecars of all shards, by address.
@@ -147,10 +146,10 @@ type peers struct {
 }
 
 func newPeers(client *http.Client) *peers {
-	return &peers{client: client, changed: make(chan struct{}, 1), slots: make(chan struct{}, atOnce), all: map[string]*peer{}}
+	return &peers{client: client, changed: make(chan struct{}, 1), slots: make(chan struct{}, maxConcurrentRequests), all: map[string]*peer{}}
 }
 
-func (p *peers) at(url string) *peer {
+func (p *peers) get(url string) *peer {
 	p.lock.Lock()
 	defer p.lock.Unlock()
 	if p.all[url] == nil {
@@ -159,8 +158,8 @@ func (p *peers) at(url string) *peer {
 	return p.all[url]
 }
 
-// forget those that no shard has any more: a pod of the same name that comes later is a new one.
-func (p *peers) forget(list []shards.Shard) {
+// prune drops the peers that are no longer listed, so that a later pod of the same name starts with a clean state.
+func (p *peers) prune(list []shards.Shard) {
 	listed := map[string]bool{}
 	for _, shard := range list {
 		for _, url := range shard.Replicas {
@@ -172,44 +171,44 @@ func (p *peers) forget(list []shards.Shard) {
 	maps.DeleteFunc(p.all, func(url string, _ *peer) bool { return !listed[url] })
 }
 
-// read the states of all replicas, and return when each has answered, or failed.
-func (p *peers) read(ctx context.Context, list []shards.Shard) {
+// poll reads the states of all replicas concurrently, and waits for the results.
+func (p *peers) poll(ctx context.Context, list []shards.Shard) {
 	var all sync.WaitGroup
 	for _, shard := range list {
 		for _, url := range shard.Replicas {
-			one := p.at(url)
-			if !one.talk.TryLock() {
-				continue // it is being given an order, and answers with its state
+			replica := p.get(url)
+			if !replica.requestLock.TryLock() {
+				continue // An order is in flight, and its response has the state.
 			}
 			all.Go(func() {
-				defer one.talk.Unlock()
-				_ = p.ask(ctx, one, readTimeout, one.client.State) // it is noted as what the replica has said
+				defer replica.requestLock.Unlock()
+				_ = p.call(ctx, replica, readTimeout, replica.client.State) // call records the error.
 			})
 		}
 	}
 	all.Wait()
 }
 
-// send an order, if nothing else is being said to the replica. Done gets the answer's error.
-func (p *peers) send(ctx context.Context, one *peer, o *wire.Order, done func(error)) {
-	if !one.talk.TryLock() {
+// send sends an order in the background and passes the result to done. It skips a replica with a request in flight.
+func (p *peers) send(ctx context.Context, replica *peer, o *wire.Order, done func(error)) {
+	if !replica.requestLock.TryLock() {
 		return
 	}
-	one.expect(o)
+	replica.recordOrder(o)
 	go func() {
 		defer p.notify()
-		defer one.talk.Unlock()
-		done(p.ask(ctx, one, sendTimeout, func(ctx context.Context) (*wire.State, error) { return one.client.Order(ctx, o) }))
+		defer replica.requestLock.Unlock()
+		done(p.call(ctx, replica, sendTimeout, func(ctx context.Context) (*wire.State, error) { return replica.client.Order(ctx, o) }))
 	}()
 }
 
-func (p *peers) ask(ctx context.Context, one *peer, timeout time.Duration, request func(context.Context) (*wire.State, error)) error {
+func (p *peers) call(ctx context.Context, replica *peer, timeout time.Duration, request func(context.Context) (*wire.State, error)) error {
 	p.slots <- struct{}{}
 	defer func() { <-p.slots }()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	state, err := request(ctx)
-	one.hear(state, err)
+	replica.recordResponse(state, err)
 	return err
 }
 

@@ -18,11 +18,11 @@ func TestOrderWhoseAnswerIsLost(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := &peer{}
-			p.hear(&wire.State{Targets: []wire.Status{{Key: 1}}}, nil)
-			p.expect(&wire.Order{Add: []wire.Target{{Key: 2}}})
-			p.hear(nil, tc.answer)
-			p.hear(nil, &wire.Problem{Reason: wire.Unauthorized}) // that is about another question
-			if got := p.last().held; len(got) != tc.want {
+			p.recordResponse(&wire.State{Targets: []wire.Status{{Key: 1}}}, nil)
+			p.recordOrder(&wire.Order{Add: []wire.Target{{Key: 2}}})
+			p.recordResponse(nil, tc.answer)
+			p.recordResponse(nil, &wire.Problem{Reason: wire.Unauthorized}) // that is about another question
+			if got := p.snapshot().held; len(got) != tc.want {
 				t.Errorf("it is taken to have %v, want %d targets", got, tc.want)
 			}
 		})

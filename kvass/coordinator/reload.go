@@ -12,29 +12,28 @@ import (
 )
 
 const (
-	// reread is how often the user's configuration is looked at: a file in a ConfigMap changes without a word.
-	reread = 2 * time.Second
-	// late is after how long an edit is taken for good of which no shard has said anything: a ConfigMap takes up to two minutes to reach them, and a sidecar gives one up
-	// after five with which its server does not run.
-	late = 10 * time.Minute
+	configPollInterval = 2 * time.Second
+	// confirmTimeout is when an edit that no shard has rejected counts as good. It covers the propagation of a ConfigMap (2m)
+	// and a sidecar's rollback timeout (5m).
+	confirmTimeout = 10 * time.Minute
 )
 
 // activeConfig is the configuration in use.
 type activeConfig struct {
 	*config.File                    // without generated files
 	all          *jobfiles.Snapshot // with them
-	problem      string             // why the file is not in use as it is now
-	refused      bool               // by shards, and no earlier one is known: there are jobs that only they know
+	problem      string             // why the current file is not in use
+	refused      bool               // shards rejected it and there is no last good version, so they may run unknown jobs
 }
 
 // configVersions has the current and the last good version of the user's configuration.
 type configVersions struct {
-	path    string
-	loader  *config.Loader // skips generated files
-	catalog jobfiles.Catalog
-	now     *config.File // as it could be read last
-	good    *config.File // the last one that a shard's server has read, or that none has refused
-	since   time.Time    // when now became another one than that
+	path      string
+	loader    *config.Loader // skips generated files
+	catalog   jobfiles.Catalog
+	current   *config.File // the last version that parsed
+	good      *config.File // the last version that shards accepted
+	changedAt time.Time    // when current last changed
 
 	saveFailed time.Time // When saving good failed; zero if it is saved.
 }
@@ -42,33 +41,33 @@ type configVersions struct {
 // Follow loads the configuration, and reloads it in the background. While it is invalid or shards reject it, the last
 // good one stays in use, and generated files are still updated. Follow fails if it is invalid and none was saved.
 func (c *Coordinator) Follow(ctx context.Context, path string) error {
-	e := &configVersions{path: path}
-	e.loader = e.catalog.Exclude(*c.Loader)
-	e.good = c.loadLastGood(ctx, e.loader, path)
-	if err := e.read(); err != nil && e.good == nil {
+	versions := &configVersions{path: path}
+	versions.loader = versions.catalog.Exclude(*c.Loader)
+	versions.good = c.loadLastGood(ctx, versions.loader, path)
+	if err := versions.read(); err != nil && versions.good == nil {
 		return fmt.Errorf("%w; fix the file: there is no saved configuration to fall back to "+
 			"(set --config.last-good-file or --config.last-good-secret to save one)", err)
 	}
-	if e.good == nil {
-		c.markGood(e)
+	if versions.good == nil {
+		c.markGood(versions)
 	}
-	all := e.catalog.Load(e.good)
+	all := versions.catalog.Load(versions.good)
 	if err := c.Discovery.Apply(all.Jobs); err != nil {
 		return err
 	}
-	c.config.Store(&activeConfig{File: e.good, all: all})
-	c.reload(e)
+	c.config.Store(&activeConfig{File: versions.good, all: all})
+	c.reload(versions)
 	go func() {
-		tick := time.NewTicker(reread)
+		tick := time.NewTicker(configPollInterval)
 		defer tick.Stop()
 		for {
 			select {
 			case <-ctx.Done():
 				return
 			case <-tick.C:
-				c.reload(e)
-				if !e.saveFailed.IsZero() && time.Since(e.saveFailed) >= saveRetry {
-					c.save(e)
+				c.reload(versions)
+				if !versions.saveFailed.IsZero() && time.Since(versions.saveFailed) >= saveRetry {
+					c.save(versions)
 				}
 			}
 		}
@@ -76,41 +75,43 @@ func (c *Coordinator) Follow(ctx context.Context, path string) error {
 	return nil
 }
 
-// read the file if it has changed.
-func (e *configVersions) read() error {
-	if e.now != nil && e.now.Same() {
+// read parses the file if it has changed.
+func (versions *configVersions) read() error {
+	if versions.current != nil && versions.current.Unchanged() {
 		return nil
 	}
-	now, err := e.loader.Read(e.path)
+	file, err := versions.loader.Read(versions.path)
 	if err != nil {
 		return err
 	}
-	if e.now == nil || e.now.Hash == e.good.Hash || !bytes.Equal(e.now.Raw, now.Raw) { // Otherwise only included files have changed.
-		e.since = time.Now()
+	// A further change of included files alone does not restart the timer.
+	if versions.current == nil || versions.current.Hash == versions.good.Hash || !bytes.Equal(versions.current.Raw, file.Raw) {
+		versions.changedAt = time.Now()
 	}
-	e.now = now
+	versions.current = file
 	return nil
 }
 
 // reload applies the current or the last good configuration, together with the current generated files.
-func (c *Coordinator) reload(e *configVersions) {
+func (c *Coordinator) reload(versions *configVersions) {
 	before := c.config.Load()
 	next, prefix := &activeConfig{File: before.File}, "the last good configuration is in use: "
-	err := e.read()
+	err := versions.read()
 	if err == nil {
-		v := c.collectVerdict(e)
-		if e.isConfirmed(&v) {
-			c.markGood(e)
+		rollout := c.rolloutStatus(versions)
+		if versions.isConfirmed(&rollout) {
+			c.markGood(versions)
 		}
-		next.File, err = e.choose(&v), v.problem
-		if next.refused = err != nil && next.Hash == e.now.Hash; next.refused {
+		next.File, err = versions.choose(&rollout), rollout.problem
+		next.refused = err != nil && next.Hash == versions.current.Hash
+		if next.refused {
 			prefix = "no last good configuration is available, so shards keep their current targets: "
 		}
 	}
 	if next.Hash == before.Hash {
 		next.File = before.File
 	}
-	next.all = e.catalog.Load(next.File)
+	next.all = versions.catalog.Load(next.File)
 	if err != nil {
 		next.problem = prefix + err.Error()
 	}
@@ -136,70 +137,70 @@ func (c *Coordinator) applyJobs(next, before *jobfiles.Snapshot) {
 }
 
 // isConfirmed reports whether the current version can become the last good one.
-func (e *configVersions) isConfirmed(v *verdict) bool {
-	return e.now.Hash != e.good.Hash && v.problem == nil && (2*v.read > v.heard || time.Since(e.since) >= late)
+func (versions *configVersions) isConfirmed(rollout *rolloutStatus) bool {
+	return versions.current.Hash != versions.good.Hash && rollout.problem == nil && (2*rollout.loaded > rollout.reporting || time.Since(versions.changedAt) >= confirmTimeout)
 }
 
 // choose returns the version to use. An edit that removes jobs waits until a shard has loaded it, because shards that
 // reject it still need the targets of those jobs.
-func (e *configVersions) choose(v *verdict) *config.File {
-	if v.problem != nil || v.taken == 0 && v.open && e.removesJobs() {
-		return e.good
+func (versions *configVersions) choose(rollout *rolloutStatus) *config.File {
+	if rollout.problem != nil || rollout.sameJobs == 0 && rollout.pending && versions.removesJobs() {
+		return versions.good
 	}
-	return e.now
+	return versions.current
 }
 
-// verdict of shards' servers on the file as it is.
-type verdict struct {
-	taken   int   // by so many, as far as jobs go
-	read    int   // by so many, with all that belongs to it
-	heard   int   // so many have ever said something
-	open    bool  // some will say more
-	problem error // why more have refused what they were given; nil if they have not
+// rolloutStatus counts the replicas' responses to the current configuration.
+type rolloutStatus struct {
+	sameJobs  int   // have loaded the same job names
+	loaded    int   // have loaded exactly this version
+	reporting int   // have ever responded
+	pending   bool  // some have not tried it yet
+	problem   error // set if more have rejected it than loaded its jobs
 }
 
-func (c *Coordinator) collectVerdict(e *configVersions) (v verdict) {
-	list := c.list.Load()
+func (c *Coordinator) rolloutStatus(versions *configVersions) (rollout rolloutStatus) {
+	list := c.shardList.Load()
 	if list == nil {
-		return verdict{open: true}
+		return rolloutStatus{pending: true}
 	}
 	var problem error
 	refused := 0
 	for _, shard := range list.shards {
 		for _, url := range shard.Replicas {
-			state := c.peers.at(url).last().state
+			state := c.peers.get(url).snapshot().state
 			if state != nil {
-				v.heard++
+				rollout.reporting++
 			}
 			switch {
 			case state == nil:
-				v.open = true
+				rollout.pending = true
 			case state.Config.Refused:
 				refused++
 				problem = fmt.Errorf("shard %s: %s", shard.Name, state.Config.Problem)
-			case state.Config.Jobs == e.now.Names:
-				v.taken++
-				if state.Config.Hash == e.now.Hash && state.Server.Problem == "" {
-					v.read++
+			case state.Config.Jobs == versions.current.Names:
+				rollout.sameJobs++
+				if state.Config.Hash == versions.current.Hash && state.Server.Problem == "" {
+					rollout.loaded++
 				}
-			case state.Config.Jobs == e.good.Names:
-				v.open = true
+			case state.Config.Jobs == versions.good.Names:
+				rollout.pending = true
 			}
 		}
 	}
-	if refused > v.taken {
-		v.problem = problem
+	if refused > rollout.sameJobs {
+		rollout.problem = problem
 	}
-	return v
+	return rollout
 }
 
 // removesJobs reports whether the current version lacks a job of the last good one.
-func (e *configVersions) removesJobs() bool {
-	has := make(map[string]bool, len(e.now.Jobs))
-	for _, job := range e.now.Jobs {
+func (versions *configVersions) removesJobs() bool {
+	has := make(map[string]bool, len(versions.current.Jobs))
+	for _, job := range versions.current.Jobs {
 		has[job.JobName] = true
 	}
-	for _, job := range e.good.Jobs {
+	for _, job := range versions.good.Jobs {
 		if !has[job.JobName] {
 			return true
 		}
@@ -208,16 +209,17 @@ func (e *configVersions) removesJobs() bool {
 }
 
 // markGood makes the current version the last good one, and saves it.
-func (c *Coordinator) markGood(e *configVersions) {
-	e.good = e.now
-	c.save(e)
+func (c *Coordinator) markGood(versions *configVersions) {
+	versions.good = versions.current
+	c.save(versions)
 }
 
 // saveRetry is the time after which a failed save is repeated.
 const saveRetry = time.Minute
 
-func (c *Coordinator) save(e *configVersions) {
-	if e.saveFailed = (time.Time{}); !c.saveLastGood(e.good) {
-		e.saveFailed = time.Now()
+func (c *Coordinator) save(versions *configVersions) {
+	versions.saveFailed = (time.Time{})
+	if !c.saveLastGood(versions.good) {
+		versions.saveFailed = time.Now()
 	}
 }

@@ -17,8 +17,8 @@ func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders ass
 	c.spare = plan.Spare
 	for _, m := range plan.Moves {
 		t := &obs.set.Targets[m.Target]
-		if p, ok := c.placed[t.Series]; ok && p.on == m.To {
-			continue // it is under way
+		if p, ok := c.placements[t.Series]; ok && p.on == m.To {
+			continue // The move is already in progress.
 		}
 		move := Move{At: obs.now, Key: t.Key, Target: t.URL(), To: obs.fleet.Shards[m.To].Name, Why: string(m.Why)}
 		if m.From < len(obs.fleet.Shards) {
@@ -28,32 +28,32 @@ func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders ass
 		c.metrics.moves.WithLabelValues(move.Why).Inc()
 	}
 	c.moves = c.moves[max(0, len(c.moves)-moveHistory):]
-	c.place(obs, plan)
-	for i, shard := range obs.roster.shards {
+	c.recordPlacements(obs, plan)
+	for i, shard := range obs.shardList.shards {
 		if len(shard.Replicas) > 0 || c.term.Load() == nil {
 			continue
 		}
 		keys := make([]wire.Key, len(orders[i][0]))
-		for n, place := range orders[i][0] {
-			keys[n] = obs.set.Targets[place].Key
+		for n, index := range orders[i][0] {
+			keys[n] = obs.set.Targets[index].Key
 		}
-		c.pull(shard.Name).give(obs.now, keys)
+		c.httpSDShard(shard.Name).setTargets(obs.now, keys)
 	}
 }
 
-// place stores the shard of each target. Removed targets are kept for a while, so that one that returns goes to the
+// recordPlacements stores the shard of each target. Removed targets are kept for a while, so that one that returns goes to the
 // shard with its series.
-func (c *Coordinator) place(obs *observation, plan *assign.Plan) {
-	if len(c.placed) > 2*len(plan.On)+1000 {
-		c.placed, c.known = make(map[wire.Key]placed, len(plan.On)), make(map[wire.Key]bool, len(plan.On))
+func (c *Coordinator) recordPlacements(obs *observation, plan *assign.Plan) {
+	if len(c.placements) > 2*len(plan.On)+1000 {
+		c.placements, c.known = make(map[wire.Key]placement, len(plan.On)), make(map[wire.Key]bool, len(plan.On))
 	}
 	for i, on := range plan.On {
 		t := &obs.fleet.Targets[i]
-		now := placed{on: on, from: t.From, moved: t.Moved, up: t.Up, back: t.Back}
+		current := placement{on: on, from: t.From, moved: t.Moved, up: t.Up, back: t.Back}
 		if t.On != assign.None && on != t.On {
-			now.moved = obs.now
+			current.moved = obs.now
 		}
-		c.placed[obs.set.Targets[i].Series], c.known[obs.set.Targets[i].Key] = now, true
+		c.placements[obs.set.Targets[i].Series], c.known[obs.set.Targets[i].Key] = current, true
 	}
 }
 
@@ -61,7 +61,7 @@ func (c *Coordinator) place(obs *observation, plan *assign.Plan) {
 func (c *Coordinator) report(obs *observation, plan *assign.Plan, orders assign.Orders) {
 	active := c.config.Load()
 	v := &View{
-		At: obs.now, Waits: obs.waits, Set: obs.set, Loads: obs.loads, On: plan.On, Wanted: plan.Shards, Moves: c.moves[:len(c.moves):len(c.moves)],
+		At: obs.now, Waits: obs.notReady, Set: obs.set, Loads: obs.loads, On: plan.On, Wanted: plan.Shards, Moves: c.moves[:len(c.moves):len(c.moves)],
 		Shards: c.shardsOf(obs, plan, orders), Notes: c.notes(obs, plan), Incomplete: len(active.all.Unsupported) > 0, Took: time.Since(obs.now),
 	}
 	v.Blind = v.Incomplete
@@ -79,16 +79,16 @@ func (c *Coordinator) shardsOf(obs *observation, plan *assign.Plan, orders assig
 	for i := range all {
 		s := &obs.fleet.Shards[i]
 		all[i] = Shard{
-			Shard: obs.roster.shards[i], Cap: s.Cap, StaleSeries: s.StaleSeries, Debt: s.StaleSeries, Lost: s.State == assign.Lost,
+			Shard: obs.shardList.shards[i], Cap: s.Cap, StaleSeries: s.StaleSeries, Debt: s.StaleSeries, Lost: s.State == assign.Lost,
 		}
 		if orders != nil {
 			all[i].Given = orders[i][0]
 		}
 		if len(obs.replicas[i]) == 0 {
-			all[i].assumed = Replica{State: c.pull(all[i].Name).state()}
+			all[i].assumed = Replica{State: c.httpSDShard(all[i].Name).state()}
 		}
-		for r, one := range obs.replicas[i] {
-			all[i].Replicas = append(all[i].Replicas, Replica{URL: all[i].Shard.Replicas[r], State: one.state, Heard: one.heard, Problem: one.problem})
+		for r, replica := range obs.replicas[i] {
+			all[i].Replicas = append(all[i].Replicas, Replica{URL: all[i].Shard.Replicas[r], State: replica.state, Heard: replica.lastReady, Problem: replica.problem})
 		}
 	}
 	for i, on := range plan.On {
@@ -108,21 +108,21 @@ func (c *Coordinator) notes(obs *observation, plan *assign.Plan) []string {
 	if active.problem != "" {
 		all = append(all, active.problem)
 	}
-	if obs.roster != nil && obs.roster.problem != "" {
-		all = append(all, obs.roster.problem)
+	if obs.shardList != nil && obs.shardList.problem != "" {
+		all = append(all, obs.shardList.problem)
 	}
-	if problem := *c.scaled.Load(); problem != "" {
+	if problem := *c.scaleError.Load(); problem != "" {
 		all = append(all, problem)
 	}
 	for _, n := range plan.Notes {
-		says := n.Says
+		message := n.Says
 		if n.Target != assign.None {
-			says = fmt.Sprintf("%s: %s", obs.set.Targets[n.Target].URL(), says)
+			message = fmt.Sprintf("%s: %s", obs.set.Targets[n.Target].URL(), message)
 		}
 		if n.Shard != assign.None {
-			says = fmt.Sprintf("shard %s: %s", obs.fleet.Shards[n.Shard].Name, says)
+			message = fmt.Sprintf("shard %s: %s", obs.fleet.Shards[n.Shard].Name, message)
 		}
-		all = append(all, says)
+		all = append(all, message)
 	}
 	return append(all, obs.set.Problems()...)
 }

@@ -22,7 +22,7 @@ func TestMovesFinish(t *testing.T) {
 		w.now(connect)
 		for range 10 * 60 {
 			c.peers.notify()
-			time.Sleep(shortest)
+			time.Sleep(minPassPause)
 		}
 		if all := w.scraped(); len(all["a"])+len(all["b"]) != 20 || len(all["b"]) < 9 {
 			t.Errorf("after a minute they scrape %v", all)

@@ -37,7 +37,7 @@ func TestLackingReplicasAreAskedFor(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				provider := &scaled{}
 				c := New(Options{Policy: assign.Policy{Max: tc.most}}, Deps{Shards: provider, Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry()})
-				c.scale(t.Context(), &observation{roster: &roster{shards: []shards.Shard{{Name: "a"}, {Name: "b", Partial: tc.partial}}}}, 2)
+				c.scale(t.Context(), &observation{shardList: &shardList{shards: []shards.Shard{{Name: "a"}, {Name: "b", Partial: tc.partial}}}}, 2)
 				synctest.Wait()
 				if !slices.Equal(provider.to, tc.want) {
 					t.Errorf("scaled to %v, not %v", provider.to, tc.want)

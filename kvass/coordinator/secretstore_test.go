@@ -29,7 +29,7 @@ func startInNewPod(t *testing.T, store Store, main, part string) (*activeConfig,
 		}
 	}
 	log, registry := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
-	found, err := discovery.New(t.Context(), log, registry, discovery.Hold{})
+	found, err := discovery.New(t.Context(), log, registry, discovery.RemovalDelay{})
 	if err != nil {
 		t.Fatal(err)
 	}

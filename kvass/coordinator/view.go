@@ -13,17 +13,17 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// View is what a coordinator knows at one moment, for those who ask. It is never changed.
+// View is an immutable snapshot of the coordinator's state, for the API and the status page.
 type View struct {
 	At time.Time
-	// Waits is why nothing is planned yet; empty if it is.
+	// Waits is the reason why there is no plan yet, or empty.
 	Waits string
 	Leads bool
 	Epoch int64
 	Set   *discovery.Set
-	Loads []estimate.Load // by place in Set.Targets
-	On    []int           // number of the shard that each is planned for, by place in Set.Targets; assign.None if there is none
-	// Shards that there are, and how many there should be.
+	Loads []estimate.Load // by index in Set.Targets
+	On    []int           // planned shard or assign.None, by index in Set.Targets
+	// Shards are the existing shards, and Wanted is their desired number.
 	Shards     []Shard
 	Wanted     int
 	Notes      []string
@@ -33,21 +33,21 @@ type View struct {
 	Took       time.Duration
 }
 
-// Shard as it is planned and as it says that it is.
+// Shard combines the plan for a shard with its reported state.
 type Shard struct {
 	shards.Shard
 	Targets     int   // planned
-	Given       []int // what its first replica has to scrape now, by place in Set.Targets
+	Given       []int // indexes in Set.Targets that its first replica must scrape now
 	Load        assign.Load
 	Cap         assign.Load
 	StaleSeries float64 // of targets that have left
 	Debt        float64 // the former name of StaleSeries
 	Lost        bool
 	Replicas    []Replica
-	assumed     Replica // in the place of those of a shard without a sidecar
+	assumed     Replica // stands in for Replicas if the shard has no sidecar
 }
 
-// Full is the largest share of a cap that is used.
+// Full returns the shard's utilization in its most utilized dimension.
 func (s *Shard) Full() float64 {
 	share := func(load, limit float64) float64 {
 		if limit <= 0 {
@@ -58,15 +58,15 @@ func (s *Shard) Full() float64 {
 	return max(share(s.Load.Series+s.StaleSeries, s.Cap.Series), share(s.Load.Samples, s.Cap.Samples), share(s.Load.Bytes, s.Cap.Bytes))
 }
 
-// Replica of a shard, as it was heard last.
+// Replica is the last reported state of a replica. Heard is when it was last ready.
 type Replica struct {
 	URL     string
-	State   *wire.State // nil if it was never heard
+	State   *wire.State // nil if it has never responded
 	Heard   time.Time
-	Problem string // why it was not heard since, or what is wrong with it
+	Problem string // the last request error, or a problem that it reports
 }
 
-// Status that the replica tells of a target; nil if it does not have it.
+// Status returns the replica's status of a target, or nil if it does not have the target.
 func (r *Replica) Status(key wire.Key) *wire.Status {
 	if r.State == nil {
 		return nil
@@ -78,7 +78,7 @@ func (r *Replica) Status(key wire.Key) *wire.Status {
 	return &r.State.Targets[i]
 }
 
-// Move of a target to another shard.
+// Move records the reassignment of a target.
 type Move struct {
 	At       time.Time
 	Key      wire.Key
@@ -87,25 +87,25 @@ type Move struct {
 	Why      string
 }
 
-// Stage of a target on its way to a shard.
+// Stage is the progress of a target's assignment.
 type Stage string
 
 // Stages.
 const (
 	Uncovered Stage = "uncovered" // there is no shard for it
-	Planned   Stage = "planned"   // its shard has not taken the order yet
+	Planned   Stage = "planned"   // its shard has not accepted it yet
 	Ordered   Stage = "ordered"   // its shard has it, and has not scraped it yet
 	Confirmed Stage = "confirmed"
 )
 
-// Place of a target: where it is scraped, and what is known of it there.
+// Place is the location and scrape status of a target.
 type Place struct {
 	Shard  *Shard // nil if there is none
 	Stage  Stage
-	Status *wire.Status // by the shard, or by another one that still scrapes it; nil if nobody has
+	Status *wire.Status // from that shard, or from one that still scrapes the target; may be nil
 }
 
-// Place of the target at a place in Set.Targets.
+// Place returns the location of Set.Targets[i].
 func (v *View) Place(i int) Place {
 	key, on := v.Set.Targets[i].Key, v.On[i]
 	p := v.planned(i)
@@ -120,10 +120,10 @@ func (v *View) Place(i int) Place {
 	return p
 }
 
-// Stage of the target at a place in Set.Targets.
+// Stage returns the stage of Set.Targets[i].
 func (v *View) Stage(i int) Stage { return v.planned(i).Stage }
 
-// planned is Place without a look at other shards than the one that it is planned for.
+// planned is like Place, but ignores all shards except the planned one.
 func (v *View) planned(i int) Place {
 	if v.On[i] == assign.None {
 		return Place{Stage: Uncovered}
@@ -143,15 +143,15 @@ func (v *View) planned(i int) Place {
 func (s *Shard) status(key wire.Key) *wire.Status {
 	found := s.assumed.Status(key)
 	for r := range s.Replicas {
-		if told := s.Replicas[r].Status(key); told != nil && (found == nil || told.Scraped.After(found.Scraped)) {
-			found = told
+		if status := s.Replicas[r].Status(key); status != nil && (found == nil || status.Scraped.After(found.Scraped)) {
+			found = status
 		}
 	}
 	return found
 }
 
-// Search targets whose key or URL is the text, or else those that have it in their URL, their job or the value of a label. It gives places in Set.Targets.
-func (v *View) Search(text string, most int) []int {
+// Search returns the index of the target whose key or URL is text, or else of those that contain it in URL or labels.
+func (v *View) Search(text string, limit int) []int {
 	var found []int
 	for i := range v.Set.Targets {
 		t := &v.Set.Targets[i]
@@ -159,7 +159,7 @@ func (v *View) Search(text string, most int) []int {
 			if t.Key.String() == text || t.URL() == text {
 				return []int{i}
 			}
-			if len(found) < most {
+			if len(found) < limit {
 				found = append(found, i)
 			}
 		}
@@ -167,7 +167,7 @@ func (v *View) Search(text string, most int) []int {
 	return found
 }
 
-// MovesOf a target that are remembered.
+// MovesOf returns the recent moves of a target.
 func (v *View) MovesOf(key wire.Key) []Move {
 	return slices.DeleteFunc(slices.Clone(v.Moves), func(m Move) bool { return m.Key != key })
 }

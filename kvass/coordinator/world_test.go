@@ -31,7 +31,7 @@ type world struct {
 	lock   sync.Mutex
 	all    map[string]*node // by name
 	listed []string
-	view   assign.View
+	view   assign.StorageMode
 	late   time.Duration // until an answer is there
 	kept   string        // file of coordinators for the last good configuration
 }
@@ -145,7 +145,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 // State of a Prometheus that has scraped all that it has, 100 series each.
 func (n *node) State() *wire.State {
 	s := n.state
-	s.Server = wire.Server{Kind: "prometheus", Ready: !n.ended, Head: int64(len(n.held)) * (100 + estimate.Own)}
+	s.Server = wire.Server{Kind: "prometheus", Ready: !n.ended, Head: int64(len(n.held)) * (100 + estimate.ScrapeSeries)}
 	s.Server.Started, s.AcceptsFiles = n.state.Server.Started, !n.older
 	if n.churns {
 		s.Server.Head *= 2
@@ -191,7 +191,7 @@ func (w *world) scraped() map[string][]string {
 func (w *world) coordinate(ctx context.Context, t *testing.T) (c *Coordinator, ended func() int) {
 	t.Helper()
 	log, registry := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
-	found, err := discovery.New(ctx, log, registry, discovery.Hold{})
+	found, err := discovery.New(ctx, log, registry, discovery.RemovalDelay{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,14 +30,14 @@ func TestOrders(t *testing.T) {
 			}
 			o.Add = append(o.Add, wire.Target{Key: key, Job: "job", Labels: map[string]string{"__address__": strings.Trim(line[1:], "?")}})
 		}
-		next, problem := h.follow(o, now)
+		next, problem := h.apply(o, now)
 		if problem != nil {
 			return fmt.Sprintf("%s: %s\n", problem.Reason, problem.Message)
 		}
 		h = next
 		var out strings.Builder
 		fmt.Fprintf(&out, "epoch %d generation %d:", h.Epoch, h.Generation)
-		for _, key := range h.keys() {
+		for _, key := range h.sortedKeys() {
 			fmt.Fprintf(&out, " %s since %s", h.Targets[key].Labels["__address__"], h.Targets[key].Since.Format("15:04"))
 		}
 		return out.String() + "\n"

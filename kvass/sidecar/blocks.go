@@ -9,15 +9,15 @@ import (
 	"slices"
 )
 
-// shipped is where Thanos's sidecar notes the blocks that it has uploaded (MetaFilename in its pkg/shipper).
-const shipped = "thanos.shipper.json"
+// shipperMetaFile is where the Thanos sidecar lists the blocks that it has uploaded.
+const shipperMetaFile = "thanos.shipper.json"
 
-// unsaved says whether a folder of Prometheus has blocks that are not in an object storage yet. What is in no block yet, the last hours, does not count.
-func unsaved(folder string) (bool, error) {
+// hasUnshippedBlocks reports whether a TSDB directory has blocks that are not in object storage. It ignores the head.
+func hasUnshippedBlocks(folder string) (bool, error) {
 	var uploads struct {
 		Uploaded []string `json:"uploaded"`
 	}
-	raw, err := os.ReadFile(filepath.Join(folder, shipped))
+	raw, err := os.ReadFile(filepath.Join(folder, shipperMetaFile))
 	if err == nil {
 		err = json.Unmarshal(raw, &uploads)
 	}

@@ -20,7 +20,7 @@ func TestBlocksAreSavedWhenAllAreUploaded(t *testing.T) {
 	}
 	expect := func(when string, want bool) {
 		t.Helper()
-		if got, err := unsaved(folder); err != nil || got != want {
+		if got, err := hasUnshippedBlocks(folder); err != nil || got != want {
 			t.Errorf("%s: %v, %v", when, got, err)
 		}
 	}
@@ -28,12 +28,12 @@ func TestBlocksAreSavedWhenAllAreUploaded(t *testing.T) {
 	expect("no blocks", false)
 	put("01JF00000000000000000000AA/meta.json", "{}")
 	expect("a block, and nothing uploaded yet", true)
-	put(shipped, `{"version": 1, "uploaded": ["01JF00000000000000000000AA"]}`)
+	put(shipperMetaFile, `{"version": 1, "uploaded": ["01JF00000000000000000000AA"]}`)
 	expect("all is uploaded", false)
 	put("01JF00000000000000000000BB/meta.json", "{}")
 	expect("a new block", true)
-	put(shipped, `{"version": 1, "uplo`)
-	if got, err := unsaved(folder); err == nil || !got {
+	put(shipperMetaFile, `{"version": 1, "uplo`)
+	if got, err := hasUnshippedBlocks(folder); err == nil || !got {
 		t.Errorf("a broken list is taken for %v, %v", got, err)
 	}
 }

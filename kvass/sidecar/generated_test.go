@@ -51,7 +51,7 @@ func (s *testShard) restart() {
 	if s.sidecar, err = New(s.Options, slog.New(slog.DiscardHandler)); err != nil {
 		s.Fatal(err)
 	}
-	s.sidecar.server.http.Transport, s.sidecar.seen.server.Ready = s, true
+	s.sidecar.server.http.Transport, s.sidecar.snapshot.server.Ready = s, true
 }
 
 func (s *testShard) RoundTrip(r *http.Request) (*http.Response, error) {

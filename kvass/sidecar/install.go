@@ -22,38 +22,39 @@ import (
 const (
 	// retryInterval is how often a rejected configuration is tried again, since a rule file may have been fixed.
 	retryInterval = 5 * time.Minute
-	// patient is after how long that is done without a server that runs: a new version of it may refuse the last good one, too.
-	patient = 15 * time.Minute
-	// missing is how often there may be no server to read a configuration before that is given up. Kubernetes waits up to five minutes until it starts a container again.
-	missing = int(5 * time.Minute / editInterval)
+	// retryWithoutServerAfter applies while the server is down, since a new version may reject the last good file too.
+	retryWithoutServerAfter = 15 * time.Minute
+	// maxRefusedConnections is the number of reloads without a server before a rollback. It covers CrashLoopBackOff.
+	maxRefusedConnections = int(5 * time.Minute / editInterval)
 )
 
-// trial of a configuration by the server. It is kept until the server has read that or a later one: a server that starts with a file that it refuses ends, and can say nothing.
-type trial struct {
-	Hash string          `json:"hash"`
-	Text []byte          `json:"text"`   // of the main file
-	Last wire.Config     `json:"config"` // the last good one. It says so if the server has refused the other one
-	Jobs map[string]bool `json:"jobs"`   // of the last good one, as Sidecar has them
-	Good []config.Part   `json:"good"`   // files of the last good one that the other one replaces; none when that is in use, or given up
+// pendingConfig is a configuration that the server has not accepted yet, with the data to roll it back. It is saved,
+// because a server that starts with an invalid file exits instead of reporting an error.
+type pendingConfig struct {
+	Hash     string          `json:"hash"`
+	Text     []byte          `json:"text"`   // of the main file
+	LastGood wire.Config     `json:"config"` // status of the last good version; Refused is set after a rollback
+	Jobs     map[string]bool `json:"jobs"`   // Sidecar.jobs of the last good version
+	Backup   []config.Part   `json:"good"`   // the files that were overwritten; empty once accepted or rolled back
 }
 
-// recall the trial that was under way when the sidecar ended. What the server has refused is not there for its next start.
-func (s *Sidecar) recall(last *trial) error {
-	if last.Jobs == nil && last.Last.Problem != "" { // an older sidecar kept nothing but refusals
-		last.Last.Refused = true
+// resumePending restores the saved state after a restart, and completes an interrupted rollback.
+func (s *Sidecar) resumePending(last *pendingConfig) error {
+	if last.Jobs == nil && last.LastGood.Problem != "" { // Older sidecars saved only rejections.
+		last.LastGood.Refused = true
 	}
-	if !last.Last.Refused {
-		s.trial = trial{Last: last.Last, Jobs: last.Jobs, Good: last.Good}
+	if !last.LastGood.Refused {
+		s.pending = pendingConfig{LastGood: last.LastGood, Jobs: last.Jobs, Backup: last.Backup}
 		return nil
 	}
-	s.config, s.jobs, s.trial = last.Last, last.Jobs, trial{Hash: last.Hash, Text: last.Text}
-	return s.restore(last.Good)
+	s.config, s.jobs, s.pending = last.LastGood, last.Jobs, pendingConfig{Hash: last.Hash, Text: last.Text}
+	return s.writeParts(last.Backup)
 }
 
-// adopt the user's file if it was edited. If it is broken, the last good one stays.
-func (s *Sidecar) adopt(f *config.File, err error) {
-	if err == nil && s.settled(f) {
-		if f.Hash == s.config.Hash { // a broken edit was taken back
+// applyUserConfig installs the user's file if it has changed. On an error, the last good one stays in use.
+func (s *Sidecar) applyUserConfig(f *config.File, err error) {
+	if err == nil && s.alreadyHandled(f) {
+		if f.Hash == s.config.Hash { // An invalid edit was reverted.
 			s.config.Problem = ""
 		}
 		return
@@ -68,46 +69,46 @@ func (s *Sidecar) adopt(f *config.File, err error) {
 		}
 		return
 	}
-	s.place()
+	s.syncTargetFiles()
 }
 
-// settled reports whether the file is in use, or was rejected and is not due for a retry. Retries prefer a running
+// alreadyHandled reports whether the file is in use, or was rejected and is not due for a retry. Retries prefer a running
 // server, which can reject the file instead of exiting.
-func (s *Sidecar) settled(f *config.File) bool {
-	if s.trial.Hash == s.config.Hash || !bytes.Equal(f.Raw, s.trial.Text) {
-		return f.Hash == s.trial.Hash
+func (s *Sidecar) alreadyHandled(f *config.File) bool {
+	if s.pending.Hash == s.config.Hash || !bytes.Equal(f.Raw, s.pending.Text) {
+		return f.Hash == s.pending.Hash
 	}
-	since := time.Since(s.refused)
-	return f.Hash == s.trial.Hash && since < retryInterval || since < patient && !s.server.runs()
+	since := time.Since(s.rolledBackAt)
+	return f.Hash == s.pending.Hash && since < retryInterval || since < retryWithoutServerAfter && !s.server.isReady()
 }
 
-// install a configuration for the server to read.
+// install writes the rewritten configuration and requests a reload.
 func (s *Sidecar) install(f *config.File) error {
 	parts, err := s.rewrite(f)
 	if err != nil {
 		return err
 	}
-	if len(s.trial.Good) == 0 { // else the server has not read the last one either, and that is not known to be good
-		s.missed, s.trial.Last, s.trial.Jobs = 0, s.config, s.jobs
-		s.trial.Last.Refused = s.config.Refused && bytes.Equal(f.Raw, s.trial.Text)
+	if len(s.pending.Backup) == 0 { // Otherwise the previous version is unconfirmed too, and its backup stays.
+		s.refusedConnections, s.pending.LastGood, s.pending.Jobs = 0, s.config, s.jobs
+		s.pending.LastGood.Refused = s.config.Refused && bytes.Equal(f.Raw, s.pending.Text)
 	}
-	changed, err := s.replaced(parts)
+	changed, err := s.backUpChanged(parts)
 	if err != nil {
 		return err
 	}
-	if len(changed) > 0 && len(s.trial.Good) > 0 {
-		if err := s.save(triedFile, trial{f.Hash, f.Raw, s.trial.Last, s.trial.Jobs, s.trial.Good}); err != nil {
+	if len(changed) > 0 && len(s.pending.Backup) > 0 {
+		if err := s.save(pendingConfigFile, pendingConfig{f.Hash, f.Raw, s.pending.LastGood, s.pending.Jobs, s.pending.Backup}); err != nil {
 			return err
 		}
 	}
-	if err := s.restore(changed); err != nil {
+	if err := s.writeParts(changed); err != nil {
 		return err
 	}
 	s.log.Info("Wrote the shard configuration", "file", f.Path, "jobs", len(f.Jobs))
 	s.requestReload()
-	s.trial.Hash, s.trial.Text = f.Hash, f.Raw
+	s.pending.Hash, s.pending.Text = f.Hash, f.Raw
 	s.installed, s.sampleLimit = f, s.assignment.SampleLimit
-	if len(s.trial.Good) == 0 { // There is nothing to roll back to.
+	if len(s.pending.Backup) == 0 { // There is nothing to roll back to.
 		s.active = f
 	}
 	s.config.Hash, s.config.Problem = f.Hash, ""
@@ -118,37 +119,37 @@ func (s *Sidecar) install(f *config.File) error {
 	return nil
 }
 
-// replaced are the parts that are not on the disk as they are. What is there in their place is noted as good.
-func (s *Sidecar) replaced(parts []config.Part) (changed []config.Part, err error) {
+// backUpChanged returns the parts that differ from the disk, and backs up the files that they will overwrite.
+func (s *Sidecar) backUpChanged(parts []config.Part) (changed []config.Part, err error) {
 	for _, part := range parts {
-		had, err := os.ReadFile(part.Path)
+		existing, err := os.ReadFile(part.Path)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
-		if bytes.Equal(had, part.Raw) {
+		if bytes.Equal(existing, part.Raw) {
 			continue
 		}
 		changed = append(changed, part)
-		if had != nil && !slices.ContainsFunc(s.trial.Good, func(p config.Part) bool { return p.Path == part.Path }) {
-			s.trial.Good = append(s.trial.Good, config.Part{Path: part.Path, Raw: had})
+		if existing != nil && !slices.ContainsFunc(s.pending.Backup, func(p config.Part) bool { return p.Path == part.Path }) {
+			s.pending.Backup = append(s.pending.Backup, config.Part{Path: part.Path, Raw: existing})
 		}
 	}
 	return changed, nil
 }
 
-// jobsOf a configuration, and whether they name their instances themselves.
+// jobsOf returns, by job name, whether the job's relabel_configs set the instance label.
 func jobsOf(f *config.File) map[string]bool {
 	jobs := make(map[string]bool, len(f.Jobs))
 	for _, job := range f.Jobs {
-		jobs[job.JobName] = config.Names(job, model.InstanceLabel)
+		jobs[job.JobName] = config.WritesLabel(job, model.InstanceLabel)
 	}
 	return jobs
 }
 
-// reloaded deals with what the server says to what was written.
-func (s *Sidecar) reloaded(err error) {
+// handleReloadResult confirms or rolls back the pending configuration.
+func (s *Sidecar) handleReloadResult(err error) {
 	if err == nil {
-		s.unread, s.trial.Good = nil, nil
+		s.reloadErr, s.pending.Backup = nil, nil
 		s.log.Info("Prometheus loaded the configuration")
 		if s.parts != nil {
 			s.active, s.config.Jobs, s.config.Refused = s.installed, s.installed.Names, false
@@ -157,16 +158,16 @@ func (s *Sidecar) reloaded(err error) {
 		return
 	}
 	refused := errors.Is(err, errRefused)
-	if errors.Is(err, syscall.ECONNREFUSED) { // one that reads a long log of samples answers, if only that it is not ready
-		s.missed++
-		refused = s.missed >= missing
+	if errors.Is(err, syscall.ECONNREFUSED) { // A server that replays its WAL does accept connections.
+		s.refusedConnections++
+		refused = s.refusedConnections >= maxRefusedConnections
 	}
-	if refused && len(s.trial.Good) > 0 {
+	if refused && len(s.pending.Backup) > 0 {
 		s.rollBack(err)
 		return
 	}
-	if said := fmt.Errorf("%w: %w", errUnread, err); said.Error() != s.unread.Error() {
-		s.unread = said
+	if wrapped := fmt.Errorf("%w: %w", errNotLoaded, err); wrapped.Error() != s.reloadErr.Error() {
+		s.reloadErr = wrapped
 		s.log.Warn("Prometheus has not loaded the configuration yet", "error", err)
 	}
 }
@@ -177,33 +178,32 @@ func (s *Sidecar) rollBack(err error) {
 		err = fmt.Errorf("the server does not start with this configuration; see its log: %w", err)
 	}
 	s.log.Error("Prometheus rejected the configuration; restoring the last good one", "error", err)
-	s.trial.Last.Problem, s.trial.Last.Refused = fmt.Sprintf("%s: %v", s.Config, err), true
-	if err := s.save(triedFile, s.trial); err != nil {
+	s.pending.LastGood.Problem, s.pending.LastGood.Refused = fmt.Sprintf("%s: %v", s.Config, err), true
+	if err := s.save(pendingConfigFile, s.pending); err != nil {
 		s.log.Error("Failed to record the rejection; Prometheus may fail on its next start", "error", err)
 	}
-	if err := s.restore(s.trial.Good); err != nil {
+	if err := s.writeParts(s.pending.Backup); err != nil {
 		s.log.Error("Failed to restore the last good configuration", "error", err)
 		return
 	}
-	s.config, s.jobs, s.parts, s.refused = s.trial.Last, s.trial.Jobs, nil, time.Now()
-	s.trial.Good = nil
-	s.reuse()
+	s.config, s.jobs, s.parts, s.rolledBackAt = s.pending.LastGood, s.pending.Jobs, nil, time.Now()
+	s.pending.Backup = nil
+	s.useConfigOnDisk()
 }
 
-// reuse the configuration that is on the disk.
-func (s *Sidecar) reuse() {
+func (s *Sidecar) useConfigOnDisk() {
 	if s.jobs == nil {
 		if f, err := new(jobfiles.Index).Exclude(config.Loader{}).Read(filepath.Join(s.Folder, config.Main)); err == nil {
 			s.jobs, s.config.Jobs = jobsOf(f), f.Names
 		}
 	}
-	s.place()
+	s.syncTargetFiles()
 }
 
-// restore files of a configuration. On a full disk those that are there need no room.
-func (s *Sidecar) restore(files []config.Part) error {
+// writeParts skips unchanged files, so that it can succeed on a full disk.
+func (s *Sidecar) writeParts(files []config.Part) error {
 	for _, part := range files {
-		if had, err := os.ReadFile(part.Path); err == nil && bytes.Equal(had, part.Raw) {
+		if existing, err := os.ReadFile(part.Path); err == nil && bytes.Equal(existing, part.Raw) {
 			continue
 		}
 		if err := s.write(part.Path, part.Raw); err != nil {
@@ -215,32 +215,32 @@ func (s *Sidecar) restore(files []config.Part) error {
 
 // removeObsolete deletes the files of earlier configurations. Call it only after the server has loaded the new one.
 func (s *Sidecar) removeObsolete() {
-	there, err := filepath.Glob(filepath.Join(s.Folder, config.Others))
-	for _, path := range there {
+	paths, err := filepath.Glob(filepath.Join(s.Folder, config.Others))
+	for _, path := range paths {
 		if !slices.Contains(s.parts, path) {
 			err = errors.Join(err, os.Remove(path))
 		}
 	}
-	if gone := os.Remove(filepath.Join(s.Folder, triedFile)); !errors.Is(gone, fs.ErrNotExist) {
-		err = errors.Join(err, gone)
+	if removeErr := os.Remove(filepath.Join(s.Folder, pendingConfigFile)); !errors.Is(removeErr, fs.ErrNotExist) {
+		err = errors.Join(err, removeErr)
 	}
 	if err != nil {
 		s.log.Error("Failed to remove obsolete files", "error", err)
 	}
 }
 
-// place the targets in their files. Without an order, files that are there stay: they are of an order that was lost.
-func (s *Sidecar) place() {
-	now := s.assignment
-	if s.waits {
-		now = &assignment{}
+// syncTargetFiles writes the assignment to the target files. If the assignment was lost, existing files are kept.
+func (s *Sidecar) syncTargetFiles() {
+	current := s.assignment
+	if s.awaitingOrder {
+		current = &assignment{}
 	}
 	jobs := map[string]bool{}
 	maps.Copy(jobs, s.generatedJobs)
 	maps.Copy(jobs, s.jobs)
-	wanted, places, err := render(now, s.Folder, s.seen.old(), jobs)
+	wanted, keys, err := renderTargetFiles(current, s.Folder, s.snapshot.isBeforeV3(), jobs)
 	if err != nil {
-		s.stale = err
+		s.targetFilesErr = err
 		return
 	}
 	for job := range jobs {
@@ -248,24 +248,24 @@ func (s *Sidecar) place() {
 			wanted[path] = []byte("[]")
 		}
 	}
-	s.places, s.stale = places, s.put(wanted)
-	if s.stale != nil {
-		s.log.Error("Failed to write the target files", "error", s.stale)
+	s.targetKeys, s.targetFilesErr = keys, s.writeTargetFiles(wanted)
+	if s.targetFilesErr != nil {
+		s.log.Error("Failed to write the target files", "error", s.targetFilesErr)
 	}
 }
 
-// put files of targets where they are not as wanted, and remove those of jobs that are gone.
-func (s *Sidecar) put(wanted map[string][]byte) error {
-	there, err := filepath.Glob(filepath.Join(s.Folder, "targets-*.json"))
+// writeTargetFiles writes the changed files, and removes those of deleted jobs.
+func (s *Sidecar) writeTargetFiles(wanted map[string][]byte) error {
+	paths, err := filepath.Glob(filepath.Join(s.Folder, "targets-*.json"))
 	for path, raw := range wanted {
-		had, missing := os.ReadFile(path)
-		if missing == nil && (s.assignment.Generation == 0 || bytes.Equal(had, raw)) {
+		existing, readErr := os.ReadFile(path)
+		if readErr == nil && (s.assignment.Generation == 0 || bytes.Equal(existing, raw)) {
 			continue
 		}
 		err = errors.Join(err, s.write(path, raw))
 	}
-	there = slices.DeleteFunc(there, func(path string) bool { return wanted[path] != nil })
-	for _, path := range there {
+	paths = slices.DeleteFunc(paths, func(path string) bool { return wanted[path] != nil })
+	for _, path := range paths {
 		if s.assignment.Generation > 0 && s.config.Problem == "" {
 			err = errors.Join(err, os.Remove(path))
 		}

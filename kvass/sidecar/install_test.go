@@ -354,7 +354,7 @@ func TestRefusalOfAnOlderSidecar(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(filepath.Join(folder, triedFile), raw)
+	write(filepath.Join(folder, pendingConfigFile), raw)
 	if _, err := New(Options{Config: user, Folder: folder, Server: "http://127.0.0.1:1"}, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}

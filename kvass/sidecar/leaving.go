@@ -8,44 +8,43 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// leaving are targets that are not in the order any more, by where the server shows them. It reads files some seconds late, and scrapes them until then: another
-// shard that began meanwhile would spoil their series where both write to one storage.
-type leaving map[place]left
+// leavingTargets are unassigned targets that the server still scrapes, because it reads target files with a delay. With a
+// shared remote storage, their new shard must wait for them.
+type leavingTargets map[targetID]leavingTarget
 
-type left struct {
-	told wire.Status
-	at   time.Time
+type leavingTarget struct {
+	status    wire.Status
+	removedAt time.Time
 }
 
-// note what was held and is not in the next order any more.
-func (l leaving) note(places map[place]wire.Key, was, next *assignment, now time.Time) {
-	for at, key := range places {
-		if t := was.Targets[key]; next.Targets[key] == nil && t != nil {
-			told := t.status(key)
-			told.Leaving = true
-			l[at] = left{told, now}
+func (l leavingTargets) recordRemovals(keys map[targetID]wire.Key, previous, next *assignment, now time.Time) {
+	for id, key := range keys {
+		if t := previous.Targets[key]; next.Targets[key] == nil && t != nil {
+			status := t.status(key)
+			status.Leaving = true
+			l[id] = leavingTarget{status, now}
 		}
 	}
-	for at, one := range l {
-		if next.Targets[one.told.Key] != nil {
-			delete(l, at)
-		}
-	}
-}
-
-// forget those that the server did not show any more when it was asked at a time.
-func (l leaving) forget(shown map[place]active, asked time.Time) {
-	for at, one := range l {
-		if _, there := shown[at]; !there && one.at.Before(asked) {
-			delete(l, at)
+	for id, t := range l {
+		if next.Targets[t.status.Key] != nil {
+			delete(l, id)
 		}
 	}
 }
 
-// join them to the statuses of what is held.
-func (l leaving) join(statuses []wire.Status) []wire.Status {
-	for _, one := range l {
-		statuses = append(statuses, one.told)
+// prune drops the targets that a poll after their removal no longer shows.
+func (l leavingTargets) prune(active map[targetID]activeTarget, polledAt time.Time) {
+	for id, t := range l {
+		if _, found := active[id]; !found && t.removedAt.Before(polledAt) {
+			delete(l, id)
+		}
+	}
+}
+
+// appendTo adds the leaving targets to statuses, and sorts the result by key.
+func (l leavingTargets) appendTo(statuses []wire.Status) []wire.Status {
+	for _, t := range l {
+		statuses = append(statuses, t.status)
 	}
 	slices.SortFunc(statuses, func(a, b wire.Status) int { return cmp.Compare(a.Key, b.Key) })
 	return statuses

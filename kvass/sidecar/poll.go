@@ -11,53 +11,53 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// samplesInterval is how often the samples of targets are asked for: they change slowly, and the answer is long.
+// samplesInterval is how often the targets' sizes are queried. They change slowly, and the response is large.
 const samplesInterval = 15 * time.Second
 
-// reading of the server. What cannot be read stays as it was, and ages.
-type reading struct {
+// serverSnapshot is the last known state of the server. After a failed poll, the old values remain.
+type serverSnapshot struct {
 	server  wire.Server
-	targets map[place]active
-	samples map[model.Fingerprint]samples
+	targets map[targetID]activeTarget
+	samples map[model.Fingerprint]sampleCounts
 	sampled time.Time
 }
 
 // poll reads the state of the server and its targets.
 func (s *Sidecar) poll(ctx context.Context) {
 	s.lock.Lock()
-	next := s.seen
+	next := s.snapshot
 	s.lock.Unlock()
-	begun := time.Now()
-	err := next.read(ctx, s.server)
+	start := time.Now()
+	err := next.refresh(ctx, s.server)
 	if s.Data != "" {
-		waits, problem := unsaved(s.Data)
-		if next.server.Unsaved = &waits; problem != nil {
-			next.server.Problem = problem.Error()
+		unshipped, blocksErr := hasUnshippedBlocks(s.Data)
+		next.server.Unsaved = &unshipped
+		if blocksErr != nil {
+			next.server.Problem = blocksErr.Error()
 		}
 	}
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	if err != nil && ctx.Err() == nil {
-		if s.seen.server.Problem == "" {
+		if s.snapshot.server.Problem == "" {
 			s.log.Warn("Failed to read the state of Prometheus", "error", err)
 		}
 		next.server.Ready, next.server.Problem = false, err.Error()
 	}
 	if err == nil {
-		s.left.forget(next.targets, begun)
+		s.leaving.prune(next.targets, start)
 	}
-	other := next.old() != s.seen.old()
-	if !next.server.Started.Equal(s.seen.server.Started) && !s.seen.server.Started.IsZero() {
+	versionChanged := next.isBeforeV3() != s.snapshot.isBeforeV3()
+	if !next.server.Started.Equal(s.snapshot.server.Started) && !s.snapshot.server.Started.IsZero() {
 		s.log.Info("Prometheus restarted", "version", next.server.Version)
 	}
-	s.seen = next
-	if other {
-		s.place()
+	s.snapshot = next
+	if versionChanged {
+		s.syncTargetFiles()
 	}
 }
 
-// read the server anew.
-func (r *reading) read(ctx context.Context, s *server) error {
+func (r *serverSnapshot) refresh(ctx context.Context, s *server) error {
 	server, err := s.state(ctx)
 	if err != nil {
 		return err
@@ -67,41 +67,41 @@ func (r *reading) read(ctx context.Context, s *server) error {
 	if err != nil {
 		return err
 	}
-	r.targets = make(map[place]active, len(targets))
+	r.targets = make(map[targetID]activeTarget, len(targets))
 	for _, t := range targets {
-		r.targets[place{t.Pool, t.Discovered[groupLabel], t.Discovered[model.AddressLabel]}] = t
+		r.targets[targetID{t.Pool, t.Discovered[groupLabel], t.Discovered[model.AddressLabel]}] = t
 	}
 	if r.server.Kind != "prometheus" || time.Since(r.sampled) < samplesInterval {
 		return nil
 	}
 	r.sampled = time.Now()
-	if now, err := s.samples(ctx); err == nil {
-		r.samples = now
-	} else if ctx.Err() == nil { // it scrapes on: queries wait behind those of people
+	if counts, err := s.samples(ctx); err == nil {
+		r.samples = counts
+	} else if ctx.Err() == nil { // Not fatal: the query may only be queued behind users' queries.
 		r.server.Problem = cmp.Or(r.server.Problem, "failed to query target sizes: "+err.Error())
 	}
 	return nil
 }
 
-// old says that the server is a Prometheus older than 3.0.
-func (r *reading) old() bool {
+// isBeforeV3 reports whether the server is a Prometheus older than 3.0.
+func (r *serverSnapshot) isBeforeV3() bool {
 	return r.server.Kind != "vmagent" && (strings.HasPrefix(r.server.Version, "2.") || strings.HasPrefix(r.server.Version, "1."))
 }
 
-// statuses of the targets that are held.
-func (r *reading) statuses(h *assignment, places map[place]wire.Key) []wire.Status {
-	found := make(map[wire.Key]active, len(r.targets))
-	for at, t := range r.targets {
-		if key, ours := places[at]; ours {
+// statuses returns the status of each assigned target.
+func (r *serverSnapshot) statuses(a *assignment, keys map[targetID]wire.Key) []wire.Status {
+	found := make(map[wire.Key]activeTarget, len(r.targets))
+	for id, t := range r.targets {
+		if key, ours := keys[id]; ours {
 			found[key] = t
 		}
 	}
-	statuses := make([]wire.Status, 0, len(h.Targets))
-	for _, key := range h.keys() {
-		ordered := h.Targets[key]
+	statuses := make([]wire.Status, 0, len(a.Targets))
+	for _, key := range a.sortedKeys() {
+		ordered := a.Targets[key]
 		status := ordered.status(key)
 		status.Since = ordered.Since
-		if t, there := found[key]; there && t.scraped() {
+		if t, ok := found[key]; ok && t.scraped() {
 			status.Health, status.Error, status.Scraped = t.Health, t.Error, t.Scraped
 			status.Samples, status.Kept = r.sizes(t)
 		}
@@ -110,10 +110,10 @@ func (r *reading) statuses(h *assignment, places map[place]wire.Key) []wire.Stat
 	return statuses
 }
 
-// sizes of a target's last scrape, before and after metric_relabel_configs; negative if they are not known.
-func (r *reading) sizes(t active) (scraped, kept int64) {
-	if of, known := r.samples[t.Labels.Fingerprint()]; known {
-		return of.scraped, of.kept
+// sizes returns the samples of a target's last scrape before and after metric relabeling, or -1 if unknown.
+func (r *serverSnapshot) sizes(t activeTarget) (scraped, kept int64) {
+	if counts, known := r.samples[t.Labels.Fingerprint()]; known {
+		return counts.scraped, counts.kept
 	}
 	if t.Samples != nil {
 		return *t.Samples, -1

@@ -18,7 +18,7 @@ const reloadBackoff = 30 * time.Second
 // reconcile brings the server's configuration up to date with the user's files and the assignment.
 func (s *Sidecar) reconcile(ctx context.Context) {
 	f, err := s.file, error(nil)
-	if f == nil || !f.Same() {
+	if f == nil || !f.Unchanged() {
 		f, err = s.loader.Read(s.Config)
 	}
 	s.file = f
@@ -26,9 +26,9 @@ func (s *Sidecar) reconcile(ctx context.Context) {
 		s.file = nil
 	}
 	s.lock.Lock()
-	s.adopt(f, err)
-	if s.stale != nil {
-		s.place()
+	s.applyUserConfig(f, err)
+	if s.targetFilesErr != nil {
+		s.syncTargetFiles()
 	}
 	s.lock.Unlock()
 	// A rejected reload may have been applied in part, so each rollback is followed by another: one for the user's
@@ -41,14 +41,14 @@ func (s *Sidecar) reconcile(ctx context.Context) {
 }
 
 // requestReload records that files have changed. The caller must hold the lock.
-func (s *Sidecar) requestReload() { s.unread, s.nextReload = errUnread, time.Time{} }
+func (s *Sidecar) requestReload() { s.reloadErr, s.nextReload = errNotLoaded, time.Time{} }
 
 // reload reloads the server, and reports whether a rejected change was rolled back.
 func (s *Sidecar) reload(ctx context.Context) bool {
 	err := s.server.reload(ctx) // It may take minutes, so the lock is not held.
 	s.lock.Lock()
-	onTrial := len(s.trial.Good) > 0
-	s.reloaded(err)
+	wasPending := len(s.pending.Backup) > 0
+	s.handleReloadResult(err)
 	s.lock.Unlock()
 	if err == nil {
 		s.generated.markLoaded()
@@ -56,7 +56,7 @@ func (s *Sidecar) reload(ctx context.Context) bool {
 	if !errors.Is(err, errRefused) {
 		return false
 	}
-	if onTrial || s.generated.findRejected(func() error { return s.server.reload(ctx) }) {
+	if wasPending || s.generated.findRejected(func() error { return s.server.reload(ctx) }) {
 		return true
 	}
 	s.nextReload = time.Now().Add(reloadBackoff)
@@ -68,7 +68,7 @@ func (s *Sidecar) reload(ctx context.Context) bool {
 func (s *Sidecar) syncGenerated() bool {
 	s.lock.Lock()
 	err := s.applySettings()
-	d := demand{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.seen.server.Ready}
+	d := demand{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.snapshot.server.Ready}
 	s.lock.Unlock()
 	d.entries = s.index.Generated(s.settings.Patterns)
 	if !s.settings.GlobalSampleLimit {
@@ -89,12 +89,12 @@ func (s *Sidecar) syncGenerated() bool {
 	s.generatedProblem = problem
 	if !maps.Equal(jobs, s.generatedJobs) {
 		s.generatedJobs = jobs
-		s.place()
+		s.syncTargetFiles()
 	}
 	if changed {
 		s.requestReload()
 	}
-	return s.unread != nil && !time.Now().Before(s.nextReload)
+	return s.reloadErr != nil && !time.Now().Before(s.nextReload)
 }
 
 // settings are what generated files need from the user's configuration. They are saved, because that may be invalid
@@ -126,7 +126,7 @@ func (s *Sidecar) applySettings() error {
 	if err != nil {
 		return err
 	}
-	if err := s.restore(parts); err != nil {
+	if err := s.writeParts(parts); err != nil {
 		return err
 	}
 	s.sampleLimit = s.assignment.SampleLimit

@@ -27,7 +27,7 @@ func TestSizesAreReadDespiteWarnings(t *testing.T) {
 	}))
 	defer api.Close()
 	all, err := serverAt(t, api.URL).samples(t.Context())
-	got, want := all[model.LabelSet{"job": "j", "instance": "a"}.Fingerprint()], samples{20, -1}
+	got, want := all[model.LabelSet{"job": "j", "instance": "a"}.Fingerprint()], sampleCounts{20, -1}
 	if err != nil || got != want {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
@@ -44,11 +44,11 @@ func TestInvalidServerURLIsRejected(t *testing.T) {
 func TestFailedScrapeTellsNoSize(t *testing.T) {
 	for name, tc := range map[string]struct {
 		up   string
-		want samples
+		want sampleCounts
 	}{
-		"answered":       {"1", samples{20, 15}},
-		"did not":        {"0", samples{-1, -1}},
-		"nobody can say": {"", samples{20, 15}},
+		"answered":       {"1", sampleCounts{20, 15}},
+		"did not":        {"0", sampleCounts{-1, -1}},
+		"nobody can say": {"", sampleCounts{20, 15}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			result := `{"metric": {"__name__": "scrape_samples_scraped", "instance": "a"}, "value": [1, "20"]},

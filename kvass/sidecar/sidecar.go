@@ -1,12 +1,8 @@
-// Package sidecar makes one unmodified Prometheus, agent or vmagent a shard: it gives it the user's configuration with the targets that the coordinator
-// ordered, and tells what comes of them.
+// Package sidecar turns an unmodified Prometheus, Prometheus Agent or vmagent into a shard.
 //
-//	the user's file  -> rewritten configuration -> /-/reload     only when the user edits it
-//	order            -> one file of targets for each job          which Prometheus follows by itself
-//	                 -> the generated jobs of these targets       reloaded when they change
-//	state            <- /api/v1/targets, a query, /metrics
-//
-// It owns the folder that Prometheus reads. It never scrapes, never stands between Prometheus and its targets, and what it wrote goes on without it.
+// It writes the rewritten configuration and the assigned targets to the directory that the server reads, and reports the
+// server's state to the coordinator. Only changed jobs need a reload; targets use file_sd_configs. The sidecar is not a
+// proxy, so scraping continues while it is down.
 package sidecar
 
 import (
@@ -27,40 +23,40 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// Options of a sidecar.
+// Options configure a Sidecar.
 type Options struct {
 	Name   string // of the shard
 	Config string // the user's file
-	// Folder that Prometheus reads: it is started with --config.file=<Folder>/prometheus.yml.
+	// Folder is the output directory. Start Prometheus with --config.file=<Folder>/prometheus.yml.
 	Folder string
 	Server string // URL of Prometheus
-	Data   string // folder of Prometheus's blocks, if Thanos's sidecar uploads them; empty if nobody does
+	Data   string // TSDB directory; set only if a Thanos sidecar uploads its blocks
 	// Loader reads Config. It is a pointer so that Options stay comparable; nil has the defaults.
 	Loader *config.Loader
 }
 
-// Sidecar of one server.
+// Sidecar manages one server. It implements wire.Shard.
 type Sidecar struct {
 	Options
 	log     *slog.Logger
 	server  *server
 	started time.Time
 
-	lock       sync.Mutex
-	assignment *assignment
-	places     map[place]wire.Key // of the targets in their files
-	left       leaving
-	waits      bool            // for an order, before anything is scraped
-	config     wire.Config     // that is in use
-	jobs       map[string]bool // of it, and whether they name their instances themselves
-	parts      []string        // paths of the files that were written for it; nil if an older one is in use
-	file       *config.File    // as it was read last; nil if it cannot be read. It belongs to the goroutine of Run
-	trial      trial           // of what was written last
-	refused    time.Time       // when that was given up last
-	missed     int             // how often there was no server to read it
-	unread     error           // why the server has not read what was written; nil if it has
-	stale      error           // why files of targets are not as ordered; nil if they are
-	seen       reading
+	lock               sync.Mutex
+	assignment         *assignment
+	targetKeys         map[targetID]wire.Key
+	leaving            leavingTargets
+	awaitingOrder      bool            // nothing is scraped until an order arrives
+	config             wire.Config     // status of the configuration in use
+	jobs               map[string]bool // its jobs; see jobsOf
+	parts              []string        // its files; nil after a rollback
+	file               *config.File    // the last parsed user file, or nil; used only by the goroutine of Run
+	pending            pendingConfig
+	rolledBackAt       time.Time
+	refusedConnections int   // since pending was written
+	reloadErr          error // nil once the server has loaded the written files
+	targetFilesErr     error // nil if the target files match the assignment
+	snapshot           serverSnapshot
 
 	generatedJobs    map[string]bool // like jobs, for the generated files
 	generatedProblem string
@@ -71,12 +67,12 @@ type Sidecar struct {
 	generated   *generatedFiles
 	settings    *settings
 	installed   *config.File // written last
-	active      *config.File // written last and no longer on trial; nil if that was before a restart
+	active      *config.File // written last and accepted; nil if that was before a restart
 	sampleLimit uint         // in the written configuration
 	nextReload  time.Time
 }
 
-// New sidecar that goes on with the order that was followed last.
+// New returns a sidecar that resumes the saved assignment.
 func New(o Options, log *slog.Logger) (*Sidecar, error) {
 	server, err := newServer(o.Server)
 	if err != nil {
@@ -90,22 +86,22 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
-	h, err := load[assignment](filepath.Join(folder, orderFile))
+	saved, err := loadJSON[assignment](filepath.Join(folder, orderFile))
 	if err != nil {
 		return nil, err
 	}
 	s := &Sidecar{
-		Options: o, log: log, server: server, started: time.Now().UTC(), assignment: h, left: leaving{}, unread: errUnread,
-		seen: reading{server: wire.Server{Head: -1}}, refused: time.Now(),
+		Options: o, log: log, server: server, started: time.Now().UTC(), assignment: saved, leaving: leavingTargets{}, reloadErr: errNotLoaded,
+		snapshot: serverSnapshot{server: wire.Server{Head: -1}}, rolledBackAt: time.Now(),
 	}
 	if err := s.loadState(); err != nil {
 		return nil, err
 	}
-	s.waits = h.Alone && len(h.Targets) > 0 && !s.server.runs()
+	s.awaitingOrder = saved.Alone && len(saved.Targets) > 0 && !s.server.isReady()
 	s.loader = s.index.Exclude(*s.Loader)
-	s.adopt(s.loader.Read(o.Config))
-	if s.places == nil { // the last good one is in use
-		s.reuse()
+	s.applyUserConfig(s.loader.Read(o.Config))
+	if s.targetKeys == nil { // The user's file was not installed.
+		s.useConfigOnDisk()
 	}
 	s.syncGenerated()
 	return s, nil
@@ -113,41 +109,41 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 
 // loadState reads what an earlier run has saved about the configuration.
 func (s *Sidecar) loadState() (err error) {
-	if s.settings, err = load[settings](filepath.Join(s.Folder, settingsFile)); err != nil {
-		return err
-	}
-	if s.generated, err = newGeneratedFiles(s.Folder, s.write); err != nil {
-		return err
-	}
-	last, err := load[trial](filepath.Join(s.Folder, triedFile))
+	s.settings, err = loadJSON[settings](filepath.Join(s.Folder, settingsFile))
 	if err != nil {
 		return err
 	}
-	return s.recall(last)
+	s.generated, err = newGeneratedFiles(s.Folder, s.write)
+	if err != nil {
+		return err
+	}
+	last, err := loadJSON[pendingConfig](filepath.Join(s.Folder, pendingConfigFile))
+	if err != nil {
+		return err
+	}
+	return s.resumePending(last)
 }
 
-// unled is how long a shard that must not share targets waits for an order: without a coordinator it goes on with what it had.
-const unled = 2 * time.Minute
+// orderTimeout is how long a restarted shard in single mode waits for a coordinator before it resumes its old targets.
+const orderTimeout = 2 * time.Minute
 
-// errUnread is what a server is told to do, and has not answered.
-var errUnread = errors.New("the server has not loaded the configuration yet")
+var errNotLoaded = errors.New("the server has not loaded the configuration yet")
 
-// orderFile is the order that was followed last, and triedFile the last good configuration, until the server has read a later one.
+// The state files in the output directory.
 const (
-	orderFile = "order.json"
-	triedFile = "refused.json"
+	orderFile         = "order.json"
+	pendingConfigFile = "refused.json"
 )
 
-// How often the user's file is looked at, and the server: looking takes one part in busy of the time, within bounds. Moves wait for what is seen, and on a machine
-// that is busy with other things a look takes long for no fault of its own.
+// The pause after a poll of the server is pollPauseFactor times its duration, from pollInterval to maxPollInterval.
 const (
-	editInterval = 2 * time.Second
-	pollInterval = 2 * time.Second
-	longestRest  = 10 * time.Second
-	busy         = 50
+	editInterval    = 2 * time.Second
+	pollInterval    = 2 * time.Second
+	maxPollInterval = 10 * time.Second
+	pollPauseFactor = 50
 )
 
-// Run until the context ends. What Prometheus reads stays as it is then.
+// Run reconciles the configuration and polls the server until ctx is canceled. It leaves the files in place.
 func (s *Sidecar) Run(ctx context.Context) {
 	edits := time.NewTicker(editInterval)
 	defer edits.Stop()
@@ -158,25 +154,25 @@ func (s *Sidecar) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-edits.C:
-			if time.Since(s.started) > unled {
+			if time.Since(s.started) > orderTimeout {
 				s.lock.Lock()
 				s.resume()
 				s.lock.Unlock()
 			}
 			s.reconcile(ctx)
 		case <-poll.C:
-			begun := time.Now()
+			start := time.Now()
 			s.poll(ctx)
-			poll.Reset(min(max(pollInterval, busy*time.Since(begun)), longestRest))
+			poll.Reset(min(max(pollInterval, pollPauseFactor*time.Since(start)), maxPollInterval))
 		}
 	}
 }
 
-// Order is followed at once: Prometheus sees the changed files by itself.
+// Order saves an order and writes its target files, which the server watches.
 func (s *Sidecar) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	next, problem := s.assignment.follow(o, time.Now().UTC())
+	next, problem := s.assignment.apply(o, time.Now().UTC())
 	if problem != nil {
 		return nil, problem
 	}
@@ -186,36 +182,36 @@ func (s *Sidecar) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 		}
 		s.log.Info("Applying target assignment", "epoch", o.Epoch, "generation", o.Generation,
 			"added", len(o.Add), "removed", len(o.Remove), "targets", len(next.Targets))
-		s.left.note(s.places, s.assignment, next, time.Now())
+		s.leaving.recordRemovals(s.targetKeys, s.assignment, next, time.Now())
 		s.assignment = next
-		s.place()
+		s.syncTargetFiles()
 	}
 	s.resume()
 	return s.state(), nil
 }
 
-// resume scraping, if that had to wait.
+// resume starts scraping if the shard was waiting for an order.
 func (s *Sidecar) resume() {
-	if s.waits {
-		s.waits = false
-		s.place()
+	if s.awaitingOrder {
+		s.awaitingOrder = false
+		s.syncTargetFiles()
 	}
 }
 
-func (s *Sidecar) save(name string, kept any) error {
-	raw, err := json.Marshal(kept)
+func (s *Sidecar) save(name string, value any) error {
+	raw, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
 	return s.write(filepath.Join(s.Folder, name), raw)
 }
 
-// write a file that is there whole or not at all. Labels and configurations may hold secrets.
+// write replaces a file atomically. Only the owner may read it, because it can contain secrets.
 func (s *Sidecar) write(path string, raw []byte) error {
 	return renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(s.Folder))
 }
 
-// State of the shard.
+// State returns the shard's current state.
 func (s *Sidecar) State() *wire.State {
 	s.lock.Lock()
 	defer s.lock.Unlock()
@@ -224,20 +220,22 @@ func (s *Sidecar) State() *wire.State {
 
 func (s *Sidecar) state() *wire.State {
 	state := &wire.State{
-		Shard: s.Name, Started: s.started, Epoch: s.assignment.Epoch, Generation: s.assignment.Generation, Config: s.config, Server: s.seen.server,
-		Targets: s.left.join(s.seen.statuses(s.assignment, s.places)), Waits: s.waits,
+		Shard: s.Name, Started: s.started, Epoch: s.assignment.Epoch, Generation: s.assignment.Generation, Config: s.config, Server: s.snapshot.server,
+		Targets: s.leaving.appendTo(s.snapshot.statuses(s.assignment, s.targetKeys)), Waits: s.awaitingOrder,
 		AcceptsFiles: true, SampleLimit: s.assignment.SampleLimit,
 	}
 	state.Config.Problem = cmp.Or(state.Config.Problem, s.generatedProblem)
-	if errors.Is(s.unread, errRefused) {
-		state.Config.Problem = cmp.Or(state.Config.Problem, s.unread.Error())
+	if errors.Is(s.reloadErr, errRefused) {
+		state.Config.Problem = cmp.Or(state.Config.Problem, s.reloadErr.Error())
 	}
 	if len(s.assignment.Targets) == 0 {
-		if state.Idle = s.assignment.Emptied; state.Idle.IsZero() { // its order was lost, and what the server has may be of it
+		// If the assignment was lost, the server may have had targets until the sidecar started.
+		state.Idle = s.assignment.Emptied
+		if state.Idle.IsZero() {
 			state.Idle = s.started
 		}
 	}
-	if err := errors.Join(s.stale, s.unread); err != nil && state.Server.Problem == "" {
+	if err := errors.Join(s.targetFilesErr, s.reloadErr); err != nil && state.Server.Problem == "" {
 		state.Server.Problem = err.Error()
 	}
 	return state

@@ -14,26 +14,26 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// groupLabel tells targets apart that Prometheus shows: together with the address it says which one it is. Prometheus drops it after discovery.
+// groupLabel and the address identify a target in the server's API. Prometheus drops the label after discovery.
 const groupLabel = "__meta_kvass_group"
 
-// group of targets that differ in their addresses alone, as file_sd_configs reads it.
+// group is a file_sd_configs group: targets that differ only in their address.
 type group struct {
 	Targets []string          `json:"targets"`
 	Labels  map[string]string `json:"labels"`
 }
 
-// place is what Prometheus shows of a target that a file gave it.
-type place struct{ job, group, address string }
+// targetID identifies a target in the server's /api/v1/targets.
+type targetID struct{ job, group, address string }
 
-// render the files of targets in a folder, and where each target is in them. Old says that Prometheus is older than 3.0, which refuses files with names of
-// labels that have other characters than letters, digits and _. Named are the jobs that name their instances themselves.
-func render(h *assignment, folder string, old bool, named map[string]bool) (files map[string][]byte, places map[place]wire.Key, err error) {
-	places = map[place]wire.Key{}
+// renderTargetFiles returns the target files by path, and each target's key by ID. Prometheus before 3.0 needs escaped
+// label names. setsInstance is the result of jobsOf.
+func renderTargetFiles(a *assignment, folder string, beforeV3 bool, setsInstance map[string]bool) (files map[string][]byte, keys map[targetID]wire.Key, err error) {
+	keys = map[targetID]wire.Key{}
 	all := map[string]map[string]*group{}
-	for _, key := range h.keys() {
-		t := h.Targets[key]
-		labels := shared(t.Labels, old, named[t.Job])
+	for _, key := range a.sortedKeys() {
+		t := a.Targets[key]
+		labels := groupLabels(t.Labels, beforeV3, setsInstance[t.Job])
 		id := wire.KeyOf(t.Job, labels).String()
 		path := config.TargetsFile(folder, t.Job)
 		if all[path] == nil {
@@ -42,7 +42,7 @@ func render(h *assignment, folder string, old bool, named map[string]bool) (file
 		g := all[path][id]
 		if g == nil {
 			labels[groupLabel] = id
-			if config.Shares(t.Job) {
+			if config.SharesTargetFile(t.Job) {
 				labels[config.JobLabel] = t.Job
 			}
 			if t.Labels[model.JobLabel] == "" {
@@ -53,18 +53,19 @@ func render(h *assignment, folder string, old bool, named map[string]bool) (file
 			all[path][id] = g
 		}
 		address := t.Labels[model.AddressLabel]
-		at := place{t.Job, id, address}
-		if _, there := places[at]; !there {
-			g.Targets, places[at] = append(g.Targets, address), key
+		at := targetID{t.Job, id, address}
+		if _, found := keys[at]; !found {
+			g.Targets, keys[at] = append(g.Targets, address), key
 		}
 	}
 	files = map[string][]byte{}
 	for path, groups := range all {
-		if files[path], err = write(groups); err != nil {
+		files[path], err = marshalGroups(groups)
+		if err != nil {
 			return nil, nil, fmt.Errorf("writing targets for %s: %w", path, err)
 		}
 	}
-	return files, places, nil
+	return files, keys, nil
 }
 
 // copyParams adds the labels from which a rewritten job restores relabeled URL parameters.
@@ -76,8 +77,8 @@ func copyParams(labels map[string]string) {
 	}
 }
 
-// write groups sorted, so that the same targets are the same bytes.
-func write(groups map[string]*group) ([]byte, error) {
+// marshalGroups sorts the groups, so that the output is deterministic.
+func marshalGroups(groups map[string]*group) ([]byte, error) {
 	sorted := make([]*group, 0, len(groups))
 	for _, g := range groups {
 		slices.Sort(g.Targets)
@@ -87,18 +88,18 @@ func write(groups map[string]*group) ([]byte, error) {
 	return json.Marshal(sorted)
 }
 
-// shared are the labels that a target may have in common with others. Prometheus sets instance to the address by itself, which needs no group for each. Where that has no port,
-// one before 3.0 and vmagent say :80 or :443 there, as they do without kvass, but not if the job has named its instances itself.
-func shared(all map[string]string, old, named bool) map[string]string {
+// groupLabels returns the labels of a target's group. It omits an instance label that equals the address, so that targets
+// can share a group. It keeps one that the job set without a port, where some servers would add :80 or :443.
+func groupLabels(all map[string]string, beforeV3, setsInstance bool) map[string]string {
 	labels := make(map[string]string, len(all))
 	address := all[model.AddressLabel]
 	_, _, err := net.SplitHostPort(address)
 	for name, value := range all {
 		switch {
-		case name == model.AddressLabel, name == model.InstanceLabel && value == address && (err == nil || !named):
-		case !old || model.LegacyValidation.IsValidLabelName(name):
+		case name == model.AddressLabel, name == model.InstanceLabel && value == address && (err == nil || !setsInstance):
+		case !beforeV3 || model.LegacyValidation.IsValidLabelName(name):
 			labels[name] = value
-		case strings.HasPrefix(name, model.ParamLabelPrefix): // the job's params, which the shard has in its configuration, say the same
+		case strings.HasPrefix(name, model.ParamLabelPrefix): // The job's params already have it.
 		default:
 			labels[model.EscapeName(name, model.UnderscoreEscaping)] = value
 		}

@@ -30,7 +30,7 @@ func TestPrometheusScrapesWhatWasOrdered(t *testing.T) {
 			job, labels := anyTarget(random)
 			h.Targets[wire.KeyOf(job, labels)] = &target{Job: job, Labels: labels}
 		}
-		files, places, err := render(h, "", false, nil)
+		files, places, err := renderTargetFiles(h, "", false, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -146,7 +146,7 @@ func TestAddressesWithoutAPort(t *testing.T) {
 		"c.example.org:443": {"c.example.org:443", true, false}, // they all say the same
 		"d.example.org":     {"d", false, true},
 	} {
-		labels := shared(map[string]string{"__address__": address, "instance": tc.instance}, true, tc.named)
+		labels := groupLabels(map[string]string{"__address__": address, "instance": tc.instance}, true, tc.named)
 		if _, written := labels["instance"]; written != tc.written {
 			t.Errorf("%s: the file has the labels %v", address, labels)
 		}
@@ -158,7 +158,7 @@ func TestOldPrometheusReadsTheFile(t *testing.T) {
 	h := &assignment{Targets: map[wire.Key]*target{1: {Job: "a", Labels: map[string]string{
 		"__address__": "10.0.0.1:80", "service.name": "x", "__param_match[]": "{}", "__param_module": "m", "zone": "z",
 	}}}}
-	files, _, err := render(h, "", true, nil)
+	files, _, err := renderTargetFiles(h, "", true, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -59,14 +59,14 @@ func createPods(t *testing.T, admin kubernetes.Interface, namespace string) {
 
 // discover returns a function that waits for a number of targets, and returns their labels.
 func discover(t *testing.T, kubeconfig string, jobs []*promconfig.ScrapeConfig) func(n int) []string {
-	d, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry(), discovery.Hold{For: time.Hour})
+	d, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry(), discovery.RemovalDelay{For: time.Hour})
 	must(t, err)
 	d.Kubeconfig = kubeconfig
 	must(t, d.Apply(jobs))
 	go d.Run(t.Context())
 	return func(n int) (labels []string) {
 		if err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
-			return !d.Set().Silent() && len(d.Set().Targets) == n, nil
+			return !d.Set().Pending() && len(d.Set().Targets) == n, nil
 		}); err != nil {
 			t.Fatalf("want %d targets, got %+v", n, d.Set().Jobs)
 		}

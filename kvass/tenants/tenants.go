@@ -1,7 +1,4 @@
-// Package tenants keeps a folder of scrape configurations for the control planes of all tenants, each with the tenant's own certificate, for Prometheus's
-// scrape_config_files.
-//
-// It owns the files in that folder. It scrapes nothing, and reads no other Secret than the one that may read metrics.
+// Package tenants maintains a directory for scrape_config_files, with the jobs and metrics certificate of each tenant.
 package tenants
 
 import (
@@ -122,7 +119,7 @@ func (f *Folder) write(namespace string, secret *corev1.Secret) error {
 		f.Log.Error("Failed to update the scrape configuration of a tenant", "error", err)
 		return nil
 	}
-	if had, err := os.ReadFile(path); err == nil && bytes.Equal(had, raw) {
+	if existing, err := os.ReadFile(path); err == nil && bytes.Equal(existing, raw) {
 		return nil
 	}
 	return renameio.WriteFile(path, raw, 0o600, renameio.WithTempDir(f.Path))

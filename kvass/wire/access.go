@@ -14,21 +14,21 @@ import (
 	"github.com/prometheus/common/config"
 )
 
-// Access says how two sides know each other: by certificates, by a token, or by both. Each file is read again when it is needed, so that it can be replaced
-// at any time. The zero value is no protection, which only addresses of the machine itself are served with.
+// Access configures authentication by mutual TLS, a bearer token, or both. Files are read on each use, so they can be
+// rotated. The zero value has no authentication, and is allowed only on loopback addresses.
 type Access struct {
-	CertFile  string // own certificate, PEM; a server with one speaks TLS
+	CertFile  string // PEM; enables TLS on a server
 	KeyFile   string
-	CAFile    string // that signs the other side's certificates, PEM
-	TokenFile string // what both sides know
+	CAFile    string // PEM; verifies the peer
+	TokenFile string // the shared bearer token
 }
 
-// Check that the files can be used, and that a server at the address is not open to everybody.
+// Check validates the files, and requires authentication unless address is a loopback address.
 func (a Access) Check(address string) error {
 	if (a.CertFile == "") != (a.KeyFile == "") {
 		return errors.New("--access.cert-file and --access.key-file must be set together")
 	}
-	if a.TokenFile == "" && (a.CertFile == "" || a.CAFile == "") && !local(address) {
+	if a.TokenFile == "" && (a.CertFile == "" || a.CAFile == "") && !isLoopback(address) {
 		return fmt.Errorf("refusing to listen on %s without authentication: set --access.token-file, "+
 			"or --access.cert-file, --access.key-file and --access.ca-file, "+
 			"or listen on 127.0.0.1", address)
@@ -39,17 +39,17 @@ func (a Access) Check(address string) error {
 	if a.CertFile == "" {
 		return nil
 	}
-	_, err := a.server(nil)
+	_, err := a.serverTLSConfig(nil)
 	return err
 }
 
-func local(address string) bool {
+func isLoopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	ip := net.ParseIP(host)
 	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
 }
 
-// Client that shows who it is, and knows servers by the CA.
+// Client returns an HTTP client that presents the credentials.
 func (a Access) Client() (*http.Client, error) {
 	c := config.DefaultHTTPClientConfig
 	c.TLSConfig = config.TLSConfig{CAFile: a.CAFile, CertFile: a.CertFile, KeyFile: a.KeyFile}
@@ -62,8 +62,8 @@ func (a Access) Client() (*http.Client, error) {
 	return config.NewClientFromConfig(c, "kvass")
 }
 
-// server is the TLS configuration of a connection that begins.
-func (a Access) server(*tls.ClientHelloInfo) (*tls.Config, error) {
+// serverTLSConfig loads the certificates for each new connection.
+func (a Access) serverTLSConfig(*tls.ClientHelloInfo) (*tls.Config, error) {
 	pair, err := tls.LoadX509KeyPair(a.CertFile, a.KeyFile)
 	if err != nil {
 		return nil, fmt.Errorf("reading the certificate %s and its key: %w", a.CertFile, err)
@@ -95,7 +95,7 @@ func (a Access) token() (string, error) {
 	return token, nil
 }
 
-// Guard lets those through who know the token, if there is one.
+// Guard requires the bearer token, if one is configured.
 func (a Access) Guard(next http.Handler) http.Handler {
 	if a.TokenFile == "" {
 		return next
@@ -103,7 +103,7 @@ func (a Access) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, err := a.token()
 		if given := r.Header.Get("Authorization"); err != nil || subtle.ConstantTimeCompare([]byte(given), []byte("Bearer "+token)) != 1 {
-			answer(w, nil, &Problem{Reason: Unauthorized, Message: "missing or invalid bearer token: " +
+			respond(w, nil, &Problem{Reason: Unauthorized, Message: "missing or invalid bearer token: " +
 				"use the same --access.token-file on both sides; " +
 				"an updated Secret takes up to two minutes to reach all pods"})
 			return

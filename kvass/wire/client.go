@@ -11,30 +11,30 @@ import (
 	"strings"
 )
 
-// longest body that either side reads, in bytes: an order of 100,000 targets with 30 labels each is about 100 MB.
-const longest = 256 << 20
+// maxBodyBytes allows for an order of 100,000 targets with 30 labels each, which takes about 100 MB.
+const maxBodyBytes = 256 << 20
 
-// Client of one shard.
+// Client calls one sidecar.
 type Client struct {
 	URL  string       // of the sidecar, such as https://prometheus-0.prometheus:9095
 	HTTP *http.Client // from Access.Client; many shards may share one
 }
 
-// State that the shard is in.
+// State returns the shard's current state.
 func (c *Client) State(ctx context.Context) (*State, error) {
-	return c.ask(ctx, http.MethodGet, "/v1/state", nil)
+	return c.do(ctx, http.MethodGet, "/v1/state", nil)
 }
 
-// Order the shard to scrape other targets. The error is a *Problem if the shard refuses.
+// Order changes the shard's targets. If the shard rejects the order, the error is a *Problem.
 func (c *Client) Order(ctx context.Context, o *Order) (*State, error) {
 	body, err := json.Marshal(o)
 	if err != nil {
 		return nil, err
 	}
-	return c.ask(ctx, http.MethodPut, "/v1/order", body)
+	return c.do(ctx, http.MethodPut, "/v1/order", body)
 }
 
-func (c *Client) ask(ctx context.Context, method, path string, body []byte) (*State, error) {
+func (c *Client) do(ctx context.Context, method, path string, body []byte) (*State, error) {
 	request, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.URL, "/")+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (c *Client) ask(ctx context.Context, method, path string, body []byte) (*St
 		return nil, err
 	}
 	defer response.Body.Close()
-	in := json.NewDecoder(io.LimitReader(response.Body, longest))
+	in := json.NewDecoder(io.LimitReader(response.Body, maxBodyBytes))
 	if response.StatusCode == http.StatusOK {
 		state := &State{}
 		if err := in.Decode(state); err != nil {
@@ -59,11 +59,11 @@ func (c *Client) ask(ctx context.Context, method, path string, body []byte) (*St
 	return nil, problem
 }
 
-// Error is the problem for people.
+// Error implements error.
 func (p *Problem) Error() string { return p.Message }
 
-// Refused says whether the error is a refusal for the reason.
-func Refused(err error, why Reason) bool {
+// Refused reports whether err is a *Problem with the given reason.
+func Refused(err error, reason Reason) bool {
 	var p *Problem
-	return errors.As(err, &p) && p.Reason == why
+	return errors.As(err, &p) && p.Reason == reason
 }

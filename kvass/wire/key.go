@@ -8,16 +8,16 @@ import (
 	"strconv"
 )
 
-// Key of a target: the same for the same job and labels in every version of kvass, so that a coordinator knows again what shards hold.
+// Key is a hash of a target's job and labels. Shards store it, so it must not change between versions.
 type Key uint64
 
-// KeyOf a target. Two jobs that scrape the same endpoint have two targets.
+// KeyOf returns the key of a target.
 func KeyOf(job string, labels map[string]string) Key {
 	key, _ := KeysOfSorted(job, sorted(labels))
 	return key
 }
 
-// SeriesOf a target is a key that stays when it is scraped at another interval, as its series do. It is the same in every version of kvass, too.
+// SeriesOf is like KeyOf, but ignores the scrape interval and timeout, which do not affect the target's series.
 func SeriesOf(job string, labels map[string]string) Key {
 	_, series := KeysOfSorted(job, sorted(labels))
 	return series
@@ -33,20 +33,20 @@ func sorted(labels map[string]string) iter.Seq2[string, string] {
 	}
 }
 
-// KeysOfSorted is KeyOf and SeriesOf for labels that are sorted by name already, without a map of them.
+// KeysOfSorted returns KeyOf and SeriesOf for labels that are sorted by name.
 func KeysOfSorted(job string, labels iter.Seq2[string, string]) (key, series Key) {
-	all := fnvOffset.text(job)
+	all := fnvOffset.add(job)
 	lasting := all
 	for name, value := range labels {
-		all = all.text(name).text(value)
+		all = all.add(name).add(value)
 		if name != "__scrape_interval__" && name != "__scrape_timeout__" {
-			lasting = lasting.text(name).text(value)
+			lasting = lasting.add(name).add(value)
 		}
 	}
 	return Key(all), Key(lasting)
 }
 
-// fnv is FNV-1a with 64 bits, as hash/fnv has it; that one copies each text to hash it.
+// fnv is 64-bit FNV-1a. Unlike hash/fnv, it hashes strings without copying them.
 type fnv uint64
 
 const (
@@ -54,8 +54,8 @@ const (
 	fnvPrime  fnv = 1099511628211
 )
 
-// text and how long it is: otherwise "ab", "c" and "a", "bc" were the same.
-func (h fnv) text(text string) fnv {
+// add hashes text with its length, so that "ab", "c" differs from "a", "bc".
+func (h fnv) add(text string) fnv {
 	for shift := 0; shift < 32; shift += 8 {
 		h = (h ^ fnv(byte(len(text)>>shift))) * fnvPrime
 	}
@@ -68,7 +68,7 @@ func (h fnv) text(text string) fnv {
 // String is the key in 16 hexadecimal digits.
 func (k Key) String() string { return fmt.Sprintf("%016x", uint64(k)) }
 
-// MarshalText writes the key as String does: JSON's numbers lose the last bits in some readers.
+// MarshalText encodes the key as a string, because some JSON parsers round large numbers.
 func (k Key) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
 // UnmarshalText reads what MarshalText wrote.

@@ -41,7 +41,7 @@ scrape_configs:
 `, agent)).Jobs); err != nil {
 		t.Fatal(err)
 	}
-	wait(t, d, "that there is nothing", func(s *discovery.Set) bool { return !s.Silent() && len(s.Targets) == 0 })
+	wait(t, d, "that there is nothing", func(s *discovery.Set) bool { return !s.Pending() && len(s.Targets) == 0 })
 	put(t, agent, "register", `{"ID": "a", "Name": "web", "Tags": ["prod"], "Address": "10.0.0.1", "Port": 80}`)
 	put(t, agent, "register", `{"ID": "b", "Name": "web", "Tags": ["test"], "Address": "10.0.0.2", "Port": 80}`)
 	wait(t, d, "both by name, and one by tag", found("by name", "by name", "by tag"))

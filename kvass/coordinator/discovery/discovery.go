@@ -1,7 +1,5 @@
-// Package discovery knows which targets the user's configuration has now.
-//
-// It owns the service discovery of all shards: Prometheus's own, run once, with the jobs' relabel_configs applied, and the doubts about what it says. It never
-// scrapes, and does not know who does.
+// Package discovery runs Prometheus's service discovery and relabel_configs once for all shards. It delays mass removals,
+// so that a failing provider does not stop the monitoring of its targets.
 package discovery
 
 import (
@@ -24,61 +22,60 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// Set is what is to be scraped. It is never changed.
+// Set is an immutable snapshot of the discovered targets.
 type Set struct {
-	Targets []Target // by key; no two have the same
-	Jobs    []Job    // by name
+	Targets []Target // sorted by unique key
+	Jobs    []Job    // sorted by name
 
-	series, timed places
+	bySeries, byLegacyKey lazyIndex
 }
 
-// Successor is the place of the target that a shard has by a key that is not there: its job was edited. -1 if there is none, or if the shard does not tell what stays.
+// Successor returns the index of the target that replaced a shard's target after an edit of its job, or -1.
 func (s *Set) Successor(status *wire.Status) int {
 	if status.Lasting != 0 {
-		return s.series.find(status.Lasting, s.Targets, func(t *Target) wire.Key { return t.Series })
+		return s.bySeries.find(status.Lasting, s.Targets, func(t *Target) wire.Key { return t.Series })
 	}
-	return s.timed.find(status.Series, s.Targets, func(t *Target) wire.Key { return t.timed })
+	return s.byLegacyKey.find(status.Series, s.Targets, func(t *Target) wire.Key { return t.legacyKey })
 }
 
-// places of targets by another key than theirs; made when somebody asks.
-type places struct {
-	once sync.Once
-	at   map[wire.Key]int32
+// lazyIndex maps a secondary key to a target's index. It is built on first use.
+type lazyIndex struct {
+	once  sync.Once
+	byKey map[wire.Key]int32
 }
 
-func (p *places) find(key wire.Key, targets []Target, of func(*Target) wire.Key) int {
+func (p *lazyIndex) find(key wire.Key, targets []Target, keyOf func(*Target) wire.Key) int {
 	if key == 0 {
 		return -1
 	}
 	p.once.Do(func() {
-		p.at = make(map[wire.Key]int32, len(targets))
+		p.byKey = make(map[wire.Key]int32, len(targets))
 		for i := range targets {
-			p.at[of(&targets[i])] = int32(i)
+			p.byKey[keyOf(&targets[i])] = int32(i)
 		}
 	})
-	if at, ok := p.at[key]; ok {
+	if at, ok := p.byKey[key]; ok {
 		return int(at)
 	}
 	return -1
 }
 
-// Silent tells whether there may be targets that are not known yet.
-func (s *Set) Silent() bool {
+// Pending reports whether any provider has yet to respond.
+func (s *Set) Pending() bool {
 	return slices.ContainsFunc(s.Jobs, func(j Job) bool { return j.Silent > 0 })
 }
 
-// SilentOn tells whether a job may have targets that are not known yet. Without a name it may be any.
-func (s *Set) SilentOn(job string) bool {
+// JobPending is Pending for one job. An empty name stands for any job.
+func (s *Set) JobPending(job string) bool {
 	if job == "" {
-		return s.Silent()
+		return s.Pending()
 	}
 	i, ok := slices.BinarySearchFunc(s.Jobs, job, func(j Job, name string) int { return strings.Compare(j.Name, name) })
 	return ok && s.Jobs[i].Silent > 0
 }
 
-// same tells whether two sets ask for the same: a key holds all that shards are told of a target. Providers often send again what they have said, and a plan that is made for that
-// lets the next change wait.
-func (s *Set) same(before *Set) bool {
+// equal avoids needless plans, because providers often resend their results. A key covers all labels that shards get.
+func (s *Set) equal(before *Set) bool {
 	return slices.Equal(s.Jobs, before.Jobs) && slices.EqualFunc(s.Targets, before.Targets, func(a, b Target) bool { return a.Key == b.Key && a.Job == b.Job })
 }
 
@@ -91,32 +88,32 @@ type Discovery struct {
 	ctx           context.Context // ends the watches
 	watchFailures prometheus.Counter
 	manager       *discovery.Manager
-	hold          Hold
+	removalDelay  RemovalDelay
 	changed       chan struct{}
 	set           atomic.Pointer[Set]
 
-	lock    sync.Mutex
-	jobs    map[string]*job
-	reader  *reader
-	watches []*podWatch
-	managed map[string]*config.ScrapeConfig // the jobs that the manager discovers
+	lock      sync.Mutex
+	jobs      map[string]*job
+	relabeler *relabeler
+	watches   []*podWatch
+	managed   map[string]*config.ScrapeConfig // the jobs that the manager discovers
 }
 
-// pace is how long changes may be collected before they are told. That of Prometheus is 5 s; a target should be on its way to a shard after 2 s.
-const pace = 500 * time.Millisecond
+// updateInterval batches the providers' updates. Prometheus's default of 5s would delay new targets.
+const updateInterval = 500 * time.Millisecond
 
-// New finds nothing before Apply and Run.
-func New(ctx context.Context, log *slog.Logger, registry prometheus.Registerer, hold Hold) (*Discovery, error) {
+// New returns a Discovery without jobs. Call Apply and Run to start it.
+func New(ctx context.Context, log *slog.Logger, registry prometheus.Registerer, delay RemovalDelay) (*Discovery, error) {
 	metrics, err := discovery.CreateAndRegisterSDMetrics(registry)
 	if err != nil {
 		return nil, err
 	}
-	manager := discovery.NewManager(ctx, log, registry, metrics, discovery.Updatert(pace))
+	manager := discovery.NewManager(ctx, log, registry, metrics, discovery.Updatert(updateInterval))
 	if manager == nil {
 		return nil, errors.New("failed to start service discovery; see the log for the cause")
 	}
 	d := &Discovery{
-		ctx: ctx, manager: manager, hold: hold, changed: make(chan struct{}, 1), reader: newReader(),
+		ctx: ctx, manager: manager, removalDelay: delay, changed: make(chan struct{}, 1), relabeler: newRelabeler(),
 		watchFailures: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "metapilot_kvass", Name: "pod_watch_failures_total",
 			Help: "Number of failed attempts to list or watch the pods of tenants.",
@@ -152,7 +149,7 @@ func (d *Discovery) setJobs(jobs []*config.ScrapeConfig) (managed map[string]*co
 		if j == nil {
 			j = &job{}
 		}
-		if j.edit(time.Now(), c) {
+		if j.setConfig(time.Now(), c) {
 			d.connect(j)
 		}
 		if j.managed {
@@ -189,10 +186,10 @@ func (d *Discovery) connect(j *job) {
 			j.managed = true
 			return
 		}
-		groups = slices.Concat(groups, static, whole())
+		groups = slices.Concat(groups, static, syncMarker())
 	}
-	j.update(d.reader, groups)
-	j.settle(time.Now(), d.hold)
+	j.update(d.relabeler, groups)
+	j.applyRemovals(time.Now(), d.removalDelay)
 }
 
 // readPods updates the tenants' jobs that are new or whose pods have changed, and reports whether there were any.
@@ -203,9 +200,9 @@ func (d *Discovery) readPods() (updated bool) {
 		}
 		changed := w.takeChanged()
 		for _, j := range d.jobs {
-			if j.pods == w && (j.silent > 0 || changed[j.namespace]) {
-				j.update(d.reader, w.groups(j.namespace))
-				j.settle(time.Now(), d.hold)
+			if j.pods == w && (j.pendingProviders > 0 || changed[j.namespace]) {
+				j.update(d.relabeler, w.groups(j.namespace))
+				j.applyRemovals(time.Now(), d.removalDelay)
 				updated = true
 			}
 		}
@@ -218,10 +215,10 @@ func (d *Discovery) readPods() (updated bool) {
 func (d *Discovery) releaseReused() {
 	pending, addresses := map[string][]*job{}, map[string]bool{}
 	for _, j := range d.jobs {
-		if j.shrunk.IsZero() {
+		if j.delayedSince.IsZero() {
 			continue
 		}
-		for _, t := range missing(j.has, j.discovered) {
+		for _, t := range missing(j.targets, j.discovered) {
 			url := t.URL()
 			pending[url], addresses[t.Labels.Get(model.AddressLabel)] = append(pending[url], j), true
 		}
@@ -235,15 +232,15 @@ func (d *Discovery) releaseReused() {
 				continue
 			}
 			for _, owner := range pending[t.URL()] {
-				owner.settle(time.Now(), Hold{})
+				owner.applyRemovals(time.Now(), RemovalDelay{})
 			}
 		}
 	}
 }
 
-// Run until the context ends.
+// Run processes the providers' updates until ctx is canceled.
 func (d *Discovery) Run(ctx context.Context) {
-	go func() { _ = d.manager.Run() }() // its error is that of the context
+	go func() { _ = d.manager.Run() }() // It only returns the context's error.
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -266,8 +263,8 @@ func (d *Discovery) update(groups map[string][]*targetgroup.Group) {
 	defer d.lock.Unlock()
 	for name, j := range d.jobs {
 		if discovered, ok := groups[name]; ok && d.managed[name] != nil {
-			j.update(d.reader, discovered)
-			j.settle(time.Now(), d.hold)
+			j.update(d.relabeler, discovered)
+			j.applyRemovals(time.Now(), d.removalDelay)
 		}
 	}
 	d.publish()
@@ -280,8 +277,8 @@ func (d *Discovery) tick() {
 	now, changed := time.Now(), d.readPods()
 	for _, j := range d.jobs {
 		j.expireEdit(now)
-		if !j.shrunk.IsZero() && now.Sub(j.shrunk) >= d.hold.For {
-			j.settle(now, d.hold)
+		if !j.delayedSince.IsZero() && now.Sub(j.delayedSince) >= d.removalDelay.For {
+			j.applyRemovals(now, d.removalDelay)
 			changed = true
 		}
 	}
@@ -290,7 +287,7 @@ func (d *Discovery) tick() {
 	}
 }
 
-// Release gives up the targets of a job that are held; false if there is no such job.
+// Release ends a job's removal delay. It returns false if the job does not exist.
 func (d *Discovery) Release(name string) bool {
 	d.lock.Lock()
 	defer d.lock.Unlock()
@@ -298,8 +295,8 @@ func (d *Discovery) Release(name string) bool {
 	if j == nil {
 		return false
 	}
-	j.edited, j.released, j.silent = time.Now(), true, 0
-	j.settle(time.Now(), d.hold)
+	j.edited, j.released, j.pendingProviders = time.Now(), true, 0
+	j.applyRemovals(time.Now(), d.removalDelay)
 	d.publish()
 	return true
 }
@@ -309,11 +306,11 @@ func (d *Discovery) publish() {
 	s := &Set{Targets: make([]Target, 0, len(d.Set().Targets)+100), Jobs: make([]Job, 0, len(d.jobs))}
 	for _, name := range slices.Sorted(maps.Keys(d.jobs)) {
 		j := d.jobs[name]
-		s.Jobs = append(s.Jobs, j.status(d.hold))
-		s.Targets = append(s.Targets, j.has...)
+		s.Jobs = append(s.Jobs, j.status(d.removalDelay))
+		s.Targets = append(s.Targets, j.targets...)
 	}
-	s.Targets = sorted(s.Targets)
-	if s.same(d.set.Swap(s)) {
+	s.Targets = sortUnique(s.Targets)
+	if s.equal(d.set.Swap(s)) {
 		return
 	}
 	select {
@@ -322,8 +319,8 @@ func (d *Discovery) publish() {
 	}
 }
 
-// Set of targets now.
+// Set returns the current targets.
 func (d *Discovery) Set() *Set { return d.set.Load() }
 
-// Changed is sent to when there is another Set.
+// Changed signals that Set has changed.
 func (d *Discovery) Changed() <-chan struct{} { return d.changed }

@@ -33,7 +33,7 @@ func read(t *testing.T, text string) *config.File {
 
 func run(t *testing.T) *discovery.Discovery {
 	t.Helper()
-	d, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry(), discovery.Hold{Share: 0.3, Few: 3, For: time.Minute})
+	d, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry(), discovery.RemovalDelay{Share: 0.3, Few: 3, For: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,15 +80,15 @@ scrape_configs:
 	if err := d.Apply(both.Jobs); err != nil {
 		t.Fatal(err)
 	}
-	if !d.Set().Silent() {
+	if !d.Set().Pending() {
 		t.Error("nobody was heard yet, and the set is taken to be whole")
 	}
 	s := wait(t, d, "the static target", func(s *discovery.Set) bool { return len(s.Targets) == 1 })
-	if !s.Silent() || s.Jobs[0].Silent != 1 {
+	if !s.Pending() || s.Jobs[0].Silent != 1 {
 		t.Errorf("got %+v, want one silent provider", s.Jobs)
 	}
 	speaks.Store(true)
-	s = wait(t, d, "the answer", func(s *discovery.Set) bool { return !s.Silent() })
+	s = wait(t, d, "the answer", func(s *discovery.Set) bool { return !s.Pending() })
 	if len(s.Targets) != 2 || s.Jobs[0].Dropped != 1 {
 		t.Errorf("got %d targets and %+v, want 2 and one dropped", len(s.Targets), s.Jobs)
 	}
@@ -105,7 +105,7 @@ func TestNoFileIsAnAnswer(t *testing.T) {
 	if err := d.Apply(read(t, fmt.Sprintf("scrape_configs: [{job_name: a, file_sd_configs: [{files: [%q]}]}]", filepath.Join(folder, "*.json"))).Jobs); err != nil {
 		t.Fatal(err)
 	}
-	wait(t, d, "that there is none", func(s *discovery.Set) bool { return !s.Silent() && len(s.Targets) == 0 })
+	wait(t, d, "that there is none", func(s *discovery.Set) bool { return !s.Pending() && len(s.Targets) == 0 })
 	if err := os.WriteFile(filepath.Join(folder, "broken.json"), []byte("["), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestNoFileIsAnAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	time.Sleep(2 * time.Second)
-	if !d.Set().Silent() {
+	if !d.Set().Pending() {
 		t.Errorf("a broken file is taken for an answer: %+v", d.Set().Jobs)
 	}
 }
@@ -134,7 +134,7 @@ func TestReusedAddressEndsTheRemovalDelay(t *testing.T) {
 	if err := d.Apply(read(t, "scrape_configs:\n"+job("a")+job("b")).Jobs); err != nil {
 		t.Fatal(err)
 	}
-	wait(t, d, "five targets", func(s *discovery.Set) bool { return !s.Silent() && len(s.Targets) == 5 })
+	wait(t, d, "five targets", func(s *discovery.Set) bool { return !s.Pending() && len(s.Targets) == 5 })
 	time.Sleep(3 * time.Second) // Removals right after Apply are never delayed.
 	write("a", "")
 	wait(t, d, "their removal", func(s *discovery.Set) bool { return s.Jobs[0].Targets == s.Jobs[0].Held })

@@ -16,36 +16,36 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// Job is what is known of a job's targets, for people.
+// Job is the discovery status of a scrape job.
 type Job struct {
 	Name    string
 	Targets int
-	// Dropped are found targets that the job's relabel_configs leave out.
+	// Dropped is the number of targets that relabel_configs drop.
 	Dropped int
-	// Silent is how many providers have not answered yet. Until all have, none of its targets is given up.
+	// Silent is the number of providers that have not responded yet. No target is removed until all have.
 	Silent int
-	// Held are targets that the providers say no more, but too many at once to be believed; until Until, or until somebody releases them.
+	// Held is the number of vanished targets that are still scraped, and Until is the end of their removal delay.
 	Held  int
 	Until time.Time
-	// Beyond are targets over the job's target_limit, which nobody scrapes.
+	// Beyond is the number of targets over the job's target_limit, which are not scraped.
 	Beyond int
-	// Problem of the first target that cannot be scraped as it was found.
+	// Problem describes the first invalid target, if any.
 	Problem string
 }
 
-// job keeps what it takes to follow the targets of one.
+// job is the discovery state of one scrape job.
 type job struct {
-	config     *config.ScrapeConfig
-	read       map[*targetgroup.Group]group // providers send new groups, and never change those that they have sent
-	discovered []Target                     // the last result of the providers
-	has        []Target                     // discovered, or pending removal
-	silent     int
-	// edited is when the user changed the job, until what follows from that has been heard: then it may shrink.
-	edited   time.Time
-	released bool // by somebody who knows that silent providers have nothing to say
-	shrunk   time.Time
-	held     int
-	beyond   int
+	config           *config.ScrapeConfig
+	groups           map[*targetgroup.Group]group // relabeling results; providers never modify a group once sent
+	discovered       []Target                     // the last result of the providers
+	targets          []Target                     // discovered, or pending removal
+	pendingProviders int
+	// edited is set from a change of the job until its discovery has settled. Meanwhile removals are not delayed.
+	edited       time.Time
+	released     bool // the user chose not to wait for pending providers
+	delayedSince time.Time
+	retained     int
+	overLimit    int
 
 	managed   bool      // by Prometheus's discovery manager
 	pods      *podWatch // nil unless the job is a tenant's
@@ -59,14 +59,14 @@ type group struct {
 	err     error
 }
 
-// edit sets the job's configuration, and reports whether it has changed. Removals that follow from it are not delayed.
-func (j *job) edit(now time.Time, c *config.ScrapeConfig) bool {
+// setConfig sets the job's configuration, and reports whether it has changed. Removals that follow from it are not delayed.
+func (j *job) setConfig(now time.Time, c *config.ScrapeConfig) bool {
 	if j.config == c || reflect.DeepEqual(j.config, c) {
 		return false
 	}
 	j.edited, j.released = now, false
-	j.config, j.read = c, nil
-	j.silent = providers(c)
+	j.config, j.groups = c, nil
+	j.pendingProviders = countProviders(c)
 	return true
 }
 
@@ -76,142 +76,142 @@ func reportsDeletions(c *config.ScrapeConfig) bool {
 	return !slices.ContainsFunc(c.ServiceDiscoveryConfigs, func(sd discovery.Config) bool { return sd.Name() != "kubernetes" })
 }
 
-// providers is how many a job has; the manager runs equal ones once.
-func providers(c *config.ScrapeConfig) int {
-	var different discovery.Configs
+// countProviders counts distinct providers, because the manager runs equal ones once.
+func countProviders(c *config.ScrapeConfig) int {
+	var distinct discovery.Configs
 	for _, sd := range c.ServiceDiscoveryConfigs {
-		if !slices.ContainsFunc(different, func(other discovery.Config) bool { return reflect.DeepEqual(sd, other) }) {
-			different = append(different, sd)
+		if !slices.ContainsFunc(distinct, func(other discovery.Config) bool { return reflect.DeepEqual(sd, other) }) {
+			distinct = append(distinct, sd)
 		}
 	}
-	return len(different)
+	return len(distinct)
 }
 
 // update relabels the groups that the providers report now.
-func (j *job) update(r *reader, groups []*targetgroup.Group) {
+func (j *job) update(r *relabeler, groups []*targetgroup.Group) {
 	read := make(map[*targetgroup.Group]group, len(groups))
 	var before map[string]*targetgroup.Group
-	j.discovered, j.silent = nil, providers(j.config)
+	j.discovered, j.pendingProviders = nil, countProviders(j.config)
 	for _, g := range groups {
-		if g.Source == answered {
-			j.silent--
+		if g.Source == syncMarkerSource {
+			j.pendingProviders--
 			continue
 		}
-		known, ok := j.read[g]
+		known, ok := j.groups[g]
 		if !ok {
 			if before == nil {
-				before = j.sources()
+				before = j.groupsBySource()
 			}
-			known = j.follow(r, before[g.Source], g)
+			known = j.reuseOrRelabel(r, before[g.Source], g)
 		}
 		read[g] = known
 		j.discovered = append(j.discovered, known.targets...)
 	}
-	if j.silent <= 0 || j.released {
-		j.silent = 0
+	if j.pendingProviders <= 0 || j.released {
+		j.pendingProviders = 0
 	}
-	j.read, j.discovered = read, sorted(j.discovered)
+	j.groups, j.discovered = read, sortUnique(j.discovered)
 }
 
 // expireEdit ends the exemption of an edit from the removal delay. The manager may send older results for a moment.
 func (j *job) expireEdit(now time.Time) {
-	if j.silent == 0 && now.Sub(j.edited) > 2*pace {
+	if j.pendingProviders == 0 && now.Sub(j.edited) > 2*updateInterval {
 		j.edited = time.Time{}
 	}
 }
 
-// sources of the groups that were read. Two providers may have the same; then one of them is read again.
-func (j *job) sources() map[string]*targetgroup.Group {
-	all := make(map[string]*targetgroup.Group, len(j.read))
-	for g := range j.read {
+// groupsBySource indexes the cached groups. A collision between two providers only costs a cache miss.
+func (j *job) groupsBySource() map[string]*targetgroup.Group {
+	all := make(map[string]*targetgroup.Group, len(j.groups))
+	for g := range j.groups {
 		all[g.Source] = g
 	}
 	return all
 }
 
-// follow a group by another one. Mostly they are equal: all files of a provider are sent again when anything in their folders changes.
-func (j *job) follow(r *reader, before, g *targetgroup.Group) group {
+// reuseOrRelabel skips relabeling if g equals the previous group. File discovery resends all files when one changes.
+func (j *job) reuseOrRelabel(r *relabeler, before, g *targetgroup.Group) group {
 	if before == nil || !before.Labels.Equal(g.Labels) || !slices.EqualFunc(before.Targets, g.Targets, model.LabelSet.Equal) {
-		return readGroup(r, j.config, g)
+		return relabelGroup(r, j.config, g)
 	}
-	known := j.read[before]
+	known := j.groups[before]
 	for i := range known.targets {
-		known.targets[i].group = g // so that nothing keeps the other one in memory
+		known.targets[i].group = g // Let the previous group be garbage collected.
 	}
 	return known
 }
 
-func readGroup(r *reader, c *config.ScrapeConfig, g *targetgroup.Group) group {
-	targets, errs := r.read(c, g)
+func relabelGroup(r *relabeler, c *config.ScrapeConfig, g *targetgroup.Group) group {
+	targets, errs := r.relabel(c, g)
 	return group{targets, len(g.Targets) - len(targets) - len(errs), errors.Join(errs...)}
 }
 
-// settle decides which vanished targets are kept for now. Only a fall in their number counts, because a label change
+// applyRemovals decides which vanished targets are kept for now. Only a fall in their number counts, because a label change
 // replaces all targets.
-func (j *job) settle(now time.Time, hold Hold) {
-	gone := missing(j.has, j.discovered)
+func (j *job) applyRemovals(now time.Time, delay RemovalDelay) {
+	gone := missing(j.targets, j.discovered)
 	switch {
-	case j.silent > 0: // whether they are gone is not known
-		gone = unlike(gone, j.discovered)
-	case !j.edited.IsZero() || reportsDeletions(j.config) || !hold.applies(len(j.has)-len(j.discovered), len(j.has)):
-		gone, j.shrunk = nil, time.Time{}
-	case j.shrunk.IsZero():
-		j.shrunk = now
-	case now.Sub(j.shrunk) >= hold.For:
-		gone, j.shrunk = nil, time.Time{}
+	case j.pendingProviders > 0: // A pending provider may still report them.
+		gone = withoutRediscovered(gone, j.discovered)
+	case !j.edited.IsZero() || reportsDeletions(j.config) || !delay.applies(len(j.targets)-len(j.discovered), len(j.targets)):
+		gone, j.delayedSince = nil, time.Time{}
+	case j.delayedSince.IsZero():
+		j.delayedSince = now
+	case now.Sub(j.delayedSince) >= delay.For:
+		gone, j.delayedSince = nil, time.Time{}
 	}
-	j.held = len(gone)
-	j.has = j.discovered
+	j.retained = len(gone)
+	j.targets = j.discovered
 	if len(gone) > 0 {
-		j.has = sorted(slices.Concat(j.discovered, gone))
+		j.targets = sortUnique(slices.Concat(j.discovered, gone))
 	}
-	j.limit()
+	j.applyTargetLimit()
 }
 
-// limit holds over all shards, of which each sees only its own targets. The same ones are left out everywhere and after every restart.
-func (j *job) limit() {
-	j.beyond = 0
-	if limit := int(j.config.TargetLimit); limit > 0 && len(j.has) > limit {
-		j.beyond = len(j.has) - limit
-		j.has = j.has[:limit:limit]
+// applyTargetLimit enforces target_limit across all shards. It keeps the lowest keys, so the choice is stable.
+func (j *job) applyTargetLimit() {
+	j.overLimit = 0
+	if limit := int(j.config.TargetLimit); limit > 0 && len(j.targets) > limit {
+		j.overLimit = len(j.targets) - limit
+		j.targets = j.targets[:limit:limit]
 	}
 }
 
-// missing are those of had that has lacks. Both are sorted.
-func missing(had, has []Target) []Target {
+// missing returns the targets of before that are not in after. Both must be sorted.
+func missing(before, after []Target) []Target {
 	var gone []Target
-	for _, t := range had {
-		for len(has) > 0 && has[0].Key < t.Key {
-			has = has[1:]
+	for _, t := range before {
+		for len(after) > 0 && after[0].Key < t.Key {
+			after = after[1:]
 		}
-		if len(has) == 0 || has[0].Key != t.Key {
+		if len(after) == 0 || after[0].Key != t.Key {
 			gone = append(gone, t)
 		}
 	}
 	return gone
 }
 
-// unlike returns the targets of gone that were not rediscovered under another key after an edit.
-func unlike(gone, discovered []Target) []Target {
+// withoutRediscovered returns the targets of gone that were not rediscovered under another key after an edit.
+func withoutRediscovered(gone, discovered []Target) []Target {
 	if len(gone) == 0 {
 		return nil
 	}
-	there := make(map[wire.Key]bool, len(discovered))
+	found := make(map[wire.Key]bool, len(discovered))
 	for i := range discovered {
-		there[discovered[i].Series] = true
+		found[discovered[i].Series] = true
 	}
-	return slices.DeleteFunc(gone, func(t Target) bool { return there[t.Series] })
+	return slices.DeleteFunc(gone, func(t Target) bool { return found[t.Series] })
 }
 
-func (j *job) status(hold Hold) Job {
-	status := Job{Name: j.config.JobName, Targets: len(j.has), Silent: j.silent, Held: j.held, Beyond: j.beyond}
-	if !j.shrunk.IsZero() {
-		status.Until = j.shrunk.Add(hold.For)
+func (j *job) status(delay RemovalDelay) Job {
+	status := Job{Name: j.config.JobName, Targets: len(j.targets), Silent: j.pendingProviders, Held: j.retained, Beyond: j.overLimit}
+	if !j.delayedSince.IsZero() {
+		status.Until = j.delayedSince.Add(delay.For)
 	}
 	if j.err != nil {
 		status.Problem = "watching pods: " + j.err.Error()
 	}
-	for _, g := range j.read {
+	for _, g := range j.groups {
 		status.Dropped += g.dropped
 		if g.err != nil && (status.Problem == "" || g.err.Error() < status.Problem) {
 			status.Problem = g.err.Error()
@@ -220,18 +220,18 @@ func (j *job) status(hold Hold) Job {
 	return status
 }
 
-// Hold is when a job that shrinks is not believed at once: an empty answer of a broken provider would end the monitoring of all that it knew.
-type Hold struct {
-	Share float64       // of a job's targets that go at once
-	Few   int           // may go in any case, as pods of a small service do when it is rolled out
-	For   time.Duration // after which it is believed all the same
+// RemovalDelay keeps scraping a job's targets when many vanish at once, as after an empty result of a broken provider.
+type RemovalDelay struct {
+	Share float64       // fraction of a job's targets that may vanish without delay
+	Few   int           // number that may always vanish, as in the rollout of a small service
+	For   time.Duration // length of the delay
 }
 
-func (h Hold) applies(less, had int) bool {
-	return less > h.Few && float64(less) > h.Share*float64(had)
+func (h RemovalDelay) applies(removed, before int) bool {
+	return removed > h.Few && float64(removed) > h.Share*float64(before)
 }
 
-// Problems that people should know, of all jobs.
+// Problems returns the warnings of all jobs.
 func (s *Set) Problems() []string {
 	var all []string
 	for _, j := range s.Jobs {
@@ -255,7 +255,7 @@ func (s *Set) Problems() []string {
 	return all
 }
 
-// Find a target by its key.
+// Find returns the target with the key, or nil.
 func (s *Set) Find(key wire.Key) *Target {
 	i, ok := slices.BinarySearchFunc(s.Targets, key, func(t Target, key wire.Key) int { return cmp.Compare(t.Key, key) })
 	if !ok {

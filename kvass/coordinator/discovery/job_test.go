@@ -14,19 +14,19 @@ import (
 // world of one job with one provider.
 type world struct {
 	job    *job
-	reader *reader
+	reader *relabeler
 	now    time.Time
 }
 
 func newWorld(limit uint) *world {
-	w := &world{job: &job{}, reader: newReader(), now: time.Unix(1e9, 0)}
+	w := &world{job: &job{}, reader: newRelabeler(), now: time.Unix(1e9, 0)}
 	w.edit(limit, "10s")
 	return w
 }
 
 func (w *world) edit(limit uint, interval string) {
 	d, _ := model.ParseDuration(interval)
-	w.job.edit(w.now, &config.ScrapeConfig{
+	w.job.setConfig(w.now, &config.ScrapeConfig{
 		JobName: "a", MetricsPath: "/metrics", Scheme: "http", ScrapeInterval: d, ScrapeTimeout: d, TargetLimit: limit,
 		ServiceDiscoveryConfigs: discovery.Configs{discovery.StaticConfig{}},
 	})
@@ -41,12 +41,12 @@ func (w *world) update(after time.Duration, n int, all bool) string {
 	}
 	groups := []*targetgroup.Group{g}
 	if all {
-		groups = append(groups, whole()...)
+		groups = append(groups, syncMarker()...)
 	}
 	w.job.expireEdit(w.now)
 	w.job.update(w.reader, groups)
-	w.job.settle(w.now, Hold{Share: 0.3, Few: 3, For: time.Minute})
-	return fmt.Sprintf("%d targets, %d held, %d silent", len(w.job.has), w.job.held, w.job.silent)
+	w.job.applyRemovals(w.now, RemovalDelay{Share: 0.3, Few: 3, For: time.Minute})
+	return fmt.Sprintf("%d targets, %d held, %d silent", len(w.job.targets), w.job.retained, w.job.pendingProviders)
 }
 
 func TestTargetsAreGivenUpOnlyWhenThatIsSure(t *testing.T) {
@@ -104,9 +104,9 @@ func TestEditsAreMeant(t *testing.T) {
 func TestTargetLimitIsOfAllShards(t *testing.T) {
 	w := newWorld(10)
 	w.update(0, 100, true)
-	first := w.job.has
+	first := w.job.targets
 	w.update(time.Minute, 99, true)
-	if len(w.job.has) != 10 || w.job.beyond != 89 || w.job.has[0].Key != first[0].Key {
-		t.Errorf("got %d targets and %d beyond, want the same 10 and 89", len(w.job.has), w.job.beyond)
+	if len(w.job.targets) != 10 || w.job.overLimit != 89 || w.job.targets[0].Key != first[0].Key {
+		t.Errorf("got %d targets and %d beyond, want the same 10 and 89", len(w.job.targets), w.job.overLimit)
 	}
 }

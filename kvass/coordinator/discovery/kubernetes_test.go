@@ -71,7 +71,7 @@ func TestKubernetes(t *testing.T) {
 	if err := d.Apply(read(t, text).Jobs); err != nil {
 		t.Fatal(err)
 	}
-	wait(t, d, "an answer for each job, and the pod", func(s *discovery.Set) bool { return !s.Silent() && len(s.Targets) == 1 })
+	wait(t, d, "an answer for each job, and the pod", func(s *discovery.Set) bool { return !s.Pending() && len(s.Targets) == 1 })
 
 	pod(t, admin, "empty", "10.1.0.2")
 	wait(t, d, "the first pod of a namespace", func(s *discovery.Set) bool { return len(s.Targets) == 2 })

@@ -83,7 +83,7 @@ func (d *Discovery) podWatchFor(sd kubernetes.SDConfig) (*podWatch, error) {
 			return w, nil
 		}
 	}
-	rest, err := access(&sd)
+	rest, err := restConfig(&sd)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ func (w *podWatch) takeChanged() map[string]bool {
 
 // groups returns the complete result for a namespace. The informer must have synced.
 func (w *podWatch) groups(namespace string) []*targetgroup.Group {
-	groups := whole()
+	groups := syncMarker()
 	pods, _ := w.informer.GetIndexer().ByIndex(cache.NamespaceIndex, namespace) // The index exists.
 	for _, pod := range pods {
 		if g := pod.(*cachedPod).group; g != nil {

@@ -14,21 +14,20 @@ import (
 	"github.com/prometheus/prometheus/discovery/targetgroup"
 )
 
-// answered is a group that a provider adds to its own once it has said all. The manager sends empty lists for providers that are silent, and a group among
-// the others can neither come too early nor get lost, as a word beside them could.
-const answered = "metapilot_kvass_answered"
+// syncMarkerSource names the group that marks a provider's initial result as complete. The manager does not distinguish a
+// pending provider from an empty one. As a group, the marker stays in order with the results.
+const syncMarkerSource = "metapilot_kvass_answered"
 
-// Some providers say all at once, others (Kubernetes, files) piece by piece: what they know is whole when they have said nothing for settled, or have talked for
-// talking. One that has said nothing for settled is asked whether there is nothing, and again each talking.
+// Some providers send their initial result in pieces. It is complete after quietPeriod without updates, or maxSyncTime.
 const (
-	settled = 500 * time.Millisecond
-	talking = 10 * time.Second
+	quietPeriod = 500 * time.Millisecond
+	maxSyncTime = 10 * time.Second
 )
 
-// provider is a discovery that tells when it has answered. It is a plain value because the manager compares providers by value, and runs equal ones once.
+// provider adds the sync marker to a service discovery. It is not a pointer, because the manager deduplicates by value.
 type provider struct{ discovery.Config }
 
-// NewDiscoverer makes what finds targets.
+// NewDiscoverer implements discovery.Config.
 func (p provider) NewDiscoverer(o discovery.DiscovererOptions) (discovery.Discoverer, error) {
 	d, err := p.Config.NewDiscoverer(o)
 	if err != nil {
@@ -42,46 +41,46 @@ type discoverer struct {
 	config discovery.Config
 }
 
-// Run passes on what is found, and adds the group answered.
+// Run forwards the provider's groups, followed by the sync marker.
 func (d discoverer) Run(ctx context.Context, up chan<- []*targetgroup.Group) {
 	found := make(chan []*targetgroup.Group)
 	go d.Discoverer.Run(ctx, found)
 	var first time.Time
 	var quiet <-chan time.Time
-	silent := time.NewTimer(settled)
-	defer silent.Stop()
+	emptyCheck := time.NewTimer(quietPeriod)
+	defer emptyCheck.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case groups, more := <-found:
 			if !more { // a static list
-				send(ctx, up, whole())
+				send(ctx, up, syncMarker())
 				return
 			}
 			if first.IsZero() {
 				first = time.Now()
-				silent.Stop()
+				emptyCheck.Stop()
 			}
-			if time.Since(first) < talking {
-				quiet = time.After(settled)
+			if time.Since(first) < maxSyncTime {
+				quiet = time.After(quietPeriod)
 			}
 			send(ctx, up, groups)
 		case <-quiet:
 			quiet = nil
-			send(ctx, up, whole())
-		case <-silent.C:
-			if nothing(ctx, d.config) {
-				send(ctx, up, whole())
+			send(ctx, up, syncMarker())
+		case <-emptyCheck.C:
+			if isKnownEmpty(ctx, d.config) {
+				send(ctx, up, syncMarker())
 			} else {
-				silent.Reset(talking)
+				emptyCheck.Reset(maxSyncTime)
 			}
 		}
 	}
 }
 
-func whole() []*targetgroup.Group {
-	return []*targetgroup.Group{{Source: answered, Targets: []model.LabelSet{{}}}} // the manager forgets groups without targets
+func syncMarker() []*targetgroup.Group {
+	return []*targetgroup.Group{{Source: syncMarkerSource, Targets: []model.LabelSet{{}}}} // The manager drops empty groups.
 }
 
 func send(ctx context.Context, up chan<- []*targetgroup.Group, groups []*targetgroup.Group) {

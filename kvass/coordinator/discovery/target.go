@@ -21,58 +21,58 @@ import (
 type Target struct {
 	Key wire.Key
 	Job *config.ScrapeConfig
-	// Labels are those of wire.Target, as the library keeps them: with many thousand targets a map for each is too much.
+	// Labels are those of wire.Target, in Prometheus's compact form.
 	Labels   labels.Labels
 	Interval time.Duration
-	// Class is the same for targets that are alike: of one job, with the same path and names of labels. It differs from process to process.
+	// Class groups similar targets: the same job, metrics path and label names. It is valid only within one process.
 	Class uint64
-	// Series stays when the user edits how the job scrapes: its interval, scheme, path or params. The target has another Key then, and should stay where its series are.
+	// Series is a key that, unlike Key, survives edits of the job's interval, scheme, path or params.
 	Series wire.Key
 
-	timed wire.Key // wire.SeriesOf it, by which shards know it that were not told Series
-	group *targetgroup.Group
-	place int // in group
+	legacyKey  wire.Key // wire.SeriesOf, for shards that do not report Series
+	group      *targetgroup.Group
+	groupIndex int
 }
 
-// Wire is the target as shards are told of it.
+// Wire converts the target to the sidecar protocol.
 func (t *Target) Wire() wire.Target {
 	return wire.Target{Key: t.Key, Job: t.Job.JobName, Labels: t.Labels.Map(), Lasting: t.Series}
 }
 
-// URL that is scraped.
+// URL returns the scrape URL.
 func (t *Target) URL() string { return t.Scraped().URL().String() }
 
-// Scraped is the target as the library knows it.
+// Scraped converts the target to Prometheus's type.
 func (t *Target) Scraped() *scrape.Target { return scrape.NewTarget(t.Labels, t.Job, nil, nil) }
 
-// Discovered are the labels before the job's relabel_configs.
+// Discovered returns the labels before relabeling.
 func (t *Target) Discovered() labels.Labels {
 	b := labels.NewBuilder(labels.EmptyLabels())
-	scrape.PopulateDiscoveredLabels(b, t.Job, t.group.Targets[t.place], t.group.Labels)
+	scrape.PopulateDiscoveredLabels(b, t.Job, t.group.Targets[t.groupIndex], t.group.Labels)
 	return b.Labels()
 }
 
 func byKey(a, b Target) int { return cmp.Compare(a.Key, b.Key) }
 
-// sorted by key, each once: Prometheus too scrapes equal targets of a job once.
-func sorted(targets []Target) []Target {
+// sortUnique sorts by key and removes duplicates, which Prometheus also scrapes only once.
+func sortUnique(targets []Target) []Target {
 	slices.SortFunc(targets, byKey)
 	return slices.CompactFunc(targets, func(a, b Target) bool { return a.Key == b.Key })
 }
 
-// reader makes targets of groups. Its builders are used again and again, so only one goroutine may use it.
-type reader struct {
+// relabeler turns discovered groups into targets. It reuses its builders, and is not safe for concurrent use.
+type relabeler struct {
 	builder labels.Builder
 	scratch labels.ScratchBuilder
 	seed    maphash.Seed
 }
 
-func newReader() *reader {
-	return &reader{builder: *labels.NewBuilder(labels.EmptyLabels()), scratch: labels.NewScratchBuilder(32), seed: maphash.MakeSeed()}
+func newRelabeler() *relabeler {
+	return &relabeler{builder: *labels.NewBuilder(labels.EmptyLabels()), scratch: labels.NewScratchBuilder(32), seed: maphash.MakeSeed()}
 }
 
-// read the targets of a group that the job's relabel_configs keep. The errors say what is wrong with others.
-func (r *reader) read(job *config.ScrapeConfig, group *targetgroup.Group) (targets []Target, errs []error) {
+// relabel returns the targets that the job's relabel_configs keep, and an error for each invalid one.
+func (r *relabeler) relabel(job *config.ScrapeConfig, group *targetgroup.Group) (targets []Target, errs []error) {
 	for i, found := range group.Targets {
 		all, err := scrape.PopulateLabels(&r.builder, job, found, group.Labels)
 		switch {
@@ -80,20 +80,20 @@ func (r *reader) read(job *config.ScrapeConfig, group *targetgroup.Group) (targe
 			errs = append(errs, fmt.Errorf("target %d of %s: %w", i, group, err))
 		case !all.IsEmpty():
 			t := r.target(job, all)
-			t.group, t.place = group, i
+			t.group, t.groupIndex = group, i
 			targets = append(targets, t)
 		}
 	}
 	return targets, errs
 }
 
-func (r *reader) target(job *config.ScrapeConfig, all labels.Labels) Target {
+func (r *relabeler) target(job *config.ScrapeConfig, all labels.Labels) Target {
 	r.scratch.Reset()
 	var class maphash.Hash
 	class.SetSeed(r.seed)
 	_, _ = class.WriteString(className(job, all)) // hashes never fail
 	all.Range(func(l labels.Label) {
-		if !passed(job, l) {
+		if !shardNeedsLabel(job, l) {
 			return
 		}
 		r.scratch.Add(l.Name, l.Value)
@@ -103,14 +103,14 @@ func (r *reader) target(job *config.ScrapeConfig, all labels.Labels) Target {
 		}
 	})
 	t := Target{Job: job, Labels: r.scratch.Labels(), Class: class.Sum64()}
-	interval, _ := model.ParseDuration(all.Get(model.ScrapeIntervalLabel)) // PopulateLabels has looked
+	interval, _ := model.ParseDuration(all.Get(model.ScrapeIntervalLabel)) // PopulateLabels has validated it.
 	t.Interval = time.Duration(interval)
-	t.Key, t.timed = wire.KeysOfSorted(job.JobName, func(yield func(string, string) bool) {
+	t.Key, t.legacyKey = wire.KeysOfSorted(job.JobName, func(yield func(string, string) bool) {
 		t.Labels.Range(func(l labels.Label) { yield(l.Name, l.Value) })
 	})
 	_, t.Series = wire.KeysOfSorted(job.JobName, func(yield func(string, string) bool) {
 		t.Labels.Range(func(l labels.Label) {
-			if !common(job, l) {
+			if !isJobDefault(job, l) {
 				yield(l.Name, l.Value)
 			}
 		})
@@ -131,8 +131,8 @@ func className(job *config.ScrapeConfig, all labels.Labels) string {
 	return name
 }
 
-// common tells whether a label says how the job scrapes all its targets. What a target has of its own, such as the param "target" of a probe, tells it from others.
-func common(job *config.ScrapeConfig, l labels.Label) bool {
+// isJobDefault reports whether a label only repeats a setting of the job, and so does not identify the target.
+func isJobDefault(job *config.ScrapeConfig, l labels.Label) bool {
 	switch l.Name {
 	case model.SchemeLabel:
 		return l.Value == job.Scheme
@@ -143,8 +143,8 @@ func common(job *config.ScrapeConfig, l labels.Label) bool {
 	return ok && len(job.Params[name]) > 0 && l.Value == job.Params[name][0]
 }
 
-// passed tells whether a shard has to know a label. Those that say how histograms are read are the job's own, unless relabel_configs set others.
-func passed(job *config.ScrapeConfig, l labels.Label) bool {
+// shardNeedsLabel reports whether a label is sent to shards. Histogram settings are sent only if they override the job's.
+func shardNeedsLabel(job *config.ScrapeConfig, l labels.Label) bool {
 	switch l.Name {
 	case model.AddressLabel, model.SchemeLabel, model.MetricsPathLabel, model.ScrapeIntervalLabel, model.ScrapeTimeoutLabel:
 		return true

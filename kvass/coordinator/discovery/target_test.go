@@ -21,7 +21,7 @@ func TestSeriesStayWhenTheJobIsEdited(t *testing.T) {
 			JobName: "a", MetricsPath: "/metrics", Scheme: "http", ScrapeInterval: 10e9, ScrapeTimeout: 10e9, Params: map[string][]string{"module": {"http"}},
 		}
 		edit(job)
-		targets, errs := newReader().read(job, group)
+		targets, errs := newRelabeler().relabel(job, group)
 		if len(errs) > 0 {
 			t.Fatal(errs)
 		}

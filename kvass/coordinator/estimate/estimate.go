@@ -1,7 +1,5 @@
-// Package estimate says what a target will cost a shard, before any has scraped it.
-//
-// It owns guesses, and the few scrapes that they rest on: what shards told of the target, else what others of its class cost, else a probe, else the job's
-// 90th percentile, else a default. It never keeps a target from being scraped: one that does not answer a probe has to show up=0.
+// Package estimate estimates the load of targets. It uses the first of: the size that a shard reports or a probe measured,
+// the mean of similar targets, the job's 90th percentile, and a default. A failed probe never blocks a target.
 package estimate
 
 import (
@@ -19,12 +17,12 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// Source of an estimate, from the best to the worst.
+// Source is the origin of an estimate.
 type Source string
 
 // Sources.
 const (
-	Waiting Source = "waiting" // a probe is on its way, and worth a moment's patience
+	Waiting Source = "waiting" // no estimate yet; a probe is running
 	Shard   Source = "shard"
 	Class   Source = "class"
 	Probe   Source = "probe"
@@ -32,52 +30,50 @@ const (
 	Default Source = "default"
 )
 
-// Options of estimates.
+// Options configure an Estimator.
 type Options struct {
-	AtOnce   int           // probes
-	Patience time.Duration // for which a new target may wait for a probe
-	Body     int64         // of a probe, in bytes; a larger one counts as far as it was read
-	Default  assign.Load   // of a target of which nothing is known
-	// Bytes says that they matter, because shards have a cap of them: no shard tells them, so that targets which shards know are probed, too.
+	AtOnce   int           // maximum concurrent probes
+	Patience time.Duration // how long a new target may wait for a probe
+	Body     int64         // maximum bytes that a probe reads
+	Default  assign.Load   // for a target without any other estimate
+	// Bytes enables estimates of scraped bytes. Shards do not report those, so targets of known size are probed too.
 	Bytes bool
 }
 
-// Load of a target, and how it is known.
+// Load is a target's estimated load and its origin.
 type Load struct {
 	assign.Load
 	Source Source
 }
 
-// Estimator of loads.
+// Estimator estimates loads. It is safe for concurrent use.
 type Estimator struct {
 	options Options
 	prober  *prober
 	changed chan struct{}
 
 	lock    sync.Mutex
-	known   map[wire.Key]Load // by series: told by a shard, or found by a probe
+	known   map[wire.Key]Load // reported or probed, by Target.Series
 	classes map[uint64]*class
 
 	tracked  map[wire.Key]measurement // by series
 	inFlight int                      // probes that Track has started
 }
 
-// class of targets that are alike.
+// class is the probe state of similar targets.
 type class struct {
-	since     time.Time // when it was first asked about
-	asked     int       // probes that were started
-	answered  int       // and ended, well or not
-	perSample float64   // bytes that came for each that was kept, by probes
+	since          time.Time // when it was first seen
+	started        int       // probes
+	finished       int       // probes, including failed ones
+	bytesPerSample float64   // scraped bytes per sample after metric relabeling
 }
 
-// each class is probed so often: one target may be odd, and more tell little.
-const probes = 3
+const probesPerClass = 3
 
-// Own is how many series Prometheus adds to each target: up, scrape_duration_seconds, scrape_samples_scraped, scrape_samples_post_metric_relabeling and
-// scrape_series_added.
-const Own = 5
+// ScrapeSeries is the number of series that Prometheus adds to each target, such as up and scrape_duration_seconds.
+const ScrapeSeries = 5
 
-// New estimator. Its probes end with the context.
+// New returns an Estimator whose probes stop when ctx is canceled.
 func New(ctx context.Context, log *slog.Logger, o Options) *Estimator {
 	return &Estimator{
 		options: o, prober: newProber(ctx, log, o), changed: make(chan struct{}, 1),
@@ -85,10 +81,10 @@ func New(ctx context.Context, log *slog.Logger, o Options) *Estimator {
 	}
 }
 
-// Changed is sent to when probes have told something.
+// Changed signals that probes have finished.
 func (e *Estimator) Changed() <-chan struct{} { return e.changed }
 
-// Learn what a shard tells of a target. One that is down has the load that it had: it may be back at any time.
+// Learn records the size that a shard reports. A target that is down keeps its last load, since it may recover.
 func (e *Estimator) Learn(t *discovery.Target, s *wire.Status) {
 	kept := Kept(t, s)
 	if s.Health != wire.Up || kept < 0 {
@@ -96,15 +92,15 @@ func (e *Estimator) Learn(t *discovery.Target, s *wire.Status) {
 	}
 	e.lock.Lock()
 	defer e.lock.Unlock()
-	series := float64(kept + Own)
+	series := float64(kept + ScrapeSeries)
 	load := Load{assign.Load{Series: series, Samples: series / t.Interval.Seconds()}, Shard}
 	if c := e.classes[t.Class]; c != nil {
-		load.Bytes = load.Samples * c.perSample
+		load.Bytes = load.Samples * c.bytesPerSample
 	}
 	e.known[t.Series] = load
 }
 
-// Loads of all targets, by place.
+// Loads returns an estimate for each target, and starts probes as needed.
 func (e *Estimator) Loads(now time.Time, targets []discovery.Target) []Load {
 	e.lock.Lock()
 	defer e.lock.Unlock()
@@ -112,61 +108,62 @@ func (e *Estimator) Loads(now time.Time, targets []discovery.Target) []Load {
 	var unknown []int
 	for i := range targets {
 		var ok bool
-		if loads[i], ok = e.known[targets[i].Series]; !ok {
+		loads[i], ok = e.known[targets[i].Series]
+		if !ok {
 			unknown = append(unknown, i)
 		} else if e.options.Bytes {
-			e.sample(now, &targets[i])
+			e.probeClass(now, &targets[i])
 		}
 	}
 	if len(unknown) > 0 {
-		g := guess(targets, loads)
+		stats := newLoadStats(targets, loads)
 		for _, i := range unknown {
-			loads[i] = e.estimate(now, &targets[i], g)
+			loads[i] = e.estimate(now, &targets[i], stats)
 		}
 	}
-	e.forget(targets)
+	e.prune(targets)
 	return loads
 }
 
-// estimate a target of which neither shards nor probes have told.
-func (e *Estimator) estimate(now time.Time, t *discovery.Target, g *guesses) Load {
-	if load, ok := g.class(t); ok {
+// estimate handles a target whose own size is unknown.
+func (e *Estimator) estimate(now time.Time, t *discovery.Target, stats *loadStats) Load {
+	if load, ok := stats.classMean(t); ok {
 		return Load{load, Class}
 	}
-	c := e.sample(now, t)
-	if c.answered < c.asked && now.Sub(c.since) < e.options.Patience {
+	c := e.probeClass(now, t)
+	if c.finished < c.started && now.Sub(c.since) < e.options.Patience {
 		return Load{Source: Waiting}
 	}
-	if load, ok := g.job(t.Job); ok {
+	if load, ok := stats.jobP90(t.Job); ok {
 		return Load{load, Job}
 	}
 	return Load{e.options.Default, Default}
 }
 
-// sample a class by a target of it, unless it was probed often enough.
-func (e *Estimator) sample(now time.Time, t *discovery.Target) *class {
+// probeClass probes the target, unless its class has had enough probes.
+func (e *Estimator) probeClass(now time.Time, t *discovery.Target) *class {
 	c := e.classes[t.Class]
 	if c == nil {
 		c = &class{since: now}
 		e.classes[t.Class] = c
 	}
-	if c.asked < probes {
-		c.asked++
-		e.prober.ask(t, func(found Load, ok bool) { e.found(t, found, ok) })
+	if c.started < probesPerClass {
+		c.started++
+		e.prober.start(t, func(load Load, ok bool) { e.recordProbe(t, load, ok) })
 	}
 	return c
 }
 
-func (e *Estimator) found(t *discovery.Target, found Load, ok bool) {
+func (e *Estimator) recordProbe(t *discovery.Target, load Load, ok bool) {
 	e.lock.Lock()
 	defer e.lock.Unlock()
 	c := e.classes[t.Class]
-	c.answered++
-	if _, told := e.known[t.Series]; ok && !told {
-		e.known[t.Series] = found
+	c.finished++
+	if _, known := e.known[t.Series]; ok && !known {
+		e.known[t.Series] = load
 	}
-	if ok && found.Samples > 0 {
-		c.perSample = found.Bytes / found.Samples
+	if ok && load.Samples > 0 {
+		c.bytesPerSample = load.Bytes / load.Samples
 	}
 	e.notify()
 }
@@ -178,8 +175,8 @@ func (e *Estimator) notify() {
 	}
 }
 
-// forget what is known of targets that are long gone, now and then.
-func (e *Estimator) forget(targets []discovery.Target) {
+// prune drops the data of removed targets once they outnumber the current ones.
+func (e *Estimator) prune(targets []discovery.Target) {
 	if max(len(e.known), len(e.tracked)) <= 2*len(targets)+1000 {
 		return
 	}
@@ -193,52 +190,51 @@ func (e *Estimator) forget(targets []discovery.Target) {
 	maps.DeleteFunc(e.tracked, func(series wire.Key, _ measurement) bool { return kept[series].Source == "" })
 }
 
-// guesses by what is known of others.
-type guesses struct {
-	classes map[uint64]*sum
+// loadStats aggregates the known loads by class and by job.
+type loadStats struct {
+	classes map[uint64]*loadSum
 	jobs    map[*config.ScrapeConfig][]assign.Load
 }
 
-type sum struct {
+type loadSum struct {
 	assign.Load
 	n float64
 }
 
-func guess(targets []discovery.Target, loads []Load) *guesses {
-	g := &guesses{map[uint64]*sum{}, map[*config.ScrapeConfig][]assign.Load{}}
+func newLoadStats(targets []discovery.Target, loads []Load) *loadStats {
+	stats := &loadStats{map[uint64]*loadSum{}, map[*config.ScrapeConfig][]assign.Load{}}
 	for i := range targets {
 		if loads[i].Source == "" {
 			continue
 		}
-		s := g.classes[targets[i].Class]
+		s := stats.classes[targets[i].Class]
 		if s == nil {
-			s = &sum{}
-			g.classes[targets[i].Class] = s
+			s = &loadSum{}
+			stats.classes[targets[i].Class] = s
 		}
 		s.n++
 		s.Series += loads[i].Series
 		s.Samples += loads[i].Samples
 		s.Bytes += loads[i].Bytes
-		g.jobs[targets[i].Job] = append(g.jobs[targets[i].Job], loads[i].Load)
+		stats.jobs[targets[i].Job] = append(stats.jobs[targets[i].Job], loads[i].Load)
 	}
-	for _, all := range g.jobs {
+	for _, all := range stats.jobs {
 		slices.SortFunc(all, func(a, b assign.Load) int { return int(a.Series - b.Series) })
 	}
-	return g
+	return stats
 }
 
-// class gives the mean: over many new targets it is right, although not for each.
-func (g *guesses) class(t *discovery.Target) (assign.Load, bool) {
-	s := g.classes[t.Class]
+func (stats *loadStats) classMean(t *discovery.Target) (assign.Load, bool) {
+	s := stats.classes[t.Class]
 	if s == nil {
 		return assign.Load{}, false
 	}
 	return assign.Load{Series: s.Series / s.n, Samples: s.Samples / s.n, Bytes: s.Bytes / s.n}, true
 }
 
-// job gives the 90th percentile: the target is of another kind than those that are known, so caution costs little.
-func (g *guesses) job(c *config.ScrapeConfig) (assign.Load, bool) {
-	all := g.jobs[c]
+// jobP90 is a cautious estimate for a target that is unlike the job's known ones.
+func (stats *loadStats) jobP90(c *config.ScrapeConfig) (assign.Load, bool) {
+	all := stats.jobs[c]
 	if len(all) == 0 {
 		return assign.Load{}, false
 	}

@@ -34,7 +34,7 @@ func find(t *testing.T, text string, n int) []discovery.Target {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry(), discovery.Hold{})
+	d, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), prometheus.NewRegistry(), discovery.RemovalDelay{})
 	if err != nil {
 		t.Fatal(err)
 	}

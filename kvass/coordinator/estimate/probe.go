@@ -34,10 +34,10 @@ const maxClients = 256
 
 // prober scrapes single targets, as their jobs would.
 type prober struct {
-	ctx   context.Context
-	log   *slog.Logger
-	body  int64
-	slots chan struct{}
+	ctx          context.Context
+	log          *slog.Logger
+	maxBodyBytes int64
+	slots        chan struct{}
 
 	lock    sync.Mutex
 	hosts   map[string]*sync.Mutex
@@ -46,15 +46,15 @@ type prober struct {
 
 func newProber(ctx context.Context, log *slog.Logger, o Options) *prober {
 	return &prober{
-		ctx: ctx, log: log, body: o.Body, slots: make(chan struct{}, o.AtOnce),
+		ctx: ctx, log: log, maxBodyBytes: o.Body, slots: make(chan struct{}, o.AtOnce),
 		hosts: map[string]*sync.Mutex{}, clients: map[*config.ScrapeConfig]*http.Client{},
 	}
 }
 
-// ask what a target costs. Its host is asked one thing at a time.
-func (p *prober) ask(t *discovery.Target, tell func(Load, bool)) {
+// start probes a target in the background and calls done with the result. Each host gets one probe at a time.
+func (p *prober) start(t *discovery.Target, done func(Load, bool)) {
 	go func() {
-		host := p.host(t)
+		host := p.hostLock(t)
 		host.Lock()
 		defer host.Unlock()
 		select {
@@ -67,22 +67,22 @@ func (p *prober) ask(t *discovery.Target, tell func(Load, bool)) {
 		load, err := p.probe(t)
 		if err != nil {
 			p.log.Info("Size probe failed; assigning the target with an estimate",
-				"job", t.Job.JobName, "address", t.Labels.Get(model.AddressLabel), "error", bare(err))
+				"job", t.Job.JobName, "address", t.Labels.Get(model.AddressLabel), "error", withoutURL(err))
 		}
-		tell(load, err == nil)
+		done(load, err == nil)
 	}()
 }
 
-// bare error without the URL that net/http puts before it: its parameters may be secrets.
-func bare(err error) error {
-	var of *url.Error
-	for errors.As(err, &of) {
-		err = of.Err
+// withoutURL unwraps net/http's errors, because URL parameters may be secrets.
+func withoutURL(err error) error {
+	var urlErr *url.Error
+	for errors.As(err, &urlErr) {
+		err = urlErr.Err
 	}
 	return err
 }
 
-func (p *prober) host(t *discovery.Target) *sync.Mutex {
+func (p *prober) hostLock(t *discovery.Target) *sync.Mutex {
 	name, _, _ := strings.Cut(t.Labels.Get(model.AddressLabel), ":")
 	p.lock.Lock()
 	defer p.lock.Unlock()
@@ -119,7 +119,7 @@ func (p *prober) probe(t *discovery.Target) (Load, error) {
 	if err != nil {
 		return Load{}, err
 	}
-	request.Header.Set("Accept", accept(t.Job))
+	request.Header.Set("Accept", acceptHeader(t.Job))
 	request.Header.Set("Accept-Encoding", "gzip")
 	request.Header.Set("User-Agent", "metapilot-kvass-probe")
 	response, err := client.Do(request)
@@ -130,14 +130,14 @@ func (p *prober) probe(t *discovery.Target) (Load, error) {
 	if response.StatusCode != http.StatusOK {
 		return Load{}, fmt.Errorf("server returned HTTP status %s", response.Status)
 	}
-	body, err := p.read(response)
+	body, err := p.readBody(response)
 	if err != nil {
 		return Load{}, err
 	}
-	return weigh(t, body, response.Header.Get("Content-Type"))
+	return measure(t, body, response.Header.Get("Content-Type"))
 }
 
-func (p *prober) read(response *http.Response) ([]byte, error) {
+func (p *prober) readBody(response *http.Response) ([]byte, error) {
 	var body io.Reader = response.Body
 	if response.Header.Get("Content-Encoding") == "gzip" {
 		unpacked, err := gzip.NewReader(body)
@@ -146,11 +146,11 @@ func (p *prober) read(response *http.Response) ([]byte, error) {
 		}
 		body = unpacked
 	}
-	return io.ReadAll(io.LimitReader(body, p.body))
+	return io.ReadAll(io.LimitReader(body, p.maxBodyBytes))
 }
 
-// accept is the job's Accept header: the format decides how many series a histogram is.
-func accept(c *config.ScrapeConfig) string {
+// acceptHeader matches the job's, because the format decides how many series a histogram has.
+func acceptHeader(c *config.ScrapeConfig) string {
 	var all []string
 	for i, protocol := range c.ScrapeProtocols {
 		value := config.ScrapeProtocolsHeaders[protocol]
@@ -162,9 +162,9 @@ func accept(c *config.ScrapeConfig) string {
 	return strings.Join(append(all, "*/*;q=0.1"), ",")
 }
 
-// weigh a body: series that metric_relabel_configs keep, and the bytes that came. One that was cut off counts as far as it goes.
-func weigh(t *discovery.Target, body []byte, kind string) (Load, error) {
-	parser, err := textparse.New(body, kind, nil, textparse.ParserOptions{
+// measure counts the bytes of a scrape, and its series after metric relabeling. It tolerates a truncated body.
+func measure(t *discovery.Target, body []byte, contentType string) (Load, error) {
+	parser, err := textparse.New(body, contentType, nil, textparse.ParserOptions{
 		IgnoreNativeHistograms:                  !t.Job.ScrapeNativeHistogramsEnabled(),
 		ConvertClassicHistogramsToNHCB:          t.Job.ConvertClassicHistogramsToNHCBEnabled(),
 		KeepClassicOnClassicAndNativeHistograms: t.Job.AlwaysScrapeClassicHistogramsEnabled(),
@@ -174,7 +174,7 @@ func weigh(t *discovery.Target, body []byte, kind string) (Load, error) {
 		return Load{}, err
 	}
 	series := 0.0
-	counter := kept{target: t.Scraped(), job: t.Job, builder: labels.NewBuilder(labels.EmptyLabels())}
+	filter := seriesFilter{target: t.Scraped(), job: t.Job, builder: labels.NewBuilder(labels.EmptyLabels())}
 	for {
 		entry, err := parser.Next()
 		if errors.Is(err, io.EOF) || err != nil && series > 0 {
@@ -183,23 +183,23 @@ func weigh(t *discovery.Target, body []byte, kind string) (Load, error) {
 		if err != nil {
 			return Load{}, err
 		}
-		if (entry == textparse.EntrySeries || entry == textparse.EntryHistogram) && counter.keeps(parser) {
+		if (entry == textparse.EntrySeries || entry == textparse.EntryHistogram) && filter.keeps(parser) {
 			series++
 		}
 	}
-	series += Own
+	series += ScrapeSeries
 	seconds := t.Interval.Seconds()
 	return Load{assign.Load{Series: series, Samples: series / seconds, Bytes: float64(len(body)) / seconds}, Probe}, nil
 }
 
-// kept tells which series are left by a job's metric_relabel_configs.
-type kept struct {
+// seriesFilter applies a job's metric_relabel_configs.
+type seriesFilter struct {
 	target  *scrape.Target
 	job     *config.ScrapeConfig
 	builder *labels.Builder
 }
 
-func (k *kept) keeps(parser textparse.Parser) bool {
+func (k *seriesFilter) keeps(parser textparse.Parser) bool {
 	if len(k.job.MetricRelabelConfigs) == 0 {
 		return true
 	}

@@ -45,7 +45,7 @@ func (e *Estimator) Track(now time.Time, t *discovery.Target, hint int64) {
 	}
 	e.tracked[t.Series] = measurement{now, float64(hint)}
 	e.inFlight++
-	e.prober.ask(t, func(load Load, ok bool) {
+	e.prober.start(t, func(load Load, ok bool) {
 		e.lock.Lock()
 		defer e.lock.Unlock()
 		if ok {

@@ -11,13 +11,12 @@ import (
 	"time"
 )
 
-// File leads while it has a lock on a file, which holds the epoch. The kernel gives the lock back when the process dies, however that happens.
+// File elects a leader by locking a file, which also stores the epoch. The kernel releases the lock if the process dies.
 type File struct{ Path string }
 
 var _ Candidate = File{}
 
-// again is how often others look whether the leader is gone.
-const again = time.Second
+const lockRetryPeriod = time.Second
 
 // Run waits for the lock and leads.
 func (f File) Run(ctx context.Context, lead Lead) error {
@@ -37,32 +36,32 @@ func (f File) Run(ctx context.Context, lead Lead) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(again):
+		case <-time.After(lockRetryPeriod):
 		}
 	}
-	epoch, err := next(file)
+	epoch, err := nextEpoch(file)
 	if err != nil {
 		return err
 	}
-	lead(ctx, newTerm(epoch, func(_ context.Context, epoch int64) error { return write(file, epoch) }))
+	lead(ctx, newTerm(epoch, func(_ context.Context, epoch int64) error { return writeEpoch(file, epoch) }))
 	return nil
 }
 
-// next epoch, written down before it is used.
-func next(file *os.File) (int64, error) {
+// nextEpoch increments the stored epoch.
+func nextEpoch(file *os.File) (int64, error) {
 	text := make([]byte, 32)
-	n, _ := file.ReadAt(text, 0) // shorter than the buffer: the end of the file is no fault
+	n, _ := file.ReadAt(text, 0) // io.EOF is expected.
 	last := int64(0)
-	if said := strings.TrimSpace(string(text[:n])); said != "" {
+	if stored := strings.TrimSpace(string(text[:n])); stored != "" {
 		var err error
-		if last, err = strconv.ParseInt(said, 10, 64); err != nil {
+		if last, err = strconv.ParseInt(stored, 10, 64); err != nil {
 			return 0, fmt.Errorf("%s does not contain a valid leader epoch: %w; delete the file", file.Name(), err)
 		}
 	}
-	return last + 1, write(file, last+1)
+	return last + 1, writeEpoch(file, last+1)
 }
 
-func write(file *os.File, epoch int64) error {
+func writeEpoch(file *os.File, epoch int64) error {
 	if _, err := file.WriteAt([]byte(fmt.Sprintf("%d\n", epoch)), 0); err != nil {
 		return err
 	}

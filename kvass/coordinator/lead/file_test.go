@@ -41,7 +41,7 @@ func TestOneLeadsAtATime(t *testing.T) {
 	if a.term.Epoch() != 1 || b.term.Epoch() != 2 {
 		t.Errorf("epochs are %d and %d, want 1 and 2", a.term.Epoch(), b.term.Epoch())
 	}
-	if err := b.term.Above(t.Context(), 9); err != nil || b.term.Epoch() != 10 {
+	if err := b.term.EnsureEpochAbove(t.Context(), 9); err != nil || b.term.Epoch() != 10 {
 		t.Errorf("got epoch %d and %v, want 10: a shard has seen 9", b.term.Epoch(), err)
 	}
 	if text, err := os.ReadFile(file.Path); err != nil || string(text) != "10\n" {

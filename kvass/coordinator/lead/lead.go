@@ -1,6 +1,4 @@
-// Package lead sees to it that one coordinator gives orders, and gives it an epoch by which shards refuse those of earlier leaders.
-//
-// It owns who leads, not what a leader does.
+// Package lead elects the leading coordinator. Each term has an epoch, by which shards reject earlier leaders.
 package lead
 
 import (
@@ -12,7 +10,7 @@ import (
 
 // Term is the time for which a coordinator leads.
 type Term struct {
-	ID    string // no other term has it, not even one of a leader that is chosen by another lease or file
+	ID    string // unique, even between misconfigured coordinators that use different locks
 	epoch atomic.Int64
 	raise func(ctx context.Context, epoch int64) error
 }
@@ -23,12 +21,11 @@ func newTerm(epoch int64, raise func(ctx context.Context, epoch int64) error) *T
 	return t
 }
 
-// Epoch is later than that of every leader before, as long as the lease or the file was not deleted.
+// Epoch is higher than that of all earlier terms, unless the Lease or file was deleted.
 func (t *Term) Epoch() int64 { return t.epoch.Load() }
 
-// Above makes the epoch later than one that a shard has seen: the lease or the file was deleted, and counts from the start again. It fails if somebody else
-// leads by now.
-func (t *Term) Above(ctx context.Context, seen int64) error {
+// EnsureEpochAbove raises the epoch above one that a shard has seen. It fails if the leadership was lost.
+func (t *Term) EnsureEpochAbove(ctx context.Context, seen int64) error {
 	if seen < t.Epoch() {
 		return nil
 	}
@@ -42,8 +39,8 @@ func (t *Term) Above(ctx context.Context, seen int64) error {
 // Lead is called when a term begins. Its context ends with the term.
 type Lead func(ctx context.Context, term *Term)
 
-// Candidate for the leadership.
+// Candidate takes part in a leader election.
 type Candidate interface {
-	// Run until the context ends, and lead whenever nobody else does. It returns when a term has ended that was not ended by the context: start anew.
+	// Run waits for the leadership and calls lead. It returns when the term or ctx ends; call it again to rejoin.
 	Run(ctx context.Context, lead Lead) error
 }

@@ -12,20 +12,20 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// Lease leads while it holds a Lease of the Kubernetes API. The epoch is how often its holder has changed.
+// Lease elects a leader with a Kubernetes Lease. The epoch is its number of transitions plus one.
 type Lease struct {
 	Client          kubernetes.Interface
 	Namespace, Name string
-	// Identity has to be new for each process: one that starts again is another leader.
+	// Identity must be unique for each process, including restarts.
 	Identity string
 }
 
 var _ Candidate = Lease{}
 
-// The times of kube-controller-manager: a standby leads 15 s after the leader died. Shards scrape on meanwhile.
+// These are the defaults of kube-controller-manager. Shards keep scraping during a failover.
 const (
-	duration = 15 * time.Second
-	renew    = 10 * time.Second
+	leaseDuration = 15 * time.Second
+	renewDeadline = 10 * time.Second
 )
 
 // Run waits for the Lease and leads.
@@ -38,11 +38,11 @@ func (l Lease) Run(ctx context.Context, lead Lead) error {
 	defer cancel()
 	failed := make(chan error, 1)
 	elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
-		Lock: lock, LeaseDuration: duration, RenewDeadline: renew, RetryPeriod: 2 * time.Second, ReleaseOnCancel: true, Name: l.Name,
+		Lock: lock, LeaseDuration: leaseDuration, RenewDeadline: renewDeadline, RetryPeriod: 2 * time.Second, ReleaseOnCancel: true, Name: l.Name,
 		Callbacks: leaderelection.LeaderCallbacks{
 			OnStartedLeading: func(ctx context.Context) {
 				failed <- l.lead(ctx, lead)
-				cancel() // a leader that cannot lead gives the Lease back
+				cancel() // Release the Lease.
 			},
 			OnStoppedLeading: func() {},
 		},
@@ -54,38 +54,38 @@ func (l Lease) Run(ctx context.Context, lead Lead) error {
 	select {
 	case err = <-failed:
 		return err
-	default: // never led, or is still ending what it does: shards refuse it when somebody else leads
+	default: // It never led, or is still stopping. Shards reject its orders once another one leads.
 		return nil
 	}
 }
 
 func (l Lease) lead(ctx context.Context, lead Lead) error {
-	held, err := l.Client.CoordinationV1().Leases(l.Namespace).Get(ctx, l.Name, metav1.GetOptions{})
+	lease, err := l.Client.CoordinationV1().Leases(l.Namespace).Get(ctx, l.Name, metav1.GetOptions{})
 	if err != nil {
 		return err
 	}
-	epoch := int64(1) // of a Lease that is new
-	if held.Spec.LeaseTransitions != nil {
-		epoch += int64(*held.Spec.LeaseTransitions)
+	epoch := int64(1)
+	if lease.Spec.LeaseTransitions != nil {
+		epoch += int64(*lease.Spec.LeaseTransitions)
 	}
 	lead(ctx, newTerm(epoch, l.raise))
 	return nil
 }
 
-// raise the count, if the Lease is still ours: whoever leads now has a later epoch, and must not be shut out.
+// raise stores a higher epoch. It requires holding the Lease, so that it cannot lock out a newer leader.
 func (l Lease) raise(ctx context.Context, epoch int64) error {
 	leases := l.Client.CoordinationV1().Leases(l.Namespace)
-	return retry.RetryOnConflict(retry.DefaultRetry, func() error { // with its own renewals
-		held, err := leases.Get(ctx, l.Name, metav1.GetOptions{})
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error { // Our own renewals can conflict.
+		lease, err := leases.Get(ctx, l.Name, metav1.GetOptions{})
 		if err != nil {
 			return err
 		}
-		if held.Spec.HolderIdentity == nil || *held.Spec.HolderIdentity != l.Identity {
+		if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity != l.Identity {
 			return fmt.Errorf("lease %s/%s is now held by another coordinator", l.Namespace, l.Name)
 		}
 		transitions := int32(epoch - 1)
-		held.Spec.LeaseTransitions = &transitions
-		_, err = leases.Update(ctx, held, metav1.UpdateOptions{})
+		lease.Spec.LeaseTransitions = &transitions
+		_, err = leases.Update(ctx, lease, metav1.UpdateOptions{})
 		return err
 	})
 }

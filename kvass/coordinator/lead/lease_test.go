@@ -40,7 +40,7 @@ func TestLeaseHasOneHolder(t *testing.T) {
 	endA := run("a")
 	a := <-terms
 	endB := run("b")
-	if err := a.Above(t.Context(), 7); err != nil || a.Epoch() != 8 {
+	if err := a.EnsureEpochAbove(t.Context(), 7); err != nil || a.Epoch() != 8 {
 		t.Errorf("a has epoch %d, %v; want 8: a shard has seen 7", a.Epoch(), err)
 	}
 	select {
@@ -53,7 +53,7 @@ func TestLeaseHasOneHolder(t *testing.T) {
 	if b.Epoch() <= 8 {
 		t.Errorf("b has epoch %d after one with 8", b.Epoch())
 	}
-	if err := a.Above(t.Context(), 20); err == nil {
+	if err := a.EnsureEpochAbove(t.Context(), 20); err == nil {
 		t.Error("a raises the epoch of b's Lease")
 	}
 	endB()
@@ -62,7 +62,7 @@ func TestLeaseHasOneHolder(t *testing.T) {
 	}
 	endC := run("c")
 	c := <-terms
-	if err := c.Above(t.Context(), b.Epoch()); err != nil || c.Epoch() != b.Epoch()+1 {
+	if err := c.EnsureEpochAbove(t.Context(), b.Epoch()); err != nil || c.Epoch() != b.Epoch()+1 {
 		t.Errorf("c has epoch %d after %d and a new Lease, %v", c.Epoch(), b.Epoch(), err)
 	}
 	endC()

@@ -15,10 +15,11 @@ import (
 	"syscall"
 )
 
-// Processes are shards on the coordinator's own machine: a command runs the Prometheus and the sidecar of one, and goes on when the coordinator ends.
+// Processes runs shards on the coordinator's host. Command starts one Prometheus and sidecar, which outlive the
+// coordinator.
 type Processes struct {
 	Command []string
-	// Folder, an absolute path, has the number of shards, and a folder for each. That stays when the shard goes, and is there when it comes back.
+	// Folder is an absolute path. It holds the shard count and a directory for each shard, which survives a scale-down.
 	Folder string
 	Scheme string // of the sidecars: http or https
 	Port   int
@@ -27,9 +28,9 @@ type Processes struct {
 
 var _ Provider = (*Processes)(nil)
 
-// List the shards, and start those again that have ended: when the machine has started, they are needed before there is a plan.
+// List also restarts shards that have exited, because after a reboot they are needed before the first plan.
 func (p *Processes) List(context.Context) ([]Shard, error) {
-	file, n, err := p.open()
+	file, n, err := p.lockCountFile()
 	if err != nil {
 		return nil, err
 	}
@@ -38,33 +39,33 @@ func (p *Processes) List(context.Context) ([]Shard, error) {
 	for i := range all {
 		all[i] = Shard{Name: nameOf(i), Replicas: []string{fmt.Sprintf("%s://%s:%d", p.Scheme, addressOf(i), p.Port)}}
 	}
-	return all, p.keep(n)
+	return all, p.ensureRunning(n)
 }
 
-// Scale to that many. What runs for the others is asked to end, once: some programs leave their work undone when they are asked again.
+// Scale sends SIGTERM to removed shards only once, because a second signal aborts a graceful shutdown.
 func (p *Processes) Scale(_ context.Context, n int) error {
-	file, before, err := p.open()
+	file, before, err := p.lockCountFile()
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	running, err := p.running()
+	running, err := p.processGroups()
 	if err != nil {
 		return err
 	}
-	for i := n; i < before; i++ { // before that is written down: what a crash in between left running would never be asked
+	for i := n; i < before; i++ { // Stop them first, so that a crash cannot leave unlisted shards running.
 		for _, group := range running[i] {
-			end(group)
+			terminateGroup(group)
 		}
 	}
 	if _, err := file.WriteAt(fmt.Appendf(nil, "%d\n", n), 0); err != nil {
 		return err
 	}
-	return errors.Join(file.Sync(), p.keep(n))
+	return errors.Join(file.Sync(), p.ensureRunning(n))
 }
 
-// open the file that says how many shards there are. Until it is closed, other coordinators on the machine wait, so that none is started twice.
-func (p *Processes) open() (*os.File, int, error) {
+// lockCountFile reads the shard count, and locks out other coordinators until the returned file is closed.
+func (p *Processes) lockCountFile() (*os.File, int, error) {
 	if err := os.MkdirAll(p.Folder, 0o700); err != nil {
 		return nil, 0, err
 	}
@@ -83,37 +84,37 @@ func (p *Processes) open() (*os.File, int, error) {
 	return file, n, nil
 }
 
-// keep the first shards running. If the command of one has ended and what it started has not, that has to go before: it has the shard's data and ports.
-func (p *Processes) keep(n int) error {
-	running, problem := p.running()
-	if problem != nil {
-		return problem
+// ensureRunning starts the first n shards. It first terminates orphaned children, which hold a shard's data and ports.
+func (p *Processes) ensureRunning(n int) error {
+	running, err := p.processGroups()
+	if err != nil {
+		return err
 	}
 	for i := range n {
 		for _, group := range running[i] {
 			if errors.Is(syscall.Kill(group, 0), syscall.ESRCH) {
-				end(group)
+				terminateGroup(group)
 			}
 		}
 		if len(running[i]) == 0 {
-			problem = errors.Join(problem, p.start(i))
+			err = errors.Join(err, p.start(i))
 		}
 	}
-	return problem
+	return err
 }
 
-func end(group int) {
-	_ = syscall.Kill(-group, syscall.SIGTERM) // it may have ended by itself
+func terminateGroup(group int) {
+	_ = syscall.Kill(-group, syscall.SIGTERM) // It may have exited already.
 }
 
-// start a shard in a session of its own: what ends the coordinator does not reach it there.
+// start runs a shard in its own session, so that signals to the coordinator do not reach it.
 func (p *Processes) start(i int) error {
 	folder := filepath.Join(p.Folder, nameOf(i))
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
 	}
 	path := filepath.Join(folder, "output.log")
-	_ = os.Rename(path, path+".old") // there is none at first
+	_ = os.Rename(path, path+".old") // It does not exist on the first start.
 	output, err := os.Create(path)
 	if err != nil {
 		return err
@@ -121,26 +122,26 @@ func (p *Processes) start(i int) error {
 	defer output.Close()
 	cmd := exec.Command(p.Command[0], p.Command[1:]...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = output, output, &syscall.SysProcAttr{Setsid: true}
-	cmd.Env = append(os.Environ(), "KVASS_NUMBER="+strconv.Itoa(i), "KVASS_NAME="+nameOf(i), "KVASS_ADDRESS="+addressOf(i), mark+folder)
+	cmd.Env = append(os.Environ(), "KVASS_NUMBER="+strconv.Itoa(i), "KVASS_NAME="+nameOf(i), "KVASS_ADDRESS="+addressOf(i), folderEnv+folder)
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("starting %s: %w; --shards.command must be an executable", nameOf(i), err)
 	}
 	p.Log.Info("Started shard", "shard", nameOf(i), "output", path)
 	go func() {
-		_ = cmd.Wait() // what it returns is in the state, too
+		_ = cmd.Wait() // ProcessState has the result.
 		p.Log.Info("Shard process exited", "shard", nameOf(i), "status", cmd.ProcessState, "output", path)
 	}()
 	return nil
 }
 
-// mark of a shard's processes in their environment, and how its folder is named.
+// A shard's processes are recognized by this environment variable, whose value ends with the shard's name.
 const (
-	mark  = "KVASS_FOLDER="
-	named = "shard-"
+	folderEnv  = "KVASS_FOLDER="
+	namePrefix = "shard-"
 )
 
-// running are the groups of processes that run for shards, by the shard's number. They are looked for among all, as a pid that was written down may be another program's by now.
-func (p *Processes) running() (map[int][]int, error) {
+// processGroups returns the process groups of each shard. It scans /proc, because a saved PID may have been reused.
+func (p *Processes) processGroups() (map[int][]int, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return nil, fmt.Errorf("listing shard processes (requires Linux): %w", err)
@@ -159,11 +160,11 @@ func (p *Processes) running() (map[int][]int, error) {
 	return all, nil
 }
 
-// shardOf a process; -1 if it runs for none.
+// shardOf returns the number of the shard that a process belongs to, or -1.
 func (p *Processes) shardOf(pid int) int {
-	told, _ := environment(pid) // other users' programs do not tell
-	for setting := range strings.SplitSeq(told, "\x00") {
-		if number, ours := strings.CutPrefix(setting, mark+filepath.Join(p.Folder, named)); ours {
+	env, _ := environment(pid) // This fails for other users' processes.
+	for setting := range strings.SplitSeq(env, "\x00") {
+		if number, ours := strings.CutPrefix(setting, folderEnv+filepath.Join(p.Folder, namePrefix)); ours {
 			if i, err := strconv.Atoi(number); err == nil {
 				return i
 			}
@@ -172,7 +173,7 @@ func (p *Processes) shardOf(pid int) int {
 	return -1
 }
 
-func nameOf(i int) string { return named + strconv.Itoa(i) }
+func nameOf(i int) string { return namePrefix + strconv.Itoa(i) }
 
-// addressOf a shard on the machine itself. Each has its own, so that all can use the same ports, and the first has the usual one.
+// addressOf gives each shard its own loopback address, so that all can use the same ports.
 func addressOf(i int) string { return fmt.Sprintf("127.0.%d.%d", (i+1)/256, (i+1)%256) }

@@ -1,24 +1,22 @@
-// Package shards knows which shards there are and how their sidecars are reached, and changes their number.
-//
-// It owns neither what they scrape nor when their number changes. It never deletes a volume.
+// Package shards lists and scales the shards, as StatefulSets, local processes or a static list. It never deletes data.
 package shards
 
 import "context"
 
-// Shard is one Prometheus, or several replicas that scrape the same.
+// Shard is one Prometheus, or several replicas with the same targets.
 type Shard struct {
 	Name string
-	Zone string // empty if that does not matter
-	// Replicas are the addresses of the sidecars. A shard without any fetches its targets from the coordinator's HTTP SD, and tells nothing.
+	Zone string // optional
+	// Replicas are the URLs of the sidecars. A shard without any uses the coordinator's HTTP SD, and reports no state.
 	Replicas []string
-	// Partial says that it lacks replicas that others have. Scaling to the number of shards that there are brings them.
+	// Partial is true if the shard has fewer replicas than the others. Calling Scale with the current count repairs that.
 	Partial bool
 }
 
-// Provider of shards.
+// Provider manages the shards.
 type Provider interface {
-	// List the shards. The place of each is its number, and stays.
+	// List returns the shards in a stable order.
 	List(ctx context.Context) ([]Shard, error)
-	// Scale to that many. The last ones go first.
+	// Scale sets the number of shards. It removes the last ones first.
 	Scale(ctx context.Context, n int) error
 }

@@ -23,34 +23,33 @@ type StatefulSet struct {
 	Names     []string
 	Scheme    string // of the sidecars: http or https
 	Port      int
-	// Zones says that those of the pods are asked for. Without the right to list pods there are none, which the log tells.
+	// Zones enables reading the pods' zones, which needs permission to list pods.
 	Zones bool
 	Log   *slog.Logger
 
-	lock    sync.Mutex
-	read    time.Time
-	known   []Shard
-	zones   map[string]zones // by name of the set
-	problem string           // that was logged last
+	lock            sync.Mutex
+	cachedAt        time.Time
+	cached          []Shard
+	zones           map[string]podZones // by StatefulSet
+	lastLoggedError string
 }
 
-// zones of a set's pods, by name.
-type zones struct {
-	version string // of the set
-	of      map[string]string
+type podZones struct {
+	version string // resource version of the StatefulSet
+	byPod   map[string]string
 }
 
 var _ Provider = (*StatefulSet)(nil)
 
-// fresh is for how long a set is not read again: the coordinator looks every second, and a set changes by the coordinator's own doing.
-const fresh = 5 * time.Second
+// cacheTTL limits how often List reads the StatefulSets. Scale invalidates the cache.
+const cacheTTL = 5 * time.Second
 
-// List reads the sets. Their pods are reached by the names that the sets' headless service gives them.
+// List implements Provider. It addresses pods through each StatefulSet's headless Service.
 func (s *StatefulSet) List(ctx context.Context) ([]Shard, error) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	if time.Since(s.read) < fresh {
-		return s.known, nil
+	if time.Since(s.cachedAt) < cacheTTL {
+		return s.cached, nil
 	}
 	var all []Shard
 	for _, name := range s.Names {
@@ -58,42 +57,42 @@ func (s *StatefulSet) List(ctx context.Context) ([]Shard, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = s.join(all, set, s.zonesOf(ctx, set))
+		all = s.appendReplicas(all, set, s.zonesOf(ctx, set))
 	}
 	for i := range all {
 		all[i].Partial = len(all[i].Replicas) < len(s.Names)
 	}
-	s.known, s.read = all, time.Now()
+	s.cached, s.cachedAt = all, time.Now()
 	return all, nil
 }
 
-// zonesOf the pods that have the label, which Kubernetes gives them since 1.35. The set's status changes when a pod is there anew, so only then they are listed.
+// zonesOf reads the zone label that pods have since Kubernetes 1.35. It lists them only if the StatefulSet has changed.
 func (s *StatefulSet) zonesOf(ctx context.Context, set *appsv1.StatefulSet) map[string]string {
 	last := s.zones[set.Name]
 	if !s.Zones || last.version == set.ResourceVersion {
-		return last.of
+		return last.byPod
 	}
 	pods, err := s.Client.CoreV1().Pods(s.Namespace).List(ctx, metav1.ListOptions{LabelSelector: metav1.FormatLabelSelector(set.Spec.Selector)})
 	if err != nil {
-		if s.problem != err.Error() {
-			s.problem = err.Error()
+		if s.lastLoggedError != err.Error() {
+			s.lastLoggedError = err.Error()
 			s.Log.Warn("Failed to read the zones of shards; the coordinator needs RBAC permission to list pods",
 				"statefulset", set.Name, "error", err)
 		}
-		return last.of
+		return last.byPod
 	}
-	now := zones{set.ResourceVersion, make(map[string]string, len(pods.Items))}
+	current := podZones{set.ResourceVersion, make(map[string]string, len(pods.Items))}
 	for i := range pods.Items {
-		now.of[pods.Items[i].Name] = pods.Items[i].Labels[corev1.LabelTopologyZone]
+		current.byPod[pods.Items[i].Name] = pods.Items[i].Labels[corev1.LabelTopologyZone]
 	}
 	if s.zones == nil {
-		s.zones = map[string]zones{}
+		s.zones = map[string]podZones{}
 	}
-	s.zones[set.Name], s.problem = now, ""
-	return now.of
+	s.zones[set.Name], s.lastLoggedError = current, ""
+	return current.byPod
 }
 
-func (s *StatefulSet) join(all []Shard, set *appsv1.StatefulSet, zones map[string]string) []Shard {
+func (s *StatefulSet) appendReplicas(all []Shard, set *appsv1.StatefulSet, zones map[string]string) []Shard {
 	replicas, first := int32(1), int32(0)
 	if set.Spec.Replicas != nil {
 		replicas = *set.Spec.Replicas
@@ -112,20 +111,20 @@ func (s *StatefulSet) join(all []Shard, set *appsv1.StatefulSet, zones map[strin
 	return all
 }
 
-// Scale all sets. Volumes stay, unless the sets' own persistentVolumeClaimRetentionPolicy says something else.
+// Scale scales every StatefulSet, even if one fails. Volumes follow its persistentVolumeClaimRetentionPolicy.
 func (s *StatefulSet) Scale(ctx context.Context, n int) error {
 	s.lock.Lock()
 	defer s.lock.Unlock()
-	s.read = time.Time{}
-	var problem error // of one set is none of the others
+	s.cachedAt = time.Time{}
+	var errs error
 	for _, name := range s.Names {
 		wanted := &autoscalingv1.Scale{
 			ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: s.Namespace},
 			Spec:       autoscalingv1.ScaleSpec{Replicas: int32(n)},
 		}
 		if _, err := s.Client.AppsV1().StatefulSets(s.Namespace).UpdateScale(ctx, name, wanted, metav1.UpdateOptions{}); err != nil {
-			problem = errors.Join(problem, fmt.Errorf("scaling StatefulSet %s to %d shards: %w", name, n, err))
+			errs = errors.Join(errs, fmt.Errorf("scaling StatefulSet %s to %d shards: %w", name, n, err))
 		}
 	}
-	return problem
+	return errs
 }

@@ -32,29 +32,29 @@ func (s Static) List(context.Context) ([]Shard, error) {
 	if err := yaml.UnmarshalStrict(text, &f); err != nil {
 		return nil, fmt.Errorf("%s: %w; expected shards: [{name: a, replicas: [\"http://10.0.0.1:9095\"]}]", s.Path, err)
 	}
-	named, taken := map[string]bool{}, map[string]string{}
+	seenNames, taken := map[string]bool{}, map[string]string{}
 	all := make([]Shard, len(f.Shards))
-	for i, one := range f.Shards {
-		if one.Name == "" || named[one.Name] {
-			return nil, fmt.Errorf("%s: shard %d: name %q is empty or duplicate; each shard needs a unique name", s.Path, i, one.Name)
+	for i, shard := range f.Shards {
+		if shard.Name == "" || seenNames[shard.Name] {
+			return nil, fmt.Errorf("%s: shard %d: name %q is empty or duplicate; each shard needs a unique name", s.Path, i, shard.Name)
 		}
-		named[one.Name] = true
-		for _, address := range one.Replicas {
+		seenNames[shard.Name] = true
+		for _, address := range shard.Replicas {
 			if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-				return nil, fmt.Errorf("%s: shard %s: replica %q: expected a sidecar URL such as http://host:port", s.Path, one.Name, address)
+				return nil, fmt.Errorf("%s: shard %s: replica %q: expected a sidecar URL such as http://host:port", s.Path, shard.Name, address)
 			}
-			if other, there := taken[address]; there {
+			if other, found := taken[address]; found {
 				return nil, fmt.Errorf("%s: shard %s: replica %q is already listed for shard %s; each replica needs a unique URL",
-					s.Path, one.Name, address, other)
+					s.Path, shard.Name, address, other)
 			}
-			taken[address] = one.Name
+			taken[address] = shard.Name
 		}
-		all[i] = Shard{Name: one.Name, Zone: one.Zone, Replicas: one.Replicas}
+		all[i] = Shard{Name: shard.Name, Zone: shard.Zone, Replicas: shard.Replicas}
 	}
 	return all, nil
 }
 
-// Scale only tells what is lacking: the file is the user's.
+// Scale never changes the file. It returns an error if the file lists too few shards.
 func (s Static) Scale(ctx context.Context, n int) error {
 	all, err := s.List(ctx)
 	if err == nil && n > len(all) {

@@ -16,16 +16,16 @@ import (
 )
 
 //go:embed page.html
-var text string
+var pageHTML string
 
 var page = template.Must(template.New("page").Funcs(template.FuncMap{
-	"count": count, "percent": func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) },
+	"count": formatCount, "percent": func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) },
 	"width": func(share float64) string { return fmt.Sprintf("%.1f", 100*min(share, 1)) },
-	"level": level, "clock": func(t time.Time) string { return t.UTC().Format("15:04:05") },
-}).Parse(text))
+	"level": cssClass, "clock": func(t time.Time) string { return t.UTC().Format("15:04:05") },
+}).Parse(pageHTML))
 
-// status is what a person sees first: is everything scraped, and if not, what is wrong.
-type status struct {
+// statusPage is the data of page.html.
+type statusPage struct {
 	*coordinator.View
 	Stages    map[string]int
 	Uncovered []string // URLs
@@ -36,9 +36,9 @@ type status struct {
 	Found     []Explanation
 }
 
-func (s *site) status(w http.ResponseWriter, r *http.Request) {
+func (s *server) status(w http.ResponseWriter, r *http.Request) {
 	v := s.View()
-	p := status{View: v, Stages: map[string]int{}, Latest: slices.Clone(v.Moves[max(0, len(v.Moves)-20):]), Query: r.FormValue("q")}
+	p := statusPage{View: v, Stages: map[string]int{}, Latest: slices.Clone(v.Moves[max(0, len(v.Moves)-20):]), Query: r.FormValue("q")}
 	slices.Reverse(p.Latest)
 	for i := range v.Set.Targets {
 		place := v.Place(i)
@@ -46,7 +46,7 @@ func (s *site) status(w http.ResponseWriter, r *http.Request) {
 		if place.Status != nil && place.Status.Health == wire.Down {
 			p.Down++
 		}
-		if v.On[i] == assign.None && len(p.Uncovered) < most {
+		if v.On[i] == assign.None && len(p.Uncovered) < maxResults {
 			p.Uncovered = append(p.Uncovered, v.Set.Targets[i].URL())
 		}
 	}
@@ -67,11 +67,11 @@ func (s *site) status(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'")
-	_, _ = out.WriteTo(w) // fails only if the other side has gone
+	_, _ = out.WriteTo(w) // The client may have disconnected.
 }
 
-// Stale is how long ago a replica was heard, if that is worth a word.
-func (status) Stale(r coordinator.Replica) string {
+// Stale describes a replica that has not responded recently, and otherwise returns "".
+func (statusPage) Stale(r coordinator.Replica) string {
 	switch age := time.Since(r.Heard); {
 	case r.Heard.IsZero():
 		return "never responded"
@@ -81,8 +81,7 @@ func (status) Stale(r coordinator.Replica) string {
 	return ""
 }
 
-// level of a load, as a class of the page.
-func level(share float64) string {
+func cssClass(share float64) string {
 	switch {
 	case share > 1:
 		return "bad"
@@ -92,8 +91,8 @@ func level(share float64) string {
 	return "good"
 }
 
-// count in three digits, as people read it.
-func count(v float64) string {
+// formatCount rounds to three digits with an SI suffix, such as 1.25M.
+func formatCount(v float64) string {
 	for _, unit := range []string{"", "k", "M"} {
 		if v < 999.5 {
 			return fmt.Sprintf("%.3g%s", v, unit)

@@ -36,7 +36,7 @@ func TestAllIsWellOnlyWhereAllIsFound(t *testing.T) {
 				}
 			}
 			log, registry := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
-			found, err := discovery.New(t.Context(), log, registry, discovery.Hold{})
+			found, err := discovery.New(t.Context(), log, registry, discovery.RemovalDelay{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,17 +12,17 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// answer has the form of https://prometheus.io/docs/prometheus/latest/querying/api/#targets, so that what reads a Prometheus can read all shards at once.
-type answer struct {
+// targetsResponse has the format of Prometheus's /api/v1/targets, so that existing tools can read all shards at once.
+type targetsResponse struct {
 	Status string `json:"status"`
 	Data   struct {
-		Active  []active       `json:"activeTargets"`
+		Active  []targetJSON   `json:"activeTargets"`
 		Dropped []struct{}     `json:"droppedTargets"` // only their number is known
 		Counts  map[string]int `json:"droppedTargetCounts"`
 	} `json:"data"`
 }
 
-type active struct {
+type targetJSON struct {
 	Discovered map[string]string `json:"discoveredLabels"`
 	Labels     map[string]string `json:"labels"`
 	Pool       string            `json:"scrapePool"`
@@ -34,17 +34,17 @@ type active struct {
 	Health     wire.Health       `json:"health"`
 	Interval   string            `json:"scrapeInterval"`
 	Timeout    string            `json:"scrapeTimeout"`
-	// What follows Prometheus does not have.
+	// The remaining fields are kvass's extensions.
 	Shard  string            `json:"shard,omitempty"`
 	Stage  coordinator.Stage `json:"state"`
 	Series int64             `json:"series"`
 }
 
-// targets that shards scrape. ?scrapePool= and ?shard= pick some, ?state=dropped none.
-func (s *site) targets(w http.ResponseWriter, r *http.Request) {
+// targets serves /api/v1/targets. It supports the filters scrapePool, shard and state.
+func (s *server) targets(w http.ResponseWriter, r *http.Request) {
 	v := s.View()
-	a := answer{Status: "success"}
-	a.Data.Active, a.Data.Dropped, a.Data.Counts = []active{}, []struct{}{}, map[string]int{}
+	a := targetsResponse{Status: "success"}
+	a.Data.Active, a.Data.Dropped, a.Data.Counts = []targetJSON{}, []struct{}{}, map[string]int{}
 	for _, j := range v.Set.Jobs {
 		a.Data.Counts[j.Name] = j.Dropped
 	}
@@ -57,12 +57,12 @@ func (s *site) targets(w http.ResponseWriter, r *http.Request) {
 			a.Data.Active = append(a.Data.Active, activeTarget(v, i))
 		}
 	}
-	write(w, a)
+	writeJSON(w, a)
 }
 
-func activeTarget(v *coordinator.View, i int) active {
+func activeTarget(v *coordinator.View, i int) targetJSON {
 	t, place := &v.Set.Targets[i], v.Place(i)
-	a := active{
+	a := targetJSON{
 		Discovered: t.Discovered().Map(), Labels: map[string]string{}, Pool: t.Job.JobName, URL: t.URL(), GlobalURL: t.URL(), Health: wire.Unknown,
 		Interval: t.Labels.Get(model.ScrapeIntervalLabel), Timeout: t.Labels.Get(model.ScrapeTimeoutLabel),
 		Stage: place.Stage, Series: int64(v.Loads[i].Series),

@@ -1,13 +1,11 @@
-// Package web answers people and programs who ask a coordinator.
+// Package web serves the coordinator's status page and API.
 //
-//	/                    status, for people
+//	/                    status page
 //	/api/v1/targets      all targets in Prometheus's own form, with shard, series and stage
 //	/sd/<shard>/<job>    HTTP SD for shards without a sidecar
 //	/v1/explain?target=  where a target is scraped, and why
-//	/v1/release?job=     POST: give up the targets of a job that are held although its service discovery lost them
+//	/v1/release?job=     POST: end the removal delay of a job's vanished targets
 //	/metrics, /healthz, /readyz
-//
-// It only reads, but for releases. Who may ask is for the caller to see to.
 package web
 
 import (
@@ -23,27 +21,27 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// Handler of a coordinator's addresses. Guard is put before all that tells of targets.
+// Handler returns the routes. guard authenticates all of them except the health checks.
 func Handler(c *coordinator.Coordinator, metrics prometheus.Gatherer, guard func(http.Handler) http.Handler) http.Handler {
-	s := &site{c}
+	s := &server{c}
 	inner := http.NewServeMux()
 	inner.HandleFunc("GET /{$}", s.status)
 	inner.HandleFunc("GET /api/v1/targets", s.targets)
-	inner.HandleFunc("GET /sd/{shard}/{job}", s.discover)
+	inner.HandleFunc("GET /sd/{shard}/{job}", s.httpSD)
 	inner.HandleFunc("GET /v1/explain", s.explain)
 	inner.HandleFunc("POST /v1/release", s.release)
 	inner.Handle("GET /metrics", promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	all := http.NewServeMux()
-	all.Handle("/", byPassword(guard(inner)))
+	all.Handle("/", basicAuthAsToken(guard(inner)))
 	all.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	all.HandleFunc("GET /readyz", s.ready)
 	return all
 }
 
-type site struct{ *coordinator.Coordinator }
+type server struct{ *coordinator.Coordinator }
 
-// byPassword lets browsers show the token: they ask people for a password, and the name does not matter.
-func byPassword(next http.Handler) http.Handler {
+// basicAuthAsToken lets browsers log in with the token as the password and any user name.
+func basicAuthAsToken(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, ok := r.BasicAuth(); ok {
 			r = r.Clone(r.Context())
@@ -55,17 +53,17 @@ func byPassword(next http.Handler) http.Handler {
 	})
 }
 
-// ready once there is a plan. A standby is ready too.
-func (s *site) ready(w http.ResponseWriter, _ *http.Request) {
-	if waits := s.View().Waits; waits != "" {
-		http.Error(w, waits, http.StatusServiceUnavailable)
+// ready succeeds once there is a plan, also on a standby.
+func (s *server) ready(w http.ResponseWriter, _ *http.Request) {
+	if reason := s.View().Waits; reason != "" {
+		http.Error(w, reason, http.StatusServiceUnavailable)
 		return
 	}
 	fmt.Fprintln(w, "ok")
 }
 
-// discover answers with what a shard has to scrape of a job. Prometheus keeps what it has when the answer is an error.
-func (s *site) discover(w http.ResponseWriter, r *http.Request) {
+// httpSD serves a shard's targets of one job. On an error, Prometheus keeps its current targets.
+func (s *server) httpSD(w http.ResponseWriter, r *http.Request) {
 	v := s.View()
 	if v.Waits != "" || !v.Leads {
 		http.Error(w, cmp.Or(v.Waits, "this coordinator is a standby; query the leader"), http.StatusServiceUnavailable)
@@ -73,14 +71,14 @@ func (s *site) discover(w http.ResponseWriter, r *http.Request) {
 	}
 	for i := range v.Shards {
 		if v.Shards[i].Name == r.PathValue("shard") {
-			write(w, groups(v, &v.Shards[i], r.PathValue("job")))
+			writeJSON(w, groups(v, &v.Shards[i], r.PathValue("job")))
 			return
 		}
 	}
 	http.Error(w, fmt.Sprintf("shard %q not found", r.PathValue("shard")), http.StatusNotFound)
 }
 
-// group of HTTP SD.
+// group is a target group in the HTTP SD format.
 type group struct {
 	Targets []string          `json:"targets"`
 	Labels  map[string]string `json:"labels"`
@@ -98,7 +96,7 @@ func groups(v *coordinator.View, s *coordinator.Shard, job string) []group {
 	return all
 }
 
-func (s *site) release(w http.ResponseWriter, r *http.Request) {
+func (s *server) release(w http.ResponseWriter, r *http.Request) {
 	job := r.FormValue("job")
 	if !s.Discovery.Release(job) {
 		http.Error(w, fmt.Sprintf("job %q not found", job), http.StatusNotFound)
@@ -108,7 +106,7 @@ func (s *site) release(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// Explanation of one target.
+// Explanation describes where a target is scraped, and why.
 type Explanation struct {
 	Target   string            `json:"target"` // its URL
 	Key      wire.Key          `json:"key"`
@@ -117,37 +115,36 @@ type Explanation struct {
 	Shard    string            `json:"shard,omitempty"`
 	Stage    coordinator.Stage `json:"stage"`
 	Series   float64           `json:"series"`
-	Estimate string            `json:"estimate"` // by what the series are known
+	Estimate string            `json:"estimate"` // the origin of Series
 	Status   *wire.Status      `json:"status,omitempty"`
-	Full     float64           `json:"full"` // share of the shard's cap that is used
+	Full     float64           `json:"full"` // the shard's utilization
 	Moves    []Move            `json:"moves,omitempty"`
 }
 
-// Move of a target, as far back as the coordinator remembers.
+// Move is a recent reassignment of a target.
 type Move = coordinator.Move
 
-// Explanations is the answer to /v1/explain.
+// Explanations is the response of /v1/explain.
 type Explanations struct {
 	Waits   string        `json:"waits,omitempty"`
 	Targets []Explanation `json:"targets"`
 }
 
-// most targets that a search shows.
-const most = 50
+const maxResults = 50
 
-func (s *site) explain(w http.ResponseWriter, r *http.Request) {
+func (s *server) explain(w http.ResponseWriter, r *http.Request) {
 	text := r.FormValue("target")
 	if text == "" {
 		http.Error(w, "missing parameter: use /v1/explain?target=<URL, key, or a part of its labels>", http.StatusBadRequest)
 		return
 	}
 	v := s.View()
-	write(w, Explanations{v.Waits, search(v, text)})
+	writeJSON(w, Explanations{v.Waits, search(v, text)})
 }
 
 func search(v *coordinator.View, text string) []Explanation {
 	all := []Explanation{}
-	for _, i := range v.Search(text, most) {
+	for _, i := range v.Search(text, maxResults) {
 		all = append(all, explain(v, i))
 	}
 	return all
@@ -165,7 +162,7 @@ func explain(v *coordinator.View, i int) Explanation {
 	return e
 }
 
-func write(w http.ResponseWriter, value any) {
+func writeJSON(w http.ResponseWriter, value any) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(value) // fails only if the other side has gone
+	_ = json.NewEncoder(w).Encode(value) // The client may have disconnected.
 }

@@ -52,7 +52,7 @@ func TestFilesAreParsedOnceAndFailAlone(t *testing.T) {
 		if got := fmt.Sprintf("%d jobs, %d errors", len(s.Jobs), len(s.Errors)); got != step.want {
 			t.Errorf("%+v: got %s: %q", step, got, s.Errors)
 		}
-		if s.Jobs[0] != first.Jobs[0] || !main.Same() || c.Load(main) != s {
+		if s.Jobs[0] != first.Jobs[0] || !main.Unchanged() || c.Load(main) != s {
 			t.Errorf("%+v: an unchanged file was parsed again", step)
 		}
 		if len(s.Tenants) != 1 {

@@ -150,7 +150,7 @@ func GeneratedJobs(raw []byte) (names []string, err error) {
 			names = append(names, job.Name)
 		}
 	}
-	if slices.ContainsFunc(names, func(name string) bool { return !config.Shares(name) }) {
+	if slices.ContainsFunc(names, func(name string) bool { return !config.SharesTargetFile(name) }) {
 		return nil, nil
 	}
 	return names, nil

@@ -18,8 +18,9 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 )
 
-// nothing says whether a provider is silent because there is nothing to find. Others than these say an empty list then. What cannot be asked is not nothing.
-func nothing(ctx context.Context, c discovery.Config) bool {
+// isKnownEmpty reports whether a provider certainly has no targets. File and Kubernetes discovery send nothing in that
+// case, which looks the same as a provider that has not responded yet.
+func isKnownEmpty(ctx context.Context, c discovery.Config) bool {
 	switch c := c.(type) {
 	case *file.SDConfig:
 		return !slices.ContainsFunc(c.Files, func(pattern string) bool {
@@ -27,14 +28,13 @@ func nothing(ctx context.Context, c discovery.Config) bool {
 			return err != nil || len(found) > 0
 		})
 	case *kubernetes.SDConfig:
-		found, err := objects(ctx, c)
+		found, err := anyObjectMatches(ctx, c)
 		return err == nil && !found
 	}
 	return false
 }
 
-// resources are what the roles of kubernetes_sd_configs look for.
-var resources = map[kubernetes.Role]schema.GroupVersionResource{
+var roleResources = map[kubernetes.Role]schema.GroupVersionResource{
 	kubernetes.RoleNode:          {Version: "v1", Resource: "nodes"},
 	kubernetes.RolePod:           {Version: "v1", Resource: "pods"},
 	kubernetes.RoleService:       {Version: "v1", Resource: "services"},
@@ -43,12 +43,10 @@ var resources = map[kubernetes.Role]schema.GroupVersionResource{
 	kubernetes.RoleIngress:       {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
 }
 
-// asked is how long an API server has to answer.
-const asked = 10 * time.Second
+const listTimeout = 10 * time.Second
 
-// objects says whether there are any that the configuration selects.
-func objects(ctx context.Context, c *kubernetes.SDConfig) (bool, error) {
-	config, err := access(c)
+func anyObjectMatches(ctx context.Context, c *kubernetes.SDConfig) (bool, error) {
+	config, err := restConfig(c)
 	if err != nil {
 		return false, err
 	}
@@ -60,7 +58,7 @@ func objects(ctx context.Context, c *kubernetes.SDConfig) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, asked)
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
 	options := metav1.ListOptions{Limit: 1}
 	for _, s := range c.Selectors {
@@ -69,7 +67,7 @@ func objects(ctx context.Context, c *kubernetes.SDConfig) (bool, error) {
 		}
 	}
 	for _, namespace := range namespaces {
-		list, err := client.Resource(resources[c.Role]).Namespace(namespace).List(ctx, options)
+		list, err := client.Resource(roleResources[c.Role]).Namespace(namespace).List(ctx, options)
 		if err != nil || len(list.Items) > 0 {
 			return true, err
 		}
@@ -77,22 +75,21 @@ func objects(ctx context.Context, c *kubernetes.SDConfig) (bool, error) {
 	return false, nil
 }
 
-// access to the API server, as Prometheus's discovery has it.
-func access(c *kubernetes.SDConfig) (*rest.Config, error) {
+// restConfig connects to the API server as Prometheus's discovery does.
+func restConfig(c *kubernetes.SDConfig) (*rest.Config, error) {
 	if c.APIServer.URL == nil {
-		return clientcmd.BuildConfigFromFlags("", c.KubeConfig) // without a file: that of the pod
+		return clientcmd.BuildConfigFromFlags("", c.KubeConfig) // An empty path selects the in-cluster configuration.
 	}
 	transport, err := commonconfig.NewRoundTripperFromConfig(c.HTTPClientConfig, "kubernetes_sd")
 	return &rest.Config{Host: c.APIServer.String(), Transport: transport}, err
 }
 
-// own is where a pod finds its namespace.
-const own = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
+const ownNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
 
 func namespacesOf(c *kubernetes.SDConfig) ([]string, error) {
 	names := slices.Clone(c.NamespaceDiscovery.Names)
 	if c.NamespaceDiscovery.IncludeOwnNamespace {
-		name, err := os.ReadFile(own)
+		name, err := os.ReadFile(ownNamespaceFile)
 		return append(names, string(name)), err
 	}
 	if len(names) == 0 || c.Role == kubernetes.RoleNode {

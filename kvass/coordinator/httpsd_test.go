@@ -11,12 +11,12 @@ import (
 
 // A Prometheus that asks for its targets says nothing of them: it is taken to have them when it has had the time.
 func TestShardWithoutASidecarIsTakenToScrape(t *testing.T) {
-	now, p := time.Unix(1000, 0), &pulled{gone: map[uint64]time.Time{}}
-	p.give(now, []wire.Key{7})
+	now, p := time.Unix(1000, 0), &httpSDShard{removedAt: map[uint64]time.Time{}}
+	p.setTargets(now, []wire.Key{7})
 	for _, step := range []struct {
 		after time.Duration
 		want  Stage
-	}{{lag, Ordered}, {time.Second, Confirmed}} {
+	}{{httpSDDelay, Ordered}, {time.Second, Confirmed}} {
 		now = now.Add(step.after)
 		p.report(now)
 		v := &View{Set: &discovery.Set{Targets: []discovery.Target{{Key: 7}}}, On: []int{0}, Shards: []Shard{{assumed: Replica{State: p.state()}}}}
@@ -28,9 +28,9 @@ func TestShardWithoutASidecarIsTakenToScrape(t *testing.T) {
 
 // A move to it has not failed before it can know of the target, however short the interval is.
 func TestMoveToAShardWithoutASidecar(t *testing.T) {
-	start, p := time.Unix(1e9, 0), &pulled{gone: map[uint64]time.Time{}}
-	p.give(start, []wire.Key{7})
-	for now := start; now.Before(start.Add(2 * lag)); now = now.Add(5 * time.Second) {
+	start, p := time.Unix(1e9, 0), &httpSDShard{removedAt: map[uint64]time.Time{}}
+	p.setTargets(start, []wire.Key{7})
+	for now := start; now.Before(start.Add(2 * httpSDDelay)); now = now.Add(5 * time.Second) {
 		old := assign.Report{Heard: now, Answers: true, Holds: []assign.Held{{Key: 7, Since: start.Add(-time.Hour), Scraped: now, Up: true}}}
 		f := &assign.Fleet{Now: now, Shards: make([]assign.Shard, 2), Targets: []assign.Target{{Key: 7, Interval: 5 * time.Second, On: 1, Moved: start}}}
 		if _, notes := assign.Locate(f, [][]assign.Report{{old}, {p.report(now)}}); len(notes) > 0 {

@@ -1,0 +1,221 @@
+package assign
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// UnreachableTimeout is the time without a response after which a shard is lost, or two scrape intervals if that is longer.
+// With fileSDDelay, its targets fail over within 30s.
+const UnreachableTimeout = 30*time.Second - fileSDDelay
+
+// fileSDDelay is how long Prometheus may take to read a changed target file. The measured maximum is 7.4s.
+const fileSDDelay = 10 * time.Second
+
+// handoverTimeout bounds the wait for the old shard to stop. A shard without a sidecar polls only once a minute.
+const handoverTimeout = 2 * time.Minute
+
+// Report is the last known state of one replica.
+type Report struct {
+	// Heard is the time of the last response, or zero for a starting replica. A restarted coordinator uses its own start time
+	// for existing replicas, and must not plan until each has responded or is lost.
+	Heard   time.Time
+	Answers bool   // the replica is reachable and ready
+	Waits   bool   // it has restarted, and scrapes nothing until it gets an order
+	Holds   []Held // its reported targets and those ordered since, sorted by Key
+}
+
+// Held is a target that is assigned to a replica.
+type Held struct {
+	Key     uint64
+	Since   time.Time // time of the assignment, by the replica's clock
+	Scraped time.Time // time of the last scrape, if any
+	Up      bool      // result of the last scrape
+}
+
+// Join merges a replica's reported targets with newly ordered ones. It may scrape both, even if its response is lost.
+func Join(holds, ordered []Held) []Held {
+	if len(ordered) == 0 {
+		return holds
+	}
+	all := slices.Concat(holds, ordered)
+	slices.SortStableFunc(all, func(a, b Held) int { return cmp.Compare(a.Key, b.Key) })
+	return slices.CompactFunc(all, func(a, b Held) bool { return a.Key == b.Key })
+}
+
+// confirmed reports whether the replica has scraped the target. If up is true, the scrape must have succeeded.
+func (h *Held) confirmed(up bool) bool { return h.Scraped.After(h.Since) && (h.Up || !up) }
+
+// Holdings indexes the replicas that have each target, as one linked list per target.
+type Holdings struct {
+	reports [][]Report
+	states  [][]State // by shard and replica
+	first   []int32   // by target: index in all, or None
+	all     []holding
+}
+
+type holding struct {
+	*Held
+	shard, replica int
+	next           int32 // the target's next holding, or None
+}
+
+// Locate updates the fleet's shard states and target locations from the reports, which are indexed by shard and replica. A
+// new coordinator thus continues the moves of the previous one. The notes describe failed moves.
+func Locate(f *Fleet, reports [][]Report) (*Holdings, []Note) {
+	h := newHoldings(f, reports)
+	for n := range f.Shards {
+		f.Shards[n].State = h.state(n)
+		f.Shards[n].Saved = f.Shards[n].Saved && !slices.ContainsFunc(reports[n], func(r Report) bool { return len(r.Holds) > 0 })
+	}
+	var notes []Note
+	for i := range f.Targets {
+		if failed := h.locateTarget(f, i); failed != None {
+			notes = append(notes, Note{Why: MoveFailed, Shard: failed, Target: i, Says: fmt.Sprintf(
+				"move failed: shard %s did not scrape the target successfully in time, so it stays on shard %s; "+
+					"check the network from the new shard to the target",
+				f.Shards[failed].Name, f.Shards[f.Targets[i].On].Name)})
+		}
+	}
+	return h, notes
+}
+
+func newHoldings(f *Fleet, reports [][]Report) *Holdings {
+	h := &Holdings{reports: reports, states: make([][]State, len(reports)), first: make([]int32, len(f.Targets))}
+	for i := range h.first {
+		h.first[i] = None
+	}
+	for shard := range reports {
+		h.states[shard] = make([]State, len(reports[shard]))
+		for replica := range reports[shard] {
+			minInterval := h.addReplica(f, shard, replica)
+			h.states[shard][replica] = stateOf(f.Now, &reports[shard][replica], minInterval)
+		}
+	}
+	return h
+}
+
+// addReplica indexes a replica's targets that still exist, and returns their shortest scrape interval.
+func (h *Holdings) addReplica(f *Fleet, shard, replica int) (minInterval time.Duration) {
+	holds, target := h.reports[shard][replica].Holds, 0
+	for n := range holds {
+		i, ok := slices.BinarySearchFunc(f.Targets[target:], holds[n].Key, func(t Target, key uint64) int { return cmp.Compare(t.Key, key) })
+		target += i
+		if ok {
+			h.all = append(h.all, holding{Held: &holds[n], shard: shard, replica: replica, next: h.first[target]})
+			h.first[target] = int32(len(h.all) - 1)
+			if interval := f.Targets[target].Interval; minInterval == 0 || interval < minInterval {
+				minInterval = interval
+			}
+		}
+	}
+	return minInterval
+}
+
+func stateOf(now time.Time, r *Report, minInterval time.Duration) State {
+	switch {
+	case r.Answers:
+		return Responding
+	case r.Heard.IsZero():
+		return Starting
+	case now.Sub(r.Heard) < max(UnreachableTimeout, 2*minInterval):
+		return Suspected
+	}
+	return Lost
+}
+
+// state returns the state of a shard's healthiest replica.
+func (h *Holdings) state(shard int) State {
+	best := Starting
+	for _, s := range h.states[shard] {
+		if best == Starting || s < best {
+			best = s
+		}
+	}
+	return best
+}
+
+// inactive reports whether the holder scrapes nothing, because it is lost or waits for an order.
+func (h *Holdings) inactive(holder *holding) bool {
+	return h.states[holder.shard][holder.replica] == Lost || h.reports[holder.shard][holder.replica].Waits
+}
+
+// locateTarget puts target i on the shard that got it last. If that move failed, it reverts it and returns that shard.
+func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
+	t, on := &f.Targets[i], h.newestHolder(i)
+	if f.moveInProgress(t, on) {
+		return None
+	}
+	if on == nil {
+		t.On = None // No shard received it.
+		return None
+	}
+	t.On = on.shard
+	if on.Since.After(t.Moved) {
+		t.Moved = on.Since
+	}
+	if previous := h.previousHolder(i, t.On); previous != nil {
+		t.From, t.Up = previous.shard, previous.Up
+	}
+	if h.moveFailed(f, i) {
+		t.On, t.Moved, t.Back = t.From, f.Now, f.Now
+		return on.shard
+	}
+	if t.From == t.On || !f.mayBeScraping(t.From) || on.confirmed(t.Up) {
+		t.From, t.Up = t.On, on.Up
+	}
+	return None
+}
+
+// moveInProgress reports whether the planned shard is still expected to receive the target.
+func (f *Fleet) moveInProgress(t *Target, last *holding) bool {
+	return f.state(t.On) == Responding && (last == nil || last.shard != t.On && t.Moved.After(last.Since) && f.Now.Sub(t.Moved) < handoverTimeout)
+}
+
+// newestHolder returns the replica that got target i last, or nil.
+func (h *Holdings) newestHolder(i int) (last *holding) {
+	for n := h.first[i]; n != None; n = h.all[n].next {
+		if holder := &h.all[n]; last == nil || h.isNewer(holder, last) {
+			last = holder
+		}
+	}
+	return last
+}
+
+// previousHolder returns a replica outside shard on that still scrapes target i, preferably with success.
+func (h *Holdings) previousHolder(i, on int) (previous *holding) {
+	for n := h.first[i]; n != None; n = h.all[n].next {
+		if holder := &h.all[n]; holder.shard != on && !h.inactive(holder) && (previous == nil || holder.Up && !previous.Up) {
+			previous = holder
+		}
+	}
+	return previous
+}
+
+// moveFailed reports whether a replica of the new shard has not confirmed target i in time.
+func (h *Holdings) moveFailed(f *Fleet, i int) bool {
+	t := &f.Targets[i]
+	if t.From == t.On || f.state(t.From) != Responding || f.Now.Sub(t.Moved) < fileSDDelay+3*t.Interval {
+		return false
+	}
+	for n := h.first[i]; n != None; n = h.all[n].next {
+		holder := &h.all[n]
+		if holder.shard == t.On && h.states[holder.shard][holder.replica] == Responding && !holder.confirmed(t.Up) {
+			return true
+		}
+	}
+	return false
+}
+
+// isNewer reports whether a got the target after b. An active holder always wins over an inactive one.
+func (h *Holdings) isNewer(a, b *holding) bool {
+	if ga, gb := h.inactive(a), h.inactive(b); ga != gb {
+		return gb
+	}
+	if !a.Since.Equal(b.Since) {
+		return a.Since.After(b.Since)
+	}
+	return a.shard < b.shard
+}

@@ -1,0 +1,220 @@
+package assign
+
+import (
+	"math"
+	"slices"
+)
+
+// A shard above rebalanceAbove times the mean utilization sheds targets down to rebalanceTo times the mean.
+const (
+	rebalanceAbove = 1.10
+	rebalanceTo    = 1.05
+)
+
+// moveMisplaced separates oversized, quarantined and isolated targets from the others.
+func (d *planner) moveMisplaced() {
+	if !slices.ContainsFunc(d.shards, func(s shard) bool { return s.kind != shared }) && !slices.Contains(d.kinds, quarantine) {
+		return
+	}
+	var misplaced []item
+	for i, on := range d.plan.On {
+		if on != None && d.misplaced(i, on) {
+			misplaced = append(misplaced, item{int32(i), d.shards[on].share(d.fleet.Targets[i].Load)})
+		}
+	}
+	for _, it := range d.sortForPacking(misplaced) {
+		reason := Oversized
+		if d.kinds[it.target] == quarantine || d.quarantined(int(it.target)) {
+			reason = OverBudget
+		} else if d.shards[d.plan.On[it.target]].isolated {
+			reason = Isolated
+		}
+		if !d.tryMove(int(it.target), reason) {
+			d.overflow = append(d.overflow, it)
+			s := &d.shards[d.plan.On[it.target]]
+			s.temporary = s.temporary.plus(d.fleet.Targets[it.target].Load)
+		}
+	}
+}
+
+func (d *planner) misplaced(i, on int) bool {
+	s := &d.shards[on]
+	if s.isolated {
+		return !d.fleet.Targets[i].Isolated
+	}
+	return d.fleet.Shards[on].State == Responding && s.kind != d.kinds[i] || s.kind == dedicated && s.owner != i
+}
+
+// sortForPacking puts targets that need a separate shard first, and the heaviest first within each kind. It is a stable
+// counting sort on rounded weights, which preserves memory locality and makes large plans twice as fast.
+func (d *planner) sortForPacking(all []item) []item {
+	const weights = 1 << 10 // exponent and two bits of a float32
+	bucket := func(it item) int {
+		return int(anyKind-d.kinds[it.target])*weights + weights - 1 - int(math.Float32bits(float32(it.weight))>>21)
+	}
+	var next [(int(anyKind) + 1) * weights]int32
+	for _, it := range all {
+		next[bucket(it)]++
+	}
+	sum := int32(0)
+	for n, count := range next {
+		next[n], sum = sum, sum+count
+	}
+	sorted := make([]item, len(all))
+	for _, it := range all {
+		n := &next[bucket(it)]
+		sorted[*n] = it
+		*n++
+	}
+	return sorted
+}
+
+// relieveOverloaded moves targets off shards above Policy.High. It ignores stale series, which no move frees. If the mean
+// is above Policy.Low, it moves less, so that the other shards do not overflow in turn. If all shards are full, a tolerable
+// overload waits for a new shard, so that no target moves twice.
+func (d *planner) relieveOverloaded() {
+	mean := d.meanUtilization()
+	goal := d.Low
+	if mean > d.Low {
+		goal = min((mean+3*d.High)/4, d.High)
+	}
+	awaitScaleUp := mean > nearlyFull*d.High && d.canScaleUp()
+	for n := range d.shards {
+		s := &d.shards[n]
+		switch {
+		case s.kind == dedicated || d.fleet.Shards[n].State != Responding || s.lastingUtilization() <= d.High:
+		case awaitScaleUp && s.lastingUtilization() <= maxOverload:
+			d.overflow = append(d.overflow, d.excessTargets(n, d.High)...)
+		default:
+			d.shedLoad(n, goal)
+		}
+	}
+}
+
+// shedLoad brings shard n down to goal or, failing that, below Policy.High. The remaining excess becomes overflow.
+func (d *planner) shedLoad(n int, goal float64) {
+	for _, it := range d.excessTargets(n, goal) {
+		if d.tryMove(int(it.target), ShardFull) && d.plan.On[it.target] == n {
+			return // The target fits elsewhere, but may not move yet.
+		}
+	}
+	s := &d.shards[n]
+	if s.lastingUtilization() <= d.High {
+		return
+	}
+	ready, cooling := d.movableTargets(n)
+	ready = append(ready, cooling...)
+	need := s.lastingUtilization() - d.High
+	for at, it := range ready {
+		if at+1 < len(ready) && ready[at+1].weight >= need {
+			continue // a lighter one is enough
+		}
+		if d.tryMove(int(it.target), ShardFull) && (s.lastingUtilization() <= d.High || d.plan.On[it.target] == n) {
+			return
+		}
+	}
+	d.overflow = append(d.overflow, d.excessTargets(n, d.High)...)
+}
+
+// rebalance evens out the load, unless a scale-up, scale-down or outage is in progress.
+func (d *planner) rebalance() {
+	if d.plan.Spare != (Spare{}) || len(d.overflow) > 0 || !d.noShardWorseThan(Responding) {
+		return
+	}
+	mean := d.meanUtilization()
+	for n := range d.shards {
+		if s := &d.shards[n]; s.kind == shared && s.utilization() > rebalanceAbove*mean && d.movesLeft > 0 {
+			d.rebalanceShard(n, rebalanceTo*mean)
+		}
+	}
+}
+
+func (d *planner) noShardWorseThan(worst State) bool {
+	return !slices.ContainsFunc(d.fleet.Shards, func(s Shard) bool { return s.State > worst })
+}
+
+// meanUtilization covers the shared shards that accept targets.
+func (d *planner) meanUtilization() float64 {
+	sum, n := 0.0, 0
+	for i := range d.shards {
+		if s := &d.shards[i]; s.open && s.kind == shared {
+			sum, n = sum+s.utilization(), n+1
+		}
+	}
+	return sum / float64(max(n, 1))
+}
+
+// rebalanceShard brings shard n down to goal, without raising another shard above it.
+func (d *planner) rebalanceShard(n int, goal float64) {
+	for _, it := range d.excessTargets(n, goal) {
+		i := int(it.target)
+		if to := d.chooseShard(i, shared, fitsFully); to != None && d.shards[to].utilizationWith(d.fleet.Targets[i].Load) <= goal {
+			d.tryMove(i, Uneven)
+		}
+	}
+}
+
+// excessTargets returns targets whose removal brings shard n down to goal. It prefers those not in cooldown.
+func (d *planner) excessTargets(n int, goal float64) []item {
+	s := &d.shards[n]
+	need := s.bottleneckShare()(s.assigned.minus(s.temporary)) - goal
+	ready, cooling := d.movableTargets(n)
+	if totalWeight(ready) < need && len(cooling) > 0 {
+		ready = append(ready, cooling...)
+		slices.SortFunc(ready, heaviestFirst)
+	}
+	return coveringSubset(ready, need)
+}
+
+// movableTargets returns shard n's targets, heaviest first. Those in cooldown are returned only if it is overloaded.
+func (d *planner) movableTargets(n int) (ready, cooling []item) {
+	weigh, over := d.shards[n].bottleneckShare(), d.shards[n].utilization() > 1
+	for i, on := range d.plan.On {
+		if on != n || d.fleet.Targets[i].On != n || d.inMoveBackoff(i) {
+			continue
+		}
+		it := item{int32(i), weigh(d.fleet.Targets[i].Load)}
+		if !d.inCooldown(i) {
+			ready = append(ready, it)
+		} else if over {
+			cooling = append(cooling, it)
+		}
+	}
+	slices.SortFunc(ready, heaviestFirst)
+	slices.SortFunc(cooling, heaviestFirst)
+	return ready, cooling
+}
+
+func totalWeight(all []item) (weight float64) {
+	for _, it := range all {
+		weight += it.weight
+	}
+	return weight
+}
+
+// coveringSubset picks items that weigh at least need and little more, from a list sorted heaviest first. It returns the
+// greedy selection, or a single sufficient item if that is lighter.
+func coveringSubset(all []item, need float64) []item {
+	if need <= 0 || len(all) == 0 {
+		return nil
+	}
+	var taken []item
+	sum, last, alone := 0.0, None, None
+	for n, it := range all {
+		switch {
+		case it.weight >= need:
+			last, alone = n, n
+		case sum+it.weight <= need:
+			taken, sum = append(taken, it), sum+it.weight
+		default:
+			last = n
+		}
+	}
+	if sum < need && last != None {
+		taken, sum = append(taken, all[last]), sum+all[last].weight
+	}
+	if alone != None && (sum < need || all[alone].weight <= sum) {
+		return all[alone : alone+1]
+	}
+	return taken
+}

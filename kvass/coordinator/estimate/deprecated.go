@@ -1,0 +1,4 @@
+package estimate
+
+// Deprecated: use ScrapeSeries.
+const Own = ScrapeSeries
