@@ -15,12 +15,12 @@ func (f *fleet) decideBoosts(c *component, o *model.Observed, causes []model.Cau
 		return
 	}
 	for i := range o.Pods {
-		o.Pods[i].BoostRoom = f.boostRoom(c, f.named[o.Pods[i].Node])
+		o.Pods[i].BoostRoom = f.boostRoom(c, f.nodesByName[o.Pods[i].Node])
 	}
-	c.told.Boosts = plan.Boosts(o, &c.policy, causes)
-	for _, b := range c.told.Boosts {
-		if fault := f.judgeBoost(c, o, &b); fault != "" {
-			f.report.broken("%s %s: boost %+v %s", f.clock(), c.name, b, fault)
+	c.status.Boosts = plan.Boosts(o, &c.policy, causes)
+	for _, b := range c.status.Boosts {
+		if fault := f.checkBoost(c, o, &b); fault != "" {
+			f.report.violation("%s %s: boost %+v %s", f.clock(), c.name, b, fault)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func boostOf(boosts []model.Boost, pod string) model.Boost {
 	return model.Boost{}
 }
 
-func (f *fleet) judgeBoost(c *component, o *model.Observed, b *model.Boost) string {
+func (f *fleet) checkBoost(c *component, o *model.Observed, b *model.Boost) string {
 	pod := &o.Pods[slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.Name == b.Pod })]
 	switch {
 	case !b.DryRun && !c.active(f.now), c.size.Limits.CPU > 0, c.policy.Max.CPU > 0 && b.CPU > c.policy.Max.CPU:
@@ -59,10 +59,10 @@ func (f *fleet) judgeBoost(c *component, o *model.Observed, b *model.Boost) stri
 	case needsCPU(pod, c.size, &c.policy) || startsContended(pod, f.now) || runsSaturated(pod, c.size):
 		return ""
 	}
-	return f.judgeUnneededBoost(c, pod, b, boostOf(o.Boosts, b.Pod))
+	return f.checkUnneededBoost(c, pod, b, boostOf(o.Boosts, b.Pod))
 }
 
-func (f *fleet) judgeUnneededBoost(c *component, pod *model.Pod, b *model.Boost, old model.Boost) string {
+func (f *fleet) checkUnneededBoost(c *component, pod *model.Pod, b *model.Boost, old model.Boost) string {
 	switch {
 	case b.CPU > old.CPU || b.Until.After(old.Until):
 		return "grows or is extended without a need"
@@ -76,24 +76,24 @@ func (f *fleet) judgeUnneededBoost(c *component, pod *model.Pod, b *model.Boost,
 
 // applyBoost gives a pod the boost in the status, or takes it back, as internal/podresize does.
 func (f *fleet) applyBoost(c *component, p *pod) {
-	b := boostOf(c.told.Boosts, p.name)
+	b := boostOf(c.status.Boosts, p.name)
 	added := max(b.CPU-c.size.Requests.CPU, 0)
 	switch {
 	case b.DryRun || !f.now.Before(b.Until) || p.pending != "":
 		if p.boost > 0 {
 			f.report.Releases++
-			p.borrow(0)
+			p.setBoost(0)
 		}
 	case added != p.boost && p.actual == c.size && p.node.granted.CPU+p.node.lent-p.boost+added <= p.node.allocatable.CPU:
 		f.report.Boosts++
 		if b.Source == "startup" {
 			f.report.Startups++
 		}
-		p.borrow(added)
+		p.setBoost(added)
 	}
 }
 
-func (p *pod) borrow(cpu int64) {
+func (p *pod) setBoost(cpu int64) {
 	p.node.lent += cpu - p.boost
 	p.boost = cpu
 }

@@ -30,8 +30,8 @@ func (f *fleet) newNeighbors() neighbors {
 	}
 }
 
-// contend adds up the CPU that each node is asked for. Once the loads have settled, so have the neighbors.
-func (f *fleet) contend() {
+// updateNodeDemand sums the CPU demand on each node. The neighbors' demand settles when the loads do.
+func (f *fleet) updateNodeDemand() {
 	at := f.now
 	if at.After(f.settled) {
 		at = f.settled
@@ -70,7 +70,7 @@ func (p *pod) schedule(need int64) (used int64) {
 
 // nodeCPU is what the metrics API reports of a node.
 func (f *fleet) nodeCPU(n *node) model.NodeCPU {
-	if !n.reportsUsage || f.now.Before(f.outage) {
+	if !n.reportsUsage || f.now.Before(f.metricsDownUntil) {
 		return model.NodeCPU{}
 	}
 	return model.NodeCPU{Used: min(n.demand, n.allocatable.CPU), Allocatable: n.allocatable.CPU}

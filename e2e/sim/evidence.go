@@ -8,9 +8,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// pressed is the slow and plain way to say that readings call for more of a resource: all of the last time are above the threshold, or the line
-// through all of them reaches the limit soon. It is a little more generous than the estimators, for they round.
-func pressed(usage []model.Sample, have int64, r model.Resource, p *model.Policy) bool {
+// usageJustifiesGrowth is a naive reimplementation of the estimators: usage has stayed above the threshold, or its trend
+// soon reaches the limit. It is slightly more lenient, because they round.
+func usageJustifiesGrowth(usage []model.Sample, have int64, r model.Resource, p *model.Policy) bool {
 	source := p.Memory
 	if r == model.CPU {
 		source = p.CPU
@@ -20,19 +20,19 @@ func pressed(usage []model.Sample, have int64, r model.Resource, p *model.Policy
 		return false
 	}
 	last := usage[len(usage)-1].At
-	all, long := true, false
+	allAbove, coversWindow := true, false
 	for _, s := range usage {
 		if last.Sub(s.At) > source.For {
-			long = true
+			coversWindow = true
 			continue
 		}
-		long = long || last.Sub(s.At) == source.For
-		all = all && float64(used(s, r)) > 0.999*float64(have)*float64(source.Above)/100
+		coversWindow = coversWindow || last.Sub(s.At) == source.For
+		allAbove = allAbove && float64(used(s, r)) > 0.999*float64(have)*float64(source.Above)/100
 	}
-	return all && long || source.Projection > 0 && ahead(usage, source.Projection) > 0.999*float64(have)
+	return allAbove && coversWindow || source.Projection > 0 && projectedMemory(usage, source.Projection) > 0.999*float64(have)
 }
 
-// contended reports whether a pod competes for CPU, or nobody can tell that it does not.
+// contended reports whether a pod competes for CPU. It is also true if the node's usage is unknown.
 func contended(pod *model.Pod) bool {
 	return pod.CPUWait >= 10 || pod.NodeCPU.Used*100 >= pod.NodeCPU.Allocatable*80
 }
@@ -40,12 +40,12 @@ func contended(pod *model.Pod) bool {
 // needsCPU reports whether a pod's usage is a reason for a boost. By default that takes contention or a symptom.
 func needsCPU(pod *model.Pod, size model.Size, p *model.Policy) bool {
 	switch {
-	case !pressed(pod.Usage, size.Requests.CPU, model.CPU, p):
+	case !usageJustifiesGrowth(pod.Usage, size.Requests.CPU, model.CPU, p):
 		return false
 	case p.CPU.Above > 0 || size.Limits.CPU > 0 || !pod.Ready || pod.CPUWait >= 10:
 		return true
 	}
-	return contended(pod) && above(pod.Usage, size.Requests.CPU)
+	return contended(pod) && lastCPUAbove(pod.Usage, size.Requests.CPU)
 }
 
 // startsContended reports whether a container is starting while it competes for CPU.
@@ -70,8 +70,8 @@ func used(s model.Sample, r model.Resource) int64 {
 	return s.Memory
 }
 
-// ahead is the memory that the regression line through the readings leads to; zero if they do not follow one.
-func ahead(usage []model.Sample, in time.Duration) float64 {
+// projectedMemory extrapolates memory by linear regression. It returns 0 unless usage rises with a good fit.
+func projectedMemory(usage []model.Sample, in time.Duration) float64 {
 	n := float64(len(usage))
 	var meanT, meanM float64
 	for _, s := range usage {
@@ -88,8 +88,8 @@ func ahead(usage []model.Sample, in time.Duration) float64 {
 	return float64(usage[len(usage)-1].Memory) + tm/tt*in.Seconds()
 }
 
-// starved reports whether a running pod is not ready, and its last reading is close to the decided memory limit.
-func starved(o *model.Observed, p *model.Policy) bool {
+// starvedOfMemory reports whether a running pod is not ready, and its last reading is close to the decided memory limit.
+func starvedOfMemory(o *model.Observed, p *model.Policy) bool {
 	near := 0.999 * float64(o.Size.Limits.Memory) * float64(p.Pressure.Threshold()) / 100
 	return p.Pressure.Enabled && slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
 		n := len(pod.Usage)

@@ -21,46 +21,45 @@ type tenant struct {
 	components []*component
 }
 
-// component is one part of a tenant: what is stored of it, its pods, and what the scaler has seen of both.
+// component is a control plane component: its stored spec and status, its pods, and the scaler's view of them.
 type component struct {
-	name        string     // with its tenant
-	kind        string     // as the scaler names it
-	peer        *component // etcd for an API server, and the other way round
-	servesLists bool
-	group       string
-	waits       *downs.Candidate // in the status, for its turn to be made smaller
-	down        int              // the last step down among those that records tell of
-	quorum      bool
-	policy      model.Policy
-	initial     model.Size // without any decision of the scaler
-	size        model.Size // stored
-	resized     time.Time  // when it was stored last
-	restartedAt time.Time  // stored
-	replicas    int
-	pods        []*pod
-	names       int           // of pods so far
-	homes       map[int]*node // where the volumes of a quorum's members are
-	cpu, memory load
-	goMemLimit  bool // its program is told its memory limit at the start
+	name          string     // tenant/component
+	kind          string     // as the scaler names it
+	peer          *component // etcd for an API server, and the other way round
+	servesLists   bool
+	group         string
+	queued        *downs.Candidate // set while a scale-down waits in the fleet's queue
+	lastDownIndex int              // in queue.past.Downs
+	quorum        bool
+	policy        model.Policy
+	initial       model.Size // without any decision of the scaler
+	size          model.Size // in the spec
+	resized       time.Time  // when size last changed
+	restartedAt   time.Time  // when a restart was last requested
+	replicas      int
+	pods          []*pod
+	podsCreated   int
+	volumeNodes   map[int]*node // by member number; only for a quorum
+	cpu, memory   load
+	goMemLimit    bool // its GOMEMLIMIT is fixed when a pod is created
 
-	told    model.Observed // in the API server, in the ClusterScaler's status and in records: kills, when it grew, what was decided, the profile
-	use     use            // as the recommender remembers it
-	view    []seen         // pods in the scaler's cache
-	truth   history
-	records map[recordKey]bool
+	status      model.Observed // what the scaler has persisted in its status and records
+	recommender recommenderState
+	cachedPods  []cachedPod
+	truth       groundTruth
+	records     map[recordKey]bool
 }
 
-// seen is a pod as the scaler's cache has it, with the kills that its status tells of.
-type seen struct {
+type cachedPod struct {
 	model.Pod
 	kills []model.Kill
 }
 
-// presets are the sizes at birth, as operators/tenantcluster/plan has them.
+// presets are the initial sizes, as in operators/tenantcluster/plan.
 var presets = []struct {
-	name                   string
-	cpu, request, limit    int64 // thousandths of a core, MiB, MiB
-	quorum, told, multiple bool
+	name                         string
+	cpu, request, limit          int64 // millicores, MiB, MiB
+	quorum, goMemLimit, multiple bool
 }{
 	{"etcd", 50, 96, 512, true, true, true},
 	{"kube-apiserver", 100, 320, 1024, false, true, true},
@@ -72,63 +71,64 @@ func newFleet(config Config) *fleet {
 	span := time.Duration(config.Days) * 24 * time.Hour
 	f := &fleet{
 		config: config, random: rand.New(rand.NewPCG(config.Seed, 11)), now: begin, end: begin.Add(span),
-		settled: begin.Add(span * 3 / 5), named: map[string]*node{}, queue: newQueue(), report: &Report{Holds: map[string]int{}},
+		settled: begin.Add(span * 3 / 5), nodesByName: map[string]*node{}, queue: newQueue(), report: &Report{Holds: map[string]int{}},
 	}
 	if config.Seasons {
 		f.settled = f.end
 	}
-	f.quiet = f.settled.Add(grace)
-	f.build(config)
+	f.quiet = f.settled.Add(settlingTime)
+	f.addNodes(config)
 	for i := range config.Tenants {
-		f.tenants = append(f.tenants, f.tenant(i))
+		f.tenants = append(f.tenants, f.newTenant(i))
 	}
 	return f
 }
 
-// build makes the nodes: with room for whatever a tenant may grow to, or crowded.
-func (f *fleet) build(config Config) {
+// addNodes creates nodes that fit any size, or small ones if config.Crowded is set.
+func (f *fleet) addNodes(config Config) {
 	each, count := model.Amounts{CPU: 64_000, Memory: 256 << 30}, max(config.Tenants, 3)
 	if config.Crowded {
 		each, count = model.Amounts{CPU: 1_000, Memory: 6 << 30}, (config.Tenants+1)/2
 	}
 	for i := range count {
 		n := &node{name: fmt.Sprintf("n%d", i), allocatable: each, capacity: each}
-		n.neighbors, n.reportsUsage, n.reportsPressure = f.newNeighbors(), !f.chance(5), f.chance(2)
-		if config.Refusals && f.chance(3) {
+		n.neighbors, n.reportsUsage, n.reportsPressure = f.newNeighbors(), !f.oneIn(5), f.oneIn(2)
+		if config.Refusals && f.oneIn(3) {
 			n.capacity.Memory = 1 << 30
 		}
-		f.nodes, f.named[n.name] = append(f.nodes, n), n
+		f.nodes, f.nodesByName[n.name] = append(f.nodes, n), n
 	}
 }
 
-func (f *fleet) tenant(i int) *tenant {
-	t, spec := &tenant{name: fmt.Sprintf("t%d", i)}, f.spec()
+func (f *fleet) newTenant(i int) *tenant {
+	t, spec := &tenant{name: fmt.Sprintf("t%d", i)}, f.randomSpec()
 	for _, preset := range presets {
 		size := model.Size{
 			Requests: model.Amounts{CPU: preset.cpu, Memory: preset.request << 20}, Limits: model.Amounts{Memory: preset.limit << 20},
 		}
-		if f.chance(10) {
+		if f.oneIn(10) {
 			size.Limits.CPU, size.Requests.Memory = size.Requests.CPU, size.Limits.Memory // guaranteed
 		}
-		fit := size // for its load
+		baseSize := size // Loads are relative to this.
 		initial := size
-		if f.config.Shrinks { // earlier decisions have enlarged it, or its owner has
-			if size = times(size, 1+f.random.Int64N(roomy)); f.chance(4) {
+		if f.config.Shrinks { // Start oversized, by earlier scale-ups or by the user's choice.
+			size = scaled(size, 1+f.random.Int64N(maxOversizeFactor))
+			if f.oneIn(4) {
 				initial = size
 			}
 		}
 		c := &component{
 			name: t.name + "/" + preset.name, group: []string{"even", "odd"}[i%2], quorum: preset.quorum, policy: policyOf(spec, preset.name), size: size,
 			kind: preset.name, initial: initial, servesLists: preset.multiple,
-			goMemLimit: f.config.Restarts && preset.told, records: map[recordKey]bool{}, homes: map[int]*node{},
+			goMemLimit: f.config.Restarts && preset.goMemLimit, records: map[recordKey]bool{}, volumeNodes: map[int]*node{},
 		}
 		if f.config.Seasons {
-			f.seasonal(c, fit)
+			f.setSeasonalLoads(c, baseSize)
 		} else {
-			c.memory = newLoad(f.random, f.settled, (0.2+0.5*f.random.Float64())*float64(fit.Limits.Memory))
-			c.cpu = newLoad(f.random, f.settled, (0.1+0.6*f.random.Float64())*float64(fit.Requests.CPU))
+			c.memory = newLoad(f.random, f.settled, (0.2+0.5*f.random.Float64())*float64(baseSize.Limits.Memory))
+			c.cpu = newLoad(f.random, f.settled, (0.1+0.6*f.random.Float64())*float64(baseSize.Requests.CPU))
 		}
-		c.told.Profile.Unknown = "there is no WorkloadProfile of it"
+		c.status.Profile.Unknown = "there is no WorkloadProfile of it"
 		n := 1
 		if preset.multiple {
 			n = []int{1, 2, 3}[f.random.IntN(3)]
@@ -140,7 +140,7 @@ func (f *fleet) tenant(i int) *tenant {
 		for number := range n {
 			c.pods = append(c.pods, f.newPod(c, number))
 		}
-		c.look(f)
+		c.syncCache(f)
 		t.components = append(t.components, c)
 		f.report.Components, f.report.Pods = f.report.Components+1, f.report.Pods+n
 	}
@@ -153,26 +153,25 @@ func policyOf(spec *v1alpha1.ClusterScalerSpec, component string) model.Policy {
 	return policy.For(plan.Defaults(), &v1alpha1.ClusterScaler{Spec: *spec}, nil).Of(component).Policy
 }
 
-// roomy is how many times too large what may shrink begins at most.
-const roomy = 6
+// maxOversizeFactor bounds the initial size in runs with scale-downs.
+const maxOversizeFactor = 6
 
-func times(s model.Size, n int64) model.Size {
+func scaled(s model.Size, n int64) model.Size {
 	for _, amount := range [...]*int64{&s.Requests.CPU, &s.Requests.Memory, &s.Limits.CPU, &s.Limits.Memory} {
 		*amount *= n
 	}
 	return s
 }
 
-// seasonal gives a component loads that come again.
-func (f *fleet) seasonal(c *component, fit model.Size) {
-	c.memory = newSeason(f.random, f.settled, (0.2+0.8*f.random.Float64())*float64(fit.Limits.Memory))
-	c.cpu = newSeason(f.random, f.settled, (0.2+0.8*f.random.Float64())*float64(fit.Requests.CPU))
+func (f *fleet) setSeasonalLoads(c *component, baseSize model.Size) {
+	c.memory = newSeasonalLoad(f.random, f.settled, (0.2+0.8*f.random.Float64())*float64(baseSize.Limits.Memory))
+	c.cpu = newSeasonalLoad(f.random, f.settled, (0.2+0.8*f.random.Float64())*float64(baseSize.Requests.CPU))
 }
 
-// spec is what a user may write into a ClusterScaler; most write nothing.
-func (f *fleet) spec() *v1alpha1.ClusterScalerSpec {
+// randomSpec returns a ClusterScaler spec with a random one of the common customizations.
+func (f *fleet) randomSpec() *v1alpha1.ClusterScalerSpec {
 	spec := &v1alpha1.ClusterScalerSpec{}
-	if f.config.Shrinks && !f.chance(3) { // the others keep the default, a dry run
+	if f.config.Shrinks && !f.oneIn(3) { // the others keep the default, a dry run
 		spec.Mode.Down = v1alpha1.ModeAuto
 	}
 	if f.config.Follows {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// load is what a program needs over time, relative to what its component has at birth.
+// load is a container's demand for one resource over time. It is constant after settle.
 type load struct {
 	base   float64
 	shape  shape
@@ -16,14 +16,13 @@ type load struct {
 // shape is a factor over time. The age is that of the container.
 type shape func(at time.Time, age time.Duration) float64
 
-// newLoad draws a shape.
+// newLoad returns a load with a random shape.
 func newLoad(r *rand.Rand, settle time.Time, base float64) load {
 	draw := []func(*rand.Rand, time.Duration) shape{constant, daily, steps, leak, storms}[r.IntN(5)]
 	return load{base: base, shape: draw(r, settle.Sub(begin)), settle: settle}
 }
 
-// at is the need of a container, by its number in the component and when it was started. After the loads have settled it stays, but for a
-// flutter that cannot look like a trend.
+// at returns the demand of the pod with the given number. Once settled, its noise alternates, so that it has no trend.
 func (l *load) at(now, started time.Time, number int, noise float64) float64 {
 	if now.After(l.settle) {
 		noise = 0.02
@@ -36,16 +35,16 @@ func (l *load) at(now, started time.Time, number int, noise float64) float64 {
 	return need * (1 - 0.07*float64(number)) * (1 + noise)
 }
 
-// newSeason draws a load that comes again.
-func newSeason(r *rand.Rand, settle time.Time, base float64) load {
-	draw := []func(*rand.Rand) shape{everyDay, weekly, office, nightly}[r.IntN(4)]
+// newSeasonalLoad returns a load that repeats daily or weekly.
+func newSeasonalLoad(r *rand.Rand, settle time.Time, base float64) load {
+	draw := []func(*rand.Rand) shape{everyDay, weekly, officeHours, nightly}[r.IntN(4)]
 	return load{base: base, shape: draw(r), settle: settle}
 }
 
 func everyDay(r *rand.Rand) shape { return daily(r, 0) }
 
-// office is much more from eight to six on workdays, and begins at once.
-func office(r *rand.Rand) shape {
+// officeHours is high from 08:00 to 18:00 on weekdays.
+func officeHours(r *rand.Rand) shape {
 	height := 1 + 2*r.Float64()
 	return func(at time.Time, _ time.Duration) float64 {
 		if hour := at.Hour(); hour >= 8 && hour < 18 && int(at.Sub(begin).Hours()/24)%7 < 5 {
@@ -55,7 +54,7 @@ func office(r *rand.Rand) shape {
 	}
 }
 
-// nightly is a job of an hour.
+// nightly is high for one hour each day.
 func nightly(r *rand.Rand) shape {
 	height, hour := 1+2*r.Float64(), r.IntN(24)
 	return func(at time.Time, _ time.Duration) float64 {
@@ -66,14 +65,14 @@ func nightly(r *rand.Rand) shape {
 	}
 }
 
-// weekly is less at weekends, and at night.
+// weekly follows a daily wave, and is lower on weekends.
 func weekly(r *rand.Rand) shape {
-	height, rest := 0.5+1.5*r.Float64(), 0.3*r.Float64()
+	height, weekend := 0.5+1.5*r.Float64(), 0.3*r.Float64()
 	return func(at time.Time, _ time.Duration) float64 {
 		day := at.Sub(begin).Hours() / 24
 		factor := 1 + height*(1-math.Cos(2*math.Pi*day))/2
 		if int(day)%7 >= 5 {
-			factor *= rest
+			factor *= weekend
 		}
 		return factor
 	}
@@ -91,7 +90,7 @@ func daily(r *rand.Rand, _ time.Duration) shape {
 	}
 }
 
-// steps are moments from which on more or less is needed.
+// steps jumps to a random level at random times.
 func steps(r *rand.Rand, span time.Duration) shape {
 	type level struct {
 		from   time.Time
@@ -112,13 +111,13 @@ func steps(r *rand.Rand, span time.Duration) shape {
 	}
 }
 
-// leak grows with the age of the container, up to an end: what leaks for ever is no matter of size.
+// leak grows with the container's age. It has a ceiling, because no size could fix an unbounded leak.
 func leak(r *rand.Rand, _ time.Duration) shape {
-	perHour, most := 0.02+0.5*r.Float64(), 2+3*r.Float64()
-	return func(_ time.Time, age time.Duration) float64 { return min(1+perHour*age.Hours(), most) }
+	perHour, ceiling := 0.02+0.5*r.Float64(), 2+3*r.Float64()
+	return func(_ time.Time, age time.Duration) float64 { return min(1+perHour*age.Hours(), ceiling) }
 }
 
-// storms come without a warning, and ask for much more at once.
+// storms are sudden bursts of up to 7.5 times the base load.
 func storms(r *rand.Rand, span time.Duration) shape {
 	type storm struct {
 		from, to time.Time

@@ -7,63 +7,62 @@ import (
 	"github.com/metapilot/metapilot/internal/disruption"
 )
 
-// rolling is how long pods may take to be replaced before it is tried again (package scaler).
-const rolling = 15 * time.Minute
+// rolloutTimeout is how long the scaler waits for a restart before it requests another.
+const rolloutTimeout = 15 * time.Minute
 
-// operator carries what is stored into pods: in place where they run, by recreating those that wait in back-off, and by replacing those that are
-// older than a restart that was asked for. It is late now and then.
-func operator(f *fleet, t *tenant) {
+// runOperator applies sizes, boosts and restarts to pods. It randomly skips components to simulate delay.
+func runOperator(f *fleet, t *tenant) {
 	for _, c := range t.components {
-		if f.chance(3) {
+		if f.oneIn(3) {
 			continue
 		}
 		for i, p := range c.pods {
 			switch {
-			case f.waits(c, p):
-				p.leave()
+			case f.mustRecreate(c, p):
+				p.release()
 				c.pods[i] = f.newPod(c, p.number)
-				c.pods[i].row = p.row
+				c.pods[i].crashLoopSince = p.crashLoopSince
 			case p.running && p.size != c.size:
-				p.ask(c.size)
+				p.setSize(c.size)
 			default:
 				f.applyBoost(c, p)
 			}
 		}
 		if c.quorum {
-			f.roll(c)
+			f.rollQuorum(c)
 		} else {
-			f.surge(c)
+			f.rollWithSurge(c)
 		}
 	}
 }
 
-// waits: the pod cannot get its size where it is, because it waits in back-off, or was never placed with its old one (internal/podresize).
-func (f *fleet) waits(c *component, p *pod) bool {
+// mustRecreate reports whether an outdated pod is unscheduled or in backoff, and so cannot be resized in place.
+func (f *fleet) mustRecreate(c *component, p *pod) bool {
 	n := len(p.kills)
 	below := n > 0 && p.kills[n-1].Limit < c.size.Limits.Memory
-	return p.node == nil && p.size != c.size || !p.running && f.now.Before(p.wakes) && (p.size != c.size || below)
+	return p.node == nil && p.size != c.size || !p.running && f.now.Before(p.backoffUntil) && (p.size != c.size || below)
 }
 
-// roll replaces one outdated member of a quorum, as internal/disruption says.
-func (f *fleet) roll(c *component) {
+// rollQuorum replaces one outdated member of a quorum, as internal/disruption says.
+func (f *fleet) rollQuorum(c *component) {
 	var members []disruption.Member
-	leads := slices.IndexFunc(c.pods, func(p *pod) bool { return p.ready(f.now) })
+	leader := slices.IndexFunc(c.pods, func(p *pod) bool { return p.ready(f.now) })
 	for i, p := range c.pods {
 		ready := p.ready(f.now)
 		members = append(members, disruption.Member{
-			Name: p.name, Outdated: p.created.Before(c.restartedAt), Healthy: ready, Broken: !p.running, Leader: i == leads,
+			Name: p.name, Outdated: p.created.Before(c.restartedAt), Healthy: ready, Broken: !p.running, Leader: i == leader,
 		})
 	}
 	if step := disruption.Next(members); step.Restart != "" {
 		i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.name == step.Restart })
-		f.judgeReplacement(c, c.pods[i])
-		c.pods[i].leave()
+		f.checkReplacement(c, c.pods[i])
+		c.pods[i].release()
 		c.pods[i] = f.newPod(c, c.pods[i].number)
 	}
 }
 
-// surge replaces outdated pods one after the other, the new one first.
-func (f *fleet) surge(c *component) {
+// rollWithSurge replaces outdated pods one after the other, the new one first.
+func (f *fleet) rollWithSurge(c *component) {
 	if i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.surge }); i >= 0 {
 		if fresh := c.pods[i]; fresh.ready(f.now) {
 			fresh.surge = false
@@ -83,7 +82,7 @@ func (f *fleet) dropOutdated(c *component) {
 	if i < 0 {
 		return
 	}
-	f.judgeReplacement(c, c.pods[i])
-	c.pods[i].leave()
+	f.checkReplacement(c, c.pods[i])
+	c.pods[i].release()
 	c.pods = slices.Delete(c.pods, i, i+1)
 }

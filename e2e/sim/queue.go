@@ -8,14 +8,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// queue is what the scaler knows of the whole fleet: who waits to be made smaller, and what has been.
+// queue is the scaler's fleet-wide scale-down queue.
 type queue struct {
-	policy downs.Policy
-	past   downs.Past
-	turns  map[string]model.Turn // by component; lost when the scaler is restarted, and reckoned anew from what is told
-	made   []downs.Event         // steps that were really made
+	policy  downs.Policy
+	past    downs.Past
+	turns   map[string]model.Turn // by component; recomputed in every step
+	applied []downs.Event         // ground truth; past is based on the records
 
-	raisedRequests []time.Time // of memory, as the records tell
+	raisedRequests []time.Time // times of recorded memory request increases
 }
 
 // newQueue has budgets so small that they matter in a small fleet.
@@ -28,13 +28,13 @@ func newQueue() queue {
 	return queue{policy: p, turns: map[string]model.Turn{}}
 }
 
-// reckon tells everybody's turn.
-func (f *fleet) reckon() {
+// planQueue decides which queued scale-downs may proceed.
+func (f *fleet) planQueue() {
 	var waiting []downs.Candidate
 	for _, t := range f.tenants {
 		for _, c := range t.components {
-			if c.waits != nil {
-				waiting = append(waiting, *c.waits)
+			if c.queued != nil {
+				waiting = append(waiting, *c.queued)
 			}
 		}
 	}
@@ -46,59 +46,59 @@ func (f *fleet) reckon() {
 	}
 }
 
-// wait is what the status says of a step down that waits for its turn.
-func (c *component) wait(o *model.Observed, p *model.Plan) {
+// updateQueueEntry queues the component while the plan wants a scale-down.
+func (c *component) updateQueueEntry(o *model.Observed, p *model.Plan) {
 	if p.Lower == (model.Size{}) || p.Lower == c.size || p.DryRun {
-		c.waits = nil
+		c.queued = nil
 		return
 	}
 	since := o.Now
-	if c.waits != nil {
-		since = c.waits.Since
+	if c.queued != nil {
+		since = c.queued.Since
 	}
 	saved := model.Amounts{CPU: o.Size.Requests.CPU - p.Lower.Requests.CPU, Memory: o.Size.Requests.Memory - p.Lower.Requests.Memory}
-	c.waits = &downs.Candidate{
+	c.queued = &downs.Candidate{
 		Key: downs.Key{Component: c.name}, Group: c.group, Since: since, Saving: saved, Risk: downs.RiskOf(&downs.Step{Observed: o, To: p.Lower}).Points,
 	}
 }
 
-// record counts a step down, or that one was taken back.
+// record counts a recorded decision against the budgets.
 func (q *queue) record(c *component, p *model.Plan, now time.Time) {
 	event := downs.Event{At: now, Group: c.group}
 	if p.Decision == model.Down && !p.DryRun {
-		q.past.Downs, c.down = append(q.past.Downs, event), len(q.past.Downs)
+		q.past.Downs, c.lastDownIndex = append(q.past.Downs, event), len(q.past.Downs)
 	}
 	if raisesRequest(p) {
 		q.raisedRequests = append(q.raisedRequests, now)
 	}
-	if c.told.Regretted.Equal(now) {
+	if c.status.Regretted.Equal(now) {
 		q.past.Regrets = append(q.past.Regrets, event)
 	}
 }
 
-// stored is what the record's status tells then: when its step down was made, which a death of the scaler may have put off.
-func (q *queue) stored(c *component, now time.Time) {
-	q.past.Downs[c.down].At = now
+// markApplied dates a scale-down by when it was applied. A crash may have delayed that.
+func (q *queue) markApplied(c *component, now time.Time) {
+	q.past.Downs[c.lastDownIndex].At = now
 	delete(q.turns, c.name)
 }
 
-// judgeTurn looks at a step down that is about to be made: how many there are in the fleet and its group, and whether too many were taken back.
-func (f *fleet) judgeTurn(c *component) string {
+// checkBudgets checks a scale-down against the budgets for scale-downs and rollbacks.
+func (f *fleet) checkBudgets(c *component) string {
 	q := &f.queue
-	q.made = append(q.made, downs.Event{At: f.now, Group: c.group})
+	q.applied = append(q.applied, downs.Event{At: f.now, Group: c.group})
 	group, _ := q.policy.Of(c.group)
 	switch {
-	case f.count(q.made, q.policy.Fleet.Downs, "") > q.policy.Fleet.Downs.Count:
+	case f.count(q.applied, q.policy.Fleet.Downs, "") > q.policy.Fleet.Downs.Count:
 		return fmt.Sprintf("which is more than %s in the fleet", q.policy.Fleet.Downs)
-	case f.count(q.made, group.Downs, c.group) > group.Downs.Count:
+	case f.count(q.applied, group.Downs, c.group) > group.Downs.Count:
 		return fmt.Sprintf("which is more than %s in %s", group.Downs, c.group)
 	case f.count(q.past.Regrets, group.Regrets, c.group) > group.Regrets.Count:
-		return fmt.Sprintf("although more than %s were taken back in %s", group.Regrets, c.group)
+		return fmt.Sprintf("although more than %s were rolled back in %s", group.Regrets, c.group)
 	}
 	return ""
 }
 
-// count is how many there are within a budget's time, of a group or of all.
+// count returns the events within a budget's window, in one group or, for "", in all.
 func (f *fleet) count(events []downs.Event, b downs.Budget, group string) (n int) {
 	for _, e := range events {
 		if f.now.Sub(e.At) < b.Within && (group == "" || e.Group == group) {

@@ -11,75 +11,73 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// use is what the recommender knows of a component, and what it has told of it.
-type use struct {
+// recommenderState is the recommender's history and last recommendation for a component.
+type recommenderState struct {
 	*learned.Container
-	asked  time.Time
-	killed time.Time // when the last kill was that it has learned from
-	target [learned.Resources]float64
+	sampledAt time.Time
+	lastKill  time.Time
+	target    [learned.Resources]float64
 }
 
-// between is how often the recommender asks for what is used.
-const between = time.Minute
+const recommenderInterval = time.Minute
 
-// recommender tells a profile, by the algorithms and the limits that workload-recommender has. It is silent now and then.
-func recommender(f *fleet, t *tenant) {
-	if f.now.Before(f.silence) || f.now.Before(f.outage) {
+// runRecommender updates the profiles with the real estimator. It randomly skips components to simulate delay.
+func runRecommender(f *fleet, t *tenant) {
+	if f.now.Before(f.recommenderDownUntil) || f.now.Before(f.metricsDownUntil) {
 		return
 	}
 	for _, c := range t.components {
-		if f.chance(20) || f.now.Sub(c.use.asked) < between {
+		if f.oneIn(20) || f.now.Sub(c.recommender.sampledAt) < recommenderInterval {
 			continue
 		}
-		if c.use.see(f, c) {
-			c.told.Profile = c.use.profile(f)
+		if c.recommender.observe(f, c) {
+			c.status.Profile = c.recommender.profile(f)
 		}
-		c.truth.need(c, f.now)
+		c.truth.trackBusy(c, f.now)
 	}
 }
 
-// see what pods have used in the last minutes, and which were killed.
-func (u *use) see(f *fleet, c *component) (seen bool) {
-	if u.Container == nil {
-		u.Container = learned.NewContainer()
+// observe records the pods' latest samples and kills, and reports whether there was a sample.
+func (s *recommenderState) observe(f *fleet, c *component) (sampled bool) {
+	if s.Container == nil {
+		s.Container = learned.NewContainer()
 	}
-	u.asked = f.now
+	s.sampledAt = f.now
 	for _, p := range c.pods {
 		if n := len(p.usage); n > 0 && f.now.Sub(p.usage[n-1].At) <= f.config.Step {
 			last := &p.usage[n-1]
-			u.Add(f.now, learned.CPU, learned.Sample{Replica: p.name, At: last.At, Amount: float64(last.CPU)})
-			u.Add(f.now, learned.Memory, learned.Sample{Replica: p.name, At: last.At, Amount: float64(last.Memory)})
-			seen = true
+			s.Add(f.now, learned.CPU, learned.Sample{Replica: p.name, At: last.At, Amount: float64(last.CPU)})
+			s.Add(f.now, learned.Memory, learned.Sample{Replica: p.name, At: last.At, Amount: float64(last.Memory)})
+			sampled = true
 		}
 	}
-	for _, k := range c.told.Kills {
-		if k.At.After(u.killed) {
-			u.OOM(f.now, learned.Kill{Replica: k.Pod, At: k.At, Limit: k.Limit})
-			u.killed = k.At
+	for _, k := range c.status.Kills {
+		if k.At.After(s.lastKill) {
+			s.OOM(f.now, learned.Kill{Replica: k.Pod, At: k.At, Limit: k.Limit})
+			s.lastKill = k.At
 		}
 	}
-	estimator.Learn(u.Container)
-	return seen
+	estimator.Learn(s.Container)
+	return sampled
 }
 
-func (u *use) profile(f *fleet) model.Profile {
+func (s *recommenderState) profile(f *fleet) model.Profile {
 	p := model.Profile{Name: "x", Algorithm: "auto", LastSample: f.now}
-	for r, known := range map[learned.Resource]*model.Recommendation{learned.CPU: &p.CPU, learned.Memory: &p.Memory} {
-		got := estimator.Limit(u.Container, r, f.now, estimator.Published{Target: u.target[r]}, estimator.Bounds{}, estimator.Auto(u.Container, r))
-		u.target[r] = got.Target
-		*known = recommendation.Of(u.Container, r, &got, f.now)
+	for r, profile := range map[learned.Resource]*model.Recommendation{learned.CPU: &p.CPU, learned.Memory: &p.Memory} {
+		got := estimator.Limit(s.Container, r, f.now, estimator.Published{Target: s.target[r]}, estimator.Bounds{}, estimator.Auto(s.Container, r))
+		s.target[r] = got.Target
+		*profile = recommendation.Of(s.Container, r, &got, f.now)
 	}
 	return p
 }
 
-// forgotten is how old a profile may be that sizes shrink by.
-const forgotten = 30 * time.Minute
+// maxProfileAge is the age up to which a profile may justify a scale-down.
+const maxProfileAge = 30 * time.Minute
 
-// overlooked is what nobody sees who is away for as long as a spell may go on without a look.
-const overlooked = 10 * time.Minute
+// maxObservationGap is the longest busy period that the scaler may miss without restarting its stabilization window.
+const maxObservationGap = 10 * time.Minute
 
-// amounts are what a scale-down can lower.
-var amounts = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest}
+var lowerableResources = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest}
 
 // leftToRecommendation reports whether the CPU request is just the recommendation: the policy sets no threshold for
 // scale-downs, and no limit moves with it.
@@ -89,54 +87,53 @@ func (c *component) leftToRecommendation(r model.Resource) bool {
 
 // tooLarge reports whether the profile allows a scale-down now, and for how long it has to.
 func (c *component) tooLarge(r model.Resource) (idle bool, window time.Duration) {
-	known, have := c.told.Profile.Of(r), c.size.Steered(r)
+	profile, have := c.status.Profile.Of(r), c.size.Amount(r)
 	switch {
 	case c.leftToRecommendation(r):
-		return known.Target*100 < have*(100-c.policy.Tolerance), c.policy.CPUWindow
+		return profile.Target*100 < have*(100-c.policy.Tolerance), c.policy.CPUWindow
 	case r == model.MemoryRequest:
-		return usual(known)*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
+		return usual(profile)*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
 	}
-	return known.Needs()*100 < have*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
+	return profile.UpperEstimate()*100 < have*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
 }
 
-// need notes that for some time more is recommended than may shrink.
-func (h *history) need(c *component, now time.Time) {
-	if h.needed == nil {
-		h.needed, h.needing = map[model.Resource]time.Time{}, map[model.Resource]time.Time{}
+// trackBusy records the periods in which the profile does not allow a scale-down.
+func (g *groundTruth) trackBusy(c *component, now time.Time) {
+	if g.lastBusy == nil {
+		g.lastBusy, g.busySince = map[model.Resource]time.Time{}, map[model.Resource]time.Time{}
 	}
-	for _, r := range amounts {
+	for _, r := range lowerableResources {
 		switch idle, _ := c.tooLarge(r); {
 		case idle:
-			delete(h.needing, r)
-		case h.needing[r].IsZero():
-			h.needing[r] = now
-		case now.Sub(h.needing[r]) > overlooked:
-			h.needed[r] = now
+			delete(g.busySince, r)
+		case g.busySince[r].IsZero():
+			g.busySince[r] = now
+		case now.Sub(g.busySince[r]) > maxObservationGap:
+			g.lastBusy[r] = now
 		}
 	}
 }
 
-// lower notes what has been made smaller.
-func (h *history) lower(p *model.Plan, now time.Time) {
-	if h.lowered == nil {
-		h.lowered = map[model.Resource]time.Time{}
+func (g *groundTruth) recordLowered(p *model.Plan, now time.Time) {
+	if g.lowered == nil {
+		g.lowered = map[model.Resource]time.Time{}
 	}
-	for _, r := range amounts {
-		if p.To.Steered(r) < p.From.Steered(r) {
-			h.lowered[r] = now
+	for _, r := range lowerableResources {
+		if p.To.Amount(r) < p.From.Amount(r) {
+			g.lowered[r] = now
 		}
 	}
 }
 
-// judgeTeeth looks whether what grows was made smaller within a day, although its load only does what it always does.
-func (f *fleet) judgeTeeth(c *component, p *model.Plan) string {
-	for _, r := range amounts {
-		if !f.config.Seasons || p.To.Steered(r) <= p.From.Steered(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
+// checkFlapping checks that periodic load does not reverse a scale-down within a day.
+func (f *fleet) checkFlapping(c *component, p *model.Plan) string {
+	for _, r := range lowerableResources {
+		if !f.config.Seasons || p.To.Amount(r) <= p.From.Amount(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
 			continue
 		}
 		follows := r == model.CPU && c.followsUsage() || c.leftToRecommendation(r)
-		if !follows && (r != model.Memory || !f.withPeer(c, p.To.Steered(r))) && !rolledBackForCPU(p, r) {
-			return "within a day after a step down of " + string(r)
+		if !follows && (r != model.Memory || !f.followsPeer(c, p.To.Amount(r))) && !rolledBackForCPU(p, r) {
+			return "within a day after a scale-down of " + string(r)
 		}
 	}
 	return ""
@@ -146,52 +143,51 @@ func (f *fleet) judgeTeeth(c *component, p *model.Plan) string {
 // the observation. That is intended: the scaler cannot tell a daily peak from garbage collection under a smaller limit.
 func rolledBackForCPU(p *model.Plan, r model.Resource) bool {
 	return r != model.CPU && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
-		return proposal.Back && proposal.Resource == r && proposal.Source == string(model.CPU) && proposal.Value >= p.To.Steered(r)
+		return proposal.Back && proposal.Resource == r && proposal.Source == string(model.CPU) && proposal.Value >= p.To.Amount(r)
 	})
 }
 
-// open: memory of quorums may shrink at night.
-func open(now time.Time) bool { return now.Hour() >= 3 && now.Hour() < 5 }
+func inMaintenanceWindow(now time.Time) bool { return now.Hour() >= 3 && now.Hour() < 5 }
 
-// overdue is by how much the truth may be before what is told of it: everybody is late, or dies, now and then.
-func (f *fleet) overdue() time.Duration { return 15*time.Minute + 10*f.config.Step }
+// maxLag is how far the scaler's view may lag behind the truth, given delays and crashes.
+func (f *fleet) maxLag() time.Duration { return 15*time.Minute + 10*f.config.Step }
 
-func (f *fleet) judgeShrinking(c *component, p *model.Plan) string {
-	known := &c.told.Profile
+func (f *fleet) checkScaleDown(c *component, p *model.Plan) string {
+	profile := &c.status.Profile
 	switch {
-	case f.now.Sub(c.truth.grown) < c.policy.DownCooldown-f.overdue():
+	case f.now.Sub(c.truth.grown) < c.policy.DownCooldown-f.maxLag():
 		return "not long after it grew"
-	case f.now.Before(f.outage):
-		return "while nobody knows what is used"
-	case f.now.Sub(known.LastSample) > forgotten:
-		return "by a profile of long ago"
+	case f.now.Before(f.metricsDownUntil):
+		return "during a metrics outage"
+	case f.now.Sub(profile.LastSample) > maxProfileAge:
+		return "based on a stale profile"
 	}
 	for _, pod := range c.pods {
 		if n := len(pod.usage); n == 0 || f.now.Sub(pod.usage[n-1].At) > 2*time.Minute+10*f.config.Step {
-			return "while nobody knows what " + pod.name + " uses"
+			return "without recent samples of " + pod.name
 		}
 	}
-	for _, r := range amounts {
-		if p.To.Steered(r) == p.From.Steered(r) {
+	for _, r := range lowerableResources {
+		if p.To.Amount(r) == p.From.Amount(r) {
 			continue
 		}
-		if fault := f.judgeStep(c, p, r); fault != "" {
+		if fault := f.checkStep(c, p, r); fault != "" {
 			return fault
 		}
 	}
 	return ""
 }
 
-// judgeFollowing: requests follow in place, by what is known now, and not soon after growth.
-func (f *fleet) judgeFollowing(c *component, p *model.Plan) string {
+// checkFollow checks that follow changes only requests, on current data, and not soon after a scale-up.
+func (f *fleet) checkFollow(c *component, p *model.Plan) string {
 	switch {
 	case !c.policy.Follow:
 		return "although that is switched off"
 	case p.From.Limits != p.To.Limits || p.To.Requests.CPU > p.From.Requests.CPU:
-		return "which is no request that follows"
-	case f.now.Before(f.outage) || f.now.Sub(c.told.Profile.LastSample) > forgotten:
-		return "while nobody knows what is needed"
-	case f.now.Sub(c.truth.grown) < c.policy.FollowWindow-f.overdue():
+		return "which changes a limit or raises the CPU request"
+	case f.now.Before(f.metricsDownUntil) || f.now.Sub(c.status.Profile.LastSample) > maxProfileAge:
+		return "without current metrics and profile"
+	case f.now.Sub(c.truth.grown) < c.policy.FollowWindow-f.maxLag():
 		return "not long after it grew"
 	}
 	return ""
@@ -202,19 +198,19 @@ func isOneStep(r model.Resource, from, to int64) bool {
 	return to <= from && (to >= from*3/4 || r == model.CPU && to >= from-10)
 }
 
-func (f *fleet) judgeStep(c *component, p *model.Plan, r model.Resource) string {
-	from, to, known := p.From.Steered(r), p.To.Steered(r), c.told.Profile.Of(r)
+func (f *fleet) checkStep(c *component, p *model.Plan, r model.Resource) string {
+	from, to, profile := p.From.Amount(r), p.To.Amount(r), c.status.Profile.Of(r)
 	_, window := c.tooLarge(r)
 	switch {
 	case !isOneStep(r, from, to):
 		return "by more than a step of " + string(r)
-	case r != model.MemoryRequest && to < known.Target: // see judgeFloors
-		return "below what is recommended of " + string(r)
-	case f.now.Sub(known.Since) < 24*time.Hour || known.Gaps > 20:
-		return "by what is hardly known of " + string(r)
-	case f.now.Sub(c.truth.needed[r]) < window-f.overdue():
+	case r != model.MemoryRequest && to < profile.Target: // see checkFloors
+		return "below the recommendation for " + string(r)
+	case f.now.Sub(profile.Since) < 24*time.Hour || profile.Gaps > 20:
+		return "with too little history of " + string(r)
+	case f.now.Sub(c.truth.lastBusy[r]) < window-f.maxLag():
 		return "before the stabilization window has passed for " + string(r)
-	case r == model.Memory && c.quorum && !open(f.now):
+	case r == model.Memory && c.quorum && !inMaintenanceWindow(f.now):
 		return "outside of a maintenance window"
 	}
 	return ""

@@ -23,15 +23,15 @@ func (f *fleet) requestsWait() string {
 	return ""
 }
 
-// judgeRequest checks a memory request that grows without its limit.
-func (f *fleet) judgeRequest(c *component, o *model.Observed, p *model.Plan) string {
+// checkRequestIncrease checks a memory request that grows without its limit.
+func (f *fleet) checkRequestIncrease(c *component, o *model.Observed, p *model.Plan) string {
 	f.report.Requests++
-	if o.Lowered.Took(model.MemoryRequest, o.Size) && p.To.Requests.Memory <= o.Lowered.From.Requests.Memory && f.regrettable(c, o) {
+	if o.Lowered.Reduced(model.MemoryRequest, o.Size) && p.To.Requests.Memory <= o.Lowered.From.Requests.Memory && f.justifiesRollback(c, o) {
 		return ""
 	}
 	need := usual(&o.Profile.Memory)*110/100 + 1<<20
 	switch {
-	case f.evident(c, o, model.Memory): // a bound or a node has held the limit
+	case f.hasEvidence(c, o, model.Memory): // a bound or a node has held the limit
 	case need <= p.From.Requests.Memory:
 		return "although the memory request covers the usual usage"
 	case p.To.Requests.Memory > need*(100+c.policy.Tolerance)/100+1<<20:
@@ -42,48 +42,48 @@ func (f *fleet) judgeRequest(c *component, o *model.Observed, p *model.Plan) str
 	return ""
 }
 
-// watchRequest checks that the memory request covers the usual usage that the profile has published, as far as the limit
+// checkRequestCoversUsage checks that the memory request covers the usual usage that the profile has published, as far as the limit
 // allows, unless something that may delay it has happened recently.
-func (f *fleet) watchRequest(c *component) {
-	known, request := &c.told.Profile, c.size.Requests.Memory
-	need := min(usual(&known.Memory), c.size.Limits.Memory*95/100)
+func (f *fleet) checkRequestCoversUsage(c *component) {
+	profile, request := &c.status.Profile, c.size.Requests.Memory
+	need := min(usual(&profile.Memory), c.size.Limits.Memory*95/100)
 	missing := min(need*120/100, c.size.Limits.Memory) - request // with margin and tolerance
 	blocks := func(p *pod) bool {
 		return !p.ready(f.now) || p.actual != c.size || p.node.allocatable.Memory-p.node.requested.Memory < missing*int64(len(c.pods))
 	}
-	established := f.now.Sub(known.Memory.Since) > time.Hour && f.now.Sub(known.LastSample) < forgotten
+	established := f.now.Sub(profile.Memory.Since) > time.Hour && f.now.Sub(profile.LastSample) < maxProfileAge
 	if request >= need || !established || !c.active(f.now) || f.now.Sub(c.truth.reverted) < time.Hour ||
 		slices.ContainsFunc(c.pods, blocks) || f.requestsWait() != "" {
 		c.truth.covered = f.now
 		return
 	}
-	if f.now.Sub(c.truth.covered) > f.overdue()+c.policy.UpCooldown {
-		f.report.broken("%s %s: the memory request of %dMi has been below the usual usage of %dMi since %s",
+	if f.now.Sub(c.truth.covered) > f.maxLag()+c.policy.UpCooldown {
+		f.report.violation("%s %s: the memory request of %dMi has been below the usual usage of %dMi since %s",
 			f.clock(), c.name, request>>20, need>>20, c.truth.covered.Format(time.TimeOnly))
 		c.truth.covered = f.now
 	}
 }
 
-// judgeFloors checks what a step to a smaller size leaves of memory.
-func (c *component) judgeFloors(p *model.Plan) string {
-	known, from, to := &c.told.Profile.Memory, p.From, p.To
-	listRoom := max(known.Target, known.Peak) * c.policy.ListRoom / 100
+// checkFloors checks what a step to a smaller size leaves of memory.
+func (c *component) checkFloors(p *model.Plan) string {
+	profile, from, to := &c.status.Profile.Memory, p.From, p.To
+	listRoom := max(profile.Target, profile.Peak) * c.policy.ListRoom / 100
 	switch {
 	case to.Limits.Memory < min(from.Limits.Memory, c.initial.Limits.Memory):
 		return fmt.Sprintf("below the initial memory limit of %dMi", c.initial.Limits.Memory>>20)
 	case c.servesLists && from.Requests.Memory < from.Limits.Memory && to.Limits.Memory < min(from.Limits.Memory, listRoom):
 		return "below the headroom for lists"
-	case to.Requests.Memory < min(from.Requests.Memory, usual(known)):
+	case to.Requests.Memory < min(from.Requests.Memory, usual(profile)):
 		return "below the usual usage of memory"
 	}
 	return ""
 }
 
 // usual is the memory usage that a request has to cover.
-func usual(known *model.Recommendation) int64 { return cmp.Or(known.Usual, known.Peak) }
+func usual(profile *model.Recommendation) int64 { return cmp.Or(profile.Usual, profile.Peak) }
 
-// judgeMode checks that without mode.down Auto, only added CPU is taken.
-func (f *fleet) judgeMode(c *component, p *model.Plan) string {
+// checkDownMode checks that without mode.down Auto, only added CPU is taken.
+func (f *fleet) checkDownMode(c *component, p *model.Plan) string {
 	switch cpu := p.To.Requests.CPU; {
 	case c.policy.Down == model.Auto:
 	case c.policy.Down == model.DryRun && cpu >= c.initial.Requests.CPU && p.To == p.From.With(model.CPU, cpu, 0):
@@ -94,18 +94,18 @@ func (f *fleet) judgeMode(c *component, p *model.Plan) string {
 	return ""
 }
 
-// watchAddedCPU checks that a request far above both the declared and the recommended one falls, or joins the queue.
-func (f *fleet) watchAddedCPU(c *component) {
-	known, request := &c.told.Profile, c.size.Requests.CPU
+// checkAddedCPUReturns checks that a request far above both the declared and the recommended one falls, or joins the queue.
+func (f *fleet) checkAddedCPUReturns(c *component) {
+	profile, request := &c.status.Profile, c.size.Requests.CPU
 	busy := func(p *pod) bool { return !p.ready(f.now) || p.demand*3 > request*2 }
-	added := request > c.initial.Requests.CPU && request*2 > (known.CPU.Needs()+10)*3 && c.leftToRecommendation(model.CPU)
-	if !added || !c.active(f.now) || c.waits != nil || f.now.Equal(c.resized) || slices.ContainsFunc(c.pods, busy) ||
-		known.Thin(model.CPU, f.now, c.policy.History) != "" || f.now.Sub(known.LastSample) > overlooked/2 {
+	added := request > c.initial.Requests.CPU && request*2 > (profile.CPU.UpperEstimate()+10)*3 && c.leftToRecommendation(model.CPU)
+	if !added || !c.active(f.now) || c.queued != nil || f.now.Equal(c.resized) || slices.ContainsFunc(c.pods, busy) ||
+		profile.HistoryProblem(model.CPU, f.now, c.policy.History) != "" || f.now.Sub(profile.LastSample) > maxObservationGap/2 {
 		c.truth.cpuJustified = f.now
 	}
-	if f.now.Sub(c.truth.cpuJustified) > c.policy.DownCooldown+c.policy.CPUWindow+f.overdue() {
-		f.report.broken("%s %s: the CPU request stays at %dm, although %dm are declared and %dm recommended",
-			f.clock(), c.name, request, c.initial.Requests.CPU, known.CPU.Target)
+	if f.now.Sub(c.truth.cpuJustified) > c.policy.DownCooldown+c.policy.CPUWindow+f.maxLag() {
+		f.report.violation("%s %s: the CPU request stays at %dm, although %dm are declared and %dm recommended",
+			f.clock(), c.name, request, c.initial.Requests.CPU, profile.CPU.Target)
 		c.truth.cpuJustified = f.now
 	}
 }

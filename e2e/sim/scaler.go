@@ -8,15 +8,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// scaler is what package scaler does around the decisions: look through a cache, think, write down, act, tell. It may die after each of these, and
-// is late now and then.
-func scaler(f *fleet, t *tenant) {
+// runScaler imitates the scaler's reconcile around plan.Decide. It randomly skips components and reads a stale cache.
+func runScaler(f *fleet, t *tenant) {
 	for _, c := range t.components {
-		if f.chance(8) {
+		if f.oneIn(8) {
 			continue
 		}
-		if !f.chance(4) {
-			c.look(f)
+		if !f.oneIn(4) {
+			c.syncCache(f)
 		}
 		o := f.observe(c)
 		p := plan.Decide(o, &c.policy)
@@ -24,75 +23,76 @@ func scaler(f *fleet, t *tenant) {
 		if held := p.Held; held != nil {
 			f.report.Holds[held.Guard]++
 		}
-		if dead := p.Record() && f.carryOut(c, o, &p); dead {
+		crashed := p.Record() && f.recordAndApply(c, o, &p)
+		if crashed {
 			f.report.Deaths++
-			c.look(f)
+			c.syncCache(f)
 			continue
 		}
-		c.truth.note(p.Idle != c.told.Idle)
-		c.told.Kills, c.told.Idle = o.Kills, p.Idle
-		c.wait(o, &p)
-		c.effect(f)
+		c.truth.countReconcile(p.Idle != c.status.Idle)
+		c.status.Kills, c.status.Idle = o.Kills, p.Idle
+		c.updateQueueEntry(o, &p)
+		c.markScaleDownEffective(f)
 		f.decideBoosts(c, o, p.Causes)
-		if !p.Record() { // what carryOut has told is newer
-			c.told.Grown, c.told.Shrunk = o.Grown, o.Shrunk
+		if !p.Record() { // Otherwise recordAndApply has stored newer values.
+			c.status.Grown, c.status.Shrunk = o.Grown, o.Shrunk
 		}
 	}
 }
 
-// carryOut writes the decision down and does it. A death in between loses what was not done yet.
-func (f *fleet) carryOut(c *component, o *model.Observed, p *model.Plan) (dead bool) {
-	if f.dies() {
+// recordAndApply writes the record, the spec and the status. The scaler may crash before each of them.
+func (f *fleet) recordAndApply(c *component, o *model.Observed, p *model.Plan) (crashed bool) {
+	if f.crashes() {
 		return true
 	}
-	c.write(f, o, p)
+	c.writeRecord(f, o, p)
 	if p.Decision == model.Hold || p.DryRun {
 		return false
 	}
 	f.noteRescue(c, o, p)
-	if f.dies() {
+	if f.crashes() {
 		return true
 	}
-	f.judge(c, o, p)
+	f.checkPlan(c, o, p)
 	if p.Decision == model.Restart {
 		c.restartedAt = f.now
 	} else {
 		c.size, c.resized = p.To, f.now
 	}
 	if p.Decision == model.Down {
-		f.queue.stored(c, f.now)
+		f.queue.markApplied(c, f.now)
 	}
-	if f.dies() {
+	if f.crashes() {
 		return true
 	}
 	switch p.Decision {
 	case model.Up:
-		c.told.Grown = f.now
+		c.status.Grown = f.now
 	case model.Down, model.Revert:
-		c.told.Shrunk = f.now
+		c.status.Shrunk = f.now
 	default:
 	}
 	return false
 }
 
-// effect notes when all containers were seen with the last step down.
-func (c *component) effect(f *fleet) {
-	down := &c.told.Lowered
-	if down.Had.IsZero() && down.To == c.size && !slices.ContainsFunc(c.view, func(s seen) bool { return s.Actual != c.size || !s.Running }) {
+// markScaleDownEffective records when all cached pods first ran with the lowered size.
+func (c *component) markScaleDownEffective(f *fleet) {
+	down := &c.status.Lowered
+	if down.Had.IsZero() && down.To == c.size && !slices.ContainsFunc(c.cachedPods, func(s cachedPod) bool { return s.Actual != c.size || !s.Running }) {
 		down.Had = f.now
 	}
 }
 
-func (f *fleet) dies() bool { return f.chance(30) }
+func (f *fleet) crashes() bool { return f.oneIn(30) }
 
-// recordKey makes the same decision, made again, the same record (scaler/record).
+// recordKey deduplicates repeated decisions, like a record's name in scaler/record.
 type recordKey struct {
 	model.Decided
 	grown, shrunk, signal time.Time
 }
 
-// write makes the record, unless it is there already.
-func (c *component) write(f *fleet, o *model.Observed, p *model.Plan) {
+// writeRecord creates the decision's record unless it exists.
+func (c *component) writeRecord(f *fleet, o *model.Observed, p *model.Plan) {
 	key := recordKey{Decided: p.Decided(time.Time{}), grown: o.Grown, shrunk: o.Shrunk}
 	key.Source, key.Reason = "", "" // not part of a record's name
 	if p.Decision == model.Follow {
@@ -115,17 +115,17 @@ func (c *component) write(f *fleet, o *model.Observed, p *model.Plan) {
 		f.moves = append(f.moves, f.now)
 	}
 	f.report.Records++
-	c.truth.record(f, c)
-	c.told.Remember(p.Decided(f.now))
+	c.truth.countRecord(f, c)
+	c.status.Remember(p.Decided(f.now))
 	f.queue.record(c, p, f.now)
 }
 
-// look brings the scaler's cache of pods up to now.
-func (c *component) look(f *fleet) {
-	c.view = c.view[:0]
+// syncCache refreshes the scaler's pod cache.
+func (c *component) syncCache(f *fleet) {
+	c.cachedPods = c.cachedPods[:0]
 	for _, p := range c.pods {
 		pod := model.Pod{
-			Name: p.name, Size: p.size, Actual: p.actual, Running: p.running, Ready: p.ready(f.now), Turned: p.turned(), Placed: p.node != nil,
+			Name: p.name, Size: p.size, Actual: p.actual, Running: p.running, Ready: p.ready(f.now), Turned: p.readyTransition(), Placed: p.node != nil,
 			Pending: p.pending, Says: "the node says so", GoMemLimit: p.goMemLimit, Usage: p.usage,
 		}
 		if p.running {
@@ -136,33 +136,33 @@ func (c *component) look(f *fleet) {
 		} else {
 			pod.Pending = "Unschedulable"
 		}
-		c.view = append(c.view, seen{pod, p.kills})
+		c.cachedPods = append(c.cachedPods, cachedPod{pod, p.kills})
 	}
 }
 
-// observe is what the scaler knows now: pods as the cache has them, and what it has written itself as it is, for it waits until it sees that.
+// observe builds the input of a decision. Pods may be stale, but the scaler always sees its own writes.
 func (f *fleet) observe(c *component) *model.Observed {
 	o := new(model.Observed)
-	*o = c.told
+	*o = c.status
 	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.kind, c.quorum, c.size, c.kills(), c.replicas
-	o.Windows.Open, o.Turn = open(f.now), f.queue.turns[c.name]
+	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.turns[c.name]
 	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestsWait()
 	o.DateChanges()
-	o.Restarted, o.Restarting = c.restartedAt, f.now.Sub(c.restartedAt) < rolling && slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
-	o.Moves, o.Pods = f.moves[max(0, len(f.moves)-100):], make([]model.Pod, len(c.view))
+	o.Restarted, o.Restarting = c.restartedAt, f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
+	o.Moves, o.Pods = f.moves[max(0, len(f.moves)-100):], make([]model.Pod, len(c.cachedPods))
 	fresh := false
-	for i := range c.view {
+	for i := range c.cachedPods {
 		pod := &o.Pods[i]
-		*pod = c.view[i].Pod
-		pod.Usage = f.recent(pod.Usage)
+		*pod = c.cachedPods[i].Pod
+		pod.Usage = f.recentSamples(pod.Usage)
 		fresh = fresh || pod.Usage != nil
 		if pod.Placed {
-			pod.NodeCPU = f.nodeCPU(f.named[pod.Node])
+			pod.NodeCPU = f.nodeCPU(f.nodesByName[pod.Node])
 		}
-		o.Nodes = f.host(o.Nodes, pod)
+		o.Nodes = f.appendNode(o.Nodes, pod)
 	}
 	switch {
-	case f.now.Before(f.outage):
+	case f.now.Before(f.metricsDownUntil):
 		o.Metrics = "the metrics API does not answer"
 	case !fresh:
 		o.Metrics = "no reading of its pods yet"
@@ -173,18 +173,18 @@ func (f *fleet) observe(c *component) *model.Observed {
 // peerOf reports a rescue of the component's peer, as scaler/internal/observe does.
 func (f *fleet) peerOf(c *component) model.Peer {
 	other := c.peer
-	if other == nil || f.now.Sub(other.told.Rescued) > c.policy.RepeatWithin {
+	if other == nil || f.now.Sub(other.status.Rescued) > c.policy.RepeatWithin {
 		return model.Peer{}
 	}
 	percent := other.size.Limits.Memory * 100 / other.initial.Limits.Memory
-	return model.Peer{Name: other.kind, Rescued: other.told.Rescued, LimitPercent: percent}
+	return model.Peer{Name: other.kind, Rescued: other.status.Rescued, LimitPercent: percent}
 }
 
-// kills are those in the status, and those that pods tell of and it does not have yet.
+// kills merges the kills in the scaler's status with those in the cached pods.
 func (c *component) kills() []model.Kill {
-	all := slices.Clone(c.told.Kills)
-	for i := range c.view {
-		for _, k := range c.view[i].kills {
+	all := slices.Clone(c.status.Kills)
+	for i := range c.cachedPods {
+		for _, k := range c.cachedPods[i].kills {
 			if !slices.ContainsFunc(all, func(known model.Kill) bool { return known.Container == k.Container }) {
 				all = append(all, k)
 			}
@@ -194,19 +194,19 @@ func (c *component) kills() []model.Kill {
 	return all[max(0, len(all)-16):]
 }
 
-// recent are the readings that are kept, if the last one says anything about now.
-func (f *fleet) recent(usage []model.Sample) []model.Sample {
+// recentSamples returns the retained samples, or nil if the newest is stale.
+func (f *fleet) recentSamples(usage []model.Sample) []model.Sample {
 	if n := len(usage); n == 0 || f.now.Sub(usage[n-1].At) > 2*time.Minute {
 		return nil
 	}
-	return usage[max(0, len(usage)-int(window/f.config.Step)):]
+	return usage[max(0, len(usage)-int(sampleRetention/f.config.Step)):]
 }
 
-// host adds the node that a pod runs on. The others are as large, so that they would change no decision.
-func (f *fleet) host(nodes []model.Node, pod *model.Pod) []model.Node {
+// appendNode adds the pod's node. All nodes have the same size, so the others would not affect the decision.
+func (f *fleet) appendNode(nodes []model.Node, pod *model.Pod) []model.Node {
 	if !pod.Placed || slices.ContainsFunc(nodes, func(n model.Node) bool { return n.Name == pod.Node }) {
 		return nodes
 	}
-	n := f.named[pod.Node]
-	return append(nodes, model.Node{Name: n.name, Allocatable: n.allocatable, Free: add(n.allocatable, model.Amounts{}, n.requested)})
+	n := f.nodesByName[pod.Node]
+	return append(nodes, model.Node{Name: n.name, Allocatable: n.allocatable, Free: adjust(n.allocatable, model.Amounts{}, n.requested)})
 }

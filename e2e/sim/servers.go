@@ -10,91 +10,85 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// servers are the API servers of one tenant, whose number is decided, under a load that comes again by the day or the week and that all of them share. After a
-// while it is less for good.
-// The promises:
-//
-//   - there are never more or fewer than the policy says, and they come and go one by one;
-//   - what comes again is no reason to take one away and give it back;
-//   - requests do not wait for long while there may be more servers.
+// servers simulates the horizontal scaling of one tenant's API servers, under a periodic load that halves after ten days.
+// It checks that replicas change one at a time within their bounds, do not flap, and that requests do not queue for long
+// while more replicas are allowed.
 type servers struct {
 	*fleet
-	c       *component
-	seats   load    // that requests need
-	each    int64   // thousandths of a core that a seat needs
-	waiting float64 // requests, now
-	before  float64 // when the last server was added
-	since   time.Time
-	gone    time.Time // when one was taken away last
+	c                *component
+	seats            load    // demand for API Priority and Fairness seats
+	cpuPerSeat       int64   // millicores
+	waiting          float64 // queued requests
+	waitingAtScaleUp float64
+	waitingSince     time.Time
+	lastScaleDown    time.Time
 }
 
-// seatsOf a server.
-const seatsOf = 10
+const seatsPerServer = 10
 
-// RunServers is what happens to the API servers of a seed.
+// RunServers simulates the replica count of one tenant's API servers.
 func RunServers(config Config) *Report {
 	f := &fleet{config: config, random: rand.New(rand.NewPCG(config.Seed, 12)), now: begin, end: begin.Add(time.Duration(config.Days) * 24 * time.Hour), report: &Report{Holds: map[string]int{}}}
-	s := &servers{fleet: f, c: &component{name: "kube-apiserver", policy: plan.Defaults()}, each: []int64{10, 100}[f.random.IntN(2)]}
-	s.seats = newSeason(f.random, f.end, 2+10*f.random.Float64())
+	s := &servers{fleet: f, c: &component{name: "kube-apiserver", policy: plan.Defaults()}, cpuPerSeat: []int64{10, 100}[f.random.IntN(2)]}
+	s.seats = newSeasonalLoad(f.random, f.end, 2+10*f.random.Float64())
 	p := &s.c.policy
 	p.Down, p.Replicas, p.Max.CPU = model.Auto, model.Count{Min: 1 + f.random.Int64N(2), Max: 9}, 1000
 	s.c.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}, Replicas: 1 + f.random.Int64N(4)}
-	s.c.told.Windows.Says = "there is none"
+	s.c.status.Windows.Says = "there is none"
 	for ; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
-		s.operate()
+		s.syncPods()
 		s.serve()
-		if s.c.use.see(f, s.c) {
-			s.c.told.Profile = s.c.use.profile(f)
+		if s.c.recommender.observe(f, s.c) {
+			s.c.status.Profile = s.c.recommender.profile(f)
 		}
-		s.check()
+		s.verifyLastChange()
 		s.decide()
 	}
 	return f.report
 }
 
-// operate makes as many pods as are decided, one in a step.
-func (s *servers) operate() {
+// syncPods adds or removes one pod per step.
+func (s *servers) syncPods() {
 	switch n := int64(len(s.c.pods)); {
 	case n < s.c.size.Replicas:
-		s.c.pods = append(s.c.pods, &pod{name: fmt.Sprintf("kube-apiserver-%d", s.c.names), started: s.now, running: true})
-		s.c.names++
+		s.c.pods = append(s.c.pods, &pod{name: fmt.Sprintf("kube-apiserver-%d", s.c.podsCreated), started: s.now, running: true})
+		s.c.podsCreated++
 	case n > s.c.size.Replicas:
 		s.c.pods = s.c.pods[:n-1]
 	}
 }
 
-// need is how many seats requests need now.
-func (s *servers) need(noise float64) float64 {
+func (s *servers) seatDemand(noise float64) float64 {
 	need := s.seats.at(s.now, begin, 0, noise)
-	if s.now.Sub(begin) > lessAfter {
+	if s.now.Sub(begin) > loadHalvesAfter {
 		return need / 2
 	}
 	return need
 }
 
-const lessAfter = 10 * 24 * time.Hour
+const loadHalvesAfter = 10 * 24 * time.Hour
 
-// serve has all servers share what comes.
+// serve spreads the demand evenly over the pods.
 func (s *servers) serve() {
-	need := s.need(s.noise())
-	s.waiting = max(0, need-seatsOf*float64(len(s.c.pods)))
-	used := int64((need - s.waiting) * float64(s.each) / float64(len(s.c.pods)))
+	need := s.seatDemand(s.noise())
+	s.waiting = max(0, need-seatsPerServer*float64(len(s.c.pods)))
+	used := int64((need - s.waiting) * float64(s.cpuPerSeat) / float64(len(s.c.pods)))
 	for _, p := range s.c.pods {
-		p.remember(model.Sample{At: s.now, CPU: used, Memory: 600 << 20}, int(window/s.config.Step))
+		p.addSample(model.Sample{At: s.now, CPU: used, Memory: 600 << 20}, int(sampleRetention/s.config.Step))
 	}
 	if s.waiting == 0 || s.c.size.Replicas == s.c.policy.Replicas.Max {
-		s.since = time.Time{}
-	} else if s.since.IsZero() {
-		s.since = s.now
+		s.waitingSince = time.Time{}
+	} else if s.waitingSince.IsZero() {
+		s.waitingSince = s.now
 	}
-	if !s.since.IsZero() && s.now.Sub(s.since) == 3*time.Hour {
-		s.report.broken("%s: since %s requests wait before %d servers", s.clock(), s.since, len(s.c.pods))
+	if !s.waitingSince.IsZero() && s.now.Sub(s.waitingSince) == 3*time.Hour {
+		s.report.violation("%s: since %s requests wait before %d servers", s.clock(), s.waitingSince, len(s.c.pods))
 	}
 }
 
-// check is what the record of the last server says of it.
-func (s *servers) check() {
-	o := &s.c.told
+// verifyLastChange imitates the scaler's check of whether the last added replica helped.
+func (s *servers) verifyLastChange() {
+	o := &s.c.status
 	if int64(len(s.c.pods)) != s.c.size.Replicas {
 		return
 	}
@@ -104,52 +98,54 @@ func (s *servers) check() {
 		}
 	}
 	if last := &o.Added; !last.Checked && !last.At.IsZero() && s.now.Sub(last.Had) >= s.c.policy.EarlyCheck {
-		last.Checked, last.Good = true, s.waiting == 0 || s.waiting <= s.before*0.9
+		last.Checked, last.Good = true, s.waiting == 0 || s.waiting <= s.waitingAtScaleUp*0.9
 	}
 }
 
 func (s *servers) decide() {
-	if s.chance(8) {
+	if s.oneIn(8) {
 		return
 	}
 	o := s.observeServers()
 	p := plan.Decide(o, &s.c.policy)
 	s.report.Decisions++
-	s.c.told.Idle, s.c.told.Causes = p.Idle, o.CausesNow(p.Causes)
-	s.c.told.Boosts = plan.Boosts(o, &s.c.policy, p.Causes)
+	s.c.status.Idle, s.c.status.Causes = p.Idle, o.CausesNow(p.Causes)
+	s.c.status.Boosts = plan.Boosts(o, &s.c.policy, p.Causes)
 	if !p.Record() {
 		return
 	}
-	if s.c.told.Size = o.Size; p.Acts() {
-		s.judgeNumber(&p)
-		s.c.size, s.c.told.Size = p.To, p.To
+	s.c.status.Size = o.Size
+	if p.Acts() {
+		s.checkReplicas(&p)
+		s.c.size, s.c.status.Size = p.To, p.To
 	}
-	if s.c.told.Remember(p.Decided(s.now)); p.To.Replicas > p.From.Replicas {
-		s.before, s.c.told.Added.Unserved = s.waiting, int64(s.waiting*1000)
+	s.c.status.Remember(p.Decided(s.now))
+	if p.To.Replicas > p.From.Replicas {
+		s.waitingAtScaleUp, s.c.status.Added.Unserved = s.waiting, int64(s.waiting*1000)
 	}
-	s.c.told.DateChanges()
+	s.c.status.DateChanges()
 }
 
 func (s *servers) observeServers() *model.Observed {
-	o := s.c.told
+	o := s.c.status
 	o.Now, o.Component, o.Size, o.Replicas, o.Turn.Open = s.now, s.c.name, s.c.size, int(s.c.size.Replicas), true
 	o.Pods = nil
 	n := float64(len(s.c.pods))
-	need := min(s.need(0), seatsOf*n)
+	need := min(s.seatDemand(0), seatsPerServer*n)
 	for _, p := range s.c.pods {
 		o.Pods = append(o.Pods, model.Pod{
 			Name: p.name, Size: o.Size.Pod(), Actual: o.Size.Pod(), Running: true, Ready: true, Placed: true, Usage: slices.Clone(p.usage),
 			BoostRoom: s.c.policy.Max.CPU,
 			Reading: model.Reading{At: s.now, Over: s.config.Step, APIServer: &model.APIServer{
-				Levels: []model.PriorityLevel{{Name: "tenants", Seats: seatsOf, Executing: need / n, Queued: s.waiting / n}},
+				Levels: []model.PriorityLevel{{Name: "tenants", Seats: seatsPerServer, Executing: need / n, Queued: s.waiting / n}},
 			}},
 		})
 	}
 	return &o
 }
 
-// judgeNumber looks at what is about to be done.
-func (s *servers) judgeNumber(p *model.Plan) {
+// checkReplicas checks a change of the replica count before it is applied.
+func (s *servers) checkReplicas(p *model.Plan) {
 	from, to, fault := p.From.Replicas, p.To.Replicas, ""
 	switch bounds := s.c.policy.Replicas; {
 	case from == to:
@@ -158,16 +154,16 @@ func (s *servers) judgeNumber(p *model.Plan) {
 		fault = "which is more than one"
 	case to > bounds.Max || to < from && to < bounds.Min:
 		fault = "beyond the bounds"
-	case to > from && s.now.Sub(s.gone) < 7*24*time.Hour:
+	case to > from && s.now.Sub(s.lastScaleDown) < 7*24*time.Hour:
 		fault = "within a week after one was taken away"
 	}
 	if to < from {
-		s.gone = s.now
+		s.lastScaleDown = s.now
 		s.report.Downs++
 	} else {
 		s.report.Ups++
 	}
 	if fault != "" {
-		s.report.broken("%s: from %d servers to %d, %s: %s", s.clock(), from, to, fault, p.Reason)
+		s.report.violation("%s: from %d servers to %d, %s: %s", s.clock(), from, to, fault, p.Reason)
 	}
 }

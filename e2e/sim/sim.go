@@ -11,22 +11,22 @@ type Config struct {
 	Seed    uint64
 	Tenants int
 	Days    int
-	Step    time.Duration // of virtual time; every controller gets its turn once a step
+	Step    time.Duration // of virtual time; each controller runs once per step
 	Worlds
 }
 
-// Worlds are what a fleet may have to stand besides its loads. Each is a switch of its own, so that a broken promise has one reason.
+// Worlds switches on optional conditions. They are independent, so that a violation can be traced to one of them.
 type Worlds struct {
-	Talk     bool // it counts how often the same is told
-	Restarts bool // programs read their memory limit only at their start, and restarts pay for it
-	Refusals bool // some nodes refuse sizes that look as if they had room
-	Crowded  bool // nodes have little room
-	Shrinks  bool // there are profiles, and what is too large is made smaller
-	Follows  bool // requests follow what the next hours need
-	Seasons  bool // loads come again by the day or the week, and nothing else happens to them
+	Talk     bool // check that records are rare once the load has settled
+	Restarts bool // a new GOMEMLIMIT needs a restart
+	Refusals bool // some nodes refuse sizes that fit their allocatable resources
+	Crowded  bool // nodes are small
+	Shrinks  bool // profiles exist, and components start oversized
+	Follows  bool // the follow policy is enabled
+	Seasons  bool // all loads are periodic
 }
 
-// Report is what happened.
+// Report has the statistics and the violations of a run.
 type Report struct {
 	Components, Pods int
 	Decisions        int
@@ -40,106 +40,105 @@ type Report struct {
 	Peers            int // memory limits that grew with that of a rescued peer
 	Reverts          int
 	Restarts         int // decided
-	Replaced         int // pods, by us and by choice
-	Needless         int // of them, because another pod of the component needed it
+	Replaced         int // pods replaced by rollouts
+	Needless         int // those that already had the right GOMEMLIMIT
 	Kills            int
-	Deaths           int            // of the scaler, in the middle of what it did
-	Holds            map[string]int // decisions by the guard that held
-	LongestRow       time.Duration  // from a container's first kill until it ran for good
-	Broken           []string       // promises, the first few
+	Deaths           int            // crashes of the scaler
+	Holds            map[string]int // blocked decisions, by guard
+	LongestRow       time.Duration  // the longest crash loop
+	Broken           []string       // violated invariants, at most maxViolations
 }
 
-// brokenAtMost is how many broken promises are worth reading.
-const brokenAtMost = 10
+const maxViolations = 10
 
-func (r *Report) broken(format string, args ...any) {
-	if len(r.Broken) < brokenAtMost {
+func (r *Report) violation(format string, args ...any) {
+	if len(r.Broken) < maxViolations {
 		r.Broken = append(r.Broken, fmt.Sprintf(format, args...))
 	}
 }
 
 var begin = time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 
-// fleet is the whole world.
+// fleet is the state of the simulation.
 type fleet struct {
-	config  Config
-	random  *rand.Rand
-	now     time.Time
-	settled time.Time // from when on loads stay as they are
-	quiet   time.Time // from when on nothing has a reason to change
-	end     time.Time
-	nodes   []*node
-	named   map[string]*node
-	tenants []*tenant
-	moves   []time.Time // restarts, as the records tell
-	outage  time.Time   // of the metrics API: until when
-	silence time.Time   // of the recommender
-	serial  int         // of containers
-	queue   queue
-	report  *Report
+	config               Config
+	random               *rand.Rand
+	now                  time.Time
+	settled              time.Time // loads are constant from then on
+	quiet                time.Time // sizes should be constant from then on
+	end                  time.Time
+	nodes                []*node
+	nodesByName          map[string]*node
+	tenants              []*tenant
+	moves                []time.Time // times of recorded restarts
+	metricsDownUntil     time.Time
+	recommenderDownUntil time.Time
+	lastContainerID      int
+	queue                queue
+	report               *Report
 }
 
-// grace is how long after the last change of load sizes may still follow it: rows of kills end within half an hour.
-const grace = 2 * time.Hour
+// settlingTime is how long sizes may keep changing after the loads have settled.
+const settlingTime = 2 * time.Hour
 
-// Run is what happens to the fleet of a seed.
+// Run simulates a fleet. The same Config gives the same Report.
 func Run(config Config) *Report {
 	f := newFleet(config)
 	for f.now = begin; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
 		f.step()
 	}
-	f.judgeEnd()
+	f.checkFinalState()
 	return f.report
 }
 
-// step gives every controller of every tenant its turn, in an order of its own.
+// step runs each tenant's controllers once, in random order.
 func (f *fleet) step() {
-	f.weather()
-	f.contend()
-	f.reckon()
-	turns := []func(*fleet, *tenant){kubelet, metrics, operator, scaler}
+	f.injectFaults()
+	f.updateNodeDemand()
+	f.planQueue()
+	controllers := []func(*fleet, *tenant){runKubelet, runMetricsAPI, runOperator, runScaler}
 	if f.config.Shrinks {
-		turns = append(turns, recommender)
+		controllers = append(controllers, runRecommender)
 	}
 	for _, t := range f.tenants {
-		f.random.Shuffle(len(turns), func(i, j int) { turns[i], turns[j] = turns[j], turns[i] })
-		for _, turn := range turns {
-			turn(f, t)
+		f.random.Shuffle(len(controllers), func(i, j int) { controllers[i], controllers[j] = controllers[j], controllers[i] })
+		for _, run := range controllers {
+			run(f, t)
 		}
 		for _, c := range t.components {
-			f.watchAddedCPU(c)
-			f.watchRequest(c)
+			f.checkAddedCPUReturns(c)
+			f.checkRequestCoversUsage(c)
 		}
 	}
 }
 
-// weather is what strikes the whole fleet: the metrics API and the recommender fail now and then, and the scaler is restarted once a day.
-func (f *fleet) weather() {
-	if f.chance(2 * f.stepsPerDay() / 3) {
-		f.outage = f.now.Add(time.Duration(1+f.random.IntN(30)) * time.Minute)
+// injectFaults causes outages of the metrics API and the recommender, and restarts of the scaler, each about daily.
+func (f *fleet) injectFaults() {
+	if f.oneIn(2 * f.stepsPerDay() / 3) {
+		f.metricsDownUntil = f.now.Add(time.Duration(1+f.random.IntN(30)) * time.Minute)
 	}
-	if f.chance(f.stepsPerDay()) {
-		f.forget()
+	if f.oneIn(f.stepsPerDay()) {
+		f.restartScaler()
 	}
-	if f.config.Shrinks && f.chance(f.stepsPerDay()) {
-		f.silence = f.now.Add(time.Duration(1+f.random.IntN(60)) * time.Minute)
+	if f.config.Shrinks && f.oneIn(f.stepsPerDay()) {
+		f.recommenderDownUntil = f.now.Add(time.Duration(1+f.random.IntN(60)) * time.Minute)
 	}
 }
 
 func (f *fleet) stepsPerDay() int { return int(24 * time.Hour / f.config.Step) }
 
-// forget is what a restart of the scaler does: readings are kept in memory only, and caches are filled anew.
-func (f *fleet) forget() {
+// restartScaler drops the scaler's in-memory state and refills its caches.
+func (f *fleet) restartScaler() {
 	clear(f.queue.turns)
 	for _, t := range f.tenants {
 		for _, c := range t.components {
 			for _, p := range c.pods {
 				p.usage = nil
 			}
-			c.look(f)
+			c.syncCache(f)
 		}
 	}
 }
 
-// chance is true once in so many times.
-func (f *fleet) chance(in int) bool { return f.random.IntN(max(in, 1)) == 0 }
+// oneIn returns true with probability 1/n.
+func (f *fleet) oneIn(n int) bool { return f.random.IntN(max(n, 1)) == 0 }

@@ -1,0 +1,326 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// These invariants hold for any load and order of events:
+//
+//  - Modes, pauses and bounds are respected.
+//  - A scale-up needs evidence and lowers nothing. By default, CPU usage is evidence only under contention.
+//  - CPU usage raises a size only under a CPU limit or with follow. Otherwise the pod gets a boost that fits its node and
+//     ends in one step, a minute after the need.
+//  - Under mode.down DryRun, only added CPU is taken back, and not below the declared request.
+//  - The memory request covers the usual usage if the node has capacity, and rises within the fleet's budget.
+//  - A memory limit grows at most in proportion to that of a rescued peer.
+//  - A scale-down keeps the initial memory limit, the headroom for lists and the usual usage, and restarts nothing.
+//  - A scale-down is one step, needs complete data, and respects the cooldown and the stabilization window. A quorum's
+//     memory limit falls only in a maintenance window.
+//  - Scale-downs stay within the budgets of the fleet and the group, and stop after too many rollbacks.
+//  - Periodic load causes no scale-up within a day of a scale-down, unless the CPU request follows the recommendation.
+//  - A size that a node refuses is reverted, and not retried at once.
+//  - Pods restart once for a larger memory limit, and never while another quorum member is down.
+//  - Once the load has settled, each resource grows at most once more, and status and records are rarely written.
+//  - Every container that is allowed to grow ends up running.
+
+// groundTruth is what really happened to a component. Only the checks read it, and they return "" or a violation.
+type groundTruth struct {
+	kills        []model.Kill // of the last hour
+	reverted     time.Time
+	refused      model.Size // the size that was reverted
+	kept         model.Size // the size that it was reverted to
+	hour         time.Time  // in which records are counted
+	records      int
+	lateChanges  int // resizes since the load settled
+	reconciles   int
+	statusWrites int // reconciles that changed the idle periods in the status
+	grown        time.Time
+	lowered      map[model.Resource]time.Time
+	busySince    map[model.Resource]time.Time // start of the current period in which the size is not too large
+	lastBusy     map[model.Resource]time.Time // when such a period last exceeded maxObservationGap
+
+	cpuJustified time.Time // when the CPU request last had a reason to stay
+	covered      time.Time // when the memory request last covered the usual usage, or had a reason not to
+	limitRaised  time.Time
+	replaced     time.Time // when a rollout last replaced a pod
+	rescued      time.Time // when the memory limit was last raised after a kill or under pressure
+}
+
+func (g *groundTruth) countReconcile(wroteStatus bool) {
+	g.reconciles++
+	if wroteStatus {
+		g.statusWrites++
+	}
+}
+
+func (g *groundTruth) addKill(k model.Kill) {
+	for len(g.kills) > 0 && k.At.Sub(g.kills[0].At) > time.Hour {
+		g.kills = g.kills[1:]
+	}
+	g.kills = append(g.kills, k)
+}
+
+// maxRecordsPerHour applies once the load has settled. It allows for a few different guards.
+const maxRecordsPerHour = 3
+
+func (g *groundTruth) countRecord(f *fleet, c *component) {
+	if hour := f.now.Truncate(time.Hour); hour != g.hour {
+		g.hour, g.records = hour, 0
+	}
+	g.records++
+	if f.config.Talk && f.now.After(f.quiet) && g.records == maxRecordsPerHour+1 {
+		f.report.violation("%s %s: more than %d records in a quiet hour", f.clock(), c.name, maxRecordsPerHour)
+	}
+}
+
+func (f *fleet) clock() string { return f.now.Format("Jan 2 15:04:05") }
+
+// checkPlan checks a decision before it is applied.
+func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
+	fault := f.checkAllowed(c, p)
+	switch p.Decision {
+	case model.Up:
+		f.report.Ups++
+		fault = join(fault, f.checkScaleUp(c, o, p))
+		fault = join(fault, f.checkFlapping(c, p))
+		f.noteGrowth(c, p)
+	case model.Down:
+		f.report.Downs++
+		fault = join(fault, join(f.checkScaleDown(c, p), f.checkBudgets(c)))
+		fault = join(fault, c.checkFloors(p))
+		fault = join(fault, f.checkDownMode(c, p))
+		c.truth.recordLowered(p, f.now)
+	case model.Follow:
+		f.report.Follows++
+		fault = join(fault, join(f.checkFollow(c, p), c.checkFloors(p)))
+		fault = join(fault, f.checkDownMode(c, p))
+	case model.Revert:
+		f.report.Reverts++
+		c.truth.reverted, c.truth.refused, c.truth.kept = f.now, p.From, p.To
+	case model.Restart:
+		f.report.Restarts++
+		fault = join(fault, f.checkRestart(c, o))
+	default:
+		fault = join(fault, "which is not an action")
+	}
+	if fault != "" {
+		f.report.violation("%s %s: %s %+v -> %+v, %s: %s", f.clock(), c.name, p.Decision, p.From, p.To, fault, p.Reason)
+	}
+}
+
+// checkRestart checks that a larger memory limit calls for a restart. Only one that has timed out is repeated.
+func (f *fleet) checkRestart(c *component, o *model.Observed) string {
+	outdated := slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
+	timedOut := f.now.Sub(c.restartedAt) >= rolloutTimeout && (outdated || f.now.Sub(c.truth.replaced) < maxRecordLead)
+	tooLow := func(pod model.Pod) bool { return pod.GoMemLimit < units.GoMemLimit(pod.Size.Limits.Memory) }
+	switch {
+	case !slices.ContainsFunc(o.Pods, tooLow):
+		return "although no GOMEMLIMIT is too low"
+	case !c.truth.limitRaised.After(c.restartedAt) && !timedOut:
+		return "although the memory limit has not grown since the last restart"
+	}
+	return ""
+}
+
+func (f *fleet) noteGrowth(c *component, p *model.Plan) {
+	c.truth.grown = f.now
+	if p.To.Limits.Memory > p.From.Limits.Memory {
+		c.truth.limitRaised = f.now
+	}
+	if p.Source == "peer" {
+		f.report.Peers++
+	}
+}
+
+// noteRescue counts a rescue from its record on: the peer sees that even if the scaler crashes before applying it.
+func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
+	needed := c.killedAt(o.Size, f.now) || starvedOfMemory(o, &c.policy) || f.justifiesRollback(c, o) && !o.Lowered.At.IsZero()
+	if needed && p.Decision == model.Up && p.To.Limits.Memory > p.From.Limits.Memory {
+		c.truth.rescued = f.now
+	}
+}
+
+func join(a, b string) string {
+	if a == "" || b == "" {
+		return a + b
+	}
+	return a + ", " + b
+}
+
+// checkAllowed checks the mode and the pause, and that sizes stop changing after the load has settled.
+func (f *fleet) checkAllowed(c *component, p *model.Plan) string {
+	switch {
+	case c.policy.Up != model.Auto:
+		return "although the mode is " + string(c.policy.Up)
+	case c.policy.Paused != "" && f.now.Before(c.policy.PausedUntil):
+		return "during a pause"
+	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.quiet) || f.config.Refusals:
+		return ""
+	}
+	c.truth.lateChanges++
+	if c.truth.lateChanges > len([...]model.Resource{model.CPU, model.Memory}) {
+		return "although the load has settled long ago"
+	}
+	return ""
+}
+
+// maxRecordLead is by how much a record may precede its change, if the scaler crashes in between. Cooldowns begin
+// with the record.
+const maxRecordLead = 5 * time.Minute
+
+// revertCooldown is how long a refused size must not be retried.
+const revertCooldown = time.Hour - maxRecordLead
+
+func (f *fleet) checkScaleUp(c *component, o *model.Observed, p *model.Plan) string {
+	for _, r := range []model.Resource{model.CPU, model.Memory} {
+		from, to, maxAllowed := p.From.Amount(r), p.To.Amount(r), c.policy.Max.Of(r)
+		switch {
+		case f.now.Sub(c.truth.reverted) < revertCooldown && c.truth.repeatsRefused(p, r):
+			return "soon after a revert"
+		case p.To.Requests.Of(r) < p.From.Requests.Of(r), p.To.Limits.Of(r) < p.From.Limits.Of(r):
+			return "which lowers " + string(r)
+		case to <= from:
+		case maxAllowed > 0 && to > maxAllowed:
+			return "beyond the bounds of " + string(r)
+		case !f.hasEvidence(c, o, r) && (r != model.Memory || !f.followsPeer(c, to)):
+			return "without evidence for " + string(r)
+		}
+	}
+	if raisesRequest(p) {
+		return f.checkRequestIncrease(c, o, p)
+	}
+	return ""
+}
+
+// repeatsRefused reports whether the plan requests at least the amount that was refused.
+func (g *groundTruth) repeatsRefused(p *model.Plan, r model.Resource) bool {
+	refused, requested := g.refused.Requests.Of(r), p.To.Requests.Of(r)
+	return refused > g.kept.Requests.Of(r) && requested > p.From.Requests.Of(r) && requested >= refused
+}
+
+// followsPeer reports whether the peer was rescued recently, and has grown at least as much as the given limit would.
+func (f *fleet) followsPeer(c *component, limit int64) bool {
+	other := c.peer
+	return other != nil && f.now.Sub(other.truth.rescued) <= c.policy.RepeatWithin+maxRecordLead &&
+		limit <= c.initial.Limits.Memory*(other.size.Limits.Memory>>10)/(other.initial.Limits.Memory>>10)+1<<20
+}
+
+// killedAt reports whether a container was killed recently at the limit of a size, or above it.
+func (c *component) killedAt(size model.Size, now time.Time) bool {
+	return slices.ContainsFunc(c.truth.kills, func(k model.Kill) bool {
+		return k.Limit >= size.Limits.Memory && now.Sub(k.At) <= c.policy.RepeatWithin
+	})
+}
+
+// hasEvidence reports whether a kill, the profile, a rollback or recent usage justifies more of a resource.
+func (f *fleet) hasEvidence(c *component, o *model.Observed, r model.Resource) bool {
+	if r == model.Memory && (c.killedAt(o.Size, f.now) || starvedOfMemory(o, &c.policy)) {
+		return true
+	}
+	if r == model.Memory && c.policy.Follow && c.servesLists && o.Profile.Memory.Target*c.policy.ListRoom/100 > o.Size.Limits.Memory {
+		return true
+	}
+	if o.Profile.Of(r).Target > o.Size.Amount(r) || o.Lowered.Reduced(r, o.Size) && f.justifiesRollback(c, o) {
+		return true
+	}
+	return c.anyPodJustifiesGrowth(o, r)
+}
+
+func (c *component) anyPodJustifiesGrowth(o *model.Observed, r model.Resource) bool {
+	return c.policy.Estimate && slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
+		if r == model.Memory {
+			return usageJustifiesGrowth(pod.Usage, o.Size.Limits.Memory, r, &c.policy)
+		}
+		return o.Size.Limits.CPU > 0 && needsCPU(&pod, o.Size, &c.policy) || c.followsUsage() && lastCPUAbove(pod.Usage, o.Size.Requests.CPU)
+	})
+}
+
+func lastCPUAbove(usage []model.Sample, cpu int64) bool {
+	return len(usage) > 0 && usage[len(usage)-1].CPU > cpu
+}
+
+// justifiesRollback reports whether there is any sign that the last scale-down was wrong.
+func (f *fleet) justifiesRollback(c *component, o *model.Observed) bool {
+	for _, k := range c.truth.kills {
+		if !k.At.Before(o.Lowered.At) {
+			return true
+		}
+	}
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		for _, r := range []model.Resource{model.CPU, model.Memory} {
+			if !pod.Ready || usageJustifiesGrowth(pod.Usage, o.Size.Amount(r), r, &c.policy) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// checkReplacement checks that a rollout does not break a quorum.
+func (f *fleet) checkReplacement(c *component, p *pod) {
+	f.report.Replaced++
+	c.truth.replaced = f.now
+	if p.running && p.goMemLimit == units.GoMemLimit(c.size.Limits.Memory) {
+		f.report.Needless++
+	}
+	for _, other := range c.pods {
+		if c.quorum && p.running && other != p && !other.ready(f.now) {
+			f.report.violation("%s %s: %s is replaced while %s is missing", f.clock(), c.name, p.name, other.name)
+		}
+	}
+}
+
+// active reports whether scale-ups are applied now.
+func (c *component) active(now time.Time) bool {
+	return c.policy.Up == model.Auto && (c.policy.Paused == "" || !now.Before(c.policy.PausedUntil))
+}
+
+// unrestricted reports whether no mode, pause or bound limits the component's memory.
+func (c *component) unrestricted() bool {
+	return c.policy.Up == model.Auto && c.policy.Paused == "" && c.policy.Max.Memory == 0
+}
+
+// recoveryDeadline bounds a crash loop or an infeasible size. It allows for three kills with backoff, and delays.
+func (f *fleet) recoveryDeadline() time.Duration { return 10*time.Minute + 10*f.config.Step }
+
+// checkCrashLoop checks that OOM kills end in time, unless the node cannot fit the container.
+func (f *fleet) checkCrashLoop(c *component, p *pod) {
+	guaranteed := p.size.Requests.Memory == p.size.Limits.Memory
+	if !c.unrestricted() || p.node == nil || p.memoryAtKill > p.node.capacity.Memory/10*9 || f.config.Crowded && guaranteed || !c.truth.reverted.IsZero() {
+		return
+	}
+	duration := f.now.Sub(p.crashLoopSince)
+	f.report.LongestRow = max(f.report.LongestRow, duration)
+	if duration > f.recoveryDeadline() {
+		f.report.violation("%s %s: %s is being killed for %s, with %+v, stored is %+v", f.clock(), c.name, p.name, duration, p.actual, c.size)
+	}
+}
+
+// checkInfeasible checks that a size which the node refuses is reverted in time.
+func (f *fleet) checkInfeasible(c *component, p *pod) {
+	if p.pending == "Infeasible" && c.unrestricted() && f.now.Sub(p.infeasibleSince) > f.recoveryDeadline() {
+		f.report.violation("%s %s: since %s the node of %s refuses %+v", f.clock(), c.name, p.infeasibleSince.Format(time.TimeOnly), p.name, p.size)
+		p.infeasibleSince = f.now
+	}
+}
+
+// checkFinalState checks the rate of status writes, and the crash loops that are still going on.
+func (f *fleet) checkFinalState() {
+	for _, t := range f.tenants {
+		for _, c := range t.components {
+			if g := &c.truth; g.statusWrites > g.reconciles/2 {
+				f.report.violation("%s: its status was written after %d of %d reconciles", c.name, g.statusWrites, g.reconciles)
+			}
+			for _, p := range c.pods {
+				if !p.crashLoopSince.IsZero() {
+					f.checkCrashLoop(c, p)
+				}
+			}
+		}
+	}
+}
