@@ -52,8 +52,8 @@ func TestScalerReadsWhatPrometheusScrapes(t *testing.T) {
 	}
 	// Direct scrapes cannot succeed: there is no Secret, no Node, and no pod address.
 	nothing := fake.NewFakeClient()
-	components := startSource(t, programs.New(nothing, clock.RealClock{}, exposition.NewPurse(1<<20)).WithPrometheus(polling))
-	containers := startSource(t, kubelets.New(nothing, nil, nil, clock.RealClock{}, exposition.NewPurse(1<<20)).WithPrometheus(polling))
+	components := startSource(t, programs.New(nothing, clock.RealClock{}, exposition.NewBudget(1<<20)).WithPrometheus(polling))
+	containers := startSource(t, kubelets.New(nothing, nil, nil, clock.RealClock{}, exposition.NewBudget(1<<20)).WithPrometheus(polling))
 
 	expectations := []struct {
 		source         *runningSource

@@ -1,22 +1,13 @@
-// Package source is what sees that a component may need another size: one folder for each source.
+// Package source defines how the cluster-scaler observes components. Sources report facts, and never propose sizes.
 //
-// It owns the contract between sources and the controller. A source tells what it has seen and never proposes anything.
+// To add a source:
 //
-// How to add a source:
-//
-//  1. a file, <name>/<name>.go, with a type that has the two methods of Source; oom/oom.go is a whole one. It gives no old reading, and nothing unknown as
-//     zero. Files in <name>/testdata/scenarios show that;
-//  2. a line in the registry of cmd/cluster-scaler/sources.go, by which it runs and is held to the contract. One that asks those in trouble more often comes
-//     after those that say who is.
-//
-// Some bring more with them:
-//
-//   - a kind of fact that no source has told so far: a field of model.Observed or model.Pod, whose zero value, or a negative number, says that nothing is known;
-//   - a new reason for another size: a switch in api/v1alpha1 SourcesPolicy, model.Policy and plan.Defaults, and a file and a line in scaler/estimator;
-//   - questions to strangers: package exposition, or bounds like its own on bytes, time and how many at a time; what came of questions is counted there;
-//   - rights, and none more than it needs, in charts/metapilot/templates/cluster-scaler.yaml.
-//
-// Users read of it in docs/reference/sources.md and docs/reference/sources.md.
+//  1. Implement Source in a subpackage; oom is a small example. Never report stale data, or unknown values as zero. Scrape
+//     tenants with package exposition, which limits the time and memory that they can cost.
+//  2. Register it in cmd/cluster-scaler/sources.go, after the sources whose results it reads.
+//  3. Add any new fact to model.Observed or model.Pod, and any new RBAC rule to the chart.
+//  4. If it is a new reason to resize, add a switch to SourcesPolicy and model.Policy, and a rule to scaler/estimator.
+//  5. Document it in docs/reference/sources.md.
 package source
 
 import (
@@ -31,30 +22,29 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Source sees something that decisions rest on.
+// Source collects one kind of input for scaling decisions.
 type Source interface {
-	// Start watches until the context ends, and calls wake when decisions should be looked at anew. What is seen in pods needs no wake: every
-	// change of a pod is a reason to decide.
+	// Start collects data until ctx is canceled, and calls wake to request reconciles. Pod changes trigger their own.
 	Start(ctx context.Context, wake func()) error
-	// Look adds what is known about a component; observed.Pods has the same order as pods. It never waits.
+	// Look adds the source's data to observed, whose Pods are in the order of component.Pods. It must not block.
 	Look(component Component, observed *model.Observed)
 }
 
-// Alarm is a source that sees between two looks at a component that the next one should not wait for its turn.
+// Alarm is a Source that can request an immediate reconcile of specific components.
 type Alarm interface {
-	// Pressing are pods that use more than they were said to bear (Component.Bears), and TenantClusters of which something new is known.
+	// Pressing returns the pods that are under pressure, and the TenantClusters whose health has changed.
 	Pressing() (pods, tenants []types.NamespacedName)
 }
 
-// Component is a component as sources see it.
+// Component identifies the pods and the container to observe.
 type Component struct {
 	Name      string               // etcd, kube-apiserver, ..., or the workload's
 	Tenant    types.NamespacedName // the TenantCluster that it belongs to; empty for a plain workload
 	Home      string               // namespace of its pods
-	Container string               // its name in the pods
+	Container string               // name of the container in those pods
 	Pods      []*corev1.Pod
-	Bears     model.Amounts // what a pod may use until it has to be looked at again at once
-	Follows   bool          // its CPU request follows what is used, so using all of it is normal
+	Bears     model.Amounts // usage above this makes a pod Pressing
+	Follows   bool          // its CPU request tracks usage, so using all of it is normal
 
 	Selector         labels.Selector // of its pods, including those that have ended; nil selects none
 	NearLimitPercent int64           // of the memory limit, from which memory pressure counts; zero if that is disabled

@@ -63,8 +63,8 @@ func (w *world) reports(_ context.Context, t *target.Target) (reports, error) {
 }
 
 func (w *world) snapshot(ctx context.Context, _ *target.Target, now time.Time) (*snapshot, error) {
-	question := exposition.Question{URL: fmt.Sprint(w.metrics, "?", int(w.cpuSeconds*1000))}
-	answer, _, err := families.Ask(ctx, question, w.clock.Now)
+	question := exposition.Request{URL: fmt.Sprint(w.metrics, "?", int(w.cpuSeconds*1000))}
+	answer, _, err := families.Fetch(ctx, question, w.clock.Now)
 	return &snapshot{at: now, apiServers: counters{"a": answer}, etcd: counters{"e": answer}}, err
 }
 

@@ -46,7 +46,7 @@ type interval struct {
 }
 
 // counters are by pod. The entry of a pod that could not be scraped is nil.
-type counters map[types.UID]*exposition.Answer
+type counters map[types.UID]*exposition.Scrape
 
 // takeSnapshot scrapes the processes themselves, because the metrics API lags by more than a storm may last.
 func takeSnapshot(ctx context.Context, t *target.Target, trust *tls.Config, now time.Time) *snapshot {
@@ -55,7 +55,7 @@ func takeSnapshot(ctx context.Context, t *target.Target, trust *tls.Config, now 
 	var scrapes sync.WaitGroup
 	scrape := func(into counters, pod *corev1.Pod, scheme, port string) {
 		url := scheme + "://" + net.JoinHostPort(pod.Status.PodIP, port) + "/metrics"
-		answer, _, _ := families.Ask(ctx, exposition.Question{URL: url, Trust: trust, Within: requestTimeout}, time.Now)
+		answer, _, _ := families.Fetch(ctx, exposition.Request{URL: url, Trust: trust, Within: requestTimeout}, time.Now)
 		mu.Lock()
 		defer mu.Unlock()
 		into[pod.UID] = answer
@@ -80,7 +80,7 @@ func (c counters) rate(earlier counters, family string) *resource.Quantity {
 	var sum float64
 	for uid, now := range c {
 		then := earlier[uid]
-		if now == nil || then == nil || !now.Tells(family) || now.Total(family) < then.Total(family) {
+		if now == nil || then == nil || !now.Has(family) || now.Total(family) < then.Total(family) {
 			return nil
 		}
 		sum += (now.Total(family) - then.Total(family)) / now.At.Sub(then.At).Seconds()

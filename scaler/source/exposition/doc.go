@@ -1,6 +1,5 @@
-// Package exposition reads what programs say of themselves in Prometheus' text format, and compares two answers of one program.
+// Package exposition scrapes metrics in the Prometheus text format, computes rates, and schedules the scrapes of a fleet.
 //
-// It owns the limits on what strangers may cost: bytes, time and memory of one answer, how many are asked at a time, and the bytes that all answers
-// of a fleet may have in a second. A tenant is a stranger: its API server may tell too much, too slowly, for ever or nonsense. An answer that is not
-// whole and sound is none; nothing is made of a part. What the numbers mean is none of its business.
+// Targets are untrusted, so it limits the time and memory of each scrape, their concurrency and their total bandwidth. An
+// incomplete or malformed response is discarded as a whole.
 package exposition

@@ -32,7 +32,7 @@ func (f *fleet) serve(all map[string]*program) (wait time.Duration) {
 		return wait
 	}
 	p, now := all[one.id], f.clock.Now()
-	if over := now.Sub(p.told); over >= nearest && over <= furthest {
+	if over := now.Sub(p.told); over >= minRateWindow && over <= maxRateWindow {
 		p.rates = append(p.rates, now)
 	}
 	p.told = now
@@ -43,7 +43,7 @@ func (f *fleet) serve(all map[string]*program) (wait time.Duration) {
 // live has a fleet of so many tenants asked for a time, and tells what came of it.
 func live(servers int, over time.Duration) (start time.Time, tenants map[string]*program, end time.Time) {
 	f, dice := newFleet(8<<20), rand.New(rand.NewPCG(1, 2))
-	nodes := &fleet{NewTurns[string](f.clock, f.purse), f.clock, nil}
+	nodes := &fleet{NewScheduler[string](f.clock, f.purse), f.clock, nil}
 	f.dice, nodes.dice = dice.Float64, dice.Float64
 	tenants, kubelets := map[string]*program{}, map[string]*program{}
 	for i := range servers {

@@ -10,25 +10,25 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Rates are what happened between two answers: counters in a second, gauges as the newer one has them.
+// Rates is the change between two scrapes: counters per second, and gauges at their newer value.
 type Rates struct {
 	Over  time.Duration
-	newer *Answer
+	newer *Scrape
 	sums  []sum
 }
 
-// Of are the rates of a family that are not zero, by its labels.
+// Of yields the rates of a family by label values.
 func (r *Rates) Of(family string) iter.Seq2[Labels, float64] {
-	return (&Answer{sums: r.sums}).Of(family)
+	return (&Scrape{sums: r.sums}).Of(family)
 }
 
 // Total is the rate of a whole family.
-func (r *Rates) Total(family string) float64 { return (&Answer{sums: r.sums}).Total(family) }
+func (r *Rates) Total(family string) float64 { return (&Scrape{sums: r.sums}).Total(family) }
 
-// Tells is whether there is any sample of a family.
-func (r *Rates) Tells(family string) bool { return r.newer.Tells(family) }
+// Has reports whether the newer scrape had any sample of a family.
+func (r *Rates) Has(family string) bool { return r.newer.Has(family) }
 
-// Latencies are those of a histogram (see Histogram), by the label that it is kept apart by; all under "" if it is not. What did not happen has none.
+// Latencies summarizes a Histogram by its label, or under "" if it has none. Labels without observations are omitted.
 func (r *Rates) Latencies(histogram string, labelled bool) map[string]model.Latency {
 	buckets, total, count := map[string][]bucket{}, map[string]float64{}, map[string]float64{}
 	for labels, rate := range r.Of(histogram + "_bucket") {
@@ -56,11 +56,10 @@ func (r *Rates) Latencies(histogram string, labelled bool) map[string]model.Late
 	return all
 }
 
-// bucket counts what took no longer than its upper bound, in seconds.
+// bucket is a cumulative histogram bucket, with its upper bound in seconds.
 type bucket struct{ upper, count float64 }
 
-// percentile is what the given share took no longer than, by a straight line within its bucket, as Prometheus reckons it. What is above the last bound
-// is told as that bound.
+// percentile interpolates linearly within a bucket, like PromQL's histogram_quantile.
 func percentile(buckets []bucket, share float64) float64 {
 	slices.SortFunc(buckets, func(a, b bucket) int {
 		if a.upper < b.upper {
@@ -85,7 +84,7 @@ func percentile(buckets []bucket, share float64) float64 {
 	return below.upper
 }
 
-// seconds are at most an hour: no question takes longer, whatever a stranger says.
+// seconds converts an untrusted value to a duration from zero to one hour.
 func seconds(s float64) time.Duration {
 	return time.Duration(min(max(s, 0), 3600) * float64(time.Second))
 }

@@ -14,13 +14,13 @@ import (
 
 var noon = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 
-func answer(t *testing.T, after time.Duration, text string) *Answer {
+func answer(t *testing.T, after time.Duration, text string) *Scrape {
 	t.Helper()
-	r, err := some.sum(strings.NewReader(text))
+	r, err := some.aggregate(strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.answer(noon.Add(after))
+	return r.toScrape(noon.Add(after))
 }
 
 func TestRatesComeFromTwoAnswers(t *testing.T) {
@@ -40,7 +40,7 @@ func TestRatesComeFromTwoAnswers(t *testing.T) {
 	if !slices.Equal(got, want) || r.Over != 10*time.Second || r.Total("asked_total") != 6 {
 		t.Errorf("got %q over %s", got, r.Over)
 	}
-	if !r.Tells("born") || r.Tells("took_seconds_sum") {
+	if !r.Has("born") || r.Has("took_seconds_sum") {
 		t.Error("what it tells of is wrong")
 	}
 }
@@ -145,14 +145,14 @@ func FuzzAnswers(f *testing.F) {
 	f.Add("held{level=\"a\\n\"} 1e9 5\n# TYPE held gauge\nheld")
 	f.Add("born\xff 1\nheld {}\n{\"held\"} 2\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		r, err := some.sum(strings.NewReader(text))
+		r, err := some.aggregate(strings.NewReader(text))
 		if err != nil {
-			if ResultOf(err) == Answered || len(err.Error()) > 2000 {
+			if ResultOf(err) == Succeeded || len(err.Error()) > 2000 {
 				t.Errorf("%q: %v", text, err)
 			}
 			return
 		}
-		older, newer := r.answer(noon), r.answer(noon.Add(time.Minute))
+		older, newer := r.toScrape(noon), r.toScrape(noon.Add(time.Minute))
 		rates, err := some.Compare(older, newer)
 		if err != nil || rates.Total("asked_total") != 0 {
 			t.Errorf("%q: compared with itself: %v", text, err)

@@ -12,27 +12,26 @@ import (
 	"github.com/prometheus/prometheus/model/textparse"
 )
 
-// series is what the name and the labels of a sample mean here.
+// series is a parsed name and label set.
 type series struct {
 	key     key
 	skipped bool
 }
 
-// seriesCache has those that were parsed before, by the hash of their text, as Prometheus has for each target (scrape/scrape.go, scrapeCache). The programs of a
-// fleet tell the same series with other values, so one serves all that are asked for the same.
+// seriesCache maps the hash of a series' text to its parsed form. Targets expose mostly the same series, so they share it.
 type seriesCache struct {
 	mu    sync.RWMutex
 	known map[uint64]*series
 }
 
-// Bounds of a cache, which has about 6 MiB at most.
+// These limits keep a cache below about 6 MiB.
 const (
-	mostCached    = 14_000 // series; then it begins anew
-	mostLearned   = 1000   // series of one answer: no stranger pushes all others out
-	longestCached = 320    // bytes of a line
+	maxCachedSeries    = 14_000 // a full cache is cleared
+	maxCacheAdds       = 1000   // per response, so that one target cannot flush the cache
+	maxCachedLineBytes = 320
 )
 
-// seed of all hashes of series, which strangers do not know.
+// seed is random, so that targets cannot craft hash collisions.
 var seed = maphash.MakeSeed()
 
 func (c *seriesCache) get(hash uint64) *series {
@@ -44,27 +43,27 @@ func (c *seriesCache) get(hash uint64) *series {
 func (c *seriesCache) put(hash uint64, s *series) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.known == nil || len(c.known) >= mostCached {
+	if c.known == nil || len(c.known) >= maxCachedSeries {
 		c.known = map[uint64]*series{}
 	}
 	c.known[hash] = s
 }
 
-// sample reads a line of a family.
-func (r *reading) sample(f *Family, hash uint64, line []byte) (*series, float64, error) {
+// parseCached parses a line, using the cache for its labels if possible.
+func (a *aggregator) parseCached(f *Family, hash uint64, line []byte) (*series, float64, error) {
 	value, plain := plainValue(line[len(seriesOf(line)):])
 	if s := f.cache.get(hash); plain && s != nil {
 		return s, value, nil
 	}
 	s, value, err := parse(f, line)
-	if err == nil && plain && len(line) <= longestCached && r.learned < mostLearned {
-		r.learned++
+	if err == nil && plain && len(line) <= maxCachedLineBytes && a.cacheAdds < maxCacheAdds {
+		a.cacheAdds++
 		f.cache.put(hash, s)
 	}
 	return s, value, err
 }
 
-// plainValue is the end of a line that is a space and a decimal number. All else, such as a timestamp, is left to the parser.
+// plainValue is the fast path for a line that ends in one decimal number, without a timestamp.
 func plainValue(rest []byte) (value float64, ok bool) {
 	number, spaced := bytes.CutPrefix(rest[:len(rest)-1], []byte(" "))
 	if !spaced || slices.ContainsFunc(number, func(c byte) bool { return c > '9' && c != 'e' || c == ' ' }) {
@@ -76,19 +75,19 @@ func plainValue(rest []byte) (value float64, ok bool) {
 
 // parse reads a line as Prometheus does.
 func parse(f *Family, line []byte) (*series, float64, error) {
-	parser := textparse.NewPromParser(slices.Clip(line), nil, false) // it appends
+	parser := textparse.NewPromParser(slices.Clip(line), nil, false) // The parser appends to its input.
 	if _, err := parser.Next(); err != nil {
-		return nil, 0, Faultf(Unreadable, "cannot parse metrics: %s", short(err.Error()))
+		return nil, 0, Faultf(Unreadable, "cannot parse metrics: %s", quoteTruncated(err.Error()))
 	}
-	var of labels.Labels
-	parser.Labels(&of)
-	if name := of.Get(model.MetricNameLabel); name != f.Name { // it says __name__ itself
-		return nil, 0, Faultf(Unreadable, "cannot parse metrics: %s", short(name))
+	var parsed labels.Labels
+	parser.Labels(&parsed)
+	if name := parsed.Get(model.MetricNameLabel); name != f.Name { // The line has its own __name__ label.
+		return nil, 0, Faultf(Unreadable, "cannot parse metrics: %s", quoteTruncated(name))
 	}
 	k := key{family: f.Name}
 	for i, name := range f.By {
-		k.labels[i] = of.Get(name)
+		k.labels[i] = parsed.Get(name)
 	}
 	_, _, value := parser.Series()
-	return &series{k, f.Skip != nil && f.Skip(of.Get)}, value, nil
+	return &series{k, f.Skip != nil && f.Skip(parsed.Get)}, value, nil
 }

@@ -21,9 +21,9 @@ func FuzzCachedSeriesReadAsParsed(f *testing.F) {
 		if family == nil {
 			return
 		}
-		r := &reading{}
-		_, _, _ = r.sample(family, 1, []byte(string(seriesOf(line))+" 1\n")) // which may be nonsense
-		got, value, err := r.sample(family, 1, line)
+		r := &aggregator{}
+		_, _, _ = r.parseCached(family, 1, []byte(string(seriesOf(line))+" 1\n")) // which may be nonsense
+		got, value, err := r.parseCached(family, 1, line)
 		want, parsed, problem := parse(family, line)
 		if !reflect.DeepEqual(got, want) || math.Float64bits(value) != math.Float64bits(parsed) || (err == nil) != (problem == nil) {
 			t.Errorf("%q reads as %v, %g, %v; want %v, %g, %v", line, got, value, err, want, parsed, problem)
@@ -32,8 +32,8 @@ func FuzzCachedSeriesReadAsParsed(f *testing.F) {
 }
 
 func TestKnownSeriesAreNotParsedAgain(t *testing.T) {
-	r, family, line := &reading{}, Want(*some["asked_total"])["asked_total"], []byte(one(1))
-	if n := testing.AllocsPerRun(10, func() { _, _, _ = r.sample(family, 1, line) }); n > 0 {
+	r, family, line := &aggregator{}, Want(*some["asked_total"])["asked_total"], []byte(one(1))
+	if n := testing.AllocsPerRun(10, func() { _, _, _ = r.parseCached(family, 1, line) }); n > 0 {
 		t.Errorf("a known series takes %g allocations", n)
 	}
 }
@@ -41,20 +41,20 @@ func TestKnownSeriesAreNotParsedAgain(t *testing.T) {
 func TestSeriesCacheIsBounded(t *testing.T) {
 	w := Want(*some["asked_total"])
 	cached := func(text string) int {
-		if _, err := w.sum(strings.NewReader(text)); err != nil {
+		if _, err := w.aggregate(strings.NewReader(text)); err != nil {
 			t.Fatal(err)
 		}
 		return len(w["asked_total"].cache.known)
 	}
-	if cached(`asked_total{code="`+strings.Repeat("x", longestCached)+"\"} 1\n") > 0 {
+	if cached(`asked_total{code="`+strings.Repeat("x", maxCachedLineBytes)+"\"} 1\n") > 0 {
 		t.Error("a long line is kept")
 	}
 	var many strings.Builder
-	for i := range 2 * mostCached { // all of them would leave it full, also after it has begun anew
+	for i := range 2 * maxCachedSeries { // all of them would leave it full, also after it has begun anew
 		many.WriteString(one(i))
 	}
-	for answers := 1; answers <= mostCached/mostLearned+1; answers++ {
-		if n := cached(many.String()); n == 0 || n > min(answers*mostLearned, mostCached) {
+	for answers := 1; answers <= maxCachedSeries/maxCacheAdds+1; answers++ {
+		if n := cached(many.String()); n == 0 || n > min(answers*maxCacheAdds, maxCachedSeries) {
 			t.Fatalf("after %d answers %d series are kept", answers, n)
 		}
 	}

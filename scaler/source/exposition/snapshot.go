@@ -2,10 +2,10 @@ package exposition
 
 import "github.com/metapilot/metapilot/scaler/source/internal/feed"
 
-// FromSnapshot returns the Answer for a scrape that Prometheus made, under the limits of a direct scrape. Family.Skip
+// FromSnapshot returns a Scrape that Prometheus made, under the limits of a direct scrape. Family.Skip
 // is not applied: the query must leave those series out.
-func (w Wanted) FromSnapshot(snapshot feed.Snapshot) (*Answer, error) {
-	r := &reading{wanted: w, sums: map[key]float64{}}
+func (w Wanted) FromSnapshot(snapshot feed.Snapshot) (*Scrape, error) {
+	r := &aggregator{wanted: w, sums: map[key]float64{}}
 	for _, sample := range snapshot.Samples {
 		family := w[sample.Family]
 		if family == nil {
@@ -20,5 +20,5 @@ func (w Wanted) FromSnapshot(snapshot feed.Snapshot) (*Answer, error) {
 			return nil, err
 		}
 	}
-	return r.answer(snapshot.At), nil
+	return r.toScrape(snapshot.At), nil
 }

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	often    = 20               // times as often as others are those asked that are in trouble
-	soonest  = 15 * time.Second // until one in trouble is asked again
-	calm     = time.Minute      // until one of a small fleet is asked again that is not
-	again    = 30 * time.Second // until the second answer of a pair
-	near     = furthest * 4 / 5 // after so long the next answer can still be compared with the last one, though it comes late
-	backOff  = 30 * time.Second // after the first question without an answer; doubled each time
+	often    = 20                    // times as often as others are those asked that are in trouble
+	soonest  = 15 * time.Second      // until one in trouble is asked again
+	calm     = time.Minute           // until one of a small fleet is asked again that is not
+	again    = 30 * time.Second      // until the second answer of a pair
+	near     = maxRateWindow * 4 / 5 // after so long the next answer can still be compared with the last one, though it comes late
+	backOff  = 30 * time.Second      // after the first question without an answer; doubled each time
 	backMost = time.Hour
 	gone     = 10 * time.Minute // nobody has wanted it for so long
 	guess    = 5 << 20          // bytes of an answer that was never given
@@ -28,19 +28,19 @@ const (
 	doubtful = parallel / 2     // of them, those to programs that did not answer last: slow ones leave room for the others
 )
 
-// Purse is what all answers of a fleet may have in bytes a second.
-type Purse struct {
+// Budget is what all answers of a fleet may have in bytes a second.
+type Budget struct {
 	rate   float64
 	mu     sync.Mutex
 	free   time.Time // when all is paid for
 	burden float64   // weights of all who are asked, whatever source asks them
 }
 
-// NewPurse makes one of so many bytes a second.
-func NewPurse(perSecond int64) *Purse { return &Purse{rate: float64(perSecond)} }
+// NewBudget makes one of so many bytes a second.
+func NewBudget(perSecond int64) *Budget { return &Budget{rate: float64(perSecond)} }
 
 // spend takes bytes, or gives them back, and tells when the next question may be asked.
-func (p *Purse) spend(now time.Time, bytes int64) time.Time {
+func (p *Budget) spend(now time.Time, bytes int64) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if bytes != 0 && p.free.Before(now) {
@@ -51,7 +51,7 @@ func (p *Purse) spend(now time.Time, bytes int64) time.Time {
 }
 
 // load adds weight, or takes it away.
-func (p *Purse) load(weight float64) {
+func (p *Budget) load(weight float64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.burden += weight
@@ -59,18 +59,18 @@ func (p *Purse) load(weight float64) {
 
 // round is the time between two answers of so many bytes, where nobody is in a hurry, that the purse can pay for with all others. It grows with their
 // root: of all ways to spend the same bytes that is the one in which programs wait least together, and one that tells much takes little from the others.
-func (p *Purse) round(bytes int64) time.Duration {
+func (p *Budget) round(bytes int64) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return time.Duration(p.burden * math.Sqrt(float64(bytes)) / p.rate * float64(time.Second))
 }
 
-// Turns is who is asked when. Each has its turn after a time that grows with what all of them tell, so that the purse is enough; who is in trouble has
+// Scheduler is who is asked when. Each has its turn after a time that grows with what all of them tell, so that the purse is enough; who is in trouble has
 // it 20 times as often, and who does not answer more and more seldom. Where turns are too far apart for two answers to be compared, answers come in pairs,
 // and pairs half as often. Nobody is asked twice at a time.
-type Turns[T any] struct {
+type Scheduler[T any] struct {
 	clock clock.Clock
-	purse *Purse
+	purse *Budget
 	dice  func() float64 // from 0 to 1
 
 	minTroubled, minCalm time.Duration // the shortest intervals
@@ -105,9 +105,9 @@ type turn[T any] struct {
 	at       int // in its line
 }
 
-// NewTurns makes turns that pay from the purse, which may have others that pay from it.
-func NewTurns[T any](clock clock.Clock, purse *Purse) *Turns[T] {
-	return &Turns[T]{
+// NewScheduler makes turns that pay from the purse, which may have others that pay from it.
+func NewScheduler[T any](clock clock.Clock, purse *Budget) *Scheduler[T] {
+	return &Scheduler[T]{
 		clock: clock, purse: purse, dice: rand.Float64, known: map[string]*turn[T]{}, news: make(chan struct{}, 1),
 		minTroubled: soonest, minCalm: calm,
 	}
@@ -115,13 +115,13 @@ func NewTurns[T any](clock clock.Clock, purse *Purse) *Turns[T] {
 
 // AtMostEvery replaces the shortest intervals between two scrapes of a target; the purse can still lengthen them. Call
 // it before any other method.
-func (t *Turns[T]) AtMostEvery(interval time.Duration) *Turns[T] {
+func (t *Scheduler[T]) AtMostEvery(interval time.Duration) *Scheduler[T] {
 	t.minTroubled, t.minCalm = interval, interval
 	return t
 }
 
 // Want says that somebody is to be asked, and whether they are in trouble. It has to be said again and again, or they are forgotten. It never waits.
-func (t *Turns[T]) Want(id string, whom T, trouble bool) {
+func (t *Scheduler[T]) Want(id string, whom T, trouble bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()
@@ -146,7 +146,7 @@ func (t *Turns[T]) Want(id string, whom T, trouble bool) {
 }
 
 // turn somebody to trouble, or to calm.
-func (t *Turns[T]) turn(one *turn[T], trouble bool) {
+func (t *Scheduler[T]) turn(one *turn[T], trouble bool) {
 	if !one.busy {
 		heap.Remove(t.line(one), one.at)
 		defer func() { heap.Push(t.line(one), one) }()
@@ -160,7 +160,7 @@ func (t *Turns[T]) turn(one *turn[T], trouble bool) {
 }
 
 // tell those who wait that there may be somebody to ask earlier than they think.
-func (t *Turns[T]) tell() {
+func (t *Scheduler[T]) tell() {
 	select {
 	case t.news <- struct{}{}:
 	default:
@@ -168,7 +168,7 @@ func (t *Turns[T]) tell() {
 }
 
 // Serve asks whoever has their turn until the context ends.
-func (t *Turns[T]) Serve(ctx context.Context, ask func(context.Context, T) (size int64, err error)) {
+func (t *Scheduler[T]) Serve(ctx context.Context, ask func(context.Context, T) (size int64, err error)) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	for ctx.Err() == nil {
@@ -187,7 +187,7 @@ func (t *Turns[T]) Serve(ctx context.Context, ask func(context.Context, T) (size
 	}
 }
 
-func (t *Turns[T]) rest(ctx context.Context, wait time.Duration) {
+func (t *Scheduler[T]) rest(ctx context.Context, wait time.Duration) {
 	timer := t.clock.NewTimer(wait)
 	defer timer.Stop()
 	select {
@@ -198,7 +198,7 @@ func (t *Turns[T]) rest(ctx context.Context, wait time.Duration) {
 }
 
 // next takes whoever has their turn now, or tells how long to wait.
-func (t *Turns[T]) next() (*turn[T], time.Duration) {
+func (t *Scheduler[T]) next() (*turn[T], time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()
@@ -231,14 +231,14 @@ func (t *Turns[T]) next() (*turn[T], time.Duration) {
 	return nil, wait
 }
 
-func (t *Turns[T]) forget(one *turn[T]) {
+func (t *Scheduler[T]) forget(one *turn[T]) {
 	heap.Remove(t.line(one), one.at)
 	delete(t.known, one.id)
 	t.purse.load(-one.weight())
 }
 
 // done says what it cost, and gives the next turn.
-func (t *Turns[T]) done(one *turn[T], size int64, answered bool) {
+func (t *Scheduler[T]) done(one *turn[T], size int64, answered bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.clock.Now()
@@ -259,14 +259,15 @@ func (t *Turns[T]) done(one *turn[T], size int64, answered bool) {
 }
 
 // after is the time from an answer, or from none, to the next question.
-func (t *Turns[T]) after(one *turn[T], now time.Time) time.Duration {
+func (t *Scheduler[T]) after(one *turn[T], now time.Time) time.Duration {
 	pause := t.pause(one)
 	if one.failures > 0 {
 		one.second = false
 		return pause
 	}
-	far, alone := pause > near, now.Sub(one.told) > furthest
-	if one.second = !one.second && alone && (far || one.trouble || !one.told.IsZero()); one.second {
+	far, alone := pause > near, now.Sub(one.told) > maxRateWindow
+	one.second = !one.second && alone && (far || one.trouble || !one.told.IsZero())
+	if one.second {
 		return min(pause, again)
 	}
 	if far {
@@ -276,7 +277,7 @@ func (t *Turns[T]) after(one *turn[T], now time.Time) time.Duration {
 }
 
 // pause is the time until somebody's next turn.
-func (t *Turns[T]) pause(one *turn[T]) time.Duration {
+func (t *Scheduler[T]) pause(one *turn[T]) time.Duration {
 	if one.failures > 0 {
 		return t.jitter(min(backOff<<min(one.failures-1, 10), backMost))
 	}
@@ -287,7 +288,7 @@ func (t *Turns[T]) pause(one *turn[T]) time.Duration {
 }
 
 // jitter is about so long, a tenth more at most, so that a fleet does not go on in step. Less would be more than the purse can pay for.
-func (t *Turns[T]) jitter(d time.Duration) time.Duration {
+func (t *Scheduler[T]) jitter(d time.Duration) time.Duration {
 	return d + time.Duration(t.dice()*float64(d)/10)
 }
 
@@ -303,13 +304,14 @@ func (one *turn[T]) weight() float64 {
 }
 
 // count those that are asked.
-func (t *Turns[T]) count(one *turn[T], more int) {
-	if t.asking += more; one.failures > 0 {
+func (t *Scheduler[T]) count(one *turn[T], more int) {
+	t.asking += more
+	if one.failures > 0 {
 		t.slow += more
 	}
 }
 
-func (t *Turns[T]) line(one *turn[T]) *line[T] {
+func (t *Scheduler[T]) line(one *turn[T]) *line[T] {
 	switch {
 	case one.failures > 0:
 		return &t.lines[doubted]

@@ -17,14 +17,14 @@ import (
 
 // fleet is turns on a clock that the scenario moves. Dice show the middle.
 type fleet struct {
-	*Turns[string]
+	*Scheduler[string]
 	clock *clocktesting.FakeClock
 	asked map[string]*turn[string]
 }
 
 func newFleet(perSecond int64) *fleet {
 	clock := clocktesting.NewFakeClock(time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC))
-	f := &fleet{NewTurns[string](clock, NewPurse(perSecond)), clock, map[string]*turn[string]{}}
+	f := &fleet{NewScheduler[string](clock, NewBudget(perSecond)), clock, map[string]*turn[string]{}}
 	f.dice = func() float64 { return 0 }
 	return f
 }
@@ -196,7 +196,7 @@ func mustBeAskedFairly(t *testing.T, questions []int, broken, trouble func(int) 
 
 // TestSlowOnesLeaveRoom: half of the places are for those that answered last, and nobody is asked twice at a time.
 func TestSlowOnesLeaveRoom(t *testing.T) {
-	turns := NewTurns[int](clocktesting.NewFakeClock(time.Now()), NewPurse(1<<40))
+	turns := NewScheduler[int](clocktesting.NewFakeClock(time.Now()), NewBudget(1<<40))
 	fake := turns.clock.(*clocktesting.FakeClock)
 	var mu sync.Mutex
 	now, most, good := map[int]int{}, 0, 0
@@ -224,7 +224,7 @@ func TestSlowOnesLeaveRoom(t *testing.T) {
 			}
 			select { // as long as a question may take
 			case <-ctx.Done():
-			case <-fake.After(patience):
+			case <-fake.After(defaultTimeout):
 			}
 			return 0, errors.New("late")
 		})
@@ -248,7 +248,7 @@ func TestSlowOnesLeaveRoom(t *testing.T) {
 
 func TestAPurseIsShared(t *testing.T) {
 	f := newFleet(1_000_000)
-	other := NewTurns[string](f.clock, f.purse)
+	other := NewScheduler[string](f.clock, f.purse)
 	f.Want("a", "a", true)
 	other.Want("b", "b", true)
 	if one, _ := f.next(); one == nil {

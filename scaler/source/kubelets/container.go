@@ -6,63 +6,63 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// container is what is known of one.
+// container holds the throttling and memory reclaim data of one container.
 type container struct {
-	last   count
-	shares []model.Throttle
-	looked time.Time
-	memory memory
+	last       cfsCounters
+	throttling []model.Throttle
+	lastUsed   time.Time
+	memory     memory
 
 	limited   bool      // it has a CPU limit
 	queriedAt time.Time // of the last sample if that came from Prometheus, or else zero
 }
 
-// addAnswer takes what one scrape has about the container. Either part may be missing.
-func (c *container) addAnswer(n count, sample *memorySample, at time.Time) {
-	if n.periods > 0 {
-		c.add(n)
+// addScrape takes what one scrape has about the container. Either part may be missing.
+func (c *container) addScrape(counters cfsCounters, sample *memorySample, at time.Time) {
+	if counters.periods > 0 {
+		c.addCFSCounters(counters)
 	}
 	if sample != nil {
 		c.memory.add(*sample, at)
 	}
 }
 
-// count is how many of the scheduler's periods a container has had, and in how many of them it had used up its limit.
-type count struct {
+// cfsCounters are a container's total and throttled CFS periods.
+type cfsCounters struct {
 	at                 time.Time
 	periods, throttled float64
 }
 
-// Two counts are compared when they are so far apart. A kubelet looks at its containers about every 10 seconds, and a container that does nothing has no
-// periods: where none have passed, it is not throttled, unless the kubelet has not looked.
+// Unchanged counters can mean that cAdvisor has not refreshed them. They count as idle only after minIdleWindow.
 const (
-	looks    = time.Minute
-	furthest = 15 * time.Minute
+	minIdleWindow = time.Minute
+	maxRateWindow = 15 * time.Minute
 )
 
-// add takes a new count.
-func (c *container) add(n count) {
-	over := n.at.Sub(c.last.at)
-	passed, used := n.periods-c.last.periods, n.throttled-c.last.throttled
+// addCFSCounters appends the throttling since the previous counters.
+func (c *container) addCFSCounters(counters cfsCounters) {
+	over := counters.at.Sub(c.last.at)
+	newPeriods, newThrottled := counters.periods-c.last.periods, counters.throttled-c.last.throttled
 	switch {
-	case c.last.at.IsZero() || over > furthest || passed < 0 || used < 0 || used > passed: // another container, or nothing to compare with
-		c.last = n
+	case c.last.at.IsZero() || over > maxRateWindow || newPeriods < 0 || newThrottled < 0 || newThrottled > newPeriods: // There is no recent baseline, or the container restarted.
+		c.last = counters
 		return
-	case passed == 0 && over < looks:
+	case newPeriods == 0 && over < minIdleWindow:
 		return
 	}
-	share := model.Throttle{At: n.at, Over: over}
-	if passed > 0 {
-		share.Percent = int64(used * 100 / passed)
+	sample := model.Throttle{At: counters.at, Over: over}
+	if newPeriods > 0 {
+		sample.Percent = int64(newThrottled * 100 / newPeriods)
 	}
-	if c.last = n; len(c.shares) == kept {
-		c.shares = append(c.shares[:0:0], c.shares[1:]...)
+	c.last = counters
+	if len(c.throttling) == maxSamples {
+		c.throttling = append(c.throttling[:0:0], c.throttling[1:]...)
 	}
-	c.shares = append(c.shares, share)
+	c.throttling = append(c.throttling, sample)
 }
 
-// throttled: it was, when it was looked at last.
+// throttled reports whether the latest sample shows throttling.
 func (c *container) throttled() bool {
-	n := len(c.shares)
-	return n > 0 && c.shares[n-1].Percent > 0
+	n := len(c.throttling)
+	return n > 0 && c.throttling[n-1].Percent > 0
 }

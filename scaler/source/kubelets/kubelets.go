@@ -1,14 +1,10 @@
-// Package kubelets reads from kubelets how much containers are throttled by their CPU limit and slowed down by memory reclaim.
-//
-// It owns the counters of the containers that somebody looks at, and the token with which kubelets are asked, which is worth nothing else. Nodes on which
-// no such container has a limit are not scraped.
+// Package kubelets scrapes cAdvisor for CPU throttling and memory reclaim, on the nodes with observed containers.
 package kubelets
 
 import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"maps"
 	"net"
 	"strconv"
@@ -27,32 +23,32 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/internal/feed"
 )
 
-// Name of the source, as its questions are counted.
+// Name is the source's label in metrics.
 const Name = "kubelets"
 
 const (
-	fresh     = 5 * time.Minute // older ones say nothing about now
-	kept      = 24              // of each container
-	unhurried = time.Minute     // a node is asked often for so long after the last of its containers was in trouble
-	forgotten = 10 * time.Minute
+	maxSampleAge = 5 * time.Minute // older throttling samples are not reported
+	maxSamples   = 24              // per container
+	urgentHold   = time.Minute     // how long a node stays urgent after its last urgent container
+	retention    = 10 * time.Minute
 )
 
 // minInterval is the shortest time between two scrapes of a kubelet: cAdvisor's own housekeeping interval.
 const minInterval = 10 * time.Second
 
-// Source asks the kubelets of nodes, each in its turn.
+// Source implements source.Source and source.Alarm.
 type Source struct {
-	nodes client.Reader
-	token *Token
-	trust *tls.Config
-	clock clock.WithTicker
-	turns *exposition.Turns[string]
-	wake  func()     // set by Start
-	feed  *feed.Feed // nil without Prometheus
+	nodes     client.Reader
+	token     *Token
+	tlsConfig *tls.Config
+	clock     clock.WithTicker
+	scheduler *exposition.Scheduler[string]
+	wake      func()     // set by Start
+	feed      *feed.Feed // nil without Prometheus
 
 	mu         sync.RWMutex
 	containers map[key]*container
-	troubled   map[string]time.Time // when one of a node's containers was in trouble last
+	lastUrgent map[string]time.Time // by node
 }
 
 var (
@@ -60,25 +56,25 @@ var (
 	_ source.Alarm  = (*Source)(nil)
 )
 
-// New makes the source. Nodes may come from a cache; trust is of the kubelets' serving certificates.
-func New(nodes client.Reader, token *Token, trust *tls.Config, clock clock.WithTicker, purse *exposition.Purse) *Source {
+// New returns the source. nodes may be a cache, and tlsConfig verifies the kubelets' serving certificates.
+func New(nodes client.Reader, token *Token, tlsConfig *tls.Config, clock clock.WithTicker, budget *exposition.Budget) *Source {
 	return &Source{
-		nodes: nodes, token: token, trust: trust, clock: clock, turns: exposition.NewTurns[string](clock, purse).AtMostEvery(minInterval),
-		containers: map[key]*container{}, troubled: map[string]time.Time{}, wake: func() {},
+		nodes: nodes, token: token, tlsConfig: tlsConfig, clock: clock, scheduler: exposition.NewScheduler[string](clock, budget).AtMostEvery(minInterval),
+		containers: map[key]*container{}, lastUrgent: map[string]time.Time{}, wake: func() {},
 	}
 }
 
-// Start asks until the context ends. It wakes the controller when a container is thrashing.
+// Start scrapes until ctx is canceled. It wakes the controller when a container is thrashing.
 func (s *Source) Start(ctx context.Context, wake func()) error {
 	s.wake = wake
-	go s.forget(ctx)
-	s.turns.Serve(ctx, s.ask)
+	go s.pruneLoop(ctx)
+	s.scheduler.Serve(ctx, s.scrapeNode)
 	return nil
 }
 
-// forget drops what nobody has looked at for a while.
-func (s *Source) forget(ctx context.Context) {
-	ticker := s.clock.NewTicker(forgotten)
+// pruneLoop drops the containers and nodes that are no longer observed.
+func (s *Source) pruneLoop(ctx context.Context) {
+	ticker := s.clock.NewTicker(retention)
 	defer ticker.Stop()
 	for {
 		select {
@@ -86,8 +82,8 @@ func (s *Source) forget(ctx context.Context) {
 			return
 		case now := <-ticker.C():
 			s.mu.Lock()
-			maps.DeleteFunc(s.containers, func(_ key, c *container) bool { return now.Sub(c.looked) > forgotten })
-			maps.DeleteFunc(s.troubled, func(_ string, at time.Time) bool { return now.Sub(at) > forgotten })
+			maps.DeleteFunc(s.containers, func(_ key, c *container) bool { return now.Sub(c.lastUsed) > retention })
+			maps.DeleteFunc(s.lastUrgent, func(_ string, at time.Time) bool { return now.Sub(at) > retention })
 			s.mu.Unlock()
 		}
 	}
@@ -95,89 +91,91 @@ func (s *Source) forget(ctx context.Context) {
 
 // Look adds how much the containers were throttled, and their memory reclaim. A container without a CPU limit is not throttled.
 func (s *Source) Look(c source.Component, o *model.Observed) {
-	trouble := exposition.Troubled(&c, o)
+	urgent := exposition.IsUrgent(&c, o)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, pod := range c.Pods {
-		seen := &o.Pods[i]
-		limited, alarmAt := seen.Actual.Limits.CPU > 0, seen.Actual.Limits.Memory*c.NearLimitPercent/100
+		observed := &o.Pods[i]
+		limited, alarmAt := observed.Actual.Limits.CPU > 0, observed.Actual.Limits.Memory*c.NearLimitPercent/100
 		if !limited {
-			seen.Throttled = 0
+			observed.Throttled = 0
 		}
-		if !seen.Running || seen.Node == "" || !limited && alarmAt == 0 {
+		if !observed.Running || observed.Node == "" || !limited && alarmAt == 0 {
 			continue
 		}
 		started := source.Started(pod, c.Container)
-		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, seen.Node, trouble, started, o.Now)
+		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, observed.Node, urgent, started, o.Now)
 		tracked.limited, tracked.memory.alarmAt = limited, alarmAt
-		if seen.Reclaim = tracked.memory.since(started, o.Now); !seen.Reclaim.At.IsZero() {
-			seen.CPUWait = tracked.memory.cpuWait
+		observed.Reclaim = tracked.memory.since(started, o.Now)
+		if !observed.Reclaim.At.IsZero() {
+			observed.CPUWait = tracked.memory.cpuWait
 		}
-		if n := len(tracked.shares); limited && n > 0 && o.Now.Sub(tracked.shares[n-1].At) <= fresh {
-			seen.Throttling, seen.Throttled = tracked.shares[:n:n], tracked.shares[n-1].Percent // never changed afterwards
+		if n := len(tracked.throttling); limited && n > 0 && o.Now.Sub(tracked.throttling[n-1].At) <= maxSampleAge {
+			observed.Throttling, observed.Throttled = tracked.throttling[:n:n], tracked.throttling[n-1].Percent // The slice is shared, and never modified.
 		}
 	}
 }
 
 // track returns what is known of a container, and has it queried or its node scraped. The caller holds the lock.
-func (s *Source) track(k key, node string, trouble bool, started, now time.Time) *container {
+func (s *Source) track(k key, node string, urgent bool, started, now time.Time) *container {
 	c := s.containers[k]
 	if c == nil {
 		c = &container{}
-		s.containers[key{unique.Make(k[0]).Value(), strings.Clone(k[1]), unique.Make(k[2]).Value()}] = c // or the key would hold the whole pod
+		// Copy the strings, or the key would keep the whole pod in memory.
+		s.containers[key{unique.Make(k[0]).Value(), strings.Clone(k[1]), unique.Make(k[2]).Value()}] = c
 	}
-	c.looked = now
-	trouble = trouble || c.throttled()
-	if s.feed.Want(k.target(), started, trouble) {
+	c.lastUsed = now
+	urgent = urgent || c.throttled()
+	if s.feed.Want(k.target(), started, urgent) {
 		return c
 	}
-	if trouble {
-		s.troubled[node] = now
+	if urgent {
+		s.lastUrgent[node] = now
 	}
-	s.turns.Want(node, node, now.Sub(s.troubled[node]) < unhurried)
+	s.scheduler.Want(node, node, now.Sub(s.lastUrgent[node]) < urgentHold)
 	return c
 }
 
-// ask asks the kubelet of a node.
-func (s *Source) ask(ctx context.Context, node string) (int64, error) {
-	q, err := s.question(ctx, node)
-	var answer *exposition.Answer
+func (s *Source) scrapeNode(ctx context.Context, node string) (int64, error) {
+	request, err := s.requestFor(ctx, node)
+	var scrape *exposition.Scrape
 	var size int64
 	if err == nil {
-		answer, size, err = s.wanted().Ask(ctx, q, s.clock.Now)
+		scrape, size, err = s.wanted().Fetch(ctx, request, s.clock.Now)
 	}
 	exposition.Count(Name, err)
 	if err == nil {
-		s.keep(answer)
+		s.record(scrape)
 	}
 	return size, err
 }
 
-// question is where the kubelet is, and how it knows us.
-func (s *Source) question(ctx context.Context, name string) (q exposition.Question, err error) {
+// requestFor returns the address of a node's kubelet, with credentials.
+func (s *Source) requestFor(ctx context.Context, name string) (request exposition.Request, err error) {
 	var node corev1.Node
 	if err := s.nodes.Get(ctx, client.ObjectKey{Name: name}, &node); err != nil {
-		return q, exposition.Faultf(exposition.Unequipped, "reading Node %s: %v", name, err)
+		return request, exposition.Faultf(exposition.NotConfigured, "reading Node %s: %v", name, err)
 	}
 	address := addressOf(&node)
 	if address == "" {
-		return q, exposition.Faultf(exposition.Unequipped, "Node %s has no InternalIP address", name)
+		return request, exposition.Faultf(exposition.NotConfigured, "Node %s has no InternalIP address", name)
 	}
-	if q.Bearer, err = s.token.get(ctx, s.clock.Now()); err != nil {
-		return q, exposition.Faultf(exposition.Unequipped, "%v", err)
+	request.Bearer, err = s.token.get(ctx, s.clock.Now())
+	if err != nil {
+		return request, exposition.Faultf(exposition.NotConfigured, "%v", err)
 	}
-	q.URL, q.Trust = "https://"+address+"/metrics/cadvisor", s.trust
-	return q, nil
+	request.URL, request.Trust = "https://"+address+"/metrics/cadvisor", s.tlsConfig
+	return request, nil
 }
 
-// defaultPort is the kubelet's, where the node does not tell (k8s.io/kubernetes/pkg/cluster/ports).
+// defaultPort applies if the Node reports no kubelet port.
 const defaultPort = 10250
 
 func addressOf(node *corev1.Node) string {
 	port := cmp.Or(node.Status.DaemonEndpoints.KubeletEndpoint.Port, defaultPort)
-	for _, a := range node.Status.Addresses {
-		if a.Type == corev1.NodeInternalIP {
-			return net.JoinHostPort(a.Address, strconv.Itoa(int(port)))
+	for _, scrape := range node.Status.Addresses {
+		if scrape.Type == corev1.NodeInternalIP {
+			return net.JoinHostPort(scrape.Address, strconv.Itoa(int(port)))
 		}
 	}
 	return ""
@@ -189,7 +187,7 @@ const (
 	throttled = "container_cpu_cfs_throttled_periods_total"
 )
 
-// wanted are the counters of the containers that somebody looks at.
+// wanted selects the series of the observed containers.
 func (s *Source) wanted() exposition.Wanted {
 	return families(func(label func(string) string) bool {
 		s.mu.RLock()
@@ -198,22 +196,22 @@ func (s *Source) wanted() exposition.Wanted {
 	})
 }
 
-// families are those of the containers that foreign does not reject.
-func families(foreign func(label func(string) string) bool) exposition.Wanted {
+// families selects the series of the containers that skip does not reject.
+func families(skip func(label func(string) string) bool) exposition.Wanted {
 	by := []string{"namespace", "pod", "container"}
-	return exposition.Want(append(memoryFamilies(by, foreign),
-		exposition.Family{Name: periods, Kind: exposition.Counter, By: by, Skip: foreign},
-		exposition.Family{Name: throttled, Kind: exposition.Counter, By: by, Skip: foreign},
+	return exposition.Want(append(memoryFamilies(by, skip),
+		exposition.Family{Name: periods, Kind: exposition.Counter, By: by, Skip: skip},
+		exposition.Family{Name: throttled, Kind: exposition.Counter, By: by, Skip: skip},
 	)...)
 }
 
-// counts reads the CPU periods from a scrape.
-func counts(a *exposition.Answer) map[key]count {
-	all := map[key]count{}
-	for labels, n := range a.Of(periods) {
-		all[key(labels)] = count{at: a.At, periods: n}
+// readCFSCounters reads the CPU periods from a scrape.
+func readCFSCounters(scrape *exposition.Scrape) map[key]cfsCounters {
+	all := map[key]cfsCounters{}
+	for labels, n := range scrape.Of(periods) {
+		all[key(labels)] = cfsCounters{at: scrape.At, periods: n}
 	}
-	for labels, n := range a.Of(throttled) {
+	for labels, n := range scrape.Of(throttled) {
 		c := all[key(labels)]
 		c.throttled = n
 		all[key(labels)] = c
@@ -221,12 +219,12 @@ func counts(a *exposition.Answer) map[key]count {
 	return all
 }
 
-// keep takes what a kubelet told of the containers that Prometheus does not cover.
-func (s *Source) keep(a *exposition.Answer) {
-	cpu, samples := counts(a), memorySamples(a)
+// record stores a scrape's data for the containers that Prometheus does not cover.
+func (s *Source) record(scrape *exposition.Scrape) {
+	cpu, samples := readCFSCounters(scrape), memorySamples(scrape)
 	for k := range samples {
 		if _, listed := cpu[k]; !listed {
-			cpu[k] = count{}
+			cpu[k] = cfsCounters{}
 		}
 	}
 	s.mu.Lock()
@@ -237,9 +235,10 @@ func (s *Source) keep(a *exposition.Answer) {
 			continue
 		}
 		if !c.queriedAt.IsZero() {
-			c.rebase(a.At)
+			c.rebase(scrape.At)
 		}
-		if c.addAnswer(n, samples[k], a.At); c.memory.pressing(a.At) {
+		c.addScrape(n, samples[k], scrape.At)
+		if c.memory.pressing(scrape.At) {
 			s.wake()
 		}
 	}
@@ -247,5 +246,3 @@ func (s *Source) keep(a *exposition.Answer) {
 
 // key is namespace, pod and container.
 type key [3]string
-
-func (k key) String() string { return fmt.Sprintf("%s/%s/%s", k[0], k[1], k[2]) }

@@ -60,7 +60,7 @@ func TestKubeletsAreAskedWithATokenThatIsWorthNothingElse(t *testing.T) {
 	node(t, c, "node-1", server.Listener.Addr().(*net.TCPAddr))
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
 	trust.RootCAs.AddCert(server.Certificate())
-	s := New(c, TokenOf(c, types.NamespacedName{Namespace: "default", Name: "cluster-scaler-kubelets"}), trust, clock.RealClock{}, exposition.NewPurse(1<<30))
+	s := New(c, TokenOf(c, types.NamespacedName{Namespace: "default", Name: "cluster-scaler-kubelets"}), trust, clock.RealClock{}, exposition.NewBudget(1<<30))
 	go func() { _ = s.Start(t.Context(), func() {}) }()
 
 	eventually(t, func() error {
@@ -173,7 +173,7 @@ func (f fixed) Get(_ context.Context, key client.ObjectKey, into client.Object, 
 }
 
 func TestWithoutALimitNobodyIsAsked(t *testing.T) {
-	s := New(fixed{}, nil, nil, clock.RealClock{}, exposition.NewPurse(1<<20))
+	s := New(fixed{}, nil, nil, clock.RealClock{}, exposition.NewBudget(1<<20))
 	if look(s, 0); len(s.containers) != 0 {
 		t.Errorf("%v are asked for", s.containers)
 	}
@@ -187,18 +187,18 @@ func TestWhatStandsBetweenUsAndAKubeletIsSaid(t *testing.T) {
 		token *Token
 		want  string
 	}{
-		"no node":    {nil, &Token{text: "t", at: noon}, "reading Node node-1: there is none"},
-		"no address": {&corev1.Node{}, &Token{text: "t", at: noon}, "Node node-1 has no InternalIP address"},
+		"no node":    {nil, &Token{text: "t", issuedAt: noon}, "reading Node node-1: there is none"},
+		"no address": {&corev1.Node{}, &Token{text: "t", issuedAt: noon}, "Node node-1 has no InternalIP address"},
 		"no token":   {at("10.0.0.1", 0), &Token{client: refusing{}, account: types.NamespacedName{Namespace: "a", Name: "b"}}, "requesting a token for ServiceAccount a/b: no"},
 	} {
 		s := &Source{nodes: fixed{node: tc.node}, token: tc.token, clock: clock.RealClock{}}
-		tc.token.at = time.Now()
-		if _, err := s.ask(t.Context(), "node-1"); err == nil || err.Error() != tc.want || exposition.ResultOf(err) != exposition.Unequipped {
+		tc.token.issuedAt = time.Now()
+		if _, err := s.scrapeNode(t.Context(), "node-1"); err == nil || err.Error() != tc.want || exposition.ResultOf(err) != exposition.NotConfigured {
 			t.Errorf("%s: got %v, want %s", name, err, tc.want)
 		}
 	}
-	s := &Source{nodes: fixed{node: at("10.0.0.1", 0)}, token: &Token{text: "t", at: time.Now()}, clock: clock.RealClock{}}
-	if q, err := s.question(t.Context(), "node-1"); err != nil || q.URL != "https://10.0.0.1:10250/metrics/cadvisor" || q.Bearer != "t" {
+	s := &Source{nodes: fixed{node: at("10.0.0.1", 0)}, token: &Token{text: "t", issuedAt: time.Now()}, clock: clock.RealClock{}}
+	if q, err := s.requestFor(t.Context(), "node-1"); err != nil || q.URL != "https://10.0.0.1:10250/metrics/cadvisor" || q.Bearer != "t" {
 		t.Errorf("got %+v, %v", q, err)
 	}
 }
@@ -229,8 +229,8 @@ func TestAStrangerInPlaceOfAKubelet(t *testing.T) {
 	host, port, _ := net.SplitHostPort(server.Listener.Addr().String())
 	n, _ := strconv.Atoi(port)
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
-	s := &Source{nodes: fixed{node: at(host, int32(n))}, token: &Token{text: "t", at: time.Now()}, trust: trust, clock: clock.RealClock{}}
-	if _, err := s.ask(t.Context(), "node-1"); exposition.ResultOf(err) != exposition.Untrusted {
+	s := &Source{nodes: fixed{node: at(host, int32(n))}, token: &Token{text: "t", issuedAt: time.Now()}, tlsConfig: trust, clock: clock.RealClock{}}
+	if _, err := s.scrapeNode(t.Context(), "node-1"); exposition.ResultOf(err) != exposition.Untrusted {
 		t.Errorf("got %v", err)
 	}
 	select {
@@ -244,17 +244,17 @@ var noon = time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 
 func TestWhatWasGivenOutIsNotChanged(t *testing.T) {
 	var c container
-	for i := range kept {
-		c.add(count{noon.Add(time.Duration(i) * time.Minute), float64(100 * (i + 1)), float64(i)})
+	for i := range maxSamples {
+		c.addCFSCounters(cfsCounters{noon.Add(time.Duration(i) * time.Minute), float64(100 * (i + 1)), float64(i)})
 	}
-	c.add(count{noon.Add(kept * time.Minute), 100 * (kept + 1), kept})
-	given := c.shares[:len(c.shares):len(c.shares)]
+	c.addCFSCounters(cfsCounters{noon.Add(maxSamples * time.Minute), 100 * (maxSamples + 1), maxSamples})
+	given := c.throttling[:len(c.throttling):len(c.throttling)]
 	before := words(given)
-	for i := range kept {
-		c.add(count{noon.Add(time.Duration(kept+i+1) * time.Minute), float64(100 * (kept + i + 2)), float64(100 * (i + 1))})
+	for i := range maxSamples {
+		c.addCFSCounters(cfsCounters{noon.Add(time.Duration(maxSamples+i+1) * time.Minute), float64(100 * (maxSamples + i + 2)), float64(100 * (i + 1))})
 	}
-	if words(given) != before || len(c.shares) != kept {
-		t.Errorf("%d are kept, and what was given out became %s", len(c.shares), words(given))
+	if words(given) != before || len(c.throttling) != maxSamples {
+		t.Errorf("%d are kept, and what was given out became %s", len(c.throttling), words(given))
 	}
 }
 

@@ -80,24 +80,24 @@ func (s *Source) keepQueried(wanted exposition.Wanted, t feed.Target, snapshots 
 	if c == nil {
 		return false
 	}
-	var answers []*exposition.Answer
+	var scrapes []*exposition.Scrape
 	for _, snapshot := range snapshots {
-		answer, err := wanted.FromSnapshot(snapshot)
-		if err != nil || c.limited && (!answer.Tells(periods) || !answer.Tells(throttled)) {
+		scrape, err := wanted.FromSnapshot(snapshot)
+		if err != nil || c.limited && (!scrape.Has(periods) || !scrape.Has(throttled)) {
 			return false
 		}
-		answers = append(answers, answer)
+		scrapes = append(scrapes, scrape)
 	}
-	if c.queriedAt.IsZero() && len(answers) < 2 {
+	if c.queriedAt.IsZero() && len(scrapes) < 2 {
 		return false // direct scrapes go on until Prometheus has a rate
 	}
 	if c.queriedAt.IsZero() {
-		c.rebase(answers[0].At)
+		c.rebase(scrapes[0].At)
 	}
-	for _, answer := range answers {
-		if answer.At.After(c.queriedAt) {
-			c.queriedAt = answer.At
-			c.addAnswer(counts(answer)[k], memorySamples(answer)[k], answer.At)
+	for _, scrape := range scrapes {
+		if scrape.At.After(c.queriedAt) {
+			c.queriedAt = scrape.At
+			c.addScrape(readCFSCounters(scrape)[k], memorySamples(scrape)[k], scrape.At)
 		}
 	}
 	return true
@@ -106,8 +106,8 @@ func (s *Source) keepQueried(wanted exposition.Wanted, t feed.Target, snapshots 
 // rebase prepares a container for samples from the other path, which begin at the given time. Prometheus has cAdvisor's
 // sample times and a direct scrape has its own, so a rate between the two would be wrong.
 func (c *container) rebase(at time.Time) {
-	c.last, c.memory.last, c.queriedAt = count{}, memorySample{}, time.Time{}
-	if i := slices.IndexFunc(c.shares, func(t model.Throttle) bool { return t.At.After(at) }); i >= 0 {
-		c.shares = c.shares[:i:i]
+	c.last, c.memory.last, c.queriedAt = cfsCounters{}, memorySample{}, time.Time{}
+	if i := slices.IndexFunc(c.throttling, func(t model.Throttle) bool { return t.At.After(at) }); i >= 0 {
+		c.throttling = c.throttling[:i:i]
 	}
 }

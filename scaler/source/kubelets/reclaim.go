@@ -25,18 +25,18 @@ const (
 // reclaimAge is how long a rate describes the present.
 const reclaimAge = time.Minute
 
-// memoryFamilies selects them for the containers that foreign does not reject.
-func memoryFamilies(by []string, foreign func(func(string) string) bool) []exposition.Family {
+// memoryFamilies selects them for the containers that skip does not reject.
+func memoryFamilies(by []string, skip func(func(string) string) bool) []exposition.Family {
 	notMajor := func(label func(string) string) bool {
-		return label("failure_type") != "pgmajfault" || label("scope") != "container" || foreign(label)
+		return label("failure_type") != "pgmajfault" || label("scope") != "container" || skip(label)
 	}
 	return []exposition.Family{
-		{Name: startTime, Kind: exposition.Gauge, By: by, Skip: foreign},
-		{Name: workingSet, Kind: exposition.Gauge, By: by, Skip: foreign},
+		{Name: startTime, Kind: exposition.Gauge, By: by, Skip: skip},
+		{Name: workingSet, Kind: exposition.Gauge, By: by, Skip: skip},
 		{Name: pageFaults, Kind: exposition.Counter, By: by, Skip: notMajor},
-		{Name: limitHits, Kind: exposition.Counter, By: by, Skip: foreign},
-		{Name: stallTime, Kind: exposition.Counter, By: by, Skip: foreign},
-		{Name: cpuWaitTime, Kind: exposition.Counter, By: by, Skip: foreign},
+		{Name: limitHits, Kind: exposition.Counter, By: by, Skip: skip},
+		{Name: stallTime, Kind: exposition.Counter, By: by, Skip: skip},
+		{Name: cpuWaitTime, Kind: exposition.Counter, By: by, Skip: skip},
 	}
 }
 
@@ -44,11 +44,11 @@ func memoryFamilies(by []string, foreign func(func(string) string) bool) []expos
 type memorySample struct{ started, workingSet, majorFaults, limitHits, stalled, cpuWait float64 }
 
 // memorySamples reads them from a scrape.
-func memorySamples(a *exposition.Answer) map[key]*memorySample {
+func memorySamples(scrape *exposition.Scrape) map[key]*memorySample {
 	all := map[key]*memorySample{}
-	for labels, started := range a.Of(startTime) {
+	for labels, started := range scrape.Of(startTime) {
 		// While a container restarts, cAdvisor can list both instances, and their values are added up.
-		if started < 1.5*float64(a.At.Unix()) {
+		if started < 1.5*float64(scrape.At.Unix()) {
 			all[key(labels)] = &memorySample{started: started}
 		}
 	}
@@ -59,7 +59,7 @@ func memorySamples(a *exposition.Answer) map[key]*memorySample {
 		stallTime:   func(s *memorySample) *float64 { return &s.stalled },
 		cpuWaitTime: func(s *memorySample) *float64 { return &s.cpuWait },
 	} {
-		for labels, value := range a.Of(family) {
+		for labels, value := range scrape.Of(family) {
 			if sample := all[key(labels)]; sample != nil {
 				*field(sample) = value
 			}

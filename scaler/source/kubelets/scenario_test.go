@@ -35,8 +35,8 @@ func newStage(t *testing.T) *stage {
 	address := server.Listener.Addr().(*net.TCPAddr)
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
 	trust.RootCAs.AddCert(server.Certificate())
-	token := &Token{text: "t", at: noon.Add(24 * time.Hour)} // good until after the end
-	st.Source = New(fixed{node: at(address.IP.String(), int32(address.Port))}, token, trust, st.clock, exposition.NewPurse(1<<30))
+	token := &Token{text: "t", issuedAt: noon.Add(24 * time.Hour)} // good until after the end
+	st.Source = New(fixed{node: at(address.IP.String(), int32(address.Port))}, token, trust, st.clock, exposition.NewBudget(1<<30))
 	return st
 }
 
@@ -99,7 +99,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 
 func (st *stage) asked(t *testing.T, text string) string {
 	st.text = text
-	if _, err := st.ask(t.Context(), "node-1"); err != nil {
+	if _, err := st.scrapeNode(t.Context(), "node-1"); err != nil {
 		return err.Error()
 	}
 	return ""

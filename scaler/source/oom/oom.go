@@ -1,6 +1,4 @@
-// Package oom sees containers that were killed for want of memory, in the status of their pods, as soon as the kubelet tells.
-//
-// It owns no memory: kills that pods no longer tell of come from the ClusterScaler's status.
+// Package oom reads OOM kills from pod statuses. It is stateless; older kills come from the ClusterScaler's status.
 package oom
 
 import (
@@ -11,18 +9,18 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Source is the source.
+// Source implements source.Source.
 type Source struct{}
 
 var _ source.Source = Source{}
 
-// Start has nothing to watch that the controller does not watch itself.
+// Start only waits, because the controller already watches pods.
 func (Source) Start(ctx context.Context, _ func()) error {
 	<-ctx.Done()
 	return nil
 }
 
-// Look adds the kills that the pods tell of and that are not known yet.
+// Look adds the kills that are not in o yet.
 func (Source) Look(c source.Component, o *model.Observed) {
 	known := map[string]bool{}
 	for _, k := range o.Kills {

@@ -109,7 +109,7 @@ func (w *world) letIn(t *testing.T) {
 		must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), o)))
 	}
 	eventually(t, func() string {
-		if a := w.asks(t, w.address); a != (answer{}) {
+		if a := w.asks(t, w.address); a != (result{}) {
 			return fmt.Sprintf("%+v", a)
 		}
 		return ""
@@ -127,10 +127,10 @@ func eventually(t *testing.T, why func() string) {
 	t.Fatal(last)
 }
 
-func (w *world) asks(t *testing.T, address string) answer {
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+func (w *world) asks(t *testing.T, address string) result {
+	ctx, cancel := context.WithTimeout(t.Context(), probeTimeout)
 	defer cancel()
-	return interview(ctx, address, w.trust, questions)
+	return runProbe(ctx, address, w.trust, allRequests)
 }
 
 func notLetIn(t *testing.T, w *world) {
@@ -199,9 +199,9 @@ func silentWatches(t *testing.T, w *world) {
 			return true
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		a := interview(ctx, at, w.trust, questions)
+		a := runProbe(ctx, at, w.trust, allRequests)
 		cancel()
-		if a.failed != "watch" || a.says != "watch: timed out after 10s" {
+		if a.failed != "watch" || a.message != "watch: timed out after 10s" {
 			t.Errorf("of a watch that tells %q and no more: %+v", tells, a)
 		}
 	}
@@ -213,7 +213,7 @@ func oddServers(t *testing.T, w *world) {
 	stranger := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(stranger.Close)
 	strict := &world{trust: trustOf(t, w.prober.CertData, w.prober.KeyData, w.prober.CAData)}
-	if a := strict.asks(t, stranger.Listener.Addr().String()); a.says != "readyz: tls: failed to verify certificate: x509: certificate signed by unknown authority" {
+	if a := strict.asks(t, stranger.Listener.Addr().String()); a.message != "readyz: tls: failed to verify certificate: x509: certificate signed by unknown authority" {
 		t.Errorf("of another certificate authority: %+v", a)
 	}
 	deaf := listen(t)
@@ -227,14 +227,14 @@ func oddServers(t *testing.T, w *world) {
 			return true
 		})
 	}
-	for at, want := range map[string]answer{
-		"127.0.0.1:1":  {failed: "readyz", says: "readyz: dial: connect: connection refused"},
-		deaf:           {failed: "readyz", says: "readyz: timed out after 10s"},
-		endlessly(200): {failed: "list", says: "list: response is larger than 1 MiB"},
-		endlessly(500): {failed: "list", says: "list: HTTP 500"},
+	for at, want := range map[string]result{
+		"127.0.0.1:1":  {failed: "readyz", message: "readyz: dial: connect: connection refused"},
+		deaf:           {failed: "readyz", message: "readyz: timed out after 10s"},
+		endlessly(200): {failed: "list", message: "list: response is larger than 1 MiB"},
+		endlessly(500): {failed: "list", message: "list: HTTP 500"},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		if got := interview(ctx, at, w.trust, questions); got != want {
+		if got := runProbe(ctx, at, w.trust, allRequests); got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 		cancel()
@@ -275,7 +275,7 @@ func leavesNothing(t *testing.T, w *world) {
 	})
 	goroutines, files := open(t)
 	for i := range 1000 {
-		at, took := w.address, limit
+		at, took := w.address, probeTimeout
 		switch i % 20 {
 		case 1:
 			at, took = hanging, 10*time.Millisecond
@@ -289,7 +289,7 @@ func leavesNothing(t *testing.T, w *world) {
 			took = time.Duration(i) * 20 * time.Microsecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), took)
-		interview(ctx, at, w.trust, questions)
+		runProbe(ctx, at, w.trust, allRequests)
 		cancel()
 	}
 	eventually(t, func() string {

@@ -7,46 +7,45 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// What is measured of probes.
 var (
-	asked = prometheus.NewCounterVec(prometheus.CounterOpts{
+	probesTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_scaler_probes_total", Help: "API probes of tenants, by result.",
 	}, []string{"result"})
-	tenants = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_tenants",
+	tenantsGauge = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_tenants",
 		Help: "Number of tenants whose API is probed."})
-	failing = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_failing",
+	failingGauge = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_failing",
 		Help: "Number of tenants whose API probe is failing."})
-	unknown = prometheus.NewGauge(prometheus.GaugeOpts{
+	unknownGauge = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_probe_unknown", Help: "Number of tenants without a current API probe result.",
 	})
-	stopped = prometheus.NewGauge(prometheus.GaugeOpts{
+	stoppedGauge = prometheus.NewGauge(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_fleet_stopped", Help: "1 while scale-down is suspended fleet-wide because many tenants " +
 			"fail their API probe or more than half have no probe result, otherwise 0.",
 	})
 )
 
 func init() {
-	metrics.Registry.MustRegister(asked, tenants, failing, unknown, stopped)
+	metrics.Registry.MustRegister(probesTotal, tenantsGauge, failingGauge, unknownGauge, stoppedGauge)
 }
 
-func count(a answer) {
+func countResult(r result) {
 	switch {
-	case a.unknown != "":
-		asked.WithLabelValues("unknown").Inc()
-	case a.failed != "":
-		asked.WithLabelValues(a.failed).Inc()
+	case r.unknown != "":
+		probesTotal.WithLabelValues("unknown").Inc()
+	case r.failed != "":
+		probesTotal.WithLabelValues(r.failed).Inc()
 	default:
-		asked.WithLabelValues("answered").Inc()
+		probesTotal.WithLabelValues("answered").Inc()
 	}
 }
 
-func measure(f *model.Fleet) {
-	tenants.Set(float64(f.Tenants))
-	failing.Set(float64(f.Failing))
-	unknown.Set(float64(f.Unknown))
-	held := 0.0
+func setFleetGauges(f *model.Fleet) {
+	tenantsGauge.Set(float64(f.Tenants))
+	failingGauge.Set(float64(f.Failing))
+	unknownGauge.Set(float64(f.Unknown))
+	stopped := 0.0
 	if f.Stopped() != "" {
-		held = 1
+		stopped = 1
 	}
-	stopped.Set(held)
+	stoppedGauge.Set(stopped)
 }

@@ -20,68 +20,67 @@ import (
 )
 
 const (
-	limit = 10 * time.Second // of all questions to one tenant together
-	// recount is how often it is reckoned how many fail.
-	recount = 5 * time.Second
-	// relist is how often the fleet is looked through for tenants that came or went: after so long, and so much for each tenant.
-	relist     = 5 * time.Second
-	relistEach = 5 * time.Millisecond
+	probeTimeout     = 10 * time.Second // for all requests of one probe
+	evaluateInterval = 5 * time.Second
+	// Tenants are listed again after listInterval, plus listIntervalPerTenant for each.
+	listInterval          = 5 * time.Second
+	listIntervalPerTenant = 5 * time.Millisecond
 	// ahead is for how long tenants are lined up at once: going through 10,000 for each probe was 6 % of all CPU.
 	ahead = time.Second
-	// lately a tenant was made smaller: it is asked before the others, and twice as often.
-	lately = 10 * time.Minute
-	// A large fleet takes longer to ask than an outage may go unseen: if so many were asked in so short a time, the others are taken to fail as often as they do.
-	recent = 2 * time.Minute
-	enough = 50
+	// scaleDownWatch is how long after a scale-down a tenant is probed first, and twice as often.
+	scaleDownWatch = 10 * time.Minute
+	// Probing a large fleet takes long, so its failures are extrapolated from the results within sampleWindow.
+	sampleWindow  = 2 * time.Minute
+	minSampleSize = 50
 )
 
-// Config says how often is asked.
+// Config sets the frequency of probes.
 type Config struct {
-	Period time.Duration // between two times that a tenant is asked
-	Rate   int           // questions in a second to the whole fleet; tenants wait longer than Period where that is too few
+	Period time.Duration // between two probes of a tenant
+	Rate   int           // requests per second to the whole fleet; this can lengthen the period
 }
 
-// Check tells what is wrong with it.
+// Check validates the configuration.
 func (c Config) Check() error {
 	switch {
 	case c.Period != 0 && c.Period < time.Second:
 		return fmt.Errorf("--probe-period %s: must be at least 1s, or 0 to disable probes", c.Period)
-	case c.Rate < 1 || c.Rate > mostRate:
-		return fmt.Errorf("--probe-rate %d: must be between 1 and %d", c.Rate, mostRate)
+	case c.Rate < 1 || c.Rate > maxRate:
+		return fmt.Errorf("--probe-rate %d: must be between 1 and %d", c.Rate, maxRate)
 	}
 	return nil
 }
 
-// mostRate keeps the gap between two tenants above what a clock tells well, and what is asked at the same time within what a machine has ports for.
-const mostRate = 1000
+// maxRate keeps the spacing above the timer resolution, and the open connections within the local port range.
+const maxRate = 1000
 
-// gap is the time between two tenants.
-func (c Config) gap() time.Duration {
-	return time.Second * time.Duration(len(questions)) / time.Duration(c.Rate)
+// spacing is the time between the starts of two probes.
+func (c Config) spacing() time.Duration {
+	return time.Second * time.Duration(len(allRequests)) / time.Duration(c.Rate)
 }
 
 // parallel is how many tenants may be asked at the same time: as many as it takes to keep the rate if none of them answers.
-func (c Config) parallel() int { return int(limit/c.gap()) + 1 }
+func (c Config) parallel() int { return int(probeTimeout/c.spacing()) + 1 }
 
-// stale is how old an answer may be when there are so many tenants: of three times in a row one is enough.
-func (c Config) stale(tenants int) time.Duration {
-	return 3*max(c.Period, time.Duration(tenants)*c.gap()) + limit
+// maxResultAge is three rounds of the fleet. An older result counts as unknown.
+func (c Config) maxResultAge(tenants int) time.Duration {
+	return 3*max(c.Period, time.Duration(tenants)*c.spacing()) + probeTimeout
 }
 
-// Source asks all tenants that have been usable once.
+// Source probes all initialized tenants.
 type Source struct {
-	tenants Tenants
-	secrets client.Reader
-	clock   clock.WithTicker
-	config  Config
-	outage  func(model.Fleet)
+	tenants  Tenants
+	secrets  client.Reader
+	clock    clock.WithTicker
+	config   Config
+	onOutage func(model.Fleet)
 
-	mu    sync.Mutex
-	known map[types.NamespacedName]*tenant
-	order []*tenant
-	line  []*tenant // that are asked next
-	fleet model.Fleet
-	heard model.Fleet // as people know it: until it is known to be well they may have heard of an outage from the scaler before
+	mu        sync.Mutex
+	known     map[types.NamespacedName]*tenant
+	order     []*tenant
+	line      []*tenant // that are asked next
+	fleet     model.Fleet
+	announced model.Fleet // like fleet, but starts in an outage, which a previous leader may have announced
 }
 
 var (
@@ -89,15 +88,15 @@ var (
 	_ source.Alarm  = (*Source)(nil)
 )
 
-// Tenants gives all TenantClusters one after the other.
-type Tenants func(ctx context.Context, take func(*v1alpha1.TenantCluster)) error
+// Tenants calls visit for each TenantCluster.
+type Tenants func(ctx context.Context, visit func(*v1alpha1.TenantCluster)) error
 
-// New makes the source. It reads Secrets from no cache. Outage is called when one begins or ends.
-func New(tenants Tenants, secrets client.Reader, clock clock.WithTicker, config Config, outage func(model.Fleet)) *Source {
+// New returns the source. secrets must not be a cache. onOutage is called when a fleet-wide outage begins or ends.
+func New(tenants Tenants, secrets client.Reader, clock clock.WithTicker, config Config, onOutage func(model.Fleet)) *Source {
 	return &Source{
-		tenants: tenants, secrets: secrets, clock: clock, config: config, outage: outage, known: map[types.NamespacedName]*tenant{},
-		fleet: model.Fleet{Asked: true, New: true, Tenants: 1, Unknown: 1}, // until they are counted
-		heard: model.Fleet{Outage: true},
+		tenants: tenants, secrets: secrets, clock: clock, config: config, onOutage: onOutage, known: map[types.NamespacedName]*tenant{},
+		fleet:     model.Fleet{Asked: true, New: true, Tenants: 1, Unknown: 1}, // until they are counted
+		announced: model.Fleet{Outage: true},
 	}
 }
 
@@ -107,16 +106,16 @@ func (s *Source) Start(ctx context.Context, _ func()) error {
 	var work sync.WaitGroup
 	defer work.Wait()
 	slots := make(chan struct{}, s.config.parallel())
-	ticker := s.clock.NewTicker(s.config.gap())
+	ticker := s.clock.NewTicker(s.config.spacing())
 	defer ticker.Stop()
 	for counted, listed := (time.Time{}), (time.Time{}); ; {
 		now := s.clock.Now()
-		if now.Sub(listed) >= relist+time.Duration(len(s.order))*relistEach {
+		if now.Sub(listed) >= listInterval+time.Duration(len(s.order))*listIntervalPerTenant {
 			s.discover(ctx)
 			counted, listed = time.Time{}, now
 		}
-		if now.Sub(counted) >= recount {
-			s.reckon()
+		if now.Sub(counted) >= evaluateInterval {
+			s.evaluateFleet()
 			counted = now
 		}
 		select {
@@ -134,7 +133,7 @@ func (s *Source) Start(ctx context.Context, _ func()) error {
 		} else {
 			work.Go(func() {
 				defer func() { <-slots }()
-				s.ask(ctx, t)
+				s.probe(ctx, t)
 			})
 		}
 	}
@@ -145,7 +144,7 @@ func (s *Source) next() *tenant {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.line) == 0 {
-		s.line = s.first(int(ahead/s.config.gap())+1, s.clock.Now())
+		s.line = s.first(int(ahead/s.config.spacing())+1, s.clock.Now())
 	}
 	if len(s.line) == 0 {
 		return nil
@@ -172,86 +171,85 @@ func (s *Source) first(n int, now time.Time) (line []*tenant) {
 	return line
 }
 
-// ask a tenant, and note what comes of it.
-func (s *Source) ask(ctx context.Context, t *tenant) {
+// probe probes a tenant and records the result.
+func (s *Source) probe(ctx context.Context, t *tenant) {
 	start := s.clock.Now()
 	s.mu.Lock()
-	due := t.nextQuestions(start)
+	requests := t.nextRequests(start)
 	s.mu.Unlock()
-	a := s.answer(ctx, t, due)
+	r := s.probeResult(ctx, t, requests)
 	if ctx.Err() != nil {
-		return // it is not the tenant that has ended it
+		return // A shutdown is not the tenant's failure.
 	}
-	count(a)
-	s.done(t, start, a)
+	countResult(r)
+	s.finish(t, start, r)
 }
 
-// done notes an answer, and when the next one is due.
-func (s *Source) done(t *tenant, start time.Time, a answer) {
+// finish notes an answer, and when the next one is due.
+func (s *Source) finish(t *tenant, start time.Time, r result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t.note(start, a)
+	t.record(start, r)
 	period := s.config.Period
-	if t.watched.After(start) {
+	if t.watchUntil.After(start) {
 		period /= 2
 	}
 	t.asking, t.due = false, start.Add(period*4/5+rand.N(period*2/5+1)) // tenants that came together do not stay together
 }
 
-func (s *Source) answer(ctx context.Context, t *tenant, due []question) answer {
-	bounded, cancel := context.WithTimeout(ctx, limit)
+func (s *Source) probeResult(ctx context.Context, t *tenant, requests []probeRequest) result {
+	bounded, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	trust, why := t.trusted(bounded, s.secrets, s.clock.Now())
-	if why != "" {
-		return answer{unknown: why}
+	tlsConfig, reason := t.tlsConfig(bounded, s.secrets, s.clock.Now())
+	if reason != "" {
+		return result{unknown: reason}
 	}
-	a := interview(bounded, t.address, trust, due)
-	if a.failed+a.unknown != "" {
-		t.papers = papers{} // they may be others by now
+	r := runProbe(bounded, t.address, tlsConfig, requests)
+	if r.failed+r.unknown != "" {
+		t.credentials = credentials{} // They may have been rotated.
 	}
-	return a
+	return r
 }
 
-// unasked is what is known of a tenant at first.
-var unasked = model.Probe{Asked: true, Unknown: "not probed yet", New: true}
+var notProbed = model.Probe{Asked: true, Unknown: "not probed yet", New: true}
 
-// Look adds what is known of the component's tenant and of the fleet.
+// Look adds the probe results of the component's tenant and of the fleet.
 func (s *Source) Look(c source.Component, o *model.Observed) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	o.Fleet = s.fleet
 	if c.Tenant.Name == "" {
-		return // nobody has told how to ask what runs in a plain workload
+		return // Plain workloads are not probed.
 	}
 	t := s.known[c.Tenant]
 	if t == nil {
-		o.Probe = unasked
+		o.Probe = notProbed
 		return
 	}
-	down := o.Lowered.At
-	if o.Lowered.Had.After(down) { // one that failed at first is carried out an hour after it was decided
-		down = o.Lowered.Had
+	loweredAt := o.Lowered.At
+	if o.Lowered.Had.After(loweredAt) { // A scale-down can take effect long after the decision.
+		loweredAt = o.Lowered.Had
 	}
-	if o.Now.Sub(down) < lately && down.Add(lately).After(t.watched) {
-		t.watched = down.Add(lately)
+	if o.Now.Sub(loweredAt) < scaleDownWatch && loweredAt.Add(scaleDownWatch).After(t.watchUntil) {
+		t.watchUntil = loweredAt.Add(scaleDownWatch)
 		t.due = timeutil.Earlier(t.due, o.Now.Add(s.config.Period/2))
 	}
-	o.Probe, t.news = t.now(o.Now, s.config.stale(len(s.order))), false
+	o.Probe, t.changed = t.currentResult(o.Now, s.config.maxResultAge(len(s.order))), false
 }
 
-// Pressing are the tenants that have begun to fail, or to answer again, since they were looked at.
+// Pressing returns the tenants that have started failing or have recovered since their last Look.
 func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, t := range s.known {
-		if t.news {
+		if t.changed {
 			tenants = append(tenants, name)
 		}
 	}
 	return nil, tenants
 }
 
-// discover tenants that came, and forget those that went.
+// discover updates the set of tenants.
 func (s *Source) discover(ctx context.Context) {
 	all, err := s.list(ctx)
 	if err != nil {
@@ -263,47 +261,47 @@ func (s *Source) discover(ctx context.Context) {
 	s.replace(all)
 }
 
-// reckon how the fleet is now, and tell when an outage begins or ends.
-func (s *Source) reckon() {
+// evaluateFleet updates the fleet's health, and reports the start or end of an outage.
+func (s *Source) evaluateFleet() {
 	s.mu.Lock()
 	now := s.clock.Now()
-	failing, unknown, fresh := s.count(now)
-	before, heard := s.fleet, s.heard
-	s.fleet, s.heard = before.Next(now, len(s.order), failing, unknown), heard.Next(now, len(s.order), failing, unknown)
-	s.fleet.New = fresh*2 > len(s.order)
-	after, over := s.fleet, heard.Outage && !s.heard.Outage && len(s.order) > 0
+	failing, unknown, unprobed := s.count(now)
+	before, announced := s.fleet, s.announced
+	s.fleet, s.announced = before.Next(now, len(s.order), failing, unknown), announced.Next(now, len(s.order), failing, unknown)
+	s.fleet.New = unprobed*2 > len(s.order)
+	after, ended := s.fleet, announced.Outage && !s.announced.Outage && len(s.order) > 0
 	s.mu.Unlock()
-	measure(&after)
-	if over || after.Outage && !before.Outage {
-		s.outage(after)
+	setFleetGauges(&after)
+	if ended || after.Outage && !before.Outage {
+		s.onOutage(after)
 	}
 }
 
-// count tenants that fail, of which nobody knows, and which of those are new. Of a large fleet those that were asked lately speak for all.
-func (s *Source) count(now time.Time) (failing, unknown, fresh int) {
-	var sample struct{ asked, failing int }
-	stale := s.config.stale(len(s.order))
+// count returns the numbers of failing and unknown tenants, and how many of the latter were never probed.
+func (s *Source) count(now time.Time) (failing, unknown, unprobed int) {
+	var sample struct{ total, failing int }
+	maxAge := s.config.maxResultAge(len(s.order))
 	for _, t := range s.order {
-		p := t.now(now, stale)
+		p := t.currentResult(now, maxAge)
 		switch {
 		case p.Unknown != "":
 			unknown++
 			if p.New {
-				fresh++
+				unprobed++
 			}
 			continue
 		case p.Failing:
 			failing++
 		}
-		if now.Sub(p.At) <= recent {
-			sample.asked++
+		if now.Sub(p.At) <= sampleWindow {
+			sample.total++
 			if p.Failing {
 				sample.failing++
 			}
 		}
 	}
-	if sample.asked >= enough {
-		failing = max(failing, len(s.order)*sample.failing/sample.asked)
+	if sample.total >= minSampleSize {
+		failing = max(failing, len(s.order)*sample.failing/sample.total)
 	}
-	return failing, unknown, fresh
+	return failing, unknown, unprobed
 }

@@ -35,10 +35,10 @@ func fleet(n int, c Config) (*Source, *clocktesting.FakeClock) {
 // goRound has whoever is next asked, at the pace of the source, for so long; they answer at once. It returns how often each was.
 func goRound(s *Source, clock *clocktesting.FakeClock, d time.Duration) map[*tenant]int {
 	asked := map[*tenant]int{}
-	for end := clock.Now().Add(d); clock.Now().Before(end); clock.Step(s.config.gap()) {
+	for end := clock.Now().Add(d); clock.Now().Before(end); clock.Step(s.config.spacing()) {
 		if t := s.next(); t != nil {
 			asked[t]++
-			s.done(t, clock.Now(), answer{})
+			s.finish(t, clock.Now(), result{})
 		}
 	}
 	return asked
@@ -74,10 +74,10 @@ func TestALargeFleetIsAskedLessOften(t *testing.T) {
 			t.Fatalf("in ten rounds one is asked %d times", n)
 		}
 	}
-	if got := c.stale(1000); got != 310*time.Second {
+	if got := c.maxResultAge(1000); got != 310*time.Second {
 		t.Errorf("of 1000 tenants an answer counts for %s", got)
 	}
-	if got := c.stale(10); got != 100*time.Second {
+	if got := c.maxResultAge(10); got != 100*time.Second {
 		t.Errorf("of 10 tenants an answer counts for %s", got)
 	}
 }
@@ -91,7 +91,7 @@ func TestWhoWasMadeSmallerComesFirst(t *testing.T) {
 		s.Look(source.Component{Tenant: key(i)}, &o)
 	}
 	look(7, clock.Now().Add(-time.Second))
-	look(8, clock.Now().Add(-lately))
+	look(8, clock.Now().Add(-scaleDownWatch))
 	s.Look(source.Component{Tenant: key(9)}, &model.Observed{Now: clock.Now(), Lowered: model.Decided{At: clock.Now().Add(-time.Hour), Had: clock.Now()}})
 	asked := goRound(s, clock, 100*time.Second)
 	if n := asked[s.known[key(9)]]; n < 5 {
@@ -103,7 +103,7 @@ func TestWhoWasMadeSmallerComesFirst(t *testing.T) {
 	if n := asked[s.known[key(8)]]; n > 2 {
 		t.Errorf("one that was made smaller long ago was asked %d times", n)
 	}
-	goRound(s, clock, lately)
+	goRound(s, clock, scaleDownWatch)
 	if n := goRound(s, clock, 300*time.Second)[s.known[key(7)]]; n > 4 {
 		t.Errorf("later it was asked %d times in three rounds", n)
 	}
@@ -115,7 +115,7 @@ func TestWhoWasMadeSmallerIsAskedSoon(t *testing.T) {
 	goRound(s, clock, time.Second)
 	o := model.Observed{Now: clock.Now(), Lowered: model.Decided{At: clock.Now()}}
 	s.Look(source.Component{Tenant: key(0)}, &o)
-	if asked := goRound(s, clock, 15*time.Second+s.config.gap()); len(asked) != 1 {
+	if asked := goRound(s, clock, 15*time.Second+s.config.spacing()); len(asked) != 1 {
 		t.Error("half a period later it was not asked")
 	}
 }
@@ -157,18 +157,18 @@ func TestTenantsComeAndGo(t *testing.T) {
 // A fleet that takes a quarter of an hour to ask is not made smaller for so long: those that were asked just now stand for the others.
 func TestAnOutageOfALargeFleetIsSeenSoon(t *testing.T) {
 	s, clock := fleet(9000, Config{Period: 30 * time.Second, Rate: 40})
-	s.outage = func(model.Fleet) {}
+	s.onOutage = func(model.Fleet) {}
 	for _, one := range s.order {
-		one.note(clock.Now(), answer{})
+		one.record(clock.Now(), result{})
 	}
 	clock.Step(10 * time.Minute)
-	for i := range enough {
-		a := answer{}
+	for i := range minSampleSize {
+		a := result{}
 		if i%5 == 0 {
 			a.failed = "readyz"
 		}
-		s.order[i].note(clock.Now(), a)
-		if s.reckon(); s.fleet.Outage != (i == enough-1) {
+		s.order[i].record(clock.Now(), a)
+		if s.evaluateFleet(); s.fleet.Outage != (i == minSampleSize-1) {
 			t.Fatalf("of %d that were asked a fifth fail, and the fleet is %+v", i+1, s.fleet)
 		}
 	}
@@ -204,6 +204,6 @@ func TestTenantThatWentWhileInLineIsNotAsked(t *testing.T) {
 func BenchmarkNextOfTenThousand(b *testing.B) {
 	s, clock := fleet(10_000, Config{Period: 30 * time.Second, Rate: 40})
 	for b.Loop() {
-		goRound(s, clock, s.config.gap())
+		goRound(s, clock, s.config.spacing())
 	}
 }

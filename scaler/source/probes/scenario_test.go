@@ -62,13 +62,13 @@ func (st *stage) Get(_ context.Context, _ client.ObjectKey, into client.Object, 
 const well = `200 {"type":"BOOKMARK","object":{"metadata":{"annotations":{"k8s.io/initial-events-end":"true"}}}}`
 
 func (st *stage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	for _, q := range questions {
+	for _, q := range allRequests {
 		if q.method != r.Method || q.path != r.RequestURI {
 			continue
 		}
 		says := cmp.Or(st.instead[q.name], well)
 		if says == "late" {
-			time.Sleep(prompt + 10*time.Millisecond)
+			time.Sleep(slowThreshold + 10*time.Millisecond)
 			says = well
 		}
 		status, body, _ := strings.Cut(says, " ")
@@ -85,7 +85,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		n, err := strconv.Atoi(d.CmdArgs[0].Key)
 		must(t, err)
 		st.Source, st.clock = fleet(n, Config{Period: 30 * time.Second, Rate: 40})
-		st.secrets, st.outage = st, func(f model.Fleet) { st.told = fmt.Sprintf("outage: %t\n", f.Outage) }
+		st.secrets, st.onOutage = st, func(f model.Fleet) { st.told = fmt.Sprintf("outage: %t\n", f.Outage) }
 		for _, one := range st.order {
 			one.address, one.namespace = st.address, "tc-demo"
 		}
@@ -100,7 +100,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		}
 		for name, one := range st.known {
 			if whom := d.CmdArgs[0].Key; whom == "all" || whom == name.Name {
-				st.ask(t.Context(), one)
+				st.probe(t.Context(), one)
 			}
 		}
 		return ""
@@ -125,7 +125,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 	// count: how the fleet is now, and whether an outage has begun or ended.
 	"count": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
 		st.told = ""
-		st.reckon()
+		st.evaluateFleet()
 		f := st.plain()
 		return fmt.Sprintf("%s%d of %d fail, %d unknown\n%s", st.told, f.Failing, f.Tenants, f.Unknown, f.Stopped())
 	},

@@ -18,30 +18,30 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// tenant is what is kept of one: some hundred bytes and a certificate in PEM.
+// tenant is the probe state of one TenantCluster.
 type tenant struct {
-	uid       types.UID
-	address   string // host and port, as users have them
-	namespace string // of its Secret
-	papers    papers // read and written by whoever asks it
+	uid         types.UID
+	address     string      // host and port of its endpoint
+	namespace   string      // of its Secret
+	credentials credentials // used only by the running probe, without the lock
 
-	asking   bool // somebody does now
-	due      time.Time
-	watched  time.Time // until when it is asked more often
-	lastFull time.Time // when it was last asked all questions
-	probe    model.Probe
-	news     bool   // it fails or answers now, and did not when it was looked at
-	failed   string // the question
+	asking        bool // somebody does now
+	due           time.Time
+	watchUntil    time.Time // end of the frequent probes after a scale-down
+	lastFull      time.Time // last probe with allRequests
+	probe         model.Probe
+	changed       bool // it started failing or recovered since its last Look
+	failedRequest string
 }
 
-// papers are what it takes to ask a tenant, as its Secret holds them.
-type papers struct {
+// credentials are the cached PEM data of a tenant's probe Secret.
+type credentials struct {
 	cert, key, ca []byte
-	read          time.Time
+	readAt        time.Time
 }
 
-// fresh is for how long papers are used without another look into their Secret; after a probe that fails they are read anew.
-const fresh = time.Hour
+// credentialsTTL is how long credentials are cached, unless a probe fails.
+const credentialsTTL = time.Hour
 
 // list is all tenants that can be asked.
 func (s *Source) list(ctx context.Context) (map[types.NamespacedName]tenant, error) {
@@ -68,7 +68,7 @@ func (s *Source) replace(all map[types.NamespacedName]tenant) {
 	for key, now := range all {
 		was := s.known[key]
 		if was == nil || was.uid != now.uid || was.address != now.address || was.namespace != now.namespace {
-			now.probe = unasked
+			now.probe = notProbed
 			was = &now
 			s.known[key] = was
 		}
@@ -84,63 +84,63 @@ func (s *Source) replace(all map[types.NamespacedName]tenant) {
 
 // before tells who of two whose time has come is asked first.
 func (t *tenant) before(other *tenant, now time.Time) bool {
-	if watched := t.watched.After(now); watched != other.watched.After(now) {
+	if watched := t.watchUntil.After(now); watched != other.watchUntil.After(now) {
 		return watched
 	}
 	return t.due.Before(other.due)
 }
 
-// A tenant is at rest once it has answered for restAfter. It then gets all questions only once in fullProbePeriod.
+// A tenant that has been healthy for restAfter gets allRequests only once per fullProbePeriod.
 const restAfter, fullProbePeriod = 2 * time.Minute, 5 * time.Minute
 
-// nextQuestions returns those of a probe that starts now, and records a full one.
-func (t *tenant) nextQuestions(now time.Time) []question {
+// nextRequests returns the requests of a probe that starts now, and updates lastFull.
+func (t *tenant) nextRequests(now time.Time) []probeRequest {
 	p := &t.probe
-	atRest := p.Doubt() == "" && !p.Slow && now.Sub(p.Since) >= restAfter && !t.watched.After(now)
+	atRest := p.Problem() == "" && !p.Slow && now.Sub(p.Since) >= restAfter && !t.watchUntil.After(now)
 	if atRest && now.Sub(t.lastFull) < fullProbePeriod {
-		return endpointQuestions
+		return endpointRequests
 	}
 	t.lastFull = now
-	return questions
+	return allRequests
 }
 
-// note what was answered. Words stay as long as it is the same question that fails, so that nobody is told the same anew.
-func (t *tenant) note(at time.Time, a answer) {
+// record stores a result. The message stays the same while the same request fails, so that the status does not churn.
+func (t *tenant) record(at time.Time, r result) {
 	p := &t.probe
 	switch {
-	case a.unknown != "":
-		*p, t.failed = model.Probe{Asked: true, Unknown: a.unknown}, ""
+	case r.unknown != "":
+		*p, t.failedRequest = model.Probe{Asked: true, Unknown: r.unknown}, ""
 		return
-	case p.Unknown != "" || p.Failing != (a.failed != ""):
-		p.Since, t.news = at, p.Failing || a.failed != ""
+	case p.Unknown != "" || p.Failing != (r.failed != ""):
+		p.Since, t.changed = at, p.Failing || r.failed != ""
 	}
-	if a.failed != t.failed || p.Unknown != "" {
-		p.Says = a.says
+	if r.failed != t.failedRequest || p.Unknown != "" {
+		p.Says = r.message
 	}
-	p.Unknown, p.New, p.Failing, p.Slow, p.At, t.failed = "", false, a.failed != "", a.slow, at, a.failed
+	p.Unknown, p.New, p.Failing, p.Slow, p.At, t.failedRequest = "", false, r.failed != "", r.slow, at, r.failed
 }
 
-// now is what is known of it, if that is not too old.
-func (t *tenant) now(now time.Time, stale time.Duration) model.Probe {
-	if p := &t.probe; p.Unknown == "" && now.Sub(p.At) > stale {
+// currentResult returns the last result, or an unknown one if that is too old.
+func (t *tenant) currentResult(now time.Time, maxAge time.Duration) model.Probe {
+	if p := &t.probe; p.Unknown == "" && now.Sub(p.At) > maxAge {
 		return model.Probe{Asked: true, Unknown: "last probed at " + p.At.UTC().Format(time.DateTime)}
 	}
 	return t.probe
 }
 
-// trusted is how to talk to the tenant, or why that is not known.
-func (t *tenant) trusted(ctx context.Context, secrets client.Reader, now time.Time) (trust *tls.Config, why string) {
-	if t.papers.read.IsZero() || now.Sub(t.papers.read) >= fresh {
+// tlsConfig is how to talk to the tenant, or why that is not known.
+func (t *tenant) tlsConfig(ctx context.Context, secrets client.Reader, now time.Time) (config *tls.Config, reason string) {
+	if t.credentials.readAt.IsZero() || now.Sub(t.credentials.readAt) >= credentialsTTL {
 		var s corev1.Secret
 		if err := secrets.Get(ctx, client.ObjectKey{Namespace: t.namespace, Name: v1alpha1.ProbesSecret}, &s); err != nil {
-			return nil, fmt.Sprintf("reading Secret %s/%s: %s", t.namespace, v1alpha1.ProbesSecret, words(err))
+			return nil, fmt.Sprintf("reading Secret %s/%s: %s", t.namespace, v1alpha1.ProbesSecret, stableMessage(err))
 		}
-		t.papers = papers{s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey], s.Data[corev1.ServiceAccountRootCAKey], now}
+		t.credentials = credentials{s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey], s.Data[corev1.ServiceAccountRootCAKey], now}
 	}
-	pair, err := tls.X509KeyPair(t.papers.cert, t.papers.key)
+	pair, err := tls.X509KeyPair(t.credentials.cert, t.credentials.key)
 	roots := x509.NewCertPool()
-	if err != nil || !roots.AppendCertsFromPEM(t.papers.ca) {
-		t.papers = papers{}
+	if err != nil || !roots.AppendCertsFromPEM(t.credentials.ca) {
+		t.credentials = credentials{}
 		return nil, fmt.Sprintf("Secret %s/%s does not contain a valid certificate, key and CA",
 			t.namespace, v1alpha1.ProbesSecret)
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// apiServerOf is what an API server says. Without rates it is what changes slowly alone.
-func apiServerOf(a *exposition.Answer, r *exposition.Rates) *model.APIServer {
-	s := &model.APIServer{Objects: objectsOf(a)}
+// apiServerOf converts an API server's metrics. If r is nil, it returns only the object counts.
+func apiServerOf(scrape *exposition.Scrape, r *exposition.Rates) *model.APIServer {
+	s := &model.APIServer{Objects: objectsOf(scrape)}
 	if r == nil {
 		return s
 	}
@@ -28,19 +28,20 @@ func apiServerOf(a *exposition.Answer, r *exposition.Rates) *model.APIServer {
 	return s
 }
 
-// objectsOf are the objects that are stored, by resource and group, such as deployments.apps. -1 is a server's word for one that it could not count.
-func objectsOf(a *exposition.Answer) map[string]int64 {
+// objectsOf returns the stored objects by resource, such as deployments.apps. It skips -1, which means unknown.
+func objectsOf(scrape *exposition.Scrape) map[string]int64 {
 	family := objects
-	if !a.Tells(objects) {
-		family = objectsOnce
+	if !scrape.Has(objects) {
+		family = legacyObjects
 	}
-	if !a.Tells(family) {
+	if !scrape.Has(family) {
 		return nil
 	}
 	all := map[string]int64{}
-	for labels, count := range a.Of(family) {
+	for labels, count := range scrape.Of(family) {
 		if count > 0 {
-			all[unique.Make(strings.TrimSuffix(labels[0]+"."+labels[1], ".")).Value()] = int64(count) // all tenants have the same kinds, about
+			// Intern the names, because most tenants have the same resources.
+			all[unique.Make(strings.TrimSuffix(labels[0]+"."+labels[1], ".")).Value()] = int64(count)
 		}
 	}
 	return all
@@ -64,7 +65,7 @@ func levelsOf(r *exposition.Rates) []model.PriorityLevel {
 		level(labels).Queued = value
 	}
 	reasons := map[string]map[string]float64{}
-	for labels, rate := range r.Of(turnedAway) {
+	for labels, rate := range r.Of(rejectedRequests) {
 		if rate == 0 {
 			continue
 		}
@@ -76,14 +77,14 @@ func levelsOf(r *exposition.Rates) []model.PriorityLevel {
 	}
 	var sorted []model.PriorityLevel
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		all[name].Reason = most(reasons[name])
+		all[name].Reason = maxKey(reasons[name])
 		sorted = append(sorted, *all[name])
 	}
 	return sorted
 }
 
-// most is the name with the largest number, the first one of several.
-func most(numbers map[string]float64) (name string) {
+// maxKey returns the key with the largest value, the alphabetically first on a tie.
+func maxKey(numbers map[string]float64) (name string) {
 	for _, candidate := range slices.Sorted(maps.Keys(numbers)) {
 		if numbers[candidate] > numbers[name] {
 			name = candidate
@@ -92,14 +93,14 @@ func most(numbers map[string]float64) (name string) {
 	return name
 }
 
-// For each ten that watch what a request changes, the API server reckons a seat, but no more than ten for the request (k8s.io/apiserver,
-// util/flowcontrol/request/mutating_work_estimator.go and config.go).
+// API Priority and Fairness charges a write one seat per ten watchers, up to ten seats. See k8s.io/apiserver,
+// util/flowcontrol/request/mutating_work_estimator.go.
 const (
 	watchersPerSeat = 10
-	mostSeats       = 10
+	maxSeats        = 10
 )
 
-// flowsOf are those through which something came, most work first. What is reckoned for those that watch a change is no work that the request asks for.
+// flowsOf returns the active flows, most work first. Work excludes the seats charged for notifying watchers.
 func flowsOf(r *exposition.Rates) []model.Flow {
 	all := map[exposition.Labels]*model.Flow{}
 	flow := func(labels exposition.Labels) *model.Flow {
@@ -115,12 +116,12 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 	for labels, rate := range r.Of(work) {
 		flow(labels).Work = rate
 	}
-	changed := maps.Collect(r.Of(changes))
+	changed := maps.Collect(r.Of(watchedWrites))
 	for labels, rate := range r.Of(watchers) {
 		f := flow(labels)
-		f.Work = max(f.Work-min(rate/watchersPerSeat, changed[labels]*(mostSeats-1)), min(f.Work, f.Requests))
+		f.Work = max(f.Work-min(rate/watchersPerSeat, changed[labels]*(maxSeats-1)), min(f.Work, f.Requests))
 	}
-	for labels, rate := range r.Of(turnedAway) {
+	for labels, rate := range r.Of(rejectedRequests) {
 		flow(labels).Rejected += rate
 	}
 	var sorted []model.Flow
@@ -129,16 +130,16 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 			sorted = append(sorted, *f)
 		}
 	}
-	slices.SortFunc(sorted, func(a, b model.Flow) int {
-		return cmp.Or(cmp.Compare(b.Work, a.Work), cmp.Compare(b.Rejected, a.Rejected), cmp.Compare(a.Level, b.Level), cmp.Compare(a.Schema, b.Schema))
+	slices.SortFunc(sorted, func(scrape, b model.Flow) int {
+		return cmp.Or(cmp.Compare(b.Work, scrape.Work), cmp.Compare(b.Rejected, scrape.Rejected), cmp.Compare(scrape.Level, b.Level), cmp.Compare(scrape.Schema, b.Schema))
 	})
 	return sorted
 }
 
-// webhooksOf are those that were called.
+// webhooksOf returns the admission webhooks that were called.
 func webhooksOf(r *exposition.Rates) []model.Webhook {
 	rejected := map[string]float64{}
-	for _, family := range [...]string{refusals, ignored} {
+	for _, family := range [...]string{webhookRejections, webhookFailOpens} {
 		for labels, rate := range r.Of(family) {
 			rejected[labels[0]] += rate
 		}

@@ -14,62 +14,60 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// secretName is the Secret in a tenant's namespace with the certificate by which this program may read metrics and nothing else; the master-operator
-// makes it (operators/tenantcluster/plan).
+// secretName is the Secret in each tenant's namespace whose certificate can only read metrics.
 const secretName = "cluster-scaler"
 
-// Of the fleet's certificates, those that were needed last are kept for a while.
 const (
-	mostCredentials = 512
-	keptCredentials = 10 * time.Minute
+	credentialsCacheSize = 512
+	credentialsTTL       = 10 * time.Minute
 )
 
 type credentials struct {
-	reader client.Reader
-	kept   *cache.LRUExpireCache
-	name   func(target) string // in the server's certificate
+	reader     client.Reader
+	cache      *cache.LRUExpireCache
+	serverName func(target) string
 }
 
 func newCredentials(reader client.Reader) *credentials {
-	return &credentials{reader: reader, kept: cache.NewLRUExpireCache(mostCredentials), name: serviceName}
+	return &credentials{reader: reader, cache: cache.NewLRUExpireCache(credentialsCacheSize), serverName: serviceName}
 }
 
-// serviceName: a program is reached by its pod's address, which is in no certificate.
-func serviceName(t target) string { return t.component + "." + t.home + ".svc" }
+// serviceName returns the name to verify, because the pod IP that we connect to is not in the certificate.
+func serviceName(t target) string { return t.component + "." + t.namespace + ".svc" }
 
-// of is how the target's server is trusted, and who we are to it.
-func (c *credentials) of(ctx context.Context, t target) (*tls.Config, error) {
-	if kept, ok := c.kept.Get(t.home); ok {
-		return kept.(*tls.Config), nil
+// tlsConfig returns the target's CA and our client certificate.
+func (c *credentials) tlsConfig(ctx context.Context, t target) (*tls.Config, error) {
+	if cached, ok := c.cache.Get(t.namespace); ok {
+		return cached.(*tls.Config), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	var secret corev1.Secret
-	key := client.ObjectKey{Namespace: t.home, Name: secretName}
+	key := client.ObjectKey{Namespace: t.namespace, Name: secretName}
 	if err := c.reader.Get(ctx, key, &secret); apierrors.IsNotFound(err) {
-		return nil, exposition.Faultf(exposition.Unequipped, "Secret %s with the scrape credentials does not exist yet", key)
+		return nil, exposition.Faultf(exposition.NotConfigured, "Secret %s with the scrape credentials does not exist yet", key)
 	} else if err != nil {
-		return nil, exposition.Faultf(exposition.Unequipped, "reading Secret %s: %v", key, err)
+		return nil, exposition.Faultf(exposition.NotConfigured, "reading Secret %s: %v", key, err)
 	}
-	trust, err := trustOf(&secret)
+	config, err := tlsConfigFrom(&secret)
 	if err != nil {
-		return nil, exposition.Faultf(exposition.Unequipped, "Secret %s is invalid: %v", key, err)
+		return nil, exposition.Faultf(exposition.NotConfigured, "Secret %s is invalid: %v", key, err)
 	}
-	trust.ServerName = c.name(t)
-	c.kept.Add(t.home, trust, keptCredentials)
-	return trust, nil
+	config.ServerName = c.serverName(t)
+	c.cache.Add(t.namespace, config, credentialsTTL)
+	return config, nil
 }
 
-func (c *credentials) drop(t target) { c.kept.Remove(t.home) }
+func (c *credentials) invalidate(t target) { c.cache.Remove(t.namespace) }
 
-func trustOf(s *corev1.Secret) (*tls.Config, error) {
+func tlsConfigFrom(s *corev1.Secret) (*tls.Config, error) {
 	pair, err := tls.X509KeyPair(s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey])
 	if err != nil {
 		return nil, err
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(s.Data[corev1.ServiceAccountRootCAKey]) {
-		return nil, exposition.Faultf(exposition.Unequipped, "%s is missing or holds no CA certificate",
+		return nil, exposition.Faultf(exposition.NotConfigured, "%s is missing or holds no CA certificate",
 			corev1.ServiceAccountRootCAKey)
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{pair}}, nil

@@ -1,6 +1,3 @@
-// Package programs sees what the programs of tenants say of themselves in their metrics: API servers of their requests and of whom they turn away,
-// etcd members of their disks and their database.
-//
-// It owns the meaning of their families and the readings of the last minutes. It never waits for anybody, and what it cannot read is unknown: nobody's
-// rescue rests on it.
+// Package programs reads the metrics of tenants' API servers and etcd members: requests, rejections, disk latency and
+// database size. Missing metrics are reported as unknown, and never delay the response to an OOM kill.
 package programs

@@ -5,9 +5,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// etcdOf is what an etcd member says. Without rates it is what changes slowly alone.
-func etcdOf(a *exposition.Answer, r *exposition.Rates) *model.Etcd {
-	e := &model.Etcd{Size: int64(a.Total(size)), Used: int64(a.Total(used)), Quota: int64(a.Total(quota))}
+// etcdOf converts an etcd member's metrics. If r is nil, it returns only the database sizes.
+func etcdOf(scrape *exposition.Scrape, r *exposition.Rates) *model.Etcd {
+	e := &model.Etcd{Size: int64(scrape.Total(size)), Used: int64(scrape.Total(used)), Quota: int64(scrape.Total(quota))}
 	if r == nil {
 		return e
 	}

@@ -23,26 +23,25 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/internal/feed"
 )
 
-// How old what is told may be.
 const (
-	fresh = 5 * time.Minute // to be acted on
-	slow  = 2 * time.Hour   // of what changes slowly
+	maxRateAge  = 5 * time.Minute
+	maxGaugeAge = 2 * time.Hour // for slowly changing values, such as object counts
 
-	forgotten = 10 * time.Minute
+	retention = 10 * time.Minute
 )
 
-// Name of the source, as its questions are counted.
+// Name is the source's label in metrics.
 const Name = "programs"
 
 // program is a component whose metrics are read.
 type program struct {
 	wanted exposition.Wanted
 	port   int
-	secure bool // HTTPS, with the tenant's certificate for us
+	secure bool // uses HTTPS with the tenant's metrics certificate
 }
 
-// Programs are the components whose metrics are read, with their ports (operators/tenantcluster/plan). etcd's are served in plain HTTP on a port of
-// their own, so that reading them needs no certificate, which would read and write all data as well.
+// programs lists the scraped components. etcd has a plain HTTP metrics port, because its client certificates grant access
+// to all data.
 var programs = map[string]program{
 	"kube-apiserver": {apiServer, 6443, true},
 	"etcd":           {etcd, 2381, false},
@@ -51,59 +50,58 @@ var programs = map[string]program{
 	"etcd-pods":      {etcd, 2381, false},
 }
 
-// Source asks the programs of all tenants, each in its turn.
+// Source implements source.Source.
 type Source struct {
 	clock       clock.WithTicker
 	credentials *credentials
-	turns       *exposition.Turns[target]
+	scheduler   *exposition.Scheduler[target]
 	programs    map[string]program
 
 	apiServerFeed, etcdFeed *feed.Feed // nil without Prometheus
 
 	mu      sync.Mutex
-	known   map[types.UID]*reading
-	queried map[feed.Target]*reading // from Prometheus, which knows pods by name
+	scraped map[types.UID]*podMetrics
+	queried map[feed.Target]*podMetrics // from Prometheus, which knows pods by name
 }
 
 // target is a program in a pod.
 type target struct {
-	pod             types.UID
-	component, home string
-	ip              string
+	pod                  types.UID
+	component, namespace string
+	ip                   string
 }
 
-// reading is what a pod's program has told.
-type reading struct {
-	pod    string             // its name
-	fault  string             // why the last question had no answer
-	at     time.Time          // of the last answer; zero if there was none
-	answer *exposition.Answer // the last one, while the next one may be compared with it
-	over   time.Duration      // between the last two answers that could be compared; zero if they could not
-	said   model.Reading      // by them
-	rest   model.Reading      // what changes slowly, by the last one
-	looked time.Time
+// podMetrics holds the latest metrics of one pod.
+type podMetrics struct {
+	pod      string             // its name
+	fault    string             // error of the last scrape
+	at       time.Time          // time of the last successful scrape, if any
+	baseline *exposition.Scrape // that scrape, until it is too old for rates
+	rates    model.Reading      // from the last two scrapes
+	gauges   model.Reading      // from the last scrape alone
+	lastUsed time.Time
 }
 
 var _ source.Source = (*Source)(nil)
 
-// New makes the source. The reader reads Secrets, and must not be a cache: it would hold all of them.
-func New(reader client.Reader, clock clock.WithTicker, purse *exposition.Purse) *Source {
+// New returns the source. reader gets Secrets, and must not be a cache, which would hold all of them.
+func New(reader client.Reader, clock clock.WithTicker, budget *exposition.Budget) *Source {
 	return &Source{
-		clock: clock, credentials: newCredentials(reader), turns: exposition.NewTurns[target](clock, purse), programs: programs,
-		known: map[types.UID]*reading{},
+		clock: clock, credentials: newCredentials(reader), scheduler: exposition.NewScheduler[target](clock, budget), programs: programs,
+		scraped: map[types.UID]*podMetrics{},
 	}
 }
 
-// Start asks until the context ends. What is told is seen when a component is looked at next, so nothing is woken: there are far too many answers.
+// Start scrapes until ctx is canceled. It never wakes the controller; the next reconcile sees the results.
 func (s *Source) Start(ctx context.Context, _ func()) error {
-	go s.forget(ctx)
-	s.turns.Serve(ctx, s.ask)
+	go s.pruneLoop(ctx)
+	s.scheduler.Serve(ctx, s.scrapeTarget)
 	return nil
 }
 
-// forget drops what nobody has looked at for a while, for its pod is gone.
-func (s *Source) forget(ctx context.Context) {
-	ticker := s.clock.NewTicker(forgotten)
+// pruneLoop drops the pods that are no longer observed.
+func (s *Source) pruneLoop(ctx context.Context) {
+	ticker := s.clock.NewTicker(retention)
 	defer ticker.Stop()
 	for {
 		select {
@@ -112,35 +110,34 @@ func (s *Source) forget(ctx context.Context) {
 		case <-ticker.C():
 		}
 		s.mu.Lock()
-		maps.DeleteFunc(s.known, func(_ types.UID, r *reading) bool { return s.clock.Since(r.looked) > forgotten })
-		maps.DeleteFunc(s.queried, func(_ feed.Target, r *reading) bool { return s.clock.Since(r.looked) > forgotten })
-		for _, r := range s.known {
-			if r.answer != nil && r.answer.Past(s.clock.Now()) {
-				r.answer = nil // of a large fleet, whose round takes longer, these are most of what is known
+		maps.DeleteFunc(s.scraped, func(_ types.UID, r *podMetrics) bool { return s.clock.Since(r.lastUsed) > retention })
+		maps.DeleteFunc(s.queried, func(_ feed.Target, r *podMetrics) bool { return s.clock.Since(r.lastUsed) > retention })
+		for _, r := range s.scraped {
+			if r.baseline != nil && r.baseline.Expired(s.clock.Now()) {
+				r.baseline = nil // In a large fleet, expired baselines would take most of the memory.
 			}
 		}
 		s.mu.Unlock()
 	}
 }
 
-// ask asks one program.
-func (s *Source) ask(ctx context.Context, t target) (int64, error) {
+func (s *Source) scrapeTarget(ctx context.Context, t target) (int64, error) {
 	if s.feedOf(t.component).Covers(s.nameOf(t)) {
-		return 0, nil // Prometheus has taken over since this turn was queued
+		return 0, nil // Prometheus has taken over since this scrape was queued.
 	}
 	p := s.programs[t.component]
-	q := exposition.Question{URL: "http://" + net.JoinHostPort(t.ip, strconv.Itoa(p.port)) + "/metrics"}
-	var answer *exposition.Answer
+	request := exposition.Request{URL: "http://" + net.JoinHostPort(t.ip, strconv.Itoa(p.port)) + "/metrics"}
+	var scrape *exposition.Scrape
 	var size int64
-	err := s.equip(ctx, &q, t, p)
+	err := s.addTLS(ctx, &request, t, p)
 	if err == nil {
-		answer, size, err = p.wanted.Ask(ctx, q, s.clock.Now)
+		scrape, size, err = p.wanted.Fetch(ctx, request, s.clock.Now)
 	}
 	if result := exposition.ResultOf(err); result == exposition.Untrusted || result == exposition.Refused {
-		s.credentials.drop(t) // there may be a new one
+		s.credentials.invalidate(t) // They may have been rotated.
 	}
 	exposition.Count(Name, err)
-	s.keep(t, answer, err)
+	s.record(t, scrape, err)
 	return size, err
 }
 
@@ -148,75 +145,73 @@ func (s *Source) ask(ctx context.Context, t target) (int64, error) {
 func (s *Source) nameOf(t target) feed.Target {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r := s.known[t.pod]; r != nil {
-		return feed.Target{Namespace: t.home, Pod: r.pod}
+	if r := s.scraped[t.pod]; r != nil {
+		return feed.Target{Namespace: t.namespace, Pod: r.pod}
 	}
 	return feed.Target{}
 }
 
-// equip has the question asked as the tenant's Secret for us says.
-func (s *Source) equip(ctx context.Context, q *exposition.Question, t target, p program) (err error) {
+// addTLS switches the request to HTTPS if the program requires it.
+func (s *Source) addTLS(ctx context.Context, request *exposition.Request, t target, p program) (err error) {
 	if p.secure {
-		q.URL = "https" + q.URL[len("http"):]
-		q.Trust, err = s.credentials.of(ctx, t)
+		request.URL = "https" + request.URL[len("http"):]
+		request.Trust, err = s.credentials.tlsConfig(ctx, t)
 	}
 	return err
 }
 
-// keep takes what was told.
-func (s *Source) keep(t target, answer *exposition.Answer, err error) {
+func (s *Source) record(t target, scrape *exposition.Scrape, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.known[t.pod]
+	r := s.scraped[t.pod]
 	if r == nil {
-		return // nobody looks at it any more
+		return // The pod was pruned.
 	}
 	if err != nil {
 		r.fault = err.Error()
 		return
 	}
-	r.add(t.component, s.programs[t.component].wanted, answer)
+	r.add(t.component, s.programs[t.component].wanted, scrape)
 }
 
-// add computes the reading between the last answer and a newer one.
-func (r *reading) add(component string, wanted exposition.Wanted, answer *exposition.Answer) {
-	before, last := r.answer, r.at
-	r.answer, r.at, r.fault, r.over, r.said = answer, answer.At, "", 0, model.Reading{At: answer.At}
-	r.rest = told(component, answer, nil)
+// add updates the readings with a newer scrape.
+func (r *podMetrics) add(component string, wanted exposition.Wanted, scrape *exposition.Scrape) {
+	baseline, last := r.baseline, r.at
+	r.baseline, r.at, r.fault, r.rates = scrape, scrape.At, "", model.Reading{At: scrape.At}
+	r.gauges = toReading(component, scrape, nil)
 	switch {
 	case last.IsZero():
-		r.said.Unknown = "scraped only once so far; rates need two scrapes"
+		r.rates.Unknown = "scraped only once so far; rates need two scrapes"
 		return
-	case before == nil:
-		r.said.Unknown = exposition.Apart(answer.At.Sub(last)).Error()
+	case baseline == nil:
+		r.rates.Unknown = exposition.RateWindowError(scrape.At.Sub(last)).Error()
 		return
 	}
-	rates, err := wanted.Compare(before, answer)
+	rates, err := wanted.Compare(baseline, scrape)
 	if err != nil {
-		r.said.Unknown = err.Error()
+		r.rates.Unknown = err.Error()
 		return
 	}
-	r.said = told(component, answer, rates)
-	if r.said.APIServer != nil {
-		r.said.APIServer.Objects = r.rest.APIServer.Objects // the same, once
+	r.rates = toReading(component, scrape, rates)
+	if r.rates.APIServer != nil {
+		r.rates.APIServer.Objects = r.gauges.APIServer.Objects // Share the map to save memory.
 	}
 }
 
-func told(component string, a *exposition.Answer, r *exposition.Rates) model.Reading {
-	said := model.Reading{At: a.At}
+func toReading(component string, a *exposition.Scrape, r *exposition.Rates) model.Reading {
+	reading := model.Reading{At: a.At}
 	if r != nil {
-		said.Over = r.Over
+		reading.Over = r.Over
 	}
 	if _, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
-		said.Etcd = etcdOf(a, r)
+		reading.Etcd = etcdOf(a, r)
 	} else {
-		said.APIServer = apiServerOf(a, r)
+		reading.APIServer = apiServerOf(a, r)
 	}
-	return said
+	return reading
 }
 
-// Look adds what the programs in the pods have told, and has them asked again. It has to come after the sources that see usage and throttling, which
-// say who is in trouble.
+// Look adds the pods' metrics and schedules their scrapes. It must run after the sources that IsUrgent depends on.
 func (s *Source) Look(c source.Component, o *model.Observed) {
 	_, known := s.programs[c.Name]
 	for i, pod := range c.Pods {
@@ -228,53 +223,53 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		case !o.Pods[i].Running || pod.Status.PodIP == "":
 			o.Pods[i].Reading.Unknown = "the container is not running"
 		default:
-			o.Pods[i].Reading = s.look(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, pod, &c, o)
+			o.Pods[i].Reading = s.observePod(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, pod, &c, o)
 		}
 	}
 }
 
-func (s *Source) look(t target, pod *corev1.Pod, c *source.Component, o *model.Observed) model.Reading {
+func (s *Source) observePod(t target, pod *corev1.Pod, c *source.Component, o *model.Observed) model.Reading {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.known[t.pod]
+	r := s.scraped[t.pod]
 	if r == nil {
-		r = &reading{pod: strings.Clone(pod.Name)}
-		s.known[types.UID(strings.Clone(string(t.pod)))] = r // or the key would hold the whole pod
+		r = &podMetrics{pod: strings.Clone(pod.Name)}
+		s.scraped[types.UID(strings.Clone(string(t.pod)))] = r // Without Clone, the key would keep the pod in memory.
 	}
-	r.looked = o.Now
-	name, startedAt := feed.Target{Namespace: t.home, Pod: pod.Name}, source.Started(pod, c.Container)
-	said := best(r, s.queried[name], startedAt, o.Now).now(o.Now)
-	// Which seats are taken has to be known without a break for an API server to go.
-	urgent := exposition.Troubled(c, o) || o.Extra || crowded(said.APIServer)
+	r.lastUsed = o.Now
+	name, startedAt := feed.Target{Namespace: t.namespace, Pod: pod.Name}, source.Started(pod, c.Container)
+	reading := best(r, s.queried[name], startedAt, o.Now).readingAt(o.Now)
+	// Removing an extra API server requires continuous seat metrics.
+	urgent := exposition.IsUrgent(c, o) || o.Extra || isSaturated(reading.APIServer)
 	if !s.feedOf(t.component).Want(name, startedAt, urgent) {
-		s.turns.Want(string(t.pod), t, urgent)
+		s.scheduler.Want(string(t.pod), t, urgent)
 	}
-	return said
+	return reading
 }
 
-// crowded: requests wait for a seat, or are turned away.
-func crowded(a *model.APIServer) bool {
+// isSaturated reports whether requests are being queued or rejected.
+func isSaturated(a *model.APIServer) bool {
 	return a != nil && (a.Rejected > 0 || slices.ContainsFunc(a.Levels, func(l model.PriorityLevel) bool { return l.Queued+l.Rejected > 0 }))
 }
 
-// now is what is known at a time.
-func (r *reading) now(now time.Time) model.Reading {
+// readingAt returns the rates if they are current, and otherwise the gauges that are still valid.
+func (r *podMetrics) readingAt(now time.Time) model.Reading {
 	if r.at.IsZero() {
 		return model.Reading{Unknown: cmp.Or(r.fault, "not scraped yet")}
 	}
 	if r.isCurrent(now) {
-		return r.said
+		return r.rates
 	}
 	age := now.Sub(r.at)
-	said := model.Reading{At: r.at}
-	if age <= slow {
-		said = r.rest
+	reading := model.Reading{At: r.at}
+	if age <= maxGaugeAge {
+		reading = r.gauges
 	}
-	said.Unknown = cmp.Or(r.fault, r.said.Unknown, "last scraped "+model.ShortDuration(age.Round(time.Second))+" ago")
-	return said
+	reading.Unknown = cmp.Or(r.fault, r.rates.Unknown, "last scraped "+model.ShortDuration(age.Round(time.Second))+" ago")
+	return reading
 }
 
 // isCurrent reports whether the reading has rates that may be acted on.
-func (r *reading) isCurrent(now time.Time) bool {
-	return now.Sub(r.at) <= fresh && r.said.Unknown == ""
+func (r *podMetrics) isCurrent(now time.Time) bool {
+	return now.Sub(r.at) <= maxRateAge && r.rates.Unknown == ""
 }

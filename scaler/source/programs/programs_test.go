@@ -68,7 +68,7 @@ func leaf(t *testing.T, a *pki.Authority, name string, hosts ...string) *corev1.
 // serve is an API server of a tenant, that takes clients of its authority only.
 func serve(t *testing.T, s *corev1.Secret) (port int) {
 	t.Helper()
-	trust, err := trustOf(s)
+	trust, err := tlsConfigFrom(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,17 +95,17 @@ func TestTheTenantsCertificateIsUsedAndChecked(t *testing.T) {
 		result         exposition.Result
 		want           string
 	}{
-		"its own":                  {leaf(t, ours, "kube-apiserver", name), clientOfOurs, nil, exposition.Answered, ""},
+		"its own":                  {leaf(t, ours, "kube-apiserver", name), clientOfOurs, nil, exposition.Succeeded, ""},
 		"of another authority":     {leaf(t, theirs, "kube-apiserver", name), clientOfOurs, nil, exposition.Untrusted, "metrics scrape failed TLS verification: "},
 		"of another tenant's name": {leaf(t, ours, "kube-apiserver", "kube-apiserver.tc-other.svc"), clientOfOurs, nil, exposition.Untrusted, "metrics scrape failed TLS verification: "},
-		"none":                     {clientOfOurs, nil, nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler with the scrape credentials does not exist yet"},
-		"forbidden":                {clientOfOurs, nil, errors.New("forbidden"), exposition.Unequipped, "reading Secret tc-demo/cluster-scaler: forbidden"},
-		"empty":                    {clientOfOurs, &corev1.Secret{}, nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler is invalid: tls: "},
-		"half":                     {clientOfOurs, without(clientOfOurs, "ca.crt"), nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler is invalid: ca.crt is missing or holds no CA certificate"},
+		"none":                     {clientOfOurs, nil, nil, exposition.NotConfigured, "Secret tc-demo/cluster-scaler with the scrape credentials does not exist yet"},
+		"forbidden":                {clientOfOurs, nil, errors.New("forbidden"), exposition.NotConfigured, "reading Secret tc-demo/cluster-scaler: forbidden"},
+		"empty":                    {clientOfOurs, &corev1.Secret{}, nil, exposition.NotConfigured, "Secret tc-demo/cluster-scaler is invalid: tls: "},
+		"half":                     {clientOfOurs, without(clientOfOurs, "ca.crt"), nil, exposition.NotConfigured, "Secret tc-demo/cluster-scaler is invalid: ca.crt is missing or holds no CA certificate"},
 	} {
-		s := New(&secrets{all: map[string]*corev1.Secret{"tc-demo": tc.client}, away: tc.away}, clock.RealClock{}, exposition.NewPurse(1<<30))
+		s := New(&secrets{all: map[string]*corev1.Secret{"tc-demo": tc.client}, away: tc.away}, clock.RealClock{}, exposition.NewBudget(1<<30))
 		s.programs = map[string]program{"kube-apiserver": {apiServer, serve(t, tc.server), true}}
-		_, err := s.ask(t.Context(), target{"u", "kube-apiserver", "tc-demo", "127.0.0.1"})
+		_, err := s.scrapeTarget(t.Context(), target{"u", "kube-apiserver", "tc-demo", "127.0.0.1"})
 		if got := exposition.ResultOf(err); got != tc.result {
 			t.Errorf("%s: got %s, %v", says, got, err)
 		}
@@ -124,10 +124,10 @@ func without(s *corev1.Secret, key string) *corev1.Secret {
 func TestSecretsAreReadAgainOnlyWhenTheyMayBeOthers(t *testing.T) {
 	ours, theirs := authority(t), authority(t)
 	reader := &secrets{all: map[string]*corev1.Secret{"tc-demo": leaf(t, theirs, "cluster-scaler")}}
-	s := New(reader, clock.RealClock{}, exposition.NewPurse(1<<30))
+	s := New(reader, clock.RealClock{}, exposition.NewBudget(1<<30))
 	s.programs = map[string]program{"kube-apiserver": {apiServer, serve(t, leaf(t, ours, "kube-apiserver", "kube-apiserver.tc-demo.svc")), true}}
 	ask := func() error {
-		_, err := s.ask(t.Context(), target{"u", "kube-apiserver", "tc-demo", "127.0.0.1"})
+		_, err := s.scrapeTarget(t.Context(), target{"u", "kube-apiserver", "tc-demo", "127.0.0.1"})
 		return err
 	}
 	if err := ask(); exposition.ResultOf(err) != exposition.Untrusted || reader.read != 1 {
@@ -145,7 +145,7 @@ func TestSecretsAreReadAgainOnlyWhenTheyMayBeOthers(t *testing.T) {
 }
 
 func TestWhatIsNotAsked(t *testing.T) {
-	s := New(nil, clock.RealClock{}, exposition.NewPurse(1<<30))
+	s := New(nil, clock.RealClock{}, exposition.NewBudget(1<<30))
 	for says, tc := range map[string]struct {
 		component, tenant, ip string
 		running               bool
@@ -165,8 +165,8 @@ func TestWhatIsNotAsked(t *testing.T) {
 			t.Errorf("%s: got %+v, want %s", says, got, tc.want)
 		}
 	}
-	if len(s.known) != 1 {
-		t.Errorf("%d are known", len(s.known))
+	if len(s.scraped) != 1 {
+		t.Errorf("%d are known", len(s.scraped))
 	}
 }
 
@@ -181,7 +181,7 @@ func TestLookNeverWaits(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	fake := clocktesting.NewFakeClock(time.Now())
-	s := New(nil, fake, exposition.NewPurse(1<<30))
+	s := New(nil, fake, exposition.NewBudget(1<<30))
 	s.programs = map[string]program{"etcd": {etcd, number(t, parse(t, server.URL).Port()), false}}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
@@ -205,13 +205,13 @@ func TestLookNeverWaits(t *testing.T) {
 
 func TestWhoIsNotLookedAtIsForgotten(t *testing.T) {
 	fake := clocktesting.NewFakeClock(time.Now())
-	s := New(nil, fake, exposition.NewPurse(1<<30))
+	s := New(nil, fake, exposition.NewBudget(1<<30))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
-	go func() { s.forget(ctx); close(ended) }()
+	go func() { s.pruneLoop(ctx); close(ended) }()
 	now := fake.Now()
 	s.mu.Lock()
-	s.known["old"], s.known["new"] = &reading{looked: now}, &reading{looked: now.Add(5 * time.Minute)}
+	s.scraped["old"], s.scraped["new"] = &podMetrics{lastUsed: now}, &podMetrics{lastUsed: now.Add(5 * time.Minute)}
 	s.mu.Unlock()
 	eventually(t, func() error {
 		if !fake.HasWaiters() {
@@ -219,19 +219,19 @@ func TestWhoIsNotLookedAtIsForgotten(t *testing.T) {
 		}
 		return nil
 	})
-	fake.Step(forgotten + time.Second)
+	fake.Step(retention + time.Second)
 	eventually(t, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.known["old"] != nil || s.known["new"] == nil {
+		if s.scraped["old"] != nil || s.scraped["new"] == nil {
 			return errors.New("it is kept")
 		}
 		return nil
 	})
 	cancel()
 	<-ended
-	s.keep(target{pod: "old"}, nil, errors.New("late")) // an answer to what is forgotten
-	if s.known["old"] != nil {
+	s.record(target{pod: "old"}, nil, errors.New("late")) // an answer to what is forgotten
+	if s.scraped["old"] != nil {
 		t.Error("it is known again")
 	}
 }
@@ -242,13 +242,13 @@ func TestAnswerIsKeptNoLongerThanItIsOfUse(t *testing.T) {
 	st.text = "apiserver_resource_objects{group=\"\",resource=\"nodes\"} 5\n"
 	ask := func() {
 		st.look("kube-apiserver")
-		if _, err := st.ask(t.Context(), target{"kube-apiserver", "kube-apiserver", "tc-demo", "127.0.0.1"}); err != nil {
+		if _, err := st.scrapeTarget(t.Context(), target{"kube-apiserver", "kube-apiserver", "tc-demo", "127.0.0.1"}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
-	go func() { st.forget(ctx); close(ended) }()
+	go func() { st.pruneLoop(ctx); close(ended) }()
 	ask()
 	for _, kept := range []bool{true, false} { // after 10 minutes, and after 20
 		eventually(t, func() error {
@@ -258,11 +258,11 @@ func TestAnswerIsKeptNoLongerThanItIsOfUse(t *testing.T) {
 			return nil
 		})
 		st.look("kube-apiserver")
-		st.clock.Step(forgotten)
+		st.clock.Step(retention)
 		eventually(t, func() error {
 			st.mu.Lock()
 			defer st.mu.Unlock()
-			if has := st.known["kube-apiserver"].answer != nil; has != kept {
+			if has := st.scraped["kube-apiserver"].baseline != nil; has != kept {
 				return fmt.Errorf("an answer is kept: %t, want %t", has, kept)
 			}
 			return nil
@@ -308,18 +308,18 @@ func TestWhoIsInTroubleIsAskedOften(t *testing.T) {
 		"its tenant answers it slowly": {model.Observed{Probe: model.Probe{Slow: true}, Pods: []model.Pod{well}}, true},
 	} {
 		tc.o.Now = now
-		if got := exposition.Troubled(&source.Component{}, &tc.o); got != tc.want {
+		if got := exposition.IsUrgent(&source.Component{}, &tc.o); got != tc.want {
 			t.Errorf("%s: got %t", says, got)
 		}
 	}
 	for says, a := range map[string]*model.APIServer{
 		"turned away": {Rejected: 0.1}, "turned away of a level": {Levels: []model.PriorityLevel{{}, {Rejected: 0.1}}}, "waiting": {Levels: []model.PriorityLevel{{Queued: 1}}},
 	} {
-		if !crowded(a) {
+		if !isSaturated(a) {
 			t.Errorf("requests that are %s are no trouble", says)
 		}
 	}
-	if crowded(nil) || crowded(&model.APIServer{Requests: 10, Levels: []model.PriorityLevel{{Seats: 10, Executing: 10}}}) {
+	if isSaturated(nil) || isSaturated(&model.APIServer{Requests: 10, Levels: []model.PriorityLevel{{Seats: 10, Executing: 10}}}) {
 		t.Error("there is trouble without requests that wait")
 	}
 }
@@ -368,7 +368,7 @@ func withUsage(cpu ...int64) model.Observed {
 func TestUsingUpARequestThatFollowsIsNoTrouble(t *testing.T) {
 	for used, want := range map[int64]bool{90: false, 101: true} {
 		o := withUsage(used)
-		if o.Now = time.Now(); exposition.Troubled(&source.Component{Follows: true}, &o) != want {
+		if o.Now = time.Now(); exposition.IsUrgent(&source.Component{Follows: true}, &o) != want {
 			t.Errorf("with %d%% of its request in use: want %t", used, want)
 		}
 	}

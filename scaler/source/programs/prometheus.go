@@ -25,7 +25,7 @@ var _ source.Alarm = queriedSource{}
 // WithPrometheus returns the source to run in place of s. It reads the series that kvass/tenants has Prometheus
 // scrape, and falls back to direct scrapes for each pod whose series are missing or stale.
 func (s *Source) WithPrometheus(polling promclient.Polling) source.Source {
-	s.queried = map[feed.Target]*reading{}
+	s.queried = map[feed.Target]*podMetrics{}
 	s.apiServerFeed = feed.New(s.apiServerSpec(), polling, s.clock)
 	s.etcdFeed = feed.New(s.etcdSpec(), polling, s.clock)
 	return queriedSource{s}
@@ -54,7 +54,7 @@ func (s *Source) feedOf(component string) *feed.Feed {
 }
 
 func (s *Source) apiServerSpec() feed.Spec {
-	spec := s.spec("kube-apiserver", apiServer, started, requests, seats, dispatched, work)
+	spec := s.spec("kube-apiserver", apiServer, startTime, requests, seats, dispatched, work)
 	spec.Matchers, spec.Timestamp = `job="kube-apiserver"`, "kubernetes_build_info"
 	for i := range spec.Families {
 		f := &spec.Families[i]
@@ -67,14 +67,14 @@ func (s *Source) apiServerSpec() feed.Spec {
 		// These counters appear with their first rejection, which rate() would miss.
 		changed := func(counter string) string { return fmt.Sprintf("%[1]s > 0 unless %[1]s == %[1]s offset 1m", counter) }
 		return []string{
-			changed(selector(requests, `code="429"`)), changed(selector(turnedAway, "")), selector(queued, "") + " > 0",
+			changed(selector(requests, `code="429"`)), changed(selector(rejectedRequests, "")), selector(queued, "") + " > 0",
 		}
 	}
 	return spec
 }
 
 func (s *Source) etcdSpec() feed.Spec {
-	spec := s.spec("etcd", etcd, started, size, used, quota, leaderChanges, proposalsFailed,
+	spec := s.spec("etcd", etcd, startTime, size, used, quota, leaderChanges, proposalsFailed,
 		fsync+"_bucket", fsync+"_sum", fsync+"_count", commit+"_bucket", commit+"_sum", commit+"_count")
 	spec.Matchers, spec.Timestamp = `job=~"etcd.*"`, size
 	spec.Alarms = func(selector func(name, matchers string) string) []string {
@@ -104,18 +104,18 @@ func (s *Source) spec(component string, wanted exposition.Wanted, required ...st
 // keepQueried stores the reading between two snapshots, and reports whether they gave one.
 func (s *Source) keepQueried(component string, t feed.Target, snapshots []feed.Snapshot) bool {
 	wanted := s.programs[component].wanted
-	var r reading
+	var r podMetrics
 	for _, snapshot := range snapshots {
-		answer, err := wanted.FromSnapshot(snapshot)
+		scrape, err := wanted.FromSnapshot(snapshot)
 		if err != nil {
 			return false
 		}
-		r.add(component, wanted, answer)
+		r.add(component, wanted, scrape)
 	}
-	if r.said.Unknown != "" {
+	if r.rates.Unknown != "" {
 		return false
 	}
-	r.answer, r.looked = nil, s.clock.Now() // the next query brings its own pair
+	r.baseline, r.lastUsed = nil, s.clock.Now() // the next query brings its own pair
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.queried[t] = &r
@@ -124,7 +124,7 @@ func (s *Source) keepQueried(component string, t feed.Target, snapshots []feed.S
 
 // best returns the reading to use: the one with current rates, or else the newer one. A queried reading from before
 // the container started belongs to an earlier container or pod of the same name.
-func best(scraped, queried *reading, started, now time.Time) *reading {
+func best(scraped, queried *podMetrics, started, now time.Time) *podMetrics {
 	if queried == nil || !queried.at.After(started) {
 		return scraped
 	}

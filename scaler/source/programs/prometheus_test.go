@@ -49,7 +49,7 @@ func newTwoPaths(t *testing.T, component string) *twoPaths {
 	t.Cleanup(server.Close)
 	port := server.Listener.Addr().(*net.TCPAddr).Port
 	build := func() *Source {
-		s := New(nil, p.clock, exposition.NewPurse(1<<30))
+		s := New(nil, p.clock, exposition.NewBudget(1<<30))
 		s.programs = map[string]program{"kube-apiserver": {apiServer, port, false}, "etcd": {etcd, port, false}}
 		return s
 	}
@@ -74,7 +74,7 @@ func (p *twoPaths) look(s *Source) model.Reading {
 // turn gives the pod its turn for a direct scrape.
 func (p *twoPaths) turn(t *testing.T, s *Source) {
 	t.Helper()
-	if _, err := s.ask(t.Context(), target{"uid", p.component, "tc-demo", "127.0.0.1"}); err != nil {
+	if _, err := s.scrapeTarget(t.Context(), target{"uid", p.component, "tc-demo", "127.0.0.1"}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -216,7 +216,7 @@ func testFallback(t *testing.T, member []string) {
 	if err := p.queried.etcdFeed.Round(t.Context(), func() {}); err == nil {
 		t.Fatal("the round succeeded")
 	}
-	p.clock.Step(fresh)
+	p.clock.Step(maxRateAge)
 	if r := p.look(p.queried); r.Unknown == "" {
 		t.Errorf("an old reading is current: %+v", r)
 	}

@@ -34,9 +34,9 @@ func TestRealProgramsTell(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, admin, "default", secretOf(t, known.Config()))
-	s := New(admin, clock.RealClock{}, exposition.NewPurse(1<<30))
+	s := New(admin, clock.RealClock{}, exposition.NewBudget(1<<30))
 	api, store := parse(t, env.Config.Host), parse(t, env.ControlPlane.Etcd.URL.String())
-	s.credentials.name = func(target) string { return "localhost" } // envtest's certificate has no other
+	s.credentials.serverName = func(target) string { return "localhost" } // envtest's certificate has no other
 	s.programs = map[string]program{
 		"kube-apiserver": {apiServer, number(t, api.Port()), true},
 		"etcd":           {etcd, number(t, store.Port()), false},

@@ -32,7 +32,7 @@ type stage struct {
 
 func newStage(t *testing.T) *stage {
 	clock := clocktesting.NewFakeClock(time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC))
-	st := &stage{Source: New(nil, clock, exposition.NewPurse(1<<30)), clock: clock, started: clock.Now()}
+	st := &stage{Source: New(nil, clock, exposition.NewBudget(1<<30)), clock: clock, started: clock.Now()}
 	server := httptest.NewServer(st)
 	t.Cleanup(server.Close)
 	st.url = server.URL
@@ -89,7 +89,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 func (st *stage) asked(t *testing.T, d *datadriven.TestData) string {
 	name := d.CmdArgs[0].Key
 	st.look(name)
-	if _, err := st.ask(t.Context(), target{types.UID(name), name, "tc-demo", "127.0.0.1"}); err != nil {
+	if _, err := st.scrapeTarget(t.Context(), target{types.UID(name), name, "tc-demo", "127.0.0.1"}); err != nil {
 		return err.Error() + "\n"
 	}
 	return ""

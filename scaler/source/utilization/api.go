@@ -15,13 +15,13 @@ import (
 	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
 )
 
-// API tells what all pods use.
+// API reports the resource usage of all pods.
 type API interface {
-	// Read gives out one pod after the other as they are told. It fails if not all of them were.
-	Read(ctx context.Context, take func(*Reading)) error
+	// Read calls visit for each pod as it arrives. It returns an error if the list is incomplete.
+	Read(ctx context.Context, visit func(*Reading)) error
 }
 
-// Reading is what the metrics API tells of a pod.
+// Reading is the part of a PodMetrics object that the scaler uses.
 type Reading struct {
 	Metadata struct {
 		Namespace string `json:"namespace"`
@@ -31,7 +31,7 @@ type Reading struct {
 	Containers []Container `json:"containers"`
 }
 
-// Container is what one of its containers used.
+// Container is the usage of one container.
 type Container struct {
 	Name  string `json:"name"`
 	Usage struct {
@@ -40,83 +40,83 @@ type Container struct {
 	} `json:"usage"`
 }
 
-// Stream reads the metrics API. That knows no pages: of 40,000 pods it tells 30 MB at once. So they are read as they come, and what is held of them at a
-// time is one pod.
+// Stream decodes the metrics API one pod at a time. The API has no pagination, and 40,000 pods take 30 MB.
 type Stream struct{ client rest.Interface }
 
 var _ API = Stream{}
 
-// NewStream makes one for the API server of a config.
+// NewStream returns a Stream for the given API server.
 func NewStream(config *rest.Config) (Stream, error) {
 	c := rest.CopyConfig(config)
 	c.APIPath, c.GroupVersion = "/apis", &metricsv1beta1.SchemeGroupVersion
 	c.ContentConfig.AcceptContentTypes, c.ContentConfig.ContentType = "application/json", "application/json"
-	c.NegotiatedSerializer = scheme.Codecs.WithoutConversion() // of errors: pods are decoded here
-	c.NextProtos = []string{"http/1.1"}                        // a connection of its own: on that of the watches a kill would wait behind these megabytes
+	c.NegotiatedSerializer = scheme.Codecs.WithoutConversion() // only for errors
+	// Use a separate connection, so that the large response does not delay watch events.
+	c.NextProtos = []string{"http/1.1"}
 	client, err := rest.RESTClientFor(c)
 	return Stream{client}, err
 }
 
-// Read reads all pods.
-func (s Stream) Read(ctx context.Context, take func(*Reading)) error {
+// Read implements API.
+func (s Stream) Read(ctx context.Context, visit func(*Reading)) error {
 	body, err := s.client.Get().Resource("pods").Stream(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = body.Close() }()
-	return items(body, take)
+	return decodeList(body, visit)
 }
 
-// items gives out those of a list, one by one (ADR 38).
-func items(from io.Reader, take func(*Reading)) error {
-	list := jsontext.NewDecoder(from, jsontext.AllowDuplicateNames(true)) // or it would note the name of each label
+// decodeList calls visit for each item of a PodMetricsList.
+func decodeList(from io.Reader, visit func(*Reading)) error {
+	list := jsontext.NewDecoder(from, jsontext.AllowDuplicateNames(true)) // The duplicate check is expensive.
 	if token, err := list.ReadToken(); err != nil {
-		return cut(err)
+		return noEOF(err)
 	} else if token.Kind() != '{' {
-		return stray(token, '{')
+		return unexpectedToken(token, '{')
 	}
 	for {
 		field, err := list.ReadToken()
 		switch {
 		case err != nil, field.Kind() == '}':
-			return cut(err)
+			return noEOF(err)
 		case field.String() == "items":
-			err = each(list, take)
+			err = decodeItems(list, visit)
 		default:
 			err = list.SkipValue()
 		}
 		if err != nil {
-			return cut(err)
+			return noEOF(err)
 		}
 	}
 }
 
-func each(list *jsontext.Decoder, take func(*Reading)) error {
+func decodeItems(list *jsontext.Decoder, visit func(*Reading)) error {
 	switch token, err := list.ReadToken(); {
 	case err != nil:
 		return err
-	case token.Kind() == 'n': // null, Go's word for a list of nothing
+	case token.Kind() == 'n': // null
 		return nil
 	case token.Kind() != '[':
-		return stray(token, '[')
+		return unexpectedToken(token, '[')
 	}
 	for list.PeekKind() != ']' {
 		var r Reading
 		if err := json.UnmarshalDecode(list, &r); err != nil {
 			return err
 		}
-		take(&r)
+		visit(&r)
 	}
 	_, err := list.ReadToken()
 	return err
 }
 
-func stray(token jsontext.Token, want jsontext.Kind) error {
+func unexpectedToken(token jsontext.Token, want jsontext.Kind) error {
 	return fmt.Errorf("response is not a list: got %v, expected %v", token, want)
 }
 
-// cut: an answer that ends where none ends was cut off.
-func cut(err error) error {
+// noEOF reports the end of a truncated response as io.ErrUnexpectedEOF.
+func noEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}

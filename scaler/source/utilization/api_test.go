@@ -143,7 +143,7 @@ func BenchmarkThousandPods(b *testing.B) {
 "containers":[{"name":"etcd","usage":{"cpu":"12345678n","memory":"102400Ki"}}]}`
 	answer := `{"items":[` + strings.Repeat(pod+",", 999) + pod + `]}`
 	for b.Loop() {
-		if err := items(strings.NewReader(answer), func(*Reading) {}); err != nil {
+		if err := decodeList(strings.NewReader(answer), func(*Reading) {}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -7,57 +7,55 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// kept samples of a container: a quarter of an hour at a sample every 15 s.
-const kept = 64
+// maxSamples covers 16 minutes at one sample every 15s.
+const maxSamples = 64
 
-// history is what a container used. All its room is there from the first sample on, so that a fleet takes as much memory after a minute as after a day;
-// and there is no pointer in it, so that collecting garbage does not look through the samples of a hundred thousand containers.
+// history is a ring buffer of a container's usage. It is allocated in full, so that memory use does not grow over time.
+// Samples have no pointers, so the garbage collector skips them.
 type history struct {
-	ring *[kept]sample // apart, for 768 bytes are what Go's allocator has room for without a rest
-	next uint8         // where the oldest sample is, or will be
+	ring *[maxSamples]sample // a separate allocation, because 768 bytes is an exact size class
+	next uint8               // index of the next write
 	size uint8
 
-	cpu    uint32 // what it bears
-	memory int64
+	alarmCPU    uint32
+	alarmMemory int64
 }
 
-// sample in 12 bytes. The metrics API tells whole seconds, and 32 bits of them last until 2106; so many thousandths of a core, and so many pages, has no node.
+// sample holds Unix seconds, millicores and memory pages.
 type sample struct{ at, cpu, pages uint32 }
 
-// page is what the kernel counts memory in, or a part of that.
-const page = 4 << 10
+const pageSize = 4 << 10
 
 func sampleOf(at uint32, cpu, memory int64) sample {
-	return sample{at, within32(cpu), within32((memory + page - 1) / page)}
+	return sample{at, clampUint32(cpu), clampUint32((memory + pageSize - 1) / pageSize)}
 }
 
-func within32(n int64) uint32 { return uint32(min(max(n, 0), math.MaxUint32)) } //nolint:gosec // it is between them
+func clampUint32(n int64) uint32 { return uint32(min(max(n, 0), math.MaxUint32)) } //nolint:gosec // the value is clamped
 
-func (s *sample) memory() int64 { return int64(s.pages) * page }
+func (s *sample) memory() int64 { return int64(s.pages) * pageSize }
 
-// newHistory of a container that may use anything until it was looked at.
+// newHistory returns an empty history without alarm thresholds.
 func newHistory() *history {
-	return &history{ring: new([kept]sample), cpu: math.MaxUint32, memory: math.MaxInt64}
+	return &history{ring: new([maxSamples]sample), alarmCPU: math.MaxUint32, alarmMemory: math.MaxInt64}
 }
 
 func (h *history) add(s sample) {
 	h.ring[h.next] = s
-	h.next = (h.next + 1) % kept
-	h.size = min(h.size+1, kept)
+	h.next = (h.next + 1) % maxSamples
+	h.size = min(h.size+1, maxSamples)
 }
 
-// bears so much from now on.
-func (h *history) bears(most model.Amounts) {
-	h.cpu, h.memory = within32(most.CPU), most.Memory
+func (h *history) setAlarm(threshold model.Amounts) {
+	h.alarmCPU, h.alarmMemory = clampUint32(threshold.CPU), threshold.Memory
 }
 
-// presses: it used more than it bears.
-func (h *history) presses() bool {
+// aboveAlarm reports whether the newest sample exceeds a threshold.
+func (h *history) aboveAlarm() bool {
 	if h.size == 0 {
 		return false
 	}
 	s := h.at(int(h.size) - 1)
-	return s.cpu > h.cpu || s.memory() > h.memory
+	return s.cpu > h.alarmCPU || s.memory() > h.alarmMemory
 }
 
 // last is the time of the newest sample; 0 if there is none.
@@ -65,10 +63,10 @@ func (h *history) last() uint32 {
 	if h.size == 0 {
 		return 0
 	}
-	return h.ring[(h.next+kept-1)%kept].at
+	return h.ring[(h.next+maxSamples-1)%maxSamples].at
 }
 
-// since are the samples after a time, oldest first, in memory of their own; none of a container of which nothing was heard.
+// since returns a copy of the samples after start, oldest first. A nil history has none.
 func (h *history) since(start time.Time) []model.Sample {
 	if h == nil {
 		return nil
@@ -88,7 +86,9 @@ func (h *history) since(start time.Time) []model.Sample {
 	return all
 }
 
-// at is the i-th sample, the oldest one being the first.
-func (h *history) at(i int) *sample { return &h.ring[(int(h.next)+kept-int(h.size)+i)%kept] }
+// at returns the i-th oldest sample.
+func (h *history) at(i int) *sample {
+	return &h.ring[(int(h.next)+maxSamples-int(h.size)+i)%maxSamples]
+}
 
 func (s *sample) time() time.Time { return time.Unix(int64(s.at), 0) }

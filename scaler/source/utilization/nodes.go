@@ -68,7 +68,7 @@ func (s *Source) refreshNodes(ctx context.Context) {
 
 // nodeCPU returns what a node uses now, or zero if that is unknown. The caller holds the lock.
 func (s *Source) nodeCPU(name string, now time.Time) int64 {
-	if node := s.nodes[name]; now.Sub(node.at) <= stale {
+	if node := s.nodes[name]; now.Sub(node.at) <= maxSampleAge {
 		return node.cpu
 	}
 	return 0

@@ -75,7 +75,7 @@ func TestNodeUsageOutlastsAFailedRequestUntilItIsStale(t *testing.T) {
 		s := nodeSource(t, respondWith(nodeMetrics), failure)
 		s.refreshNodes(t.Context())
 		s.refreshNodes(t.Context())
-		for age, want := range map[time.Duration]int64{stale: 3500, stale + time.Second: 0} {
+		for age, want := range map[time.Duration]int64{maxSampleAge: 3500, maxSampleAge + time.Second: 0} {
 			if got := observeOn(s, "busy", sampled.Add(age)).Pods[0].NodeCPU.Used; got != want {
 				t.Errorf("%s: after %s the node uses %dm, want %dm", name, age, got, want)
 			}
@@ -85,7 +85,7 @@ func TestNodeUsageOutlastsAFailedRequestUntilItIsStale(t *testing.T) {
 
 func TestPodUsageIsKnownWithoutPermissionForNodes(t *testing.T) {
 	s := nodeSource(t, failWith(http.StatusForbidden))
-	s.ask(t.Context())
+	s.refreshPods(t.Context())
 	s.refreshNodes(t.Context())
 	o := observeOn(s, "busy", sampled)
 	if got := o.Pods[0]; o.Metrics != "" || len(got.Usage) != 1 || got.NodeCPU.Used != 0 {

@@ -68,7 +68,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 			f := append(strings.Fields(line), "0s")
 			st.told = append(st.told, reading(f[0], st.clock.Now().Add(-span(t, f[3])), f[1], f[2]))
 		}
-		st.ask(t.Context())
+		st.refreshPods(t.Context())
 		return ""
 	},
 	"after": func(t *testing.T, st *stage, d *datadriven.TestData) string {

@@ -1,6 +1,4 @@
-// Package utilization sees what containers use, by the metrics API.
-//
-// It owns the samples of the last quarter of an hour. A gap is a gap: what is not known is never given as zero.
+// Package utilization polls the metrics API, and keeps each container's recent usage. Missing samples are never zeros.
 package utilization
 
 import (
@@ -21,23 +19,23 @@ import (
 )
 
 const (
-	stale = 2 * time.Minute // older samples say nothing about now
-	// missable is how many questions in a row may stay unanswered. Every status of a fleet tells of it, which is work that keeps an API server from answering.
-	missable = 3
-	batch    = 256 // pods that are noted at a time: whoever looks does not wait for the network
+	maxSampleAge = 2 * time.Minute
+	// toleratedFailures delays reporting an outage, because updating every status would add load to the API server.
+	toleratedFailures = 3
+	batchSize         = 256 // pods per lock acquisition; the lock is not held during network reads
 )
 
-// Source asks the metrics API for all pods at once, every period.
+// Source implements source.Source and source.Alarm.
 type Source struct {
 	api    API
 	clock  clock.WithTicker
 	period time.Duration
 
-	mu    sync.Mutex
-	known map[key]*history
-	nodes map[string]nodeUsage
-	fault string    // why the last question was not answered
-	whole time.Time // when the last answer ended that was not cut off
+	mu          sync.Mutex
+	histories   map[key]*history
+	nodes       map[string]nodeUsage
+	fault       string    // error of the last request
+	lastSuccess time.Time // time of the last complete response
 }
 
 type key struct{ namespace, pod, container string }
@@ -47,18 +45,18 @@ var (
 	_ source.Alarm  = (*Source)(nil)
 )
 
-// New makes the source.
+// New returns a source that polls all pods once per period.
 func New(api API, clock clock.WithTicker, period time.Duration) *Source {
-	return &Source{api: api, clock: clock, period: period, known: map[key]*history{}, fault: "the metrics API has not " +
+	return &Source{api: api, clock: clock, period: period, histories: map[key]*history{}, fault: "the metrics API has not " +
 		"been queried yet"}
 }
 
-// Start asks until the context ends. An unanswered question is told by Look and asked again.
+// Start polls until ctx is canceled. Look reports failed requests.
 func (s *Source) Start(ctx context.Context, wake func()) error {
 	ticker := s.clock.NewTicker(s.period)
 	defer ticker.Stop()
 	for {
-		s.ask(ctx)
+		s.refreshPods(ctx)
 		s.refreshNodes(ctx)
 		wake()
 		select {
@@ -69,60 +67,60 @@ func (s *Source) Start(ctx context.Context, wake func()) error {
 	}
 }
 
-// ask notes what is told of each pod as it comes. Where the answer is cut off, that is true all the same; but usage is not known until one is whole.
-func (s *Source) ask(ctx context.Context) {
+// refreshPods records samples as they arrive. It keeps those of a truncated response, but counts that as a failure.
+func (s *Source) refreshPods(ctx context.Context) {
 	bounded, cancel := context.WithTimeout(ctx, s.period)
 	defer cancel()
-	some := make([]Reading, 0, batch)
+	batch := make([]Reading, 0, batchSize)
 	err := s.api.Read(bounded, func(r *Reading) {
-		if some = append(some, *r); len(some) == batch {
-			s.note(some)
-			some = some[:0]
+		batch = append(batch, *r)
+		if len(batch) == batchSize {
+			s.recordBatch(batch)
+			batch = batch[:0]
 		}
 	})
-	s.note(some)
+	s.recordBatch(batch)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.forget(s.clock.Now().Add(-time.Duration(kept) * s.period)) // answers that are cut off bring new containers, too
+	s.prune(s.clock.Now().Add(-time.Duration(maxSamples) * s.period)) // A failed request can add containers too.
 	if err != nil {
 		s.fault = fmt.Sprintf("the metrics API request failed: %v", err)
 		ctrl.LoggerFrom(ctx).Info("Metrics API request failed", "error", err.Error())
 		return
 	}
-	s.fault, s.whole = "", s.clock.Now()
+	s.fault, s.lastSuccess = "", s.clock.Now()
 }
 
-func (s *Source) note(some []Reading) {
+func (s *Source) recordBatch(batch []Reading) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i := range some {
-		s.keep(&some[i])
+	for i := range batch {
+		s.record(&batch[i])
 	}
 }
 
-// keep a reading. A node's clock may be ahead, and when it is set right, what is new would be older than what is known.
-func (s *Source) keep(r *Reading) {
+// record caps the timestamp at now. Otherwise a node whose clock was ahead would have its later samples ignored.
+func (s *Source) record(r *Reading) {
 	at := uint32(min(r.Timestamp.Unix(), s.clock.Now().Unix())) //nolint:gosec // until 2106
 	for i := range r.Containers {
 		c := &r.Containers[i]
 		k := key{r.Metadata.Namespace, r.Metadata.Name, c.Name}
-		h := s.known[k]
+		h := s.histories[k]
 		if h == nil {
 			h = newHistory()
-			s.known[key{text(k.namespace), k.pod, text(k.container)}] = h
+			s.histories[key{intern(k.namespace), k.pod, intern(k.container)}] = h
 		}
-		if at > h.last() { // or it is the same reading again
+		if at > h.last() { // Skip a repeated sample.
 			h.add(sampleOf(at, c.Usage.CPU.MilliValue(), c.Usage.Memory.Value()))
 		}
 	}
 }
 
-// text is the one copy of a name that many have.
-func text(s string) string { return unique.Make(s).Value() }
+func intern(s string) string { return unique.Make(s).Value() }
 
-// forget drops containers that nothing was heard of since.
-func (s *Source) forget(since time.Time) {
-	maps.DeleteFunc(s.known, func(_ key, h *history) bool { return int64(h.last()) < since.Unix() })
+// prune drops the containers without a sample since the given time.
+func (s *Source) prune(since time.Time) {
+	maps.DeleteFunc(s.histories, func(_ key, h *history) bool { return int64(h.last()) < since.Unix() })
 }
 
 // Look adds the samples of the containers that run now, or why there are none.
@@ -132,33 +130,33 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	fresh := false
 	for i, pod := range c.Pods {
 		o.Pods[i].NodeCPU.Used = s.nodeCPU(pod.Spec.NodeName, o.Now)
-		h := s.known[key{pod.Namespace, pod.Name, c.Container}]
+		h := s.histories[key{pod.Namespace, pod.Name, c.Container}]
 		if h != nil {
-			h.bears(c.Bears)
+			h.setAlarm(c.Bears)
 		}
 		usage := h.since(source.Started(pod, c.Container))
 		if status := podresize.Status(pod, c.Container); status != nil && status.LastTerminationState.Terminated != nil {
 			all := h.since(pod.CreationTimestamp.Time)
 			o.Pods[i].EarlierUsage = all[:max(len(all)-len(usage), 0)]
 		}
-		if n := len(usage); n > 0 && o.Now.Sub(usage[n-1].At) <= stale {
+		if n := len(usage); n > 0 && o.Now.Sub(usage[n-1].At) <= maxSampleAge {
 			o.Pods[i].Usage, fresh = usage, true
 		}
 	}
 	switch {
-	case s.fault != "" && o.Now.Sub(s.whole) > missable*s.period:
+	case s.fault != "" && o.Now.Sub(s.lastSuccess) > toleratedFailures*s.period:
 		o.Metrics = s.fault
 	case !fresh:
 		o.Metrics = "the metrics API has no samples for these pods yet"
 	}
 }
 
-// Pressing are the pods with a container that used more than it bears when it was heard of last.
+// Pressing returns the pods whose newest sample exceeds Component.Bears.
 func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for k, h := range s.known {
-		if h.presses() {
+	for k, h := range s.histories {
+		if h.aboveAlarm() {
 			pods = append(pods, types.NamespacedName{Namespace: k.namespace, Name: k.pod})
 		}
 	}

@@ -25,10 +25,10 @@ func (st *stage) usage(name string) []model.Sample {
 // More pods than are noted at a time are all noted.
 func TestEveryPodOfAManyIsNoted(t *testing.T) {
 	st := newStage()
-	for i := range 2*batch + 1 {
+	for i := range 2*batchSize + 1 {
 		st.told = append(st.told, reading(fmt.Sprint("etcd-", i), noon, "10m", fmt.Sprint(i+1)+"Mi"))
 	}
-	st.ask(t.Context())
+	st.refreshPods(t.Context())
 	for i := range st.told {
 		if got := st.usage(fmt.Sprint("etcd-", i)); len(got) != 1 || got[0].Memory != int64(i+1)<<20 {
 			t.Errorf("of pod %d it says %v", i, got)
@@ -42,7 +42,7 @@ func TestOldestSampleGoesAndWhatWasGivenOutStays(t *testing.T) {
 	var given, copied [][]model.Sample
 	for i := range 101 {
 		st.told = []Reading{reading("etcd-0", st.clock.Now(), "10m", fmt.Sprint(i+1)+"Mi")}
-		st.ask(t.Context())
+		st.refreshPods(t.Context())
 		usage := st.usage("etcd-0")
 		given, copied = append(given, usage), append(copied, slices.Clone(usage))
 		st.clock.Step(period)
@@ -60,14 +60,14 @@ func TestOldestSampleGoesAndWhatWasGivenOutStays(t *testing.T) {
 func TestContainerThatIsGoneIsForgotten(t *testing.T) {
 	st := newStage()
 	st.told = []Reading{reading("etcd-0", noon, "10m", "100Mi")}
-	st.ask(t.Context())
+	st.refreshPods(t.Context())
 	for range 70 {
 		st.clock.Step(period)
 		st.told = []Reading{reading("etcd-1", st.clock.Now(), "10m", "100Mi")}
-		st.ask(t.Context())
+		st.refreshPods(t.Context())
 	}
-	if _, kept := st.known[key{"tc-one", "etcd-0", "etcd"}]; kept || len(st.known) != 2 {
-		t.Errorf("samples of %d containers are kept, want those of the two of etcd-1", len(st.known))
+	if _, kept := st.histories[key{"tc-one", "etcd-0", "etcd"}]; kept || len(st.histories) != 2 {
+		t.Errorf("samples of %d containers are kept, want those of the two of etcd-1", len(st.histories))
 	}
 }
 
@@ -113,10 +113,10 @@ func TestContainersAreForgottenWhileAnswersAreCutOff(t *testing.T) {
 	s := New(nil, clock, period)
 	for i := range 70 {
 		s.api = cutOff{reading(fmt.Sprint("etcd-", i), clock.Now(), "10m", "100Mi")}
-		s.ask(t.Context())
+		s.refreshPods(t.Context())
 		clock.Step(period)
 	}
-	if s.known[key{"tc-one", "etcd-0", "etcd"}] != nil || s.known[key{"tc-one", "etcd-69", "etcd"}] == nil {
-		t.Errorf("samples of %d containers are kept, want those of the last quarter of an hour", len(s.known))
+	if s.histories[key{"tc-one", "etcd-0", "etcd"}] != nil || s.histories[key{"tc-one", "etcd-69", "etcd"}] == nil {
+		t.Errorf("samples of %d containers are kept, want those of the last quarter of an hour", len(s.histories))
 	}
 }

@@ -144,7 +144,8 @@ func (f *Feed) read(ctx context.Context, namespaces []string, urgent bool, wake 
 	// A shard that fails during a query may have sent only some series of a target, so the first partial response is
 	// discarded. While it stays down, its targets are missing altogether, and the others are complete.
 	wasPartial := f.partial
-	if f.partial = errors.Is(err, promclient.ErrPartial); f.partial && wasPartial {
+	f.partial = errors.Is(err, promclient.ErrPartial)
+	if f.partial && wasPartial {
 		err = nil
 	}
 	if err != nil {

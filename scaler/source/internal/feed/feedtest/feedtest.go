@@ -89,7 +89,8 @@ func (s *Server) Add(t *testing.T, at time.Time, text string, target ...string) 
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.Queries++; s.Down {
+	s.Queries++
+	if s.Down {
 		http.Error(w, "no healthy upstream", http.StatusServiceUnavailable)
 		return
 	}

@@ -5,16 +5,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 )
 
-var questions = prometheus.NewCounterVec(prometheus.CounterOpts{
+var scrapesTotal = prometheus.NewCounterVec(prometheus.CounterOpts{
 	Name: "metapilot_scaler_questions_total", Help: "Metrics scrapes of kubelets, API servers and etcd members, " +
 		"by source and result.",
 }, []string{"source", "result"})
 
 func init() {
-	metrics.Registry.MustRegister(questions)
+	metrics.Registry.MustRegister(scrapesTotal)
 }
 
-// Count counts a question of a source; err is why it has no answer.
+// Count records the result of a source's scrape in the metrics.
 func Count(source string, err error) {
-	questions.WithLabelValues(source, string(ResultOf(err))).Inc()
+	scrapesTotal.WithLabelValues(source, string(ResultOf(err))).Inc()
 }

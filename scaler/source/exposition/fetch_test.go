@@ -28,13 +28,13 @@ func says(text string) http.HandlerFunc {
 
 var some = Want(append(Histogram("took_seconds", "name"),
 	Family{Name: "asked_total", Kind: Counter, By: []string{"code"}, Skip: func(label func(string) string) bool { return label("verb") == "WATCH" }},
-	Family{Name: "born", Kind: Birth},
+	Family{Name: "born", Kind: StartTime},
 	Family{Name: "held", By: []string{"level"}},
 )...)
 
-func ask(t *testing.T, url string) (*Answer, int64, error) {
+func ask(t *testing.T, url string) (*Scrape, int64, error) {
 	t.Helper()
-	return some.Ask(t.Context(), Question{URL: url, Within: time.Minute}, time.Now)
+	return some.Fetch(t.Context(), Request{URL: url, Within: time.Minute}, time.Now)
 }
 
 func TestSumsAreOfTheWantedFamiliesByTheWantedLabels(t *testing.T) {
@@ -55,7 +55,7 @@ held 2
 	}
 	got := ""
 	for _, family := range []string{"asked_total", "held", "born"} {
-		got += fmt.Sprintf("%s %t:", family, a.Tells(family))
+		got += fmt.Sprintf("%s %t:", family, a.Has(family))
 		for labels, value := range a.Of(family) {
 			got += fmt.Sprintf(" %q=%g", labels[0], value)
 		}
@@ -152,7 +152,7 @@ func TestStrangersCostWhatTheyMayAndNoMore(t *testing.T) {
 			if a != nil || err == nil || ResultOf(err) != tc.result || !strings.HasPrefix(err.Error(), tc.says) {
 				t.Errorf("got %v and %v (%s), want %s: %s", a, err, ResultOf(err), tc.result, tc.says)
 			}
-			if len(err.Error()) > 300 || size > mostBytes+longestLine {
+			if len(err.Error()) > 300 || size > maxBytes+maxLineBytes {
 				t.Errorf("it cost %d bytes, and says %d", size, len(err.Error()))
 			}
 		})
@@ -175,8 +175,8 @@ func TestSlowStrangersAreLeftInTime(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			q := Question{URL: stranger(t, serve), Within: 300 * time.Millisecond}
-			if _, _, err := some.Ask(t.Context(), q, time.Now); ResultOf(err) != Late || err.Error() != "metrics scrape timed out after 300ms" {
+			q := Request{URL: stranger(t, serve), Within: 300 * time.Millisecond}
+			if _, _, err := some.Fetch(t.Context(), q, time.Now); ResultOf(err) != TimedOut || err.Error() != "metrics scrape timed out after 300ms" {
 				t.Errorf("got %v (%s)", err, ResultOf(err))
 			}
 		})
@@ -195,12 +195,12 @@ func TestAnotherCertificateIsNotTrusted(t *testing.T) {
 	s := httptest.NewTLSServer(says("held 1\n"))
 	t.Cleanup(s.Close)
 	s.Config.ErrorLog = nil
-	_, _, err := some.Ask(t.Context(), Question{URL: s.URL, Trust: &tls.Config{MinVersion: tls.VersionTLS12}}, time.Now)
+	_, _, err := some.Fetch(t.Context(), Request{URL: s.URL, Trust: &tls.Config{MinVersion: tls.VersionTLS12}}, time.Now)
 	if ResultOf(err) != Untrusted || !strings.HasPrefix(err.Error(), "metrics scrape failed TLS verification: ") {
 		t.Errorf("got %v (%s)", err, ResultOf(err))
 	}
 	trust := s.Client().Transport.(*http.Transport).TLSClientConfig
-	if a, _, err := some.Ask(t.Context(), Question{URL: s.URL, Trust: trust}, time.Now); err != nil || a.Total("held") != 1 {
+	if a, _, err := some.Fetch(t.Context(), Request{URL: s.URL, Trust: trust}, time.Now); err != nil || a.Total("held") != 1 {
 		t.Errorf("got %v, %v", a, err)
 	}
 }
@@ -208,7 +208,7 @@ func TestAnotherCertificateIsNotTrusted(t *testing.T) {
 func TestQuestionsSayWhoAsks(t *testing.T) {
 	got := make(chan *http.Request, 1)
 	url := stranger(t, func(_ http.ResponseWriter, r *http.Request) { got <- r })
-	if _, _, err := some.Ask(t.Context(), Question{URL: url, Bearer: "t"}, time.Now); err != nil {
+	if _, _, err := some.Fetch(t.Context(), Request{URL: url, Bearer: "t"}, time.Now); err != nil {
 		t.Fatal(err)
 	}
 	if r := <-got; r.Header.Get("Authorization") != "Bearer t" || r.Header.Get("Accept-Encoding") != "" || r.UserAgent() != "metapilot-cluster-scaler" || !r.Close {
@@ -234,15 +234,15 @@ func (e *endless) Read(p []byte) (int, error) {
 }
 
 func TestMemoryOfAnAnswerIsBounded(t *testing.T) {
-	r, err := some.sum(bufio.NewReaderSize(&endless{most: mostSamples}, 1<<20))
+	r, err := some.aggregate(bufio.NewReaderSize(&endless{most: maxSamples}, 1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(r.sums) != 1 || r.kept > 1<<10 {
-		t.Errorf("%d samples of one sum retain %d sums and %d bytes of labels", mostSamples, len(r.sums), r.kept)
+	if len(r.sums) != 1 || r.labelBytes > 1<<10 {
+		t.Errorf("%d samples of one sum retain %d sums and %d bytes of labels", maxSamples, len(r.sums), r.labelBytes)
 	}
-	a := r.answer(time.Now())
-	if a.Total("asked_total") != mostSamples || len(a.sums) != 1 {
+	a := r.toScrape(time.Now())
+	if a.Total("asked_total") != maxSamples || len(a.sums) != 1 {
 		t.Errorf("got %g in %d sums", a.Total("asked_total"), len(a.sums))
 	}
 }
@@ -253,7 +253,7 @@ func TestAQuestionEndsWithItsContext(t *testing.T) {
 		cancel()
 		<-r.Context().Done()
 	})
-	if _, _, err := some.Ask(ctx, Question{URL: url}, time.Now); ResultOf(err) != Unreachable {
+	if _, _, err := some.Fetch(ctx, Request{URL: url}, time.Now); ResultOf(err) != Unreachable {
 		t.Errorf("got %v (%s)", err, ResultOf(err))
 	}
 }
