@@ -1,6 +1,4 @@
-// Package charts renders the charts of this repository by Helm's own library, as helm template does.
-//
-// It owns how e2e and the local meta cluster get what users get. It asks no cluster, and knows no values but those that it is given.
+// Package charts renders this repository's charts offline, as helm template does, for tests and the local meta cluster.
 package charts
 
 import (
@@ -38,8 +36,7 @@ func Load(name string) (*chart.Chart, error) {
 	return c, nil
 }
 
-// Render gives a chart's manifests for a namespace of a cluster that runs a version of Kubernetes, such as v1.36.3. They are in the order in which Helm makes
-// objects.
+// Render returns a chart's manifests in installation order, for a Kubernetes version such as v1.36.3.
 func Render(name, namespace, kubernetes string, values map[string]any) (string, error) {
 	c, err := Load(name)
 	if err != nil {
@@ -49,9 +46,9 @@ func Render(name, namespace, kubernetes string, values map[string]any) (string, 
 	if err != nil {
 		return "", fmt.Errorf("version of Kubernetes %q: %w", kubernetes, err)
 	}
-	able := common.DefaultCapabilities.Copy()
-	able.KubeVersion = *version
-	all, err := util.ToRenderValues(c, values, common.ReleaseOptions{Name: name, Namespace: namespace, Revision: 1, IsInstall: true}, able)
+	capabilities := common.DefaultCapabilities.Copy()
+	capabilities.KubeVersion = *version
+	all, err := util.ToRenderValues(c, values, common.ReleaseOptions{Name: name, Namespace: namespace, Revision: 1, IsInstall: true}, capabilities)
 	if err != nil {
 		return "", err
 	}
@@ -59,7 +56,7 @@ func Render(name, namespace, kubernetes string, values map[string]any) (string, 
 	if err != nil {
 		return "", fmt.Errorf("rendering chart %s: %w", name, err)
 	}
-	_, manifests, err := releaseutil.SortManifests(files, able.APIVersions, releaseutil.InstallOrder)
+	_, manifests, err := releaseutil.SortManifests(files, capabilities.APIVersions, releaseutil.InstallOrder)
 	if err != nil {
 		return "", fmt.Errorf("rendering chart %s: %w", name, err)
 	}

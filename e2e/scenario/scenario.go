@@ -1,7 +1,5 @@
-// Package scenario is what the suites are written with: each scenario gets a namespace of its own in the meta cluster, verbs that fail
-// with words, and, when it fails, a folder with the logs of all parts, the objects and the events.
-//
-// The package never starts a meta cluster.
+// Package scenario is the framework of the e2e suites. Each test gets a namespace in an existing meta cluster, and its
+// logs, objects and events are saved if it fails.
 package scenario
 
 import (
@@ -27,15 +25,15 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
-// Scenario is one test's place in the meta cluster.
+// Scenario is a test with its namespace and clients.
 type Scenario struct {
 	*testing.T
 	Namespace string
 	Cluster   *cluster.Cluster
 	Client    *kubernetes.Clientset
 
-	begun time.Time
-	more  []question // beside those that are always asked after a failure
+	begun            time.Time
+	extraDiagnostics []diagnostic
 }
 
 // New makes the namespace of a scenario; it is deleted with all its contents when the test ends.
@@ -72,7 +70,7 @@ func New(t *testing.T) *Scenario {
 	return s
 }
 
-// NewOwn is New for a scenario that touches parts, nodes or cgroups, which only a meta cluster of this machine lets it do.
+// NewOwn is New for a test that touches processes, nodes or cgroups. It skips the test on an external cluster.
 func NewOwn(t *testing.T) *Scenario {
 	t.Helper()
 	if c, err := cluster.Open(); err == nil && !c.Own() {
@@ -88,13 +86,13 @@ func namespaceName(test string) string {
 	return "e2e-" + strings.Trim(name[:min(len(name), 40)], "-")
 }
 
-// finish runs when the test's own context has ended already.
+// finish runs as a cleanup, after the test's context is canceled.
 func (s *Scenario) finish() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context()), timeout.Scale(2*time.Minute))
 	defer cancel()
-	s.mustHaveHadEveryRight(ctx)
+	s.checkRBAC(ctx)
 	if s.Failed() {
-		s.keep(ctx)
+		s.saveArtifacts(ctx)
 	}
 	err := s.Client.CoreV1().Namespaces().Delete(ctx, s.Namespace, metav1.DeleteOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
@@ -130,7 +128,7 @@ func (s *Scenario) Kubectl(args ...string) string {
 	return out
 }
 
-// TryKubectl is Kubectl for what may fail.
+// TryKubectl is like Kubectl, but returns the error.
 func (s *Scenario) TryKubectl(ctx context.Context, args ...string) (string, error) {
 	cmd := s.Cluster.Kubectl(ctx, append([]string{"--namespace", s.Namespace}, args...)...)
 	var out, problem bytes.Buffer
@@ -141,7 +139,7 @@ func (s *Scenario) TryKubectl(ctx context.Context, args ...string) (string, erro
 	return out.String(), nil
 }
 
-// Eventually waits until ready says so. It fails the test with ready's last word when the limit is over; the limit is no measurement.
+// Eventually polls ready until it is true. On a timeout it fails the test with the last reason.
 func (s *Scenario) Eventually(what string, limit time.Duration, ready func(context.Context) (ok bool, why string)) {
 	s.Helper()
 	limit = timeout.Scale(limit)
@@ -183,7 +181,7 @@ func (s *Scenario) RunningPod(name string) (pod *corev1.Pod) {
 	return pod
 }
 
-// Ready says whether the pod's Ready condition is true.
+// Ready reports whether the pod's Ready condition is true.
 func Ready(pod *corev1.Pod) bool {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {
@@ -193,7 +191,7 @@ func Ready(pod *corev1.Pod) bool {
 	return false
 }
 
-// Main runs a suite; without a meta cluster it says at once how to get one, instead of failing scenario by scenario.
+// Main runs a suite. Without a meta cluster it exits at once, with instructions.
 func Main(m *testing.M) {
 	flag.Parse()
 	listing := flag.Lookup("test.list").Value.String() != ""

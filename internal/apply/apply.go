@@ -1,8 +1,5 @@
-// Package apply brings objects to what they should be by server-side apply, and only when they are not: what is as it should be costs no
-// request.
-//
-// It owns the comparison: every field that is wanted has to be there with that value; fields that others or the API server have added are
-// theirs. It never removes a field that it did not apply and never waits.
+// Package apply writes objects by server-side apply, and skips the request if the cached object already has every desired
+// field. Fields that other clients or the API server have added are ignored.
 package apply
 
 import (
@@ -17,10 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 )
 
-// digestAnnotation holds the digest of what was applied last: a field that is no longer wanted has to be applied away.
+// digestAnnotation holds a hash of the last applied object, so that removing a desired field also triggers an apply.
 const digestAnnotation = "metapilot.io/applied"
 
-// Applier applies objects in the name of one owner.
+// Applier applies objects as one field manager.
 type Applier struct {
 	Client client.Client // its reads come from a cache
 	Owner  string        // field manager
@@ -28,7 +25,7 @@ type Applier struct {
 	History *History
 }
 
-// Apply makes the object so, and tells whether it had to. The object's kind has to be registered; the object is not changed.
+// Apply applies the object if needed, and reports whether it did. It does not modify wanted.
 func (a Applier) Apply(ctx context.Context, wanted client.Object) (changed bool, err error) {
 	want, err := a.convert(wanted)
 	if err != nil {
@@ -54,7 +51,7 @@ func (a Applier) Apply(ctx context.Context, wanted client.Object) (changed bool,
 // write applies the object and records the result. Only what survives an overwrite is accepted as the work of admission:
 // anything else that differs after an apply may be another client's.
 func (a Applier) write(ctx context.Context, live map[string]any, want *unstructured.Unstructured) error {
-	sent := want.DeepCopy() // the answer comes back in what was sent
+	sent := want.DeepCopy() // Apply overwrites it with the response.
 	err := a.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(sent), client.FieldOwner(a.Owner), client.ForceOwnership)
 	var accepted map[string]any
 	switch {
@@ -70,12 +67,12 @@ func (a Applier) write(ctx context.Context, live map[string]any, want *unstructu
 	return err
 }
 
-// overwrite puts what is wanted in the place of what somebody wrote. Server-side apply leaves list elements of others beside ours: a port of the
-// same name, which it then refuses, or another container, which it takes. It returns the wanted fields as the API server stored them.
+// overwrite uses an update, because server-side apply keeps other managers' list elements, such as a duplicate port or an
+// extra container. It returns the desired fields as the API server stored them.
 func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstructured.Unstructured) (map[string]any, error) {
-	whole := &unstructured.Unstructured{Object: overlay(live, want.Object).(map[string]any)}
-	whole.SetResourceVersion("") // ours, whatever was written meanwhile
-	if err := a.Client.Update(ctx, whole, client.FieldOwner(a.Owner)); err != nil {
+	merged := &unstructured.Unstructured{Object: overlay(live, want.Object).(map[string]any)}
+	merged.SetResourceVersion("") // Update unconditionally.
+	if err := a.Client.Update(ctx, merged, client.FieldOwner(a.Owner)); err != nil {
 		return nil, err
 	}
 	// The cache holds typed objects, which lack the fields that only a newer API server knows.
@@ -83,7 +80,7 @@ func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstr
 	if err != nil {
 		return nil, err
 	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(whole.Object, typed); err != nil {
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(merged.Object, typed); err != nil {
 		return nil, err
 	}
 	stored, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
@@ -93,7 +90,7 @@ func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstr
 	return project(stored, want.Object).(map[string]any), nil
 }
 
-// live is the object as the cache has it; nil if it is not there.
+// live returns the cached object, or nil.
 func (a Applier) live(ctx context.Context, wanted client.Object) (map[string]any, error) {
 	have, ok := wanted.DeepCopyObject().(client.Object)
 	if !ok {
@@ -105,7 +102,7 @@ func (a Applier) live(ctx context.Context, wanted client.Object) (map[string]any
 	return runtime.DefaultUnstructuredConverter.ToUnstructured(have)
 }
 
-// convert makes what is sent: no status, no empty times, and the digest.
+// convert builds the apply configuration: without status and empty values, and with the digest.
 func (a Applier) convert(wanted client.Object) (*unstructured.Unstructured, error) {
 	gvk, err := apiutil.GVKForObject(wanted, a.Client.Scheme())
 	if err != nil {
@@ -135,7 +132,7 @@ func stamp(u *unstructured.Unstructured, gvk schema.GroupVersionKind) (*unstruct
 	return u, nil
 }
 
-// Remove deletes the object if the cache has it, and tells whether it had to.
+// Remove deletes the object if it is in the cache, and reports whether it did.
 func (a Applier) Remove(ctx context.Context, unwanted client.Object) (changed bool, err error) {
 	live, err := a.live(ctx, unwanted)
 	if live == nil || err != nil {

@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// includes tells whether all that is wanted is there: of maps the wanted keys, of lists every element in its place.
+// includes reports whether want is a subset of have. Maps may have extra keys; lists must match element by element.
 func includes(have, want any) bool {
 	switch want := want.(type) {
 	case map[string]any:
@@ -31,7 +31,7 @@ func includes(have, want any) bool {
 	return reflect.DeepEqual(have, want)
 }
 
-// includesAll leaves out the kind: objects from a cache have none.
+// includesAll ignores apiVersion and kind, which cached typed objects lack.
 func includesAll(have, want map[string]any) bool {
 	for key, value := range want {
 		if key == "apiVersion" || key == "kind" {
@@ -44,33 +44,32 @@ func includesAll(have, want map[string]any) bool {
 	return true
 }
 
-// overlay returns what is there with what is wanted in its place: of maps key by key, of lists of the same length element by element, so that
-// what the API server has filled in stays.
+// overlay merges want into a copy of have. Lists of equal length are merged by element, which keeps server defaults.
 func overlay(have, want any) any {
 	switch want := want.(type) {
 	case map[string]any:
-		whole, _ := have.(map[string]any)
-		whole = maps.Clone(whole)
-		if whole == nil {
-			whole = map[string]any{}
+		merged, _ := have.(map[string]any)
+		merged = maps.Clone(merged)
+		if merged == nil {
+			merged = map[string]any{}
 		}
 		for key, value := range want {
-			whole[key] = overlay(whole[key], value)
+			merged[key] = overlay(merged[key], value)
 		}
-		return whole
+		return merged
 	case []any:
-		whole := slices.Clone(want)
+		merged := slices.Clone(want)
 		if have, ok := have.([]any); ok && len(have) == len(want) {
-			for i := range whole {
-				whole[i] = overlay(have[i], want[i])
+			for i := range merged {
+				merged[i] = overlay(have[i], want[i])
 			}
 		}
-		return whole
+		return merged
 	}
 	return want
 }
 
-// project returns what is there of the fields that are wanted: of maps the wanted keys, lists as a whole.
+// project returns have, restricted to the map keys of want. Lists are kept whole.
 func project(have, want any) any {
 	haveMap, isMap := have.(map[string]any)
 	wantMap, wantsMap := want.(map[string]any)
@@ -84,7 +83,7 @@ func project(have, want any) any {
 	return part
 }
 
-// prune removes what typed objects say without meaning it: null, and empty objects that come of unset structs.
+// prune removes the nulls and empty objects that unset struct fields produce.
 func prune(m map[string]any) {
 	for key, value := range m {
 		switch value := value.(type) {

@@ -1,7 +1,5 @@
-// Package archtest is the house's rules as a test: who may import whom, what a pure room may touch, how long files and functions
-// get, and what a package is called.
+// Package archtest tests the repository's structure: import directions, the purity of decision packages, the lengths of
+// files and functions, and package names.
 //
-// It reads every Go module of this repository as text (see parseTree); the rules are pure functions over what was read. It never
-// loads, builds or runs the code that it judges, so build tags and missing dependencies hide nothing from it. What needs types is
-// left to golangci-lint.
+// It parses every module without building it, so build tags hide nothing. Checks that need types are in golangci-lint.
 package archtest

@@ -1,7 +1,5 @@
-// Package jsonwatch has a cache decode watches of Metapilot's kinds with encoding/json/v2 (ADR 39).
-//
-// Custom resources have no protobuf, and client-go goes through the JSON of each event again and again. This package owns how an event becomes an object.
-// Lists, and when to watch again, are left to client-go.
+// Package jsonwatch speeds up the watches of Metapilot's kinds by decoding them with encoding/json/v2. Custom resources
+// have no protobuf encoding, and client-go parses each JSON event several times. Lists and retries are unchanged.
 package jsonwatch
 
 import (
@@ -31,31 +29,31 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// NewCache is for the option NewCache of a manager, which fills in the scheme, the mapper and the HTTP client.
+// NewCache is a value for manager.Options.NewCache. The manager sets the scheme, the mapper and the HTTP client.
 func NewCache(config *rest.Config, o cache.Options) (cache.Cache, error) {
 	next := o.NewInformer
 	if next == nil {
 		next = toolscache.NewSharedIndexInformer
 	}
-	with := o
-	with.NewInformer = func(from toolscache.ListerWatcher, kind runtime.Object, resync time.Duration, by toolscache.Indexers) toolscache.SharedIndexInformer {
-		if ours(kind) && !narrowed(&o, kind) {
-			from = &toolscache.ListWatch{
-				ListWithContextFunc:  toolscache.ToListerWithContext(from).ListWithContext,
-				WatchFuncWithContext: watcher{config, &o, kind, toolscache.ToWatcherWithContext(from)}.watch,
+	options := o
+	options.NewInformer = func(source toolscache.ListerWatcher, kind runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
+		if isMetapilotKind(kind) && !isFiltered(&o, kind) {
+			source = &toolscache.ListWatch{
+				ListWithContextFunc:  toolscache.ToListerWithContext(source).ListWithContext,
+				WatchFuncWithContext: watcher{config, &o, kind, toolscache.ToWatcherWithContext(source)}.watch,
 			}
 		}
-		return next(from, kind, resync, by)
+		return next(source, kind, resync, indexers)
 	}
-	return cache.New(config, with)
+	return cache.New(config, options)
 }
 
-func ours(kind runtime.Object) bool {
+func isMetapilotKind(kind runtime.Object) bool {
 	return reflect.TypeOf(kind).Elem().PkgPath() == reflect.TypeFor[v1alpha1.TenantCluster]().PkgPath()
 }
 
-// narrowed kinds are watched as usual: a cache does not tell an informer its namespace or its selectors.
-func narrowed(o *cache.Options, kind runtime.Object) bool {
+// isFiltered reports a selector or namespace on a kind. NewInformer does not get those, so it keeps the default watch.
+func isFiltered(o *cache.Options, kind runtime.Object) bool {
 	for object, by := range o.ByObject {
 		if reflect.TypeOf(object) == reflect.TypeOf(kind) && (by.Label != nil || by.Field != nil || len(by.Namespaces) > 0) {
 			return true
@@ -64,12 +62,12 @@ func narrowed(o *cache.Options, kind runtime.Object) bool {
 	return o.DefaultLabelSelector != nil || o.DefaultFieldSelector != nil || len(o.DefaultNamespaces) > 0
 }
 
-// watcher of all objects of a kind.
+// watcher watches all objects of a kind.
 type watcher struct {
-	config *rest.Config
-	cache  *cache.Options
-	kind   runtime.Object
-	usual  toolscache.WatcherWithContext
+	config   *rest.Config
+	cache    *cache.Options
+	kind     runtime.Object
+	fallback toolscache.WatcherWithContext
 }
 
 func (w watcher) watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
@@ -80,8 +78,8 @@ func (w watcher) watch(ctx context.Context, options metav1.ListOptions) (watch.I
 	options.Watch, options.AllowWatchBookmarks = true, true
 	body, err := request.VersionedParams(&options, runtime.NewParameterCodec(w.cache.Scheme)).Stream(ctx)
 	switch {
-	case utilnet.IsProbableEOF(err), utilnet.IsTimeout(err): // client-go's tries again; giving up would have the whole kind listed again
-		return w.usual.WatchWithContext(ctx, options)
+	case utilnet.IsProbableEOF(err), utilnet.IsTimeout(err): // client-go retries these; an error would cause a relist.
+		return w.fallback.WatchWithContext(ctx, options)
 	case err != nil:
 		return nil, err
 	}
@@ -105,15 +103,15 @@ func (w watcher) request() (*rest.Request, error) {
 	return client.Get().Resource(mapping.Resource.Resource).SetHeader("Accept", runtime.ContentTypeJSON), nil
 }
 
-// lenient is what client-go accepts, too.
+// lenient accepts the same input as client-go.
 var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 
-// decoder of one watch.
+// decoder implements watch.Decoder.
 type decoder struct {
 	body   io.Closer
 	events *jsontext.Decoder
 	kind   reflect.Type
-	event  struct { // kept for its buffer
+	event  struct { // reused to avoid allocations
 		Type   watch.EventType `json:"type"`
 		Object jsontext.Value  `json:"object"`
 	}
@@ -127,7 +125,7 @@ func newDecoder(body io.ReadCloser, kind runtime.Object) *decoder {
 func (d *decoder) Decode() (watch.EventType, runtime.Object, error) {
 	d.event.Type, d.event.Object = "", d.event.Object[:0]
 	switch err := json.UnmarshalDecode(d.events, &d.event); {
-	case errors.Is(err, io.ErrUnexpectedEOF): // a StreamWatcher knows it by ==; wrapped, it would have the whole kind listed again
+	case errors.Is(err, io.ErrUnexpectedEOF): // StreamWatcher compares with ==, and a wrapped error would cause a relist.
 		return "", nil, io.ErrUnexpectedEOF
 	case err != nil:
 		return "", nil, err

@@ -1,8 +1,6 @@
-// Package pki makes certificate authorities, the certificates that they sign, and signing keys, as PEM bytes.
+// Package pki creates CAs, certificates and signing keys in PEM format. It does no I/O and reads no clock.
 //
-// It owns the choice of algorithm (ECDSA P-256: making an RSA key costs about 100 times the CPU, which adds up over
-// thousands of control planes) and of the extensions that Kubernetes and etcd look at. It never reads a clock, touches a
-// file or talks to a server: callers say what "now" is and where the bytes go.
+// Keys are ECDSA P-256 by default, because an RSA key takes about 100 times the CPU to generate.
 package pki
 
 import (
@@ -24,7 +22,7 @@ import (
 	"k8s.io/client-go/util/keyutil"
 )
 
-// clockSkew is how far before "now" a certificate begins to be valid, so that a peer whose clock is a little behind takes it.
+// clockSkew backdates certificates, so that a peer with a slow clock accepts them.
 const clockSkew = 5 * time.Minute
 
 // Pair is a certificate with its private key, both PEM.
@@ -33,14 +31,14 @@ type Pair struct {
 	Key  []byte
 }
 
-// Authority signs certificates. Its pair is what has to be kept.
+// Authority is a CA. Store its Pair to keep it.
 type Authority struct {
 	Pair
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// NewAuthority makes a self-signed authority that is valid for the given time from now.
+// NewAuthority creates a self-signed CA.
 func NewAuthority(commonName string, now time.Time, validity time.Duration) (*Authority, error) {
 	template, err := newTemplate(pkix.Name{CommonName: commonName}, now, validity)
 	if err != nil {
@@ -56,7 +54,7 @@ func NewAuthority(commonName string, now time.Time, validity time.Duration) (*Au
 	return ParseAuthority(pair)
 }
 
-// ParseAuthority reads an authority that NewAuthority made.
+// ParseAuthority loads a stored CA.
 func ParseAuthority(pair Pair) (*Authority, error) {
 	certs, err := cert.ParseCertsPEM(pair.Cert)
 	if err != nil {
@@ -76,15 +74,15 @@ func ParseAuthority(pair Pair) (*Authority, error) {
 	return &Authority{Pair: pair, cert: certs[0], key: key}, nil
 }
 
-// Validity is from when until when the authority holds.
+// Validity returns the CA's NotBefore and NotAfter.
 func (a *Authority) Validity() (from, to time.Time) { return a.cert.NotBefore, a.cert.NotAfter }
 
-// Request says what a certificate is for.
+// Request describes a certificate to issue.
 type Request struct {
 	CommonName    string
 	Organizations []string      // Kubernetes reads them as groups
 	Hosts         []string      // DNS names and IP addresses; they make it a server certificate
-	Client        bool          // may prove the identity CommonName to a server
+	Client        bool          // allows client authentication
 	Validity      time.Duration // from now
 }
 
@@ -122,7 +120,7 @@ func addHosts(template *x509.Certificate, hosts []string) {
 	}
 }
 
-// Check returns an error if the certificate was not signed by the authority or does not hold at the given time.
+// Check verifies that the CA signed the certificate, and that it is valid at the given time.
 func (a *Authority) Check(certificate []byte, at time.Time) error {
 	certs, err := cert.ParseCertsPEM(certificate)
 	if err != nil {
@@ -134,7 +132,7 @@ func (a *Authority) Check(certificate []byte, at time.Time) error {
 	return err
 }
 
-// NewSigningKey makes a key pair that signs and checks service-account tokens: Key is the private half, Cert the public one.
+// NewSigningKey creates a key pair for service account tokens. Cert holds the public key.
 func NewSigningKey() (Pair, error) {
 	return encodeSigningKey(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 }
@@ -181,7 +179,7 @@ func newTemplate(subject pkix.Name, now time.Time, validity time.Duration) (*x50
 	}, nil
 }
 
-// sign makes a key for the template and signs it with the authority, or with the new key itself when there is none.
+// sign generates a key and its certificate, which is self-signed if by is nil.
 func sign(template *x509.Certificate, by *Authority) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 	"github.com/metapilot/metapilot/internal/shard"
 )
 
-// Lease is the one by which the program of the given name leads: events of the program as a whole are about it.
+// Lease returns a reference to a controller's leader election Lease, for events about the controller as a whole.
 func (o *Options) Lease(name string) *coordinationv1.Lease {
 	namespace := o.namespace
 	if namespace == "" {
@@ -39,24 +39,22 @@ func (o *Options) Lease(name string) *coordinationv1.Lease {
 	return &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 }
 
-// ending is how long workers have to end before the lease is given up all the same. They end at once, but for one that may wait for ever on the queue that was
-// closed (kubernetes-sigs/controller-runtime#3538, mended after v0.24.1): meanwhile nobody would lead.
-const ending = 5 * time.Second
+// shutdownTimeout is short because a worker can hang on a closed queue in controller-runtime v0.24.1, which delays the
+// failover (kubernetes-sigs/controller-runtime#3538).
+const shutdownTimeout = 5 * time.Second
 
-// reading is how long the first lists may take. Those of ten thousand tenants take minutes where the API server is busy, and a program that gives up has it send
-// all of them again.
-const reading = 30 * time.Minute
+// cacheSyncTimeout is long because listing 10,000 tenants can take minutes, and a restart would repeat the lists.
+const cacheSyncTimeout = 30 * time.Minute
 
-// Manager makes the manager of a program that leads under the given name. The API server's priority and fairness limits its requests, and
-// knows why, so the client does not.
-func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runtime.Scheme) error) (ctrl.Manager, error) {
+// Manager returns a manager that elects its leader under name. It leaves rate limiting to API Priority and Fairness.
+func (o *Options) Manager(name string, cacheOptions cache.Options, add ...func(*runtime.Scheme) error) (ctrl.Manager, error) {
 	logger.SetLogger(logger.NewLogger(o.loggerOptions()))
 	config, err := ctrl.GetConfig()
 	if err != nil {
 		return nil, err
 	}
 	config.QPS, config.Burst = -1, -1
-	config.DisableCompression = true // within a cluster the network costs less than packing tens of MB and unpacking them
+	config.DisableCompression = true // Within a cluster, compression costs more than it saves.
 	scheme := runtime.NewScheme()
 	for _, register := range append(add, clientgoscheme.AddToScheme, v1alpha1.AddToScheme) {
 		if err := register(scheme); err != nil {
@@ -73,12 +71,12 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 	m, err := ctrl.NewManager(config, ctrl.Options{
 		BaseContext: func() context.Context { return shard.Into(context.Background(), o.Shard()) },
 
-		Scheme: scheme, Cache: narrowed, NewCache: jsonwatch.NewCache,
+		Scheme: scheme, Cache: cacheOptions, NewCache: jsonwatch.NewCache,
 		Metrics: o.metricsOptions(), HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
 		LeaderElection: o.election.Enable, LeaderElectionID: lease, LeaderElectionNamespace: o.namespace,
 		LeaderElectionReleaseOnCancel: o.election.ReleaseOnCancel, LeaseDuration: &o.election.LeaseDuration,
 		RenewDeadline: &o.election.RenewDeadline, RetryPeriod: &o.election.RetryPeriod,
-		GracefulShutdownTimeout: ptr.To(ending), Controller: managerconfig.Controller{CacheSyncTimeout: reading},
+		GracefulShutdownTimeout: ptr.To(shutdownTimeout), Controller: managerconfig.Controller{CacheSyncTimeout: cacheSyncTimeout},
 	})
 	if err == nil && o.Shard() != nil {
 		err = o.Shard().SetupWithManager(m)
@@ -89,9 +87,9 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 	return m, errors.Join(m.AddHealthzCheck("ping", healthz.Ping), m.AddReadyzCheck("ping", healthz.Ping))
 }
 
-// Run the manager until the context ends. A worker that does not end in time is no failure then: who has asked the program to end would take it for one.
+// Run runs the manager until ctx is canceled. A shutdown timeout is logged, but is not an error.
 func Run(ctx context.Context, m ctrl.Manager) error {
-	// Garbage is collected harder before the container's limit is met. It is read again, as containers are resized in place.
+	// Derive GOMEMLIMIT from the container's limit, and refresh it because containers are resized in place.
 	if _, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
 		m.GetLogger().Info("Running without a soft memory limit (GOMEMLIMIT)", "reason", err.Error())
 	}

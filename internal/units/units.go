@@ -1,6 +1,6 @@
-// Package units holds formulas about amounts that more than one component has to agree on.
+// Package units has the formulas and parsers for quantities and durations that several components share.
 package units
 
-// GoMemLimit is the soft limit that a Go program gets whose container has the memory limit, both in bytes: nine tenths, for what the runtime does
-// not count (Go's guide to its garbage collector advises to leave 5 to 10 percent).
+// GoMemLimit returns the GOMEMLIMIT for a container's memory limit, in bytes. It leaves 10% for memory that the Go runtime
+// does not account for, as the Go GC guide advises.
 func GoMemLimit(limit int64) int64 { return limit / 10 * 9 }

@@ -1,6 +1,5 @@
-// Package exporter is any number of Prometheus targets in one process: each has an address of its own in 127.0.0.0/8, and a size that can be changed.
-//
-// It owns what targets answer, and the log of who scraped them when, which judges those who say that they miss nothing. It knows no Prometheus.
+// Package exporter serves many Prometheus targets of adjustable size, each on its own loopback address. It logs every
+// scrape, so that tests can find gaps and overlaps.
 package exporter
 
 import (
@@ -16,12 +15,12 @@ import (
 	"time"
 )
 
-// Server of many targets.
+// Server serves the targets.
 type Server struct {
 	port    int
 	lock    sync.Mutex
 	targets []target
-	pages   map[int]string // by number of series: thousands of scrapes a second leave no time to write each anew
+	pages   map[int]string // cached responses, by number of series
 }
 
 type target struct {
@@ -30,19 +29,18 @@ type target struct {
 	scrapes []Scrape
 }
 
-// Scrape of a target.
+// Scrape is an entry of a target's scrape log.
 type Scrape struct {
 	At time.Time
-	// Port is the scraper's end of the connection. Prometheus keeps one for each target, so that another port between two scrapes by the same one is
-	// another Prometheus.
+	// Port is the scraper's source port. Prometheus keeps one connection per target, so it identifies the scraper.
 	Port int
-	// By is the name that the scraper gives by basic authentication, if its configuration has one.
+	// By is the scraper's basic authentication user, if any.
 	By string
 }
 
-// Start a server of n targets with so many series each. It ends with the context.
+// Start serves n targets with the given number of series each, until ctx is canceled.
 func Start(ctx context.Context, n, series int) (*Server, error) {
-	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp4", "0.0.0.0:0") // all of 127.0.0.0/8 has no other name
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp4", "0.0.0.0:0") // The only way to listen on all of 127.0.0.0/8.
 	if err != nil {
 		return nil, err
 	}
@@ -56,55 +54,55 @@ func Start(ctx context.Context, n, series int) (*Server, error) {
 	return s, nil
 }
 
-// Address of a target.
+// Address returns the host and port of target i.
 func (s *Server) Address(i int) string {
 	return fmt.Sprintf("127.%d.%d.%d:%d", 1+i/62500, i/250%250, 1+i%250, s.port)
 }
 
-func number(a net.Addr) int {
+func targetIndex(a net.Addr) int {
 	ip := a.(*net.TCPAddr).IP.To4()
 	return (int(ip[1])-1)*62500 + int(ip[2])*250 + int(ip[3]) - 1
 }
 
-// Resize a target.
+// Resize sets the number of series of target i.
 func (s *Server) Resize(i, series int) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	s.targets[i].series = series
 }
 
-// Break a target, or mend it.
+// Break sets whether target i responds with 503.
 func (s *Server) Break(i int, down bool) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	s.targets[i].down = down
 }
 
-// Scrapes of a target until now. They are not copied, so that those who look again and again hold up none: the log only grows.
+// Scrapes returns the log of target i. The caller must not modify it.
 func (s *Server) Scrapes(i int) []Scrape {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	return slices.Clip(s.targets[i].scrapes)
 }
 
-// ServeHTTP answers the metrics of the target whose address was asked.
+// ServeHTTP selects the target by the connection's local address.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	i := number(r.Context().Value(http.LocalAddrContextKey).(net.Addr))
+	i := targetIndex(r.Context().Value(http.LocalAddrContextKey).(net.Addr))
 	if i < 0 || i >= len(s.targets) {
 		http.NotFound(w, r)
 		return
 	}
-	page, down := s.scraped(i, r)
+	page, down := s.recordScrape(i, r)
 	if down {
 		http.Error(w, "this target is down", http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	_, _ = io.WriteString(w, page) // fails only if the scraper has gone
+	_, _ = io.WriteString(w, page) // The scraper may have disconnected.
 }
 
-// scraped notes a scrape. Probes for an estimate are none.
-func (s *Server) scraped(i int, r *http.Request) (page string, down bool) {
+// recordScrape logs requests from Prometheus, but not kvass's size probes.
+func (s *Server) recordScrape(i int, r *http.Request) (page string, down bool) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	t := &s.targets[i]

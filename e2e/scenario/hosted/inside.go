@@ -24,7 +24,7 @@ func (tc *Tenant) ApplyInside(manifests string) {
 	}
 }
 
-// As is a way into the tenant as a ServiceAccount of its default namespace, for whom priority and fairness count, as they do not for an administrator.
+// As returns a config for a ServiceAccount in the default namespace. Unlike the admin, it is subject to flow control.
 func (tc *Tenant) As(account string) *rest.Config {
 	tc.Helper()
 	token, err := tc.API.CoreV1().ServiceAccounts("default").CreateToken(tc.Context(), account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})

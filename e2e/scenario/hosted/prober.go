@@ -11,30 +11,29 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Prober uses the tenant all the time, the way a client with a retry does.
+// Prober continuously writes to a tenant and reads from it, with retries.
 type Prober struct {
 	tc             *Tenant
 	stop           context.CancelFunc
 	done           sync.WaitGroup
 	tries, retried int
-	failed         []string // requests that failed, also when tried again
+	failed         []string // errors that remained after all retries
 }
 
-// pauses are those of a client that tries again: three times within two seconds.
-var pauses = []time.Duration{100 * time.Millisecond, 500 * time.Millisecond, 1400 * time.Millisecond}
+var retryDelays = []time.Duration{100 * time.Millisecond, 500 * time.Millisecond, 1400 * time.Millisecond}
 
-// Probe starts to use the tenant, until MustHaveSeenNoFailure or the end of the test.
+// Probe starts a Prober, which runs until it is stopped or the test ends.
 func Probe(tc *Tenant) *Prober {
 	ctx, stop := context.WithCancel(tc.Context())
 	p := &Prober{tc: tc, stop: stop}
 	p.done.Go(func() {
 		for ctx.Err() == nil {
 			p.tries++
-			err := p.ask(ctx)
-			for i := 0; err != nil && i < len(pauses); i++ {
+			err := p.writeAndRead(ctx)
+			for i := 0; err != nil && i < len(retryDelays); i++ {
 				p.retried++
-				time.Sleep(pauses[i])
-				err = p.ask(ctx)
+				time.Sleep(retryDelays[i])
+				err = p.writeAndRead(ctx)
 			}
 			if err != nil && ctx.Err() == nil {
 				p.failed = append(p.failed, fmt.Sprintf("%s: %v", time.Now().Format(time.TimeOnly), err))
@@ -45,8 +44,7 @@ func Probe(tc *Tenant) *Prober {
 	return p
 }
 
-// ask writes and reads.
-func (p *Prober) ask(ctx context.Context) error {
+func (p *Prober) writeAndRead(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	patch := fmt.Appendf(nil, `{"data":{"tries":"%d"}}`, p.tries)
@@ -65,12 +63,12 @@ func (p *Prober) Stop() (requests, failed int) {
 	return p.tries, len(p.failed)
 }
 
-// MustHaveSeenNoFailure ends the prober.
-func (p *Prober) MustHaveSeenNoFailure(least int) {
+// MustHaveSeenNoFailure stops the prober, and fails the test if a request failed or too few were made.
+func (p *Prober) MustHaveSeenNoFailure(minRequests int) {
 	p.tc.Helper()
 	p.Stop()
 	p.tc.Logf("%d requests, %d tried again, %d failed", p.tries, p.retried, len(p.failed))
-	if p.tries < least {
+	if p.tries < minRequests {
 		p.tc.Errorf("the prober asked only %d times, so it proves little", p.tries)
 	}
 	if len(p.failed) > 0 {

@@ -26,17 +26,17 @@ func Metapilot(ctx context.Context, s *scenario.Scenario, args ...string) (strin
 
 const system = "metapilot-system"
 
-// The programs of Metapilot.
+// The names of Metapilot's controllers.
 const (
 	MasterOperator      = "master-operator"
 	ClusterScaler       = "cluster-scaler"
 	WorkloadRecommender = "workload-recommender"
 )
 
-// Programs are all of them.
+// Programs lists all controllers.
 var Programs = []string{MasterOperator, WorkloadRecommender, ClusterScaler}
 
-// Without stops programs while do runs. They are killed, not asked to end.
+// Without kills the controllers, runs do, and starts them again.
 func Without(s *scenario.Scenario, programs []string, do func()) {
 	s.Helper()
 	scale(s, programs, 0)
@@ -44,7 +44,7 @@ func Without(s *scenario.Scenario, programs []string, do func()) {
 	do()
 }
 
-// Kill kills the pods of a program; its Deployment makes new ones.
+// Kill force-deletes a controller's pods. Its Deployment replaces them.
 func Kill(s *scenario.Scenario, program string) {
 	s.Helper()
 	s.Kubectl("--namespace", system, "delete", "pods", "-l", "app.kubernetes.io/name="+program, "--grace-period=0", "--force", "--ignore-not-found")

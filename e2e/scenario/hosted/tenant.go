@@ -1,5 +1,4 @@
-// Package hosted is what scenarios with tenants are written with: a tenant in a scenario's namespace, a client of it that never stops asking, and
-// the programs of Metapilot, which may be stopped.
+// Package hosted has e2e helpers to create and probe tenants, and to stop Metapilot's controllers.
 package hosted
 
 import (
@@ -20,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
 
-// Usable bounds how long a tenant may take to be made or mended; it is no measurement.
+// Usable is the timeout for a tenant to be created or to recover.
 const Usable = 3 * time.Minute
 
 // Tenant is a TenantCluster in the namespace of a scenario.
@@ -34,7 +33,7 @@ type Tenant struct {
 	kubeconfig []byte
 }
 
-// New makes a tenant and waits until it is Ready. spec is what its spec holds beside version and exposure.
+// New creates a tenant and waits until it is Ready. spec has further YAML fields of its spec.
 func New(s *scenario.Scenario, name, spec string) *Tenant {
 	s.Helper()
 	return NewOf(s, name, component.SelectedVersion(), spec)
@@ -52,34 +51,33 @@ spec:
   version: %s
   expose: {type: NodePort, hostname: %q}
 %s`, name, version, NodeAddress(s), spec))
-	tc.keep()
-	tc.meet()
+	tc.addDiagnostics()
+	tc.awaitAndConnect()
 	return tc
 }
 
-// In is a tenant that something else has made, in a namespace of its own.
+// In connects to an existing tenant in another namespace.
 func In(s *scenario.Scenario, namespace, name string) *Tenant {
 	s.Helper()
-	there := *s
-	there.Namespace = namespace
-	tc := &Tenant{Scenario: &there, Name: name}
-	tc.meet()
+	scoped := *s
+	scoped.Namespace = namespace
+	tc := &Tenant{Scenario: &scoped, Name: name}
+	tc.awaitAndConnect()
 	return tc
 }
 
-// meet waits until the tenant can be used, and finds the way into it.
-func (tc *Tenant) meet() {
+func (tc *Tenant) awaitAndConnect() {
 	tc.Helper()
 	tc.AwaitReady()
 	tc.Home = tc.Get("{.status.namespace}")
 	tc.connect()
 }
 
-// keep what tells of tenants if the scenario fails. The tenant's namespace may not have its name yet.
-func (tc *Tenant) keep() {
-	theirs := []string{"--all-namespaces", "--selector", "metapilot.io/tenant=" + tc.Name}
-	tc.AlsoAsk("tenant-"+tc.Name+"-pods.txt", true, append([]string{"get", "pods", "-o", "wide"}, theirs...)...)
-	tc.AlsoAsk("tenant-"+tc.Name+"-pods.yaml", false, append([]string{"get", "pods", "-o", "yaml"}, theirs...)...)
+// addDiagnostics selects the tenant's pods by label, because its namespace may not exist yet.
+func (tc *Tenant) addDiagnostics() {
+	selector := []string{"--all-namespaces", "--selector", "metapilot.io/tenant=" + tc.Name}
+	tc.AlsoAsk("tenant-"+tc.Name+"-pods.txt", true, append([]string{"get", "pods", "-o", "wide"}, selector...)...)
+	tc.AlsoAsk("tenant-"+tc.Name+"-pods.yaml", false, append([]string{"get", "pods", "-o", "yaml"}, selector...)...)
 	tc.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
 	for _, program := range Programs {
 		tc.AlsoAsk(program+".log", false, "--namespace", system, "logs", "deployment/"+program, "--tail=20000")
@@ -149,12 +147,13 @@ func (tc *Tenant) connect() {
 	}
 	config.QPS = -1
 	tc.Config, tc.kubeconfig = config, secret.Data["value"]
-	if tc.API, err = kubernetes.NewForConfig(config); err != nil {
+	tc.API, err = kubernetes.NewForConfig(config)
+	if err != nil {
 		tc.Fatal(err)
 	}
 }
 
-// Remember writes something that has to be there later.
+// Remember creates a marker ConfigMap in the tenant.
 func (tc *Tenant) Remember(key string) {
 	tc.Helper()
 	_, err := tc.API.CoreV1().ConfigMaps("default").Create(tc.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: key}}, metav1.CreateOptions{})
@@ -163,7 +162,7 @@ func (tc *Tenant) Remember(key string) {
 	}
 }
 
-// MustRemember fails the test unless what was remembered is still there, or comes back.
+// MustRemember waits until the marker ConfigMap can be read.
 func (tc *Tenant) MustRemember(key string) {
 	tc.Helper()
 	tc.Eventually("the tenant still has "+key, Usable, func(ctx context.Context) (bool, string) {
@@ -172,7 +171,7 @@ func (tc *Tenant) MustRemember(key string) {
 	})
 }
 
-// Pods lists those of a component.
+// Pods lists the pods of a component.
 func (tc *Tenant) Pods(ctx context.Context, component string) []corev1.Pod {
 	tc.Helper()
 	list, err := tc.Client.CoreV1().Pods(tc.Home).List(ctx, metav1.ListOptions{LabelSelector: "metapilot.io/component=" + component, Limit: 50})
@@ -182,7 +181,7 @@ func (tc *Tenant) Pods(ctx context.Context, component string) []corev1.Pod {
 	return list.Items
 }
 
-// Kill deletes pods without grace, as a node's end does.
+// Kill force-deletes pods, which simulates a node failure.
 func (tc *Tenant) Kill(pods ...corev1.Pod) {
 	tc.Helper()
 	for _, p := range pods {
@@ -193,7 +192,7 @@ func (tc *Tenant) Kill(pods ...corev1.Pod) {
 	}
 }
 
-// TwoAPIServers waits for both.
+// TwoAPIServers waits until two API servers are ready.
 func (tc *Tenant) TwoAPIServers() {
 	tc.Helper()
 	tc.Eventually("both API servers are ready", Usable, func(ctx context.Context) (bool, string) {
@@ -212,7 +211,7 @@ func (tc *Tenant) Ready(ctx context.Context, component string) (n int) {
 	return n
 }
 
-// Identities are the tenant's pods.
+// Identities returns the names and UIDs of the tenant's pods, to detect replacements.
 func (tc *Tenant) Identities() string {
 	tc.Helper()
 	return tc.Kubectl("--namespace", tc.Home, "get", "pods", "--sort-by=.metadata.name", "-o", "jsonpath={range .items[*]}{.metadata.name} {.metadata.uid};{end}")

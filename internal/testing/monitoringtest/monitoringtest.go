@@ -1,7 +1,5 @@
-// Package monitoringtest checks that the alerts and the dashboard of a program ask for metrics and labels that the program exports: with others an alert would
-// never fire or name nobody, and a panel would be empty.
-//
-// It reads queries and descriptions of metrics alone. Whether an alert fires when it should is for promtool, in e2e/charts.
+// Package monitoringtest checks that a component's alerts and dashboards use only metrics and labels that it exports.
+// e2e/charts tests when the alerts fire.
 package monitoringtest
 
 import (
@@ -21,8 +19,8 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/doctest"
 )
 
-// query is an expression, and the words that show its labels.
-type query struct{ of, expr, words string }
+// query is a PromQL expression with its legend or annotations.
+type query struct{ title, expr, template string }
 
 // extraFiles names the alerts and dashboards that a component has besides those with its own name.
 var extraFiles = map[string][]string{
@@ -35,17 +33,17 @@ const common = "controllers"
 // fleetMetrics are those of the master-operator that other programs' alerts may use.
 var fleetMetrics = []string{"metapilot_tenant_ready", "metapilot_tenant_hibernated"}
 
-// Check the alerts and the dashboard of a program. It is for tests in a folder below cmd.
+// Check also requires that every metric is used and documented. Call it from a test in cmd/<program>.
 func Check(t *testing.T, program string, exported ...prometheus.Collector) {
 	t.Helper()
-	known, asked := described(exported), map[string]bool{}
+	known, used := labelsByMetric(exported), map[string]bool{}
 	for _, name := range append([]string{program}, extraFiles[program]...) {
 		for _, q := range append(alerts(t, name), panels(t, name)...) {
-			q.mustFit(t, known, asked)
+			q.check(t, known, used)
 		}
 	}
 	for name := range known {
-		if strings.HasPrefix(name, "metapilot_") && !asked[name] {
+		if strings.HasPrefix(name, "metapilot_") && !used[name] {
 			t.Errorf("no alert and no panel of %s shows %s", program, name)
 		}
 	}
@@ -108,7 +106,7 @@ func alerts(t *testing.T, program string) (all []query) {
 	return all
 }
 
-// intervals are what Grafana puts in.
+// intervals substitutes Grafana's variables.
 var intervals = strings.NewReplacer("$__rate_interval", "1m", "$__range", "1h")
 
 func panels(t *testing.T, program string) (all []query) {
@@ -129,14 +127,13 @@ func panels(t *testing.T, program string) (all []query) {
 }
 
 var (
-	parts       = regexp.MustCompile(`_(bucket|count|sum)$`)                          // of a histogram
-	description = regexp.MustCompile(`fqName: "([^"]+)".* variableLabels: {([^}]*)}`) // which has no other way to its name
-	shown       = regexp.MustCompile(`{{(?: ?\$labels\.)?(\w+) ?}}`)                  // in a legend or an alert
-	scraped     = []string{"job", "instance", "le"}                                   // labels that a Prometheus adds, and those of buckets
+	histogramSuffix = regexp.MustCompile(`_(bucket|count|sum)$`)
+	description     = regexp.MustCompile(`fqName: "([^"]+)".* variableLabels: {([^}]*)}`) // parses Desc.String
+	labelReference  = regexp.MustCompile(`{{(?: ?\$labels\.)?(\w+) ?}}`)                  // in a legend or an alert
+	implicitLabels  = []string{"job", "instance", "le"}                                   // not in any descriptor
 )
 
-// described are the labels of each metric.
-func described(exported []prometheus.Collector) map[string][]string {
+func labelsByMetric(exported []prometheus.Collector) map[string][]string {
 	all := make(chan *prometheus.Desc)
 	go func() {
 		defer close(all)
@@ -152,33 +149,33 @@ func described(exported []prometheus.Collector) map[string][]string {
 	return known
 }
 
-// mustFit fails the test if the query asks for what is not known, and notes what it asks for.
-func (q query) mustFit(t *testing.T, known map[string][]string, asked map[string]bool) {
+// check fails the test for unknown metrics and labels, and adds the query's metrics to used.
+func (q query) check(t *testing.T, known map[string][]string, used map[string]bool) {
 	t.Helper()
-	names, labels, err := asks(q.expr)
+	names, labels, err := references(q.expr)
 	if err != nil {
-		t.Errorf("%s: %v", q.of, err)
+		t.Errorf("%s: %v", q.title, err)
 	}
-	has := slices.Clone(scraped)
+	available := slices.Clone(implicitLabels)
 	for _, name := range names {
-		name = parts.ReplaceAllString(name, "")
+		name = histogramSuffix.ReplaceAllString(name, "")
 		if known[name] == nil && !slices.Contains(fleetMetrics, name) {
-			t.Errorf("%s asks for %s, which is not exported", q.of, name)
+			t.Errorf("%s asks for %s, which is not exported", q.title, name)
 		}
-		has, asked[name] = append(has, known[name]...), true
+		available, used[name] = append(available, known[name]...), true
 	}
-	for _, found := range shown.FindAllStringSubmatch(q.words, -1) {
+	for _, found := range labelReference.FindAllStringSubmatch(q.template, -1) {
 		labels = append(labels, found[1])
 	}
 	for _, label := range labels {
-		if !slices.Contains(has, label) {
-			t.Errorf("%s: there is no label %s, but %q", q.of, label, has)
+		if !slices.Contains(available, label) {
+			t.Errorf("%s: there is no label %s, but %q", q.title, label, available)
 		}
 	}
 }
 
-// asks gives the names of the metrics that an expression asks for, and the labels by which it picks and sums them up.
-func asks(expr string) (names, labels []string, err error) {
+// references returns the metrics of an expression, and the labels in its selectors and groupings.
+func references(expr string) (names, labels []string, err error) {
 	parsed, err := parser.NewParser(parser.Options{}).ParseExpr(expr)
 	if err != nil {
 		return nil, nil, err

@@ -1,7 +1,5 @@
-// Package testenv starts a real etcd and kube-apiserver, and if asked a kube-controller-manager, for integration tests: wiring,
-// conflicts, CEL, finalizers. They are the programs that the meta cluster runs, so nothing is downloaded.
-//
-// It starts no node; what needs pods belongs in e2e. It never builds anything: make test does.
+// Package testenv starts a real etcd, kube-apiserver and optionally kube-controller-manager for integration tests. It uses
+// the binaries from make assets. There are no nodes, so tests that need running pods belong in e2e.
 package testenv
 
 import (
@@ -22,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
-// assetsVariable names a folder with other programs to use; controller-runtime's envtest has coined it.
+// assetsVariable is envtest's variable for overriding the directory of the binaries.
 const assetsVariable = "KUBEBUILDER_ASSETS"
 
 // timeout replaces envtest's 10 and 20 seconds, which a busy machine exceeds.
@@ -36,7 +34,7 @@ var setLogger = sync.OnceFunc(func() { ctrllog.SetLogger(zap.New(zap.WriteTo(os.
 type Options struct {
 	CRDs              []string // folders of CRDs to install
 	ControllerManager bool
-	APIServer         map[string]string // flags of it, beside those that every test has
+	APIServer         map[string]string // extra flags
 }
 
 // Env is a running API server.
@@ -45,7 +43,7 @@ type Env struct {
 	Config *rest.Config // of an administrator
 }
 
-// Start starts the environment; it is stopped when the test has ended. It fails the test if the programs are missing or do not start.
+// Start runs the environment until the test ends. It fails the test if the binaries are missing or do not start.
 func Start(t testing.TB, o Options) *Env {
 	t.Helper()
 	setLogger()
@@ -58,11 +56,12 @@ func Start(t testing.TB, o Options) *Env {
 		ControlPlaneStartTimeout: timeout, ControlPlaneStopTimeout: timeout,
 		CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: timeout},
 	}}
-	env.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16") // envtest's own has room for 254 Services
+	env.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16") // The default allows 254 Services.
 	for name, value := range o.APIServer {
 		env.ControlPlane.GetAPIServer().Configure().Set(name, value)
 	}
-	if env.Config, err = env.Environment.Start(); err != nil {
+	env.Config, err = env.Environment.Start()
+	if err != nil {
 		if env.Environment.Config != nil { // Both are running, and the CRDs were refused.
 			err = errors.Join(err, env.Stop())
 		}
@@ -79,7 +78,7 @@ func Start(t testing.TB, o Options) *Env {
 	return env
 }
 
-// assets is the folder that make test fills, unless the environment names another.
+// assets returns the directory of the binaries.
 func assets() (string, error) {
 	if folder := os.Getenv(assetsVariable); folder != "" {
 		return folder, nil
@@ -97,8 +96,7 @@ func assets() (string, error) {
 	return "", fmt.Errorf("no bin/assets with etcd and kube-apiserver above %s: run make test, or make assets, which build them", start)
 }
 
-// startControllerManager starts the controllers that make service accounts, collect garbage and empty namespaces. It is stopped before
-// the API server is.
+// startControllerManager runs kube-controller-manager, which stops before the API server does.
 func (env *Env) startControllerManager(t testing.TB, folder string) {
 	t.Helper()
 	var log bytes.Buffer
@@ -140,6 +138,6 @@ func (env *Env) controllerManagerArgs(kubeconfig string) []string {
 		"--use-service-account-credentials=true",
 		"--leader-elect=false",
 		"--secure-port=0",
-		"--flex-volume-plugin-dir=" + filepath.Join(env.ControlPlane.APIServer.CertDir, "volume-plugins"), // or it makes one in /usr/libexec
+		"--flex-volume-plugin-dir=" + filepath.Join(env.ControlPlane.APIServer.CertDir, "volume-plugins"), // instead of /usr/libexec
 	}
 }

@@ -17,17 +17,17 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
 )
 
-// logTail is how much of a part's log is kept: some minutes of a busy part.
+// logTail is how many bytes are saved of each meta cluster component's log.
 const logTail = 4 << 20
 
-// question is asked of the cluster after a failure; the answers to short ones are shown at once.
-type question struct {
+// diagnostic is a kubectl command whose output is saved after a failure, and also logged if show is set.
+type diagnostic struct {
 	file string
 	show bool
 	args []string
 }
 
-var questions = []question{
+var diagnostics = []diagnostic{
 	{"pods.txt", true, []string{"get", "pods", "-o", "wide"}},
 	{"events.txt", true, []string{"get", "events", "--sort-by=.lastTimestamp"}},
 	{"objects.yaml", false, []string{"get", "all,configmaps,persistentvolumeclaims,endpointslices", "-o", "yaml"}},
@@ -35,29 +35,29 @@ var questions = []question{
 	{"kube-system.txt", false, []string{"get", "pods,events", "-n", "kube-system", "-o", "wide"}},
 }
 
-// AlsoAsk has kubectl asked one more question if the scenario fails, and its answer kept in the file, and shown at once if it is short.
-func (s *Scenario) AlsoAsk(file string, short bool, args ...string) {
-	s.more = append(s.more, question{file, short, args})
+// AlsoAsk adds a kubectl command whose output is saved in file if the scenario fails, and also logged if show is set.
+func (s *Scenario) AlsoAsk(file string, show bool, args ...string) {
+	s.extraDiagnostics = append(s.extraDiagnostics, diagnostic{file, show, args})
 }
 
-// keep saves what a person needs to understand a failure, and prints the short part of it.
-func (s *Scenario) keep(ctx context.Context) {
+// saveArtifacts saves the diagnostics and logs of a failed scenario.
+func (s *Scenario) saveArtifacts(ctx context.Context) {
 	folder, err := newFolder(s.Name())
 	if err != nil {
 		s.Logf("nothing is kept of this failure: %v", err)
 		return
 	}
-	for _, q := range slices.Concat(questions, s.more) {
-		out, err := s.TryKubectl(ctx, q.args...)
+	for _, d := range slices.Concat(diagnostics, s.extraDiagnostics) {
+		out, err := s.TryKubectl(ctx, d.args...)
 		if err != nil {
 			out += "\n" + err.Error() + "\n"
 		}
-		if q.show {
-			s.Logf("kubectl %s\n%s", strings.Join(q.args, " "), out)
+		if d.show {
+			s.Logf("kubectl %s\n%s", strings.Join(d.args, " "), out)
 		}
-		s.save(filepath.Join(folder, q.file), out)
+		s.save(filepath.Join(folder, d.file), out)
 	}
-	s.keepPodLogs(ctx, folder)
+	s.savePodLogs(ctx, folder)
 	if !s.Cluster.Own() {
 		return
 	}
@@ -67,7 +67,7 @@ func (s *Scenario) keep(ctx context.Context) {
 	s.Logf("logs of all parts and pods, objects and events are in %s", folder)
 }
 
-func (s *Scenario) keepPodLogs(ctx context.Context, folder string) {
+func (s *Scenario) savePodLogs(ctx context.Context, folder string) {
 	names, err := s.TryKubectl(ctx, "get", "pods", "-o", "name")
 	if err != nil {
 		s.Logf("listing pods: %v", err)
@@ -91,8 +91,7 @@ func (s *Scenario) save(path, text string) {
 
 var notInFolders = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
-// KeepLogs copies the logs of all parts in a state folder, for a test that is about to take the meta cluster down. They stay only if the test
-// fails.
+// KeepLogs copies the meta cluster's logs before a test takes it down. They are deleted again if the test passes.
 func KeepLogs(t *testing.T, state string) {
 	t.Helper()
 	folder, err := newFolder(t.Name())
@@ -111,7 +110,7 @@ func KeepLogs(t *testing.T, state string) {
 	})
 }
 
-// newFolder is e2e/artifacts/<test>-<n> with the next free n, so that a second try does not cover the first.
+// newFolder creates e2e/artifacts/<test>-<n> with the next free n, so that a retry overwrites nothing.
 func newFolder(test string) (string, error) {
 	checkout, err := component.Checkout()
 	if err != nil {

@@ -17,7 +17,7 @@ func TestRefusalsAreAskedAboutAsTheyWere(t *testing.T) {
 			Name: "etcd", Verb: "patch", Resource: "workloadprofiles", Subresource: "status", Group: "metapilot.io", Namespace: "tc-one",
 		},
 	} {
-		found := refused.FindStringSubmatch(says)
+		found := forbiddenPattern.FindStringSubmatch(says)
 		if found == nil {
 			t.Errorf("this is not taken for a refusal: %s", says)
 			continue
