@@ -32,12 +32,44 @@ func (s *Scenario) LetPodsReachFrom(node, address string) error {
 func (s *Scenario) masquerade(node, address, script string) error {
 	host, port, _ := net.SplitHostPort(address)
 	const rule = `host=$1 port=$2; rule() { iptables -w -t nat $1 POSTROUTING -d $host -p tcp --dport $port -j MASQUERADE; }; `
-	cmd, err := s.Cluster.InNode(context.WithoutCancel(s.Context()), node, "/bin/sh", "-ec", rule+script, "sh", host, port)
+	return s.iptables(node, rule+script, host, port)
+}
+
+func (s *Scenario) iptables(node, script, host, port string) error {
+	cmd, err := s.Cluster.InNode(context.WithoutCancel(s.Context()), node, "/bin/sh", "-ec", script, "sh", host, port)
 	if err != nil {
 		return err
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("iptables in %s: %w\n%s", node, err, out)
+	}
+	return nil
+}
+
+// BlockNodePort drops the packets for an address of the first node, as a failed load balancer would, or ends that.
+func (s *Scenario) BlockNodePort(address string, blocked bool) error {
+	host, port, _ := net.SplitHostPort(address)
+	const rule = `host=$1 port=$2; rule() { iptables -w -t mangle $1 PREROUTING -d $host -p tcp --dport $port -j DROP; }; `
+	script := `! rule -C || rule -D`
+	if blocked {
+		script = `rule -C || rule -A`
+	}
+	return s.iptables(s.Cluster.Nodes[0].Name, rule+script, host, port)
+}
+
+// MoveSystemPods cordons a node, and moves DNS and Metapilot's controllers off it. They have one replica here, and
+// several in production. The caller uncordons the node.
+func (s *Scenario) MoveSystemPods(ctx context.Context, node string) error {
+	commands := [][]string{{"cordon", node}}
+	for _, namespace := range []string{"--namespace=kube-system", "--namespace=metapilot-system"} {
+		commands = append(commands,
+			[]string{namespace, "delete", "pods", "--selector=pod-template-hash", "--field-selector=spec.nodeName=" + node},
+			[]string{namespace, "rollout", "status", "deployments"})
+	}
+	for _, args := range commands {
+		if _, err := s.TryKubectl(ctx, args...); err != nil {
+			return err
+		}
 	}
 	return nil
 }

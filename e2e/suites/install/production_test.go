@@ -46,21 +46,8 @@ func TestProductionGuide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := readProductionGuide(s, checkout)
-	for _, kind := range []string{"PrometheusRule", "ServiceMonitor"} {
-		plural := strings.ToLower(kind) + "s"
-		s.Apply(fmt.Sprintf(monitoringCRD, kind, plural))
-		s.Kubectl("wait", "crd/"+plural+".monitoring.coreos.com", "--for=condition=Established")
-	}
-	t.Cleanup(func() { undoProductionGuide(s) })
-
-	p.Run(t, "Configure Metapilot")
-	p.Run(t, "Prepare the namespace")
-	p.Run(t, "Create the tenant")
-	tenant := hosted.In(s, "prod", "shop")
-	tenant.TwoAPIServers()
-	tenant.Kubectl("wait", "tenantcluster/shop", "--for=condition=EncryptedAtRest", "--timeout=3m")
-	tenant.Kubectl("wait", "etcdbackup/shop", "--for=condition=CredentialsIncluded", "--timeout=3m")
+	p, _ := readProductionGuide(s, checkout)
+	tenant := followProductionGuide(s, p)
 
 	// Tenants of other scenarios may be left, and two nodes cannot spread etcd, so the check need not pass.
 	report := strings.ReplaceAll(p.Run(t, "Check it"), "prod/shop lacks etcd members on different nodes", "")
@@ -82,8 +69,27 @@ func TestProductionGuide(t *testing.T) {
 	})
 }
 
+// followProductionGuide runs the guide until it has a tenant.
+func followProductionGuide(s *scenario.Scenario, p installpage.Page) *hosted.Tenant {
+	for _, kind := range []string{"PrometheusRule", "ServiceMonitor"} {
+		plural := strings.ToLower(kind) + "s"
+		s.Apply(fmt.Sprintf(monitoringCRD, kind, plural))
+		s.Kubectl("wait", "crd/"+plural+".monitoring.coreos.com", "--for=condition=Established")
+	}
+	s.Cleanup(func() { undoProductionGuide(s) })
+
+	p.Run(s.T, "Configure Metapilot")
+	p.Run(s.T, "Prepare the namespace")
+	p.Run(s.T, "Create the tenant")
+	tenant := hosted.In(s, "prod", "shop")
+	tenant.TwoAPIServers()
+	tenant.Kubectl("wait", "tenantcluster/shop", "--for=condition=EncryptedAtRest", "--timeout=3m")
+	tenant.Kubectl("wait", "etcdbackup/shop", "--for=condition=CredentialsIncluded", "--timeout=3m")
+	return tenant
+}
+
 // readProductionGuide returns the page with the charts and the variables that it starts from.
-func readProductionGuide(s *scenario.Scenario, checkout string) installpage.Page {
+func readProductionGuide(s *scenario.Scenario, checkout string) (installpage.Page, *s3server.Server) {
 	helm, err := install.NewHelm(s.Context(), s.Cluster, progress.New(os.Stderr))
 	if err != nil {
 		s.Fatal(err)
@@ -102,7 +108,7 @@ func readProductionGuide(s *scenario.Scenario, checkout string) installpage.Page
 	}
 	p.Env = append(p.Env, "endpoint="+server.URL, "bucket="+s3server.Bucket, "hostname="+hosted.NodeAddress(s),
 		"spread=Preferred", "access_key="+server.AccessKeyID, "secret_key="+server.SecretAccessKey)
-	return p
+	return p, server
 }
 
 func mustHaveTheGuidesAlerts(s *scenario.Scenario, checkout string) {
