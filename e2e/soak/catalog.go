@@ -23,6 +23,8 @@ const (
 	Drain           Kind = "drain"
 	LoseQuorum      Kind = "lose-quorum"
 	LoseData        Kind = "lose-data"
+	LoseNode        Kind = "lose-node"
+	BlockEndpoint   Kind = "block-endpoint"
 
 	Storm          Kind = "storm"
 	Resize         Kind = "resize"
@@ -47,6 +49,10 @@ type rule struct {
 	excludes []Kind
 }
 
+var interruptions = []Kind{
+	Upgrade, Rotate, Hibernate, Split, SplitRollback, Migrate, MigrateRollback, Restore, Drain, LoseQuorum, LoseData, KillNode, KillPod,
+}
+
 var catalog = map[Kind]rule{
 	Upgrade: {major: true, once: true},
 	Rollout: {major: true, variants: []string{"kube-apiserver", "etcd"}},
@@ -66,6 +72,9 @@ var catalog = map[Kind]rule{
 	LoseData: {major: true, excludes: []Kind{
 		LoseVolume, Restore, Hibernate, Drain, Split, SplitRollback, Migrate, MigrateRollback,
 	}},
+	// These two expect a reaction in a bounded time, so they exclude whatever else interrupts the tenant.
+	LoseNode:      {major: true, clusterWide: true, excludes: slices.Concat(interruptions, []Kind{BlockEndpoint, LoseVolume, Mistake})},
+	BlockEndpoint: {major: true, excludes: slices.Concat(interruptions, []Kind{Storm, KillController})},
 
 	Storm:   {variants: []string{"lists", "selector", "informers", "retries", "events"}},
 	Resize:  {variants: []string{"etcd", "kube-apiserver", "kube-controller-manager"}},

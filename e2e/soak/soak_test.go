@@ -38,8 +38,8 @@ func TestSeedDeterminesTheSequence(t *testing.T) {
 		}
 	}
 	// This holds across processes and machines. It changes with the catalog.
-	const want = "kill-pod:kube-controller-manager@9s+split:pods@14s+hibernate@15s+mistake:configmap-policy@58s," +
-		"lose-quorum@15s+rotate:encryption-key@19s+kill-controller:cluster-scaler@34s+resize:etcd@59s"
+	const want = "drain@9s+split-rollback@14s+mistake:configmap-policy@16s+storm:selector@1m12s," +
+		"rotate:front-proxy-ca@13s+kill-pod:etcd-gateway@27s+resize:kube-apiserver@28s"
 	if got := generate(1, 1, 2).String(); got != want {
 		t.Errorf("seed 1 starts with %s, want %s", got, want)
 	}

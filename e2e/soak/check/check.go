@@ -22,6 +22,7 @@ const (
 	RestoreDropsLaterWrites Assertion = "RestoreDropsLaterWrites"
 	SecretsAreReadable      Assertion = "SecretsAreReadable"
 	ReadyMeansUsable        Assertion = "ReadyMeansUsable"
+	ControllersAct          Assertion = "ControllersAct"
 	NotReadyIsExplained     Assertion = "NotReadyIsExplained"
 	HibernatedMeansStopped  Assertion = "HibernatedMeansStopped"
 	ValidCredentialsWork    Assertion = "ValidCredentialsWork"
@@ -118,8 +119,14 @@ func (c *Checker) audit(ctx context.Context, resource Resource) error {
 	if statusErr != nil {
 		status = Status{State: unknown}
 	}
+	var controllers error
+	if usable == nil {
+		controllers = c.api.ProbeControllers(ctx)
+	}
 	return errors.Join(
 		c.compareStatus(status, usable),
+		c.persists(ControllersAct, "", status.State == Ready && controllers != nil,
+			"the tenant is Ready and serves, but its controllers do not act: %v", controllers),
 		c.persists(SecretsAreReadable, "", status.State == Ready && usable == nil && secrets != nil,
 			"the tenant is Ready and serves, but not its Secrets: %v", secrets),
 		c.checkCredentials(ctx, usable == nil),

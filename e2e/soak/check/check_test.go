@@ -23,6 +23,7 @@ type fakeTenant struct {
 	tokens   map[string]bool
 
 	down, statusUnknown, undecryptable bool
+	controllers                        error
 	// unacknowledged writes are stored, and return an error.
 	unacknowledged bool
 	// cache serves lists if it is set, and lagging hides an object from its first get.
@@ -124,6 +125,10 @@ func (f *fakeTenant) List(_ context.Context, resource Resource) (values map[stri
 
 func (f *fakeTenant) Probe(context.Context) error { return f.request(func() error { return nil }) }
 
+func (f *fakeTenant) ProbeControllers(context.Context) error {
+	return f.request(func() error { return f.controllers })
+}
+
 func (f *fakeTenant) Authenticate(_ context.Context, credential Credential) error {
 	return f.request(func() error {
 		if !f.tokens[credential.Token] {
@@ -210,6 +215,7 @@ func TestEachAssertionCanFail(t *testing.T) {
 		scenario func(fixture)
 	}{
 		{"an object is lost", WritesSurvive, set(func(f *fakeTenant) { delete(f.objects, first) })},
+		{"the controllers have stopped", ControllersAct, set(func(f *fakeTenant) { f.controllers = errors.New("not observed") })},
 		{"a cache is briefly stale", ReadsAreFresh, set(func(f *fakeTenant) { f.brieflyStale = true })},
 		{"an object is damaged", WritesSurvive, set(func(f *fakeTenant) { f.objects[first] = "other" })},
 		{"a deletion is lost", WritesSurvive, func(f fixture) {

@@ -48,6 +48,8 @@ type API interface {
 	List(ctx context.Context, resource Resource) (values map[string]string, resourceVersion uint64, err error)
 	// Probe returns nil if the tenant stores a write and admits a pod.
 	Probe(ctx context.Context) error
+	// ProbeControllers returns nil if the controller manager has handled the change of the last successful call.
+	ProbeControllers(ctx context.Context) error
 	// Authenticate returns ErrRefused if the tenant responds and does not accept the credential.
 	Authenticate(ctx context.Context, credential Credential) error
 }

@@ -70,17 +70,21 @@ func (tc *tenant) killController(ctx context.Context, o soak.Operation) error {
 
 // killNode cuts the power of the last node for a while. The first one has the address of the tenants' APIs.
 func (tc *tenant) killNode(ctx context.Context, _ soak.Operation) error {
+	tc.fleet.nodeDown.Store(true)
+	defer tc.fleet.nodeDown.Store(false)
+	return tc.withoutLastNode(ctx, func() error { return pause(ctx, timeout.Scale(nodeOutage)) })
+}
+
+func (tc *tenant) withoutLastNode(ctx context.Context, do func() error) error {
 	meta := tc.Scenario.Cluster
 	if len(meta.Nodes) < 2 {
 		return errors.New("killing a node needs a second one; start the meta cluster with NODES=2")
 	}
 	name := meta.Nodes[len(meta.Nodes)-1].Name
-	tc.fleet.nodeDown.Store(true)
-	defer tc.fleet.nodeDown.Store(false)
 	if err := meta.Stop(name); err != nil {
 		return err
 	}
-	interrupted := pause(ctx, timeout.Scale(nodeOutage))
+	interrupted := do()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout.Scale(hosted.Usable)) // The next attempt needs the node.
 	defer cancel()
 	return errors.Join(interrupted, meta.Start(name), retry(ctx, "node "+name, func() error {

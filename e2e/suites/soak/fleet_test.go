@@ -30,6 +30,7 @@ const (
 	requestTimeout = 5 * time.Second
 
 	spec = `  replicas: 2
+  standbyControllers: true
   etcd: {members: 3}
   encryption: {}
   apiGateway: {}

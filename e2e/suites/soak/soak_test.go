@@ -204,6 +204,8 @@ var operations = map[soak.Kind]func(*tenant, context.Context, soak.Operation) er
 	soak.Mistake:         (*tenant).mistake,
 	soak.KillPod:         (*tenant).killPod,
 	soak.KillController:  (*tenant).killController,
+	soak.LoseNode:        (*tenant).loseNode,
+	soak.BlockEndpoint:   (*tenant).blockEndpoint,
 	soak.KillNode:        (*tenant).killNode,
 }
 
