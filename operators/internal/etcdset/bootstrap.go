@@ -3,6 +3,7 @@
 package etcdset
 
 import (
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -48,4 +49,20 @@ func (c Cluster) BootstrapConfigMap(members int32, labels map[string]string) *co
 func RefusedEmptyStart(message string) bool {
 	return strings.Contains(message, "error setting up initial cluster") ||
 		strings.Contains(message, "couldn't find local name")
+}
+
+// KeepEnvFromCached also mounts the ConfigMaps of EnvFrom, so that a member can restart while the meta cluster's API is
+// down. A kubelet forgets a ConfigMap, and that it is absent, five minutes after it last read it, and rereads only those
+// of mounted volumes. It stops that while it cannot read the pod's claim, so this covers an outage's first minutes.
+func KeepEnvFromCached(pod *corev1.PodSpec) {
+	c := &pod.Containers[0]
+	for i, source := range c.EnvFrom {
+		name := "env-" + strconv.Itoa(i)
+		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
+			ConfigMap: &corev1.ConfigMapVolumeSource{
+				LocalObjectReference: source.ConfigMapRef.LocalObjectReference, Optional: new(true), DefaultMode: new(int32(0o440)),
+			},
+		}})
+		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: "/etc/metapilot/" + name, ReadOnly: true})
+	}
 }

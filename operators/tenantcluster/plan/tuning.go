@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
@@ -58,7 +59,9 @@ func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
 		own.StartupProbe.HTTPGet.Path = p.probe.ready // The first readiness probe then passes.
 		own.Env = append(own.Env, connectionHealthCheck...)
 	}
-	if p.component != Etcd {
+	if p.component == Etcd {
+		etcdset.KeepEnvFromCached(pod)
+	} else {
 		podspec.LeaveLostNode(pod, nodeLossSeconds)
 	}
 	if gateway := findContainer(pod.Containers, v1alpha1.APIGatewayComponent); gateway != nil {

@@ -278,3 +278,18 @@ func TestReleasedTemplatesKeepTheirHashes(t *testing.T) {
 		t.Errorf("got %v, want [%s]", got, want)
 	}
 }
+
+func TestConfigMapsOfTheEnvironmentAreMounted(t *testing.T) {
+	template, _ := podTemplate(empty(), config)
+	c, mounted := template.Spec.Containers[0], map[string]bool{}
+	for _, volume := range template.Spec.Volumes {
+		if source := volume.ConfigMap; source != nil && *source.Optional {
+			mounted[source.Name] = slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume.Name })
+		}
+	}
+	for _, source := range c.EnvFrom {
+		if !mounted[source.ConfigMapRef.Name] {
+			t.Errorf("the kubelet would drop ConfigMap %s from its cache", source.ConfigMapRef.Name)
+		}
+	}
+}

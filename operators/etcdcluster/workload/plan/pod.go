@@ -27,7 +27,7 @@ const (
 	revisionInitial revision = iota
 	// revisionIntegrity compacts the history, compares the members then, and is alive while it defragments.
 	revisionIntegrity
-	// revisionIdle probes a running member, and notifies idle watches, less often.
+	// revisionIdle probes a running member, and notifies idle watches, less often. It mounts the optional ConfigMaps.
 	revisionIdle
 
 	latestRevision = revisionIdle
@@ -72,6 +72,7 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 	}
 	if r >= revisionIdle {
 		podspec.RelaxProbes(&t.Spec.Containers[0], podspec.ServerReadiness)
+		etcdset.KeepEnvFromCached(&t.Spec)
 	}
 	podspec.Place(ec.Spec.Managed.Placement, &t.Spec)
 	podspec.Spread(ec.Spec.Managed.Placement, &t.Spec, selector(ec), true)
