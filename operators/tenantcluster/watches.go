@@ -30,6 +30,7 @@ import (
 	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
+	tenantinfo "github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // SetupWithManager registers the controller.
@@ -54,13 +55,13 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	return prober.Complete(watchSplits(b), r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
 
-// tenantChanged ignores the status, except for the finding that the tenant is idle.
+// tenantChanged ignores the status, except for the findings that the tenant is idle or its endpoint is down.
 var tenantChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	inputs := func(o client.Object) []any {
 		tc := o.(*v1alpha1.TenantCluster)
 		return []any{
 			tc.UID, tc.Generation, tc.Annotations, tc.Labels, tc.OwnerReferences, tc.Finalizers,
-			tc.Status.Idle.Hibernates(tc.Spec.HibernationSchedule),
+			tc.Status.Idle.Hibernates(tc.Spec.HibernationSchedule), tenantinfo.EndpointReason(tc),
 		}
 	}
 	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))

@@ -128,8 +128,12 @@ groups:
       summary: Many nodes are not Ready, and NodeGroup {{ $labels.name }} repairs none.
       description: So many failures probably have a common cause, such as a zone or network outage.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupbreakeropen
+  # A new endpoint gets ten more minutes, for its load balancer and DNS record.
   - alert: MetapilotTenantEndpointDown
-    expr: metapilot_tenant_safeguard_failing{reason="EndpointUnreachable"} == 1
+    expr: >-
+      metapilot_tenant_safeguard_failing{reason="EndpointUnreachable"} == 1
+      or (metapilot_tenant_safeguard_failing{reason="NeverReached"} == 1
+      and on (namespace, name) metapilot_tenant_safeguard_failing{reason="NeverReached"} offset 10m)
     for: 2m
     labels:
       severity: critical

@@ -19,6 +19,20 @@ tests:
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantendpointdown
 - interval: 1m
   input_series:
+  - series: 'metapilot_tenant_safeguard_failing{namespace="prod", name="shop", condition="EndpointReachable", reason="NeverReached"}'
+    values: 1x70
+  alert_rule_test:
+  - {alertname: MetapilotTenantEndpointDown, eval_time: 11m, exp_alerts: []}
+  - alertname: MetapilotTenantEndpointDown
+    eval_time: 12m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: prod, name: shop, condition: EndpointReachable, reason: NeverReached}
+      exp_annotations:
+        summary: Tenant prod/shop cannot be reached at its endpoint.
+        description: Its API servers work, but workers and users are cut off. The condition EndpointReachable has the address and the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantendpointdown
+- interval: 1m
+  input_series:
   - series: 'metapilot_tenant_safeguard_failing{namespace="prod", name="shop", condition="NetworkPolicyEnforced", reason="NotEnforced"}'
     values: 1x70
   alert_rule_test:
