@@ -33,6 +33,7 @@ func (r *Reconciler) observeBackups(ctx context.Context, s *state) error {
 		b := &list.Items[i]
 		hasOwn = hasOwn || b.Spec.ClusterRef == m.Spec.Target && b.Annotations[copiedByAnnotation] != string(m.UID)
 		if b.Spec.ClusterRef == m.Spec.Source && !b.Spec.Suspend {
+			s.scratch = cmp.Or(s.scratch, b.Spec.Scratch.DeepCopy())
 			if err := r.observeCopy(ctx, s, copyOf(b, m)); err != nil {
 				return err
 			}

@@ -78,7 +78,7 @@ func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
 		options.TargetQuotaBytes = etcdgateway.QuotaBytes(s.Target.Object, s.target)
 	}
 	if options.Seed {
-		options.ScratchDir = pod.MountScratch()
+		options.ScratchDir = pod.RequestScratch(s.scratch, agentrun.SeedScratchNeed(s.Source.Object))
 	}
 	if options.Preflight = role == plan.PreflightRole; !options.Preflight {
 		pod.RestartPolicy, options.Server = corev1.RestartPolicyAlways, pod.Serve(secretName(m), "")

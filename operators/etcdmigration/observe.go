@@ -35,6 +35,8 @@ type state struct {
 	agent      *agentapi.Client
 	// missingBackups are to be created, and copiedBackups were created earlier.
 	missingBackups, copiedBackups []*v1alpha1.EtcdBackup
+	// scratch is that of an EtcdBackup of the source, whose agent needs space for the same data.
+	scratch *v1alpha1.AgentScratch
 
 	// statusChanged is true if the last report has written the status.
 	statusChanged bool

@@ -102,7 +102,8 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 	}
 	switch {
 	case spec.Survivor != nil && spec.DryRun:
-		options.From, options.DryRun, options.ScratchDir = agentapi.FromSurvivor, true, pod.MountScratch()
+		options.From, options.DryRun = agentapi.FromSurvivor, true
+		options.ScratchDir = pod.RequestScratch(nil, agentrun.SeedScratchNeed(s.Cluster))
 		pod.PinToNode(s.Members[ordinal].Pod.Node) // The volume is attached there.
 	case spec.Survivor != nil:
 		options.From = agentapi.FromSurvivor

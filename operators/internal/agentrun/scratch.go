@@ -38,6 +38,11 @@ func ScratchNeed(cluster *v1alpha1.EtcdCluster, backup *v1alpha1.EtcdBackup) int
 	return need
 }
 
+// SeedScratchNeed is ScratchNeed for an agent that holds only a database and the one that it derives from that.
+func SeedScratchNeed(cluster *v1alpha1.EtcdCluster) int64 {
+	return 2 * ScratchNeed(cluster, nil) / scratchCopies
+}
+
 // RequestScratch mounts scratch space that the scheduler accounts for, and returns its directory. spec may be nil.
 func (p *Pod) RequestScratch(spec *v1alpha1.AgentScratch, need int64) string {
 	spec = cmp.Or(spec, &v1alpha1.AgentScratch{})
