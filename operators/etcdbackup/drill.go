@@ -3,6 +3,7 @@ package etcdbackup
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -32,7 +33,7 @@ func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
 	}
 	if pod := s.drillPod; pod != nil {
 		result := agentrun.ExitResult(pod)
-		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result)
+		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result, b.Status.LastDrill)
 		if err := r.checkFit(ctx, s, result); err != nil {
 			return err
 		}
@@ -71,21 +72,33 @@ func (s *state) observeDrillSchedule() {
 	s.Drill.Due = schedule.Next(last.UTC())
 }
 
-func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
+func drillResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.RestoreDrill {
 	if result.Refusal != nil {
 		return &v1alpha1.RestoreDrill{Reason: result.Refusal.Reason, Message: agentpod.Truncate(result.Refusal.Error())}
 	}
 	if !result.Done {
 		return nil
 	}
+	if result.ChecksumsOnly {
+		return checksumsResult(result, last)
+	}
 	rounded := func(d time.Duration) *metav1.Duration {
 		return &metav1.Duration{Duration: max(0, d).Round(time.Millisecond)}
 	}
 	return &v1alpha1.RestoreDrill{
-		Succeeded: true, ChecksumsOnly: result.ChecksumsOnly,
-		Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
+		Succeeded: true, Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
 		Duration: rounded(time.Duration(result.Seconds * float64(time.Second))),
 	}
+}
+
+// checksumsResult has no RPO and no duration, which describe a restore. Checksums cannot disprove a hash mismatch, so
+// that failure stays, and with it the older chains.
+func checksumsResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.RestoreDrill {
+	if last == nil || last.Reason != agentapi.ReasonHashMismatch {
+		return &v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: result.Revision}
+	}
+	const prefix = "add the private key to the encryption Secret for one drill, to check this earlier failure again: "
+	return &v1alpha1.RestoreDrill{ChecksumsOnly: true, Reason: last.Reason, Message: prefix + strings.TrimPrefix(last.Message, prefix)}
 }
 
 // checkFit makes a restore's checks of the data that a drill has restored.

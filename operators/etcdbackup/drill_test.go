@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"filippo.io/age"
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // awaitAgentArg returns the agent's pod once its arguments contain a text.
@@ -137,4 +139,19 @@ func (f *fixture) checkMove() {
 	f.awaitAgentArg("--moved-to=default/next --moved-to-backup=EtcdBackup default/nightly (s3://etcd/default/next)")
 	must(f.t, f.Delete(ctx, &v1alpha1.EtcdBackup{ObjectMeta: named("nightly")}))
 	f.awaitAgentArg("--moved-to=default/next --owner")
+}
+
+func TestChecksumsAreNotReportedAsARestore(t *testing.T) {
+	checksums := agentapi.Result{Done: true, ChecksumsOnly: true, Revision: 5, Seconds: 1}
+	got := drillResult(checksums, &v1alpha1.RestoreDrill{Reason: agentapi.ReasonTruncated})
+	if *got != (v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: 5}) {
+		t.Errorf("after a damaged object was replaced: %+v", got)
+	}
+	got = drillResult(checksums, &v1alpha1.RestoreDrill{Reason: agentapi.ReasonHashMismatch, Message: "a member is damaged"})
+	if got.Succeeded || got.Reason != agentapi.ReasonHashMismatch || *drillResult(checksums, got) != *got {
+		t.Errorf("checksums have changed what a restore found: %+v", got)
+	}
+	if got = drillResult(agentapi.Result{Done: true}, got); !got.Succeeded || got.Duration == nil {
+		t.Errorf("a restore has not ended the failure: %+v", got)
+	}
 }

@@ -25,13 +25,13 @@ var (
 	snapshotSize = exported.Declare("metapilot_etcd_backup_last_snapshot_bytes",
 		"Stored size of the latest full snapshot, in bytes.", "cluster")
 	drillSucceeded = exported.Declare("metapilot_etcd_backup_drill_succeeded",
-		"1 if the latest restore drill succeeded, else 0.", "cluster")
+		"1 if the latest restore drill succeeded, else 0. Without the private key it verifies only checksums.", "cluster")
 	drillTime = exported.Declare("metapilot_etcd_backup_drill_timestamp_seconds",
 		"Start of the latest restore drill, in Unix seconds.", "cluster")
 	drillDuration = exported.Declare("metapilot_etcd_backup_drill_duration_seconds",
-		"Duration of the latest restore drill, in seconds. Absent if it failed.", "cluster")
+		"Duration of the latest restore drill, in seconds. Absent if it failed or verified only checksums.", "cluster")
 	drillRPO = exported.Declare("metapilot_etcd_backup_drill_rpo_seconds",
-		"Age of the data that the latest restore drill restored, in seconds. Absent if it failed.", "cluster")
+		"Age of the data that the latest restore drill restored, in seconds. Absent if it failed or verified only checksums.", "cluster")
 )
 
 // measure publishes the conditions of an EtcdBackup, and its latest progress, which the status may lack.

@@ -58,7 +58,8 @@ func drillCondition(drill *v1alpha1.RestoreDrill) metav1.Condition {
 		return phase.Condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message)
 	case drill.ChecksumsOnly:
 		return phase.Condition(v1alpha1.DrillSucceededCondition, true, ChecksumsVerifiedReason, fmt.Sprintf(
-			"the last drill verified the checksums up to revision %d; it restored nothing, because the Secret has only the public key", drill.Revision))
+			"the last drill verified the checksums up to revision %d; it restored nothing, because the Secret has only the public key; "+
+				"test a restore with metapilot etcd export --key-file", drill.Revision))
 	}
 	return phase.Condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
 		strings.TrimSuffix(fmt.Sprintf("the last drill restored revision %d; %s", drill.Revision, drill.Message), "; "))

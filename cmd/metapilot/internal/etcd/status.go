@@ -189,13 +189,23 @@ func backupTable(backups []v1alpha1.EtcdBackup) *render.Table {
 			revisions = "none"
 		}
 		if s.LastDrill != nil {
-			drill = map[bool]string{true: "passed ", false: "failed "}[s.LastDrill.Succeeded] + formatAge(&s.LastDrill.Time)
+			drill = drillOutcome(s.LastDrill) + " " + formatAge(&s.LastDrill.Time)
 		}
 		table.Rows = append(table.Rows, []string{
 			backups[i].Name, ready, revisions, formatAge(s.BackedUpUntil), snapshot, drill, firstProblem(s.Conditions),
 		})
 	}
 	return table
+}
+
+func drillOutcome(drill *v1alpha1.RestoreDrill) string {
+	switch {
+	case !drill.Succeeded:
+		return "failed"
+	case drill.ChecksumsOnly:
+		return "checksums only"
+	}
+	return "passed"
 }
 
 func restoreTable(restores []v1alpha1.EtcdRestore) *render.Table {

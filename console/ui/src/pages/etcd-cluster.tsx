@@ -23,7 +23,14 @@ type Backup = Resource<
     revision: number;
     backedUpUntil: string;
     lastSnapshot: { time: string; sizeBytes?: number };
-    lastDrill: { time: string; succeeded: boolean; rpo?: string; duration?: string; message?: string };
+    lastDrill: {
+      time: string;
+      succeeded: boolean;
+      checksumsOnly?: boolean;
+      rpo?: string;
+      duration?: string;
+      message?: string;
+    };
   }
 >;
 
@@ -111,9 +118,10 @@ function Findings({ inspections }: Pick<Details, "inspections">) {
 function Drill({ of: { status } }: { of: Backup }) {
   const drill = status?.lastDrill;
   if (!drill) return <span class="muted">none yet</span>;
+  const success = drill.checksumsOnly ? "Checksums only" : "Restored";
   return (
     <>
-      <Badge tone={drill.succeeded ? "healthy" : "critical"}>{drill.succeeded ? "Restored" : "Failed"}</Badge>{" "}
+      <Badge tone={drill.succeeded ? "healthy" : "critical"}>{drill.succeeded ? success : "Failed"}</Badge>{" "}
       <Ago time={drill.time} />
       <div class="detail wrap">
         {[drill.duration && `took ${drill.duration}`, drill.rpo && `RPO ${drill.rpo}`, drill.message]
