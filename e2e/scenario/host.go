@@ -56,20 +56,3 @@ func (s *Scenario) BlockNodePort(address string, blocked bool) error {
 	}
 	return s.iptables(s.Cluster.Nodes[0].Name, rule+script, host, port)
 }
-
-// MoveSystemPods cordons a node, and moves DNS and Metapilot's controllers off it. They have one replica here, and
-// several in production. The caller uncordons the node.
-func (s *Scenario) MoveSystemPods(ctx context.Context, node string) error {
-	commands := [][]string{{"cordon", node}}
-	for _, namespace := range []string{"--namespace=kube-system", "--namespace=metapilot-system"} {
-		commands = append(commands,
-			[]string{namespace, "delete", "pods", "--selector=pod-template-hash", "--field-selector=spec.nodeName=" + node},
-			[]string{namespace, "rollout", "status", "deployments"})
-	}
-	for _, args := range commands {
-		if _, err := s.TryKubectl(ctx, args...); err != nil {
-			return err
-		}
-	}
-	return nil
-}

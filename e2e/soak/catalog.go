@@ -50,7 +50,8 @@ type rule struct {
 }
 
 var interruptions = []Kind{
-	Upgrade, Rotate, Hibernate, Split, SplitRollback, Migrate, MigrateRollback, Restore, Drain, LoseQuorum, LoseData, KillNode, KillPod,
+	Upgrade, Rotate, Hibernate, Split, SplitRollback, Migrate, MigrateRollback, Restore, Drain, LoseQuorum, LoseData,
+	KillNode, KillPod, Mistake,
 }
 
 var catalog = map[Kind]rule{
@@ -73,7 +74,7 @@ var catalog = map[Kind]rule{
 		LoseVolume, Restore, Hibernate, Drain, Split, SplitRollback, Migrate, MigrateRollback,
 	}},
 	// These two expect a reaction in a bounded time, so they exclude whatever else interrupts the tenant.
-	LoseNode:      {major: true, clusterWide: true, excludes: slices.Concat(interruptions, []Kind{BlockEndpoint, LoseVolume, Mistake})},
+	LoseNode:      {major: true, clusterWide: true, excludes: slices.Concat(interruptions, []Kind{BlockEndpoint, LoseVolume})},
 	BlockEndpoint: {major: true, excludes: slices.Concat(interruptions, []Kind{Storm, KillController})},
 
 	Storm:   {variants: []string{"lists", "selector", "informers", "retries", "events"}},

@@ -56,6 +56,14 @@ func TestProductionGuide(t *testing.T) {
 	}
 	mustHaveTheGuidesAlerts(s, checkout)
 
+	// A larger preset in the chart's values changes the pod range.
+	_, err = tenant.TryKubectl(t.Context(), "patch", "tenantcluster/shop", "--type=merge", "--dry-run=server",
+		`--patch={"spec": {"network": {"podCIDRs": ["10.128.0.0/12"]}}}`)
+	if err == nil || !strings.Contains(err.Error(), "grow the tenant with spec.preset") {
+		t.Errorf("the refusal of another pod range does not name the remedy: %v", err)
+	}
+
+	p.Run(t, "Test the backup")
 	tenant.Remember("kept")
 	if out := p.Run(t, "Practice a restore"); !strings.Contains(out, base64.StdEncoding.EncodeToString([]byte("restored"))) {
 		t.Error("the restore has not brought back the Secret's value")

@@ -1,7 +1,6 @@
 package install
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,27 +11,22 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
 
-// prometheus evaluates the installed alerts on the controllers' metrics. Only the alerts' waiting times are shortened.
-type prometheus struct {
-	*scenario.Scenario
-	url string
-}
-
 const prometheusConfig = `
 global: {scrape_interval: 5s, evaluation_interval: 5s}
-rule_files: [rules.json]
+rule_files: [rules.yml]
 scrape_configs:
 - job_name: metapilot
   honor_labels: true
@@ -53,7 +47,7 @@ func must(s *scenario.Scenario, errs ...error) {
 func serveMetrics(s *scenario.Scenario) (address string) {
 	token := strings.TrimSpace(s.Kubectl("--namespace", install.Namespace, "create", "token", "metrics-reader", "--duration=3h"))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		selector := metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=" + r.URL.Path[1:]}
+		selector := metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=" + r.URL.Path[1:], FieldSelector: "status.phase=Running"}
 		pods, err := s.Client.CoreV1().Pods(install.Namespace).List(r.Context(), selector)
 		if err != nil || len(pods.Items) == 0 {
 			http.Error(w, fmt.Sprint("no pod: ", err), http.StatusBadGateway)
@@ -63,6 +57,7 @@ func serveMetrics(s *scenario.Scenario) (address string) {
 			Name("https:"+pods.Items[0].Name+":8080").SubResource("proxy").Suffix("metrics").
 			SetHeader("Accept", "text/plain").SetHeader("X-Metapilot-Authorization", "Bearer "+token).DoRaw(r.Context())
 		if err != nil {
+			s.Logf("scraping %s: %v", pods.Items[0].Name, err)
 			http.Error(w, err.Error(), http.StatusBadGateway)
 			return
 		}
@@ -72,48 +67,62 @@ func serveMetrics(s *scenario.Scenario) (address string) {
 	return server.Listener.Addr().String()
 }
 
-func startPrometheus(s *scenario.Scenario) prometheus {
-	rules := s.Kubectl("--namespace", install.Namespace, "get", "prometheusrules", "-o=jsonpath={.items[0].spec}")
-	rules = regexp.MustCompile(`"for":"[1-5]m"`).ReplaceAllString(rules, `"for":"10s"`)
+// installedRules returns the chart's rules. The named alerts fire without waiting, and nothing else is changed.
+func installedRules(s *scenario.Scenario, immediate []string) []byte {
+	var spec struct {
+		Groups []struct {
+			Name  string           `json:"name"`
+			Rules []map[string]any `json:"rules"`
+		} `json:"groups"`
+	}
+	text := s.Kubectl("--namespace", install.Namespace, "get", "prometheusrule/metapilot", "-o=jsonpath={.spec}")
+	must(s, json.Unmarshal([]byte(text), &spec))
+	for _, group := range spec.Groups {
+		for _, rule := range group.Rules {
+			if slices.Contains(immediate, fmt.Sprint(rule["alert"])) {
+				delete(rule, "for")
+			}
+		}
+	}
+	rules, err := yaml.Marshal(spec)
+	must(s, err)
+	return rules
+}
+
+// prometheus is the URL of a server that evaluates the installed alerts on the controllers' metrics.
+type prometheus string
+
+func startPrometheus(s *scenario.Scenario, immediate ...string) prometheus {
 	dir := s.TempDir()
 	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(s, err, os.WriteFile(filepath.Join(dir, "rules.json"), []byte(rules), 0o600),
+	must(s, err, os.WriteFile(filepath.Join(dir, "rules.yml"), installedRules(s, immediate), 0o600),
 		os.WriteFile(filepath.Join(dir, "prometheus.yml"), fmt.Appendf(nil, prometheusConfig, serveMetrics(s)), 0o600))
 	cmd := exec.CommandContext(s.Context(), s.Build(component.Prometheus, "debian").Path(component.Prometheus),
 		"--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=warn", "--web.listen-address="+free.Addr().String())
-	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = dir, os.Stderr, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = dir, s.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(s, free.Close(), cmd.Start())
 	s.Cleanup(func() { _ = cmd.Wait() })
-	return prometheus{s, "http://" + free.Addr().String()}
+	return prometheus("http://" + free.Addr().String())
 }
 
-// await waits until a query has a result, or until it has none.
-func (p prometheus) await(query string, present bool) {
-	p.Helper()
-	p.Eventually(fmt.Sprintf("%s has a result: %t", query, present), 6*time.Minute, func(context.Context) (bool, string) {
-		response, err := (&http.Client{Timeout: time.Minute}).PostForm(p.url+"/api/v1/query", url.Values{"query": {query}})
-		if err != nil {
-			return false, err.Error()
+// query returns the labels of each series in the result.
+func (p prometheus) query(query string) (series []string, _ error) {
+	response, err := (&http.Client{Timeout: time.Minute}).PostForm(string(p)+"/api/v1/query", url.Values{"query": {query}})
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	var answer struct {
+		Error string
+		Data  struct {
+			Result []struct{ Metric json.RawMessage }
 		}
-		defer response.Body.Close()
-		var answer struct {
-			Status string
-			Data   struct {
-				Result []struct{ Metric map[string]string }
-			}
-		}
-		err = json.NewDecoder(response.Body).Decode(&answer)
-		return answer.Status == "success" && (len(answer.Data.Result) > 0) == present, fmt.Sprint(answer, err)
-	})
-}
-
-func (p prometheus) awaitFiring(alert, labels string) {
-	p.Helper()
-	p.await(fmt.Sprintf(`ALERTS{alertstate="firing", alertname=%q, namespace="prod", name="shop", %s}`, alert, labels), true)
-}
-
-// awaitRest waits until all controllers are scraped, no alert fires, and none is pending for the guide's namespace.
-func (p prometheus) awaitRest() {
-	p.Helper()
-	p.await(`up == 0 or absent(metapilot_tenant_ready{namespace="prod"}) or ALERTS{alertstate="firing"} or ALERTS{namespace="prod"}`, false)
+	}
+	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil || answer.Error != "" {
+		return nil, errors.Join(fmt.Errorf("%s %s", response.Status, answer.Error), err)
+	}
+	for _, result := range answer.Data.Result {
+		series = append(series, string(result.Metric))
+	}
+	return series, nil
 }

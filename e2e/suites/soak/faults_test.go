@@ -70,24 +70,20 @@ func (tc *tenant) killController(ctx context.Context, o soak.Operation) error {
 
 // killNode cuts the power of the last node for a while. The first one has the address of the tenants' APIs.
 func (tc *tenant) killNode(ctx context.Context, _ soak.Operation) error {
+	nodes := tc.Scenario.Cluster.Nodes
+	if len(nodes) < 2 {
+		return errors.New("killing a node needs a second one; start the meta cluster with NODES=3")
+	}
 	tc.fleet.nodeDown.Store(true)
 	defer tc.fleet.nodeDown.Store(false)
-	return tc.withoutLastNode(ctx, func() error { return pause(ctx, timeout.Scale(nodeOutage)) })
+	return tc.withoutNode(ctx, nodes[len(nodes)-1].Name, func() error { return pause(ctx, timeout.Scale(nodeOutage)) })
 }
 
-func (tc *tenant) withoutLastNode(ctx context.Context, do func() error) error {
-	meta := tc.Scenario.Cluster
-	if len(meta.Nodes) < 2 {
-		return errors.New("killing a node needs a second one; start the meta cluster with NODES=2")
-	}
-	name := meta.Nodes[len(meta.Nodes)-1].Name
-	if err := meta.Stop(name); err != nil {
-		return err
-	}
-	interrupted := do()
+func (tc *tenant) withoutNode(ctx context.Context, name string, do func() error) error {
+	interrupted := steps(func() error { return tc.StopAndWait(ctx, name) }, do)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout.Scale(hosted.Usable)) // The next attempt needs the node.
 	defer cancel()
-	return errors.Join(interrupted, meta.Start(name), retry(ctx, "node "+name, func() error {
+	return errors.Join(interrupted, tc.Scenario.Cluster.Start(name), retry(ctx, "node "+name, func() error {
 		if err := tc.LetPodsReachFrom(name, tc.fleet.s3Address()); err != nil {
 			return err
 		}
