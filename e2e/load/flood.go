@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/metapilot/metapilot/internal/liststorm"
 )
 
 // ahead is a revision that no tenant reaches.
@@ -36,10 +38,10 @@ func Flood(ctx context.Context, config *rest.Config, requests int) (*Turned, err
 					told.Waited.Add(1)
 				case http.StatusTooManyRequests:
 					told.Away.Add(1)
-					pause(ctx)
+					liststorm.Backoff(ctx)
 				default:
 					told.Failed.Add(1)
-					pause(ctx)
+					liststorm.Backoff(ctx)
 				}
 			}
 		}()

@@ -11,13 +11,15 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
+
+	"github.com/metapilot/metapilot/internal/liststorm"
 )
 
 // Pattern is a kind of overload. It expects a tenant that is filled for both targets.
 type Pattern struct {
 	Name           string
 	Users, Clients int
-	request        func(ctx context.Context, client *http.Client, host string) error
+	request        liststorm.Request
 }
 
 const (
@@ -28,50 +30,21 @@ const (
 
 // Patterns are overloads that happen in practice. The last one adds events.
 var Patterns = []Pattern{
-	{"lists", 1, 12, lists(Etcd)},
-	{"selector", 1, 12, lists(EtcdScan)},
+	{"lists", 1, 12, Etcd.List},
+	{"selector", 1, 12, EtcdScan.List},
 	{"informers", 1, 12, syncInformers},
-	{"users", 24, 24, lists(Etcd)},
+	{"users", 24, 24, Etcd.List},
 	{"retries", 1, 40, func(ctx context.Context, client *http.Client, host string) error {
 		ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 		defer cancel()
-		return ask(ctx, client, host, Etcd)
+		return Etcd.List(ctx, client, host)
 	}},
 	{"events", 1, 32, writeEvent},
 }
 
-func lists(target Target) func(context.Context, *http.Client, string) error {
-	return func(ctx context.Context, client *http.Client, host string) error {
-		return ask(ctx, client, host, target)
-	}
-}
-
 // Start repeats the pattern's request until the context ends. The clients take the users in turn.
 func (p Pattern) Start(ctx context.Context, users ...*rest.Config) (*Told, error) {
-	var clients []*http.Client
-	for _, config := range users[:p.Users] {
-		config = rest.CopyConfig(config)
-		config.QPS, config.Timeout = -1, 0
-		client, err := rest.HTTPClientFor(config)
-		if err != nil {
-			return nil, err
-		}
-		clients = append(clients, client)
-	}
-	told := &Told{}
-	for i := range p.Clients {
-		go func() {
-			for ctx.Err() == nil {
-				if p.request(ctx, clients[i%len(clients)], users[0].Host) == nil {
-					told.Answered.Add(1)
-				} else {
-					told.Failed.Add(1)
-					pause(ctx)
-				}
-			}
-		}()
-	}
-	return told, nil
+	return liststorm.Start(ctx, p.request, p.Clients, users[:p.Users]...)
 }
 
 // syncInformers makes the requests of a controller that starts, fills its caches and crashes. It keeps no object.
@@ -115,7 +88,7 @@ func exchange(ctx context.Context, client *http.Client, method, url, body string
 	if err != nil {
 		return err
 	}
-	request.Header = http.Header{"Content-Type": {"application/json"}, "Accept": {accepts[Etcd]}}
+	request.Header = http.Header{"Content-Type": {"application/json"}, "Accept": {"application/vnd.kubernetes.protobuf"}}
 	response, err := client.Do(request)
 	if err != nil {
 		return err

@@ -19,14 +19,15 @@ import (
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
+	"github.com/metapilot/metapilot/internal/liststorm"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // What the storm makes of the tenant: 50 MB that every client scans again and again with a label selector.
 const (
-	objects = 1000
-	size    = 50_000 // bytes
-	clients = 8
+	objects = liststorm.Objects
+	size    = liststorm.ObjectBytes
+	clients = liststorm.Clients
 	calm    = 20 * time.Second // without a failed list or a rescue, and the storm is survived
 	longest = 4 * time.Minute
 )
