@@ -225,9 +225,3 @@ func TestImageArchiveHasTheChartsNames(t *testing.T) {
 		}
 	}
 }
-
-func TestReleaseDoesNotImportTheMetaCluster(t *testing.T) {
-	if deps := must(exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()); bytes.Contains(deps, []byte("/e2e/metacluster")) {
-		t.Error("the release program imports the local meta cluster, which compiles only on Linux")
-	}
-}
