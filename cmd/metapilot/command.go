@@ -25,7 +25,7 @@ func command() *cobra.Command {
 		Long: `Inspect and operate tenant control planes and their autoscaling.
 
 Commands use the meta cluster's kubeconfig, as kubectl does. Installed as kubectl-metapilot, this
-binary is also a kubectl plugin.`,
+binary is also a kubectl plugin. If you are new to Metapilot, start with docs/tutorial.md.`,
 		Example: `  # Find tenants that are not ready, then see what needs attention for one of them
   metapilot status -A
   metapilot explain demo -n fleet`,
@@ -37,10 +37,12 @@ binary is also a kubectl plugin.`,
 	f.StringVar(&o.Context, "context", "", "Name of the kubeconfig context to use.")
 	f.StringVarP(&o.Namespace, "namespace", "n", "", "Namespace of the TenantCluster or ClusterScaler.")
 	f.StringVar(&o.SystemNamespace, "system-namespace", "metapilot-system", "Namespace of Metapilot's controllers.")
-	addGroup(root, "Tenant Commands:", tenant.StatusCommand(o), scaling.ExplainCommand(o), scaling.RecordsCommand(o),
-		scaling.OverrideCommand(o), tenant.KubeconfigCommand(o), tenant.HibernateCommand(o), tenant.WakeCommand(o),
-		tenant.JoinCommand(o), tenant.RotateCommand(o), tenant.TopCommand(o), adopt.Command(o), adopt.ExportCommand(o))
-	addGroup(root, "Fleet Commands:", doctor.Command(o), scaling.ScaleDownsCommand(o), scaling.ReportCommand(o),
+	addGroup(root, "Essential Commands:", doctor.Command(o), tenant.StatusCommand(o), tenant.ConnectCommand(o),
+		scaling.ExplainCommand(o), scaling.RecordsCommand(o), scaling.OverrideCommand(o))
+	addGroup(root, "Tenant Commands:", tenant.KubeconfigCommand(o), tenant.HibernateCommand(o), tenant.WakeCommand(o),
+		tenant.JoinCommand(o), tenant.RotateCommand(o), tenant.TopCommand(o), tenant.StormCommand(o),
+		adopt.Command(o), adopt.ExportCommand(o))
+	addGroup(root, "Fleet Commands:", scaling.ScaleDownsCommand(o), scaling.ReportCommand(o),
 		etcd.Command(o), tenant.UpgradeCommand(o), nodes.Command(o), tenant.ConsoleCommand(o))
 	addGroup(root, "Planning Commands:", scaling.SnapshotCommand(o), scaling.SimulateCommand(o), gitops.Command())
 	root.AddCommand(cli.AliasCommand("downs", scaling.ScaleDownsCommand(o)), cli.VersionCommand())

@@ -53,6 +53,7 @@ func TestInvalidArguments(t *testing.T) {
 		"snapshot -o x --since 400d": "invalid --since 9600h0m0s",
 		"snapshot -o json":           "--output names a file here",
 		"kubeconfig":                 "expected TENANT, got 0 arguments",
+		"connect demo kubectl":       "usage: metapilot connect TENANT [flags] [-- COMMAND...]",
 		"override demo":              "expected TENANT and COMPONENT, got 1 argument;",
 		"records --since -1h":        "invalid --since -1h",
 		"records demo -A":            "--all-namespaces cannot be used with a tenant name",

@@ -4,7 +4,6 @@ package scaling
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -70,8 +69,8 @@ func dataOf(e *explain.Explanation) explanationData {
 }
 
 func readExplanation(ctx context.Context, c client.Client, namespace, name, systemNamespace string) (*explain.Explanation, error) {
-	cs, err := findScaler(ctx, c, namespace, name)
-	if errors.Is(err, errNoScaler) {
+	cs, err := cli.FindScaler(ctx, c, namespace, name)
+	if errors.Is(err, cli.ErrNoScaler) {
 		tc := &v1alpha1.TenantCluster{}
 		if c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, tc) == nil {
 			return &explain.Explanation{Tenant: tc, Now: time.Now()}, nil
@@ -81,7 +80,7 @@ func readExplanation(ctx context.Context, c client.Client, namespace, name, syst
 		return nil, err
 	}
 	e := &explain.Explanation{Scaler: cs, Now: time.Now()}
-	if e.Records, err = listRecords(ctx, c, namespace, cs.Name); err != nil {
+	if e.Records, err = cli.ListRecords(ctx, c, namespace, cs.Name); err != nil {
 		return nil, err
 	}
 	if tenant := scaler.TenantOf(cs); tenant != "" {
@@ -94,23 +93,4 @@ func readExplanation(ctx context.Context, c client.Client, namespace, name, syst
 		e.Warnings = append(e.Warnings, "cannot check whether the cluster-scaler is running: "+err.Error())
 	}
 	return e, nil
-}
-
-var errNoScaler = errors.New("no ClusterScaler")
-
-// findScaler returns the ClusterScaler of the named tenant, or else the named ClusterScaler of plain workloads.
-func findScaler(ctx context.Context, c client.Client, namespace, name string) (found *v1alpha1.ClusterScaler, err error) {
-	var list v1alpha1.ClusterScalerList
-	err = cli.EachPage(ctx, c, "ClusterScalers", namespace, &list, func() {
-		for i := range list.Items {
-			if cs := &list.Items[i]; explain.TargetName(cs) == name && (found == nil || explain.TakesPrecedence(cs, found)) {
-				found = cs.DeepCopy()
-			}
-		}
-	})
-	if err == nil && found == nil {
-		err = fmt.Errorf("%w in namespace %s manages %s; check the name and -n, "+
-			"or enable autoscaling by creating a ClusterScaler with the tenant's name", errNoScaler, namespace, name)
-	}
-	return found, err
 }

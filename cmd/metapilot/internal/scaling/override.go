@@ -95,7 +95,7 @@ func (f overrideFlags) apply(
 	if err != nil {
 		return nil, err
 	}
-	cs, err := findScaler(ctx, c, namespace, tenant)
+	cs, err := cli.FindScaler(ctx, c, namespace, tenant)
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func readPolicyLayers(ctx context.Context, c client.Client, namespace, name stri
 	cs := &v1alpha1.ClusterScaler{}
 	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, cs)
 	if apierrors.IsNotFound(err) {
-		cs, err = findScaler(ctx, c, namespace, name)
+		cs, err = cli.FindScaler(ctx, c, namespace, name)
 	}
 	if err != nil {
 		return nil, err

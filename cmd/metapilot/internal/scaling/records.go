@@ -1,13 +1,11 @@
 package scaling
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
@@ -60,13 +58,13 @@ func (ro *recordsOptions) run(cmd *cobra.Command, args []string) (cli.Result, er
 	}
 	scalerName := ""
 	if len(args) > 0 {
-		cs, err := findScaler(cmd.Context(), c, namespace, args[0])
+		cs, err := cli.FindScaler(cmd.Context(), c, namespace, args[0])
 		if err != nil {
 			return cli.Result{}, err
 		}
 		scalerName = cs.Name
 	}
-	records, err := listRecords(cmd.Context(), c, namespace, scalerName)
+	records, err := cli.ListRecords(cmd.Context(), c, namespace, scalerName)
 	if err != nil {
 		return cli.Result{}, err
 	}
@@ -81,20 +79,6 @@ func (ro *recordsOptions) filter(records []v1alpha1.ScalingRecord, now time.Time
 	return slices.DeleteFunc(records, func(r v1alpha1.ScalingRecord) bool {
 		return ro.component != "" && r.Spec.Component != ro.component || ro.since > 0 && now.Sub(r.Spec.DecidedAt.Time) > ro.since
 	})
-}
-
-// listRecords returns the records of the named ClusterScaler, or all if the name is empty, newest first.
-func listRecords(ctx context.Context, c client.Client, namespace, scalerName string) (records []v1alpha1.ScalingRecord, err error) {
-	var list v1alpha1.ScalingRecordList
-	err = cli.EachPage(ctx, c, "ScalingRecords", namespace, &list, func() {
-		for i := range list.Items {
-			if scalerName == "" || list.Items[i].Spec.Scaler == scalerName {
-				records = append(records, *list.Items[i].DeepCopy())
-			}
-		}
-	})
-	slices.SortFunc(records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
-	return records, err
 }
 
 func recordTable(records []v1alpha1.ScalingRecord, withNamespace bool, now time.Time) *render.Table {

@@ -99,7 +99,7 @@ func (u *userOptions) kubeconfig(cmd *cobra.Command, o *cli.Options, c client.Cl
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), signTimeout)
 	defer cancel()
-	if err := forwardUnlessExposed(ctx, o, c, &tc, server); err != nil {
+	if err := forwardUnlessExposed(o, c, &tc, server); err != nil {
 		return nil, err
 	}
 	credentials, expires, err := userconfig.Certificate(ctx, server, u.user, u.groups, u.ttl)
@@ -116,23 +116,13 @@ func (u *userOptions) kubeconfig(cmd *cobra.Command, o *cli.Options, c client.Cl
 }
 
 // forwardUnlessExposed reaches a tenant without an outside address through a port-forward to an API server.
-func forwardUnlessExposed(ctx context.Context, o *cli.Options, c client.Client, tc *v1alpha1.TenantCluster, server *rest.Config) error {
+func forwardUnlessExposed(o *cli.Options, c client.Client, tc *v1alpha1.TenantCluster, server *rest.Config) error {
 	if plan.IsExposed(tc) {
 		return nil
 	}
-	pods, err := readPods(ctx, c, tc)
-	if err != nil {
-		return err
-	}
-	i := slices.IndexFunc(pods, func(p podSummary) bool { return p.ready && strings.HasPrefix(p.name, plan.APIServer) })
-	if i < 0 {
-		return fmt.Errorf("tenant %s has no ready API server", tc.Name)
-	}
-	dial, err := o.PortForward()
-	service := plan.ServiceEndpoint(tc)
-	server.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return dial(ctx, net.JoinHostPort(pods[i].name+"."+service.Host, strconv.Itoa(int(service.Port))))
-	}
+	portForward, err := o.PortForward()
+	t := &tunnel{meta: c, tenant: tc, portForward: portForward}
+	t.route(server)
 	return err
 }
 

@@ -1,0 +1,118 @@
+package tenant
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
+	"github.com/metapilot/metapilot/internal/userconfig"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// dialTimeout is how long a new connection waits for an API server that is restarting.
+const dialTimeout = time.Minute
+
+// loopback is in the serving certificate of every tenant.
+const loopback = "127.0.0.1"
+
+var errNoAPIServer = errors.New("no API server is ready")
+
+// tunnel reaches a tenant's API through the meta cluster's API server. TLS still ends at the tenant.
+type tunnel struct {
+	meta        client.Client
+	tenant      *v1alpha1.TenantCluster
+	portForward func(ctx context.Context, address string) (net.Conn, error)
+}
+
+func newTunnel(ctx context.Context, o *cli.Options, name string) (*tunnel, error) {
+	c, tc, err := o.ConnectTenant(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if tc.HibernationRequested() {
+		return nil, fmt.Errorf("tenant %s is hibernated; run metapilot wake %s -n %s", tc.Name, tc.Name, tc.Namespace)
+	}
+	portForward, err := o.PortForward()
+	return &tunnel{meta: c, tenant: tc, portForward: portForward}, err
+}
+
+// dial picks a pod for each connection, so that the tunnel outlasts restarts and rollouts.
+func (t *tunnel) dial(ctx context.Context) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	for {
+		conn, err := t.dialReadyPod(ctx)
+		if !errors.Is(err, errNoAPIServer) {
+			return conn, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%w; see metapilot status %s -n %s", err, t.tenant.Name, t.tenant.Namespace)
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+func (t *tunnel) dialReadyPod(ctx context.Context) (net.Conn, error) {
+	pods, err := tenanttrust.Pods(ctx, t.meta, t.tenant, client.MatchingLabels{v1alpha1.ComponentLabel: plan.APIServer})
+	if err != nil {
+		return nil, fmt.Errorf("listing the API servers of tenant %s: %w", t.tenant.Name, err)
+	}
+	ready := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool {
+		return p.DeletionTimestamp != nil || !summarizePod(&p, resources{}).ready
+	})
+	failure := errNoAPIServer
+	for i := range ready {
+		conn, err := t.portForward(ctx, ready[i].Name+"."+t.serviceAddress())
+		if err == nil {
+			return conn, nil
+		}
+		failure = err
+	}
+	return nil, failure
+}
+
+func (t *tunnel) serviceAddress() string {
+	service := plan.ServiceEndpoint(t.tenant)
+	return net.JoinHostPort(service.Host, strconv.Itoa(int(service.Port)))
+}
+
+// route sends a configuration's connections through the tunnel. HTTPS_PROXY applies only to the meta cluster.
+func (t *tunnel) route(config *rest.Config) {
+	config.Dial = func(ctx context.Context, _, _ string) (net.Conn, error) { return t.dial(ctx) }
+	config.Proxy = http.ProxyURL(nil)
+}
+
+func (t *tunnel) admin(ctx context.Context) (userconfig.Admin, error) {
+	kubeconfig, err := readKubeconfig(ctx, t.meta, t.tenant.Namespace, t.tenant.Name)
+	if err != nil {
+		return userconfig.Admin{}, err
+	}
+	return userconfig.ReadAdmin(kubeconfig)
+}
+
+// adminConfig returns the configuration for a client in this process.
+func (t *tunnel) adminConfig(ctx context.Context) (*rest.Config, error) {
+	admin, err := t.admin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	config := &rest.Config{
+		Host:            "https://" + loopback,
+		TLSClientConfig: rest.TLSClientConfig{CAData: admin.CA, CertData: admin.Cert, KeyData: admin.Key},
+	}
+	t.route(config)
+	return config, nil
+}
