@@ -30,7 +30,7 @@ type Page struct {
 func (p Page) Run(t *testing.T, heading string, only ...string) string {
 	t.Helper()
 	var lines []string
-	for line := range strings.Lines(p.block(t, heading)) {
+	for line := range strings.Lines(p.Blocks(t, heading)[0]) {
 		if len(only) == 0 || begins(line, only) {
 			lines = append(lines, line)
 		}
@@ -38,7 +38,12 @@ func (p Page) Run(t *testing.T, heading string, only ...string) string {
 	if len(lines) == 0 {
 		t.Fatalf("%s, %s: no command begins with one of %q", p.path, heading, only)
 	}
-	commands := strings.Join(lines, "")
+	return p.Exec(t, strings.Join(lines, ""))
+}
+
+// Exec runs commands in the page's environment, and returns what they print.
+func (p Page) Exec(t *testing.T, commands string) string {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout.Scale(blockTimeout))
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", commands)
@@ -46,7 +51,7 @@ func (p Page) Run(t *testing.T, heading string, only ...string) string {
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s%s", commands, out)
 	if err != nil {
-		t.Fatalf("%s, %s: %v", p.path, heading, err)
+		t.Fatalf("%s: the commands above failed: %v", p.path, err)
 	}
 	return string(out)
 }
@@ -60,16 +65,19 @@ func begins(line string, words []string) bool {
 	return false
 }
 
-func (p Page) block(t *testing.T, heading string) string {
+// Blocks returns the blocks of commands below a heading. It fails the test if there is none.
+func (p Page) Blocks(t *testing.T, heading string) []string {
 	t.Helper()
-	_, section, found := strings.Cut(p.text, "\n## "+heading+"\n")
+	_, section, _ := strings.Cut(p.text, "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	_, block, commands := strings.Cut(section, "```sh\n")
-	if !found || !commands {
+	blocks := strings.Split(section, "```sh\n")[1:]
+	if len(blocks) == 0 {
 		t.Fatalf("%s has no commands below %q", p.path, heading)
 	}
-	block, _, _ = strings.Cut(block, "```")
-	return block
+	for i := range blocks {
+		blocks[i], _, _ = strings.Cut(blocks[i], "```")
+	}
+	return blocks
 }
 
 // Read is ReadPage for the install guide.

@@ -1,5 +1,5 @@
 // Package release tests what users get: the images, charts and CLI of a release, and a CLI from go install. It runs
-// the commands of docs/getting-started/install.md outside the checkout.
+// the commands of docs/getting-started/install.md and docs/tutorial.md outside the checkout.
 package release
 
 import (
@@ -40,8 +40,11 @@ func TestPackagedReleaseRescuesAWorkload(t *testing.T) {
 
 	s := scenario.NewOwn(t)
 	serveInNodes(s, server)
+	// The nodes cannot reach registry.k8s.io, so the default images would break tenants that the cluster already has.
+	tenantImages := install.Values(s.Cluster.Images)["masterOperator"].(map[string]any)["tenantImages"]
+	helm := helmWithValues(s, newHelm(s), map[string]any{"masterOperator": map[string]any{"tenantImages": tenantImages}})
 	page := installpage.Read(t, s.Cluster.Kubeconfig(), map[string]string{
-		"helm": helmWithLocalTenantImages(s), "kubectl": filepath.Join(s.Cluster.Tools, "kubectl"),
+		"helm": helm, "kubectl": filepath.Join(s.Cluster.Tools, "kubectl"),
 	})
 	page.Dir, page.Env = dist, append(page.Env, "version="+version, "platform=linux_"+runtime.GOARCH)
 	t.Cleanup(func() { restoreInstallation(s) })
@@ -62,27 +65,6 @@ func TestPackagedReleaseRescuesAWorkload(t *testing.T) {
 	metapilot.expect(s, registry+"/cluster-scaler:"+version, "gitops", "--repository", "fleet", "render")
 }
 
-// The CLI is built from the checkout's last commit, and uses the cluster's normal installation.
-func TestCLIFromAGitURLExplainsARescue(t *testing.T) {
-	dir := t.TempDir()
-	repository := filepath.Join(dir, "metapilot.git")
-	run(t, dir, "git", "clone", "--quiet", "--bare", checkout(t), repository)
-	run(t, repository, "git", "tag", "--no-sign", "v"+version, "HEAD")
-
-	// A private module cache keeps the test's tag out of the user's, which serves the dependencies as a proxy.
-	goEnv := func(name string) string { return strings.TrimSpace(run(t, dir, "go", "env", name)) }
-	page := installpage.Read(t, "", nil)
-	page.Env = append(os.Environ(), "repository=file://"+repository, "revision=v"+version, "GOBIN="+dir,
-		"GOMODCACHE="+filepath.Join(dir, "modules"), "GOFLAGS=-modcacherw "+goEnv("GOFLAGS"), "GOSUMDB=off",
-		"GOPROXY=file://"+goEnv("GOMODCACHE")+"/cache/download,"+goEnv("GOPROXY"))
-	page.Run(t, "The CLI from a Git URL")
-
-	s := scenario.New(t)
-	metapilot := cli(filepath.Join(dir, "metapilot"))
-	metapilot.expect(s, "metapilot version v"+version, "--version")
-	rescueAndExplain(s, metapilot)
-}
-
 func checkout(t *testing.T) string {
 	t.Helper()
 	dir, err := component.Checkout()
@@ -92,16 +74,19 @@ func checkout(t *testing.T) string {
 	return dir
 }
 
-// helmWithLocalTenantImages wraps Helm to set one value: the images of tenants. The nodes cannot reach
-// registry.k8s.io, so the default would break tenants that the cluster already has.
-func helmWithLocalTenantImages(s *scenario.Scenario) string {
+func newHelm(s *scenario.Scenario) install.Helm {
 	s.Helper()
 	helm, err := install.NewHelm(s.Context(), s.Cluster, progress.New(os.Stderr))
 	if err != nil {
 		s.Fatal(err)
 	}
-	images := install.Values(s.Cluster.Images)["masterOperator"].(map[string]any)["tenantImages"]
-	values, err := yaml.Marshal(map[string]any{"masterOperator": map[string]any{"tenantImages": images}})
+	return helm
+}
+
+// helmWithValues returns a wrapper of Helm that adds values when it installs the metapilot chart.
+func helmWithValues(s *scenario.Scenario, helm install.Helm, extra map[string]any) string {
+	s.Helper()
+	values, err := yaml.Marshal(extra)
 	if err != nil {
 		s.Fatal(err)
 	}
