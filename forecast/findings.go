@@ -16,6 +16,9 @@ func addFindings(r *report.Report, findings []rendered.Finding, unrendered map[s
 	for _, f := range findings {
 		r.Effects = append(r.Effects, report.Effect{Kind: effect.Unassessed, Name: f.Subject, Says: f.Reason})
 		held := "Metapilot's objects"
+		if f.Sign != "" {
+			held += " (" + f.Sign + ")"
+		}
 		if !f.Suspect {
 			namespace := cmp.Or(f.Namespace, slices.Min(append(sortedKeys(unrendered), "~")))
 			if f.Inert || unrendered[namespace] == "" {

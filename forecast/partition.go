@@ -158,6 +158,13 @@ func regionsByNamespace(revisions ...[]gitops.Cell) map[string]string {
 	for namespace, c := range cellsByNamespace(revisions...) {
 		regions[namespace] = c.Region
 	}
+	for _, c := range slices.Concat(revisions...) {
+		for _, o := range c.Objects { // A chart may put objects outside the namespace of its release.
+			if namespace := o.GetNamespace(); namespace != "" && c.Region != "" {
+				regions[namespace] = cmp.Or(regions[namespace], c.Region)
+			}
+		}
+	}
 	return regions
 }
 

@@ -17,6 +17,7 @@ type assumptions struct {
 	qualified bool                               // The name of a kubeconfig's cluster starts with that of its hub.
 	omits     func(folder, entry string) bool    // If set, it selects what is not applied by itself.
 	adopted   map[string]bool                    // Roots that may go to the cluster of any other.
+	aliases   map[string]string                  // Destinations that are another name for a cluster.
 }
 
 // comparison is two revisions under the same assumptions.
@@ -57,8 +58,10 @@ func (c *comparison) alignSettings() {
 	assumed := assumptions{
 		excludes:  func(name string, isDir bool) bool { return old.Excludes(name, isDir) && next.Excludes(name, isDir) },
 		unskipped: toggledSkips(c.Before, c.After), qualified: old.ambiguous || next.ambiguous,
+		aliases: destinationAliases(c.Before, c.After),
 	}
-	if len(assumed.unskipped) == 0 && old.ambiguous == next.ambiguous && bytes.Equal(old.Text(source.ExclusionFile), next.Text(source.ExclusionFile)) {
+	if len(assumed.unskipped)+len(assumed.aliases) == 0 && old.ambiguous == next.ambiguous &&
+		bytes.Equal(old.Text(source.ExclusionFile), next.Text(source.ExclusionFile)) {
 		return
 	}
 	standalone := c.After

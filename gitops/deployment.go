@@ -125,7 +125,7 @@ func (d *deployment) add(c *build.Cluster, built build.Result, via []string, nam
 	applied := map[build.Place]bool{}
 	for i := range built.Objects {
 		o := &built.Objects[i]
-		o.Origin.Target = destinationOf(o)
+		o.Origin.Target = d.repo.assumed.canonical(destinationOf(o))
 		o.Via, o.Cluster, applied[o.Place] = via, c, o.Root != nil && o.Layers == nil
 		if build.IsDeployer(o) && !d.seen[deployerKey(c, o)] {
 			d.seen[deployerKey(c, o)], d.pending = true, append(d.pending, pendingDeployer{*o, c})
@@ -147,6 +147,7 @@ func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
 		built = build.Result{Failures: []build.Failure{build.NewFailure(err)}}
 	}
 	d.local = d.local || built.Local
+	destination = d.repo.assumed.canonical(destination)
 	if destination != "" {
 		destination = d.prefix + destination
 		d.cluster(destination).Placement = build.NamedCluster

@@ -3,6 +3,7 @@ package gitops
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/redact"
@@ -32,7 +33,9 @@ func (c *comparison) Review(ctx context.Context) (*reviewed, error) {
 		return nil, err
 	}
 	applied := [2]*Fleet{before, after}
-	strays := renderStrays(applied, changed)
+	strays := renderStrays(applied, slices.DeleteFunc(slices.Clone(changed), func(name string) bool {
+		return review.IsUnapplied(before.reach, after.reach, name)
+	}))
 	var revisions [2]review.Revision
 	for i, f := range applied {
 		revisions[i] = review.Revision{
@@ -40,7 +43,7 @@ func (c *comparison) Review(ctx context.Context) (*reviewed, error) {
 		}
 	}
 	v := &reviewed{
-		Verdict: review.Judge(revisions, changed),
+		Verdict: review.Judge(ctx, revisions, changed),
 		Before:  &Fleet{Cells: mergeCells(before.Cells, strays[0].Cells), repo: before.repo},
 		After:   &Fleet{Cells: mergeCells(after.Cells, strays[1].Cells), repo: after.repo},
 		Mask:    redact.New(before.secrets(true), after.secrets(true)).Text,

@@ -46,7 +46,7 @@ func (r *renderer) buildChartRoot(k root) (built build.Result) {
 	owner := &build.Object{Unstructured: &unstructured.Unstructured{}, Place: build.Place{File: path.Join(k.folder, "Chart.yaml")}, Entry: k.folder}
 	owner.SetKind("chart")
 	owner.SetName(k.folder)
-	c, err := helm.Load(r.Repository, k.folder)
+	c, err := helm.Load(r.Repository, &r.Files, k.folder)
 	in := &helm.Installation{Owner: owner, Chart: c, Name: "release-name", Namespace: build.DefaultNamespace}
 	if err == nil && k.values != "" {
 		var l build.Layer

@@ -3,6 +3,7 @@ package gitops
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/metapilot/metapilot/gitops/internal/argocd"
 	"github.com/metapilot/metapilot/gitops/internal/build"
@@ -57,4 +58,46 @@ func destinationOf(o *build.Object) string {
 		return argocd.Destination(o)
 	}
 	return flux.KubeConfigName(o)
+}
+
+// destinationAliases finds the Applications that switch between the name and the address of one cluster.
+func destinationAliases(before, after *Fleet) map[string]string {
+	aliases, applications := map[string]string{}, map[string]*build.Object{}
+	for _, o := range before.origins() {
+		if build.IsApplication(o) {
+			applications[o.Scope()] = o
+		}
+	}
+	oldConfig, nextConfig := sync.OnceValue(before.argoConfig), sync.OnceValue(after.argoConfig)
+	for _, next := range after.origins() {
+		old := applications[next.Scope()]
+		if old == nil || old.Origin.Target == next.Origin.Target {
+			continue
+		}
+		alias, name := next.Origin.Target, old.Origin.Target
+		if alias == "" { // Argo CD's own cluster keeps its name.
+			alias, name = name, alias
+		}
+		_, aliased := aliases[name]
+		if server := oldConfig().Server(old); !aliased && server != "" && server == nextConfig().Server(next) {
+			aliases[alias] = name
+		}
+	}
+	return aliases
+}
+
+func (f *Fleet) argoConfig() *argocd.Config {
+	config := &argocd.Config{}
+	for _, o := range f.origins() {
+		config.Add(o.Object)
+	}
+	return config
+}
+
+// canonical returns the name under which a destination is compared.
+func (a *assumptions) canonical(destination string) string {
+	if name, aliased := a.aliases[destination]; aliased {
+		return name
+	}
+	return destination
 }

@@ -39,10 +39,12 @@ func TestReviews(t *testing.T) {
 			if len(args) == 0 {
 				checkReversal(st, folder, d.Pos, summary)
 			}
-			return summary
+			return commitHash.ReplaceAllString(summary, "report COMMIT")
 		})
 	})
 }
+
+var commitHash = regexp.MustCompile(`report [0-9a-f]{12}`)
 
 func scriptedRepository(t *testing.T, text string) string {
 	t.Helper()
@@ -138,6 +140,12 @@ func TestTenantOfASnapshotIsRenderedNowhere(t *testing.T) {
 			t.Errorf("%s gives\n%s\nwant\n%s", change, got, want)
 		}
 	}
+}
+
+func TestRegionOfATenantOutsideTheNamespaceOfItsRelease(t *testing.T) {
+	folder := scriptedRepository(t, "bootstrap hub; chart shops; release shops shops | sed s/fleet/flux-system/ > clusters/hub/a.yaml")
+	script(t, folder, "rm clusters/hub/a.yaml")
+	expectGitops(t, folder, 3, []string{"report", "--fail-on", "risk"}, "(hub: 1)")
 }
 
 func TestUnreadBlobsMayBeMissing(t *testing.T) {

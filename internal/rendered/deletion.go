@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
@@ -145,4 +147,9 @@ func when(condition bool, format string, args ...any) string {
 		return ""
 	}
 	return fmt.Sprintf(format, args...)
+}
+
+// Cascades reports whether the gap's objects are deleted with its owner, unless they are protected.
+func (g *Gap) Cascades() bool {
+	return g.Owner == nil || rulesOf(g.Owner).cascades(g.Owner, &Object{Unstructured: &unstructured.Unstructured{}})
 }

@@ -127,6 +127,8 @@ type Gap struct {
 	Evidence []string
 	// Suspect is true if its manifest shows that it may hold Metapilot's objects.
 	Suspect bool
+	// Sign is the reason for Suspect, unless that is evident.
+	Sign string
 	// Partial is true if its object is assessed, and only the values of some fields are unknown.
 	Partial bool
 }
@@ -165,6 +167,8 @@ type Finding struct {
 	File string
 	// Suspect is true if it may hold Metapilot's objects.
 	Suspect bool
+	// Sign is the reason for Suspect, unless that is evident.
+	Sign string
 	// Inert is true if it is known to define no tenant, whatever else is missing from the repository.
 	Inert bool
 	// Namespace is where its objects go, if that is known.

@@ -27,7 +27,8 @@ kustomization() {
 
 # release NAME CHART_FOLDER [LINE OF SPEC...]
 release() {
-	object helm.toolkit.fluxcd.io/v2 HelmRelease "$1" fleet "chart: {spec: {chart: $2, sourceRef: {kind: GitRepository, name: flux-system}}}" "${@:3}"
+	object helm.toolkit.fluxcd.io/v2 HelmRelease "$1" fleet \
+		"chart: {spec: {chart: $2, reconcileStrategy: Revision, sourceRef: {kind: GitRepository, name: flux-system}}}" "${@:3}"
 }
 
 # remote CHART [LINE OF SPEC...]
@@ -84,3 +85,16 @@ spoke() { release shops charts/shops 'targetNamespace: fleet' "kubeConfig: {secr
 
 # only_if VALUE FILE makes a template depend on a value.
 only_if() { sed -i -e "1i{{- if .Values.$1 }}" -e '$a{{- end }}' "$2"; }
+
+# cluster NAME ENVIRONMENT is a cluster Secret of Argo CD.
+cluster() {
+	config Secret "$1" argocd "  labels: {argocd.argoproj.io/secret-type: cluster, env: $2}"
+	echo "stringData: {name: $1, server: 'https://$1.example.org', config: first-token}"
+}
+
+# submodule FOLDER DIGIT points a submodule at a commit.
+submodule() {
+	mkdir -p "$1"
+	git config --file .gitmodules "submodule.$1.path" "$1"
+	git update-index --add --cacheinfo "160000,$(printf '%040d' "$2"),$1"
+}

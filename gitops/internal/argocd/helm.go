@@ -28,7 +28,7 @@ func (b *argoBuild) buildRemoteChart(s *argoSource) (build.Result, error) {
 // buildChart renders a source as Argo CD's call of helm template does.
 func (b *argoBuild) buildChart(s *argoSource, folder string) (built build.Result, err error) {
 	h := cmp.Or(s.Helm, &argoHelm{})
-	c, err := helm.Load(b.Repository, folder)
+	c, err := helm.Load(b.Repository, &b.Files, folder)
 	if err != nil {
 		return built, b.errorAt(s, "path", "%w", err)
 	}

@@ -64,7 +64,9 @@ func ObjectFailure(o *Object, err error) Failure {
 	f := NewFailure(err)
 	f.Key, f.Subject, f.File, f.Namespace = Identity(o.Unstructured, ""), subjectOf(o), o.File, o.GetNamespace()
 	f.SetInputs(o.Object)
-	f.Suspect = IsOurs(o) || f.Suspect && (IsDeployer(o) || IsRelease(o))
+	if !IsDeployer(o) && !IsRelease(o) {
+		f.Suspect, f.Sign = IsOurs(o), ""
+	}
 	return f
 }
 
@@ -79,7 +81,8 @@ func (f Failure) IsMistake() bool { return f.Class == rendered.Mistake }
 func (f *Failure) SetInputs(inputs any) {
 	text, _ := json.Marshal(inputs) // They were decoded from YAML.
 	f.Inputs = strings.ReplaceAll(string(text), SkipAnnotation, "")
-	f.Suspect = mentionsMetapilot.MatchString(f.Inputs) || namesTenants(inputs)
+	f.Sign = signIn(inputs, f.Inputs)
+	f.Suspect = f.Sign != ""
 }
 
 // Assign makes the failure one of a scope.

@@ -81,12 +81,32 @@ var Unnamespaced = map[string]bool{
 	"PersistentVolume": true, "IngressClass": true, "RuntimeClass": true, "CSIDriver": true, "ClusterIssuer": true,
 }
 
-const objectFields = "apiVersion kind metadata spec status sops"
+const (
+	objectFields = "apiVersion kind metadata spec status sops"
+	sourceFields = "accessFrom interval provider secretRef suspend timeout "
+)
 
 // ownerFields has the valid fields at the places to which a wrong indentation moves a block, by kind and path.
 var ownerFields = map[string]map[string]string{
 	"Kustomization":  {"": objectFields, "spec.sourceRef": "apiVersion kind name namespace", "spec.postBuild": "substitute substituteFrom substituteStrategy"},
 	"ApplicationSet": {"": objectFields},
+	"GitRepository": {
+		"": objectFields, "spec.ref": "branch commit name semver tag",
+		"spec": sourceFields + "gitImplementation ignore include proxySecretRef recurseSubmodules ref serviceAccountName sparseCheckout url verify",
+	},
+	"OCIRepository": {
+		"": objectFields, "spec.ref": "digest semver semverFilter tag",
+		"spec": sourceFields + "certSecretRef ignore insecure layerSelector proxySecretRef ref serviceAccountName url verify",
+	},
+	"HelmRepository": {"": objectFields, "spec": sourceFields + "certSecretRef insecure passCredentials type url"},
+	"Bucket": {
+		"":     objectFields,
+		"spec": sourceFields + "bucketName certSecretRef endpoint ignore insecure prefix proxySecretRef region serviceAccountName sts",
+	},
+	"HelmChart": {
+		"": objectFields, "spec.sourceRef": "apiVersion kind name",
+		"spec": "accessFrom chart ignoreMissingValuesFiles interval reconcileStrategy sourceRef suspend valuesFile valuesFiles verify version",
+	},
 	"Application": {
 		"":                 objectFields + " operation",
 		"spec":             "destination ignoreDifferences info project revisionHistoryLimit source sourceHydrator sources syncPolicy",
@@ -98,7 +118,7 @@ var ownerFields = map[string]map[string]string{
 
 // checkOwnerFields refuses the fields that the API server would reject or drop.
 func checkOwnerFields(o *Object) (err error) {
-	if !IsDeployer(o) {
+	if !IsDeployer(o) && !o.is("source.toolkit.fluxcd.io", o.GetKind()) {
 		return nil
 	}
 	valid := ownerFields[o.GetKind()]

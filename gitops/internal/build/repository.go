@@ -18,7 +18,7 @@ type Repository struct {
 	Excludes    func(name string, isDir bool) bool
 	files       map[string]*ParsedFile
 	Builds      *sync.Map // The results of kustomize, Helm and validation, by a digest of all their inputs.
-	Charts      sync.Map  // Functions that load a chart once, by folder.
+	Charts      sync.Map  // Functions that load a chart once, by folder and filter.
 
 	Used        *sync.Map         // Files and folders that a kustomization, Flux or Argo CD refers to.
 	Read        sync.Map          // Those of them that rendering has built.

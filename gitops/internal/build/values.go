@@ -1,7 +1,9 @@
 package build
 
 import (
+	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -49,4 +51,23 @@ func VisitStrings(field string, value any, visit func(field, value string)) {
 			VisitStrings(field+"."+key, v[key], visit)
 		}
 	}
+}
+
+// DataOf returns the keys of a ConfigMap or a Secret. Encrypted values stay encrypted.
+func DataOf(o *Object) (map[string]string, error) {
+	var fields struct{ Data, StringData map[string]string }
+	if err := Convert(o.Object, &fields); err != nil {
+		return nil, fmt.Errorf("%s %s has data that is not a string; quote it", o.GetKind(), o.GetName())
+	}
+	if o.GetKind() != "Secret" || IsEncrypted(o) {
+		return Merged(fields.Data, fields.StringData), nil
+	}
+	for key, encoded := range fields.Data {
+		value, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil {
+			return nil, fmt.Errorf("key %s of Secret %s is not valid base64", key, o.GetName())
+		}
+		fields.Data[key] = string(value)
+	}
+	return Merged(fields.Data, fields.StringData), nil
 }

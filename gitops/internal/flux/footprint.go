@@ -56,7 +56,7 @@ func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 	}
 	for _, ref := range slices.Concat(refs.ValuesFrom, refs.PostBuild.SubstituteFrom) {
 		if config, found := sourceOf(r, o.Cluster, o, ref); found {
-			data, _ := dataOf(&config)
+			data, _ := build.DataOf(&config)
 			values = append(values, data)
 		}
 		values = append(values, producerOf(o.Cluster, o.GetNamespace(), ref.Name))

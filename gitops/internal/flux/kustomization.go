@@ -2,6 +2,7 @@ package flux
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"reflect"
 	"slices"
@@ -75,7 +76,7 @@ func Apply(r *build.Repository, c *build.Cluster, o *build.Object) (built build.
 	}
 	folder, branch := s.FromRoot(spec.Path), branchOf(r, c, o, spec.SourceRef)
 	if !s.IsDir(folder) {
-		return built, o.MissingFolder("spec.path", spec.Path, branch)
+		return built, fmt.Errorf("%w%s", o.MissingFolder("spec.path", spec.Path, branch), s.ExclusionNote(folder))
 	}
 	if spec.IgnoreMissingComponents {
 		spec.Components = slices.DeleteFunc(spec.Components, func(name string) bool { return !s.Exists(s.Join(folder, name)) })

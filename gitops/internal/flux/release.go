@@ -95,6 +95,9 @@ func findChart(r *build.Repository, c *build.Cluster, hr *Release, spec *helmv2.
 		if err != nil {
 			return nil, "", err
 		}
+		if r.FleetLayout && s.Root == "" && !source.Within(r.Resolve("charts"), ".") {
+			s = &r.Files // The template of a fleet links to the charts that are copied into it.
+		}
 		return s, s.FromRoot(spec.Chart), nil
 	}
 	name, err := "", source.ErrOffline
@@ -130,7 +133,7 @@ func newInstallation(r *build.Repository, c *build.Cluster, hr *Release) (*helm.
 		SkipCRDs:   hr.GetInstall().CRDs == helmv2.Skip,
 		SkipSchema: hr.GetInstall().DisableSchemaValidation && hr.GetUpgrade().DisableSchemaValidation,
 	}
-	if in.Chart, err = helm.Load(r, folder); err != nil {
+	if in.Chart, err = helm.Load(r, s, folder); err != nil {
 		return nil, o.ErrorAt("spec.chart.spec.chart", "%w", err)
 	}
 	for _, reference := range spec.ValuesFiles { // Together they replace the chart's values.yaml.
@@ -155,7 +158,7 @@ func addValuesFrom(r *build.Repository, c *build.Cluster, hr *Release, in *helm.
 	}
 	r.UsedSecrets.Store(config.Unstructured, true)
 	in.Unknown = cmp.Or(in.Unknown, config.Unknown)
-	data, err := dataOf(&config)
+	data, err := build.DataOf(&config)
 	if err != nil {
 		return hr.Origin.ErrorAt(field, "%w", err)
 	}

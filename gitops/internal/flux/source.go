@@ -54,7 +54,7 @@ func gitSource(r *build.Repository, o *build.Object, field string, repo *build.O
 	if err != nil {
 		return nil, o.OpaqueAt(build.FetchRemote, field, "%s%s", reason, source.RemoteNote(err))
 	}
-	return s, nil
+	return s.WithSourceIgnore(build.StringAt(repo, "spec", "ignore")), nil
 }
 
 // pinOf returns the commit, version range or tag of a GitRepository.

@@ -2,7 +2,6 @@ package flux
 
 import (
 	"cmp"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -69,7 +68,7 @@ func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *
 }
 
 func (v *variables) addFrom(config *build.Object) error {
-	data, err := dataOf(config)
+	data, err := build.DataOf(config)
 	v.add(config, data)
 	for name, value := range data {
 		if build.IsEncrypted(config) && strings.HasPrefix(value, "ENC[") {
@@ -183,23 +182,4 @@ func hasDollar(value any) bool {
 		}
 	}
 	return false
-}
-
-// dataOf returns the keys of a ConfigMap or a Secret. Encrypted values stay encrypted.
-func dataOf(o *build.Object) (map[string]string, error) {
-	var fields struct{ Data, StringData map[string]string }
-	if err := build.Convert(o.Object, &fields); err != nil {
-		return nil, fmt.Errorf("%s %s has data that is not a string; quote it", o.GetKind(), o.GetName())
-	}
-	if o.GetKind() != "Secret" || build.IsEncrypted(o) {
-		return build.Merged(fields.Data, fields.StringData), nil
-	}
-	for key, encoded := range fields.Data {
-		value, err := base64.StdEncoding.DecodeString(encoded)
-		if err != nil {
-			return nil, fmt.Errorf("key %s of Secret %s is not valid base64", key, o.GetName())
-		}
-		fields.Data[key] = string(value)
-	}
-	return build.Merged(fields.Data, fields.StringData), nil
 }

@@ -49,7 +49,7 @@ func HiddenSettings(r *build.Repository, o *build.Object) map[string]string {
 	ref := kubeConfigOf(o)
 	address := producerOf(o.Cluster, o.GetNamespace(), ref.Name)
 	if config, found := sourceOf(r, o.Cluster, o, ref); found {
-		data, _ := dataOf(&config) // Invalid data names no cluster.
+		data, _ := build.DataOf(&config) // Invalid data names no cluster.
 		address = fmt.Sprint(data["cluster"], data["address"], clusterAddress.FindAllString(fmt.Sprint(data), -1))
 	}
 	if address != "" {

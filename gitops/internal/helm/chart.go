@@ -37,10 +37,10 @@ type Chart struct {
 	outputs  *sync.Map          // Shared with other charts and revisions.
 }
 
-// Load loads a chart's folder or archive once for all releases.
-func Load(r *build.Repository, name string) (*Chart, error) {
-	once, _ := r.Charts.LoadOrStore(name, sync.OnceValues(func() (*Chart, error) {
-		files, err := chartFiles(r, name, nil)
+// Load loads a chart's folder or archive once for all releases that see the same files.
+func Load(r *build.Repository, s *source.Files, name string) (*Chart, error) {
+	once, _ := r.Charts.LoadOrStore([2]string{name, s.Filter}, sync.OnceValues(func() (*Chart, error) {
+		files, err := chartFiles(r, s, name, nil)
 		c := &Chart{Folder: name, files: files, defaults: build.Layer{Place: build.Place{File: name + "/values.yaml", Root: &yamlv3.Node{}}}}
 		c.digest, c.outputs = digestOf(files), r.Builds
 		for _, f := range files {
@@ -53,26 +53,27 @@ func Load(r *build.Repository, name string) (*Chart, error) {
 
 // chartFiles returns the files of a chart and of its dependencies in this repository. Parents are the charts that
 // depend on it.
-func chartFiles(r *build.Repository, folder string, parents []string) (files []*archive.BufferedFile, err error) {
+func chartFiles(r *build.Repository, s *source.Files, folder string, parents []string) (files []*archive.BufferedFile, err error) {
 	r.Use(folder)
 	if strings.HasSuffix(folder, ".tgz") {
-		packed, err := r.ReadBytes(folder)
+		packed, err := s.ReadBytes(folder)
 		if err != nil {
 			return nil, err
 		}
 		return archive.LoadArchiveFiles(bytes.NewReader(packed))
 	}
-	if !r.Exists(path.Join(folder, "Chart.yaml")) {
-		return nil, fmt.Errorf("no chart found in %s; set the path to a chart directory, such as ./charts/region", folder)
+	if !s.Exists(path.Join(folder, "Chart.yaml")) {
+		return nil, fmt.Errorf("no chart found in %s%s; set the path to a chart directory, such as ./charts/region",
+			folder, s.ExclusionNote(folder))
 	}
 	if slices.Contains(parents, folder) {
 		return nil, fmt.Errorf("the chart %s depends on itself", folder)
 	}
-	if files, err = readChartFolder(r, folder); err != nil {
+	if files, err = readChartFolder(s, folder); err != nil {
 		return nil, err
 	}
 	useChartFiles(r, folder, files)
-	return addDependencies(r, files, folder, parents)
+	return addDependencies(r, s, files, folder, parents)
 }
 
 var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values\.(yaml|schema\.json)|(templates|charts|crds)/.*)$`)
@@ -87,20 +88,20 @@ func useChartFiles(r *build.Repository, folder string, files []*archive.Buffered
 	}
 }
 
-func readChartFolder(r *build.Repository, folder string) (files []*archive.BufferedFile, err error) {
-	ignored, err := helmIgnore(r, folder)
+func readChartFolder(s *source.Files, folder string) (files []*archive.BufferedFile, err error) {
+	ignored, err := helmIgnore(s, folder)
 	if err != nil {
 		return nil, err
 	}
-	walkErr := r.Walk(folder, func(name string, isDir bool) bool {
+	walkErr := s.Walk(folder, func(name string, isDir bool) bool {
 		inside := strings.TrimPrefix(name, folder+"/")
-		if info, statErr := r.Stat(name); statErr == nil && ignored.Ignore(inside, info) {
+		if info, statErr := s.Stat(name); statErr == nil && ignored.Ignore(inside, info) {
 			return false
 		}
 		if !isDir {
-			read := r.ReadBytes
+			read := s.ReadBytes
 			if source.IsYAML(name) {
-				read = r.ReadText
+				read = s.ReadText
 			}
 			text, readErr := read(name)
 			files = append(files, &archive.BufferedFile{Name: inside, Data: bytes.TrimPrefix(text, []byte("\ufeff"))})
@@ -112,7 +113,9 @@ func readChartFolder(r *build.Repository, folder string) (files []*archive.Buffe
 }
 
 // addDependencies adds the missing ones, as helm dependency build does. A remote one may stay missing.
-func addDependencies(r *build.Repository, files []*archive.BufferedFile, folder string, parents []string) ([]*archive.BufferedFile, error) {
+func addDependencies(
+	r *build.Repository, s *source.Files, files []*archive.BufferedFile, folder string, parents []string,
+) ([]*archive.BufferedFile, error) {
 	c, err := loader.LoadFiles(files)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", folder, err)
@@ -133,7 +136,7 @@ func addDependencies(r *build.Repository, files []*archive.BufferedFile, folder 
 				continue
 			}
 		}
-		inner, err := chartFiles(r, name, append(slices.Clip(parents), folder))
+		inner, err := chartFiles(r, s, name, append(slices.Clip(parents), folder))
 		if err != nil {
 			return nil, err
 		}
@@ -144,9 +147,9 @@ func addDependencies(r *build.Repository, files []*archive.BufferedFile, folder 
 	return files, nil
 }
 
-func helmIgnore(r *build.Repository, folder string) (*ignore.Rules, error) {
+func helmIgnore(s *source.Files, folder string) (*ignore.Rules, error) {
 	rules := ignore.Empty()
-	if text, err := r.ReadBytes(path.Join(folder, ignore.HelmIgnore)); err == nil {
+	if text, err := s.ReadBytes(path.Join(folder, ignore.HelmIgnore)); err == nil {
 		if rules, err = ignore.Parse(bytes.NewReader(text)); err != nil {
 			return nil, fmt.Errorf("%s/%s: %w", folder, ignore.HelmIgnore, err)
 		}

@@ -124,7 +124,7 @@ func (c *References) add(file, reference string) string {
 		c.err = errors.Join(c.err, build.Opaque(build.CommitOutput, c.errorAt(file, reference, "%s is not rendered, because it is remote", source.WithoutCredentials(reference))))
 		return ""
 	case path.IsAbs(reference) || !c.Exists(name):
-		c.fail(file, reference, "%s is not a file or directory in this repository%s", reference, c.exclusionNote(name))
+		c.fail(file, reference, "%s is not a file or directory in this repository%s", reference, c.ExclusionNote(name))
 		return ""
 	}
 	c.Names = append(c.Names, name)
@@ -135,13 +135,6 @@ func (c *References) add(file, reference string) string {
 		}
 	}
 	return name
-}
-
-func (c *References) exclusionNote(name string) string {
-	if c.Ignored != nil && c.Ignored(name, false) {
-		return " as Flux sees it; check .sourceignore"
-	}
-	return ""
 }
 
 func (c *References) addResource(file, reference string) {

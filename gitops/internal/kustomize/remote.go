@@ -167,6 +167,7 @@ func (c *References) gaps(folder string, built []build.Object) []build.Failure {
 	all.Key, all.Class, all.Subject, all.File, all.Evidence = "dropped", rendered.Opaque, c.dropped[0].Subject, c.dropped[0].File, []string{}
 	for _, f := range c.dropped {
 		all.Err, all.Inputs, all.Suspect = errors.Join(all.Err, f.Err), all.Inputs+f.Inputs, all.Suspect || f.Suspect
+		all.Sign = cmp.Or(all.Sign, f.Sign)
 		all.Paths, all.Evidence = append(all.Paths, f.Paths...), append(all.Evidence, f.Paths...)
 	}
 	all.Paths, all.Remedy = append(all.Paths, c.patches...), c.dropped[0].Remedy

@@ -42,10 +42,14 @@ func (v *review) judgeFile(name string) {
 	if !source.Within(name, ".") || isDocumentation(name) || v.inEither(func(r Revision) bool { return r.isRendered(name) }) {
 		return
 	}
-	if v.inEither(func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }) {
-		v.judgeUnread(name)
-	} else {
+	switch {
+	case !v.inEither(func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }):
 		v.judgeGuessed(name)
+	case v.isRenamed(name):
+	case IsUnapplied(v.sides[0].Reach, v.sides[1].Reach, name):
+		v.addFinding(rendered.Finding{Subject: name, File: name, Reason: "Flux does not apply this file", Remedy: build.CommitOwner})
+	default:
+		v.judgeUnread(name)
 	}
 }
 
@@ -136,4 +140,35 @@ func (r Revision) countTaken(chart string, values map[string]any) (taken int) {
 		}
 	}
 	return taken
+}
+
+// judgeSubmodule reports another commit of a submodule, whose files are in neither revision.
+func (v *review) judgeSubmodule(name string) {
+	v.addFinding(rendered.Finding{
+		Subject: name, File: name, Reason: "it is a submodule, whose files are not compared", Remedy: reviewByHand(name),
+		Suspect: v.inEither(func(r Revision) bool { return r.wouldRead(name) }),
+	})
+}
+
+// wouldRead reports whether anything would apply the files of a folder that is missing.
+func (r Revision) wouldRead(folder string) bool {
+	for at := folder; at != path.Dir(at); at = path.Dir(at) {
+		if parent := path.Dir(at); r.repo.IsRead(parent) && r.repo.KustomizationFile(parent) == "" || r.hasScope(parent) {
+			return true
+		}
+	}
+	overlaps := func(pattern string) bool {
+		fixed, _, variable := strings.Cut(pattern, "*")
+		return source.Within(pattern, folder) || source.Within(folder, pattern) || variable && strings.HasPrefix(folder, fixed)
+	}
+	needs := func(g *rendered.Gap) bool { // A kustomization fails with the name that it misses.
+		return slices.ContainsFunc(slices.Concat(g.Paths, g.Deploys), overlaps) || strings.Contains(g.Err.Error(), path.Base(folder))
+	}
+	generates := func(o *rendered.Object) bool {
+		return o.GetKind() == "ApplicationSet" &&
+			slices.ContainsFunc(footprintOf(r.repo, &build.Object{Unstructured: o.Unstructured}).Names(), overlaps)
+	}
+	return slices.ContainsFunc(r.Applied, func(c *rendered.Cell) bool {
+		return slices.ContainsFunc(c.Gaps, needs) || slices.ContainsFunc(c.Objects, generates)
+	})
 }

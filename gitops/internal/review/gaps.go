@@ -63,7 +63,7 @@ func (v *review) judgeCells(cells [2][]*rendered.Cell, strays bool) {
 		case !strays && isNewMistake(g) && excludes(latest.File, true) == v.sides[1].repo.Excludes(latest.File, true):
 			v.Errors = append(v.Errors, fmt.Sprintf("cell %s fails to render: %v", latest.Cell, latest.Err))
 		case v.touches(g):
-			v.addFinding(v.findingOf(g))
+			v.addFinding(v.findingOf(g, strays))
 		case !strays && !latest.Partial && !v.sides[1].repo.IsExcluded(latest.File):
 			untouched = append(untouched, latest.Subject)
 		}
@@ -113,7 +113,8 @@ func (v *review) touches(g *gapChange) bool {
 	if g.old == nil || g.next == nil || g.deletion != "" {
 		return !g.latest().Partial
 	}
-	return g.old.Inputs != g.next.Inputs || v.touchesFiles(v.sides[0], g.old) || v.touchesFiles(v.sides[1], g.next)
+	return g.old.Inputs != g.next.Inputs || v.touchesFiles(v.sides[0], g.old) || v.touchesFiles(v.sides[1], g.next) ||
+		g.next.Class != rendered.Skipped && v.argoChange(g.next.Owner) != "" || v.movesFrom(g.old)
 }
 
 func (v *review) touchesFiles(r Revision, g *rendered.Gap) bool {
@@ -136,23 +137,46 @@ func (r Revision) vouchesFor(g *rendered.Gap, name string) bool {
 	return asWritten && !g.Transforms || !r.LeadsToMetapilot(unit)
 }
 
-func (v *review) findingOf(g *gapChange) rendered.Finding {
+func (v *review) findingOf(g *gapChange, stray bool) rendered.Finding {
 	latest := g.latest()
 	f := rendered.Finding{
 		Subject: latest.Subject, File: latest.File, Namespace: latest.Namespace, Suspect: g.hides,
 		Reason: build.Messages(latest.Err)[0], Remedy: cmp.Or(latest.Remedy, "correct that in a change of its own"),
 	}
 	for i, gap := range []*rendered.Gap{g.old, g.next} {
-		f.Suspect = f.Suspect || gap != nil && v.sides[i].MayHold(gap)
+		if !f.Suspect && gap != nil && v.sides[i].MayHold(gap) {
+			f.Suspect, f.Sign = true, v.sides[i].signOf(gap)
+		}
 	}
-	if g.deletion != "" && g.next != nil {
-		f.Reason = g.deletion + "; " + f.Reason
+	if !f.Suspect && !stray && g.deletesRemote() {
+		f.Suspect, f.Sign, f.Remedy = true, "it is deleted, and its content is unknown", f.Remedy+", "+reviewByHand(f.File)
+	}
+	if cause := v.indirectCause(g); cause != "" {
+		f.Reason = cause + "; " + f.Reason
 	}
 	if g.next == nil {
 		f.Reason = "before this change: " + f.Reason
 		f.Suspect = f.Suspect && !v.repairs(g)
 	}
 	return f
+}
+
+// indirectCause returns how the change touches a gap other than through its own manifest, or the empty string.
+func (v *review) indirectCause(g *gapChange) string {
+	switch {
+	case g.old == nil || g.next == nil:
+		return ""
+	case g.deletion == "" && v.movesFrom(g.old):
+		return "objects move out of a directory that it may apply"
+	}
+	return cmp.Or(g.deletion, v.argoChange(g.next.Owner))
+}
+
+// deletesRemote reports whether objects from outside the repository are deleted. That cannot be reverted, so it needs
+// no sign of tenants.
+func (g *gapChange) deletesRemote() bool {
+	return g.deletion != "" && g.old.Class == rendered.Opaque && g.old.Cascades() &&
+		(g.old.Remedy == build.FetchRemote || slices.Contains(g.old.Evidence, build.Unowned))
 }
 
 var tenantMark = regexp.MustCompile(`TenantCluster|EtcdCluster|\bv1\.(3[3-9]|[4-9]\d)\.\d+`)

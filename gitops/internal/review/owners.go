@@ -20,7 +20,7 @@ import (
 // judgeOwners finds the changes to rendered objects that act on Metapilot's in a way that rendering does not show.
 func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*rendered.Cell) {
 	report := func(o *rendered.Object, reason string) {
-		v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: reason, Remedy: "review it by hand"})
+		v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: reason, Remedy: reviewByHand(o.File)})
 	}
 	for _, o := range rendered.Objects(cells[0]) {
 		for at := o; o.IsMetapilot() && at.Owner != nil; at = at.Owner {
@@ -49,6 +49,9 @@ func (v *review) hiddenChange(o, next *rendered.Object) string {
 		if was, known := o.Settings[name]; known && was != next.Settings[name] && v.sides[0].ownsMetapilot(o) {
 			return name + " changes"
 		}
+	}
+	if next.GetKind() == "Application" && v.argoChange(next) != "" && v.sides[0].ownsMetapilot(o) {
+		return v.argoChange(next)
 	}
 	if reflect.DeepEqual(o.Object, next.Object) {
 		return ""

@@ -45,6 +45,8 @@ type Reach struct {
 	cells      func() []*rendered.Cell
 	files      func() []string // All of the Git repository.
 	unowned    func() []string
+	fluxRoots  func() []string
+	mentions   func(name string) []string
 	namespaces func() map[string]bool // Those with Metapilot's objects.
 
 	includes, deploys func(name string) []string
@@ -57,6 +59,7 @@ func NewReach(r *build.Repository, cells func() []*rendered.Cell) *Reach {
 	x.files = sync.OnceValue(func() []string { return r.FilesIn(r.Relative(".")) })
 	x.unowned, x.namespaces = sync.OnceValue(x.findUnowned), sync.OnceValue(x.findNamespaces)
 	x.includes, x.deploys, x.matters = memoize(x.findIncludes), memoize(x.findDeploys), memoize(x.fileMatters)
+	x.fluxRoots, x.mentions = sync.OnceValue(x.findFluxRoots), memoize(x.findMentions)
 	return x
 }
 
@@ -72,6 +75,18 @@ func memoize[T any](compute func(string) T) func(string) T {
 
 // MayHold reports whether a gap may hold Metapilot's objects.
 func (x *Reach) MayHold(g *rendered.Gap) bool { return g.Suspect || x.LeadsToMetapilot(g.Evidence...) }
+
+// signOf returns why a gap may hold Metapilot's objects, or the empty string if that is evident or not the case.
+func (x *Reach) signOf(g *rendered.Gap) string {
+	if g.Suspect {
+		return g.Sign
+	}
+	names := closure(g.Evidence, x.includes, x.deploys)
+	if i := slices.IndexFunc(names, x.matters); i >= 0 && names[i] != g.File {
+		return "it leads to " + names[i]
+	}
+	return ""
+}
 
 // LeadsToMetapilot reports whether files, folders or patterns include or deploy any of Metapilot's objects.
 func (x *Reach) LeadsToMetapilot(names ...string) bool {
@@ -168,7 +183,7 @@ func (x *Reach) objectsIn(name string) []build.Object {
 
 // fileMatters reports whether a file has Metapilot's objects, their Namespace, or an owner that seems to fetch some.
 func (x *Reach) fileMatters(name string) bool {
-	return build.DefinesMetapilot.Match(x.repo.Text(name)) || slices.ContainsFunc(x.objectsIn(name), func(o build.Object) bool {
+	return build.HoldsMetapilot(x.repo.Text(name)) || slices.ContainsFunc(x.objectsIn(name), func(o build.Object) bool {
 		return o.GetKind() == "Namespace" && x.namespaces()[o.GetName()] || (build.IsDeployer(&o) || build.IsRelease(&o)) && build.ObjectFailure(&o, nil).Suspect
 	})
 }

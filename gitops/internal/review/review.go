@@ -1,8 +1,11 @@
 package review
 
 import (
+	"context"
 	"slices"
+	"sync"
 
+	"github.com/metapilot/metapilot/gitops/internal/argocd"
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/internal/rendered"
 )
@@ -38,21 +41,30 @@ type Verdict struct {
 type review struct {
 	Verdict
 	sides   [2]Revision
-	changed []string // Sorted.
+	changed []string        // Sorted.
+	moved   map[string]bool // See findMoved.
+	argo    func() [2]*argocd.Config
 }
 
 // Judge finds the parts of a change that are not rendered. The changed files must be sorted.
-func Judge(sides [2]Revision, changed []string) Verdict {
+func Judge(ctx context.Context, sides [2]Revision, changed []string) Verdict {
 	v := &review{sides: sides, changed: changed}
 	old, next := sides[0], sides[1]
+	v.moved, v.argo = v.findMoved(), sync.OnceValue(v.argoConfigs)
 	v.Incomplete = func() bool {
 		return slices.ContainsFunc(next.Applied, func(c *rendered.Cell) bool { return len(c.Gaps) > 0 }) ||
 			slices.ContainsFunc(next.unowned(), func(name string) bool { return !next.isRendered(name) })
 	}
 	v.judgeCells([2][]*rendered.Cell{old.Applied, next.Applied}, false)
 	v.judgeCells([2][]*rendered.Cell{old.Strays, next.Strays}, true)
+	v.judgeChartVersions(ctx)
+	submodules := slices.Concat(old.repo.Submodules(), next.repo.Submodules())
 	for _, name := range changed {
-		v.judgeFile(name)
+		if slices.Contains(submodules, name) {
+			v.judgeSubmodule(name)
+		} else {
+			v.judgeFile(name)
+		}
 	}
 	return v.Verdict
 }
@@ -71,4 +83,9 @@ func (v *review) addFinding(f rendered.Finding) {
 	if !v.sides[1].repo.IsExcluded(f.File) && !slices.Contains(v.Findings, f) {
 		v.Findings = append(v.Findings, f)
 	}
+}
+
+// reviewByHand is the remedy for a change that cannot be rendered.
+func reviewByHand(file string) rendered.Remedy {
+	return rendered.Remedy("review it by hand and run with --accept " + file)
 }

@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/fluxcd/pkg/sourceignore"
 	"github.com/fluxcd/pkg/sourceignore/gitignore"
 
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
 	"github.com/metapilot/metapilot/internal/manifest"
 )
 
@@ -28,13 +30,18 @@ func (s *Files) Exclusions() func(name string, isDir bool) bool {
 	}
 }
 
-// WithSourceIgnore hides the files that Flux leaves out of a GitRepository's artifact. Rules is its spec.ignore.
+// WithSourceIgnore hides the files that Flux leaves out of a GitRepository's artifact: the ignored ones, and
+// symbolic links. Rules is its spec.ignore.
 func (s *Files) WithSourceIgnore(rules string) *Files {
+	top := ""
+	if s.Root != "" {
+		top = s.Full(s.Root) + "/"
+	}
 	patterns := map[string][]gitignore.Pattern{}
 	patternsOf := func(domain []string) []gitignore.Pattern {
 		folder := path.Join(domain...)
 		if _, known := patterns[folder]; !known {
-			text, _ := s.ReadBytes(s.Relative(path.Join(folder, sourceignore.IgnoreFile))) // Most folders have none.
+			text, _ := s.ReadBytes(s.Relative(path.Join(top, folder, sourceignore.IgnoreFile))) // Most folders have none.
 			patterns[folder] = sourceignore.ReadPatterns(strings.NewReader(string(text)), domain)
 		}
 		return patterns[folder]
@@ -42,11 +49,19 @@ func (s *Files) WithSourceIgnore(rules string) *Files {
 	defaults := append(sourceignore.VCSPatterns(nil), sourceignore.DefaultPatterns(nil)...)
 	own := sourceignore.ReadPatterns(strings.NewReader(rules), nil)
 	filtered := *s
+	filtered.Filter = "flux " + rules
 	filtered.Ignored = func(name string, isDir bool) bool {
+		inside, found := strings.CutPrefix(s.Full(name), top)
+		if !found || Within(inside, vfs.MountFolder) { // Remote bases and dependencies are not part of the artifact.
+			return false
+		}
+		if s.isLinked(name) {
+			return true
+		}
 		if isDir { // A later rule may include a file below an excluded folder.
 			return false
 		}
-		steps := strings.Split(s.Full(name), "/")
+		steps := strings.Split(inside, "/")
 		all := slices.Clone(defaults)
 		for i := range steps {
 			all = append(all, patternsOf(steps[:i:i])...)
@@ -54,4 +69,25 @@ func (s *Files) WithSourceIgnore(rules string) *Files {
 		return sourceignore.NewMatcher(append(all, own...)).Match(steps, false)
 	}
 	return &filtered
+}
+
+// isLinked reports whether a name is a symbolic link, or lies below one.
+func (s *Files) isLinked(name string) bool {
+	for at := s.Full(name); at != "." && at != s.prefix; at = path.Dir(at) {
+		if _, err := fs.ReadLink(s.Top, at); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// ExclusionNote continues the message about a missing file or folder, if it is only hidden from Flux.
+func (s *Files) ExclusionNote(name string) string {
+	switch {
+	case s.Ignored == nil || !s.Ignored(name, false):
+		return ""
+	case s.isLinked(name):
+		return " as Flux sees it, because Flux omits symbolic links"
+	}
+	return " as Flux sees it; check .sourceignore"
 }

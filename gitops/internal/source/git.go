@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -75,7 +76,7 @@ func MergeBase(ctx context.Context, top, from, to string) (string, error) {
 
 // changedSince returns the files that differ from those of a commit, from the top. Without a commit, all do.
 func (t *Subtree) changedSince(ctx context.Context, commit string) (names []string, err error) {
-	diff := []string{"diff", "--name-only", "--no-renames", "--no-relative", "--no-ext-diff", "-z"}
+	diff := []string{"diff", "--name-only", "--no-renames", "--no-relative", "--no-ext-diff", "--ignore-submodules=dirty", "-z"}
 	untracked := []string{"ls-files", "-z", "--others", "--exclude-standard"}
 	commands := [][]string{slices.Concat(diff, []string{commit, t.Commit, "--"})}
 	switch {
@@ -119,4 +120,14 @@ func (s *Files) ChangedFrom(ctx context.Context, old *Files) ([]string, error) {
 	}
 	slices.Sort(names)
 	return names, err
+}
+
+var submodulePath = regexp.MustCompile(`(?mi)^\s*path\s*=\s*"?([^"#;\r\n]+)`)
+
+// Submodules returns the folders that .gitmodules lists.
+func (s *Files) Submodules() (folders []string) {
+	for _, match := range submodulePath.FindAllSubmatch(s.Text(s.Relative(".gitmodules")), -1) {
+		folders = append(folders, s.Relative(strings.TrimSpace(string(match[1]))))
+	}
+	return folders
 }

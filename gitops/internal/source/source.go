@@ -28,6 +28,7 @@ type Files struct {
 	Remotes []string
 	Edits   map[string][]byte                  // Files that are added or replaced.
 	Ignored func(name string, isDir bool) bool // Files that are treated as missing. It may be nil.
+	Filter  string                             // Identifies Ignored in the keys of caches.
 
 	GitIgnored map[string]bool // Paths from the top that will not be committed. They are not searched for manifests.
 	git        *Subtree        // Nil for files that are not from Open.

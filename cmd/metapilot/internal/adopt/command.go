@@ -39,7 +39,8 @@ first, except for a dry run. If the command is interrupted, run it again.`,
 		Example: `  metapilot adopt prod -n fleet --pki ./pki --etcd-endpoint https://10.0.0.5:2379 --dry-run -o yaml
   metapilot adopt prod -n fleet --pki ./pki --snapshot prod.db -f tenant.yaml
   metapilot adopt prod -n fleet --from ./prod-export`,
-		Args: cli.ExactArgs("TENANT"),
+		Args:    cli.ExactArgs("TENANT"),
+		PreRunE: func(*cobra.Command, []string) error { return checkOverrides(a.overrides) },
 	}
 	f := cmd.Flags()
 	f.StringVar(&a.pkiDir, "pki", "", "Copy of the kubeadm cluster's /etc/kubernetes/pki.")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -95,6 +96,24 @@ func readTenantManifest(file string) (*manifest.Object, error) {
 		return nil, fmt.Errorf("%s must hold one object with apiVersion %s and kind TenantCluster", file, v1alpha1.GroupVersion)
 	}
 	return &objects[0], nil
+}
+
+// checkOverrides reports the mistakes in -f that do not depend on the source: syntax, unknown fields and wrong types.
+func checkOverrides(file string) error {
+	if info, err := os.Stat(file); file == "" || err == nil && !info.Mode().IsRegular() { // A pipe can be read only once.
+		return nil
+	}
+	layer, err := readTenantManifest(file)
+	if err != nil {
+		return err
+	}
+	problems, err := manifest.Validate(layer.Unstructured, nil)
+	for _, p := range problems {
+		if strings.HasPrefix(p.Message, "unknown field") || strings.HasPrefix(p.Message, "expected ") {
+			err = errors.Join(err, &manifest.Error{File: file, Line: layer.LineOf(p.Field), Message: p.String()})
+		}
+	}
+	return err
 }
 
 var tenantKind = v1alpha1.GroupVersion.WithKind("TenantCluster")

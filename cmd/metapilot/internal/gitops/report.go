@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"runtime"
 	"slices"
 	"strings"
@@ -23,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/internal/effect"
 	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -41,6 +43,7 @@ type changeOptions struct {
 	limits     report.Limits
 	outputs    []string
 	failOn     string
+	accepted   []string
 	filter     objectFilter
 }
 
@@ -76,6 +79,7 @@ under-provisions components.`,
 	f.StringArrayVarP(&co.outputs, "output", "o", []string{"table"},
 		"FORMAT or FORMAT=FILE, repeatable. Formats: "+cli.FormatNames(report.Renderers)+".")
 	f.StringVar(&co.failOn, "fail-on", "red", "What fails the command: error (or red), or risk to include risks.")
+	f.StringArrayVar(&co.accepted, "accept", nil, "Path from a \"not assessed\" error that you have reviewed by hand, repeatable.")
 	co.filter.addSelectionFlags(cmd)
 	return cmd
 }
@@ -179,6 +183,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	if err != nil {
 		return nil, err
 	}
+	r.Warnings = append(r.Warnings, co.accept(review.Findings)...)
 	config.Stale, *private.Of(config) = co.stale, review.Review
 	if err := forecast.Compare(ctx, before.Cells, after.Cells, config, r); err != nil {
 		return nil, err
@@ -187,6 +192,21 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	maskMessages(r, review.Mask)
 	r.Sort()
 	return r, nil
+}
+
+// accept keeps the findings of --accept from failing the report, and returns a warning for each path.
+func (co *changeOptions) accept(findings []rendered.Finding) (warnings []string) {
+	for _, name := range co.accepted {
+		warning := "--accept " + name + " has no effect; use the path that a \"not assessed\" error names"
+		for i := range findings {
+			if f := &findings[i]; f.File == path.Clean(name) {
+				f.Suspect, f.Inert = false, true
+				warning = name + " is not assessed, and passes because of --accept"
+			}
+		}
+		warnings = append(warnings, warning)
+	}
+	return warnings
 }
 
 // maskMessages hides secret values outside the manifests, which are masked already.

@@ -1,0 +1,210 @@
+package argocd
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+)
+
+const secretTypeLabel = "argocd.argoproj.io/secret-type" //nolint:gosec // It is the name of a label.
+
+// Config is the part of Argo CD's own configuration that a repository shows: clusters and plugins.
+type Config struct {
+	clusters []cluster
+	// plugins are all definitions, and discovering those that claim a source by its files.
+	plugins, discovering []string
+}
+
+// cluster has what generators and destinations see of a cluster Secret, which excludes its credentials.
+type cluster struct {
+	Name, Server, Project string
+	Labels, Annotations   map[string]string
+	opaque                bool // Its name is unknown, and Server is only a value that changes with it.
+}
+
+// Add collects the configuration in a manifest or in Helm values.
+func (c *Config) Add(document map[string]any) {
+	o := &build.Object{Unstructured: &unstructured.Unstructured{Object: document}}
+	if build.IsOurs(o) || o.GetKind() == "CustomResourceDefinition" {
+		return
+	}
+	visitMaps(document, func(fields map[string]any) {
+		c.addCluster(o, &unstructured.Unstructured{Object: fields})
+		c.addChartClusters(fields["clusterCredentials"])
+		if generate, _ := fields["generate"].(map[string]any); generate["command"] != nil {
+			definition := fmt.Sprint(fields, document["data"]) // Its ConfigMap may also have its scripts.
+			c.plugins = append(c.plugins, definition)
+			if fields["discover"] != nil {
+				c.discovering = append(c.discovering, definition)
+			}
+		}
+	})
+}
+
+// addCluster is for a Secret, or for its template in a document such as a SealedSecret.
+func (c *Config) addCluster(document *build.Object, secret *unstructured.Unstructured) {
+	if secret.GetLabels()[secretTypeLabel] != "cluster" {
+		return
+	}
+	data, _ := build.DataOf(&build.Object{Unstructured: secret}) // Invalid data names no cluster.
+	found := cluster{
+		Name: data["name"], Server: strings.TrimRight(data["server"], "/"), Project: data["project"],
+		Labels: secret.GetLabels(), Annotations: secret.GetAnnotations(),
+	}
+	if address := found.Name + found.Server; found.Name == "" || found.Server == "" || build.ToPattern(found.Name) != found.Name ||
+		strings.Contains(address, "{{") {
+		found.opaque, found.Server = true, fmt.Sprint(address, document.Object["spec"])
+	}
+	c.clusters = append(c.clusters, found)
+}
+
+// addChartClusters is for the values of Argo CD's chart, which has them in a list or by name.
+func (c *Config) addChartClusters(value any) {
+	if value == nil {
+		return
+	}
+	var list []cluster
+	var byName map[string]cluster
+	_, _ = build.Convert(value, &list), build.Convert(value, &byName) // Only one of them fits.
+	for name, one := range byName {
+		one.Name = name
+		list = append(list, one)
+	}
+	for _, one := range list {
+		one.Labels = build.Merged(one.Labels, map[string]string{secretTypeLabel: "cluster"})
+		c.clusters = append(c.clusters, one)
+	}
+}
+
+// visitMaps visits the maps in a value, also those in embedded YAML that may configure Argo CD.
+func visitMaps(value any, visit func(map[string]any)) {
+	switch v := value.(type) {
+	case map[string]any:
+		visit(v)
+		for _, inner := range v {
+			visitMaps(inner, visit)
+		}
+	case []any:
+		for _, inner := range v {
+			visitMaps(inner, visit)
+		}
+	case string:
+		var embedded any
+		if (strings.Contains(v, "generate") || strings.Contains(v, "clusterCredentials")) && yaml.Unmarshal([]byte(v), &embedded) == nil {
+			if _, isText := embedded.(string); !isText {
+				visitMaps(embedded, visit)
+			}
+		}
+	}
+}
+
+// Server returns the address of an Application's destination, or the empty string if it is unknown or ambiguous.
+func (c *Config) Server(o *build.Object) string {
+	name := build.StringAt(o, "spec", "destination", "name")
+	if servers := c.serversNamed(name); len(servers) == 1 {
+		return servers[0]
+	}
+	return strings.TrimRight(build.StringAt(o, "spec", "destination", "server"), "/")
+}
+
+// serversNamed returns the clusters that a destination may mean. Its name may have placeholders.
+func (c *Config) serversNamed(name string) []string {
+	if name == "" || name == "in-cluster" || len(c.clusters) == 0 {
+		return nil
+	}
+	var named, opaque []string
+	pattern := build.CompilePattern(build.ToPattern(name))
+	for _, one := range c.clusters {
+		if one.opaque {
+			opaque = append(opaque, one.Server)
+		} else if pattern.MatchString(one.Name) {
+			named = append(named, one.Server)
+		}
+	}
+	if len(named) == 0 || build.ToPattern(name) != name {
+		named = append(named, opaque...)
+	}
+	return sortedSet(named)
+}
+
+var metadataParameter = regexp.MustCompile(`\.metadata\b|\bmetadata\.|"metadata"`)
+
+// generated returns the parameters that a set's cluster generators take from Secrets, and whether it has any such generator.
+func (c *Config) generated(spec map[string]any) (parameters []string, found bool) {
+	visitMaps(spec["generators"], func(generator map[string]any) {
+		if generator["clusters"] == nil && generator["clusterDecisionResource"] == nil {
+			return
+		}
+		found = true
+		selector, usesMetadata := selectorOf(generator["clusters"]), metadataParameter.MatchString(fmt.Sprint(spec))
+		for _, one := range c.clusters {
+			if selector != nil && !selector.Matches(labels.Set(one.Labels)) {
+				continue
+			}
+			if selector != nil && !usesMetadata {
+				one.Labels, one.Annotations = nil, nil
+			}
+			parameters = append(parameters, fmt.Sprint(generator, one))
+		}
+	})
+	return sortedSet(parameters), found
+}
+
+// selectorOf returns nil if the selector is invalid, for example because it has placeholders.
+func selectorOf(generator any) labels.Selector {
+	var fields struct{ Selector metav1.LabelSelector }
+	decodeErr := build.Convert(generator, &fields)
+	if selector, err := metav1.LabelSelectorAsSelector(&fields.Selector); cmp.Or(decodeErr, err) == nil {
+		return selector
+	}
+	return nil
+}
+
+// pluginsOf returns the definitions that may render an Application.
+func (c *Config) pluginsOf(spec *application) (definitions []string) {
+	for _, s := range spec.sources() {
+		if s.Plugin != nil {
+			definitions = append(definitions, c.plugins...)
+		} else if unlessEmpty(s.Helm) == nil && unlessEmpty(s.Kustomize) == nil && unlessEmpty(s.Directory) == nil {
+			definitions = append(definitions, c.discovering...)
+		}
+	}
+	return sortedSet(definitions)
+}
+
+// ChangeFor returns how the next configuration differs for an Application or ApplicationSet, or the empty string.
+func (c *Config) ChangeFor(o *build.Object, next *Config) string {
+	fields, _ := o.Object["spec"].(map[string]any)
+	before, generates := c.generated(fields)
+	if after, _ := next.generated(fields); !slices.Equal(before, after) {
+		return "a cluster Secret that its generator selects changes"
+	}
+	if build.IsApplicationSet(o) {
+		fields, _, _ = unstructured.NestedMap(fields, "template", "spec")
+	}
+	var spec application
+	_ = build.Convert(fields, &spec) // A placeholder may have the wrong type. The other fields are still decoded.
+	if !slices.Equal(c.pluginsOf(&spec), next.pluginsOf(&spec)) {
+		return "the definition of a plugin that may render it changes"
+	}
+	name := spec.Destination.Name
+	if generates && build.ToPattern(name) != name {
+		return ""
+	}
+	remaining := next.serversNamed(name)
+	if slices.ContainsFunc(c.serversNamed(name), func(server string) bool { return !slices.Contains(remaining, server) }) {
+		return "the cluster Secret of its destination " + name + " changes"
+	}
+	return ""
+}
+
+func sortedSet(values []string) []string { return slices.Compact(slices.Sorted(slices.Values(values))) }

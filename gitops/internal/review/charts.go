@@ -1,0 +1,97 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// judgeChartVersions is for HelmReleases with a chart in this repository. Unless their reconcileStrategy is Revision,
+// Flux packages it only when its version or their spec.chart changes, and then with all earlier edits.
+func (v *review) judgeChartVersions(ctx context.Context) {
+	old, next := v.sides[0], v.sides[1]
+	comparison, pending := rendered.Compare(old.Applied, next.Applied), map[string]string{}
+	for _, o := range rendered.Objects(old.Applied) {
+		names, successor := old.versionedChart(o), comparison.Successor(o)
+		if len(names) == 0 || successor == nil {
+			continue
+		}
+		if old.packageOf(o, names[0]) == next.packageOf(successor, names[0]) {
+			v.warnOfDeferredEdits(names)
+			continue
+		}
+		key := fmt.Sprint(names)
+		if _, known := pending[key]; !known {
+			pending[key] = old.pendingEdits(ctx, names)
+		}
+		if pending[key] != "" {
+			v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: pending[key], Remedy: reviewByHand(o.File)})
+		}
+	}
+}
+
+// versionedChart returns the chart's folder and then the valuesFiles of such a release, and nothing for other objects.
+func (r Revision) versionedChart(o *rendered.Object) []string {
+	release := &build.Object{Unstructured: o.Unstructured}
+	if !build.IsRelease(release) || build.StringAt(release, "spec", "chart", "spec", "reconcileStrategy") == "Revision" {
+		return nil
+	}
+	p := footprintOf(r.repo, release)
+	if len(p.Deploys) == 0 || !r.repo.IsRead(path.Join(p.Deploys[0], "Chart.yaml")) {
+		return nil
+	}
+	return slices.Concat(p.Deploys, p.Reads)
+}
+
+// packageOf returns what makes Flux package a chart again when it changes.
+func (r Revision) packageOf(release *rendered.Object, folder string) string {
+	var chart struct{ Name, Version string }
+	_ = yaml.Unmarshal(r.repo.Text(path.Join(folder, "Chart.yaml")), &chart) // Rendering reports an invalid chart.
+	spec, _, _ := unstructured.NestedMap(release.Object, "spec", "chart", "spec")
+	interval, _, _ := unstructured.NestedString(release.Object, "spec", "interval") // It is the default for the chart's.
+	return fmt.Sprint(chart, build.Merged(map[string]any{"interval": interval}, spec))
+}
+
+func (v *review) warnOfDeferredEdits(names []string) {
+	warning := "Flux applies the changes to the chart " + names[0] + " only with its next version; " +
+		"raise the version, or set reconcileStrategy: Revision"
+	if len(v.sides[0].inputsAmong(v.changed, names)) > 0 && !slices.Contains(v.Warnings, warning) &&
+		v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(names...) }) {
+		v.Warnings = append(v.Warnings, warning)
+	}
+}
+
+// pendingEdits returns why the cluster may have another chart for tenants than the revision has, or the empty string.
+func (r Revision) pendingEdits(ctx context.Context, names []string) string {
+	var edited []string
+	commit, packaged, err := r.repo.AtLastChange(ctx, path.Join(names[0], "Chart.yaml"), "^version:")
+	if err == nil {
+		edited, err = r.repo.ChangedFrom(ctx, packaged)
+	}
+	edited = r.inputsAmong(edited, names)
+	heldTenants := slices.ContainsFunc(edited, func(name string) bool { return build.HoldsMetapilot(packaged.Text(name)) })
+	switch {
+	case !heldTenants && !r.LeadsToMetapilot(names...):
+	case err != nil:
+		return fmt.Sprintf("Flux also applies any edits to %s since its last version, which are unknown: %v", names[0], err)
+	case len(edited) > 0:
+		return fmt.Sprintf("Flux also applies the edits to %s since its last version, which metapilot gitops report %.12s shows", names[0], commit)
+	}
+	return ""
+}
+
+// inputsAmong returns the files that the names are built from, or would be if they existed.
+func (r Revision) inputsAmong(files, names []string) []string {
+	inputs := r.Inputs(names...)
+	return slices.DeleteFunc(slices.Clone(files), func(file string) bool {
+		return isNoInput(file) || !slices.ContainsFunc(inputs, func(input string) bool { return source.Within(file, input) })
+	})
+}

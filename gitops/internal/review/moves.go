@@ -1,0 +1,62 @@
+package review
+
+import (
+	"bytes"
+	"path"
+	"slices"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// findMoved returns the manifests and kustomizations from which Metapilot's objects move to another folder.
+func (v *review) findMoved() map[string]bool {
+	old, next := v.sides[0], v.sides[1]
+	before, after, moved := old.definitions(v.changed), next.definitions(v.changed), map[string]bool{}
+	for key, files := range before {
+		for _, name := range files {
+			stays := slices.ContainsFunc(after[key], func(other string) bool { return path.Dir(other) == path.Dir(name) })
+			if len(after[key]) > 0 && !stays {
+				moved[name] = true
+			}
+		}
+	}
+	comparison := rendered.Compare(slices.Concat(old.Applied, old.Strays), slices.Concat(next.Applied, next.Strays))
+	for _, o := range old.objects() {
+		if to := comparison.Successor(o); o.IsMetapilot() && to != nil && to.Scopes[0] != o.Scopes[0] {
+			moved[old.repo.KustomizationFile(o.Scopes[0])] = true
+		}
+	}
+	delete(moved, "")
+	return moved
+}
+
+// definitions returns, for each of Metapilot's objects, the files that have it.
+func (r Revision) definitions(names []string) map[string][]string {
+	files := map[string][]string{}
+	for _, name := range names {
+		for _, o := range r.objectsIn(name) {
+			if key := build.Identity(o.Unstructured, ""); build.IsOurs(&o) {
+				files[key] = append(files[key], name)
+			}
+		}
+	}
+	return files
+}
+
+// movesFrom reports whether objects leave a folder of a gap. Their manifests do not show whether that changes their
+// owner or their cluster.
+func (v *review) movesFrom(g *rendered.Gap) bool {
+	return len(v.moved) > 0 && slices.ContainsFunc(v.sides[0].Inputs(g.Deploys...), func(name string) bool { return v.moved[name] })
+}
+
+// isRenamed reports whether a file is only another name for one that the other revision renders, such as a.yaml.off.
+func (v *review) isRenamed(name string) bool {
+	with, without := v.sides[0], v.sides[1]
+	if !with.repo.Exists(name) {
+		with, without = without, with
+	}
+	return !without.repo.Exists(name) && slices.ContainsFunc(v.changed, func(other string) bool {
+		return without.isRendered(other) && !with.repo.Exists(other) && bytes.Equal(with.repo.Text(name), without.repo.Text(other))
+	})
+}
