@@ -137,6 +137,10 @@ e2e-kvass: seed bin/gotestsum ## kvass with real Prometheus servers, judged by w
 e2e-migration: seed assets bin/gotestsum bin/etcd-3.4 ## Migrations between real processes under faults, and from etcd's v2 store; RUN=<regexp> picks some
 	cd e2e && ../bin/gotestsum --format testname -- ./migration -count=1 -parallel 4 -timeout 40m -run '$(value RUN)'
 
+.PHONY: e2e-flux-oracle
+e2e-flux-oracle: seed assets bin/metapilot ## gitops report against Flux's controllers, on generated repositories; [SEED=<n>] [CASES=60]
+	cd e2e && go test ./suites/flux/oracle -count=1 -v -parallel 8 -timeout 1h $(if $(CASES),-cases $(CASES))
+
 .PHONY: e2e-cgroupv2
 e2e-cgroupv2: bin/metacluster bin/metapilot ## The meta cluster on cgroup v2 and systemd, in an emulated guest (slow; not part of CI)
 	hack/e2e-cgroupv2

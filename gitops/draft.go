@@ -188,6 +188,7 @@ func (d *draft) install(r *renderer, o *build.Object) {
 		d.addGap(f)
 	}
 	shown := *o
+	shown.Origin.ReleaseInputs = flux.InputsOf(r.Repository, o)
 	if !slices.ContainsFunc(built.Failures, func(f build.Failure) bool { return !f.IsMistake() }) {
 		shown.Unstructured = o.DeepCopy()
 		unstructured.RemoveNestedField(shown.Object, "spec", "values")

@@ -3,7 +3,6 @@ package gitops
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/redact"
@@ -33,9 +32,7 @@ func (c *comparison) Review(ctx context.Context) (*reviewed, error) {
 		return nil, err
 	}
 	applied := [2]*Fleet{before, after}
-	strays := renderStrays(applied, slices.DeleteFunc(slices.Clone(changed), func(name string) bool {
-		return review.IsUnapplied(before.reach, after.reach, name)
-	}))
+	strays := renderStrays(applied, changed)
 	var revisions [2]review.Revision
 	for i, f := range applied {
 		revisions[i] = review.Revision{

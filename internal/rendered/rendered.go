@@ -67,6 +67,8 @@ type Origin struct {
 	Target string
 	// Settings decide which files the object itself applies, and where, but are not rendered. The keys describe them.
 	Settings map[string]string
+	// ReleaseInputs are the spec and the values of a HelmRelease. They may be secret, and are only compared.
+	ReleaseInputs map[string]any
 }
 
 // Tools is a set of deployment tools.

@@ -1,10 +1,13 @@
 package review
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
+	"reflect"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -15,25 +18,28 @@ import (
 )
 
 // judgeChartVersions is for HelmReleases with a chart in this repository. Unless their reconcileStrategy is Revision,
-// Flux packages it only when its version or their spec.chart changes, and then with all earlier edits.
+// Flux packages it only when its version or their spec.chart changes. Until then, the cluster has an older chart than
+// the one that is rendered, so a change to such a release cannot be assessed.
 func (v *review) judgeChartVersions(ctx context.Context) {
 	old, next := v.sides[0], v.sides[1]
-	comparison, pending := rendered.Compare(old.Applied, next.Applied), map[string]string{}
+	comparison := rendered.Compare(old.Applied, next.Applied)
+	pending := memoize(func(names string) string { return old.pendingEdits(ctx, strings.Split(names, "\n")) })
 	for _, o := range rendered.Objects(old.Applied) {
 		names, successor := old.versionedChart(o), comparison.Successor(o)
 		if len(names) == 0 || successor == nil {
 			continue
 		}
-		if old.packageOf(o, names[0]) == next.packageOf(successor, names[0]) {
+		var action, edits string
+		switch {
+		case old.packageOf(o, names[0]) != next.packageOf(successor, names[0]):
+			action, edits = "Flux also applies ", pending(strings.Join(names, "\n"))
+		case !reflect.DeepEqual(o.ReleaseInputs, successor.ReleaseInputs):
+			action, edits = "Flux upgrades it without ", cmp.Or(v.warnOfDeferredEdits(names), pending(strings.Join(names, "\n")))
+		default:
 			v.warnOfDeferredEdits(names)
-			continue
 		}
-		key := fmt.Sprint(names)
-		if _, known := pending[key]; !known {
-			pending[key] = old.pendingEdits(ctx, names)
-		}
-		if pending[key] != "" {
-			v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: pending[key], Remedy: reviewByHand(o.File)})
+		if edits != "" {
+			v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: action + edits, Remedy: reviewByHand(o.File)})
 		}
 	}
 }
@@ -60,16 +66,20 @@ func (r Revision) packageOf(release *rendered.Object, folder string) string {
 	return fmt.Sprint(chart, build.Merged(map[string]any{"interval": interval}, spec))
 }
 
-func (v *review) warnOfDeferredEdits(names []string) {
+// warnOfDeferredEdits warns if the change edits a chart for tenants. It describes the edits, or returns the empty string.
+func (v *review) warnOfDeferredEdits(names []string) string {
+	if len(v.sides[0].inputsAmong(v.changed, names)) == 0 || !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(names...) }) {
+		return ""
+	}
 	warning := "Flux applies the changes to the chart " + names[0] + " only with its next version; " +
 		"raise the version, or set reconcileStrategy: Revision"
-	if len(v.sides[0].inputsAmong(v.changed, names)) > 0 && !slices.Contains(v.Warnings, warning) &&
-		v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(names...) }) {
+	if !slices.Contains(v.Warnings, warning) {
 		v.Warnings = append(v.Warnings, warning)
 	}
+	return "this change's edits to " + names[0]
 }
 
-// pendingEdits returns why the cluster may have another chart for tenants than the revision has, or the empty string.
+// pendingEdits describes the edits to a chart for tenants that Flux may not have packaged, or returns the empty string.
 func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 	var edited []string
 	commit, packaged, err := r.repo.AtLastChange(ctx, path.Join(names[0], "Chart.yaml"), "^version:")
@@ -81,9 +91,9 @@ func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 	switch {
 	case !heldTenants && !r.LeadsToMetapilot(names...):
 	case err != nil:
-		return fmt.Sprintf("Flux also applies any edits to %s since its last version, which are unknown: %v", names[0], err)
+		return fmt.Sprintf("any edits to %s since its last version, which are unknown: %v", names[0], err)
 	case len(edited) > 0:
-		return fmt.Sprintf("Flux also applies the edits to %s since its last version, which metapilot gitops report %.12s shows", names[0], commit)
+		return fmt.Sprintf("the edits to %s since its last version, which metapilot gitops report %.12s shows", names[0], commit)
 	}
 	return ""
 }

@@ -45,10 +45,7 @@ func (v *review) judgeFile(name string) {
 	switch {
 	case !v.inEither(func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }):
 		v.judgeGuessed(name)
-	case v.isRenamed(name):
-	case IsUnapplied(v.sides[0].Reach, v.sides[1].Reach, name):
-		v.addFinding(rendered.Finding{Subject: name, File: name, Reason: "Flux does not apply this file", Remedy: build.CommitOwner})
-	default:
+	case !v.isRenamed(name):
 		v.judgeUnread(name)
 	}
 }

@@ -45,8 +45,6 @@ type Reach struct {
 	cells      func() []*rendered.Cell
 	files      func() []string // All of the Git repository.
 	unowned    func() []string
-	fluxRoots  func() []string
-	mentions   func(name string) []string
 	namespaces func() map[string]bool // Those with Metapilot's objects.
 
 	includes, deploys func(name string) []string
@@ -59,7 +57,6 @@ func NewReach(r *build.Repository, cells func() []*rendered.Cell) *Reach {
 	x.files = sync.OnceValue(func() []string { return r.FilesIn(r.Relative(".")) })
 	x.unowned, x.namespaces = sync.OnceValue(x.findUnowned), sync.OnceValue(x.findNamespaces)
 	x.includes, x.deploys, x.matters = memoize(x.findIncludes), memoize(x.findDeploys), memoize(x.fileMatters)
-	x.fluxRoots, x.mentions = sync.OnceValue(x.findFluxRoots), memoize(x.findMentions)
 	return x
 }
 
