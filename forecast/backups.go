@@ -7,23 +7,23 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // addBackupSecretChanges reports the loss of an EtcdBackup's credentials or encryption keys.
 func (f *comparison) addBackupSecretChanges(t *transition) {
 	if old, next := f.storageSecret(t, "s3", "secretRef"); old != nil && next == nil {
-		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{effect.Disrupted, "backups and restores fail without its credentials"})
+		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{report.Disrupted, "backups and restores fail without its credentials"})
 	}
 	switch old, next := f.storageSecret(t, "encryptionSecretRef"); {
 	case old == nil:
 	case next == nil:
-		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{effect.Disrupted, "backups stop, and those that are stored cannot be decrypted"})
+		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{report.Disrupted, "backups stop, and those that are stored cannot be decrypted"})
 	case slices.ContainsFunc(identities(old), func(key string) bool { return !slices.Contains(identities(next), key) }):
-		f.addOutcome(t, "changes a key in Secret "+old.GetName(), outcome{effect.Disrupted, "stored backups cannot be decrypted without the old key"})
+		f.addOutcome(t, "changes a key in Secret "+old.GetName(), outcome{report.Disrupted, "stored backups cannot be decrypted without the old key"})
 	case !slices.Equal(identities(old), identities(next)):
-		f.addOutcome(t, "changes the keys in Secret "+old.GetName(), outcome{effect.Changed, "the old keys still decrypt stored backups"})
+		f.addOutcome(t, "changes the keys in Secret "+old.GetName(), outcome{report.Changed, "the old keys still decrypt stored backups"})
 	}
 }
 
@@ -39,7 +39,8 @@ func (f *comparison) storageSecret(t *transition, field ...string) (old, next *r
 			if o.GetKind() != "Secret" || o.GetName() != name || o.Namespace != t.key.namespace {
 				continue
 			}
-			if next = f.owners.Successor(o); next == nil && f.owners.Deletion(o) == "" {
+			next = f.owners.Successor(o)
+			if next == nil && f.owners.Deletion(o) == "" {
 				next = o
 			}
 			return o, next
@@ -58,7 +59,8 @@ func identities(secret *rendered.Object) (keys []string) {
 		}
 	}
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
 			keys = append(keys, line)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
 )
 
 // kindEffects declares what a change to the objects of a kind does. A change without a declaration is not assessed.
@@ -36,8 +35,8 @@ type rule func(change) outcome
 func always(kind report.Kind, says string) rule {
 	return func(change) outcome { return outcome{kind, says} }
 }
-func harmless(says string) rule { return always(effect.Changed, says) }
-func disrupts(says string) rule { return always(effect.Disrupted, says) }
+func harmless(says string) rule { return always(report.Changed, says) }
+func disrupts(says string) rule { return always(report.Disrupted, says) }
 
 func either(condition func(change) bool, then, otherwise rule) rule {
 	return func(c change) outcome {
@@ -88,10 +87,10 @@ func each(r rule, fields string, more ...map[string]rule) map[string]rule {
 
 var (
 	// planned effects come from the master-operator's plan: the pods that it replaces, adds or removes.
-	planned = always(effect.Changed, "")
+	planned = always(report.Changed, "")
 	// replayed effects come from snapshots.
 	replayed  = harmless("the cluster-scaler applies it over time")
-	immutable = always(effect.Unassessed, "the field is not meant to change")
+	immutable = always(report.NotAssessed, "the field is not meant to change")
 	output    = harmless("Metapilot writes this kind; it does not belong in Git")
 
 	restore = either(specHas(true, "dryRun"), harmless("it only verifies its source"),
@@ -192,7 +191,7 @@ var tenantFields = map[string]rule{
 	"expose":         harmless("its Services, routes and certificates are updated"),
 	"hibernationSchedule": either(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
 		disrupts("the tenant's API is unavailable while it hibernates")),
-	"identity":          always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
+	"identity":          always(report.NotAssessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
 	"initialData":       harmless("it has no effect on an initialized tenant"),
 	"namespaceMetadata": harmless("the namespace's labels and annotations are updated"),
 	"network":           immutable,
@@ -241,17 +240,17 @@ func tenantDeletionPolicy(c change) outcome {
 	case keeps(c.old):
 		return destroysOnDeletion(c)
 	}
-	return outcome{effect.Changed, "a later deletion still destroys the data"}
+	return outcome{report.Changed, "a later deletion still destroys the data"}
 }
 
 func deletesEtcd(c change) outcome {
 	switch {
 	case specHas("Delete", "managed", "deletionPolicy")(c):
-		return outcome{effect.Disrupted, "its members stop, and its data is deleted"}
+		return outcome{report.Disrupted, "its members stop, and its data is deleted"}
 	case c.spec["managed"] != nil:
-		return outcome{effect.Disrupted, "its members stop; its volumes are retained"}
+		return outcome{report.Disrupted, "its members stop; its volumes are retained"}
 	case c.spec["gateway"] != nil:
-		return outcome{effect.Disrupted, "its gateway stops"}
+		return outcome{report.Disrupted, "its gateway stops"}
 	}
-	return outcome{effect.Changed, "its members keep running"}
+	return outcome{report.Changed, "its members keep running"}
 }

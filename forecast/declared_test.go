@@ -10,7 +10,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/gitops/report"
 )
 
 const ruleChoices = "planned (the operator's plan shows it), replayed (sizing settings), harmless(\"what happens\") or disrupts(\"what happens\")"
@@ -59,7 +59,7 @@ func TestUndeclaredFieldIsNotAssessed(t *testing.T) {
 	var got []string
 	next := map[string]any{"future": true, "etcd": map[string]any{"future": 1, "members": 3}}
 	compareFields(declared[tenantKind].fields, "", change{spec: next, next: next}, func(field string, o outcome) {
-		if o.kind == effect.Unassessed {
+		if o.kind == report.NotAssessed {
 			got = append(got, field)
 		}
 	})
@@ -87,7 +87,7 @@ func TestLosingAProtectionIsARisk(t *testing.T) {
 		must(t, yaml.Unmarshal([]byte(c.next), &next))
 		var got []outcome
 		compareFields(declared[c.kind].fields, "", change{spec: next, old: old, next: next}, func(_ string, o outcome) { got = append(got, o) })
-		if len(got) != 1 || (got[0].kind == effect.Disrupted) != c.risk {
+		if len(got) != 1 || (got[0].kind == report.Disrupted) != c.risk {
 			t.Errorf("%s from %s to %s gives %v; want one effect, with risk %t", c.kind, c.old, c.next, got, c.risk)
 		}
 	}

@@ -8,8 +8,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	scalerreport "github.com/metapilot/metapilot/scaler/report"
@@ -35,10 +33,10 @@ func scalerEffects(replayed *simulate.ScalerDifference, sizes map[string]compone
 		}
 	}
 	if len(effects) == 0 && len(replayed.Ruled) > len(replayed.Unknown) && !replayed.Abandoned {
-		effects = append(effects, report.Effect{Kind: effect.Unaffected})
+		effects = append(effects, report.Effect{Kind: report.Unaffected})
 	}
 	for i := range effects {
-		private.Of(&effects[i]).Replayed = true
+		effects[i].Replayed = true
 	}
 	return effects
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -68,7 +67,7 @@ func (f *comparison) addFileChanges(key objectKey, t *v1alpha1.TenantCluster) {
 				Says: fmt.Sprintf("key %s of %s %s changes", ref.key, ref.kind, ref.name),
 			}
 			if next == nil {
-				e = report.Effect{Kind: effect.Disrupted, Says: fmt.Sprintf("TenantCluster needs key %s of %s %s, which leaves Git", ref.key, ref.kind, ref.name)}
+				e = report.Effect{Kind: report.Disrupted, Says: fmt.Sprintf("TenantCluster needs key %s of %s %s, which leaves Git", ref.key, ref.kind, ref.name)}
 			}
 			f.addEffect(key, e)
 		}

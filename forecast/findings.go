@@ -6,15 +6,14 @@ import (
 	"slices"
 
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // addFindings reports what a change touches that is not assessed. That is an error if it may hold Metapilot's objects,
 // which it also may if a snapshot has a tenant that is rendered nowhere. Unrendered has one of those for each namespace.
 func addFindings(r *report.Report, findings []rendered.Finding, unrendered map[string]string) {
 	for _, f := range findings {
-		r.Effects = append(r.Effects, report.Effect{Kind: effect.Unassessed, Name: f.Subject, Says: f.Reason})
+		r.Effects = append(r.Effects, report.Effect{Kind: report.NotAssessed, Name: f.Subject, Says: f.Reason})
 		held := "Metapilot's objects"
 		if f.Sign != "" {
 			held += " (" + f.Sign + ")"

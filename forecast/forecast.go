@@ -14,9 +14,8 @@ import (
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -33,10 +32,9 @@ type Config struct {
 	Stale      time.Duration
 	Simulation simulate.Simulation
 
-	reviewField //nolint:unused // private.Of reads it.
+	// Review has the parts of the change that are not rendered. It is for use within this module.
+	Review rendered.Review
 }
-
-type reviewField = private.Field[rendered.Review] //nolint:unused // private.Of reads it.
 
 // Compare adds the effects of changing the old cells to the next ones to the report.
 func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {
@@ -62,7 +60,7 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	}
 	all.addNodeGroups(files)
 	all.reportMismatches(files, slices.Concat(old, next))
-	addFindings(r, private.Of(c).Findings, all.unrendered)
+	addFindings(r, c.Review.Findings, all.unrendered)
 	return nil
 }
 
@@ -82,7 +80,7 @@ type forecast struct {
 func (f *forecast) reportMismatches(files []snapshotFile, cells []gitops.Cell) {
 	failed := regionNames(slices.DeleteFunc(cells, func(c gitops.Cell) bool { return c.Err == nil }))
 	for _, file := range files {
-		name, incomplete := path.Join(f.Folder, file.name), private.Of(f.Config).Incomplete
+		name, incomplete := path.Join(f.Folder, file.name), f.Review.Incomplete
 		switch err := f.matches[file.name]; {
 		case err == nil || slices.ContainsFunc(failed, file.covers):
 		case incomplete != nil && incomplete():

@@ -14,9 +14,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/private"
-	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -66,7 +65,8 @@ func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 		}
 		before, after := f.resolve(t, first(oldObjects[key]), first(newObjects[key]))
 		if before != nil && after != nil && before != after && t.deletion == "" && manifest.Change(before, after) != nil {
-			if t.deletion = forcedRecreation(oldObjects[key], newObjects[key]); t.deletion == "" {
+			t.deletion = forcedRecreation(oldObjects[key], newObjects[key])
+			if t.deletion == "" {
 				f.report.Red = append(f.report.Red, errorMessages(updateErrors(next, key, before, after))...)
 				after, t.next = before, before
 			}
@@ -123,7 +123,8 @@ func (f *comparison) isUnknown(old, next *rendered.Object) bool {
 // resolveUnknown is for an object whose old revision fails to render. A tenant and its scaling are taken to be
 // unchanged. Anything else counts as created, because it may start an operation.
 func (f *comparison) resolveUnknown(t *transition) *unstructured.Unstructured {
-	if t.old = nil; t.next != nil && slices.Contains([]string{tenantKind, "ClusterScaler", "ScalingPolicy"}, t.kind) {
+	t.old = nil
+	if t.next != nil && slices.Contains([]string{tenantKind, "ClusterScaler", "ScalingPolicy"}, t.kind) {
 		t.old = t.next
 		f.report.Unknown = append(f.report.Unknown, fmt.Sprintf("changes in namespace %s may be missing, because the old revision fails to render there", t.key.namespace))
 	}
@@ -186,10 +187,7 @@ func newInventory() *inventory {
 func describeAll(cells []gitops.Cell) []*rendered.Cell {
 	all := make([]*rendered.Cell, len(cells))
 	for i := range cells {
-		c := &cells[i]
-		if all[i] = *private.Of(c); all[i] == nil {
-			all[i] = rendered.Plain(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
-		}
+		all[i] = cells[i].Details()
 	}
 	return all
 }

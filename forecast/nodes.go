@@ -5,8 +5,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
@@ -39,7 +37,7 @@ func (f *forecast) addNodeGroups(files []snapshotFile) {
 			}
 			if estimate, known := estimateNodes(g, shareOf(g, groups), adds); known {
 				estimate.Snapshot = file.name
-				*private.Of(f.report) = append(*private.Of(f.report), estimate)
+				f.report.NodeGroups = append(f.report.NodeGroups, estimate)
 			}
 		}
 	}
@@ -66,7 +64,7 @@ func shareOf(g *v1alpha1.ReportNodeGroup, all []v1alpha1.ReportNodeGroup) float6
 	return requested(g) / max(total, 1)
 }
 
-func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amounts) (estimate effect.NodeGroup, known bool) {
+func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amounts) (estimate report.NodeGroup, known bool) {
 	milliCPU, bytes := nodeSize(g)
 	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
 		return estimate, false
@@ -74,12 +72,13 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amoun
 	if g.Packed { // Its requests are near the mean already, whereas those of a new tenant are not.
 		adds.MilliCPU = max(adds.MilliCPU, 0)
 	}
-	estimate = effect.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}
+	estimate = report.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}
 	estimate.Before, _ = neededNodes(g, 0, 0)
 	after, limit := neededNodes(g, share*float64(adds.MilliCPU)/milliCPU, share*float64(adds.Bytes)/bytes)
 	estimate.After, estimate.LimitedBy = after, string(limit)
 	estimate.MonthlyCostChange = (estimate.After - estimate.Before) * (g.MonthlyCost / int64(g.Nodes))
-	if estimate.Remedy = boundRemedies[limit]; limit == g.NodeUsage.LimitedBy {
+	estimate.Remedy = boundRemedies[limit]
+	if limit == g.NodeUsage.LimitedBy {
 		estimate.Remedy = g.NodeUsage.Remedy
 	}
 	return estimate, true

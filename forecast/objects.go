@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -21,7 +20,7 @@ func (f *comparison) compareObjects() {
 			f.addDeletion(t)
 		case t.relocatedBy != nil && (t.kind == tenantKind || t.kind == "EtcdCluster"):
 			f.addOutcome(t, "moves to another cluster with "+t.relocatedBy.String(),
-				outcome{effect.Disrupted, "it starts there without its data, and keeps running unmanaged in the old one"})
+				outcome{report.Disrupted, "it starts there without its data, and keeps running unmanaged in the old one"})
 		case t.kept:
 			f.addKept(t)
 		case t.old == nil:
@@ -39,7 +38,7 @@ func specOf(o *unstructured.Unstructured) map[string]any {
 }
 
 // undeclared is the rule for what has none.
-var undeclared = always(effect.Unassessed, "its effect is not known")
+var undeclared = always(report.NotAssessed, "its effect is not known")
 
 // decide applies a rule, which may be nil.
 func decide(r rule, c change) outcome {
@@ -51,7 +50,7 @@ func decide(r rule, c change) outcome {
 
 // addOutcome reports what happens to an object. A change to one of Metapilot's objects that is not assessed is an error.
 func (f *comparison) addOutcome(t *transition, what string, o outcome) {
-	if o.kind == effect.Unassessed {
+	if o.kind == report.NotAssessed {
 		f.report.Red = append(f.report.Red, fmt.Sprintf("not assessed: %s %s: %s: %s", t.kind, t.key, what, o.says))
 	}
 	f.addEffect(t.key, report.Effect{Kind: o.kind, Says: fmt.Sprintf("%s %s: %s", t.kind, what, o.says)})
@@ -71,7 +70,7 @@ func (f *comparison) addDeletion(t *transition) {
 	case t.kind == tenantKind:
 		f.addTenantDeletion(t)
 	case t.next != nil:
-		if created := decide(declared[t.kind].created, change{spec: specOf(t.next)}); created.kind == effect.Disrupted || t.kind != "EtcdCluster" {
+		if created := decide(declared[t.kind].created, change{spec: specOf(t.next)}); created.kind == report.Disrupted || t.kind != "EtcdCluster" {
 			o = created
 		}
 		f.addOutcome(t, "is deleted ("+t.deletion+") and created again", o)
@@ -81,7 +80,7 @@ func (f *comparison) addDeletion(t *transition) {
 }
 
 func (f *comparison) addKept(t *transition) {
-	f.addOutcome(t, "leaves Git", outcome{effect.Changed, "it stays in the cluster until it is deleted by hand"})
+	f.addOutcome(t, "leaves Git", outcome{report.Changed, "it stays in the cluster until it is deleted by hand"})
 }
 
 func (f *comparison) warnOfKeptTenants() {

@@ -6,8 +6,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -20,12 +18,13 @@ func (f *comparison) addTenantDeletion(t *transition) {
 	data, again := "its data is deleted", ", and it is created again without data"
 	switch policy, _ := specOf(t.old)["deletionPolicy"].(string); v1alpha1.DeletionPolicy(policy) {
 	case v1alpha1.DeletionPolicyRetain:
-		data, again, private.Of(&e).DataKept = "its data is kept (deletionPolicy: Retain)", ", and adopted when it is created again", true
+		data, again, e.DataKept = "its data is kept (deletionPolicy: Retain)", ", and adopted when it is created again", true
 	case v1alpha1.DeletionPolicyBackupAndDelete:
-		data, private.Of(&e).DataKept = "its data is kept only in a final backup (deletionPolicy: BackupAndDelete)", true
+		data, e.DataKept = "its data is kept only in a final backup (deletionPolicy: BackupAndDelete)", true
 	default:
 	}
-	if e.Says = t.deletion + "; " + data; t.next != nil && !isHook(t.next.GetAnnotations()) {
+	e.Says = t.deletion + "; " + data
+	if t.next != nil && !isHook(t.next.GetAnnotations()) {
 		e.Says, e.Adds = e.Says+again, report.Amounts{}
 	}
 	f.addEffect(t.key, e)
@@ -40,7 +39,7 @@ func isHook(annotations map[string]string) bool {
 func (f *comparison) addTenantUpdate(key objectKey, specChanged bool) {
 	switch old, next := f.before.tenants[key], f.after.tenants[key]; {
 	case next.Spec.Hibernate && !old.Spec.Hibernate:
-		e := f.tenantEffect(key, old, effect.Disrupted, -1)
+		e := f.tenantEffect(key, old, report.Disrupted, -1)
 		e.Says = "TenantCluster hibernates: all its pods stop, and its API is unavailable; its data is kept"
 		f.addEffect(key, e)
 	case old.Spec.Hibernate && !next.Spec.Hibernate:
@@ -109,7 +108,7 @@ func (f *comparison) addReplicaChanges(key objectKey, old, next *v1alpha1.Tenant
 	for _, component := range tenantplan.ComponentsOf(old) {
 		before, after := int(tenantplan.PodCount(old, component)), int(tenantplan.PodCount(next, component))
 		if component == tenantplan.Etcd && before >= redundantMembers && after < redundantMembers {
-			f.addEffect(key, report.Effect{Kind: effect.Disrupted, Says: "TenantCluster changes its etcd members: " + noRedundancy})
+			f.addEffect(key, report.Effect{Kind: report.Disrupted, Says: "TenantCluster changes its etcd members: " + noRedundancy})
 		}
 		size := f.currentSize(key, old, component)
 		if before == after || after == size.pods {

@@ -15,16 +15,16 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
-// Branch is a change on a branch of its own. Files that are checked out and what is staged are left alone.
+// Branch is a commit to write to a branch. The working tree and the index are not touched.
 type Branch struct {
 	Name    string
-	Base    *Tree             // that it is a change of: a revision
-	Files   map[string][]byte // by their paths in the repository's folder
+	Base    *Tree             // the parent commit
+	Files   map[string][]byte // by path, relative to the rendered folder
 	Message string
-	Trailer string // how a branch that a program has written is known, such as Proposed-Until: 2026-12-31
+	Trailer string // marks a generated commit, such as Proposed-Until: 2026-12-31
 }
 
-// Write the branch, in the place of the one before if a program has written that. The same change of the same base is the same commit.
+// Write creates the branch, or replaces an earlier generated one. The same files and base give the same commit.
 func (b *Branch) Write(ctx context.Context, folder string) error {
 	folder, err := filepath.Abs(folder)
 	if err != nil {
@@ -35,7 +35,7 @@ func (b *Branch) Write(ctx context.Context, folder string) error {
 	if err != nil {
 		return err
 	}
-	before, err := b.before(ctx, top)
+	currentCommit, err := b.currentCommit(ctx, top)
 	if err != nil {
 		return err
 	}
@@ -45,40 +45,41 @@ func (b *Branch) Write(ctx context.Context, folder string) error {
 	}
 	defer os.RemoveAll(scratch)
 	date := b.Base.Time.Format(time.RFC3339)
-	g := gitProgram{ctx, top, []string{"GIT_INDEX_FILE=" + filepath.Join(scratch, "index"), "GIT_AUTHOR_DATE=" + date, "GIT_COMMITTER_DATE=" + date}, nil}
-	g.do(nil, "read-tree", b.Base.Commit)
+	g := gitSequence{ctx, top, []string{"GIT_INDEX_FILE=" + filepath.Join(scratch, "index"), "GIT_AUTHOR_DATE=" + date, "GIT_COMMITTER_DATE=" + date}, nil}
+	g.run(nil, "read-tree", b.Base.Commit)
 	for name, text := range b.Files {
-		blob := g.do(text, "hash-object", "-w", "--stdin")
-		g.do(nil, "update-index", "--add", "--cacheinfo", "100644,"+blob+","+path.Join(filepath.ToSlash(inside), name))
+		blob := g.run(text, "hash-object", "-w", "--stdin")
+		g.run(nil, "update-index", "--add", "--cacheinfo", "100644,"+blob+","+path.Join(filepath.ToSlash(inside), name))
 	}
-	tree := g.do(nil, "write-tree")
-	commit := g.do([]byte(b.Message+"\n\n"+b.Trailer+"\n"), "commit-tree", tree, "-p", b.Base.Commit)
-	g.do(nil, "update-ref", "refs/heads/"+b.Name, commit, before)
+	tree := g.run(nil, "write-tree")
+	commit := g.run([]byte(b.Message+"\n\n"+b.Trailer+"\n"), "commit-tree", tree, "-p", b.Base.Commit)
+	g.run(nil, "update-ref", "refs/heads/"+b.Name, commit, currentCommit)
 	return g.err
 }
 
-// before is the commit that the branch has now; empty if there is none. One of somebody else is not written over.
-func (b *Branch) before(ctx context.Context, top string) (string, error) {
-	said, err := source.Git(ctx, top, "for-each-ref", "--format=%(objectname) %(contents)", "refs/heads/"+b.Name)
+// currentCommit returns the branch's commit, or the empty string if it does not exist. It refuses one without the
+// trailer.
+func (b *Branch) currentCommit(ctx context.Context, top string) (string, error) {
+	out, err := source.Git(ctx, top, "for-each-ref", "--format=%(objectname) %(contents)", "refs/heads/"+b.Name)
 	if err != nil {
 		return "", err
 	}
-	commit, message, _ := strings.Cut(string(said), " ")
+	commit, message, _ := strings.Cut(string(out), " ")
 	if key, _, _ := strings.Cut(b.Trailer, " "); message != "" && !strings.Contains(message, "\n"+key) {
 		return "", fmt.Errorf("branch %s has commits that metapilot did not create; merge or delete it", b.Name)
 	}
 	return commit, nil
 }
 
-// gitProgram runs one command after the other, until one fails.
-type gitProgram struct {
+// gitSequence runs Git commands, and skips all after the first failure.
+type gitSequence struct {
 	ctx    context.Context //nolint:containedctx // it lives as long as one call
 	folder string
 	env    []string
 	err    error
 }
 
-func (g *gitProgram) do(in []byte, args ...string) string {
+func (g *gitSequence) run(in []byte, args ...string) string {
 	if g.err != nil {
 		return ""
 	}

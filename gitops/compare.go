@@ -6,7 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // assumptions settle what the files of a revision leave open. A revision is rendered without any. A comparison gives
@@ -20,19 +20,20 @@ type assumptions struct {
 	aliases   map[string]string                  // Destinations that are another name for a cluster.
 }
 
-// comparison is two revisions under the same assumptions.
-type comparison struct {
+// Comparison is two revisions under the same assumptions.
+type Comparison struct {
 	Before, After *Fleet
 
 	excluded []string // Metapilot's objects that the new revision takes out of review.
 	err      error
 }
 
-func (f *Fleet) compareWith(before *Fleet) *comparison {
+// CompareWith aligns the fleet with an earlier revision.
+func (f *Fleet) CompareWith(before *Fleet) *Comparison {
 	if before.standalone == nil || f.standalone == nil {
-		return &comparison{Before: before, After: f}
+		return &Comparison{Before: before, After: f}
 	}
-	c := &comparison{Before: before.standalone, After: f.standalone}
+	c := &Comparison{Before: before.standalone, After: f.standalone}
 	if len(c.Before.Cells) > 0 { // The first manifests may bring their exclusions with them.
 		c.alignSettings()
 		c.alignRoots()
@@ -43,7 +44,7 @@ func (f *Fleet) compareWith(before *Fleet) *comparison {
 	return c
 }
 
-func (c *comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
+func (c *Comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
 	again, err := renderSource(f.repo.Files, f.repo.Builds, assumed)
 	if again == nil {
 		c.err = err
@@ -53,7 +54,7 @@ func (c *comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
 }
 
 // alignSettings keeps only the exclusions that both revisions have, so that a change cannot exclude itself.
-func (c *comparison) alignSettings() {
+func (c *Comparison) alignSettings() {
 	old, next := c.Before.repo, c.After.repo
 	assumed := assumptions{
 		excludes:  func(name string, isDir bool) bool { return old.Excludes(name, isDir) && next.Excludes(name, isDir) },
@@ -99,7 +100,7 @@ func toggledSkips(before, after *Fleet) map[string]bool {
 
 // alignRoots drops a root if the other revision shows that it is not applied by itself, such as a base that loses or
 // gets its only overlay.
-func (c *comparison) alignRoots() {
+func (c *Comparison) alignRoots() {
 	old, next := c.Before.repo, c.After.repo
 	if folders := next.rootsDeniedBy(old); len(folders) > 0 {
 		assumed := next.assumed
@@ -133,7 +134,7 @@ func (r *renderer) rootsDeniedBy(other *renderer) (folders []string) {
 
 // isOnlyEnabled reports whether an existing root starts to apply the unchanged files of another one. Otherwise that
 // one may have been applied by hand until now, and the changes to its objects count.
-func (c *comparison) isOnlyEnabled(folder string) bool {
+func (c *Comparison) isOnlyEnabled(folder string) bool {
 	old, next := c.Before.repo, c.After.repo
 	applied := map[string]bool{}
 	for _, o := range c.After.origins() {

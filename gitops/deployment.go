@@ -159,7 +159,8 @@ func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
 }
 
 func (d *deployment) build(c *build.Cluster, o *build.Object) (built build.Result, destination string, err error) {
-	switch err = d.repo.skipError(o); {
+	err = d.repo.skipError(o)
+	switch {
 	case err != nil:
 	case len(o.Via) > maxNesting:
 		err = o.ErrorAt("", "%s %s is nested more than %d levels deep; check whether it applies itself", o.GetKind(), o.GetName(), maxNesting)

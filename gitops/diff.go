@@ -14,10 +14,10 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/redact"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Change of an object between two fleets.
+// Change is the difference in one object between two fleets.
 type Change struct {
 	Cell, Region, Kind, Namespace, Name string
 	Old, New                            *unstructured.Unstructured // nil if it is not there; Secrets are masked
@@ -28,7 +28,7 @@ type Change struct {
 // Diff compares two fleets by cell, kind and name. It omits an object that may be missing from one of them only because
 // something fails to render there.
 func Diff(before, after *Fleet) (all []Change) {
-	aligned := after.compareWith(before)
+	aligned := after.CompareWith(before)
 	before, after = aligned.Before, aligned.After
 	comparison := rendered.Compare(describeAll(before.Cells), describeAll(after.Cells))
 	pairs := map[string]*[2]Cell{}
@@ -75,7 +75,7 @@ func isInvalid(o *rendered.Object) bool { return o != nil && o.Invalid }
 
 func byManifest(c *Cell) map[*unstructured.Unstructured]*rendered.Object {
 	objects := map[*unstructured.Unstructured]*rendered.Object{}
-	for _, o := range c.described().Objects {
+	for _, o := range c.Details().Objects {
 		objects[o.Unstructured] = o
 	}
 	return objects
@@ -85,7 +85,7 @@ func byManifest(c *Cell) map[*unstructured.Unstructured]*rendered.Object {
 func (f *Fleet) secrets(onlyUsed bool) redact.Secrets {
 	secrets := redact.Secrets{}
 	for i := range f.Cells {
-		for _, o := range f.Cells[i].described().Objects {
+		for _, o := range f.Cells[i].Details().Objects {
 			if o.GetKind() == "Secret" && !onlyUsed {
 				secrets.Add(o.Unstructured, false)
 			}
@@ -130,7 +130,7 @@ func withoutMoves(all []Change, regions regionPlacements) (kept []Change) {
 	return kept
 }
 
-// changes of a cell.
+// changes returns the objects that differ between two revisions of a cell.
 func changes(before, after Cell) (all []Change) {
 	byKey := map[string]*Change{}
 	note := func(c Cell, set func(*Change, *unstructured.Unstructured)) {
@@ -154,18 +154,18 @@ func changes(before, after Cell) (all []Change) {
 	return all
 }
 
-func text(o *unstructured.Unstructured) string {
+func toYAML(o *unstructured.Unstructured) string {
 	if o == nil {
 		return ""
 	}
 	raw, err := yaml.Marshal(o.Object)
 	if err != nil {
-		return err.Error() // of what was read from YAML it cannot fail
+		return err.Error() // Unreachable: it was decoded from YAML.
 	}
 	return string(raw)
 }
 
-// String is the change as a unified diff.
+// String returns the change as a unified diff.
 func (c *Change) String() string {
 	name := fmt.Sprintf("%s %s/%s", c.Kind, c.Namespace, c.Name)
 	from, to := name, name
@@ -179,10 +179,10 @@ func (c *Change) String() string {
 		}
 	}
 	out, err := difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
-		A: lines(text(c.Old)), B: lines(text(c.New)), FromFile: from, ToFile: to, Context: 3,
+		A: lines(toYAML(c.Old)), B: lines(toYAML(c.New)), FromFile: from, ToFile: to, Context: 3,
 	})
 	if err != nil {
-		return err.Error() // it writes into memory
+		return err.Error() // Unreachable: it writes to memory.
 	}
 	return out
 }

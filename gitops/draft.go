@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/flux"
 	"github.com/metapilot/metapilot/gitops/internal/review"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // draft is a cell of one meta cluster, before its HelmReleases are rendered.
@@ -74,7 +74,8 @@ func (r *renderer) draftsOf(c *build.Cluster) (all []*draft) {
 		review.TraceFailure(r.Repository, &f)
 		for _, cell := range r.failedCells(c, f) {
 			d := draftOf(cell)
-			if d.addGap(f); f.IsMistake() {
+			d.addGap(f)
+			if f.IsMistake() {
 				d.failedScopes = append(d.failedScopes, cell.failedScopes...)
 			}
 		}
@@ -93,7 +94,8 @@ func (r *renderer) cellOf(c *build.Cluster, o *build.Object) (cell Cell, layered
 		namespace = o.GetName()
 	}
 	if r.FleetLayout {
-		if cell = fleetCell(o, namespace); cell.Name != "" {
+		cell = fleetCell(o, namespace)
+		if cell.Name != "" {
 			return cell, true
 		}
 	}
@@ -145,7 +147,8 @@ func (d *draft) check(r *renderer, index int) {
 	if o.Unknown != nil {
 		f.Err, f.Class, f.Partial = o.OpaqueAt(build.CommitValues, "", "%s", o.Unknown.Reason), rendered.Opaque, err == nil
 		f.Remedy = build.CommitValues
-		if f.Inputs += o.Unknown.Inputs; f.Partial {
+		f.Inputs += o.Unknown.Inputs
+		if f.Partial {
 			f.Inputs = o.Unknown.Inputs
 		}
 	}

@@ -11,8 +11,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/review"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/private"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // Cell is what one region puts into one namespace. In the fleet layout that is a product. In other repositories a
@@ -25,8 +24,7 @@ type Cell struct {
 	// Region is empty for what all regions share. The others are set only in the fleet layout.
 	Region, Product, Environment, Version string
 	Namespace                             string
-	// Objects in the order in which Helm makes them, and the HelmReleases that bring them. Those that are rendered
-	// have no values.
+	// Objects are in Helm's order, each release after its HelmRelease. A rendered HelmRelease is shown without values.
 	Objects []*unstructured.Unstructured
 	// Err joins the mistakes in the cell. Objects lacks those that they affect.
 	Err error
@@ -34,17 +32,15 @@ type Cell struct {
 	placement    build.Placement
 	origins      []build.Object
 	files        *source.Files
-	scopes       []string // The root folders, Kustomizations and Applications that apply its objects.
-	failedScopes []string // Those whose failure it stands for.
-	cellField             //nolint:unused // private.Of reads it.
+	scopes       []string       // The root folders, Kustomizations and Applications that apply its objects.
+	failedScopes []string       // Those whose failure it stands for.
+	details      *rendered.Cell // Nil for a cell that was not rendered from a repository.
 }
 
-// cellField has the owners and gaps of a cell. It is nil for a cell that was not rendered from a repository.
-type cellField = private.Field[*rendered.Cell] //nolint:unused // private.Of reads it.
-
-func (c *Cell) described() *rendered.Cell {
-	if described := *private.Of(c); described != nil {
-		return described
+// Details returns the cell with its owners and gaps. It is for use within this module.
+func (c *Cell) Details() *rendered.Cell {
+	if c.details != nil {
+		return c.details
 	}
 	return rendered.Plain(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
 }
@@ -52,7 +48,7 @@ func (c *Cell) described() *rendered.Cell {
 func describeAll(cells []Cell) []*rendered.Cell {
 	all := make([]*rendered.Cell, len(cells))
 	for i := range cells {
-		all[i] = cells[i].described()
+		all[i] = cells[i].Details()
 	}
 	return all
 }
@@ -68,13 +64,9 @@ type Fleet struct {
 	repo       *renderer
 	reach      *review.Reach
 	standalone *Fleet // The revision as it renders by itself. It is nil for a side of a comparison.
-	fleetField        //nolint:unused // private.Of reads it.
 }
 
-// fleetField compares the revision with an earlier one.
-type fleetField = private.Field[func(before *Fleet) *comparison] //nolint:unused // private.Of reads it.
-
-// Rendered is how many cells have nothing wrong with them.
+// Rendered counts the cells without errors.
 func (f *Fleet) Rendered() (n int) {
 	for i := range f.Cells {
 		if f.Cells[i].Err == nil {
@@ -84,14 +76,14 @@ func (f *Fleet) Rendered() (n int) {
 	return n
 }
 
-// Err is all that is wrong, each once: what many cells share is wrong in all of them.
+// Err joins the errors of all cells. An error in a shared file appears once.
 func (f *Fleet) Err() error {
-	said := map[string]bool{}
+	seen := map[string]bool{}
 	var all []error
 	for i := range f.Cells {
 		for _, err := range build.SplitErrors(f.Cells[i].Err) {
-			if !said[err.Error()] {
-				said[err.Error()] = true
+			if !seen[err.Error()] {
+				seen[err.Error()] = true
 				all = append(all, err)
 			}
 		}

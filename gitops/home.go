@@ -36,7 +36,8 @@ func (c *Cell) Homes() (homes []Home) {
 func (t *Tree) Editable(name string) (target string, text []byte, err error) {
 	s := sourceFor(t)
 	target = s.Resolve(name)
-	if text, err = s.ReadBytes(target); errors.Is(err, fs.ErrNotExist) {
+	text, err = s.ReadBytes(target)
+	if errors.Is(err, fs.ErrNotExist) {
 		return target, nil, nil
 	}
 	return target, text, err

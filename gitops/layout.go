@@ -52,7 +52,8 @@ func partOf(name string) (folder, part string) {
 
 // partOfObject goes by the folder that was built, or by the object's own file if that folder has several regions.
 func partOfObject(o *build.Object) (folder, part string) {
-	if folder, part = partOf(o.Entry); folder != "" || o.Entry != regionsFolder && o.Entry != "." {
+	folder, part = partOf(o.Entry)
+	if folder != "" || o.Entry != regionsFolder && o.Entry != "." {
 		return folder, part
 	}
 	return partOf(o.File)
@@ -237,7 +238,8 @@ func mergeCopies(drafts []*draft) (kept []*draft) {
 			other.scopes, other.failedScopes = append(other.scopes, d.scopes...), append(other.failedScopes, d.failedScopes...)
 			continue
 		default:
-			if d.Name += "@" + d.cluster.Name; d.Region != "" {
+			d.Name += "@" + d.cluster.Name
+			if d.Region != "" {
 				d.Region += "@" + d.cluster.Name
 			}
 		}

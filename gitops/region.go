@@ -16,7 +16,7 @@ import (
 //go:embed region.yaml.tmpl
 var regionFile string
 
-// NewRegion is what a file brings up.
+// NewRegion describes a region to add to a repository.
 type NewRegion struct {
 	Name, Environment string
 	Cells             []NewCell
@@ -25,10 +25,10 @@ type NewRegion struct {
 // NewCell is a product in a new region, with the version that its tenants run.
 type NewCell struct{ Region, Environment, Product, Version string }
 
-// File that brings the region up, and what is in it. The repository has to know its layers, and to have no such region yet.
+// File returns the path and content of the region's manifest. It fails if the region exists.
 func (n *NewRegion) File(tree fs.FS) (name string, text []byte, err error) {
-	if wrong := validation.IsDNS1123Label(n.Name); len(wrong) > 0 {
-		return "", nil, fmt.Errorf("region %q: %s", n.Name, strings.Join(wrong, "; "))
+	if problems := validation.IsDNS1123Label(n.Name); len(problems) > 0 {
+		return "", nil, fmt.Errorf("region %q: %s", n.Name, strings.Join(problems, "; "))
 	}
 	name = path.Join(regionsFolder, n.Name, "region.yaml")
 	for _, taken := range []string{path.Dir(name), path.Dir(name) + ".yaml", path.Dir(name) + ".yml"} {

@@ -12,8 +12,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/review"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/private"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // ErrNoManifests is returned together with an empty fleet.
@@ -24,7 +23,7 @@ var ErrNoManifests = errors.New("found no Kubernetes manifests, kustomizations o
 func Render(tree fs.FS) (*Fleet, error) {
 	builds := &sync.Map{}
 	if t, ok := tree.(*Tree); ok {
-		builds = cmp.Or(private.Of(t).Builds, builds)
+		builds = cmp.Or(t.Options.Builds, builds)
 	}
 	return renderSource(sourceFor(tree), builds, assumptions{})
 }
@@ -36,7 +35,7 @@ func RenderAfter(tree fs.FS, previous *Fleet) (*Fleet, error) {
 	if err != nil {
 		return f, err
 	}
-	after := *f.compareWith(previous).After
+	after := *f.CompareWith(previous).After
 	after.standalone = f
 	return &after, nil
 }
@@ -72,7 +71,8 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 	r.findOwnURLs()
 	roots := r.findRoots()
 	var deployments []*deployment
-	if r.FleetLayout = r.hasFleetLayout(); r.FleetLayout {
+	r.FleetLayout = r.hasFleetLayout()
+	if r.FleetLayout {
 		deployments = r.deployFleet()
 	} else {
 		deployments = r.deployAll(roots)
@@ -85,7 +85,7 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 		assumed.qualified = true
 		return renderSource(s, builds, assumed)
 	}
-	f.standalone, *private.Of(f) = f, f.compareWith
+	f.standalone = f
 	if len(r.Manifests)+len(r.Kustomizations)+len(r.ChartFolders) == 0 {
 		return f, ErrNoManifests
 	}
@@ -152,7 +152,7 @@ func (r *renderer) fleetOf(drafts []*draft) *Fleet {
 	}
 	for _, d := range drafts {
 		if hasContent(d) || len(d.details.Gaps) > 0 {
-			d.details.Exists, d.details.MayHold, *private.Of(&d.Cell) = r.Exists, f.reach.MayHold, &d.details
+			d.details.Exists, d.details.MayHold, d.Cell.details = r.Exists, f.reach.MayHold, &d.details
 			f.Cells = append(f.Cells, d.Cell)
 		}
 	}

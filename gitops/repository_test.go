@@ -109,7 +109,7 @@ func checkedDiff(t *testing.T, before, after *Fleet) []Change {
 	t.Helper()
 	forward, reverse := Diff(before, after), Diff(after, before)
 	if !slices.EqualFunc(forward, reverse, func(a, b Change) bool {
-		return a.Cell == b.Cell && a.Name == b.Name && (a.Kind == "Secret" || text(a.Old) == text(b.New) && text(a.New) == text(b.Old))
+		return a.Cell == b.Cell && a.Name == b.Name && (a.Kind == "Secret" || toYAML(a.Old) == toYAML(b.New) && toYAML(a.New) == toYAML(b.Old))
 	}) {
 		t.Errorf("the change gives\n%sbut its reverse\n%s", summary(&Fleet{}, forward), summary(&Fleet{}, reverse))
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/metapilot/metapilot/internal/units"
 )
 
-// reviewed is a change with the verdict on what rendering does not cover.
-type reviewed struct {
+// ReviewedChange is a change with the verdict on what rendering does not cover.
+type ReviewedChange struct {
 	review.Verdict
 	// Before and After are the two revisions with the strays that the change touches.
 	Before, After *Fleet
@@ -22,7 +22,7 @@ type reviewed struct {
 }
 
 // Review judges the change.
-func (c *comparison) Review(ctx context.Context) (*reviewed, error) {
+func (c *Comparison) Review(ctx context.Context) (*ReviewedChange, error) {
 	before, after := c.Before, c.After
 	if before.repo == nil {
 		before = newRenderer(build.NewRepository(source.New(vfs.NewIndex()), after.repo.Builds), assumptions{}).finish(nil)
@@ -39,7 +39,7 @@ func (c *comparison) Review(ctx context.Context) (*reviewed, error) {
 			Reach: f.reach, Applied: describeAll(f.Cells), Strays: describeAll(strays[i].Cells), StrayFiles: strays[i].repo.Repository,
 		}
 	}
-	v := &reviewed{
+	v := &ReviewedChange{
 		Verdict: review.Judge(ctx, revisions, changed),
 		Before:  &Fleet{Cells: mergeCells(before.Cells, strays[0].Cells), repo: before.repo},
 		After:   &Fleet{Cells: mergeCells(after.Cells, strays[1].Cells), repo: after.repo},

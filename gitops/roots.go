@@ -94,7 +94,8 @@ func (r *renderer) kustomizationRoots() (roots []root) {
 					r.referred[alias] = true
 				}
 			}
-			if found.files = refs.Resources; k.Kind == types.ComponentKind {
+			found.files = refs.Resources
+			if k.Kind == types.ComponentKind {
 				continue
 			}
 		}
@@ -202,7 +203,8 @@ func (r *renderer) deployAll(roots []root) []*deployment {
 	if slices.ContainsFunc(deployments, isLocal) {
 		return deployments
 	}
-	if deployments = append(deployments, r.deployEach(others)...); len(deployments) > 0 {
+	deployments = append(deployments, r.deployEach(others)...)
+	if len(deployments) > 0 {
 		return deployments
 	}
 	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true })))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/helm"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // chartRoots returns the selected charts that nothing installs, with their default values and with each values file.
@@ -53,7 +53,8 @@ func (r *renderer) buildChartRoot(k root) (built build.Result) {
 		l, err = helm.FileLayer(r.Repository, k.values)
 		in.Add(l)
 	}
-	if built.Add(k.folder, nil, err); err == nil {
+	built.Add(k.folder, nil, err)
+	if err == nil {
 		built = in.Build()
 	}
 	for i := range built.Failures {

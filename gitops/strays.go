@@ -10,7 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/kustomize"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // A stray is a root that nothing in the repository applies. Something else may, such as an Application that was created
@@ -100,7 +100,7 @@ func narrowStrays(strays, applied [2]*Fleet) {
 	for i, f := range strays {
 		for j := range f.Cells {
 			c := &f.Cells[j]
-			described := c.described()
+			described := c.Details()
 			described.Objects = slices.DeleteFunc(described.Objects, func(o *rendered.Object) bool {
 				toggled := applied[1-i].repo.IsRead(o.File) && !applied[i].repo.IsRead(o.File)
 				return toggled || counts[0][o.Key] != counts[1][o.Key] || o.Owner != nil && counts[i][o.Key] > 0

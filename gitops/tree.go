@@ -12,21 +12,19 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/source"
 	"github.com/metapilot/metapilot/gitops/internal/vfs"
-	"github.com/metapilot/metapilot/internal/private"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Tree is the files of a provider's repository.
+// Tree holds the files of a GitOps repository.
 type Tree struct {
 	fs.FS
-	// Commit and Time of a revision; empty for a folder as it is.
+	// Commit and Time identify the revision. They are zero for a working tree.
 	Commit string
 	Time   time.Time
 
-	optionsField //nolint:unused // private.Of reads it.
+	// Options are shared with other revisions. They are for use within this module.
+	Options rendered.Options
 }
-
-type optionsField = private.Field[rendered.Options] //nolint:unused // private.Of reads it.
 
 func sourceFor(files fs.FS) source.Files {
 	t, isTree := files.(*Tree)
@@ -34,7 +32,7 @@ func sourceFor(files fs.FS) source.Files {
 		return source.New(files)
 	}
 	s := source.New(t.FS)
-	s.Remote = private.Of(t).Remote
+	s.Remote = t.Options.Remote
 	return s
 }
 

@@ -6,29 +6,29 @@ import (
 	"slices"
 )
 
-// Bound is one amount of a policy's bounds, with what somebody wants instead.
+// Bound is one of a policy's bounds, with its current and its desired value.
 type Bound struct {
 	Component string
 	Which     string // min or max
 	Resource  string // cpu or memory
-	Has       int64  // thousandths of a core, or bytes
+	Has       int64  // millicores or bytes
 	Wants     int64
 }
 
-// Limits of what is proposed at once.
+// Limits restrict the size of a proposed change.
 type Limits struct {
-	Least int64 // percent by which a bound has to differ, or nothing is proposed
-	Most  int64 // percent of the bound in one step
+	Least int64 // smallest change, in percent of the bound
+	Most  int64 // largest change, in percent of the bound
 }
 
-// Choose what to propose of all that tenants of a cell want: the highest max and the lowest min of each, in steps, and nothing that is hardly worth it.
+// Choose picks the highest desired maximum and the lowest desired minimum of each bound, within the limits.
 func Choose(all []Bound, l Limits) (chosen []Bound) {
 	slices.SortFunc(all, func(a, b Bound) int {
-		return cmp.Or(cmp.Compare(a.Component, b.Component), cmp.Compare(a.Which, b.Which), cmp.Compare(a.Resource, b.Resource), compareWishes(&a, &b))
+		return cmp.Or(cmp.Compare(a.Component, b.Component), cmp.Compare(a.Which, b.Which), cmp.Compare(a.Resource, b.Resource), mostExtremeFirst(&a, &b))
 	})
 	for i, b := range all {
 		if i > 0 && all[i-1].Component == b.Component && all[i-1].Which == b.Which && all[i-1].Resource == b.Resource {
-			continue // the furthest was first
+			continue // The most extreme value sorts first.
 		}
 		if difference := max(b.Wants-b.Has, b.Has-b.Wants); difference*100 < b.Has*l.Least {
 			continue
@@ -39,14 +39,14 @@ func Choose(all []Bound, l Limits) (chosen []Bound) {
 	return chosen
 }
 
-func compareWishes(a, b *Bound) int {
+func mostExtremeFirst(a, b *Bound) int {
 	if a.Which == "max" {
 		return cmp.Compare(b.Wants, a.Wants)
 	}
 	return cmp.Compare(a.Wants, b.Wants)
 }
 
-// amount in the words of a manifest, rounded up to what people write.
+// amount formats the desired value as a quantity, rounded up to 10m or 1Mi.
 func (b *Bound) amount() string {
 	if b.Resource == "cpu" {
 		return fmt.Sprintf("%dm", (b.Wants+9)/10*10)

@@ -9,11 +9,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// said is an amount that a proposal has.
-type said struct{ component, which, resource, amount string }
+// setting is the value of one bound in a proposal.
+type setting struct{ component, which, resource, amount string }
 
-// saidBy a proposal that was written before. What people have added to it is theirs to write into a policy of their own.
-func saidBy(policy *yaml.Node) (all []said) {
+// settingsOf returns the bounds of an earlier proposal. Any other fields are dropped.
+func settingsOf(policy *yaml.Node) (all []setting) {
 	var spec struct {
 		Components []struct {
 			Name   string
@@ -26,16 +26,16 @@ func saidBy(policy *yaml.Node) (all []said) {
 	for _, c := range spec.Components {
 		for _, which := range slices.Sorted(maps.Keys(c.Bounds)) {
 			for _, resource := range slices.Sorted(maps.Keys(c.Bounds[which])) {
-				all = append(all, said{c.Name, which, resource, c.Bounds[which][resource]})
+				all = append(all, setting{c.Name, which, resource, c.Bounds[which][resource]})
 			}
 		}
 	}
 	return all
 }
 
-// merged is what was said before, with what is proposed now in its place.
-func merged(old []said, bounds []Bound) []said {
-	all := map[said]string{}
+// mergeSettings overrides earlier settings with new bounds.
+func mergeSettings(old []setting, bounds []Bound) []setting {
+	all := map[setting]string{}
 	for _, s := range old {
 		amount := s.amount
 		s.amount = ""
@@ -43,26 +43,26 @@ func merged(old []said, bounds []Bound) []said {
 	}
 	for i := range bounds {
 		b := &bounds[i]
-		all[said{component: b.Component, which: b.Which, resource: b.Resource}] = b.amount()
+		all[setting{component: b.Component, which: b.Which, resource: b.Resource}] = b.amount()
 	}
-	var list []said
+	var list []setting
 	for s, amount := range all {
 		s.amount = amount
 		list = append(list, s)
 	}
-	slices.SortFunc(list, func(a, b said) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	slices.SortFunc(list, func(a, b setting) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 	return list
 }
 
-// entry of a policy. Its selector and its priority bring it before all others of the cell but what a ClusterScaler says itself.
-func entry(spaces int, name string, all []said) string {
+// entry formats a proposal as chart values. Its selector and priority put it above the cell's other policies.
+func entry(spaces int, name string, all []setting) string {
 	return indented(spaces, name+":") +
 		indented(spaces+2, "priority: 1000") +
 		indented(spaces+2, "selector: {matchLabels: {app.kubernetes.io/part-of: metapilot-region}}") +
 		componentLines(spaces+2, all)
 }
 
-func componentLines(spaces int, all []said) string {
+func componentLines(spaces int, all []setting) string {
 	text := indented(spaces, "components:")
 	for i := 0; i < len(all); {
 		component := all[i].component

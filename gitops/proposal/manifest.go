@@ -22,7 +22,7 @@ func Manifest(previous []byte, namespace string, bounds []Bound, until time.Time
 	if err != nil {
 		return nil, err
 	}
-	var old []said
+	var old []setting
 	for _, root := range roots {
 		_, metadata := child(root, "metadata")
 		_, name := child(metadata, "name")
@@ -30,7 +30,7 @@ func Manifest(previous []byte, namespace string, bounds []Bound, until time.Time
 		if _, proposed := Until(cmp.Or(name, root).Value); !proposed || spec == nil {
 			return nil, errors.New("it holds something other than a proposal; rename the file to keep that")
 		}
-		old = append(old, saidBy(spec)...)
+		old = append(old, settingsOf(spec)...)
 	}
 	return []byte(`apiVersion: metapilot.io/v1alpha1
 kind: ScalingPolicy
@@ -39,7 +39,7 @@ spec:
   priority: 1000
   # Selects all ClusterScalers. A policy with a selector takes precedence over those without one.
   selector: {matchExpressions: [{key: metapilot.io/skip-proposals, operator: DoesNotExist}]}
-` + componentLines(2, merged(old, bounds))), nil
+` + componentLines(2, mergeSettings(old, bounds))), nil
 }
 
 // AddResource lists a file in a kustomization, unless it is listed already, and leaves the rest of the text as it is.
@@ -52,14 +52,14 @@ func AddResource(kustomization []byte, file string) ([]byte, error) {
 	key, list := child(roots[0], "resources")
 	switch {
 	case key == nil:
-		return spliced(lines, roots[0].Line, roots[0].Line, "resources:\n- "+file+"\n"), nil
+		return replaceLines(lines, roots[0].Line, roots[0].Line, "resources:\n- "+file+"\n"), nil
 	case list.Kind != yaml.SequenceNode:
-		return spliced(lines, key.Line, key.Line+1, "resources:\n- "+file+"\n"), nil
+		return replaceLines(lines, key.Line, key.Line+1, "resources:\n- "+file+"\n"), nil
 	case slices.ContainsFunc(list.Content, func(item *yaml.Node) bool { return path.Clean(item.Value) == file }):
 		return kustomization, nil
 	case list.Style&yaml.FlowStyle != 0:
 		lines[list.Line-1] = strings.Replace(lines[list.Line-1], "[", "["+file+", ", 1)
 		return []byte(strings.Join(lines, "")), nil
 	}
-	return spliced(lines, list.Line, list.Line, indented(list.Column-1, "- "+file)), nil
+	return replaceLines(lines, list.Line, list.Line, indented(list.Column-1, "- "+file)), nil
 }

@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// prefix of the names of proposed policies.
+// prefix starts the name of every proposed policy.
 const prefix = "proposed-until-"
 
-// Name of a policy that is proposed until a day.
+// Name returns the name of a proposal that expires on a date.
 func Name(until time.Time) string { return prefix + until.UTC().Format(time.DateOnly) }
 
-// Until when a policy of this name is proposed; not ok if it is none.
+// Until returns the expiry date in a policy's name, and false if the policy is not a proposal.
 func Until(policy string) (until time.Time, ok bool) {
 	_, day, proposed := strings.Cut(policy, prefix) // Kustomize may add a prefix and a suffix.
 	if !proposed {

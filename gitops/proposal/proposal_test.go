@@ -82,7 +82,7 @@ func FuzzWrite(f *testing.F) {
 			t.Fatalf("%v in\n%s", err, once)
 		}
 		_, policies := child(values, "policies")
-		if _, policy := child(policies, Name(until)); policy == nil || len(saidBy(policy)) == 0 {
+		if _, policy := child(policies, Name(until)); policy == nil || len(settingsOf(policy)) == 0 {
 			t.Fatalf("no proposal in\n%s", once)
 		}
 		twice, err := Write(once, "a", all, until)

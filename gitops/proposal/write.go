@@ -13,11 +13,11 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// ErrNoCell is told of a file that has no release of tenants of the namespace.
+// ErrNoCell means that a file has no HelmRelease with tenants in the namespace.
 var ErrNoCell = errors.New("no HelmRelease defines tenants in that namespace")
 
-// Write a proposal into the file of a region, among the policies of the cell that is installed into a namespace. It takes the place of those before it, and has what they had:
-// nobody wants a bound that does its work, and without it all would begin anew.
+// Write adds a proposal to the policies of a namespace's HelmRelease. It replaces earlier proposals but keeps their
+// bounds, which would otherwise block again.
 func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]byte, error) {
 	values, err := valuesOf(file, namespace)
 	if err != nil {
@@ -74,32 +74,32 @@ func writeInto(file []byte, values *yaml.Node, bounds []Bound, until time.Time) 
 	first := values.Content[0]
 	switch {
 	case at == nil:
-		text := indented(first.Column-1, "policies:") + entry(first.Column+1, Name(until), merged(nil, bounds))
-		return spliced(lines, first.Line, first.Line, text), nil
+		text := indented(first.Column-1, "policies:") + entry(first.Column+1, Name(until), mergeSettings(nil, bounds))
+		return replaceLines(lines, first.Line, first.Line, text), nil
 	case policies.Kind != yaml.MappingNode || policies.Style&yaml.FlowStyle != 0:
 		if len(policies.Content) > 0 || policies.Line != at.Line {
 			return nil, fmt.Errorf("line %d: policies must be a block-style YAML mapping, so that a policy can be added", at.Line)
 		}
-		text := indented(at.Column-1, "policies:") + entry(at.Column+1, Name(until), merged(nil, bounds))
-		return spliced(lines, at.Line, at.Line+1, text), nil
+		text := indented(at.Column-1, "policies:") + entry(at.Column+1, Name(until), mergeSettings(nil, bounds))
+		return replaceLines(lines, at.Line, at.Line+1, text), nil
 	}
-	return among(lines, at, policies, bounds, until), nil
+	return replaceProposals(lines, at, policies, bounds, until), nil
 }
 
-// among other policies, before the first and what is written above it. Those that were proposed before go.
-func among(lines []string, at, policies *yaml.Node, bounds []Bound, until time.Time) []byte {
-	var old []said
+// replaceProposals removes earlier proposals, and inserts the new one as the first policy.
+func replaceProposals(lines []string, at, policies *yaml.Node, bounds []Bound, until time.Time) []byte {
+	var old []setting
 	for i := len(policies.Content) - 2; i >= 0; i -= 2 {
 		key, policy := policies.Content[i], policies.Content[i+1]
 		if _, proposed := Until(key.Value); proposed {
-			old = append(saidBy(policy), old...)
+			old = append(settingsOf(policy), old...)
 			lines = slices.Delete(lines, key.Line-1, lastLine(policy))
 		}
 	}
-	return spliced(lines, at.Line+1, at.Line+1, entry(policies.Content[0].Column-1, Name(until), merged(old, bounds)))
+	return replaceLines(lines, at.Line+1, at.Line+1, entry(policies.Content[0].Column-1, Name(until), mergeSettings(old, bounds)))
 }
 
-// valuesOf the release that brings tenants to a namespace.
+// valuesOf returns the values of the HelmRelease that defines a namespace's tenants.
 func valuesOf(file []byte, namespace string) (*yaml.Node, error) {
 	roots, err := documents(file)
 	for _, root := range roots {
@@ -113,7 +113,7 @@ func valuesOf(file []byte, namespace string) (*yaml.Node, error) {
 	return nil, cmp.Or(err, ErrNoCell)
 }
 
-// child of a mapping by its key.
+// child returns an entry of a mapping, or nil.
 func child(n *yaml.Node, name string) (key, value *yaml.Node) {
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil, nil
@@ -126,7 +126,7 @@ func child(n *yaml.Node, name string) (key, value *yaml.Node) {
 	return nil, nil
 }
 
-// lastLine that a node has anything in.
+// lastLine returns the last line of a node's content.
 func lastLine(n *yaml.Node) int {
 	last := n.Line
 	if n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 {
@@ -138,8 +138,8 @@ func lastLine(n *yaml.Node) int {
 	return last
 }
 
-// spliced lines: those from one to before another give way to a text. Lines are counted from one.
-func spliced(lines []string, from, to int, text string) []byte {
+// replaceLines replaces the lines in [from, to), counted from 1, and keeps the file's line endings.
+func replaceLines(lines []string, from, to int, text string) []byte {
 	if strings.HasSuffix(lines[0], "\r\n") {
 		text = strings.ReplaceAll(text, "\n", "\r\n")
 	}

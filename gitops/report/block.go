@@ -6,35 +6,35 @@ import (
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// block is a part of a page whose rows may be left out from the last one on, and never cut.
+// block is a section of the Markdown. It is shortened by dropping whole rows from its end.
 type block struct {
-	title string // of what is left out altogether
+	title string // names the block if it is omitted
 	open  string
 	rows  []string
 	close string
-	top   int // rows at most
+	top   int // maximum number of rows
 }
 
-// stub stands where there is no room for a block.
+// stub replaces a block that does not fit.
 func (b *block) stub() string {
 	return "\n**" + b.title + "**: " + render.Count(len(b.rows), "line") + " omitted to fit the size limit.\n"
 }
 
-func (b *block) more(left int) string {
-	if left == 0 {
+func (b *block) more(omitted int) string {
+	if omitted == 0 {
 		return ""
 	}
-	return "\n" + render.More(left) + "\n"
+	return "\n" + render.More(omitted) + "\n"
 }
 
-// within a room, as much of the block as there is place for.
-func (b *block) within(room int) string {
+// within renders as many rows as fit in a budget of bytes.
+func (b *block) within(budget int) string {
 	var out strings.Builder
 	out.WriteString(b.open)
-	room -= len(b.open) + len(b.close) + len(b.more(len(b.rows)))
+	budget -= len(b.open) + len(b.close) + len(b.more(len(b.rows)))
 	shown := 0
-	for shown < min(len(b.rows), b.top) && len(b.rows[shown]) <= room {
-		room -= len(b.rows[shown])
+	for shown < min(len(b.rows), b.top) && len(b.rows[shown]) <= budget {
+		budget -= len(b.rows[shown])
 		out.WriteString(b.rows[shown])
 		shown++
 	}
@@ -44,16 +44,16 @@ func (b *block) within(room int) string {
 	return out.String() + b.close + b.more(len(b.rows)-shown)
 }
 
-// fit blocks into a room together: the first ones have it first, and each has its stub at least.
-func fit(blocks []block, room int) string {
+// fit renders blocks within a budget of bytes. Earlier ones take precedence, and each gets at least its stub.
+func fit(blocks []block, budget int) string {
 	for i := range blocks {
-		room -= len(blocks[i].stub())
+		budget -= len(blocks[i].stub())
 	}
 	var out strings.Builder
 	for i := range blocks {
-		room += len(blocks[i].stub())
-		text := blocks[i].within(room)
-		room -= len(text)
+		budget += len(blocks[i].stub())
+		text := blocks[i].within(budget)
+		budget -= len(text)
 		out.WriteString(text)
 	}
 	return out.String()

@@ -1,5 +1,5 @@
-// Package report is what reviewers of a pull request read: what a change of a provider's repository does to tenants, the riskiest first, and then to manifests.
+// Package report renders a pull request's effects on tenants, the riskiest first, and its changes to manifests. The
+// formats are Markdown of a bounded length, a self-contained HTML page, JSON, YAML and text.
 //
-// It owns the order of what is told, the words, and the forms: Markdown of a bounded length, one HTML page without a network, JSON and a table. It decides and compares nothing: sizes,
-// restarts and holds are found by whoever replays the region's snapshot, and handed in as values. The same values give the same bytes, in whatever order they come.
+// Package forecast computes the effects. The output does not depend on their order.
 package report

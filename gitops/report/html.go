@@ -20,15 +20,15 @@ type pageData struct {
 	Objects                 []object
 }
 
-// object is a manifest whose lines know what they are.
+// object is a manifest's diff, with a CSS class for each line.
 type object struct {
 	Cell, Object string
 	Lines        []struct{ Kind, Text string }
 }
 
-// HTML is one page that needs no network: no script, no font, no picture.
+// HTML writes a self-contained page, without scripts or external resources.
 func HTML(out io.Writer, r *Report, l Limits) error {
-	s := pageData{Document: r.document(l), Errors: r.Red, Risks: r.flags(), Warnings: r.Warnings}
+	s := pageData{Document: r.document(l), Errors: r.Red, Risks: r.risks(), Warnings: r.Warnings}
 	for i := range r.Manifests {
 		s.Objects = append(s.Objects, objectOf(&r.Manifests[i]))
 	}

@@ -8,20 +8,20 @@ import (
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// Marker is the first line of the Markdown, by which a program finds the comment that it wrote before.
+// Marker is the first line of the Markdown. A CI job uses it to find its earlier comment.
 const Marker = "<!-- metapilot gitops report -->"
 
-// Limits of what is shown. JSON has everything.
+// Limits bound the size of the output. They do not apply to JSON and YAML.
 type Limits struct {
 	Top   int // rows of a table
 	Bytes int // of the Markdown; a comment on GitHub has 65,536 characters at most
 }
 
-// Least number of bytes that the Markdown needs to say anything.
-const Least = 8192
+// MinBytes is the smallest usable Limits.Bytes.
+const MinBytes = 8192
 
-// linesOfDiff of one object.
-const linesOfDiff = 80
+// maxDiffLines limits the diff of one object.
+const maxDiffLines = 80
 
 // Markdown writes a pull request comment of at most l.Bytes. It omits whole rows, and never cuts one.
 func Markdown(out io.Writer, r *Report, l Limits) error {
@@ -46,7 +46,7 @@ func (r *Report) markdownHead() string {
 	if len(r.Red) > 0 {
 		fmt.Fprintf(&b, "> [!CAUTION]\n> **%s. This report may be incomplete.**\n\n", render.Count(len(r.Red), "error"))
 	}
-	if risks := r.flags(); len(risks) > 0 {
+	if risks := r.risks(); len(risks) > 0 {
 		for i, risk := range risks {
 			risks[i] = "> **" + render.EscapeMarkdown(truncate(risk)) + "**"
 		}
@@ -85,7 +85,7 @@ func manifestBlock(manifests []Manifest) block {
 		open: fmt.Sprintf("\n<details><summary>Manifests: %s changed</summary>\n", render.Count(len(manifests), "object")),
 	}
 	for _, m := range manifests {
-		diff, omitted := firstLines(m.Diff, linesOfDiff)
+		diff, omitted := firstLines(m.Diff, maxDiffLines)
 		text := "\n" + render.EscapeMarkdown(m.Cell+": "+m.Object) + "\n\n" + render.MarkdownCode("diff", diff)
 		if omitted > 0 {
 			text += "\nand " + render.Count(omitted, "more line") + "\n"
@@ -95,12 +95,12 @@ func manifestBlock(manifests []Manifest) block {
 	return b
 }
 
-// firstLines of a text, and how many there are beside them.
-func firstLines(text string, most int) (first string, left int) {
+// firstLines returns up to limit lines, and the number of omitted ones.
+func firstLines(text string, limit int) (first string, omitted int) {
 	lines := strings.SplitAfter(strings.TrimSuffix(text, "\n")+"\n", "\n")
 	lines = lines[:len(lines)-1]
-	if len(lines) > most {
-		left, lines = len(lines)-most, lines[:most]
+	if len(lines) > limit {
+		omitted, lines = len(lines)-limit, lines[:limit]
 	}
-	return strings.Join(lines, ""), left
+	return strings.Join(lines, ""), omitted
 }

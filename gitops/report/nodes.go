@@ -3,16 +3,28 @@ package report
 import (
 	"fmt"
 
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-type nodeGroupsField = private.Field[[]effect.NodeGroup] //nolint:unused // private.Of reads it.
+// NodeGroup is what a change does to the number of nodes in a NodeGroup.
+type NodeGroup struct {
+	// Snapshot is the file that describes the group.
+	Snapshot string `json:"snapshot"`
+	Name     string `json:"name"`
+	// Nodes is what the group had. Before and After are how many its pods need, if they are well packed.
+	Nodes  int64 `json:"nodes"`
+	Before int64 `json:"neededBefore"`
+	After  int64 `json:"neededAfter"`
+	// MonthlyCostChange is the price of the difference.
+	MonthlyCostChange int64 `json:"monthlyCostChange"`
+	// LimitedBy is the limit that decides After.
+	LimitedBy string `json:"limitedBy"`
+	Remedy    string `json:"remedy,omitempty"`
+}
 
 // nodeGroupFields returns no field unless a snapshot describes a NodeGroup.
 func (r *Report) nodeGroupFields() []render.Field {
-	groups := *private.Of(r)
+	groups := r.NodeGroups
 	if len(groups) == 0 {
 		return nil
 	}
@@ -42,7 +54,7 @@ func (r *Report) nodeGroupTables() []render.Table {
 		{Name: "Snapshot"}, {Name: "Group"}, {Name: "Nodes", Numeric: true}, {Name: "Before", Numeric: true}, {Name: "After", Numeric: true},
 		{Name: "Cost a month", Numeric: true}, {Name: "Limit"}, {Name: "Remedy", Layout: render.Below},
 	}}
-	for _, g := range *private.Of(r) {
+	for _, g := range r.NodeGroups {
 		t.Add(g.Snapshot, g.Name, render.Thousands(g.Nodes), render.Thousands(g.Before), render.Thousands(g.After),
 			signedMoney(g.MonthlyCostChange), g.LimitedBy, g.Remedy)
 	}

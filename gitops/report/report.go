@@ -7,42 +7,40 @@ import (
 	"strings"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// Report of one change.
+// Report describes the effects of one change.
 type Report struct {
 	Old Revision `json:"old"`
 	New Revision `json:"new"`
 	// Expected and Rendered are cells of the new revision.
 	Expected int `json:"cellsExpected"`
 	Rendered int `json:"cellsRendered"`
-	// Red is why nobody should merge this: what is told here may not be all that happens.
+	// Red lists the errors. With any of them, the report may be incomplete.
 	Red      []string `json:"red,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
-	Effects  []Effect `json:"effects"`
 	Fleet    Fleet    `json:"fleet"`
 	Unknown  []string `json:"unknown,omitempty"`
 	// Manifests are what changes, object by object.
-	Manifests []Manifest `json:"manifests"`
-
-	nodeGroupsField //nolint:unused // private.Of reads it.
+	Manifests  []Manifest  `json:"manifests"`
+	Effects    []Effect    `json:"effects"`
+	NodeGroups []NodeGroup `json:"nodeGroups,omitempty"`
 }
 
-// Revision of the repository.
+// Revision identifies one side of the change.
 type Revision struct {
 	Name   string    `json:"name"`
 	Commit string    `json:"commit,omitempty"`
 	Time   time.Time `json:"time,omitzero"`
 }
 
-// Fleet is what the snapshots tell of all tenants together.
+// Fleet has the totals of all snapshots.
 type Fleet struct {
 	Scalers   int     `json:"clusterScalers"` // that are in a snapshot
 	Pods      int     `json:"pods"`
 	Requested Amounts `json:"requested"` // now
-	Node      Amounts `json:"node"`      // what one node has for them
+	Node      Amounts `json:"node"`      // the allocatable resources of one node
 }
 
 // Manifest is one object that changes. Secrets are masked already.
@@ -52,19 +50,19 @@ type Manifest struct {
 	Diff   string `json:"diff"` // unified
 }
 
-// Sort brings everything into the order in which it is told, so that it does not matter who was asked first.
+// Sort orders, merges and deduplicates the report's lists.
 func (r *Report) Sort() {
 	slices.SortFunc(r.Effects, riskier)
-	r.Effects = together(r.Effects)
+	r.Effects = mergeEffects(r.Effects)
 	slices.SortFunc(r.Effects, riskier)
 	slices.SortFunc(r.Manifests, func(a, b Manifest) int { return cmp.Or(cmp.Compare(a.Cell, b.Cell), cmp.Compare(a.Object, b.Object)) })
-	for _, says := range [...]*[]string{&r.Red, &r.Warnings, &r.Unknown} {
-		slices.Sort(*says)
-		*says = slices.Compact(*says)
+	for _, messages := range [...]*[]string{&r.Red, &r.Warnings, &r.Unknown} {
+		slices.Sort(*messages)
+		*messages = slices.Compact(*messages)
 	}
 }
 
-// Adds of all effects together.
+// Adds returns the total change in requests.
 func (r *Report) Adds() (sum Amounts) {
 	for i := range r.Effects {
 		sum = sum.Plus(r.Effects[i].Adds)
@@ -74,43 +72,43 @@ func (r *Report) Adds() (sum Amounts) {
 
 // Risky reports whether anything is deleted, disrupted, restarted or under-provisioned.
 func (r *Report) Risky() bool {
-	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind <= Starved || e.Kind == disrupted })
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind <= Starved || e.Kind == Disrupted })
 }
 
-// flags are what a reviewer has to know, if there is time for nothing else.
-func (r *Report) flags() (all []string) {
+// risks returns the findings that head the report.
+func (r *Report) risks() (all []string) {
 	var lost, kept []Effect
-	for _, e := range r.of(atMerge, Deleted) {
-		if private.Of(&e).DataKept {
+	for _, e := range r.effectsOf(atMerge, Deleted) {
+		if e.DataKept {
 			kept = append(kept, e)
 		} else {
 			lost = append(lost, e)
 		}
 	}
 	if n := len(lost); n > 0 {
-		all = append(all, render.Count(n, "tenant")+" will be deleted with "+render.Plural(n, "its", "their")+" data"+where(lost))
+		all = append(all, render.Count(n, "tenant")+" will be deleted with "+render.Plural(n, "its", "their")+" data"+regionCounts(lost))
 	}
 	if n := len(kept); n > 0 {
-		all = append(all, render.Count(n, "tenant")+" will be deleted; "+render.Plural(n, "its", "their")+" data is kept"+where(kept))
+		all = append(all, render.Count(n, "tenant")+" will be deleted; "+render.Plural(n, "its", "their")+" data is kept"+regionCounts(kept))
 	}
-	if some := r.of(atMerge, disrupted); len(some) == 1 {
+	if some := r.effectsOf(atMerge, Disrupted); len(some) == 1 {
 		all = append(all, objectName(&some[0])+": "+some[0].Says)
 	} else if len(some) > 1 {
-		all = append(all, render.Count(len(some), "change")+" will disrupt tenants or put their data at risk"+where(some))
+		all = append(all, render.Count(len(some), "change")+" will disrupt tenants or put their data at risk"+regionCounts(some))
 	}
-	all = append(all, restartFlags(r.of(atMerge, Restarted), "")...)
-	all = append(all, restartFlags(r.of(inReplay, Restarted), " as sizes change in the replayed week, not at the merge")...)
-	if starved := r.of(inReplay, Starved); len(starved) > 0 {
-		all = append(all, render.Count(len(starved), "component")+" would be under-provisioned"+where(starved)+" in the replayed week")
+	all = append(all, restartRisks(r.effectsOf(atMerge, Restarted), "")...)
+	all = append(all, restartRisks(r.effectsOf(inReplay, Restarted), " as sizes change in the replayed week, not at the merge")...)
+	if starved := r.effectsOf(inReplay, Starved); len(starved) > 0 {
+		all = append(all, render.Count(len(starved), "component")+" would be under-provisioned"+regionCounts(starved)+" in the replayed week")
 	}
 	return all
 }
 
-func restartFlags(restarted []Effect, suffix string) (all []string) {
+func restartRisks(restarted []Effect, suffix string) (all []string) {
 	for _, c := range [...]struct{ component, pod string }{{"kube-apiserver", "API server"}, {"etcd", "etcd member"}} {
 		some := slices.DeleteFunc(slices.Clone(restarted), func(e Effect) bool { return e.Component != c.component })
 		if pods := podsOf(some); pods > 0 {
-			all = append(all, fmt.Sprintf("%s of %s will restart%s%s", render.Count(pods, c.pod), render.Count(len(some), "tenant"), where(some), suffix))
+			all = append(all, fmt.Sprintf("%s of %s will restart%s%s", render.Count(pods, c.pod), render.Count(len(some), "tenant"), regionCounts(some), suffix))
 		}
 	}
 	return all
@@ -123,20 +121,21 @@ func podsOf(all []Effect) (pods int) {
 	return pods
 }
 
-// where it happens: at most four regions by name, those with most first.
-func where(all []Effect) string {
+// regionCounts lists the four regions with the most effects.
+func regionCounts(all []Effect) string {
 	counted, names := map[string]int{}, []string{}
 	for i := range all {
 		region := cmp.Or(all[i].Region, "not in Git")
-		if counted[region]++; counted[region] == 1 {
+		counted[region]++
+		if counted[region] == 1 {
 			names = append(names, region)
 		}
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(counted[b], counted[a]), cmp.Compare(a, b)) })
-	const most = 4
+	const maxRegions = 4
 	more := ""
-	if len(names) > most {
-		more, names = fmt.Sprintf(", and %d more regions", len(names)-most), names[:most]
+	if len(names) > maxRegions {
+		more, names = fmt.Sprintf(", and %d more regions", len(names)-maxRegions), names[:maxRegions]
 	}
 	for i, name := range names {
 		names[i] = fmt.Sprintf("%s: %s", name, render.Thousands(counted[name]))
@@ -144,7 +143,7 @@ func where(all []Effect) string {
 	return " (" + strings.Join(names, ", ") + more + ")"
 }
 
-// nodes that so much needs at least. Zero if nobody said how large they are.
+// nodes returns the minimum number of nodes for some requests, or zero if the node size is unknown.
 func (f *Fleet) nodes(of Amounts) int64 {
 	if f.Node.MilliCPU == 0 || f.Node.Bytes == 0 {
 		return 0
@@ -156,7 +155,7 @@ func (f *Fleet) nodes(of Amounts) int64 {
 func (r *Report) summary() []render.Field {
 	adds := r.Adds()
 	fields := []render.Field{
-		{Name: "Revisions", Value: r.Old.words() + " -> " + r.New.words()},
+		{Name: "Revisions", Value: r.Old.label() + " -> " + r.New.label()},
 		{Name: "Cells", Value: fmt.Sprintf("%d of %d rendered, %s changed", r.Rendered, r.Expected, render.Count(len(r.Manifests), "object"))},
 		{Name: timingNames[atMerge], Value: r.counts(atMerge)},
 	}
@@ -180,7 +179,7 @@ func (a Amounts) signed() string {
 	return signed(a.MilliCPU, 1000) + " cores, " + signed(a.Bytes, 1<<30) + " GiB"
 }
 
-func (r Revision) words() string {
+func (r Revision) label() string {
 	if r.Commit == "" {
 		return r.Name
 	}
@@ -195,7 +194,7 @@ func (r Revision) words() string {
 func (r *Report) counts(when timing) string {
 	var parts []string
 	for _, kind := range byRisk {
-		if n := len(r.of(when, kind)); n > 0 {
+		if n := len(r.effectsOf(when, kind)); n > 0 {
 			parts = append(parts, render.Thousands(n)+" "+headings[kind].count)
 		}
 	}

@@ -54,7 +54,7 @@ func storm() *Report {
 }
 
 func TestForms(t *testing.T) {
-	for name, limits := range map[string]Limits{"storm.md": {20, 65000}, "storm-short.md": {20, Least}, "storm.txt": {3, 0}, "storm.html": {20, 0}, "quiet.md": {20, 65000}} {
+	for name, limits := range map[string]Limits{"storm.md": {20, 65000}, "storm-short.md": {20, MinBytes}, "storm.txt": {3, 0}, "storm.html": {20, 0}, "quiet.md": {20, 65000}} {
 		t.Run(name, func(t *testing.T) {
 			r := storm()
 			if strings.HasPrefix(name, "quiet") {
@@ -107,9 +107,9 @@ func TestOrderOfInputMakesNoDifference(t *testing.T) {
 // However much there is to tell, a comment is taken, and nothing in it is cut in the middle.
 func FuzzMarkdownFits(f *testing.F) {
 	f.Add(uint64(1), 65000, "x")
-	f.Add(uint64(2), Least, "```\n```diff\n|</details>")
+	f.Add(uint64(2), MinBytes, "```\n```diff\n|</details>")
 	f.Fuzz(func(t *testing.T, seed uint64, room int, text string) {
-		room = max(Least, min(room, 1<<20))
+		room = max(MinBytes, min(room, 1<<20))
 		d := rand.New(rand.NewPCG(seed, 2))
 		r := storm()
 		for range d.IntN(3000) {
@@ -181,7 +181,7 @@ func TestReasonsOfOneComponentAreToldTogether(t *testing.T) {
 	if e.Kind, e.Pods, e.Says = Restarted, 2, "--event-ttl=30m"; len(r.Effects) != 1 || r.Effects[0] != e {
 		t.Errorf("got %+v, want %+v", r.Effects, e)
 	}
-	if flags := r.flags(); len(flags) != 1 || flags[0] != "2 API servers of 1 tenant will restart (eu-1: 1)" {
+	if flags := r.risks(); len(flags) != 1 || flags[0] != "2 API servers of 1 tenant will restart (eu-1: 1)" {
 		t.Error(flags)
 	}
 }

@@ -11,18 +11,18 @@ var timingNames = [...]string{atMerge: "At the merge", inReplay: "Replayed week"
 
 // headings has the words for each kind of effect: in the summary, and above its table.
 var headings = [kinds]struct{ count, title, description string }{
-	Deleted:    {"deleted", "Deleted tenants", "Their control planes are deleted."},
-	disrupted:  {"disrupted", "Disrupted", "Clients are interrupted, or data is put at risk."},
-	Restarted:  {"restarted", "Restarted", "Pods are replaced one at a time, and clients reconnect."},
-	Starved:    {"under-provisioned", "Under-provisioned", "The change causes more OOM kills, rollbacks or CPU shortage."},
-	unassessed: {"not assessed", "Not assessed", "The change touches these, but their effect is unknown."},
-	Held:       {"blocked", "Blocked", "The cluster-scaler wants a different size, but a guard blocks the change."},
-	Abandoned:  {"no longer autoscaled", "No longer autoscaled", "Their sizes stay fixed, even after an OOM kill."},
-	Grown:      {"scaled up", "Scaled up", ""},
-	Shrunk:     {"scaled down", "Scaled down", ""},
-	Created:    {"created", "New tenants", "Shown at their initial size."},
-	changed:    {"changed without disruption", "Other changes", ""},
-	unaffected: {"unaffected", "Unaffected", "Their settings change, but their sizes and restarts do not."},
+	Deleted:     {"deleted", "Deleted tenants", "Their control planes are deleted."},
+	Disrupted:   {"disrupted", "Disrupted", "Clients are interrupted, or data is put at risk."},
+	Restarted:   {"restarted", "Restarted", "Pods are replaced one at a time, and clients reconnect."},
+	Starved:     {"under-provisioned", "Under-provisioned", "The change causes more OOM kills, rollbacks or CPU shortage."},
+	NotAssessed: {"not assessed", "Not assessed", "The change touches these, but their effect is unknown."},
+	Held:        {"blocked", "Blocked", "The cluster-scaler wants a different size, but a guard blocks the change."},
+	Abandoned:   {"no longer autoscaled", "No longer autoscaled", "Their sizes stay fixed, even after an OOM kill."},
+	Grown:       {"scaled up", "Scaled up", ""},
+	Shrunk:      {"scaled down", "Scaled down", ""},
+	Created:     {"created", "New tenants", "Shown at their initial size."},
+	Changed:     {"changed without disruption", "Other changes", ""},
+	Unaffected:  {"unaffected", "Unaffected", "Their settings change, but their sizes and restarts do not."},
 }
 
 // replayNote starts the description of each table of a replay.
@@ -67,8 +67,8 @@ func (r *Report) tables() (tables []render.Table) {
 	}
 	for when := range timingNames {
 		for _, kind := range byRisk {
-			effects := r.of(timing(when), kind)
-			for i := 0; ambiguous && kind != unassessed && i < len(effects); i++ { // Several regions use the same namespace.
+			effects := r.effectsOf(timing(when), kind)
+			for i := 0; ambiguous && kind != NotAssessed && i < len(effects); i++ { // Several regions use the same namespace.
 				effects[i].Name += " (" + effects[i].Region + ")"
 			}
 			if len(effects) > 0 {
@@ -97,7 +97,7 @@ func effectTable(when timing, kind Kind, effects []Effect) render.Table {
 			t.Rows[i] = append(t.Rows[i], truncate(c.cell(&effects[i])))
 		}
 	}
-	if kind == disrupted || kind == changed || kind == unassessed {
+	if kind == Disrupted || kind == Changed || kind == NotAssessed {
 		t.Columns[0].Name = "Object"
 	}
 	return t

@@ -3,8 +3,6 @@ package report
 import (
 	"io"
 
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -13,27 +11,10 @@ var Renderers = map[string]func(io.Writer, *Report, Limits) error{
 	"markdown": Markdown, "html": HTML, "json": JSON, "table": Table, "wide": wideTable, "yaml": writeYAML,
 }
 
-func writeYAML(out io.Writer, r *Report, _ Limits) error { return render.YAML(out, r.withDetails()) }
+func writeYAML(out io.Writer, r *Report, _ Limits) error { return render.YAML(out, r) }
 
 // JSON writes the complete report, regardless of limits.
-func JSON(out io.Writer, r *Report, _ Limits) error { return render.JSON(out, r.withDetails()) }
-
-// withDetails returns the report for encoding, with the details of its effects.
-func (r *Report) withDetails() any {
-	type detailed struct {
-		Effect
-		effect.Details
-	}
-	effects := make([]detailed, len(r.Effects))
-	for i := range r.Effects {
-		effects[i] = detailed{r.Effects[i], *private.Of(&r.Effects[i])}
-	}
-	return struct {
-		*Report
-		Effects    []detailed         `json:"effects"`
-		NodeGroups []effect.NodeGroup `json:"nodeGroups,omitempty"`
-	}{r, effects, *private.Of(r)}
-}
+func JSON(out io.Writer, r *Report, _ Limits) error { return render.JSON(out, r) }
 
 // Table writes text that fits a terminal. It omits manifests, which metapilot gitops diff shows.
 func Table(out io.Writer, r *Report, l Limits) error {
@@ -50,7 +31,7 @@ func (r *Report) document(l Limits) *render.Document {
 	for _, group := range []struct {
 		severity string
 		messages []string
-	}{{"Error", r.Red}, {"Risk", r.flags()}, {"Warning", r.Warnings}} {
+	}{{"Error", r.Red}, {"Risk", r.risks()}, {"Warning", r.Warnings}} {
 		for _, message := range group.messages {
 			d.Alerts = append(d.Alerts, render.Field{Name: group.severity, Value: message})
 		}

@@ -19,7 +19,7 @@ var pureRooms = []string{
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",
-	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private", "internal/timeutil",
+	"kvass/assign", "gitops/report", "internal/render", "internal/private", "internal/timeutil",
 	"internal/contract/auxiliary", "internal/disruption", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
 	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan", "internal/node/nodeusage",
 	"internal/node/nodepack", "internal/savings",

@@ -16,7 +16,8 @@ func Change(before, object *unstructured.Unstructured) error {
 	if k == nil {
 		return err
 	}
-	if k.normalize(object.Object); before == nil || reflect.DeepEqual(before.Object, object.Object) {
+	k.normalize(object.Object)
+	if before == nil || reflect.DeepEqual(before.Object, object.Object) {
 		return nil
 	}
 	invalid, _ := k.rules.Validate(context.Background(), nil, k.schema, object.Object, before.Object, celconfig.RuntimeCELCostBudget)

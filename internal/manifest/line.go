@@ -70,7 +70,8 @@ func childOf(node *yamlv3.Node, step string, depth int) (key, value *yamlv3.Node
 func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.Node) {
 	var merged []*yamlv3.Node
 	for i := 0; i+1 < len(mapping.Content); i += 2 {
-		switch key, value = mapping.Content[i], mapping.Content[i+1]; {
+		key, value = mapping.Content[i], mapping.Content[i+1]
+		switch {
 		case key.Value == name:
 			return key, value
 		case key.Tag == mergeTag && value.Kind == yamlv3.SequenceNode:
@@ -80,7 +81,8 @@ func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.N
 		}
 	}
 	for _, source := range merged {
-		if key, value = childOf(source, name, depth+1); value != nil {
+		key, value = childOf(source, name, depth+1)
+		if value != nil {
 			return key, value
 		}
 	}
@@ -91,7 +93,8 @@ func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.N
 func (o Object) Sets(path string) bool {
 	node, all := o.Node, steps(path)
 	for i, step := range all {
-		if _, node = childOf(node, step, 0); node == nil {
+		_, node = childOf(node, step, 0)
+		if node == nil {
 			return i > 1 && i == len(all)-1
 		}
 	}

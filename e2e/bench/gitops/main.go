@@ -1,5 +1,5 @@
-// Command gitops (bench) measures what a report on a pull request costs: a repository with 1,000 tenants in 40 cells, a change that something else holds for all of them, and a week of their
-// usage; beside helm template of the same cells.
+// Command gitops measures a pull request report on 1,000 tenants in 40 cells, with a week of usage and a policy change
+// that affects all of them. It compares rendering with helm template.
 package main
 
 import (

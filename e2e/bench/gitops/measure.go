@@ -12,10 +12,10 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench"
 )
 
-// cost of commands that run one after the other.
+// cost is the wall time, CPU time and peak memory of a sequence of commands.
 type cost struct{ seconds, mib float64 }
 
-// repeat commands, and tell whether they have always printed the same.
+// repeat returns the median cost of several runs, and whether all of them printed the same output.
 func repeat(ctx context.Context, folder string, runs int, commands func() [][]string) (median cost, identical bool, err error) {
 	var seconds, mib []float64
 	var first []byte

@@ -11,16 +11,16 @@ import (
 	"github.com/metapilot/metapilot/gitops"
 )
 
-// How large the fleet is.
+// The size of the fleet.
 const (
-	regions = 20
-	each    = 25 // tenants of a cell
+	regions        = 20
+	tenantsPerCell = 25
 )
 
-// products, each with the version that its tenants run.
+// products lists the products with their Kubernetes versions.
 var products = [...]struct{ name, version string }{{"general", "1.36"}, {"analytics", "1.36"}}
 
-// repository of a provider with a change in it.
+// repository is a fleet repository whose last commit is the change to report on.
 type repository struct {
 	folder, checkout string
 	cells            []cell
@@ -44,14 +44,14 @@ func (r *repository) make(ctx context.Context) error {
 	if err := r.commit(ctx, "as it was"); err != nil {
 		return err
 	}
-	// Everybody may shrink, and earlier than before; API servers of one product get a flag.
+	// Enable scale-downs for all tenants, and add a flag to the API servers of one product.
 	return r.change(ctx, map[string][2]string{
 		"base/environments/production.yaml": {"policies:\n", "policies:\n  earlier:\n    mode: {down: Auto}\n    defaults: {scaleDown: {belowPercent: 60, window: 6h}}\n"},
 		"base/products/general.yaml":        {"  spec:\n", "  spec:\n    apiServer: {extraArgs: [{name: event-ttl, value: 30m}]}\n"},
 	})
 }
 
-// region with its cells, as init-region begins it, and a snapshot.
+// region writes a region as init-region does, and its snapshot.
 func (r *repository) region(ctx context.Context, i int) error {
 	tree, err := gitops.Open(ctx, r.folder, "")
 	if err != nil {
@@ -69,7 +69,7 @@ func (r *repository) region(ctx context.Context, i int) error {
 		return err
 	}
 	var names []string
-	for j := range each {
+	for j := range tenantsPerCell {
 		names = append(names, fmt.Sprintf("t-%02d", j))
 	}
 	const first = "      first: {}\n"
@@ -96,7 +96,7 @@ func (r *repository) write(name, text string) error {
 	return os.WriteFile(file, []byte(text), 0o644)
 }
 
-// change files, each by what takes the place of something.
+// change replaces one string in each file, and commits.
 func (r *repository) change(ctx context.Context, files map[string][2]string) error {
 	for name, edit := range files {
 		before, err := os.ReadFile(filepath.Join(r.folder, name))
@@ -135,7 +135,7 @@ func (r *repository) sh(ctx context.Context, name string, args ...string) error 
 	return nil
 }
 
-// templates of both releases of each cell, by helm.
+// templates returns the helm template commands for both releases of each cell.
 func (r *repository) templates(helm string) (all [][]string) {
 	for _, c := range r.cells {
 		layers := []string{"-n", c.region + "-" + c.product, "-f", "base/products/" + c.product + ".yaml", "-f", "base/versions/" + c.version + ".yaml", "-f", "base/environments/production.yaml", "-f", c.values}

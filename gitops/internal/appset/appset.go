@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // ErrUnsupported marks a generator that needs more than the repository.
@@ -55,7 +55,8 @@ func Expand(set *unstructured.Unstructured, repository Repository) (applications
 		own, _, _ := unstructured.NestedMap(generator, typeOf(generator), "template")
 		for i := 0; failed == nil && i < len(all); i++ {
 			var application *unstructured.Unstructured
-			if application, failed = e.application(overlay(e.Template, own), all[i]); failed == nil {
+			application, failed = e.application(overlay(e.Template, own), all[i])
+			if failed == nil {
 				application.SetNamespace(set.GetNamespace())
 				applications = append(applications, application)
 			}
@@ -155,7 +156,8 @@ func (e *expansion) interpolate(generator map[string]any, p params) (map[string]
 	values := git["values"]
 	delete(git, "values")
 	result, err := e.renderFields(generator, p)
-	if git, _ = result["git"].(map[string]any); git != nil {
+	git, _ = result["git"].(map[string]any)
+	if git != nil {
 		git["values"], git["inherited"] = values, p
 	}
 	return result, err

@@ -89,7 +89,8 @@ func (e *expansion) readParams(name string) (all []params, err error) {
 		return nil, err
 	}
 	var one params
-	if err = yaml.Unmarshal(text, &one); err == nil {
+	err = yaml.Unmarshal(text, &one)
+	if err == nil {
 		return []params{one}, nil
 	}
 	if yaml.Unmarshal(text, &all) != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/helm"
 	"github.com/metapilot/metapilot/gitops/internal/kustomize"
 	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // argoBuild is the rendering of one Application.
@@ -60,7 +60,8 @@ func (b *argoBuild) buildSource(s *argoSource) build.Result {
 	}
 	for i := range built.Failures {
 		f := &built.Failures[i]
-		if f.Key += " " + strings.Join(s.field, "."); f.Inputs == "" && f.Entry == "" {
+		f.Key += " " + strings.Join(s.field, ".")
+		if f.Inputs == "" && f.Entry == "" {
 			p := b.sourceFootprint(s)
 			b.Use(p.Reads...)
 			f.Evidence = f.Paths
@@ -237,7 +238,8 @@ func parseImage(text string) (image types.Image) {
 	if colon := strings.LastIndex(name, ":"); colon > strings.LastIndex(name, "/") {
 		name, image.NewTag = name[:colon], name[colon+1:]
 	}
-	if image.Name = name; renamed {
+	image.Name = name
+	if renamed {
 		image.Name, image.NewName = old, name
 	}
 	return image

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // Cluster is what one meta cluster gets.
@@ -82,7 +82,8 @@ func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
 	if !Unnamespaced[o.GetKind()] {
 		described.Namespace = cmp.Or(o.GetNamespace(), namespace)
 	}
-	switch described.Tools = rendered.Flux | rendered.ArgoCD; {
+	described.Tools = rendered.Flux | rendered.ArgoCD
+	switch {
 	case c.Bootstrapped:
 		described.Tools = rendered.Flux
 	case o.Origin.Chart != "":

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // Unrendered marks an error as no mistake in the repository.

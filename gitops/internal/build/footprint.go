@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // Footprint is what an owner would read, as far as its manifest shows without rendering it. Its names are patterns, in

@@ -64,7 +64,8 @@ const DefaultNamespace = "default"
 
 // Identity distinguishes the objects of one cluster. The namespace is for an object that has none.
 func Identity(o *unstructured.Unstructured, namespace string) string {
-	if namespace = cmp.Or(o.GetNamespace(), namespace); Unnamespaced[o.GetKind()] {
+	namespace = cmp.Or(o.GetNamespace(), namespace)
+	if Unnamespaced[o.GetKind()] {
 		namespace = ""
 	}
 	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + NameOf(o)
@@ -73,7 +74,7 @@ func Identity(o *unstructured.Unstructured, namespace string) string {
 // NameOf returns the name of an object, or the prefix of a hook whose name is generated.
 func NameOf(o *unstructured.Unstructured) string { return cmp.Or(o.GetName(), o.GetGenerateName()) }
 
-// Unnamespaced kinds that charts bring: an object of theirs is one for the whole meta cluster.
+// Unnamespaced has the cluster-scoped kinds that charts commonly contain.
 var Unnamespaced = map[string]bool{
 	"Namespace": true, "ClusterRole": true, "ClusterRoleBinding": true, "CustomResourceDefinition": true, "PriorityClass": true, "StorageClass": true, "APIService": true,
 	"MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true, "ValidatingAdmissionPolicy": true, "ValidatingAdmissionPolicyBinding": true,

@@ -11,18 +11,18 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
 
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/rendered"
 )
 
-// Place where something is written.
+// Place is the location of a YAML document.
 type Place struct {
 	File  string
 	Root  *yamlv3.Node
-	Above int // lines of the file above the text that root is of
+	Above int // lines in the file before the document
 }
 
-// At a path, or what it should be in: the file with its line, and how many steps of the path are there.
+// At returns FILE:LINE of a path, or of its closest existing parent, and how many of its elements exist.
 func (p Place) At(path ...string) (where string, found int) {
 	if p.Root == nil {
 		return p.File, 0
@@ -31,7 +31,7 @@ func (p Place) At(path ...string) (where string, found int) {
 	return fmt.Sprintf("%s:%d", p.File, p.Above+line), found
 }
 
-// Descend as far as a path goes: what is there, and the line that it begins in.
+// Descend follows a path as far as it exists. It returns the last node, its line and the number of elements followed.
 func Descend(n *yamlv3.Node, path ...string) (at *yamlv3.Node, line, found int) {
 	if n.Kind == yamlv3.DocumentNode && len(n.Content) > 0 {
 		n = n.Content[0]
@@ -47,7 +47,7 @@ func Descend(n *yamlv3.Node, path ...string) (at *yamlv3.Node, line, found int) 
 	return n, line, found
 }
 
-// child of a map or a list, and the key that it stands at.
+// child returns an entry of a mapping or sequence, or nil.
 func child(n *yamlv3.Node, step string) (key, value *yamlv3.Node) {
 	if n.Kind == yamlv3.AliasNode {
 		n = n.Alias
@@ -136,14 +136,14 @@ func (o *Object) DecodeSpec(into any) error {
 
 var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s*)?line (\d+): `)
 
-// Located puts the line that a parser of YAML tells where others have theirs.
+// Located rewrites a YAML parser's error as FILE:LINE: MESSAGE.
 func Located(name string, above int, err error) error {
-	says := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
-	if found := yamlLine.FindStringSubmatch(says); found != nil {
+	message := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
+	if found := yamlLine.FindStringSubmatch(message); found != nil {
 		line, _ := strconv.Atoi(found[1])
-		return fmt.Errorf("%s:%d: %s", name, above+line, says[len(found[0]):])
+		return fmt.Errorf("%s:%d: %s", name, above+line, message[len(found[0]):])
 	}
-	return fmt.Errorf("%s: %s", name, says)
+	return fmt.Errorf("%s: %s", name, message)
 }
 
 // StringAt returns a field, or the empty string.

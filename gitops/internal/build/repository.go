@@ -77,11 +77,13 @@ func (r *Repository) File(name string) *ParsedFile {
 			err = Located(name, 0, err)
 		}
 	}
-	if f.Err = err; err != nil {
+	f.Err = err
+	if err != nil {
 		f.IsManifest = source.IsYAML(name) || !r.Exists(name) // JSON that is too large is data.
 		return f
 	}
-	if f.Err = source.Unfinished(name, text); f.Err == nil {
+	f.Err = source.Unfinished(name, text)
+	if f.Err == nil {
 		f.Objects, f.Err = Parse(name, text)
 	}
 	// Configuration files of other tools have an apiVersion and a kind too, but no name.

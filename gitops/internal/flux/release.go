@@ -63,7 +63,8 @@ func Install(r *build.Repository, c *build.Cluster, hr *Release) (built build.Re
 	if hr.Spec.Values != nil {
 		in.Add(helm.InlineLayer(hr.Origin, hr.GetValues(), "spec", "values"))
 	}
-	if built = in.BuildForFlux(); len(built.Objects) > 0 {
+	built = in.BuildForFlux()
+	if len(built.Objects) > 0 {
 		built.Objects, err = postRender(r, hr, built.Objects)
 	}
 	if hr.Spec.Chart != nil {

@@ -61,7 +61,8 @@ func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *
 			return nil, owner.ErrorAt(fmt.Sprintf("spec.postBuild.substituteFrom[%d]", i), "Kustomization %s: %w", owner.GetName(), err)
 		}
 	}
-	if v.add(owner, p.Substitute); len(v.values) == 0 && v.missing == "" && p.Strategy != "Always" {
+	v.add(owner, p.Substitute)
+	if len(v.values) == 0 && v.missing == "" && p.Strategy != "Always" {
 		return nil, nil
 	}
 	return v, nil
@@ -141,7 +142,8 @@ func (v *variables) substituteIn(o *build.Object) (unset, err error) {
 		unset = nil
 	}
 	substituted := &unstructured.Unstructured{}
-	if raw, err = yaml.YAMLToJSON([]byte(text)); err == nil {
+	raw, err = yaml.YAMLToJSON([]byte(text))
+	if err == nil {
 		err = substituted.UnmarshalJSON(raw)
 	}
 	if err == nil {

@@ -26,15 +26,15 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
-// Chart is a chart as it lies in the repository.
+// Chart is a loaded Helm chart.
 type Chart struct {
-	Folder   string
-	files    []*archive.BufferedFile
-	defaults build.Layer
-	schema   *jsonschema.Schema // nil if it has none
-	texts    any                // of the schema
-	digest   []byte             // Of all files.
-	outputs  *sync.Map          // Shared with other charts and revisions.
+	Folder    string
+	files     []*archive.BufferedFile
+	defaults  build.Layer
+	schema    *jsonschema.Schema // nil if it has none
+	rawSchema any                // the decoded values.schema.json
+	digest    []byte             // Of all files.
+	outputs   *sync.Map          // Shared with other charts and revisions.
 }
 
 // Load loads a chart's folder or archive once for all releases that see the same files.
@@ -44,7 +44,7 @@ func Load(r *build.Repository, s *source.Files, name string) (*Chart, error) {
 		c := &Chart{Folder: name, files: files, defaults: build.Layer{Place: build.Place{File: name + "/values.yaml", Root: &yamlv3.Node{}}}}
 		c.digest, c.outputs = digestOf(files), r.Builds
 		for _, f := range files {
-			err = errors.Join(err, c.know(f.Name, f.Data))
+			err = errors.Join(err, c.parseFile(f.Name, f.Data))
 		}
 		return c, err
 	}))
@@ -158,13 +158,13 @@ func helmIgnore(s *source.Files, folder string) (*ignore.Rules, error) {
 	return rules, nil
 }
 
-// know what values there are.
-func (c *Chart) know(file string, text []byte) (err error) {
+// parseFile reads the chart's default values and their schema, and ignores other files.
+func (c *Chart) parseFile(file string, text []byte) (err error) {
 	switch file {
 	case "values.yaml":
 		err = yamlv3.Unmarshal(text, c.defaults.Root)
 	case "values.schema.json":
-		c.schema, c.texts, err = compile(text)
+		c.schema, c.rawSchema, err = compile(text)
 	}
 	if err != nil {
 		return fmt.Errorf("%s of the chart: %w", file, err)
@@ -187,8 +187,9 @@ var capabilities = func() *common.Capabilities {
 
 const notDeterministic = "is not deterministic, so its output cannot be reviewed"
 
-// steady functions take the place of those that give something else each time. lookup and getHostByName find nothing without being told to.
-var steady = func() template.FuncMap {
+// deterministicFuncs replace the template functions whose results vary. Helm disables lookup and getHostByName by
+// default.
+var deterministicFuncs = func() template.FuncMap {
 	f := template.FuncMap{"now": func() time.Time { return time.Unix(0, 0).UTC() }}
 	for _, name := range []string{
 		"randAlphaNum", "randAlpha", "randAscii", "randNumeric", "randBytes", "randInt", "shuffle", "uuidv4", "bcrypt", "htpasswd", "encryptAES",

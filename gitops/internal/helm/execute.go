@@ -30,7 +30,7 @@ func (in *Installation) execute(installed *chart.Chart, values common.Values) ([
 		in.tenantTemplates, in.calledLookup = slices.Concat(in.tenantTemplates, out.tenantTemplates), in.calledLookup || out.calledLookup
 		return slices.Clone(out.objects), nil
 	}
-	files, err := engine.Engine{CustomTemplateFuncs: build.Merged(steady, map[string]any{"lookup": in.lookup})}.Render(installed, values)
+	files, err := engine.Engine{CustomTemplateFuncs: build.Merged(deterministicFuncs, map[string]any{"lookup": in.lookup})}.Render(installed, values)
 	if err != nil {
 		return nil, err
 	}

@@ -17,12 +17,12 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
-// schemaName is a name alone: nothing is fetched.
+// schemaName only identifies the schema; it is never loaded.
 const schemaName = "file:///values.schema.json"
 
-type nowhere struct{}
+type offlineLoader struct{}
 
-func (nowhere) Load(url string) (any, error) {
+func (offlineLoader) Load(url string) (any, error) {
 	return nil, fmt.Errorf("external schema reference %s is not supported; move it into the $defs of the chart's schema", url)
 }
 
@@ -32,7 +32,7 @@ func compile(text []byte) (*jsonschema.Schema, any, error) {
 		return nil, nil, err
 	}
 	c := jsonschema.NewCompiler()
-	c.UseLoader(nowhere{})
+	c.UseLoader(offlineLoader{})
 	if err := c.AddResource(schemaName, parsed); err != nil {
 		return nil, nil, err
 	}
@@ -40,7 +40,7 @@ func compile(text []byte) (*jsonschema.Schema, any, error) {
 	return s, parsed, err
 }
 
-// check values by the chart's schema. Each mistake is told where it is written, with what is allowed there.
+// check validates values against the chart's schema. Each error has the file and line that set the value.
 func (c *Chart) check(values any, layers []build.Layer) error {
 	all, _ := values.(common.Values)
 	if c.schema == nil {
@@ -50,12 +50,12 @@ func (c *Chart) check(values any, layers []build.Layer) error {
 	if err := c.schema.Validate(all.AsMap()); !errors.As(err, &invalid) {
 		return err
 	}
-	var said []error
+	var errs []error
 	for _, leaf := range leaves(invalid) {
-		said = append(said, c.says(leaf, layers)...)
+		errs = append(errs, c.describe(leaf, layers)...)
 	}
-	slices.SortFunc(said, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	return errors.Join(slices.CompactFunc(said, func(a, b error) bool { return a.Error() == b.Error() })...)
+	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(slices.CompactFunc(errs, func(a, b error) bool { return a.Error() == b.Error() })...)
 }
 
 func leaves(e *jsonschema.ValidationError) (all []*jsonschema.ValidationError) {
@@ -68,27 +68,27 @@ func leaves(e *jsonschema.ValidationError) (all []*jsonschema.ValidationError) {
 	return all
 }
 
-func (c *Chart) says(e *jsonschema.ValidationError, layers []build.Layer) (all []error) {
+func (c *Chart) describe(e *jsonschema.ValidationError, layers []build.Layer) (all []error) {
 	path := e.InstanceLocation
 	unknown, ok := e.ErrorKind.(*kind.AdditionalProperties)
 	if !ok {
-		says := e.ErrorKind.LocalizedString(message.NewPrinter(language.English))
-		if fromWord(e.ErrorKind) {
-			says += "; quote the value, because YAML reads on, off, yes and no as booleans"
+		problem := e.ErrorKind.LocalizedString(message.NewPrinter(language.English))
+		if isUnquotedString(e.ErrorKind) {
+			problem += "; quote the value, because YAML reads on, off, yes and no as booleans"
 		}
-		return []error{fmt.Errorf("%s: %s: %s", blame(layers, path...), strings.Join(path, "."), says)}
+		return []error{fmt.Errorf("%s: %s: %s", blame(layers, path...), strings.Join(path, "."), problem)}
 	}
 	for _, name := range unknown.Properties {
-		whole := append(slices.Clone(path), name)
+		full := append(slices.Clone(path), name)
 		all = append(all, fmt.Errorf("%s: unknown value %s; valid keys: %s",
-			blame(layers, whole...), strings.Join(whole, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
+			blame(layers, full...), strings.Join(full, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
 	}
 	return all
 }
 
-// fromWord: there is a boolean where a text should be.
-func fromWord(wrong jsonschema.ErrorKind) bool {
-	switch k := wrong.(type) {
+// isUnquotedString reports whether a boolean was found where a string is expected.
+func isUnquotedString(problem jsonschema.ErrorKind) bool {
+	switch k := problem.(type) {
 	case *kind.Type:
 		return k.Got == "boolean" && slices.Contains(k.Want, "string")
 	case *kind.Enum:
@@ -98,9 +98,9 @@ func fromWord(wrong jsonschema.ErrorKind) bool {
 	return false
 }
 
-// allowed properties at a place of the schema.
+// allowed returns the property names of the subschema at a URL.
 func (c *Chart) allowed(url string) []string {
-	at := c.texts
+	at := c.rawSchema
 	_, pointer, _ := strings.Cut(url, "#")
 	for _, step := range strings.FieldsFunc(pointer, func(r rune) bool { return r == '/' }) {
 		m, _ := at.(map[string]any)

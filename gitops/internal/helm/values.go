@@ -34,7 +34,8 @@ func EmbeddedPlace(o *build.Object, path ...string) build.Place {
 	p := build.Place{File: o.File}
 	if o.Root != nil {
 		n, line, _ := build.Descend(o.Root, path...)
-		if p.Above = line - 1; n.Style&(yamlv3.LiteralStyle|yamlv3.FoldedStyle) != 0 {
+		p.Above = line - 1
+		if n.Style&(yamlv3.LiteralStyle|yamlv3.FoldedStyle) != 0 {
 			p.Above = n.Line
 		}
 	}

@@ -233,7 +233,8 @@ func Transform(r *build.Repository, s *source.Files, folder string, objects []bu
 	for _, f := range refs.dropped {
 		refs.err = errors.Join(refs.err, f.Err)
 	}
-	if r.Use(refs.Names...); refs.err != nil {
+	r.Use(refs.Names...)
+	if refs.err != nil {
 		return nil, fmt.Errorf("%s: %w", change.File, refs.err)
 	}
 	resources, err := runKustomize(refs, file, k)
@@ -263,7 +264,8 @@ func unmark(u *unstructured.Unstructured, inputs []build.Object, o build.Object)
 	if index >= 0 && index < len(inputs) {
 		o = inputs[index]
 	}
-	if delete(annotations, indexAnnotation); len(annotations) == 0 {
+	delete(annotations, indexAnnotation)
+	if len(annotations) == 0 {
 		annotations = nil
 	}
 	u.SetAnnotations(annotations)

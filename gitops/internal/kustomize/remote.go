@@ -17,8 +17,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // drop records a part of a kustomization that is left out, and what it would be built from.
@@ -124,7 +124,8 @@ func (c *References) targetPatches() {
 func (c *References) targetPatchesOf(file string, k *types.Kustomization) {
 	var patches, targeted []types.Patch
 	for _, p := range k.PatchesStrategicMerge {
-		if patches = append(patches, types.Patch{Path: string(p)}); isInline(string(p)) {
+		patches = append(patches, types.Patch{Path: string(p)})
+		if isInline(string(p)) {
 			patches[len(patches)-1] = types.Patch{Patch: string(p)}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/argocd"
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // argoConfigs returns what both revisions show of Argo CD's configuration. Its own chart is usually remote, so the

@@ -14,7 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // judgeChartVersions is for HelmReleases with a chart in this repository. Unless their reconcileStrategy is Revision,

@@ -12,7 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // documentation has the extensions of files that define no objects, whatever they contain.
@@ -80,7 +80,8 @@ func (v *review) judgeUnread(name string) {
 		Inert: toolFile.MatchString(name) || !hasExtension(name, configuration) || v.inEither(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
 	}
 	consumer := cmp.Or(v.sides[0].consumerOf(name), v.sides[1].consumerOf(name))
-	if f.Suspect = consumer != ""; f.Suspect && consumer != name {
+	f.Suspect = consumer != ""
+	if f.Suspect && consumer != name {
 		f.Reason += ", and it may have values for the tenants in " + consumer
 	}
 	if f.Suspect || !source.IsHidden(name) {

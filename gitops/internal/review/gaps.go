@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	format "github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/internal/units"
 )
 
@@ -68,7 +68,8 @@ func (v *review) judgeCells(cells [2][]*rendered.Cell, strays bool) {
 			untouched = append(untouched, latest.Subject)
 		}
 	}
-	if slices.Sort(untouched); len(untouched) > 0 {
+	slices.Sort(untouched)
+	if len(untouched) > 0 {
 		untouched = slices.Compact(untouched)
 		v.Caveats = append(v.Caveats, fmt.Sprintf("%s not rendered: %s; metapilot gitops render gives the reasons",
 			format.Count(len(untouched), "unchanged part")+format.Plural(len(untouched), " is", " are"), units.Abridge(untouched, 3, ", ")))

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // findMoved returns the manifests and kustomizations from which Metapilot's objects move to another folder.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // judgeOwners finds the changes to rendered objects that act on Metapilot's in a way that rendering does not show.

@@ -14,8 +14,8 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/flux"
 	"github.com/metapilot/metapilot/gitops/internal/kustomize"
 	"github.com/metapilot/metapilot/gitops/internal/source"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 func footprintOf(r *build.Repository, o *build.Object) build.Footprint {

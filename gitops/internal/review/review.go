@@ -7,7 +7,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops/internal/argocd"
 	"github.com/metapilot/metapilot/gitops/internal/build"
-	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // Revision is one side of a change.

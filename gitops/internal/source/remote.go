@@ -24,7 +24,8 @@ func WithoutCredentials(url string) string { return credentials.ReplaceAllString
 
 // OtherBranch returns the name of a branch, or the empty string for the default one.
 func OtherBranch(name string) string {
-	if name = strings.TrimPrefix(name, "refs/heads/"); name == "HEAD" || name == "main" || name == "master" {
+	name = strings.TrimPrefix(name, "refs/heads/")
+	if name == "HEAD" || name == "main" || name == "master" {
 		return ""
 	}
 	return name

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/kustomize/api/konfig"
 
 	"github.com/metapilot/metapilot/gitops/internal/vfs"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // Files gives access to the files of a repository. Names are relative to the folder that is rendered, and start with

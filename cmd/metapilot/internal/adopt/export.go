@@ -163,7 +163,8 @@ func (e *exporter) awaitStopped(ctx context.Context) (waiting string, _ error) {
 		client.MatchingLabels{v1alpha1.ComponentLabel: tenantplan.APIServer})); err != nil {
 		return "", err
 	}
-	if e.tenant = current; !current.Spec.Hibernate {
+	e.tenant = current
+	if !current.Spec.Hibernate {
 		return "", errors.New("spec.hibernate was changed back; if Git sets it, change it there")
 	}
 	for _, pod := range pods.Items {

@@ -79,7 +79,8 @@ func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client
 	key, existing := client.ObjectKeyFromObject(secret), &corev1.Secret{}
 	err := c.Create(ctx, secret, client.FieldOwner(fieldManager))
 	if apierrors.IsAlreadyExists(err) {
-		if err = c.Get(ctx, key, existing); err == nil && !bytes.Equal(existing.Data[in.encryptionRef.Key], in.encryptionConfig) {
+		err = c.Get(ctx, key, existing)
+		if err == nil && !bytes.Equal(existing.Data[in.encryptionRef.Key], in.encryptionConfig) {
 			err = errors.New("it exists with other content; delete it if no tenant or backup needs its keys")
 		}
 	}

@@ -44,7 +44,8 @@ func (in *installer) restore(ctx context.Context, s snapshot) error {
 		stop(poll(ctx, func(string) {}, func() (string, error) { return "uploading", in.upload(ctx, er, s) }))
 	}()
 	defer func() { stop(nil); <-uploads }()
-	if _, err = etcdops.AwaitRestore(ctx, in.client, er.DeepCopy(), in.progress); err != nil && apierrors.IsForbidden(context.Cause(ctx)) {
+	_, err = etcdops.AwaitRestore(ctx, in.client, er.DeepCopy(), in.progress)
+	if err != nil && apierrors.IsForbidden(context.Cause(ctx)) {
 		return context.Cause(ctx)
 	}
 	return err
@@ -84,7 +85,8 @@ func (in *installer) upload(ctx context.Context, er *v1alpha1.EtcdRestore, s sna
 	}
 	if result.Progress == agentapi.AwaitingUpload {
 		in.progress(fmt.Sprintf("Uploading %d MiB.", s.SizeBytes>>20+1))
-		if err = in.send(ctx, agent, s); err != nil && ctx.Err() == nil {
+		err = in.send(ctx, agent, s)
+		if err != nil && ctx.Err() == nil {
 			in.progress("The upload has failed, and is repeated: " + err.Error())
 		}
 	}

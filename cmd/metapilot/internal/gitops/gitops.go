@@ -15,7 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/gitops"
-	"github.com/metapilot/metapilot/internal/remote"
+	"github.com/metapilot/metapilot/internal/gitops/remote"
 )
 
 // repositoryOptions are the flags of all commands about a provider's repository.

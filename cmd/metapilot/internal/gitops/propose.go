@@ -15,9 +15,8 @@ import (
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
-	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // proposalOptions are the flags of propose.
@@ -151,7 +150,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 // tenantErrors returns the mistakes in the cells that may have tenants. Others do not affect proposals.
 func tenantErrors(fleet *gitops.Fleet) error {
 	relevant := &gitops.Fleet{Cells: slices.DeleteFunc(slices.Clone(fleet.Cells), func(c gitops.Cell) bool {
-		described := *private.Of(&c)
+		described := c.Details()
 		return c.Product == "" && !slices.ContainsFunc(described.Objects, (*rendered.Object).IsMetapilot) &&
 			!slices.ContainsFunc(described.Gaps, described.MayHold)
 	})}

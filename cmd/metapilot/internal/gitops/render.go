@@ -14,7 +14,6 @@ import (
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/gitops"
-	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -226,7 +225,7 @@ func diffCommand(ro *repositoryOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			comparison := (*private.Of(after.Fleet))(before.Fleet)
+			comparison := after.CompareWith(before.Fleet)
 			before.Fleet, after.Fleet = comparison.Before, comparison.After
 			changes := []changedObject{}
 			for _, c := range gitops.Diff(before.Fleet, after.Fleet) {

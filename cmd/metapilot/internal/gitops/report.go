@@ -21,10 +21,8 @@ import (
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/effect"
-	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/gitops/rendered"
 	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -105,8 +103,8 @@ func (co *changeOptions) check() (node report.Amounts, err error) {
 		return node, fmt.Errorf("invalid --node-cpu %q: must be at least 1 core, such as 16", co.node.cpu)
 	case memoryErr != nil || memory.Value() < 1<<30:
 		return node, fmt.Errorf("invalid --node-memory %q: must be at least 1Gi, such as 64Gi", co.node.memory)
-	case co.limits.Bytes < report.Least:
-		return node, fmt.Errorf("invalid --max-bytes %d: must be at least %d", co.limits.Bytes, report.Least)
+	case co.limits.Bytes < report.MinBytes:
+		return node, fmt.Errorf("invalid --max-bytes %d: must be at least %d", co.limits.Bytes, report.MinBytes)
 	case !slices.Contains([]string{"error", "red", "risk"}, co.failOn):
 		return node, fmt.Errorf("invalid --fail-on %q: must be error or risk", co.failOn)
 	}
@@ -162,7 +160,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	if err != nil {
 		return nil, err
 	}
-	comparison := (*private.Of(next.Fleet))(old.Fleet)
+	comparison := next.CompareWith(old.Fleet)
 	review, err := comparison.Review(ctx)
 	if err != nil {
 		return nil, err
@@ -184,7 +182,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 		return nil, err
 	}
 	r.Warnings = append(r.Warnings, co.accept(review.Findings)...)
-	config.Stale, *private.Of(config) = co.stale, review.Review
+	config.Stale, config.Review = co.stale, review.Review
 	if err := forecast.Compare(ctx, before.Cells, after.Cells, config, r); err != nil {
 		return nil, err
 	}
@@ -236,7 +234,7 @@ func (f *objectFilter) narrowEffects(r *report.Report, cells []gitops.Cell) {
 		}
 	}
 	r.Effects = slices.DeleteFunc(r.Effects, func(e report.Effect) bool {
-		return e.Kind != effect.Unassessed && !selected[[2]string{e.Namespace, e.Name}] && (!f.labels.Empty() || e.Namespace != f.namespace)
+		return e.Kind != report.NotAssessed && !selected[[2]string{e.Namespace, e.Name}] && (!f.labels.Empty() || e.Namespace != f.namespace)
 	})
 	r.Warnings = append(r.Warnings, "only the selected objects are listed; errors and node counts cover the whole repository")
 }

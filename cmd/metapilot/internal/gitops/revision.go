@@ -13,8 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/private"
-	"github.com/metapilot/metapilot/internal/remote"
+	"github.com/metapilot/metapilot/internal/gitops/remote"
 )
 
 // revision is a rendered revision of the repository.
@@ -46,7 +45,7 @@ func (ro *repositoryOptions) open(ctx context.Context, name string) (*gitops.Tre
 			return nil, fmt.Errorf("invalid --remote-cache: %w", err)
 		}
 	}
-	private.Of(tree).Remote = ro.cache
+	tree.Options.Remote = ro.cache
 	return tree, nil
 }
 
@@ -57,7 +56,7 @@ func (ro *repositoryOptions) render(ctx context.Context, name string) (*revision
 		return nil, err
 	}
 	r := &revision{name: name, tree: tree}
-	private.Of(tree).Builds = &ro.builds
+	tree.Options.Builds = &ro.builds
 	r.Fleet, err = gitops.Render(tree)
 	if err != nil && name != "" {
 		err = fmt.Errorf("revision %s: %w", name, err)
