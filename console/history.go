@@ -3,11 +3,9 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -57,8 +55,8 @@ func history(r *request) (any, error) {
 	}
 	var period v1alpha1.FleetReport
 	period.Spec.From.Time, period.Spec.To.Time = from, r.now
-	usage := &usageReader{request: r, plain: len(e.Scaler.Spec.Workloads) > 0, sources: map[string]string{}}
-	all, created, err := fleetreport.Reader{Client: r.client()}.
+	usage := &usageReader{request: r, sources: map[string]string{}}
+	all, created, err := fleetreport.Reader{Client: r.client(), Namespaces: r.region().client}.
 		Histories(r.ctx, client.ObjectKeyFromObject(e.Scaler), &period, usage)
 	if err != nil {
 		return nil, err
@@ -91,7 +89,6 @@ func seriesOf(s report.Series) series {
 // usageReader reads one tenant's usage from Prometheus, and from WorkloadProfiles where that has none.
 type usageReader struct {
 	*request
-	plain   bool              // The pods are plain workloads in the ClusterScaler's own namespace.
 	sources map[string]string // By component.
 }
 
@@ -102,14 +99,10 @@ func (u *usageReader) sourceOf(component string) string {
 	return "records"
 }
 
-// Measure implements fleetreport.Measured.
+// Measure implements fleetreport.Measurer.
 func (u *usageReader) Measure(ctx context.Context, namespace string, spec *v1alpha1.FleetReportSpec, all []report.History) error {
 	if prometheus := u.region().Usage; prometheus != nil {
-		err := u.checkOwner(ctx, namespace)
-		if err == nil {
-			err = prometheus.Measure(ctx, namespace, spec, all)
-		}
-		if err != nil {
+		if err := prometheus.Measure(ctx, namespace, spec, all); err != nil {
 			u.warn("Usage from Prometheus is missing or incomplete: %v", err)
 		}
 	}
@@ -129,22 +122,6 @@ func (u *usageReader) Measure(ctx context.Context, namespace string, spec *v1alp
 		if h := &all[i]; len(h.Usage) == 0 && addProfileUsage(h, profiles.Items) {
 			u.sources[h.Component] = "profile"
 		}
-	}
-	return nil
-}
-
-// checkOwner makes sure that a namespace belongs to the requested tenant. Prometheus has no RBAC, and whoever may write
-// a TenantCluster's status could name any namespace there.
-func (u *usageReader) checkOwner(ctx context.Context, name string) error {
-	if u.viewer == nil || u.plain && name == u.key.Namespace {
-		return nil
-	}
-	var namespace corev1.Namespace
-	if err := u.region().client.Get(ctx, client.ObjectKey{Name: name}, &namespace); client.IgnoreNotFound(err) != nil {
-		return err
-	}
-	if l := namespace.Labels; l[v1alpha1.TenantLabel] != u.key.Name || l[v1alpha1.FleetLabel] != u.key.Namespace {
-		return fmt.Errorf("namespace %s does not belong to tenant %s", name, u.key)
 	}
 	return nil
 }

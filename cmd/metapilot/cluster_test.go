@@ -30,7 +30,7 @@ import (
 const typicalFleet = `
 {apiVersion: v1, kind: Namespace, metadata: {name: eu-1-general}}
 ---
-{apiVersion: v1, kind: Namespace, metadata: {name: tc-checkout}}
+{apiVersion: v1, kind: Namespace, metadata: {name: tc-checkout, labels: {metapilot.io/tenant: checkout, metapilot.io/fleet: eu-1-general}}}
 ---
 apiVersion: v1
 kind: Pod

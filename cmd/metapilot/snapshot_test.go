@@ -35,6 +35,8 @@ import (
 
 // planted is a tenant as Metapilot leaves it, with a secret wherever there is room for text.
 const planted = `
+{apiVersion: v1, kind: Namespace, metadata: {name: fleet-shop, labels: {metapilot.io/tenant: shop, metapilot.io/fleet: fleet}}}
+---
 apiVersion: metapilot.io/v1alpha1
 kind: TenantCluster
 metadata: {name: shop, namespace: fleet, annotations: {note: "SECRET-1"}, labels: {stage: prod}}
@@ -94,7 +96,7 @@ status: {algorithm: peak-trend, conditions: [{type: Ready, status: "True", reaso
 // plant creates the objects with their status.
 func plant(t *testing.T, c client.Client) {
 	t.Helper()
-	for _, namespace := range []string{"fleet", "fleet-shop", v1alpha1.SystemNamespace} {
+	for _, namespace := range []string{"fleet", v1alpha1.SystemNamespace} {
 		must(t, c.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
 	}
 	create(t, c, planted)

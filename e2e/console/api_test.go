@@ -211,7 +211,7 @@ func scopesQueries(t *testing.T, viewer user, queries *queryLog) {
 	viewer.get(t, "tenants/payments/checkout/history", http.StatusOK, `"source":"prometheus"`, ",4242]")
 	queries.take()
 	viewer.get(t, "tenants/search/ranking/history", http.StatusForbidden)
-	viewer.get(t, "tenants/payments/refunds/history", http.StatusOK, "tc-ranking does not belong to tenant payments/refunds")
+	viewer.get(t, "tenants/payments/refunds/history", http.StatusOK, "namespace tc-ranking lacks the tenant")
 	if asked := queries.take(); asked != "" {
 		t.Errorf("Prometheus was asked about another fleet: %s", asked)
 	}

@@ -21,6 +21,8 @@ import (
 type Reader struct {
 	Client client.Reader
 	Page   int64
+	// Namespaces reads the Namespaces of tenants, to verify their owner. It defaults to Client.
+	Namespaces client.Reader
 }
 
 // Gather builds a report from the tenants' labels, the ClusterScalers' status and the period's ScalingRecords.

@@ -1,6 +1,7 @@
 package fleetreport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/record"
@@ -58,7 +60,8 @@ func (r Reader) Histories(
 	if err := r.Client.Get(ctx, key, &cs); err != nil {
 		return nil, created, client.IgnoreNotFound(err)
 	}
-	namespace, created, err := r.podNamespace(ctx, &cs)
+	tc, err := r.tenantOf(ctx, &cs)
+	created = tc.CreationTimestamp.Time
 	if err != nil || created.After(result.Spec.To.Time) {
 		return nil, created, err
 	}
@@ -82,23 +85,32 @@ func (r Reader) Histories(
 			Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
-	if m != nil && len(all) > 0 && namespace != "" {
-		if err := m.Measure(ctx, namespace, &result.Spec, all); err != nil {
-			result.Status.Unknown = append(result.Status.Unknown, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", namespace, err))
-		}
+	if m == nil || len(all) == 0 {
+		return all, created, nil
+	}
+	namespace := cs.Namespace
+	if len(cs.Spec.Workloads) == 0 {
+		namespace, err = tenanttrust.Namespace(ctx, cmp.Or(r.Namespaces, r.Client), tc)
+	}
+	if namespace != "" {
+		err = m.Measure(ctx, namespace, &result.Spec, all)
+	}
+	if err != nil {
+		result.Status.Unknown = append(result.Status.Unknown,
+			fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", cmp.Or(namespace, tc.Status.Namespace), err))
 	}
 	return all, created, nil
 }
 
-// podNamespace returns the namespace of the pods and the tenant's creation time. Each is empty if it is not known.
-func (r Reader) podNamespace(ctx context.Context, cs *v1alpha1.ClusterScaler) (string, time.Time, error) {
+// tenantOf returns an empty TenantCluster if the ClusterScaler has none.
+func (r Reader) tenantOf(ctx context.Context, cs *v1alpha1.ClusterScaler) (*v1alpha1.TenantCluster, error) {
+	tc := &v1alpha1.TenantCluster{}
 	if len(cs.Spec.Workloads) > 0 {
-		return cs.Namespace, time.Time{}, nil
+		return tc, nil
 	}
-	var tc v1alpha1.TenantCluster
-	err := r.Client.Get(ctx, client.ObjectKey{Namespace: cs.Namespace, Name: scalerTarget(cs)}, &tc)
+	err := r.Client.Get(ctx, client.ObjectKey{Namespace: cs.Namespace, Name: scalerTarget(cs)}, tc)
 	if apimeta.IsNoMatchError(err) {
 		err = nil
 	}
-	return tc.Status.Namespace, tc.CreationTimestamp.Time, client.IgnoreNotFound(err)
+	return tc, client.IgnoreNotFound(err)
 }

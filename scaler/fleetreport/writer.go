@@ -157,7 +157,7 @@ func (w *Writer) gather(ctx context.Context, due time.Time) (*v1alpha1.FleetRepo
 		before = due.Add(-24 * time.Hour)
 	}
 	now := w.Clock.Now()
-	r, err := Reader{w.Live, pageSize}.Gather(ctx, report.Options{From: before, To: due, By: []string{"owner", "component"}, Top: listLength})
+	r, err := Reader{Client: w.Live, Page: pageSize}.Gather(ctx, report.Options{From: before, To: due, By: []string{"owner", "component"}, Top: listLength})
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (w *Writer) prune(ctx context.Context) error {
 	var names []string
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("FleetReportList"))
-	err := Reader{w.Live, pageSize}.Each(ctx, list, func() {
+	err := Reader{Client: w.Live, Page: pageSize}.Each(ctx, list, func() {
 		for i := range list.Items {
 			names = append(names, list.Items[i].Name)
 		}

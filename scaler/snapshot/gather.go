@@ -179,7 +179,8 @@ func (s *Summary) count(scaler *Scaler) {
 // the same timeout.
 func (g *Gatherer) gatherScaler(ctx context.Context, h *Header, fleet *fleetNamespace, pods *podNamespace, cs *v1alpha1.ClusterScaler) (*Scaler, error) {
 	s := scalerOf(cs)
-	s.Created = fleet.created[s.Tenant]
+	owner := fleet.tenants[s.Tenant]
+	s.Created = owner.created
 	profiles, err := pods.profiles()
 	if err != nil {
 		return nil, err
@@ -189,7 +190,7 @@ func (g *Gatherer) gatherScaler(ctx context.Context, h *Header, fleet *fleetName
 		c := &cs.Status.Components[i]
 		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(cs, c.Name).Container}
 		s.Components = append(s.Components, componentOf(h, cs, c, fleet.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
-		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), fleet.initial[componentKey{s.Tenant, c.Name}])
+		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), owner.initial[c.Name])
 	}
 	if g.Usage != nil && pods.namespace != "" && len(histories) > 0 {
 		err := g.Usage.Used(ctx, pods.namespace, h.From, h.To, h.Step(), histories)
@@ -199,6 +200,10 @@ func (g *Gatherer) gatherScaler(ctx context.Context, h *Header, fleet *fleetName
 		}
 	}
 	for i := range s.Components {
+		if owner.namespaceErr != nil { // The error may name the user, so it is not stored.
+			s.Components[i].Unknown = "the tenant's status.namespace cannot be read, or lacks the tenant's labels"
+			continue
+		}
 		name := s.Components[i].Name
 		key := workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}
 		g.measure(h, s.Created, &s.Components[i], profiles[key], &histories[i])

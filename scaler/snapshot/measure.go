@@ -5,15 +5,11 @@ import (
 	"slices"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/report"
 )
-
-func asMicro(t time.Time) *metav1.MicroTime { return &metav1.MicroTime{Time: t} }
 
 // componentOf returns a component's sizes, resizes and OOM kills. Records may be nil.
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {

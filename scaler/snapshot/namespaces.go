@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -12,26 +11,24 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
 // fleetNamespace holds what the TenantClusters and ScalingRecords of one namespace add to its ClusterScalers.
 type fleetNamespace struct {
-	homes     map[string]string // where the pods of a TenantCluster run
+	tenants   map[string]tenant
 	histories map[historyKey]*recordHistory
-	created   map[string]time.Time // By the name of the TenantCluster.
-	initial   map[componentKey]v1alpha1.Size
 }
 
-func newFleetNamespace() *fleetNamespace {
-	return &fleetNamespace{
-		homes: map[string]string{}, histories: map[historyKey]*recordHistory{}, created: map[string]time.Time{},
-		initial: map[componentKey]v1alpha1.Size{},
-	}
+// tenant is what a snapshot needs of a TenantCluster.
+type tenant struct {
+	namespace    string // of its pods; empty unless it is verified
+	namespaceErr error
+	created      time.Time
+	initial      map[string]v1alpha1.Size // by component
 }
-
-type componentKey struct{ tenant, component string }
 
 type historyKey struct {
 	scaler, component string
@@ -51,15 +48,16 @@ func (g *Gatherer) loadFleets(ctx context.Context, h *Header, before map[string]
 	var missing []string
 	for i := range all {
 		namespace := all[i].Namespace
+		fleets[namespace] = cmp.Or(fleets[namespace], before[namespace])
 		if fleets[namespace] == nil {
-			fleets[namespace] = before[namespace]
-			if fleets[namespace] == nil {
-				fleets[namespace], missing = newFleetNamespace(), append(missing, namespace)
-			}
+			fleets[namespace] = &fleetNamespace{tenants: map[string]tenant{}, histories: map[historyKey]*recordHistory{}}
+			missing = append(missing, namespace)
 		}
 	}
 	errs := make([]error, len(missing))
-	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(missing), func(i int) { errs[i] = g.loadFleet(ctx, h, fleets[missing[i]], missing[i]) })
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(missing), func(i int) {
+		errs[i] = g.loadFleet(ctx, h, fleets[missing[i]], missing[i])
+	})
 	return fleets, cmp.Or(errs...)
 }
 
@@ -67,11 +65,13 @@ func (g *Gatherer) loadFleet(ctx context.Context, h *Header, p *fleetNamespace, 
 	tenants, records := &v1alpha1.TenantClusterList{}, &v1alpha1.ScalingRecordList{}
 	if err := g.list(ctx, "TenantClusters", namespace, tenants, func() {
 		for i := range tenants.Items {
-			p.homes[strings.Clone(tenants.Items[i].Name)] = strings.Clone(tenants.Items[i].Status.Namespace)
-			p.created[strings.Clone(tenants.Items[i].Name)] = tenants.Items[i].CreationTimestamp.UTC()
-			for _, size := range tenants.Items[i].Status.Sizes {
-				p.initial[componentKey{strings.Clone(tenants.Items[i].Name), strings.Clone(size.Name)}] = *size.Initial.DeepCopy()
+			tc := &tenants.Items[i]
+			t := tenant{created: tc.CreationTimestamp.UTC(), initial: map[string]v1alpha1.Size{}}
+			t.namespace, t.namespaceErr = tenanttrust.Namespace(ctx, cmp.Or(g.Reader.Namespaces, g.Reader.Client), tc)
+			for _, size := range tc.Status.Sizes {
+				t.initial[size.Name] = *size.Initial.DeepCopy()
 			}
+			p.tenants[tc.Name] = t
 		}
 	}); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (g *Gatherer) loadFleet(ctx context.Context, h *Header, p *fleetNamespace, 
 func (p *fleetNamespace) addRecords(all []v1alpha1.ScalingRecord, h *Header) {
 	for i := range all {
 		r := &all[i]
-		if r.Spec.DecidedAt.Before(asMicro(h.From)) {
+		if r.Spec.DecidedAt.Time.Before(h.From) {
 			continue
 		}
 		key := historyKey{r.Spec.Scaler, r.Spec.Component, r.Spec.TargetUID}
@@ -123,25 +123,25 @@ type profile struct {
 
 // podNamespaces returns the namespace of each ClusterScaler's pods. Equal namespaces share one value.
 func (g *Gatherer) podNamespaces(ctx context.Context, fleets map[string]*fleetNamespace, all []v1alpha1.ClusterScaler) []*podNamespace {
-	homes, named := make([]*podNamespace, len(all)), map[string]*podNamespace{}
+	result, named := make([]*podNamespace, len(all)), map[string]*podNamespace{}
 	for i := range all {
 		cs := &all[i]
 		namespace := cs.Namespace
 		if tenant := target.TenantOf(cs); tenant != "" {
-			namespace = fleets[cs.Namespace].homes[tenant]
+			namespace = fleets[cs.Namespace].tenants[tenant].namespace
 		}
 		if named[namespace] == nil {
 			entry := &podNamespace{namespace: namespace, wanted: map[workload]bool{}}
 			entry.profiles = sync.OnceValues(func() (map[workload]*profile, error) { return g.readProfiles(ctx, entry) })
 			named[namespace] = entry
 		}
-		homes[i] = named[namespace]
+		result[i] = named[namespace]
 		for j := range cs.Status.Components {
 			name := cs.Status.Components[j].Name
-			homes[i].wanted[workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
+			result[i].wanted[workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
 		}
 	}
-	return homes
+	return result
 }
 
 // readProfiles reads the wanted WorkloadProfiles, and their checkpoints unless usage comes from Prometheus.
@@ -155,11 +155,11 @@ func (g *Gatherer) readProfiles(ctx context.Context, pods *podNamespace) (map[wo
 		for i := range list.Items {
 			p := &list.Items[i]
 			if key := (workload{p.Spec.TargetRef.Kind, p.Spec.TargetRef.Name}); pods.wanted[key] {
-				entry := &profile{spec: *p.Spec.DeepCopy(), algorithm: strings.Clone(p.Status.Algorithm)}
+				entry := &profile{spec: *p.Spec.DeepCopy(), algorithm: p.Status.Algorithm}
 				if entry.spec.TargetExceedance == "" { // The workload-recommender's flag applies.
-					entry.spec.TargetExceedance = strings.Clone(p.Status.TargetExceedance)
+					entry.spec.TargetExceedance = p.Status.TargetExceedance
 				}
-				found[key], named[strings.Clone(p.Name)] = entry, entry
+				found[key], named[p.Name] = entry, entry
 			}
 		}
 	})
