@@ -75,12 +75,15 @@ type scaleDown struct {
 const stepLimited = -1
 
 // currentKey computes the decision key, and the idle periods that it is based on.
-func (r *Run) currentKey(configured *model.Policy) decisionKey {
+func (r *Run) currentKey() decisionKey {
 	o, p := &r.observed, &r.policy
 	for _, of := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
 		*r.nextIdle.Of(of) = estimator.NextIdle(o, p, of)
 	}
-	key := decisionKey{steady: true, policy: configured, size: o.Size, killCount: r.killCount, cpu: r.scaleDownOf(model.CPU), memory: r.scaleDownOf(model.Memory), request: r.scaleDownOf(model.MemoryRequest)}
+	key := decisionKey{
+		steady: true, policy: r.configured, size: o.Size, killCount: r.killCount,
+		cpu: r.scaleDownOf(model.CPU), memory: r.scaleDownOf(model.Memory), request: r.scaleDownOf(model.MemoryRequest),
+	}
 	if key.memory.to != 0 {
 		key.headroom = estimator.ListRoom(o, p).Value
 	}

@@ -1,9 +1,9 @@
 package replay
 
 import (
+	"cmp"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
@@ -30,39 +30,33 @@ func (r *Run) advanceClock(until time.Time) {
 
 // sampleUsage records the demand, capped by the limits, once a minute.
 func (r *Run) sampleUsage(until time.Time) {
-	s := model.Sample{CPU: r.demand.CPU, Memory: r.demand.Memory}
-	if limit := r.observed.Size.Limits.CPU; limit > 0 && s.CPU > limit {
-		s.CPU = limit
-	}
-	if limit := r.observed.Size.Limits.Memory; limit > 0 && s.Memory > limit {
-		s.Memory = limit
-	}
-	at := timeutil.Later(r.observed.Now, until.Add(-usageWindow))
-	for at.Before(until) {
-		at = timeutil.Earlier(at.Add(reconcileInterval), until)
-		r.addSample(at, s)
+	limits, s := r.observed.Size.Limits, model.Sample{CPU: r.demand.CPU, Memory: r.demand.Memory}
+	s.CPU, s.Memory = min(s.CPU, cmp.Or(limits.CPU, s.CPU)), min(s.Memory, cmp.Or(limits.Memory, s.Memory))
+	for left := min(until.Sub(r.observed.Now), usageWindow); left > 0; {
+		left = max(left-reconcileInterval, 0)
+		s.At = until.Add(-left)
+		r.addSample(s)
 	}
 }
 
 // addSample records one sample of usage and of CPU throttling.
-func (r *Run) addSample(at time.Time, s model.Sample) {
-	s.At = at
+func (r *Run) addSample(s model.Sample) {
 	r.latest = append(r.latest[:0], s)
 	if !r.crash.restartAt.IsZero() {
 		return
 	}
-	if len(r.usage) == cap(r.usage) && len(r.usage) > 0 { // Reuse the buffer.
-		r.usage = append(r.usage[:0], inWindow(r.usage, at)...)
+	if len(r.usage) == cap(r.usage) {
+		r.usage = append(r.usageBuffer[:0], r.usage...)
 	}
 	r.usage = append(r.usage, s)
-	if r.observed.Size.Limits.CPU == 0 || r.demand.CPU <= r.observed.Size.Limits.CPU {
+	if s.CPU == r.demand.CPU {
 		r.throttled = r.throttled[:0]
 		return
 	}
 	if n := len(r.throttled); n >= maxHistory {
 		r.throttled = append(r.throttled[:0], r.throttled[n-maxHistory/2:]...)
 	}
-	r.throttled = append(r.throttled, model.Throttle{At: at, Over: reconcileInterval, Percent: 100})
+	r.throttled = append(r.throttled, model.Throttle{At: s.At, Over: reconcileInterval, Percent: 100})
 }
 
 // inWindow drops the samples that are older than the usage window.
@@ -110,12 +104,12 @@ func (r *Run) updateProfile() {
 
 // reconcile observes, decides and acts, as the cluster-scaler does.
 func (r *Run) reconcile() {
-	configured := r.observe()
-	now := decisionKey{}
+	r.observe()
+	key := decisionKey{}
 	if !r.config.Thorough && r.isSteady() {
-		now = r.currentKey(configured)
-		if now.isNoop() || now == r.lastKey && r.observed.Now.Before(r.expiry) {
-			r.reuseDecision(now)
+		key = r.currentKey()
+		if key.isNoop() || key == r.lastKey && r.observed.Now.Before(r.expiry) {
+			r.reuseDecision(key)
 			return
 		}
 	}
@@ -126,7 +120,7 @@ func (r *Run) reconcile() {
 	if p.Acts() {
 		r.apply(&p)
 	}
-	r.lastKey, r.expiry = now, r.expiryOf(&p)
+	r.lastKey, r.expiry = key, r.expiryOf(&p)
 }
 
 // observeSchedules reads the maintenance windows, the freezes and the fleet's scale-down queue.
@@ -145,36 +139,45 @@ func (r *Run) observeSchedules() {
 	}
 }
 
-// observe updates the pods' metrics and the profile's age. It returns the configured policy.
-func (r *Run) observe() *model.Policy {
-	o, configured := &r.observed, r.config.Policy(r.observed.Now)
-	r.policy = *configured
-	r.policy.Causes = false
+// observe updates the pods' metrics and the profile's age.
+func (r *Run) observe() {
+	o := &r.observed
+	if configured := r.config.Policy(o.Now); configured != r.configured {
+		r.configured, r.policy = configured, *configured
+		r.policy.Causes = false
+	}
+	r.usage = inWindow(r.usage, o.Now)
+	oldest := o.Now.Add(-maxSampleAge)
 	o.Metrics = "no pod metrics yet"
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		pod.Usage, pod.Throttling = r.latest, nil
 		if i == 0 {
-			pod.Usage, pod.Throttling = inWindow(r.usage, o.Now), r.throttled
+			pod.Usage, pod.Throttling = r.usage, r.throttled
 		}
-		if n := len(pod.Usage); n == 0 || o.Now.Sub(pod.Usage[n-1].At) > maxSampleAge {
+		if n := len(pod.Usage); n == 0 || pod.Usage[n-1].At.Before(oldest) {
 			pod.Usage, pod.Throttling = nil, nil
 			continue
 		}
 		o.Metrics = ""
 	}
-	if o.Metrics != "" {
-		return configured
+	if o.Metrics == "" {
+		r.refreshTimestamps()
 	}
+}
+
+// refreshTimestamps accounts for the reconciles that a real scaler and recommender would have run since the last step.
+func (r *Run) refreshTimestamps() {
+	o := &r.observed
 	if r.config.Profile != nil && !o.Profile.LastSample.IsZero() {
 		o.Profile.LastSample = o.Now
 	}
-	for _, idle := range [...]*model.Idle{&o.Idle.CPU, &o.Idle.Memory, &o.Idle.MemoryRequest} { // A real scaler reconciles between steps.
-		if before := o.Now.Add(-reconcileInterval); !idle.Since.IsZero() && before.After(idle.Seen) {
-			idle.Seen = before
+	previous := o.Now.Add(-reconcileInterval)
+	for _, idle := range [...]*model.Idle{&o.Idle.CPU, &o.Idle.Memory, &o.Idle.MemoryRequest} {
+		if !idle.Since.IsZero() && previous.After(idle.Seen) {
+			idle.Seen = previous
 		}
 	}
-	return configured
 }
 
 // recordDecision keeps what a ScalingRecord would.

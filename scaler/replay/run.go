@@ -19,10 +19,12 @@ type Run struct {
 	config        Config
 	component     Component
 	observed      model.Observed // as the cluster-scaler knows it now
-	policy        model.Policy   // of the last decision
+	configured    *model.Policy
+	policy        model.Policy // a copy of configured, without root-cause analysis
 	demand        Demand
-	usage         []model.Sample // of the busiest pod, since its container started
-	latest        []model.Sample // the latest sample, which the other pods share
+	usage         []model.Sample    // of the busiest pod, since its container started
+	usageBuffer   [128]model.Sample // usage slides over it, to avoid allocations
+	latest        []model.Sample    // the latest sample, which the other pods share
 	throttled     []model.Throttle
 	peaks         peaks
 	reportedKills int // entries of observed.Kills that the recommender has seen

@@ -15,11 +15,11 @@ type messageSet struct {
 	known    map[string]bool
 }
 
-func (s *messageSet) add(says ...string) {
+func (s *messageSet) add(messages ...string) {
 	if s.known == nil {
 		s.known = map[string]bool{}
 	}
-	for _, message := range says {
+	for _, message := range messages {
 		if !s.known[message] {
 			s.known[message] = true
 			s.messages = append(s.messages, message)
@@ -45,27 +45,47 @@ func (s *messageSet) list(before *messageSet, limit int) []string {
 }
 
 // policyProblems returns the problems that the status of each ScalingPolicy would report.
-func policyProblems(all []v1alpha1.ScalingPolicy, now time.Time) (says []string) {
+func policyProblems(all []v1alpha1.ScalingPolicy, now time.Time) (messages []string) {
 	cal := calendar.New()
 	for i := range all {
 		p := &all[i]
 		_, ignored := policy.Unheard(p)
 		for _, problem := range [...]string{ignored, cal.PolicyProblems(p, now)} {
 			if problem != "" {
-				says = append(says, policy.Name(p)+": "+problem)
+				messages = append(messages, policy.Name(p)+": "+problem)
 			}
 		}
 	}
-	return says
+	return messages
 }
 
 // scalerProblems returns a ClusterScaler's invalid maintenance windows, and the contradictions in its merged policy.
-func scalerProblems(cs *v1alpha1.ClusterScaler, l *policy.Layers, now time.Time) (says []string) {
+func scalerProblems(cs *v1alpha1.ClusterScaler, l *policy.Layers, now time.Time) (messages []string) {
 	for _, problem := range calendar.New().WindowProblems(cs.Spec.Maintenance, now) {
-		says = append(says, "ClusterScaler "+cs.Namespace+"/"+cs.Name+": "+problem)
+		messages = append(messages, "ClusterScaler "+cs.Namespace+"/"+cs.Name+": "+problem)
 	}
 	for _, c := range l.Contradictions() {
-		says = append(says, c.Says)
+		messages = append(messages, c.Says)
 	}
-	return says
+	return messages
+}
+
+// notes collects the policy problems of both revisions, and the caveats of a simulation.
+type notes struct{ oldProblems, newProblems, caveats messageSet }
+
+func (n *notes) addPolicies(before, after []v1alpha1.ScalingPolicy, now time.Time) {
+	n.oldProblems.add(policyProblems(before, now)...)
+	n.newProblems.add(policyProblems(after, now)...)
+}
+
+func (n *notes) addScaler(old, next *v1alpha1.ClusterScaler, oldLayers, newLayers *policy.Layers, now time.Time) {
+	n.oldProblems.add(scalerProblems(old, oldLayers, now)...)
+	n.newProblems.add(scalerProblems(next, newLayers, now)...)
+	n.caveats.add(pauseCaveats(now, oldLayers, newLayers)...)
+}
+
+func (n *notes) merge(other *notes) {
+	n.oldProblems.add(other.oldProblems.messages...)
+	n.newProblems.add(other.newProblems.messages...)
+	n.caveats.add(other.caveats.messages...)
 }

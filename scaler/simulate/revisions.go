@@ -23,9 +23,7 @@ type ScalerDifference struct {
 	Abandoned bool                         // the new revision removes it, so its sizes stay fixed
 	Ruled     []report.ComponentDifference // the components whose settings change, even without an effect
 	Unknown   []string                     // the components whose settings change, but that have no usage data
-	was       messageSet
-	wrong     messageSet
-	unplayed  messageSet
+	notes     notes
 }
 
 // Findings are the results that concern the whole fleet.
@@ -43,62 +41,52 @@ func (s *Simulation) CompareRevisions(ctx context.Context, r *snapshot.Reader, o
 	}
 	others := withoutNamed(policiesIn(r.Policies), slices.Concat(old.Policies, next.Policies))
 	before, after := slices.Concat(others, old.Policies), slices.Concat(others, next.Policies)
-	var was, wrong, unplayed messageSet
-	was.add(policyProblems(before, r.From)...)
-	wrong.add(policyProblems(after, r.From)...)
+	var all notes
+	all.addPolicies(before, after, r.From)
 	oldScalers, newScalers := byName(old.Scalers), byName(next.Scalers)
-	found := &Findings{}
-	var err error
-	found.Scalers, err = forEachScaler(ctx, s, r, func(scaler *snapshot.Scaler) ScalerDifference {
+	scalers, err := forEachScaler(ctx, s, r, func(scaler *snapshot.Scaler) ScalerDifference {
 		return s.compareScaler(&r.Header, scaler, oldScalers, newScalers, before, after)
-	}, func(one *ScalerDifference) {
-		was.add(one.was.messages...)
-		wrong.add(one.wrong.messages...)
-		unplayed.add(one.unplayed.messages...)
-		visit(one)
+	}, func(diff *ScalerDifference) {
+		all.merge(&diff.notes)
+		visit(diff)
 	})
-	unplayed.add(fleetCaveats(before, after, nil)...)
-	found.Unplayed = unplayed.messages
-	for _, one := range wrong.messages {
-		if !was.known[one] {
-			found.Wrong = append(found.Wrong, one)
-		}
-	}
-	return found, err
+	all.caveats.add(fleetCaveats(before, after, nil)...)
+	introduced := slices.DeleteFunc(all.newProblems.messages, func(problem string) bool { return all.oldProblems.known[problem] })
+	return &Findings{Scalers: scalers, Wrong: introduced, Unplayed: all.caveats.messages}, err
 }
 
-func (s *Simulation) compareScaler(h *snapshot.Header, scaler *snapshot.Scaler, oldScalers, newScalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy) ScalerDifference {
-	one := ScalerDifference{Of: scaler}
+func (s *Simulation) compareScaler(
+	h *snapshot.Header, scaler *snapshot.Scaler, oldScalers, newScalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy,
+) ScalerDifference {
+	diff := ScalerDifference{Of: scaler}
 	key := scaler.Namespace + "/" + scaler.Name
 	old, next := oldScalers[key], newScalers[key]
-	one.Abandoned = old != nil && next == nil
-	if one.Abandoned {
+	diff.Abandoned = old != nil && next == nil
+	if diff.Abandoned {
 		next = disabled(old)
 	}
 	old = cmp.Or(old, scalerIn(scaler))
 	next = cmp.Or(next, old)
-	said, says := layersOf(old, before), layersOf(next, after)
-	one.was.add(scalerProblems(old, said, h.From)...)
-	one.wrong.add(scalerProblems(next, says, h.From)...)
-	one.unplayed.add(pauseCaveats(h.From, said, says)...)
+	oldLayers, newLayers := layersOf(old, before), layersOf(next, after)
+	diff.notes.addScaler(old, next, oldLayers, newLayers, h.From)
 	for i := range scaler.Components {
 		component := &scaler.Components[i]
-		was, is := rulesOf(said, component.Name), rulesOf(says, component.Name)
+		oldRules, newRules := rulesOf(oldLayers, component.Name), rulesOf(newLayers, component.Name)
 		switch {
-		case was.equal(&is):
+		case oldRules.equal(&newRules):
 		case component.Unknown != "":
-			one.Unknown = append(one.Unknown, component.Name+": "+component.Unknown)
+			diff.Unknown = append(diff.Unknown, component.Name+": "+component.Unknown)
 		default:
-			a, b := s.compare(h, component, was, is)
+			a, b := s.compare(h, component, oldRules, newRules)
 			d := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name, Old: a.toReport(), New: b.toReport()}
 			d.Describe()
-			one.Ruled = append(one.Ruled, d)
+			diff.Ruled = append(diff.Ruled, d)
 		}
-		if !one.Abandoned {
-			one.unplayed.add(componentCaveats(component.Name, said, says)...)
+		if !diff.Abandoned {
+			diff.notes.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)
 		}
 	}
-	return one
+	return diff
 }
 
 // disabled returns a ClusterScaler that has the same effect as none.

@@ -33,17 +33,16 @@ type Simulation struct {
 
 // outcome is the result for one ClusterScaler, or the sum for several.
 type outcome struct {
-	applied                 map[objectKey]bool
-	old, new                replay.Totals
-	components              int
-	reconfigured, differing int
-	replicaScaled           int // components with replica autoscaling
-	partial                 int // ClusterScalers whose usage came from a partial response
-	differences             []report.ComponentDifference
-	unknown                 []string
-	was, wrong              messageSet        // what is wrong with the policy that there was, and with the other one
-	unplayed                messageSet        // pauses, and what else the other one changes and no replay follows
-	downs                   map[time.Time]int // scale-downs under the new policy
+	applied       map[objectKey]bool
+	old, new      replay.Totals
+	components    int
+	reconfigured  int
+	replicaScaled int // components with replica autoscaling
+	partial       int // ClusterScalers whose usage came from a partial response
+	differences   []report.ComponentDifference
+	unknown       []string
+	notes
+	downs map[time.Time]int // scale-downs under the new policy
 }
 
 // Run replays a snapshot with and without a change. The result is deterministic.
@@ -56,19 +55,20 @@ func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*r
 	after := c.apply(before)
 	scalers := byName(c.Scalers)
 	sum := outcome{applied: map[objectKey]bool{}, downs: map[time.Time]int{}}
-	sum.was.add(policyProblems(before, r.From)...)
-	sum.wrong.add(policyProblems(after, r.From)...)
+	sum.addPolicies(before, after, r.From)
 	var err error
-	d.Scalers, err = forEachScaler(ctx, s, r, func(of *snapshot.Scaler) outcome { return s.simulateScaler(&r.Header, of, scalers, before, after) }, sum.add)
+	d.Scalers, err = forEachScaler(ctx, s, r, func(scaler *snapshot.Scaler) outcome {
+		return s.simulateScaler(&r.Header, scaler, scalers, before, after)
+	}, sum.add)
 	if err != nil {
 		return nil, err
 	}
-	sum.unplayed.add(fleetCaveats(before, after, sum.downs)...)
+	sum.caveats.add(fleetCaveats(before, after, sum.downs)...)
 	return d, s.summarize(d, c, &sum)
 }
 
 // forEachScaler processes a snapshot's ClusterScalers in concurrent batches, and visits the results in order.
-func forEachScaler[T any](ctx context.Context, s *Simulation, r *snapshot.Reader, one func(*snapshot.Scaler) T, visit func(*T)) (scalers int, err error) {
+func forEachScaler[T any](ctx context.Context, s *Simulation, r *snapshot.Reader, process func(*snapshot.Scaler) T, visit func(*T)) (scalers int, err error) {
 	for end := false; !end; {
 		var batch []*snapshot.Scaler
 		for len(batch) < 16*max(s.Workers, 1) {
@@ -82,11 +82,13 @@ func forEachScaler[T any](ctx context.Context, s *Simulation, r *snapshot.Reader
 			}
 			batch = append(batch, next)
 		}
-		for _, came := range replayed(ctx, s.Workers, batch, one) {
-			visit(&came)
-		}
+		results := make([]T, len(batch))
+		workqueue.ParallelizeUntil(ctx, max(s.Workers, 1), len(batch), func(i int) { results[i] = process(batch[i]) })
 		if err := ctx.Err(); err != nil {
 			return scalers, err
+		}
+		for i := range results {
+			visit(&results[i])
 		}
 		scalers += len(batch)
 		if s.Progress != nil {
@@ -96,54 +98,44 @@ func forEachScaler[T any](ctx context.Context, s *Simulation, r *snapshot.Reader
 	return scalers, nil
 }
 
-// replayed is what came of a batch, which is worked on in whatever order, in its own.
-func replayed[T any](ctx context.Context, workers int, batch []*snapshot.Scaler, one func(*snapshot.Scaler) T) []T {
-	all := make([]T, len(batch))
-	workqueue.ParallelizeUntil(ctx, max(workers, 1), len(batch), func(i int) { all[i] = one(batch[i]) })
-	return all
-}
-
 func (s *Simulation) simulateScaler(
-	h *snapshot.Header, of *snapshot.Scaler, scalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy,
+	h *snapshot.Header, scaler *snapshot.Scaler, scalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy,
 ) outcome {
 	o := outcome{downs: map[time.Time]int{}}
-	if of.Partial {
+	if scaler.Partial {
 		o.partial = 1
 	}
-	old := scalerIn(of)
-	next := cmp.Or(scalers[of.Namespace+"/"+of.Name], old)
-	said, says := layersOf(old, before), layersOf(next, after)
-	o.applied = appliedObjects(next, says)
-	o.was.add(scalerProblems(old, said, h.From)...)
-	o.wrong.add(scalerProblems(next, says, h.From)...)
-	o.unplayed.add(pauseCaveats(h.From, said, says)...)
-	for i := range of.Components {
-		component := &of.Components[i]
+	old := scalerIn(scaler)
+	next := cmp.Or(scalers[scaler.Namespace+"/"+scaler.Name], old)
+	oldLayers, newLayers := layersOf(old, before), layersOf(next, after)
+	o.applied = appliedObjects(next, newLayers)
+	o.addScaler(old, next, oldLayers, newLayers, h.From)
+	for i := range scaler.Components {
+		component := &scaler.Components[i]
 		if component.Unknown != "" {
-			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", component.Name, of.Namespace, of.Name, component.Unknown))
+			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", component.Name, scaler.Namespace, scaler.Name, component.Unknown))
 			continue
 		}
-		was, is := rulesOf(said, component.Name), rulesOf(says, component.Name)
-		one := report.ComponentDifference{Namespace: of.Namespace, Scaler: of.Name, Component: component.Name}
-		a, b := s.compare(h, component, was, is)
+		oldRules, newRules := rulesOf(oldLayers, component.Name), rulesOf(newLayers, component.Name)
+		diff := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name}
+		a, b := s.compare(h, component, oldRules, newRules)
 		o.components++
 		o.old.Add(&a.totals)
 		o.new.Add(&b.totals)
-		if of := was.policy.Replicas; of != (model.Count{}) && of == is.policy.Replicas {
+		if replicas := oldRules.policy.Replicas; replicas != (model.Count{}) && replicas == newRules.policy.Replicas {
 			o.replicaScaled++
 		}
-		if !was.equal(&is) {
+		if !oldRules.equal(&newRules) {
 			o.reconfigured++
-			o.unplayed.add(componentCaveats(component.Name, said, says)...)
+			o.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)
 		}
 		for _, at := range b.downs {
 			o.downs[at]++
 		}
-		one.Old, one.New = a.toReport(), b.toReport()
-		if one.Old.Differs(&one.New) {
-			o.differing++
-			one.Describe()
-			o.differences = append(o.differences, one)
+		diff.Old, diff.New = a.toReport(), b.toReport()
+		if diff.Old.Differs(&diff.New) {
+			diff.Describe()
+			o.differences = append(o.differences, diff)
 		}
 	}
 	return o
@@ -153,12 +145,11 @@ func (o *outcome) add(other *outcome) {
 	maps.Copy(o.applied, other.applied)
 	o.old.Add(&other.old)
 	o.new.Add(&other.new)
-	o.components, o.reconfigured, o.differing = o.components+other.components, o.reconfigured+other.reconfigured, o.differing+other.differing
+	o.components += other.components
+	o.reconfigured += other.reconfigured
 	o.replicaScaled += other.replicaScaled
 	o.partial += other.partial
-	o.was.add(other.was.messages...)
-	o.wrong.add(other.wrong.messages...)
-	o.unplayed.add(other.unplayed.messages...)
+	o.merge(&other.notes)
 	for at, n := range other.downs {
 		o.downs[at] += n
 	}
@@ -177,8 +168,8 @@ func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) er
 	case sum.components == 0:
 		return errors.New("the snapshot contains no components")
 	}
-	d.Wrong, d.Unplayed = sum.wrong.list(&sum.was, max(s.Top, 1)), sum.unplayed.list(&messageSet{}, max(s.Top, 1))
-	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, sum.differing
+	d.Wrong, d.Unplayed = sum.newProblems.list(&sum.oldProblems, max(s.Top, 1)), sum.caveats.list(&messageSet{}, max(s.Top, 1))
+	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences)
 	d.Old, d.New = report.SideOf(&sum.old), report.SideOf(&sum.new)
 	slices.SortFunc(sum.differences, func(a, b report.ComponentDifference) int { return report.Riskier(&a, &b) })
 	top := min(max(s.Top, 0), len(sum.differences))

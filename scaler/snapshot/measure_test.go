@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
@@ -15,7 +17,7 @@ func TestRescueAfterTheEndIsNotBackdated(t *testing.T) {
 	was, is := model.Size{Limits: model.Amounts{Memory: 1 << 30}}, model.Size{Limits: model.Amounts{Memory: 2 << 30}}
 	p := fleetNamespace{histories: map[historyKey]*recordHistory{}}
 	p.addRecords([]v1alpha1.ScalingRecord{{
-		Spec:   v1alpha1.ScalingRecordSpec{Component: "etcd", DecidedAt: *asMicro(end.Add(10 * time.Minute)), From: plan.InAPI(was), To: plan.InAPI(is)},
+		Spec:   v1alpha1.ScalingRecordSpec{Component: "etcd", DecidedAt: metav1.NewMicroTime(end.Add(10 * time.Minute)), From: plan.InAPI(was), To: plan.InAPI(is)},
 		Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEffective},
 	}}, h)
 	got := componentOf(h, &v1alpha1.ClusterScaler{}, &v1alpha1.ScaledComponent{Name: "etcd", Size: plan.InAPI(is)}, p.histories[historyKey{component: "etcd"}])

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	jsonv2 "github.com/go-json-experiment/json"
 )
 
 // Reader reads a snapshot line by line.
@@ -132,7 +134,7 @@ func (r *Reader) decodeLine() (*line, error) {
 		return nil, err
 	}
 	l := &line{}
-	if err := json.Unmarshal(text, l); err != nil {
+	if err := jsonv2.Unmarshal(text, l); err != nil {
 		return nil, fmt.Errorf("corrupt snapshot: %w", err)
 	}
 	return l, nil

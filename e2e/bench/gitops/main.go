@@ -11,9 +11,9 @@ import (
 
 func main() {
 	out := flag.String("out", "bench", "folder for gitops.json")
-	metapilot := flag.String("metapilot", "../bin/metapilot", "the program")
-	helm := flag.String("helm", "../bin/helm", "the rival")
-	runs := flag.Int("runs", 3, "of each, the median of which counts")
+	metapilot := flag.String("metapilot", "../bin/metapilot", "path of metapilot")
+	helm := flag.String("helm", "../bin/helm", "path of helm")
+	runs := flag.Int("runs", 3, "repetitions; the median is reported")
 	keep := flag.String("keep", "", "folder that the repository is left in")
 	flag.Parse()
 	if err := run(context.Background(), *out, *metapilot, *helm, *keep, *runs); err != nil {

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"os/exec"
 	"syscall"
@@ -13,43 +12,41 @@ import (
 )
 
 // cost is the wall time, CPU time and peak memory of a sequence of commands.
-type cost struct{ seconds, mib float64 }
+type cost struct{ seconds, cpuSeconds, mib float64 }
 
 // repeat returns the median cost of several runs, and whether all of them printed the same output.
 func repeat(ctx context.Context, folder string, runs int, commands func() [][]string) (median cost, identical bool, err error) {
-	var seconds, mib []float64
+	var seconds, cpuSeconds, mib []float64
 	var first []byte
 	identical = true
 	for i := range runs {
 		var printed bytes.Buffer
-		began, most := time.Now(), 0.0
+		var total cost
 		for _, args := range commands() {
-			used, err := measured(ctx, folder, &printed, args)
-			if err != nil {
+			if err := total.add(ctx, folder, &printed, args); err != nil {
 				return median, false, err
 			}
-			most = max(most, used)
 		}
-		seconds, mib = append(seconds, time.Since(began).Seconds()), append(mib, most)
+		seconds, cpuSeconds, mib = append(seconds, total.seconds), append(cpuSeconds, total.cpuSeconds), append(mib, total.mib)
 		if i == 0 {
 			first = printed.Bytes()
 		}
 		identical = identical && bytes.Equal(first, printed.Bytes())
 	}
-	return cost{bench.Median(seconds), bench.Median(mib)}, identical, nil
+	return cost{bench.Median(seconds), bench.Median(cpuSeconds), bench.Median(mib)}, identical, nil
 }
 
-// measured is the most memory in MiB that a command had.
-func measured(ctx context.Context, folder string, out *bytes.Buffer, args []string) (float64, error) {
+// add runs a command and adds its cost.
+func (c *cost) add(ctx context.Context, folder string, out *bytes.Buffer, args []string) error {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	var problem bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = folder, out, &problem
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stdout, cmd.Stderr = folder, out, &stderr
+	start := time.Now()
 	if err := cmd.Run(); err != nil {
-		return 0, fmt.Errorf("%v: %w: %s", args, err, problem.Bytes())
+		return fmt.Errorf("%v: %w: %s", args, err, stderr.Bytes())
 	}
-	used, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage)
-	if !ok {
-		return 0, errors.New("this system does not tell what a process has used")
-	}
-	return float64(used.Maxrss) / 1024, nil
+	c.seconds += time.Since(start).Seconds()
+	c.cpuSeconds += (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds()
+	c.mib = max(c.mib, float64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)/1024)
+	return nil
 }

@@ -49,9 +49,11 @@ func run(ctx context.Context, out, metapilot, helm, keep string, runs int) error
 	how := fmt.Sprintf("median of %d; %d tenants in %d cells, two revisions, a week of usage of each by two policies", runs, r.tenants, len(r.cells))
 	return bench.Write(os.Stdout, out, "gitops", []bench.Row{
 		bench.AtMost("report_1000_seconds", "s", ours.seconds, 30, how),
-		bench.AtMost("report_1000_mib", "MiB", ours.mib, 512, "the most resident at once, of metapilot or git"),
+		bench.AtMost("report_1000_cpu_seconds", "s", ours.cpuSeconds, 30, "user and system time of the same runs"),
+		bench.AtMost("report_1000_mib", "MiB", ours.mib, 512, "peak resident memory, of metapilot or git"),
 		{Metric: "report_identical", Ours: &same, Aim: "1", Holds: &holds, How: "1 if each run has written the same bytes"},
 		bench.Plain("render_seconds", "s", rendered.seconds, "one revision; helm template once for each of both releases of a cell").Beside("helm template", theirs.seconds),
-		bench.Plain("render_mib", "MiB", rendered.mib, "the most resident at once").Beside("helm template", theirs.mib),
+		bench.Plain("render_cpu_seconds", "s", rendered.cpuSeconds, "user and system time").Beside("helm template", theirs.cpuSeconds),
+		bench.Plain("render_mib", "MiB", rendered.mib, "peak resident memory").Beside("helm template", theirs.mib),
 	})
 }
