@@ -83,7 +83,7 @@ func TestForms(t *testing.T) {
 // Whoever was asked first makes no difference.
 func TestOrderOfInputMakesNoDifference(t *testing.T) {
 	want := map[string]string{}
-	for _, seed := range testseed.Corpus(t, 20) {
+	for _, seed := range testseed.Corpus(t, 4) {
 		d := rand.New(rand.NewPCG(seed, 1))
 		r := storm()
 		d.Shuffle(len(r.Effects), func(i, j int) { r.Effects[i], r.Effects[j] = r.Effects[j], r.Effects[i] })

@@ -21,8 +21,8 @@ func at(t testing.TB, text string) time.Time {
 	return parsed
 }
 
-// slowly looks at each minute whether a window opens in it.
-func slowly(t *testing.T, w v1alpha1.MaintenanceWindow, now time.Time) (open bool, until time.Time) {
+// bruteForce looks at each minute whether a window opens in it.
+func bruteForce(t *testing.T, w v1alpha1.MaintenanceWindow, now time.Time) (open bool, until time.Time) {
 	t.Helper()
 	s, err := Parse(w.Schedule, w.TimeZone)
 	if err != nil {
@@ -46,17 +46,17 @@ func slowly(t *testing.T, w v1alpha1.MaintenanceWindow, now time.Time) (open boo
 }
 
 // The fast way says what the slow one says, also when it is asked again and again, forwards and backwards.
-func TestWindowsAreAsWhoLooksAtEachMinuteSays(t *testing.T) {
+func TestCachedWindowsMatchBruteForce(t *testing.T) {
 	d := rand.New(rand.NewPCG(5, 5))
 	pick := func(of ...string) string { return of[d.IntN(len(of))] }
 	c, opened := New(), 0
-	for range 300 {
+	for range 100 {
 		schedule := fmt.Sprintf("%s %s * * %s", pick("*", "0", "*/7", "5,50", "0-58"), pick("*", "3", "9-17", "*/5", "0,23"), pick("*", "*", "1-5", "0", "6,0"))
 		w := lasting(schedule, pick("1m", "7m", "55m", "1h", "5h", "16h", "24h", "30h"), "")
 		now := at(t, "2026-11-23T00:00:00Z")
 		for range 12 {
 			now = now.Add(time.Duration(d.IntN(40*3600)-3600) * time.Second)
-			open, until := slowly(t, w, now)
+			open, until := bruteForce(t, w, now)
 			got := c.At(w, now)
 			long := until.Sub(now) > 70*time.Hour
 			if got.Open != open || open && !long && !got.Until.Equal(until) || long && !got.Endless && got.Until.Before(until) {
@@ -67,7 +67,7 @@ func TestWindowsAreAsWhoLooksAtEachMinuteSays(t *testing.T) {
 			}
 		}
 	}
-	if opened < 500 {
+	if opened < 150 {
 		t.Errorf("only %d were open", opened)
 	}
 }

@@ -218,7 +218,8 @@ func TestOneBadEventHoldsNobodyElse(t *testing.T) {
 	}
 	r.awaits(20)
 	eventually(t, func() string {
-		if r.clock.Step(30 * time.Second); len(r.ids()) < 21 {
+		r.clock.Step(30 * time.Minute)
+		if len(r.ids()) < 21 {
 			return "what is behind the bad one has not come"
 		}
 		return ""

@@ -119,7 +119,7 @@ func randomNeeds(d *rand.Rand) []Demand {
 }
 
 // What is left out because nothing calls for it changes nothing.
-func TestLookingLessThoroughlyComesToTheSame(t *testing.T) {
+func TestFastPathChangesNoResult(t *testing.T) {
 	// With these seeds the history becomes long enough for a new memory request, or its dry run is recorded again.
 	memoryRequestSeeds := []uint64{1041, 1228, 1382, 1684}
 	for _, seed := range append(testseed.Corpus(t, 40), memoryRequestSeeds...) {

@@ -16,7 +16,7 @@ import (
 // Repository returns the files of a Git repository at a branch, tag or commit. An empty ref means its default branch.
 func (c *Cache) Repository(address, ref string) (fs.FS, error) {
 	ref = cmp.Or(ref, "HEAD")
-	folder := c.pathOf("git", strings.TrimSuffix(strings.TrimSuffix(address, "/"), ".git")+"@"+url.PathEscape(ref))
+	folder := c.pathOf("git", strings.TrimSuffix(strings.TrimSuffix(address, "/"), ".git")) + "@" + url.PathEscape(ref)
 	if err := c.update(folder, func(ctx context.Context) error { return checkOut(ctx, address, ref, folder) }); err != nil {
 		return nil, err
 	}

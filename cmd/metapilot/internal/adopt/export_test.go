@@ -1,0 +1,104 @@
+package adopt
+
+import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+)
+
+const hibernatedTenant = `kind: TenantCluster, metadata: {generation: 3},
+spec: {version: v1.36.3, hibernate: true, identity: {}, apiServer: {
+  extraArgs: [{name: encryption-provider-config, value: /etc/keys.yaml}],
+  files: [{path: /etc/keys.yaml, secret: {name: keys, key: config}}]}},
+status: {namespace: tc-prod, version: v1.35.4, etcd: {version: v3.6.5}, hibernation: {phase: Hibernated}}`
+
+func (f *fixture) exporterWith(documents ...string) *exporter {
+	e := &exporter{
+		client: f.clientWith(append(documents, hibernatedTenant)...), key: tenantKey, dir: f.TempDir(),
+		progress: func(string) {}, tenant: &v1alpha1.TenantCluster{},
+	}
+	f.must(e.client.Get(f.Context(), tenantKey, e.tenant))
+	return e
+}
+
+func keysSecret(labels, content string) string {
+	return fmt.Sprintf("apiVersion: v1, kind: Secret, metadata: {name: keys, labels: {%s}}, data: {config: %q}",
+		labels, base64.StdEncoding.EncodeToString([]byte(content)))
+}
+
+func TestExportRefusesANeighboursCredentials(t *testing.T) {
+	f := &fixture{T: t}
+	e := f.exporterWith("apiVersion: v1, kind: Secret, metadata: {namespace: tc-prod, name: " + v1alpha1.CredentialsBundleSecret +
+		", labels: {metapilot.io/tenant: prod, metapilot.io/fleet: other}}")
+	f.expect(e.run(t.Context()), "lacks the tenant's labels")
+	if files, _ := os.ReadDir(e.dir); len(files) > 0 || e.tenant.Annotations[v1alpha1.ExportAnnotation] != "" {
+		t.Errorf("the failed export left the files %v and the annotations %v", files, e.tenant.Annotations)
+	}
+}
+
+func TestExportWritesNoOtherSecretAsItsKeys(t *testing.T) {
+	f := &fixture{T: t}
+	for secret, want := range map[string]string{
+		keysSecret("", encryptionFile):                           "",
+		keysSecret("", ""):                                       "lacks the key config",
+		keysSecret("", "a password"):                             "lacks the label",
+		keysSecret("metapilot.io/tenant: other", encryptionFile): "holds credentials",
+	} {
+		e := f.exporterWith(secret)
+		f.expect(e.saveEncryptionConfig(t.Context()), want)
+		if info, err := os.Stat(filepath.Join(e.dir, encryptionKey)); (err == nil) != (want == "") || err == nil && info.Mode() != 0o600 {
+			t.Errorf("%s: the file is %+v, %v", secret, info, err)
+		}
+	}
+}
+
+func TestExportLosesNoWrites(t *testing.T) {
+	f := &fixture{T: t}
+	e := f.exporterWith("apiVersion: v1, kind: Pod, metadata: {namespace: tc-prod, labels: {" + v1alpha1.ComponentLabel + ": kube-apiserver}}")
+	if waiting, err := e.awaitStopped(t.Context()); waiting == "" || err != nil {
+		t.Errorf("it does not wait for a running API server: %v", err)
+	}
+	_, err := e.manifest(t.Context(), e.tenant.Generation-1)
+	f.expect(err, "may have served requests")
+	e.tenant.Spec.Hibernate = false
+	f.must(e.client.Update(t.Context(), e.tenant))
+	_, err = e.awaitStopped(t.Context())
+	f.expect(err, "spec.hibernate was changed back")
+}
+
+func TestIncompleteExportIsNotAdopted(t *testing.T) {
+	etcd := etcdtest.Start(t, etcdtest.Options{}).Client()
+	remove := func(name string) func(*fixture) {
+		return func(f *fixture) { f.must(os.Remove(filepath.Join(f.exportDir, name))) }
+	}
+	for want, change := range map[string]func(*fixture){
+		"":                       func(*fixture) {},
+		"lacks " + manifestFile:  remove(manifestFile),
+		"lacks " + encryptionKey: remove(encryptionKey),
+		"not a bundle":           func(f *fixture) { f.write(bundleFile, `{"version": 2}`) },
+		"keep both":              func(f *fixture) { f.override("{apiServer: null}") },
+		"cannot be v1.36.3":      func(f *fixture) { f.override("{version: v1.36.3}") },
+		snapshotFile("events"): func(f *fixture) {
+			f.write(bundleFile, `{"version": 1, "dedicatedEtcds": [{"resource": "events", "routed": true}]}`)
+		},
+	} {
+		f := &fixture{T: t, etcd: etcd}
+		e := f.exporterWith(keysSecret("", encryptionFile))
+		f.pkiDir, f.exportDir = e.dir, e.dir
+		exported, err := e.manifest(t.Context(), e.tenant.Generation)
+		f.must(err)
+		f.write(manifestFile, string(exported))
+		f.write(bundleFile, `{"version": 1, "kubernetesVersion": "v1.35.4"}`)
+		f.must(e.saveEncryptionConfig(t.Context()))
+		f.put(nodePrefix+"a", "{}")
+		f.must(saveSnapshot(t.Context(), etcd, filepath.Join(e.dir, snapshotFile(""))))
+		f.expect(makeEmptyDir(e.dir), "is not empty")
+		change(f)
+		f.expect(f.readExport(t.Context(), &source{key: tenantKey, scratchDir: t.TempDir(), progress: e.progress}), want)
+	}
+}
