@@ -34,7 +34,14 @@ const (
 func NewPurse(perSecond int64) *Budget { return NewBudget(perSecond) }
 
 // Deprecated: use NewScheduler.
-func NewTurns[T any](c clock.Clock, budget *Budget) *Scheduler[T] { return NewScheduler[T](c, budget) }
+func NewTurns[T any](c clock.Clock, budget *Budget) *Scheduler[T] {
+	return NewScheduler[T](withRealTicker{c}, budget)
+}
+
+// withRealTicker adapts the clock of NewTurns. The workqueue needs a ticker only as a fallback for its timers.
+type withRealTicker struct{ clock.Clock }
+
+func (withRealTicker) NewTicker(d time.Duration) clock.Ticker { return clock.RealClock{}.NewTicker(d) }
 
 // Deprecated: use Fetch.
 func (w Wanted) Ask(ctx context.Context, req Request, now func() time.Time) (*Scrape, int64, error) {

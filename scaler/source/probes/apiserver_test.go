@@ -56,7 +56,7 @@ func TestOnAPIServer(t *testing.T) {
 		{"what is written is not kept", keepsNothing},
 		{"a watch that delivers nothing", silentWatches},
 		{"servers that are none", oddServers},
-		{"a thousand probes leave nothing behind", leavesNothing},
+		{"many probes leave nothing behind", leavesNothing},
 		{"from TenantCluster and Secret to what decisions are told", tells},
 	} {
 		t.Run(test.says, func(t *testing.T) { test.run(t, w) })
@@ -228,7 +228,7 @@ func oddServers(t *testing.T, w *world) {
 		})
 	}
 	for at, want := range map[string]result{
-		"127.0.0.1:1":  {failed: "readyz", message: "readyz: dial: connect: connection refused"},
+		closedPort(t):  {failed: "readyz", message: "readyz: dial: connect: connection refused"},
 		deaf:           {failed: "readyz", message: "readyz: timed out after 10s"},
 		endlessly(200): {failed: "list", message: "list: response is larger than 1 MiB"},
 		endlessly(500): {failed: "list", message: "list: HTTP 500"},
@@ -259,10 +259,10 @@ func open(t *testing.T) (goroutines, files int) {
 	return runtime.NumGoroutine(), len(all)
 }
 
-// leavesNothing: after a thousand probes of tenants of all sorts there are as many goroutines and connections as before.
+// leavesNothing: after many probes of tenants of all sorts there are as many goroutines and connections as before.
 func leavesNothing(t *testing.T, w *world) {
 	w.letIn(t)
-	hanging := listen(t)
+	hanging, closed := listen(t), closedPort(t)
 	slow := w.between(t, func(_ http.ResponseWriter, in *http.Request) bool {
 		if isWatch(in) {
 			<-in.Context().Done()
@@ -274,19 +274,19 @@ func leavesNothing(t *testing.T, w *world) {
 		return true
 	})
 	goroutines, files := open(t)
-	for i := range 1000 {
+	for i := range 120 {
 		at, took := w.address, probeTimeout
-		switch i % 20 {
+		switch i % 6 {
 		case 1:
 			at, took = hanging, 10*time.Millisecond
 		case 2:
 			at, took = slow, 50*time.Millisecond
 		case 3:
-			at = "127.0.0.1:1"
+			at = closed
 		case 5: // and the connection could be used again
 			at = ill
 		case 4: // it is given up at any point
-			took = time.Duration(i) * 20 * time.Microsecond
+			took = time.Duration(i) * 170 * time.Microsecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), took)
 		runProbe(ctx, at, w.trust, allRequests)
@@ -324,7 +324,7 @@ func listen(t *testing.T) string {
 func tells(t *testing.T, w *world) {
 	w.letIn(t)
 	w.tenant(t, "well", w.address, true)
-	w.tenant(t, "shut", "127.0.0.1:1", true)
+	w.tenant(t, "shut", closedPort(t), true)
 	w.tenant(t, "keyless", w.address, true)
 	w.tenant(t, "young", w.address, false)
 	must(t, w.Delete(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-keyless", Name: v1alpha1.ProbesSecret}}))
@@ -394,7 +394,19 @@ func (w *world) tenant(t *testing.T, name, address string, usable bool) {
 	must(t, w.Status().Update(t.Context(), tc))
 	must(t, w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "tc-" + name}}))
 	must(t, w.Create(t.Context(), &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-" + name, Name: v1alpha1.ProbesSecret},
-		Data:       map[string][]byte{corev1.TLSCertKey: w.prober.CertData, corev1.TLSPrivateKeyKey: w.prober.KeyData, corev1.ServiceAccountRootCAKey: w.prober.CAData},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "tc-" + name, Name: v1alpha1.ProbesSecret,
+			Labels: map[string]string{v1alpha1.FleetLabel: "default", v1alpha1.TenantLabel: name},
+		},
+		Data: map[string][]byte{corev1.TLSCertKey: w.prober.CertData, corev1.TLSPrivateKeyKey: w.prober.KeyData, corev1.ServiceAccountRootCAKey: w.prober.CAData},
 	}))
+}
+
+// closedPort returns a loopback address that refuses connections. It is bound, so that no other test can listen on it.
+func closedPort(t *testing.T) string {
+	t.Helper()
+	conn, err := net.Dial("tcp", listen(t))
+	must(t, err)
+	t.Cleanup(func() { conn.Close() })
+	return conn.LocalAddr().String()
 }

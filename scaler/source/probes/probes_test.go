@@ -1,13 +1,17 @@
 package probes
 
 import (
+	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/clock"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/metapilot/metapilot/scaler/model"
@@ -20,145 +24,150 @@ func key(i int) types.NamespacedName {
 	return types.NamespacedName{Namespace: "fleet", Name: fmt.Sprint("t", i)}
 }
 
-// fleet is a source that knows so many tenants, none of which was asked.
-func fleet(n int, c Config) (*Source, *clocktesting.FakeClock) {
-	clock := clocktesting.NewFakeClock(start)
-	s := New(nil, nil, clock, c, nil)
-	all := map[types.NamespacedName]tenant{}
+var defaults = Config{Period: 30 * time.Second, Rate: 40}
+
+func identities(n int) map[types.NamespacedName]identity {
+	all := map[types.NamespacedName]identity{}
 	for i := range n {
-		all[key(i)] = tenant{uid: types.UID(fmt.Sprint(i)), address: fmt.Sprintf("10.0.0.%d:6443", i)}
+		all[key(i)] = identity{key: key(i)}
 	}
-	s.replace(all)
-	return s, clock
+	return all
 }
 
-// goRound has whoever is next asked, at the pace of the source, for so long; they answer at once. It returns how often each was.
-func goRound(s *Source, clock *clocktesting.FakeClock, d time.Duration) map[*tenant]int {
-	asked := map[*tenant]int{}
-	for end := clock.Now().Add(d); clock.Now().Before(end); clock.Step(s.config.spacing()) {
-		if t := s.next(); t != nil {
-			asked[t]++
-			s.finish(t, clock.Now(), result{})
-		}
-	}
-	return asked
+// fleet returns a source with n tenants that have not been probed.
+func fleet(t *testing.T, n int, clock clock.WithTicker) *Source {
+	s := New(nil, nil, clock, defaults, nil)
+	t.Cleanup(s.queue.ShutDown)
+	s.setTenants(identities(n))
+	return s
 }
 
-func TestEachTenantIsAskedOnceAPeriod(t *testing.T) {
-	s, clock := fleet(20, Config{Period: 30 * time.Second, Rate: 40})
-	if asked := goRound(s, clock, 2*time.Second); len(asked) != 20 {
-		t.Errorf("at the start %d of 20 are asked in 2s", len(asked))
-	}
-	asked := goRound(s, clock, 10*time.Minute)
-	for _, one := range s.order {
-		if n := asked[one]; n < 17 || n > 25 { // of 20, give or take a fifth
-			t.Errorf("in 10m one is asked %d times", n)
-		}
-	}
-	moments := map[time.Time]bool{}
-	for _, one := range s.order {
-		moments[one.due] = true
-	}
-	if len(moments) < 15 {
-		t.Errorf("20 tenants that came together are asked at %d moments", len(moments))
-	}
-}
+// runFor lets time pass, and returns the number of probes that started meanwhile, by tenant.
+type runFor func(time.Duration) map[types.NamespacedName]int
 
-// More tenants than the rate allows: all are asked in turn, and none is forgotten; and an answer counts for as long as that takes.
-func TestALargeFleetIsAskedLessOften(t *testing.T) {
-	c := Config{Period: 30 * time.Second, Rate: 40}
-	s, clock := fleet(1000, c)
-	asked := goRound(s, clock, 1000*time.Second)
-	for _, one := range s.order {
-		if n := asked[one]; n < 9 || n > 11 {
-			t.Fatalf("in ten rounds one is asked %d times", n)
-		}
-	}
-	if got := c.maxResultAge(1000); got != 310*time.Second {
-		t.Errorf("of 1000 tenants an answer counts for %s", got)
-	}
-	if got := c.maxResultAge(10); got != 100*time.Second {
-		t.Errorf("of 10 tenants an answer counts for %s", got)
-	}
-}
-
-// Who was made smaller lately is asked before the others, and twice as often.
-func TestWhoWasMadeSmallerComesFirst(t *testing.T) {
-	s, clock := fleet(1000, Config{Period: 30 * time.Second, Rate: 40})
-	goRound(s, clock, 100*time.Second)
-	look := func(i int, lowered time.Time) {
-		o := model.Observed{Now: clock.Now(), Lowered: model.Decided{At: lowered}}
-		s.Look(source.Component{Tenant: key(i)}, &o)
-	}
-	look(7, clock.Now().Add(-time.Second))
-	look(8, clock.Now().Add(-scaleDownWatch))
-	s.Look(source.Component{Tenant: key(9)}, &model.Observed{Now: clock.Now(), Lowered: model.Decided{At: clock.Now().Add(-time.Hour), Had: clock.Now()}})
-	asked := goRound(s, clock, 100*time.Second)
-	if n := asked[s.known[key(9)]]; n < 5 {
-		t.Errorf("one whose step down was carried out late was asked %d times", n)
-	}
-	if n := asked[s.known[key(7)]]; n < 5 || n > 8 {
-		t.Errorf("in 100s it was asked %d times", n)
-	}
-	if n := asked[s.known[key(8)]]; n > 2 {
-		t.Errorf("one that was made smaller long ago was asked %d times", n)
-	}
-	goRound(s, clock, scaleDownWatch)
-	if n := goRound(s, clock, 300*time.Second)[s.known[key(7)]]; n > 4 {
-		t.Errorf("later it was asked %d times in three rounds", n)
-	}
-}
-
-// It does not wait for what was due before.
-func TestWhoWasMadeSmallerIsAskedSoon(t *testing.T) {
-	s, clock := fleet(1, Config{Period: 30 * time.Second, Rate: 40})
-	goRound(s, clock, time.Second)
-	o := model.Observed{Now: clock.Now(), Lowered: model.Decided{At: clock.Now()}}
-	s.Look(source.Component{Tenant: key(0)}, &o)
-	if asked := goRound(s, clock, 15*time.Second+s.config.spacing()); len(asked) != 1 {
-		t.Error("half a period later it was not asked")
-	}
-}
-
-func TestNobodyIsAskedTwiceAtATime(t *testing.T) {
-	s, clock := fleet(1, Config{Period: time.Second, Rate: 40})
-	if s.next() == nil {
-		t.Fatal("nobody is asked")
-	}
-	clock.Step(time.Hour)
-	if s.next() != nil {
-		t.Error("it is asked while it is asked")
-	}
-}
-
-// Tenants come, go, and are made again: what is known of one is never said of another.
-func TestTenantsComeAndGo(t *testing.T) {
-	s, clock := fleet(3, Config{Period: 30 * time.Second, Rate: 40})
-	goRound(s, clock, time.Second)
-	same, moved, again := s.known[key(0)], s.known[key(1)], s.known[key(2)]
-	s.replace(map[types.NamespacedName]tenant{
-		key(0): {uid: "0", address: "10.0.0.0:6443"}, key(1): {uid: "1", address: "10.0.0.9:6443"}, key(2): {uid: "another", address: "10.0.0.2:6443"},
-		key(3): {uid: "3", address: "10.0.0.3:6443"},
+// withDispatcher runs a test in virtual time. All probes succeed after the given latency.
+func withDispatcher(t *testing.T, n int, latency time.Duration, test func(*testing.T, *Source, runFor)) {
+	synctest.Test(t, func(t *testing.T) {
+		s, counts := fleet(t, n, clock.RealClock{}), map[types.NamespacedName]int{}
+		go s.dispatch(t.Context(), func(ctx context.Context, one *tenant) {
+			s.mu.Lock()
+			counts[one.key]++
+			s.mu.Unlock()
+			select {
+			case <-ctx.Done():
+			case <-time.After(latency):
+				s.finish(one, time.Now(), result{})
+			}
+		})
+		test(t, s, func(d time.Duration) map[types.NamespacedName]int {
+			time.Sleep(d)
+			synctest.Wait()
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			defer clear(counts)
+			return maps.Clone(counts)
+		})
 	})
-	if s.known[key(0)] != same || s.known[key(1)] == moved || s.known[key(2)] == again || len(s.order) != 4 {
-		t.Errorf("of %d tenants the wrong ones are the same", len(s.order))
-	}
-	for i := 1; i < 4; i++ {
-		if p := s.known[key(i)].probe; p.Unknown != "not probed yet" {
-			t.Errorf("tenant %d has %+v", i, p)
+}
+
+func scaledDown(s *Source, i int, d model.Decided) {
+	s.Look(source.Component{Tenant: key(i)}, &model.Observed{Now: time.Now(), Lowered: d})
+}
+
+func TestEachTenantIsProbedOncePerPeriod(t *testing.T) {
+	withDispatcher(t, 20, 0, func(t *testing.T, s *Source, run runFor) {
+		if n := len(run(2 * time.Second)); n != 20 {
+			t.Errorf("%d of 20 tenants were probed in the first 2s", n)
 		}
+		counts := run(10 * time.Minute)
+		var times []time.Time
+		for key, one := range s.known {
+			if n := counts[key]; n < 17 || n > 25 {
+				t.Errorf("%d probes in 20 periods", n)
+			}
+			times = append(times, one.probe.At)
+		}
+		slices.SortFunc(times, time.Time.Compare)
+		if spread := times[19].Sub(times[0]); spread < 5*time.Second {
+			t.Errorf("the probes are still within %s of each other", spread)
+		}
+	})
+}
+
+func TestRateLimitsALargeFleet(t *testing.T) {
+	withDispatcher(t, 1000, probeTimeout, func(t *testing.T, s *Source, run runFor) {
+		counts := run(1000 * time.Second)
+		for key := range s.known {
+			if n := counts[key]; n < 9 || n > 11 {
+				t.Fatalf("%d probes in ten rounds", n)
+			}
+		}
+		s.setTenants(identities(1001))
+		if run(time.Second)[key(1000)] != 1 {
+			t.Error("a new tenant waits behind the routine probes")
+		}
+	})
+	if large, small := defaults.maxResultAge(1000), defaults.maxResultAge(10); large != 310*time.Second || small != 100*time.Second {
+		t.Errorf("results expire after %s with 1000 tenants, and after %s with 10", large, small)
 	}
-	s.replace(nil)
-	if len(s.known) != 0 || len(s.order) != 0 || slices.ContainsFunc(s.order[:cap(s.order)], func(t *tenant) bool { return t != nil }) {
-		t.Errorf("there are still %d tenants and %d in the row", len(s.known), len(s.order))
+}
+
+func TestScaledDownTenantIsProbedFirst(t *testing.T) {
+	withDispatcher(t, 1000, 0, func(t *testing.T, s *Source, run runFor) {
+		run(100 * time.Second)
+		scaledDown(s, 7, model.Decided{At: time.Now().Add(-time.Second)})
+		scaledDown(s, 8, model.Decided{At: time.Now().Add(-scaleDownWatch)})
+		scaledDown(s, 9, model.Decided{At: time.Now().Add(-time.Hour), Had: time.Now()})
+		counts := run(100 * time.Second)
+		if recent, old, late := counts[key(7)], counts[key(8)], counts[key(9)]; recent < 5 || recent > 9 || old > 2 || late < 5 {
+			t.Errorf("probes after a recent scale-down: %d; an old one: %d; one applied late: %d", recent, old, late)
+		}
+		run(scaleDownWatch)
+		if n := run(300 * time.Second)[key(7)]; n > 4 {
+			t.Errorf("still %d probes in three rounds", n)
+		}
+	})
+}
+
+func TestScaleDownAdvancesTheNextProbeUnlessOneIsRunning(t *testing.T) {
+	for latency, want := range map[time.Duration]int{0: 1, time.Hour: 0} {
+		withDispatcher(t, 1, latency, func(t *testing.T, s *Source, run runFor) {
+			run(time.Second)
+			scaledDown(s, 0, model.Decided{At: time.Now()})
+			if got := run(16 * time.Second)[key(0)]; got != want {
+				t.Errorf("with a latency of %s: %d probes in half a period, want %d", latency, got, want)
+			}
+		})
 	}
+}
+
+func TestTenantsComeAndGo(t *testing.T) {
+	withDispatcher(t, 4, time.Second, func(t *testing.T, s *Source, run runFor) {
+		run(2 * time.Second)
+		all := identities(5)
+		all[key(1)] = identity{key: key(1), address: "changed"}
+		all[key(2)] = identity{key: key(2), uid: "changed"}
+		all[key(3)] = identity{key: key(3), namespace: "changed"}
+		s.setTenants(all)
+		run(0)
+		for i := range 5 {
+			if p := s.known[key(i)].probe; p.New != (i > 0) {
+				t.Errorf("tenant %d has the result %+v", i, p)
+			}
+		}
+		s.setTenants(nil)
+		if counts := run(time.Minute); len(counts)+len(s.known) > 0 {
+			t.Errorf("%d removed tenants remain, and %v were probed", len(s.known), counts)
+		}
+	})
 }
 
 // A fleet that takes a quarter of an hour to ask is not made smaller for so long: those that were asked just now stand for the others.
 func TestAnOutageOfALargeFleetIsSeenSoon(t *testing.T) {
-	s, clock := fleet(9000, Config{Period: 30 * time.Second, Rate: 40})
+	clock := clocktesting.NewFakeClock(start)
+	s := fleet(t, 9000, clock)
 	s.onOutage = func(model.Fleet) {}
-	for _, one := range s.order {
+	for _, one := range s.known {
 		one.record(clock.Now(), result{})
 	}
 	clock.Step(10 * time.Minute)
@@ -167,7 +176,7 @@ func TestAnOutageOfALargeFleetIsSeenSoon(t *testing.T) {
 		if i%5 == 0 {
 			a.failed = "readyz"
 		}
-		s.order[i].record(clock.Now(), a)
+		s.known[key(i)].record(clock.Now(), a)
 		if s.evaluateFleet(); s.fleet.Outage != (i == minSampleSize-1) {
 			t.Fatalf("of %d that were asked a fifth fail, and the fleet is %+v", i+1, s.fleet)
 		}
@@ -187,23 +196,5 @@ func TestFlags(t *testing.T) {
 		case err == nil && want != "" && want != "off ", err != nil && (want == "" || !strings.Contains(err.Error(), want)):
 			t.Errorf("%+v: %v, want %q", c, err, want)
 		}
-	}
-	if n := (Config{Rate: 40}).parallel(); n != 101 {
-		t.Errorf("%d are asked at the same time", n)
-	}
-}
-
-func TestTenantThatWentWhileInLineIsNotAsked(t *testing.T) {
-	s, _ := fleet(2, Config{Period: time.Second, Rate: 40})
-	s.next()
-	if s.replace(nil); s.next() != nil {
-		t.Error("it is asked")
-	}
-}
-
-func BenchmarkNextOfTenThousand(b *testing.B) {
-	s, clock := fleet(10_000, Config{Period: 30 * time.Second, Rate: 40})
-	for b.Loop() {
-		goRound(s, clock, s.config.spacing())
 	}
 }

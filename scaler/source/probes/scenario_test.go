@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -29,12 +31,14 @@ import (
 type stage struct {
 	*Source
 	client.Reader
-	clock   *clocktesting.FakeClock
-	address string
-	secret  *corev1.Secret
-	keyless bool              // the Secret is gone
-	instead map[string]string // answers to questions that are not answered well
-	told    string            // of outages
+	clock    *clocktesting.FakeClock
+	address  string
+	secret   *corev1.Secret
+	owner    types.NamespacedName // the tenant in the Secret's labels
+	requests atomic.Int32
+	keyless  bool              // the Secret is gone
+	instead  map[string]string // answers to questions that are not answered well
+	told     string            // of outages
 }
 
 func newStage(t *testing.T) *stage {
@@ -55,6 +59,7 @@ func (st *stage) Get(_ context.Context, _ client.ObjectKey, into client.Object, 
 		return errors.New("there is none")
 	}
 	st.secret.DeepCopyInto(into.(*corev1.Secret))
+	into.SetLabels(map[string]string{v1alpha1.FleetLabel: st.owner.Namespace, v1alpha1.TenantLabel: st.owner.Name})
 	return nil
 }
 
@@ -62,6 +67,7 @@ func (st *stage) Get(_ context.Context, _ client.ObjectKey, into client.Object, 
 const well = `200 {"type":"BOOKMARK","object":{"metadata":{"annotations":{"k8s.io/initial-events-end":"true"}}}}`
 
 func (st *stage) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	st.requests.Add(1)
 	for _, q := range allRequests {
 		if q.method != r.Method || q.path != r.RequestURI {
 			continue
@@ -84,9 +90,10 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 	"fleet": func(t *testing.T, st *stage, d *datadriven.TestData) string {
 		n, err := strconv.Atoi(d.CmdArgs[0].Key)
 		must(t, err)
-		st.Source, st.clock = fleet(n, Config{Period: 30 * time.Second, Rate: 40})
+		st.clock = clocktesting.NewFakeClock(start)
+		st.Source = fleet(t, n, st.clock)
 		st.secrets, st.onOutage = st, func(f model.Fleet) { st.told = fmt.Sprintf("outage: %t\n", f.Outage) }
-		for _, one := range st.order {
+		for _, one := range st.known {
 			one.address, one.namespace = st.address, "tc-demo"
 		}
 		return st.plain().Stopped()
@@ -100,6 +107,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		}
 		for name, one := range st.known {
 			if whom := d.CmdArgs[0].Key; whom == "all" || whom == name.Name {
+				st.owner = name
 				st.probe(t.Context(), one)
 			}
 		}
@@ -164,4 +172,21 @@ func TestScenarios(t *testing.T) {
 			return command(t, st, d)
 		})
 	})
+}
+
+func TestAnotherTenantsCredentialsAreNotUsed(t *testing.T) {
+	const refused = "not using Secret cluster-scaler-probes: namespace tc-demo lacks the tenant's labels"
+	for owner, want := range map[types.NamespacedName]string{
+		key(0): "", key(1): refused, {Namespace: "other", Name: "t0"}: refused, {}: refused,
+	} {
+		st := newStage(t)
+		s := fleet(t, 1, clocktesting.NewFakeClock(start))
+		s.secrets, st.owner = st, owner
+		one := s.known[key(0)]
+		one.address, one.namespace = st.address, "tc-demo"
+		s.probe(t.Context(), one)
+		if sent := st.requests.Load(); one.probe.Unknown != want || (sent > 0) != (want == "") {
+			t.Errorf("with the Secret of %s: %d requests, and the result %+v", owner, sent, one.probe)
+		}
+	}
 }

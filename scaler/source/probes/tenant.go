@@ -7,26 +7,34 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"strings"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/source/internal/duequeue"
 )
+
+// identity is what a probe needs of a TenantCluster. If any of it changes, earlier results no longer apply.
+type identity struct {
+	key       types.NamespacedName
+	uid       types.UID
+	address   string // host and port of its endpoint
+	namespace string // status.namespace, which tlsConfig verifies
+}
 
 // tenant is the probe state of one TenantCluster.
 type tenant struct {
-	uid         types.UID
-	address     string      // host and port of its endpoint
-	namespace   string      // of its Secret
+	identity
 	credentials credentials // used only by the running probe, without the lock
+	removed     atomic.Bool
 
-	asking        bool // somebody does now
-	due           time.Time
 	watchUntil    time.Time // end of the frequent probes after a scale-down
 	lastFull      time.Time // last probe with allRequests
 	probe         model.Probe
@@ -43,9 +51,9 @@ type credentials struct {
 // credentialsTTL is how long credentials are cached, unless a probe fails.
 const credentialsTTL = time.Hour
 
-// list is all tenants that can be asked.
-func (s *Source) list(ctx context.Context) (map[types.NamespacedName]tenant, error) {
-	all := map[types.NamespacedName]tenant{}
+// discover lists the tenants that can be probed.
+func (s *Source) discover(ctx context.Context) {
+	all := map[types.NamespacedName]identity{}
 	err := s.tenants(ctx, func(tc *v1alpha1.TenantCluster) {
 		at := tc.Spec.ControlPlaneEndpoint
 		if at == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() || !tc.Awake() {
@@ -54,40 +62,32 @@ func (s *Source) list(ctx context.Context) (map[types.NamespacedName]tenant, err
 		if tc.Spec.Expose.SkipProbe { // The meta cluster cannot reach the endpoint by design.
 			at = &v1alpha1.Endpoint{Host: "kube-apiserver." + tc.Status.Namespace + ".svc", Port: 6443}
 		}
-		own := strings.Clone // a part of the cache's text would hold the whole object
-		all[types.NamespacedName{Namespace: own(tc.Namespace), Name: own(tc.Name)}] = tenant{
-			uid: types.UID(own(string(tc.UID))), address: net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), namespace: own(tc.Status.Namespace),
-		}
+		key := client.ObjectKeyFromObject(tc)
+		all[key] = identity{key, tc.UID, net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), tc.Status.Namespace}
 	})
-	return all, err
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Reading TenantClusters from the cache failed")
+		return
+	}
+	s.setTenants(all)
 }
 
-// replace the known tenants, and keep what is known of those that are the same.
-func (s *Source) replace(all map[types.NamespacedName]tenant) {
-	s.order, s.line = s.order[:0], nil
-	for key, now := range all {
-		was := s.known[key]
-		if was == nil || was.uid != now.uid || was.address != now.address || was.namespace != now.namespace {
-			now.probe = notProbed
-			was = &now
-			s.known[key] = was
-		}
-		s.order = append(s.order, was)
-	}
-	for key := range s.known {
-		if _, is := all[key]; !is {
+// setTenants keeps the state of unchanged tenants, and queues new ones ahead of the routine probes.
+func (s *Source) setTenants(all map[types.NamespacedName]identity) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, t := range s.known {
+		if all[key] != t.identity {
+			t.removed.Store(true)
 			delete(s.known, key)
 		}
 	}
-	clear(s.order[len(s.order):cap(s.order)])
-}
-
-// before tells who of two whose time has come is asked first.
-func (t *tenant) before(other *tenant, now time.Time) bool {
-	if watched := t.watchUntil.After(now); watched != other.watchUntil.After(now) {
-		return watched
+	for key, id := range all {
+		if s.known[key] == nil {
+			s.known[key] = &tenant{identity: id, probe: notProbed}
+			s.queue.Add(s.known[key], s.clock.Now(), duequeue.Medium)
+		}
 	}
-	return t.due.Before(other.due)
 }
 
 // A tenant that has been healthy for restAfter gets allRequests only once per fullProbePeriod.
@@ -128,12 +128,17 @@ func (t *tenant) currentResult(now time.Time, maxAge time.Duration) model.Probe 
 	return t.probe
 }
 
-// tlsConfig is how to talk to the tenant, or why that is not known.
-func (t *tenant) tlsConfig(ctx context.Context, secrets client.Reader, now time.Time) (config *tls.Config, reason string) {
+// tlsConfig loads the tenant's credentials. It refuses another tenant's, which a forged status.namespace could name.
+func (t *tenant) tlsConfig(ctx context.Context, secrets client.Reader, now time.Time) (*tls.Config, error) {
 	if t.credentials.readAt.IsZero() || now.Sub(t.credentials.readAt) >= credentialsTTL {
 		var s corev1.Secret
 		if err := secrets.Get(ctx, client.ObjectKey{Namespace: t.namespace, Name: v1alpha1.ProbesSecret}, &s); err != nil {
-			return nil, fmt.Sprintf("reading Secret %s/%s: %s", t.namespace, v1alpha1.ProbesSecret, stableMessage(err))
+			return nil, fmt.Errorf("reading Secret %s/%s: %s", t.namespace, v1alpha1.ProbesSecret, stableMessage(err))
+		}
+		tc := &v1alpha1.TenantCluster{}
+		tc.Namespace, tc.Name, tc.Status.Namespace = t.key.Namespace, t.key.Name, t.namespace
+		if err := tenanttrust.CheckNamespace(tc, &s); err != nil {
+			return nil, fmt.Errorf("not using Secret %s: %w", v1alpha1.ProbesSecret, err)
 		}
 		t.credentials = credentials{s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey], s.Data[corev1.ServiceAccountRootCAKey], now}
 	}
@@ -141,8 +146,7 @@ func (t *tenant) tlsConfig(ctx context.Context, secrets client.Reader, now time.
 	roots := x509.NewCertPool()
 	if err != nil || !roots.AppendCertsFromPEM(t.credentials.ca) {
 		t.credentials = credentials{}
-		return nil, fmt.Sprintf("Secret %s/%s does not contain a valid certificate, key and CA",
-			t.namespace, v1alpha1.ProbesSecret)
+		return nil, fmt.Errorf("no valid certificate, key and CA in Secret %s/%s", t.namespace, v1alpha1.ProbesSecret)
 	}
-	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{pair}}, ""
+	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{pair}}, nil
 }

@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -208,13 +210,14 @@ func TestWhoIsNotLookedAtIsForgotten(t *testing.T) {
 	s := New(nil, fake, exposition.NewBudget(1<<30))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
+	waiters := fake.Waiters()
 	go func() { s.pruneLoop(ctx); close(ended) }()
 	now := fake.Now()
 	s.mu.Lock()
 	s.scraped["old"], s.scraped["new"] = &podMetrics{lastUsed: now}, &podMetrics{lastUsed: now.Add(5 * time.Minute)}
 	s.mu.Unlock()
 	eventually(t, func() error {
-		if !fake.HasWaiters() {
+		if fake.Waiters() == waiters {
 			return errors.New("it does not wait")
 		}
 		return nil
@@ -248,15 +251,16 @@ func TestAnswerIsKeptNoLongerThanItIsOfUse(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
+	waiters := st.clock.Waiters()
 	go func() { st.pruneLoop(ctx); close(ended) }()
+	eventually(t, func() error {
+		if st.clock.Waiters() <= waiters {
+			return errors.New("it does not wait")
+		}
+		return nil
+	})
 	ask()
 	for _, kept := range []bool{true, false} { // after 10 minutes, and after 20
-		eventually(t, func() error {
-			if !st.clock.HasWaiters() {
-				return errors.New("it does not wait")
-			}
-			return nil
-		})
 		st.look("kube-apiserver")
 		st.clock.Step(retention)
 		eventually(t, func() error {
@@ -324,28 +328,24 @@ func TestWhoIsInTroubleIsAskedOften(t *testing.T) {
 	}
 }
 
-// An API server goes only when it is known through hours which seats are taken: so where there is one to spare, they are asked as often as in trouble.
-func TestWhereAServerMayGoIsAskedOften(t *testing.T) {
+// Removing an extra API server needs continuous seat metrics.
+func TestExtraAPIServerIsScrapedUrgently(t *testing.T) {
 	for _, extra := range []bool{false, true} {
-		st := newStage(t)
-		st.text = "process_start_time_seconds 1\n"
-		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan struct{})
-		go func() { defer close(ended); _ = st.Start(ctx, nil) }()
-		pod := &corev1.Pod{Status: corev1.PodStatus{PodIP: "127.0.0.1"}}
-		answers := map[time.Time]bool{}
-		for range 5 * 60 / 5 {
-			o := model.Observed{Now: st.clock.Now(), Extra: extra, Pods: []model.Pod{{Running: true, Ready: true, Throttled: -1}}}
-			st.Look(source.Component{Name: "kube-apiserver", Tenant: types.NamespacedName{Name: "demo"}, Pods: []*corev1.Pod{pod}}, &o)
-			answers[o.Pods[0].Reading.At] = true
-			time.Sleep(5 * time.Millisecond)
-			st.clock.Step(5 * time.Second)
-		}
-		cancel()
-		<-ended
-		if often := len(answers) > 8; often != extra { // each minute, or every 15 seconds
-			t.Errorf("with one to spare (%t) it was asked %d times in five minutes", extra, len(answers)-1)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			s := New(nil, clock.RealClock{}, exposition.NewBudget(1<<30))
+			var scrapes atomic.Int32
+			go s.scheduler.Serve(t.Context(), func(context.Context, target) (int64, error) {
+				scrapes.Add(1)
+				return 0, nil
+			})
+			pods := []*corev1.Pod{{Status: corev1.PodStatus{PodIP: "127.0.0.1"}}}
+			o := model.Observed{Now: time.Now(), Extra: extra, Pods: []model.Pod{{Running: true, Ready: true, Throttled: -1}}}
+			s.Look(source.Component{Name: "kube-apiserver", Tenant: types.NamespacedName{Name: "demo"}, Pods: pods}, &o)
+			time.Sleep(5 * time.Minute)
+			if n := scrapes.Load(); (n > 8) != extra { // every minute, or every 15 seconds
+				t.Errorf("with extra=%t: %d scrapes in five minutes", extra, n)
+			}
+		})
 	}
 }
 
