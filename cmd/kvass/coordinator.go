@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,7 +140,8 @@ func (o *options) providerAndCandidate(client kubernetes.Interface, log *slog.Lo
 	}
 	if len(o.statefulSets) == 0 {
 		folder, absErr := filepath.Abs(o.folder)
-		return &shards.Processes{Command: strings.Fields(o.command), Folder: folder, Scheme: o.scheme, Port: o.port, Log: log}, candidate, errors.Join(err, absErr)
+		local := &shards.Processes{Command: strings.Fields(o.command), Folder: folder, Scheme: o.scheme, Port: o.port, Log: log}
+		return local, candidate, errors.Join(err, absErr)
 	}
 	return &shards.StatefulSet{
 		Client: client, Namespace: o.namespace, Names: o.statefulSets, Scheme: o.scheme, Port: o.port, Zones: o.Zone != "", Log: log,
@@ -148,12 +150,8 @@ func (o *options) providerAndCandidate(client kubernetes.Interface, log *slog.Lo
 
 func (o *options) candidate(client kubernetes.Interface) (lead.Candidate, error) {
 	if o.leaderLease == "" {
-		if o.leaderFile == "" {
-			o.leaderFile = o.config + ".leader"
-		}
-		if o.Kept == "" {
-			o.Kept = o.leaderFile + ".config"
-		}
+		o.leaderFile = cmp.Or(o.leaderFile, o.config+".leader")
+		o.Kept = cmp.Or(o.Kept, o.leaderFile+".config")
 		return lead.File{Path: o.leaderFile}, nil
 	}
 	namespace, name, ok := strings.Cut(o.leaderLease, "/")

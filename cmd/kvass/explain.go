@@ -55,7 +55,8 @@ func fetchExplanations(ctx context.Context, access *wire.Access, address, target
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/v1/explain?target="+url.QueryEscape(target), http.NoBody)
+	endpoint := strings.TrimSuffix(address, "/") + "/v1/explain?target=" + url.QueryEscape(target)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, endpoint, http.NoBody)
 	if err != nil {
 		return nil, err
 	}

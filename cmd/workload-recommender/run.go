@@ -36,7 +36,9 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	for _, kind := range kinds {
-		k := &profile.WorkloadReconciler{Client: m.GetClient(), Live: m.GetAPIReader(), Clock: clock.RealClock{}, Kind: kind, Selector: selector, Workers: o.Workers}
+		k := &profile.WorkloadReconciler{
+			Client: m.GetClient(), Live: m.GetAPIReader(), Clock: clock.RealClock{}, Kind: kind, Selector: selector, Workers: o.Workers,
+		}
 		if err := k.SetupWithManager(m); err != nil {
 			return err
 		}
@@ -48,10 +50,9 @@ func run(ctx context.Context, o options) error {
 func (o *options) newSources(m ctrl.Manager) (all []source.Source, err error) {
 	for _, name := range o.sources {
 		var s source.Source
-		switch name {
-		case prometheus.Name:
+		if name == prometheus.Name {
 			s, err = prometheus.New(o.prometheusOptions())
-		default:
+		} else {
 			s, err = o.metricsServer(m)
 		}
 		if err != nil {

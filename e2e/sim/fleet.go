@@ -118,8 +118,8 @@ func (f *fleet) newTenant(i int) *tenant {
 			}
 		}
 		c := &component{
-			name: t.name + "/" + preset.name, group: []string{"even", "odd"}[i%2], quorum: preset.quorum, policy: policyOf(spec, preset.name), size: size,
-			kind: preset.name, initial: initial, servesLists: preset.multiple,
+			name: t.name + "/" + preset.name, group: []string{"even", "odd"}[i%2], quorum: preset.quorum, size: size,
+			policy: policyOf(spec, preset.name), kind: preset.name, initial: initial, servesLists: preset.multiple,
 			goMemLimit: f.config.Restarts && preset.goMemLimit, records: map[recordKey]bool{}, volumeNodes: map[int]*node{},
 		}
 		if f.config.Seasons {

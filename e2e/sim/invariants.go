@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/metapilot/metapilot/internal/units"
@@ -85,19 +86,15 @@ func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
 	switch p.Decision {
 	case model.Up:
 		f.report.Ups++
-		fault = join(fault, f.checkScaleUp(c, o, p))
-		fault = join(fault, f.checkFlapping(c, p))
+		fault = join(fault, f.checkScaleUp(c, o, p), f.checkFlapping(c, p))
 		f.noteGrowth(c, p)
 	case model.Down:
 		f.report.Downs++
-		fault = join(fault, join(f.checkScaleDown(c, p), f.checkBudgets(c)))
-		fault = join(fault, c.checkFloors(p))
-		fault = join(fault, f.checkDownMode(c, p))
+		fault = join(fault, f.checkScaleDown(c, p), f.checkBudgets(c), c.checkFloors(p), f.checkDownMode(c, p))
 		c.truth.recordLowered(p, f.now)
 	case model.Follow:
 		f.report.Follows++
-		fault = join(fault, join(f.checkFollow(c, p), c.checkFloors(p)))
-		fault = join(fault, f.checkDownMode(c, p))
+		fault = join(fault, f.checkFollow(c, p), c.checkFloors(p), f.checkDownMode(c, p))
 	case model.Revert:
 		f.report.Reverts++
 		c.truth.reverted, c.truth.refused, c.truth.kept = f.now, p.From, p.To
@@ -114,7 +111,7 @@ func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
 
 // checkRestart checks that a larger memory limit calls for a restart. Only one that has timed out is repeated.
 func (f *fleet) checkRestart(c *component, o *model.Observed) string {
-	outdated := slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
+	outdated := slices.ContainsFunc(c.pods, c.outdated)
 	timedOut := f.now.Sub(c.restartedAt) >= rolloutTimeout && (outdated || f.now.Sub(c.truth.replaced) < maxRecordLead)
 	tooLow := func(pod model.Pod) bool { return pod.GoMemLimit < units.GoMemLimit(pod.Size.Limits.Memory) }
 	switch {
@@ -144,11 +141,8 @@ func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
 	}
 }
 
-func join(a, b string) string {
-	if a == "" || b == "" {
-		return a + b
-	}
-	return a + ", " + b
+func join(violations ...string) string {
+	return strings.Join(slices.DeleteFunc(violations, func(v string) bool { return v == "" }), ", ")
 }
 
 // checkAllowed checks the mode and the pause, and that sizes stop changing after the load has settled.
@@ -291,7 +285,8 @@ func (f *fleet) recoveryDeadline() time.Duration { return 10*time.Minute + 10*f.
 // checkCrashLoop checks that OOM kills end in time, unless the node cannot fit the container.
 func (f *fleet) checkCrashLoop(c *component, p *pod) {
 	guaranteed := p.size.Requests.Memory == p.size.Limits.Memory
-	if !c.unrestricted() || p.node == nil || p.memoryAtKill > p.node.capacity.Memory/10*9 || f.config.Crowded && guaranteed || !c.truth.reverted.IsZero() {
+	if !c.unrestricted() || p.node == nil || p.memoryAtKill > p.node.capacity.Memory/10*9 ||
+		f.config.Crowded && guaranteed || !c.truth.reverted.IsZero() {
 		return
 	}
 	duration := f.now.Sub(p.crashLoopSince)
@@ -304,7 +299,8 @@ func (f *fleet) checkCrashLoop(c *component, p *pod) {
 // checkInfeasible checks that a size which the node refuses is reverted in time.
 func (f *fleet) checkInfeasible(c *component, p *pod) {
 	if p.pending == "Infeasible" && c.unrestricted() && f.now.Sub(p.infeasibleSince) > f.recoveryDeadline() {
-		f.report.violation("%s %s: since %s the node of %s refuses %+v", f.clock(), c.name, p.infeasibleSince.Format(time.TimeOnly), p.name, p.size)
+		f.report.violation("%s %s: since %s the node of %s refuses %+v",
+			f.clock(), c.name, p.infeasibleSince.Format(time.TimeOnly), p.name, p.size)
 		p.infeasibleSince = f.now
 	}
 }

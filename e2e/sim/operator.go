@@ -50,7 +50,7 @@ func (f *fleet) rollQuorum(c *component) {
 	for i, p := range c.pods {
 		ready := p.ready(f.now)
 		members = append(members, disruption.Member{
-			Name: p.name, Outdated: p.created.Before(c.restartedAt), Healthy: ready, Broken: !p.running, Leader: i == leader,
+			Name: p.name, Outdated: c.outdated(p), Healthy: ready, Broken: !p.running, Leader: i == leader,
 		})
 	}
 	if step := disruption.Next(members); step.Restart != "" {
@@ -70,15 +70,17 @@ func (f *fleet) rollWithSurge(c *component) {
 		}
 		return
 	}
-	if i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) }); i >= 0 {
+	if i := slices.IndexFunc(c.pods, c.outdated); i >= 0 {
 		fresh := f.newPod(c, c.pods[i].number)
 		fresh.surge = true
 		c.pods = append(c.pods, fresh)
 	}
 }
 
+func (c *component) outdated(p *pod) bool { return p.created.Before(c.restartedAt) }
+
 func (f *fleet) dropOutdated(c *component) {
-	i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
+	i := slices.IndexFunc(c.pods, c.outdated)
 	if i < 0 {
 		return
 	}

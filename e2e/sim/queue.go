@@ -58,7 +58,8 @@ func (c *component) updateQueueEntry(o *model.Observed, p *model.Plan) {
 	}
 	saved := model.Amounts{CPU: o.Size.Requests.CPU - p.Lower.Requests.CPU, Memory: o.Size.Requests.Memory - p.Lower.Requests.Memory}
 	c.queued = &downs.Candidate{
-		Key: downs.Key{Component: c.name}, Group: c.group, Since: since, Saving: saved, Risk: downs.RiskOf(&downs.Step{Observed: o, To: p.Lower}).Points,
+		Key: downs.Key{Component: c.name}, Group: c.group, Since: since, Saving: saved,
+		Risk: downs.RiskOf(&downs.Step{Observed: o, To: p.Lower}).Points,
 	}
 }
 

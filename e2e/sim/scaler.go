@@ -78,7 +78,8 @@ func (f *fleet) recordAndApply(c *component, o *model.Observed, p *model.Plan) (
 // markScaleDownEffective records when all cached pods first ran with the lowered size.
 func (c *component) markScaleDownEffective(f *fleet) {
 	down := &c.status.Lowered
-	if down.Had.IsZero() && down.To == c.size && !slices.ContainsFunc(c.cachedPods, func(s cachedPod) bool { return s.Actual != c.size || !s.Running }) {
+	if down.Had.IsZero() && down.To == c.size &&
+		!slices.ContainsFunc(c.cachedPods, func(s cachedPod) bool { return s.Actual != c.size || !s.Running }) {
 		down.Had = f.now
 	}
 }
@@ -125,8 +126,8 @@ func (c *component) syncCache(f *fleet) {
 	c.cachedPods = c.cachedPods[:0]
 	for _, p := range c.pods {
 		pod := model.Pod{
-			Name: p.name, Size: p.size, Actual: p.actual, Running: p.running, Ready: p.ready(f.now), Turned: p.readyTransition(), Placed: p.node != nil,
-			Pending: p.pending, Says: "the node says so", GoMemLimit: p.goMemLimit, Usage: p.usage,
+			Name: p.name, Size: p.size, Actual: p.actual, Running: p.running, Ready: p.ready(f.now), Turned: p.readyTransition(),
+			Placed: p.node != nil, Pending: p.pending, Says: "the node says so", GoMemLimit: p.goMemLimit, Usage: p.usage,
 		}
 		if p.running {
 			pod.Started, pod.CPUWait = p.started, p.cpuWait
@@ -148,7 +149,8 @@ func (f *fleet) observe(c *component) *model.Observed {
 	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.turns[c.name]
 	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestsWait()
 	o.DateChanges()
-	o.Restarted, o.Restarting = c.restartedAt, f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
+	o.Restarted = c.restartedAt
+	o.Restarting = f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, c.outdated)
 	o.Moves, o.Pods = f.moves[max(0, len(f.moves)-100):], make([]model.Pod, len(c.cachedPods))
 	fresh := false
 	for i := range c.cachedPods {

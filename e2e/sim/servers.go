@@ -28,12 +28,16 @@ const seatsPerServer = 10
 
 // RunServers simulates the replica count of one tenant's API servers.
 func RunServers(config Config) *Report {
-	f := &fleet{config: config, random: rand.New(rand.NewPCG(config.Seed, 12)), now: begin, end: begin.Add(time.Duration(config.Days) * 24 * time.Hour), report: &Report{Holds: map[string]int{}}}
+	f := &fleet{
+		config: config, random: rand.New(rand.NewPCG(config.Seed, 12)), now: begin,
+		end: begin.Add(time.Duration(config.Days) * 24 * time.Hour), report: &Report{Holds: map[string]int{}},
+	}
 	s := &servers{fleet: f, c: &component{name: "kube-apiserver", policy: plan.Defaults()}, cpuPerSeat: []int64{10, 100}[f.random.IntN(2)]}
 	s.seats = newSeasonalLoad(f.random, f.end, 2+10*f.random.Float64())
 	p := &s.c.policy
 	p.Down, p.Replicas, p.Max.CPU = model.Auto, model.Count{Min: 1 + f.random.Int64N(2), Max: 9}, 1000
-	s.c.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}, Replicas: 1 + f.random.Int64N(4)}
+	s.c.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}}
+	s.c.size.Replicas = 1 + f.random.Int64N(4)
 	s.c.status.Windows.Says = "there is none"
 	for ; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
 		s.syncPods()

@@ -187,14 +187,14 @@ func (d *planner) countsTowardsBudget(i int) bool { return d.kinds[i] == shared 
 func (d *planner) pickSurplus(all []item, series float64) []item {
 	slices.SortFunc(all, heaviestFirst)
 	var unassigned, rest []item
-	sum := 0.0
 	for _, it := range all {
 		if d.plan.On[it.target] == None {
-			unassigned, sum = append(unassigned, it), sum+it.weight
+			unassigned = append(unassigned, it)
 		} else {
 			rest = append(rest, it)
 		}
 	}
+	sum := totalWeight(unassigned)
 	if sum >= series {
 		return coveringSubset(unassigned, series)
 	}

@@ -114,11 +114,11 @@ func (d *planner) addTarget(i int, largest *shard) {
 func (d *planner) largestShard() shard {
 	var largest shard
 	for i := range d.shards {
-		if per := d.shards[i].invCap; i == 0 {
-			largest.invCap = per
-		} else {
-			largest.invCap = Load{min(largest.invCap.Series, per.Series), min(largest.invCap.Samples, per.Samples), min(largest.invCap.Bytes, per.Bytes)}
+		a, b := largest.invCap, d.shards[i].invCap
+		if i == 0 {
+			a = b
 		}
+		largest.invCap = Load{min(a.Series, b.Series), min(a.Samples, b.Samples), min(a.Bytes, b.Bytes)}
 	}
 	return largest
 }
@@ -142,14 +142,13 @@ func (d *planner) assignNew() {
 func partitioned(shards []Shard) bool {
 	unreachable, known := 0, 0
 	for i := range shards {
-		switch shards[i].State {
-		case Starting:
-			continue
-		case Lost, Suspected:
-			unreachable++
-		case Responding:
+		state := shards[i].State
+		if state != Starting {
+			known++
 		}
-		known++
+		if state == Lost || state == Suspected {
+			unreachable++
+		}
 	}
 	return 2*unreachable > known
 }

@@ -130,9 +130,7 @@ func stateOf(now time.Time, r *Report, minInterval time.Duration) State {
 func (h *Holdings) state(shard int) State {
 	best := Starting
 	for _, s := range h.states[shard] {
-		if best == Starting || s < best {
-			best = s
-		}
+		best = min(best, s)
 	}
 	return best
 }
@@ -171,7 +169,8 @@ func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
 
 // moveInProgress reports whether the planned shard is still expected to receive the target.
 func (f *Fleet) moveInProgress(t *Target, last *holding) bool {
-	return f.state(t.On) == Responding && (last == nil || last.shard != t.On && t.Moved.After(last.Since) && f.Now.Sub(t.Moved) < handoverTimeout)
+	return f.state(t.On) == Responding &&
+		(last == nil || last.shard != t.On && t.Moved.After(last.Since) && f.Now.Sub(t.Moved) < handoverTimeout)
 }
 
 // newestHolder returns the replica that got target i last, or nil.

@@ -128,7 +128,8 @@ func (d *planner) hasCapacityWithout(k kind, removed int) bool {
 	}
 	below := func(total, limit, per float64) bool { return per == 0 || total <= share*limit }
 	per := d.shards[removed].invCap
-	return below(total.Series, limit.Series, per.Series) && below(total.Samples, limit.Samples, per.Samples) && below(total.Bytes, limit.Bytes, per.Bytes)
+	return below(total.Series, limit.Series, per.Series) && below(total.Samples, limit.Samples, per.Samples) &&
+		below(total.Bytes, limit.Bytes, per.Bytes)
 }
 
 // canDrain simulates a drain. A large target may fit nowhere although the total capacity suffices.

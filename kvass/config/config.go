@@ -241,14 +241,12 @@ func (f *File) addPart(path string, raw []byte, global config.GlobalConfig) erro
 			if err := job.Validate(global); err != nil {
 				return err
 			}
+			job.SetDirectory(filepath.Dir(path))
 		}
 		return nil
 	})
 	if err != nil {
 		return err
-	}
-	for _, job := range jobs.ScrapeConfigs {
-		job.SetDirectory(filepath.Dir(path))
 	}
 	f.Jobs = append(f.Jobs, jobs.ScrapeConfigs...)
 	f.Parts = append(f.Parts, Part{Path: path, Raw: raw, jobs: jobs.ScrapeConfigs})

@@ -255,7 +255,8 @@ var yaml11Booleans = map[string]bool{"y": true, "n": true, "yes": true, "no": tr
 
 // opaqueMappings contain no paths to resolve: their keys are user-defined, and google_iam uses the working directory.
 var opaqueMappings = map[string]bool{
-	"external_labels": true, "labels": true, "params": true, "headers": true, "endpoint_params": true, "proxy_connect_header": true, "google_iam": true,
+	"external_labels": true, "labels": true, "params": true, "headers": true, "endpoint_params": true,
+	"proxy_connect_header": true, "google_iam": true,
 }
 
 // isPath reports whether Prometheus resolves the key's value relative to the configuration file.

@@ -38,7 +38,8 @@ var (
 func (l Loader) prepare(f *File) (err error) {
 	f.text, f.templated = f.Raw, l.ExpandEnv
 	if bytes.HasPrefix(f.Raw, gzipMagic) {
-		if f.text, err = decompress(f.Raw); err != nil {
+		f.text, err = decompress(f.Raw)
+		if err != nil {
 			return fmt.Errorf("%s: invalid gzip data: %w", f.Path, err)
 		}
 		f.templated = true
@@ -46,7 +47,8 @@ func (l Loader) prepare(f *File) (err error) {
 	if f.templated {
 		f.text = envReference.ReplaceAllFunc(f.text, expand)
 	}
-	if f.text, err = withScrapeConfigFiles(f.text, l.ScrapeConfigFiles); err != nil {
+	f.text, err = withScrapeConfigFiles(f.text, l.ScrapeConfigFiles)
+	if err != nil {
 		return fmt.Errorf("%s: cannot add scrape_config_files: %w", f.Path, err)
 	}
 	return nil

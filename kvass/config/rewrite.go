@@ -202,7 +202,8 @@ func (e *editor) rewriteJob(m *yaml.Node, c *config.ScrapeConfig, shard Shard) {
 // filterMerge inlines a "<<" merge without the fields that a rewritten job must not inherit.
 func (e *editor) filterMerge(key, value *yaml.Node) {
 	if mergeNeedsFilter(value) {
-		e.replace(e.start(value), e.end(value, 0), indentReplacement(key, value, e.flowMerged(value, func(key string) bool { return !isDiscoveryField(key) && key != targetLimitKey })))
+		filtered := e.flowMerged(value, func(key string) bool { return !isDiscoveryField(key) && key != targetLimitKey })
+		e.replace(e.start(value), e.end(value, 0), indentReplacement(key, value, filtered))
 	}
 }
 
@@ -215,7 +216,8 @@ func mergeNeedsFilter(n *yaml.Node) bool {
 		return slices.ContainsFunc(n.Content, mergeNeedsFilter)
 	}
 	for i := 0; i < len(n.Content); i += 2 {
-		if key := n.Content[i]; isDiscoveryField(key.Value) || key.Value == targetLimitKey || key.Value == "job_name" || key.ShortTag() == "!!merge" && mergeNeedsFilter(n.Content[i+1]) {
+		if key := n.Content[i]; isDiscoveryField(key.Value) || key.Value == targetLimitKey || key.Value == "job_name" ||
+			key.ShortTag() == "!!merge" && mergeNeedsFilter(n.Content[i+1]) {
 			return true
 		}
 	}

@@ -106,8 +106,8 @@ func New(o Options, d Deps) *Coordinator {
 	o.Loader = cmp.Or(o.Loader, &config.Loader{})
 	c := &Coordinator{
 		Options: o, Deps: d, peers: newPeers(d.HTTP), metrics: newMetrics(d.Registry), passDone: make(chan struct{}, 1),
-		placements: map[wire.Key]placement{}, known: map[wire.Key]bool{}, httpSDShards: map[string]*httpSDShard{}, churns: map[string]*churnWindow{},
-		crashes: crashTracker{suspects: map[wire.Key]*suspect{}},
+		placements: map[wire.Key]placement{}, known: map[wire.Key]bool{}, httpSDShards: map[string]*httpSDShard{},
+		churns: map[string]*churnWindow{}, crashes: crashTracker{suspects: map[wire.Key]*suspect{}},
 	}
 	c.view.Store(&View{Set: &discovery.Set{}, Waits: "the coordinator is starting"})
 	c.scaleError.Store(new(string))

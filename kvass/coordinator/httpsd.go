@@ -58,9 +58,7 @@ func (s *httpSDShard) setTargets(now time.Time, keys []wire.Key) {
 		if _, ok := slices.BinarySearch(keys, wire.Key(target.Key)); ok {
 			continue
 		}
-		if s.removedAt[target.Key].IsZero() {
-			s.removedAt[target.Key] = now
-		}
+		s.removedAt[target.Key] = cmp.Or(s.removedAt[target.Key], now)
 		if now.Sub(s.removedAt[target.Key]) < httpSDDelay {
 			held = append(held, target)
 		} else {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 	"github.com/metapilot/metapilot/kvass/wire"
@@ -33,45 +34,38 @@ type metrics struct {
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	gauge := func(name, help string, labels ...string) *prometheus.GaugeVec {
-		return prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
+		return promauto.With(r).NewGaugeVec(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
 	}
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
-		return prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
+		return promauto.With(r).NewCounterVec(prometheus.CounterOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
 	}
-	m := &metrics{
+	return &metrics{
 		targets: gauge("targets", "Number of targets by stage: uncovered (no shard has capacity), "+
 			"planned (assignment not yet accepted), ordered (accepted, not yet scraped), confirmed (scraped).", "stage"),
 		seconds: counter("target_seconds_total", "Time that targets spent in each stage, summed over targets.", "stage"),
-		duplicate: prometheus.NewCounter(prometheus.CounterOpts{
-			Namespace: "metapilot_kvass", Name: "duplicate_target_seconds_total",
-			Help: "Time that targets were assigned to more than one shard, summed over targets.",
-		}),
+		duplicate: counter("duplicate_target_seconds_total",
+			"Time that targets were assigned to more than one shard, summed over targets.").WithLabelValues(),
 		moves:       counter("moves_total", "Number of targets moved to another shard, by reason.", "reason"),
 		shards:      gauge("shards", "Number of shards by state: present, wanted (desired), lost (unreachable).", "state"),
 		load:        gauge("shard_load_ratio", "Utilization of a shard's capacity: the highest of series, samples and bytes.", "shard"),
 		series:      gauge("shard_series", "Number of series of the targets assigned to a shard.", "shard"),
 		staleSeries: gauge("shard_debt_series", "Number of stale series still in a shard's head block.", "shard"),
-		took: prometheus.NewHistogram(prometheus.HistogramOpts{
+		took: promauto.With(r).NewHistogram(prometheus.HistogramOpts{
 			Namespace: "metapilot_kvass", Name: "plan_duration_seconds",
 			Help:    "Time taken to compute the target assignment.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
 		}),
-		leads: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "leader", Help: "1 if this coordinator is the leader, 0 otherwise."}),
-		notes: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "notes", Help: "Number of warnings on the status page."}),
+		leads: gauge("leader", "1 if this coordinator is the leader, 0 otherwise.").WithLabelValues(),
+		notes: gauge("notes", "Number of warnings on the status page.").WithLabelValues(),
 		down: gauge("targets_down", "Number of targets whose last scrape failed, by reason: "+
 			"Limit (too many samples or bytes), Other.", "reason"),
-		isolated: prometheus.NewGauge(prometheus.GaugeOpts{
-			Namespace: "metapilot_kvass", Name: "targets_isolated",
-			Help: "Number of targets that are isolated because two shards crashed while scraping them.",
-		}),
+		isolated: gauge("targets_isolated",
+			"Number of targets that are isolated because two shards crashed while scraping them.").WithLabelValues(),
 		configErrors: gauge("config_errors", "Number of configurations that are not in use as written, by source: "+
 			"main (the user's files), generated (files of generated jobs), shard (replicas that report an error).", "source"),
 		undiscovered: gauge("job_undiscovered", "1 for a job whose targets cannot be discovered, by reason: "+
 			"Unsupported (unknown service discovery), NoResponse (a provider has not responded yet).", "scrape_job", "reason"),
 	}
-	r.MustRegister(m.targets, m.seconds, m.duplicate, m.moves, m.shards, m.load, m.series, m.staleSeries, m.took, m.leads, m.notes,
-		m.undiscovered, m.down, m.isolated, m.configErrors)
-	return m
 }
 
 // report updates the metrics from a view, and adds the time since the previous one to the counters.

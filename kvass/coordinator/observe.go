@@ -44,6 +44,7 @@ func (c *Coordinator) observe(now time.Time) *observation {
 	obs.discoverySettled = now.Sub(c.started) >= c.Doubt && !c.config.Load().refused
 	obs.files, obs.sampleLimit = c.config.Load().all.Tenants, c.SampleLimit
 	obs.fleet = assign.Fleet{Now: now, Spare: c.spare}
+	obs.leaving = map[wire.Key]bool{}
 	obs.holders = make([]uint8, len(obs.set.Targets))
 	if obs.shardList != nil {
 		c.observeShards(obs)
@@ -82,9 +83,9 @@ func (c *Coordinator) observeShards(obs *observation) {
 			}
 			replica := c.peers.get(url).snapshot()
 			obs.replicas[i] = append(obs.replicas[i], replica)
-			reports[r] = assign.Report{Heard: replica.lastReady, Answers: replica.ready(), Waits: replica.awaitsOrder(), Holds: c.observeTargets(obs, &replica, i, r == 0)}
-			if replica.lastReady.IsZero() {
-				reports[r].Heard = replica.assumedReady
+			reports[r] = assign.Report{
+				Heard: cmp.Or(replica.lastReady, replica.assumedReady), Answers: replica.ready(), Waits: replica.awaitsOrder(),
+				Holds: c.observeTargets(obs, &replica, i, r == 0),
 			}
 			hasTargets = hasTargets || len(replica.held) > 0
 			if c.Options.View == assign.Single && obs.now.Sub(replica.lastReady) < assign.UnreachableTimeout {
@@ -107,9 +108,6 @@ func (c *Coordinator) observeShards(obs *observation) {
 // edit of their job.
 func (obs *observation) recordLeaving(leaving []wire.Status) {
 	for i := range leaving {
-		if obs.leaving == nil {
-			obs.leaving = map[wire.Key]bool{}
-		}
 		obs.leaving[leaving[i].Key] = true
 		if at := obs.set.Successor(&leaving[i]); at >= 0 {
 			obs.leaving[obs.set.Targets[at].Key] = true
@@ -244,7 +242,10 @@ func (c *Coordinator) buildFleetTargets(obs *observation) {
 		if !ok {
 			p.on, p.from = assign.None, assign.None
 		}
-		obs.fleet.Targets[i] = assign.Target{Key: uint64(t.Key), Load: obs.loads[i].Load, Interval: t.Interval, On: p.on, Moved: p.moved, From: p.from, Up: p.up, Back: p.back}
+		obs.fleet.Targets[i] = assign.Target{
+			Key: uint64(t.Key), Load: obs.loads[i].Load, Interval: t.Interval,
+			On: p.on, Moved: p.moved, From: p.from, Up: p.up, Back: p.back,
+		}
 		if c.Tenant != "" {
 			obs.fleet.Targets[i].Tenant = t.Labels.Get(c.Tenant)
 		}

@@ -110,6 +110,7 @@ func TestAnotherIntervalMovesNothing(t *testing.T) {
 func TestWhatStillLeavesIsNotBegun(t *testing.T) {
 	job := &config.ScrapeConfig{JobName: "a"}
 	obs := &observation{set: &discovery.Set{Targets: []discovery.Target{{Key: 10, Series: 1, Job: job}, {Key: 20, Series: 2, Job: job}, {Key: 30, Series: 3, Job: job}}}}
+	obs.leaving = map[wire.Key]bool{}
 	obs.recordLeaving([]wire.Status{{Key: 10, Lasting: 1}, {Key: 99, Lasting: 2}, {Key: 98, Lasting: 9}, {Key: 97}})
 	if added := keysOf(obs.nextOrder(5, state(0, 0), []int{0, 1, 2}).Add); !slices.Equal(added, []wire.Key{30}) {
 		t.Errorf("%v are begun, want 30 alone: 10 is scraped by another shard, and 20 in another way", added)

@@ -58,9 +58,7 @@ func (p *peer) snapshot() replicaState {
 func (p *peer) assumeReadyAt(at time.Time) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	if p.current.assumedReady.IsZero() {
-		p.current.assumedReady = at
-	}
+	p.current.assumedReady = cmp.Or(p.current.assumedReady, at)
 }
 
 func (p *peer) recordResponse(state *wire.State, err error) {
@@ -95,9 +93,7 @@ func (p *peer) recordResponse(state *wire.State, err error) {
 
 // recordUnauthorized extends the replica's liveness for up to tokenRotationGrace.
 func (s *replicaState) recordUnauthorized(now time.Time) {
-	if s.deniedSince.IsZero() {
-		s.deniedSince = now
-	}
+	s.deniedSince = cmp.Or(s.deniedSince, now)
 	switch {
 	case now.Sub(s.deniedSince) >= tokenRotationGrace:
 	case !s.lastReady.IsZero():

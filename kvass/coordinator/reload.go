@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	promconfig "github.com/prometheus/prometheus/config"
+
 	"github.com/metapilot/metapilot/kvass/config"
 	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
@@ -76,19 +78,19 @@ func (c *Coordinator) Follow(ctx context.Context, path string) error {
 }
 
 // read parses the file if it has changed.
-func (versions *configVersions) read() error {
-	if versions.current != nil && versions.current.Unchanged() {
+func (v *configVersions) read() error {
+	if v.current != nil && v.current.Unchanged() {
 		return nil
 	}
-	file, err := versions.loader.Read(versions.path)
+	file, err := v.loader.Read(v.path)
 	if err != nil {
 		return err
 	}
 	// A further change of included files alone does not restart the timer.
-	if versions.current == nil || versions.current.Hash == versions.good.Hash || !bytes.Equal(versions.current.Raw, file.Raw) {
-		versions.changedAt = time.Now()
+	if v.current == nil || v.current.Hash == v.good.Hash || !bytes.Equal(v.current.Raw, file.Raw) {
+		v.changedAt = time.Now()
 	}
-	versions.current = file
+	v.current = file
 	return nil
 }
 
@@ -137,17 +139,18 @@ func (c *Coordinator) applyJobs(next, before *jobfiles.Snapshot) {
 }
 
 // isConfirmed reports whether the current version can become the last good one.
-func (versions *configVersions) isConfirmed(rollout *rolloutStatus) bool {
-	return versions.current.Hash != versions.good.Hash && rollout.problem == nil && (2*rollout.loaded > rollout.reporting || time.Since(versions.changedAt) >= confirmTimeout)
+func (v *configVersions) isConfirmed(rollout *rolloutStatus) bool {
+	return v.current.Hash != v.good.Hash && rollout.problem == nil &&
+		(2*rollout.loaded > rollout.reporting || time.Since(v.changedAt) >= confirmTimeout)
 }
 
 // choose returns the version to use. An edit that removes jobs waits until a shard has loaded it, because shards that
 // reject it still need the targets of those jobs.
-func (versions *configVersions) choose(rollout *rolloutStatus) *config.File {
-	if rollout.problem != nil || rollout.sameJobs == 0 && rollout.pending && versions.removesJobs() {
-		return versions.good
+func (v *configVersions) choose(rollout *rolloutStatus) *config.File {
+	if rollout.problem != nil || rollout.sameJobs == 0 && rollout.pending && v.removesJobs() {
+		return v.good
 	}
-	return versions.current
+	return v.current
 }
 
 // rolloutStatus counts the replicas' responses to the current configuration.
@@ -195,17 +198,12 @@ func (c *Coordinator) rolloutStatus(versions *configVersions) (rollout rolloutSt
 }
 
 // removesJobs reports whether the current version lacks a job of the last good one.
-func (versions *configVersions) removesJobs() bool {
-	has := make(map[string]bool, len(versions.current.Jobs))
-	for _, job := range versions.current.Jobs {
+func (v *configVersions) removesJobs() bool {
+	has := make(map[string]bool, len(v.current.Jobs))
+	for _, job := range v.current.Jobs {
 		has[job.JobName] = true
 	}
-	for _, job := range versions.good.Jobs {
-		if !has[job.JobName] {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.good.Jobs, func(job *promconfig.ScrapeConfig) bool { return !has[job.JobName] })
 }
 
 // markGood makes the current version the last good one, and saves it.

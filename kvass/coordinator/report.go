@@ -61,7 +61,7 @@ func (c *Coordinator) recordPlacements(obs *observation, plan *assign.Plan) {
 func (c *Coordinator) report(obs *observation, plan *assign.Plan, orders assign.Orders) {
 	active := c.config.Load()
 	v := &View{
-		At: obs.now, Waits: obs.notReady, Set: obs.set, Loads: obs.loads, On: plan.On, Wanted: plan.Shards, Moves: c.moves[:len(c.moves):len(c.moves)],
+		At: obs.now, Waits: obs.notReady, Set: obs.set, Loads: obs.loads, On: plan.On, Wanted: plan.Shards, Moves: slices.Clip(c.moves),
 		Shards: c.shardsOf(obs, plan, orders), Notes: c.notes(obs, plan), Incomplete: len(active.all.Unsupported) > 0, Took: time.Since(obs.now),
 	}
 	v.Blind = v.Incomplete
@@ -88,7 +88,9 @@ func (c *Coordinator) shardsOf(obs *observation, plan *assign.Plan, orders assig
 			all[i].assumed = Replica{State: c.httpSDShard(all[i].Name).state()}
 		}
 		for r, replica := range obs.replicas[i] {
-			all[i].Replicas = append(all[i].Replicas, Replica{URL: all[i].Shard.Replicas[r], State: replica.state, Heard: replica.lastReady, Problem: replica.problem})
+			all[i].Replicas = append(all[i].Replicas, Replica{
+				URL: all[i].Shard.Replicas[r], State: replica.state, Heard: replica.lastReady, Problem: replica.problem,
+			})
 		}
 	}
 	for i, on := range plan.On {

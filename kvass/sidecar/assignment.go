@@ -93,10 +93,7 @@ func (a *assignment) apply(o *wire.Order, now time.Time) (*assignment, *wire.Pro
 		}
 	}
 	if len(next.Targets) == 0 {
-		next.Emptied = a.Emptied
-		if next.Emptied.IsZero() {
-			next.Emptied = now
-		}
+		next.Emptied = cmp.Or(a.Emptied, now)
 	}
 	return next, nil
 }
@@ -105,13 +102,15 @@ func (a *assignment) apply(o *wire.Order, now time.Time) (*assignment, *wire.Pro
 func (a *assignment) validate(o *wire.Order) *wire.Problem {
 	switch {
 	case o.Epoch < a.Epoch:
-		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf("stale epoch %d: this shard follows the leader of epoch %d", o.Epoch, a.Epoch)}
+		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf(
+			"stale epoch %d: this shard follows the leader of epoch %d", o.Epoch, a.Epoch)}
 	case o.Epoch == a.Epoch && o.Leader != a.Leader:
 		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf("this shard follows another leader of epoch %d", a.Epoch)}
 	case o.Epoch < 1 || o.Generation < 1:
 		return &wire.Problem{Reason: wire.Invalid, Message: "epoch and generation must be at least 1"}
 	case !a.isBaseOf(o):
-		return &wire.Problem{Reason: wire.OtherBase, Message: fmt.Sprintf("this shard has generation %d of epoch %d: send the full assignment", a.Generation, a.Epoch)}
+		return &wire.Problem{Reason: wire.OtherBase, Message: fmt.Sprintf(
+			"this shard has generation %d of epoch %d: send the full assignment", a.Generation, a.Epoch)}
 	}
 	for _, t := range o.Add {
 		if t.Job == "" || t.Labels["__address__"] == "" {
@@ -126,11 +125,7 @@ func (a *assignment) isBaseOf(o *wire.Order) bool {
 	if o.Epoch == a.Epoch && o.Generation <= a.Generation {
 		return o.Generation == a.Generation
 	}
-	base := o.BaseEpoch
-	if base == 0 {
-		base = o.Epoch
-	}
-	return o.Base == 0 || o.Base == a.Generation && base == a.Epoch
+	return o.Base == 0 || o.Base == a.Generation && cmp.Or(o.BaseEpoch, o.Epoch) == a.Epoch
 }
 
 func (a *assignment) sortedKeys() []wire.Key { return slices.Sorted(maps.Keys(a.Targets)) }

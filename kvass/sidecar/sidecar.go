@@ -220,9 +220,9 @@ func (s *Sidecar) State() *wire.State {
 
 func (s *Sidecar) state() *wire.State {
 	state := &wire.State{
-		Shard: s.Name, Started: s.started, Epoch: s.assignment.Epoch, Generation: s.assignment.Generation, Config: s.config, Server: s.snapshot.server,
-		Targets: s.leaving.appendTo(s.snapshot.statuses(s.assignment, s.targetKeys)), Waits: s.awaitingOrder,
-		AcceptsFiles: true, SampleLimit: s.assignment.SampleLimit,
+		Shard: s.Name, Started: s.started, Epoch: s.assignment.Epoch, Generation: s.assignment.Generation, Config: s.config,
+		Server: s.snapshot.server, Targets: s.leaving.appendTo(s.snapshot.statuses(s.assignment, s.targetKeys)),
+		Waits: s.awaitingOrder, AcceptsFiles: true, SampleLimit: s.assignment.SampleLimit,
 	}
 	state.Config.Problem = cmp.Or(state.Config.Problem, s.generatedProblem)
 	if errors.Is(s.reloadErr, errRefused) {
@@ -230,10 +230,7 @@ func (s *Sidecar) state() *wire.State {
 	}
 	if len(s.assignment.Targets) == 0 {
 		// If the assignment was lost, the server may have had targets until the sidecar started.
-		state.Idle = s.assignment.Emptied
-		if state.Idle.IsZero() {
-			state.Idle = s.started
-		}
+		state.Idle = cmp.Or(s.assignment.Emptied, s.started)
 	}
 	if err := errors.Join(s.targetFilesErr, s.reloadErr); err != nil && state.Server.Problem == "" {
 		state.Server.Problem = err.Error()

@@ -1,9 +1,9 @@
 package sidecar
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -28,7 +28,9 @@ type targetID struct{ job, group, address string }
 
 // renderTargetFiles returns the target files by path, and each target's key by ID. Prometheus before 3.0 needs escaped
 // label names. setsInstance is the result of jobsOf.
-func renderTargetFiles(a *assignment, folder string, beforeV3 bool, setsInstance map[string]bool) (files map[string][]byte, keys map[targetID]wire.Key, err error) {
+func renderTargetFiles(
+	a *assignment, folder string, beforeV3 bool, setsInstance map[string]bool,
+) (files map[string][]byte, keys map[targetID]wire.Key, err error) {
 	keys = map[targetID]wire.Key{}
 	all := map[string]map[string]*group{}
 	for _, key := range a.sortedKeys() {
@@ -79,12 +81,11 @@ func copyParams(labels map[string]string) {
 
 // marshalGroups sorts the groups, so that the output is deterministic.
 func marshalGroups(groups map[string]*group) ([]byte, error) {
-	sorted := make([]*group, 0, len(groups))
-	for _, g := range groups {
-		slices.Sort(g.Targets)
-		sorted = append(sorted, g)
+	var sorted []*group
+	for _, id := range slices.Sorted(maps.Keys(groups)) {
+		slices.Sort(groups[id].Targets)
+		sorted = append(sorted, groups[id])
 	}
-	slices.SortFunc(sorted, func(a, b *group) int { return cmp.Compare(a.Labels[groupLabel], b.Labels[groupLabel]) })
 	return json.Marshal(sorted)
 }
 

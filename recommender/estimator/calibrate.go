@@ -140,7 +140,8 @@ func (k *calibration) withMargin(estimate float64) float64 {
 func (k *calibration) unprecedented() float64 {
 	const factor = 3
 	newest := k.day[model.Day-1]
-	if k.usage.Span() < minHistory || newest < k.weekPeak/peakHeadroom || newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
+	if k.usage.Span() < minHistory || newest < k.weekPeak/peakHeadroom ||
+		newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
 		return 0
 	}
 	return newest

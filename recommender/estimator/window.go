@@ -19,33 +19,28 @@ func Window(c *model.Container, r model.Resource) Recommendation {
 		return atLeastCurrentUsage(c, r, u.Peak(model.Day)*peakMargin[r], "based on the 24h peak")
 	}
 	var buffer [model.Day]float64
-	return atLeastCurrentUsage(c, r, quantile(u.Recent(model.Day, buffer[:0]), windowCPUQuantile)*peakMargin[r], "based on the 99th percentile of peaks over 24h")
+	peak := quantile(u.Recent(model.Day, buffer[:0]), windowCPUQuantile)
+	return atLeastCurrentUsage(c, r, peak*peakMargin[r], "based on the 99th percentile of peaks over 24h")
 }
 
 // quantile returns a high quantile of the peaks, skipping gaps. It sorts only the top values, which is much faster.
 func quantile(peaks []float64, share float64) float64 {
-	seen := 0
-	for _, p := range peaks {
-		if p >= 0 {
-			seen++
-		}
-	}
-	var buffer [8]float64
-	above := buffer[:0] // the quantile and the values above it, ascending
-	for wanted := seen - min(seen-1, int(share*float64(seen))); len(peaks) > 0; peaks = peaks[1:] {
-		switch p := peaks[0]; {
-		case p < 0 || len(above) == wanted && p <= above[0]:
-			continue
-		case len(above) == wanted:
-			above = append(above[:0], above[1:]...)
-			fallthrough
-		default:
-			at, _ := slices.BinarySearch(above, p)
-			above = slices.Insert(above, at, p)
-		}
-	}
-	if seen == 0 {
+	observed := observedSlots(peaks)
+	if observed == 0 {
 		return 0
 	}
-	return above[0]
+	wanted := observed - min(observed-1, int(share*float64(observed)))
+	var buffer [8]float64
+	top := buffer[:0] // the highest peaks so far, ascending
+	for _, p := range peaks {
+		if p < 0 || len(top) == wanted && p <= top[0] {
+			continue
+		}
+		if len(top) == wanted {
+			top = slices.Delete(top, 0, 1)
+		}
+		at, _ := slices.BinarySearch(top, p)
+		top = slices.Insert(top, at, p)
+	}
+	return top[0]
 }

@@ -68,19 +68,14 @@ func layerOf(saved *vpav1.HistogramCheckpoint, share float64) layer {
 func (l layer) subtractFrom(h util.Histogram, r Resource, reference time.Time) {
 	for _, b := range l.buckets {
 		start := histogramOptions[r].GetBucketStart(int(b.index))
-		h.SubtractSample(start*(1+bucketOffset)+bucketOffset*firstBucketSize(r), float64(b.weight)*l.unit, reference)
+		h.SubtractSample(start*(1+bucketOffset)+bucketOffset*firstBucketSize[r], float64(b.weight)*l.unit, reference)
 	}
 }
 
 // bucketOffset moves a bucket's lower bound safely inside it. A bucket's width is at least 5% of that bound.
 const bucketOffset = 0.01
 
-func firstBucketSize(r Resource) float64 {
-	if r == CPU {
-		return firstCPU
-	}
-	return firstMemory
-}
+var firstBucketSize = [Resources]float64{CPU: firstCPU, Memory: firstMemory}
 
 // joinLayers is the inverse of splitIntoLayers.
 func joinLayers(layers []layer, reference time.Time, r Resource) (util.Histogram, error) {

@@ -1,7 +1,5 @@
 package model
 
-import "slices"
-
 // Candidates is the number of algorithms that are scored for each container.
 const Candidates = 5
 
@@ -22,9 +20,4 @@ type Score struct {
 	Over    float32 // share of the request that was not used
 	Under   float32 // share of slots in which usage exceeded the request
 	Changes float32 // changes of the request per slot
-}
-
-func median(values []float64) float64 {
-	slices.Sort(values)
-	return values[len(values)/2]
 }

@@ -76,10 +76,7 @@ func (r *ring) advance(codes []uint8, slot uint32) {
 		codes[s%uint32(len(codes))] = 0
 	}
 	r.newest = slot
-	highest := uint8(0)
-	for _, c := range codes {
-		highest = max(highest, c)
-	}
+	highest := slices.Max(codes)
 	if 0 < highest && highest < 128 {
 		r.rebase(codes, r.top-int16(255-highest))
 	}

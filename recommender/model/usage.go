@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"time"
 
 	vpav1 "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1"
@@ -175,7 +176,8 @@ func (u *Usage) Trend(n int) float64 {
 	if len(slopes) < max(1, third/2) {
 		return 0
 	}
-	return median(slopes)
+	slices.Sort(slopes)
+	return slopes[len(slopes)/2]
 }
 
 // rewind drops the history after now.

@@ -152,15 +152,10 @@ func setQuantity(q *v1alpha1.Quantities, r model.Resource, n *resource.Quantity)
 
 // currentResources returns the container's resources in the workload's newest pod, if there is one.
 func currentResources(t target, container string) (current corev1.ResourceRequirements) {
-	var newest *corev1.Pod
-	for _, pod := range t.pods {
-		if newest == nil || newest.CreationTimestamp.Before(&pod.CreationTimestamp) {
-			newest = pod
-		}
-	}
-	if newest == nil {
+	if len(t.pods) == 0 {
 		return current
 	}
+	newest := slices.MaxFunc(t.pods, func(a, b *corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	for _, c := range newest.Spec.Containers {
 		if c.Name == container {
 			return c.Resources

@@ -67,7 +67,10 @@ func trimPod(o any) (any, error) {
 			Annotations: pod.Annotations, OwnerReferences: pod.OwnerReferences,
 			CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
 		},
-		Status: corev1.PodStatus{Phase: s.Phase, Reason: s.Reason, Message: s.Message, Conditions: s.Conditions, StartTime: s.StartTime, ContainerStatuses: s.ContainerStatuses},
+		Status: corev1.PodStatus{
+			Phase: s.Phase, Reason: s.Reason, Message: s.Message, Conditions: s.Conditions, StartTime: s.StartTime,
+			ContainerStatuses: s.ContainerStatuses,
+		},
 	}
 	for _, c := range slices.Concat(sidecars(pod), pod.Spec.Containers) {
 		kept.Spec.Containers = append(kept.Spec.Containers, corev1.Container{Name: c.Name, Resources: c.Resources, LivenessProbe: c.LivenessProbe})

@@ -105,7 +105,9 @@ func (h *history) pruneContainers(t target) {
 const removedContainerTTL = 2 * model.Week * model.Long
 
 // recordKills records the given kills and those in the pods' statuses. It returns the container name of each new one.
-func (h *history) recordKills(now time.Time, pods []*corev1.Pod, events func(*corev1.Pod) ([]*corev1.Event, bool), all ...oom.Kill) (killedContainers []string) {
+func (h *history) recordKills(
+	now time.Time, pods []*corev1.Pod, events func(*corev1.Pod) ([]*corev1.Event, bool), all ...oom.Kill,
+) (killedContainers []string) {
 	for _, pod := range pods {
 		if mayBeOOMKilled(pod) {
 			all = append(all, h.killsOf(pod, events)...)

@@ -8,13 +8,12 @@ import (
 	"hash/fnv"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	vpav1 "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1"
+	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -64,7 +63,9 @@ type pendingWrite struct {
 }
 
 // updateHistories updates the profiles sequentially. OOM kills that arrive meanwhile are handled between two profiles.
-func (r *Recommender) updateHistories(ctx context.Context, profiles []*v1alpha1.WorkloadProfile, used podReadings, vpas map[string][]*vpav1.VerticalPodAutoscaler) (due []pendingWrite, errs error) {
+func (r *Recommender) updateHistories(
+	ctx context.Context, profiles []*v1alpha1.WorkloadProfile, used podReadings, vpas map[string][]*vpav1.VerticalPodAutoscaler,
+) (due []pendingWrite, errs error) {
 	for _, p := range profiles {
 		r.heartbeat()
 		select {
@@ -81,22 +82,9 @@ func (r *Recommender) updateHistories(ctx context.Context, profiles []*v1alpha1.
 
 // writeAll writes the profiles concurrently. That is safe because each write touches only its own history.
 func (r *Recommender) writeAll(ctx context.Context, due []pendingWrite) error {
-	problems := make([]error, len(due))
-	var all sync.WaitGroup
-	next := make(chan int)
-	for range r.Workers {
-		all.Go(func() {
-			for i := range next {
-				problems[i] = r.write(ctx, due[i])
-			}
-		})
-	}
-	for i := range due {
-		next <- i
-	}
-	close(next)
-	all.Wait()
-	return errors.Join(problems...)
+	errs := make([]error, len(due))
+	workqueue.ParallelizeUntil(ctx, r.Workers, len(due), func(i int) { errs[i] = r.write(ctx, due[i]) })
+	return errors.Join(errs...)
 }
 
 func (r *Recommender) write(ctx context.Context, w pendingWrite) error {
@@ -115,7 +103,9 @@ func (r *Recommender) write(ctx context.Context, w pendingWrite) error {
 }
 
 // listProfiles returns the oldest profile of each workload, and separately the others.
-func (r *Recommender) listProfiles(ctx context.Context, options ...client.ListOption) (active, duplicates []*v1alpha1.WorkloadProfile, err error) {
+func (r *Recommender) listProfiles(
+	ctx context.Context, options ...client.ListOption,
+) (active, duplicates []*v1alpha1.WorkloadProfile, err error) {
 	var list v1alpha1.WorkloadProfileList
 	if err := r.Client.List(ctx, &list, append(options, client.UnsafeDisableDeepCopy)...); err != nil {
 		return nil, nil, err
@@ -147,10 +137,7 @@ func (r *Recommender) listProfiles(ctx context.Context, options ...client.ListOp
 const maxCachedPodEvents = 1000
 
 func older(a, b *v1alpha1.WorkloadProfile) bool {
-	if x, y := a.CreationTimestamp.Time, b.CreationTimestamp.Time; !x.Equal(y) {
-		return x.Before(y)
-	}
-	return a.Name < b.Name
+	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name)) < 0
 }
 
 func (r *Recommender) history(p *v1alpha1.WorkloadProfile) *history {
@@ -264,5 +251,3 @@ func (r *Recommender) reportKills(p *v1alpha1.WorkloadProfile, h *history, kille
 			name, displayName(p.Spec.TargetRef), toQuantity(model.Memory, f.Limit), toQuantity(model.Memory, f.Need))
 	}
 }
-
-func labelsOf(pod *corev1.Pod) labels.Set { return pod.Labels }

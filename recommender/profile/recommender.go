@@ -4,14 +4,15 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -155,16 +156,18 @@ func (r *Recommender) eventLookup(ctx context.Context) func(*corev1.Pod) ([]*cor
 func (r *Recommender) listPodEvents(ctx context.Context, pod *corev1.Pod) cachedEvents {
 	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
 	defer cancel()
-	said := cachedEvents{podVersion: pod.ResourceVersion, ok: true}
+	result := cachedEvents{podVersion: pod.ResourceVersion, ok: true}
 	var list corev1.EventList
-	if err := r.Live.List(ctx, &list, client.InNamespace(pod.Namespace), client.MatchingFields{"involvedObject.uid": string(pod.UID)}, client.Limit(pageSize)); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to list pod events; cannot determine whether it was OOM-killed", "pod", client.ObjectKeyFromObject(pod))
-		return cachedEvents{} // of no version, so that it is asked again
+	ofPod := client.MatchingFields{"involvedObject.uid": string(pod.UID)}
+	if err := r.Live.List(ctx, &list, client.InNamespace(pod.Namespace), ofPod, client.Limit(pageSize)); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list pod events; cannot determine whether it was OOM-killed",
+			"pod", client.ObjectKeyFromObject(pod))
+		return cachedEvents{} // Without a podVersion, the next call retries.
 	}
 	for i := range list.Items {
-		said.events = append(said.events, &list.Items[i])
+		result.events = append(result.events, &list.Items[i])
 	}
-	return said
+	return result
 }
 
 // apiTimeout is short, because a request to the API server blocks the loop.
@@ -232,7 +235,7 @@ func (r *Recommender) handleKilledPod(ctx context.Context, pod *corev1.Pod) {
 	defer leave()
 	for _, p := range profiles {
 		t, err := r.resolveTarget(ctx, p)
-		if err != nil || t.object == nil || !t.selector.Matches(labelsOf(pod)) || !owns(t.object, pod) {
+		if err != nil || t.object == nil || !t.selector.Matches(labels.Set(pod.Labels)) || !owns(t.object, pod) {
 			continue
 		}
 		h := r.history(p)
@@ -269,22 +272,11 @@ func (r *Recommender) saveOnShutdown(ended context.Context) {
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to save checkpoints on shutdown")
 	}
-	work := make(chan *v1alpha1.WorkloadProfile)
-	var all sync.WaitGroup
-	for range shutdownWorkers {
-		all.Go(func() {
-			for p := range work {
-				r.save(ctx, p, r.histories[p.UID])
-			}
-		})
-	}
-	for _, p := range profiles {
-		if r.histories[p.UID] != nil {
-			work <- p
+	workqueue.ParallelizeUntil(ctx, shutdownWorkers, len(profiles), func(i int) {
+		if h := r.histories[profiles[i].UID]; h != nil {
+			r.save(ctx, profiles[i], h)
 		}
-	}
-	close(work)
-	all.Wait()
+	})
 }
 
 const (

@@ -43,7 +43,8 @@ func (r *Recommender) handleRequest(ctx context.Context, key client.ObjectKey) {
 			continue
 		}
 		var t target
-		if t, err = r.resolveTarget(ctx, p); err == nil {
+		t, err = r.resolveTarget(ctx, p)
+		if err == nil {
 			err = r.report(ctx, p, t, r.histories[p.UID])
 		}
 	}

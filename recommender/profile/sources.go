@@ -35,11 +35,9 @@ func (r *Recommender) readUsage(ctx context.Context, profiles []*v1alpha1.Worklo
 // namespacesOf returns the distinct namespaces of profiles, which must be sorted by namespace.
 func namespacesOf(profiles []*v1alpha1.WorkloadProfile) (all []string) {
 	for _, p := range profiles {
-		if n := len(all); n == 0 || all[n-1] != p.Namespace {
-			all = append(all, p.Namespace)
-		}
+		all = append(all, p.Namespace)
 	}
-	return all
+	return slices.Compact(all)
 }
 
 func (r *Recommender) recordSourceFault(name, fault string) {

@@ -87,7 +87,8 @@ func (r *Recommender) chooseAlgorithm(p *v1alpha1.WorkloadProfile, t target) alg
 	exceedance := r.targetExceedance(p)
 	name, origin := p.Spec.Algorithm, "spec.algorithm"
 	if name == "" && t.object != nil {
-		name, origin = t.object.GetAnnotations()[v1alpha1.AlgorithmAnnotation], fmt.Sprintf("the annotation %s of %s", v1alpha1.AlgorithmAnnotation, displayName(p.Spec.TargetRef))
+		name = t.object.GetAnnotations()[v1alpha1.AlgorithmAnnotation]
+		origin = fmt.Sprintf("the annotation %s of %s", v1alpha1.AlgorithmAnnotation, displayName(p.Spec.TargetRef))
 	}
 	fallback, _ := estimator.Named(r.Options.Algorithm)
 	if name == "" {
@@ -189,6 +190,5 @@ func (r *Recommender) sourceStatuses(h *history) (all []v1alpha1.ProfileSource) 
 }
 
 func timeOf(at time.Time) *metav1.Time {
-	t := metav1.NewTime(at.Truncate(time.Second))
-	return &t
+	return &metav1.Time{Time: at.Truncate(time.Second)}
 }

@@ -45,7 +45,8 @@ func resourceProfile(c *model.Container, r model.Resource, now time.Time, a cont
 	u, l, summary := c.Usage(r), a.limited[r], c.Summary(r, now)
 	p := v1alpha1.ResourceProfile{Reason: reasonFor(l), Samples: int64(u.Samples()), GapsPercent: summary.GapsPercent}
 	if l.Target > 0 {
-		p.Target, p.Lower, p.Upper, p.Uncapped = toQuantity(r, l.Target), toQuantity(r, l.Lower), toQuantity(r, l.Upper), toQuantity(r, l.Uncapped)
+		p.Target, p.Lower, p.Upper = toQuantity(r, l.Target), toQuantity(r, l.Lower), toQuantity(r, l.Upper)
+		p.Uncapped = toQuantity(r, l.Uncapped)
 	}
 	if u.Samples() == 0 {
 		return p

@@ -68,7 +68,8 @@ func (r *Recommender) resolveTarget(ctx context.Context, p *v1alpha1.WorkloadPro
 		return t, nil
 	}
 	var pods corev1.PodList
-	if err := r.Client.List(ctx, &pods, client.InNamespace(p.Namespace), client.MatchingLabelsSelector{Selector: t.selector}, client.UnsafeDisableDeepCopy); err != nil {
+	selector := client.MatchingLabelsSelector{Selector: t.selector}
+	if err := r.Client.List(ctx, &pods, client.InNamespace(p.Namespace), selector, client.UnsafeDisableDeepCopy); err != nil {
 		return t, err
 	}
 	for i := range pods.Items {
@@ -130,9 +131,7 @@ func owns(workload client.Object, pod *corev1.Pod) bool {
 		return owner == nil || owner.Kind != w.GetKind() || owner.UID == w.GetUID()
 	}
 	switch {
-	case owner == nil:
-		return true
-	case owner.UID == workload.GetUID():
+	case owner == nil, owner.UID == workload.GetUID():
 		return true
 	case owner.Kind == "ReplicaSet":
 		return strings.TrimSuffix(owner.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]) == workload.GetName()

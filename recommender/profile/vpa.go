@@ -66,7 +66,9 @@ func targetKey(namespace string, ref v1alpha1.ProfileTarget) string {
 }
 
 // createVPAProfiles creates a profile for each VerticalPodAutoscaler target that has none.
-func (r *Recommender) createVPAProfiles(ctx context.Context, vpas map[string][]*vpav1.VerticalPodAutoscaler, profiles []*v1alpha1.WorkloadProfile) (errs error) {
+func (r *Recommender) createVPAProfiles(
+	ctx context.Context, vpas map[string][]*vpav1.VerticalPodAutoscaler, profiles []*v1alpha1.WorkloadProfile,
+) (errs error) {
 	has := map[string]bool{}
 	for _, p := range profiles {
 		has[targetKey(p.Namespace, p.Spec.TargetRef)] = true
@@ -160,7 +162,9 @@ func vpaRecommendation(v *vpav1.VerticalPodAutoscaler, advice []containerAdvice)
 	return all
 }
 
-func setVPAResource(entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.Limited) {
+func setVPAResource(
+	entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.Limited,
+) {
 	name := corev1.ResourceName(r.String())
 	if l.Target == 0 || policy.ControlledResources != nil && !slices.Contains(*policy.ControlledResources, name) {
 		return
@@ -243,7 +247,9 @@ func (r *Recommender) writeVPACheckpoints(ctx context.Context, v *vpav1.Vertical
 	return errs
 }
 
-func vpaCheckpoint(v *vpav1.VerticalPodAutoscaler, container string, c *model.Container, now time.Time) *vpav1.VerticalPodAutoscalerCheckpoint {
+func vpaCheckpoint(
+	v *vpav1.VerticalPodAutoscaler, container string, c *model.Container, now time.Time,
+) *vpav1.VerticalPodAutoscalerCheckpoint {
 	cpu, memory := c.Usage(model.CPU), c.Usage(model.Memory)
 	return &vpav1.VerticalPodAutoscalerCheckpoint{
 		ObjectMeta: metav1.ObjectMeta{Name: v.Name + "-" + container, Namespace: v.Namespace},

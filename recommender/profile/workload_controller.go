@@ -139,7 +139,9 @@ func (r *Recommender) deleteIfAbandoned(ctx context.Context, p *v1alpha1.Workloa
 }
 
 // deleteAfterGracePeriod marks a profile as orphaned, and deletes it once the grace period has passed.
-func (k *WorkloadReconciler) deleteAfterGracePeriod(ctx context.Context, p *v1alpha1.WorkloadProfile) (requeueAfter time.Duration, err error) {
+func (k *WorkloadReconciler) deleteAfterGracePeriod(
+	ctx context.Context, p *v1alpha1.WorkloadProfile,
+) (requeueAfter time.Duration, err error) {
 	now := k.Clock.Now()
 	since, err := time.Parse(time.RFC3339, p.Annotations[orphanedAnnotation])
 	if err != nil {

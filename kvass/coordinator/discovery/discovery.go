@@ -76,7 +76,8 @@ func (s *Set) JobPending(job string) bool {
 
 // equal avoids needless plans, because providers often resend their results. A key covers all labels that shards get.
 func (s *Set) equal(before *Set) bool {
-	return slices.Equal(s.Jobs, before.Jobs) && slices.EqualFunc(s.Targets, before.Targets, func(a, b Target) bool { return a.Key == b.Key && a.Job == b.Job })
+	return slices.Equal(s.Jobs, before.Jobs) &&
+		slices.EqualFunc(s.Targets, before.Targets, func(a, b Target) bool { return a.Key == b.Key && a.Job == b.Job })
 }
 
 // Discovery finds targets.

@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,12 +52,9 @@ func (f File) Run(ctx context.Context, lead Lead) error {
 func nextEpoch(file *os.File) (int64, error) {
 	text := make([]byte, 32)
 	n, _ := file.ReadAt(text, 0) // io.EOF is expected.
-	last := int64(0)
-	if stored := strings.TrimSpace(string(text[:n])); stored != "" {
-		var err error
-		if last, err = strconv.ParseInt(stored, 10, 64); err != nil {
-			return 0, fmt.Errorf("%s does not contain a valid leader epoch: %w; delete the file", file.Name(), err)
-		}
+	last, err := strconv.ParseInt(cmp.Or(strings.TrimSpace(string(text[:n])), "0"), 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("%s does not contain a valid leader epoch: %w; delete the file", file.Name(), err)
 	}
 	return last + 1, writeEpoch(file, last+1)
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/tools/leaderelection"
 	"k8s.io/client-go/tools/leaderelection/resourcelock"
 	"k8s.io/client-go/util/retry"
+	"k8s.io/utils/ptr"
 )
 
 // Lease elects a leader with a Kubernetes Lease. The epoch is its number of transitions plus one.
@@ -64,10 +65,7 @@ func (l Lease) lead(ctx context.Context, lead Lead) error {
 	if err != nil {
 		return err
 	}
-	epoch := int64(1)
-	if lease.Spec.LeaseTransitions != nil {
-		epoch += int64(*lease.Spec.LeaseTransitions)
-	}
+	epoch := int64(ptr.Deref(lease.Spec.LeaseTransitions, 0)) + 1
 	lead(ctx, newTerm(epoch, l.raise))
 	return nil
 }
@@ -80,11 +78,10 @@ func (l Lease) raise(ctx context.Context, epoch int64) error {
 		if err != nil {
 			return err
 		}
-		if lease.Spec.HolderIdentity == nil || *lease.Spec.HolderIdentity != l.Identity {
+		if ptr.Deref(lease.Spec.HolderIdentity, "") != l.Identity {
 			return fmt.Errorf("lease %s/%s is now held by another coordinator", l.Namespace, l.Name)
 		}
-		transitions := int32(epoch - 1)
-		lease.Spec.LeaseTransitions = &transitions
+		lease.Spec.LeaseTransitions = new(int32(epoch - 1))
 		_, err = leases.Update(ctx, lease, metav1.UpdateOptions{})
 		return err
 	})

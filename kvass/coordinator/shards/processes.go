@@ -74,7 +74,8 @@ func (p *Processes) lockCountFile() (*os.File, int, error) {
 		return nil, 0, err
 	}
 	n := 0
-	if err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err == nil {
+	err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX)
+	if err == nil {
 		_, err = fmt.Fscan(file, &n)
 	}
 	if err != nil && !errors.Is(err, io.EOF) { // a new file is empty

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/utils/ptr"
 )
 
 // StatefulSet has a shard for each ordinal. With several sets, those of the same ordinal are replicas of one shard.
@@ -93,10 +94,7 @@ func (s *StatefulSet) zonesOf(ctx context.Context, set *appsv1.StatefulSet) map[
 }
 
 func (s *StatefulSet) appendReplicas(all []Shard, set *appsv1.StatefulSet, zones map[string]string) []Shard {
-	replicas, first := int32(1), int32(0)
-	if set.Spec.Replicas != nil {
-		replicas = *set.Spec.Replicas
-	}
+	replicas, first := ptr.Deref(set.Spec.Replicas, 1), int32(0)
 	if set.Spec.Ordinals != nil {
 		first = set.Spec.Ordinals.Start
 	}

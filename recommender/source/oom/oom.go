@@ -69,7 +69,9 @@ func killFromTermination(pod *corev1.Pod, container string, terminated *corev1.C
 }
 
 // causeOf returns "" unless there is evidence that memory caused the termination.
-func causeOf(pod *corev1.Pod, container string, terminated *corev1.ContainerStateTerminated, lastMemory func(string) model.Sample, events []*corev1.Event) Cause {
+func causeOf(
+	pod *corev1.Pod, container string, terminated *corev1.ContainerStateTerminated, lastMemory func(string) model.Sample, events []*corev1.Event,
+) Cause {
 	switch {
 	case terminated.Reason == string(OOMKilled):
 		return OOMKilled
@@ -85,7 +87,8 @@ func causeOf(pod *corev1.Pod, container string, terminated *corev1.ContainerStat
 // childWasOOMKilled detects an OOM kill that the runtime missed because it watches only the main process. A shell then
 // exits with its child's status 137. That code has other causes too, so memory must have been nearly exhausted.
 func childWasOOMKilled(limit int64, terminated *corev1.ContainerStateTerminated, lastMemory model.Sample) bool {
-	recent := !lastMemory.At.Before(terminated.StartedAt.Time) && !lastMemory.At.After(terminated.FinishedAt.Time) && terminated.FinishedAt.Sub(lastMemory.At) <= maxSampleAge
+	recent := !lastMemory.At.Before(terminated.StartedAt.Time) && !lastMemory.At.After(terminated.FinishedAt.Time) &&
+		terminated.FinishedAt.Sub(lastMemory.At) <= maxSampleAge
 	return limit > 0 && recent && lastMemory.Amount >= nearLimitShare*float64(limit)
 }
 
@@ -102,7 +105,7 @@ func stoppedByKubelet(pod *corev1.Pod, container string, terminated *corev1.Cont
 	return slices.ContainsFunc(events, func(e *corev1.Event) bool {
 		first, latest := eventTimeRange(e)
 		return e.Reason == "Killing" && e.InvolvedObject.UID == pod.UID && slices.Contains(paths, e.InvolvedObject.FieldPath) &&
-			!latest.Before(terminated.StartedAt.Time) && !first.After(terminated.FinishedAt.Add(time.Second)) // Event times are truncated to seconds.
+			!latest.Before(terminated.StartedAt.Time) && !first.After(terminated.FinishedAt.Add(time.Second)) // whole seconds
 	})
 }
 

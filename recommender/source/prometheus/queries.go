@@ -61,7 +61,8 @@ func (b queryBuilder) selector(r model.Resource, namespaces []string) string {
 	for i, n := range namespaces {
 		alternatives[i] = regexp.QuoteMeta(n)
 	}
-	selector := fmt.Sprintf(`%s=~%q,%s!="",%[4]s!="",%[4]s!="POD"`, b.labels.Namespace, strings.Join(alternatives, "|"), b.labels.Pod, b.labels.Container)
+	selector := fmt.Sprintf(`%s=~%q,%s!="",%[4]s!="",%[4]s!="POD"`,
+		b.labels.Namespace, strings.Join(alternatives, "|"), b.labels.Pod, b.labels.Container)
 	if b.matchers != "" {
 		selector += "," + b.matchers
 	}

@@ -46,16 +46,11 @@ func statusHandler(code int) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "sorry", code) })
 }
 
-func recordResponse(healthy http.Handler, r *http.Request) *httptest.ResponseRecorder {
-	w := httptest.NewRecorder()
-	healthy.ServeHTTP(w, r)
-	return w
-}
-
 // truncated sends the first half of the body as a complete HTTP response.
 func truncated(healthy http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		a := recordResponse(healthy, r)
+		a := httptest.NewRecorder()
+		healthy.ServeHTTP(a, r)
 		w.Header().Set("Content-Type", a.Header().Get("Content-Type"))
 		w.Write(a.Body.Bytes()[:a.Body.Len()/2]) //nolint:errcheck // the client may have disconnected
 	})
@@ -82,10 +77,6 @@ func stalled(healthy http.Handler, reached func()) http.Handler {
 
 // swappableHandler lets a test repair a running server.
 type swappableHandler struct{ http.Handler }
-
-func (c *swappableHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c.Handler.ServeHTTP(w, r)
-}
 
 func testServerFaults(t *testing.T, k Kind) {
 	for name, fault := range faults {

@@ -96,7 +96,9 @@ func (req *Request) send(ctx context.Context) (*http.Response, error) {
 	}
 	client := &http.Client{
 		// Compression would cost CPU on a target that may be short of it, and would hide the response's size.
-		Transport: &http.Transport{TLSClientConfig: req.Trust, DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: 64 << 10},
+		Transport: &http.Transport{
+			TLSClientConfig: req.Trust, DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: 64 << 10,
+		},
 		// Targets are untrusted, so redirects are not followed.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}

@@ -1,6 +1,7 @@
 package exposition
 
 import (
+	"cmp"
 	"iter"
 	"math"
 	"slices"
@@ -12,21 +13,18 @@ import (
 
 // Rates is the change between two scrapes: counters per second, and gauges at their newer value.
 type Rates struct {
-	Over  time.Duration
-	newer *Scrape
-	sums  []sum
+	Over   time.Duration
+	values Scrape // the newer scrape, with rates in place of its counters
 }
 
 // Of yields the rates of a family by label values.
-func (r *Rates) Of(family string) iter.Seq2[Labels, float64] {
-	return (&Scrape{sums: r.sums}).Of(family)
-}
+func (r *Rates) Of(family string) iter.Seq2[Labels, float64] { return r.values.Of(family) }
 
 // Total is the rate of a whole family.
-func (r *Rates) Total(family string) float64 { return (&Scrape{sums: r.sums}).Total(family) }
+func (r *Rates) Total(family string) float64 { return r.values.Total(family) }
 
 // Has reports whether the newer scrape had any sample of a family.
-func (r *Rates) Has(family string) bool { return r.newer.Has(family) }
+func (r *Rates) Has(family string) bool { return r.values.Has(family) }
 
 // Latencies summarizes a Histogram by its label, or under "" if it has none. Labels without observations are omitted.
 func (r *Rates) Latencies(histogram string, labelled bool) map[string]model.Latency {
@@ -61,12 +59,7 @@ type bucket struct{ upper, count float64 }
 
 // percentile interpolates linearly within a bucket, like PromQL's histogram_quantile.
 func percentile(buckets []bucket, share float64) float64 {
-	slices.SortFunc(buckets, func(a, b bucket) int {
-		if a.upper < b.upper {
-			return -1
-		}
-		return 1
-	})
+	slices.SortFunc(buckets, func(a, b bucket) int { return cmp.Compare(a.upper, b.upper) })
 	n := len(buckets)
 	if n == 0 || buckets[n-1].count == 0 {
 		return 0

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"time"
 
@@ -70,7 +69,7 @@ func (s *Scheduler[T]) Want(id string, value T, urgent bool) {
 	defer s.mu.Unlock()
 	now, t := s.clock.Now(), s.targets[id]
 	if t == nil {
-		t = &target[T]{id: strings.Clone(id), bytes: initialBytes, urgent: urgent}
+		t = &target[T]{id: id, bytes: initialBytes, urgent: urgent}
 		s.targets[t.id] = t
 		s.budget.addWeight(t.weight())
 		due := now

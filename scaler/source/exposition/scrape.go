@@ -76,7 +76,7 @@ func (w Wanted) Compare(older, newer *Scrape) (*Rates, error) {
 	if window < minRateWindow || window > maxRateWindow {
 		return nil, RateWindowError(window)
 	}
-	r := &Rates{Over: window, newer: newer}
+	r := &Rates{Over: window, values: Scrape{wanted: newer.wanted, seen: newer.seen}}
 	i := 0
 	for _, s := range newer.sums {
 		k := s.key.Value()
@@ -94,7 +94,7 @@ func (w Wanted) Compare(older, newer *Scrape) (*Rates, error) {
 		if !ok {
 			return nil, errRestarted
 		}
-		r.sums = append(r.sums, s)
+		r.values.sums = append(r.values.sums, s)
 	}
 	if slices.ContainsFunc(older.sums[i:], w.missingImpliesRestart) {
 		return nil, errRestarted

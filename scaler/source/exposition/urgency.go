@@ -26,12 +26,13 @@ func IsUrgent(c *source.Component, o *model.Observed) bool {
 
 // hadRecentIncident reports a recent OOM kill, scale-up or blocked decision.
 func hadRecentIncident(o *model.Observed) bool {
+	recent := func(at time.Time) bool { return o.Now.Sub(at) < incidentWindow }
 	n := len(o.Kills)
-	return n > 0 && o.Now.Sub(o.Kills[n-1].At) < incidentWindow || o.Now.Sub(o.Grown) < incidentWindow || o.Last.Guard != "" && o.Now.Sub(o.Last.At) < incidentWindow
+	return n > 0 && recent(o.Kills[n-1].At) || recent(o.Grown) || o.Last.Guard != "" && recent(o.Last.At)
 }
 
-// cpuIsHigh reports usage above two thirds of the request, or above all of it if the request follows usage. So is 1.5 times
-// the week's peak, from a tenth of the request: clients can flood an API server that still has spare CPU.
+// cpuIsHigh reports usage near the request (above it, if the request follows usage), or far above the week's peak. The
+// latter matters because clients can flood an API server that still has spare CPU.
 func cpuIsHigh(usage []model.Sample, request, weekPeak int64, follows bool) bool {
 	n := len(usage)
 	if n == 0 || request == 0 {

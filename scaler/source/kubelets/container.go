@@ -44,8 +44,8 @@ func (c *container) addCFSCounters(counters cfsCounters) {
 	over := counters.at.Sub(c.last.at)
 	newPeriods, newThrottled := counters.periods-c.last.periods, counters.throttled-c.last.throttled
 	switch {
-	case c.last.at.IsZero() || over > maxRateWindow || newPeriods < 0 || newThrottled < 0 || newThrottled > newPeriods: // There is no recent baseline, or the container restarted.
-		c.last = counters
+	case c.last.at.IsZero() || over > maxRateWindow || newPeriods < 0 || newThrottled < 0 || newThrottled > newPeriods:
+		c.last = counters // There is no recent baseline, or the container restarted.
 		return
 	case newPeriods == 0 && over < minIdleWindow:
 		return

@@ -8,10 +8,8 @@ import (
 	"maps"
 	"net"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
-	"unique"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/clock"
@@ -59,7 +57,8 @@ var (
 // New returns the source. nodes may be a cache, and tlsConfig verifies the kubelets' serving certificates.
 func New(nodes client.Reader, token *Token, tlsConfig *tls.Config, clock clock.WithTicker, budget *exposition.Budget) *Source {
 	return &Source{
-		nodes: nodes, token: token, tlsConfig: tlsConfig, clock: clock, scheduler: exposition.NewScheduler[string](clock, budget).AtMostEvery(minInterval),
+		nodes: nodes, token: token, tlsConfig: tlsConfig, clock: clock,
+		scheduler:  exposition.NewScheduler[string](clock, budget).AtMostEvery(minInterval),
 		containers: map[key]*container{}, lastUrgent: map[string]time.Time{}, wake: func() {},
 	}
 }
@@ -111,7 +110,8 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 			observed.CPUWait = tracked.memory.cpuWait
 		}
 		if n := len(tracked.throttling); limited && n > 0 && o.Now.Sub(tracked.throttling[n-1].At) <= maxSampleAge {
-			observed.Throttling, observed.Throttled = tracked.throttling[:n:n], tracked.throttling[n-1].Percent // The slice is shared, and never modified.
+			observed.Throttling = tracked.throttling[:n:n] // The slice is shared, and never modified.
+			observed.Throttled = tracked.throttling[n-1].Percent
 		}
 	}
 }
@@ -121,8 +121,7 @@ func (s *Source) track(k key, node string, urgent bool, started, now time.Time) 
 	c := s.containers[k]
 	if c == nil {
 		c = &container{}
-		// Copy the strings, or the key would keep the whole pod in memory.
-		s.containers[key{unique.Make(k[0]).Value(), strings.Clone(k[1]), unique.Make(k[2]).Value()}] = c
+		s.containers[k] = c
 	}
 	c.lastUsed = now
 	urgent = urgent || c.throttled()

@@ -1,6 +1,8 @@
 package probes
 
 import (
+	"cmp"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
@@ -29,14 +31,11 @@ func init() {
 }
 
 func countResult(r result) {
-	switch {
-	case r.unknown != "":
-		probesTotal.WithLabelValues("unknown").Inc()
-	case r.failed != "":
-		probesTotal.WithLabelValues(r.failed).Inc()
-	default:
-		probesTotal.WithLabelValues("answered").Inc()
+	label := cmp.Or(r.failed, "answered")
+	if r.unknown != "" {
+		label = "unknown"
 	}
+	probesTotal.WithLabelValues(label).Inc()
 }
 
 func setFleetGauges(f *model.Fleet) {

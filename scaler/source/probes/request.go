@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -34,8 +33,10 @@ const configMaps = "/api/v1/namespaces/" + v1alpha1.ProbesNamespace + "/configma
 var allRequests = []probeRequest{
 	{"readyz", http.MethodGet, "/readyz", "", drainBody, false},
 	{"list", http.MethodGet, configMaps + "?limit=1", "", drainBody, true},
-	{"dry-run create", http.MethodPost, configMaps + "?dryRun=All", `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"probe-"}}`, drainBody, true},
-	{"watch", http.MethodGet, configMaps + "?watch=true&allowWatchBookmarks=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan", "", awaitInitialEvents, false},
+	{"dry-run create", http.MethodPost, configMaps + "?dryRun=All",
+		`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"generateName":"probe-"}}`, drainBody, true},
+	{"watch", http.MethodGet, configMaps + "?watch=true&allowWatchBookmarks=true&sendInitialEvents=true" +
+		"&resourceVersionMatch=NotOlderThan", "", awaitInitialEvents, false},
 }
 
 // endpointRequests are enough for a tenant at rest, whose writes and watches the master-operator checks. That check
@@ -57,15 +58,19 @@ const maxBodyBytes = 1 << 20
 
 // runProbe sends the requests in order until one fails, and then closes its connections.
 func runProbe(ctx context.Context, address string, tlsConfig *tls.Config, requests []probeRequest) result {
-	conns := &connections{}
-	defer conns.closeAll()
+	ctx, closeConnections := context.WithCancel(ctx)
+	defer closeConnections()
 	dialer := &tls.Dialer{Config: tlsConfig}
 	c := &http.Client{
 		Transport: &http.Transport{
 			MaxConnsPerHost: 1, DisableCompression: true, MaxResponseHeaderBytes: 64 << 10,
 			// The transport's dial context outlives the request, so use the probe's.
 			DialTLSContext: func(_ context.Context, network, address string) (net.Conn, error) {
-				return conns.track(dialer.DialContext(ctx, network, address))
+				conn, err := dialer.DialContext(ctx, network, address)
+				if err == nil {
+					context.AfterFunc(ctx, func() { conn.Close() })
+				}
+				return conn, err
 			},
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -155,36 +160,6 @@ func awaitInitialEvents(body io.Reader) error {
 		case event.Type == "BOOKMARK" && event.Object.Annotations[metav1.InitialEventsAnnotationKey] == "true":
 			return nil
 		}
-	}
-}
-
-// connections closes all connections of a probe, including one whose dial completes after the probe has ended.
-type connections struct {
-	mu     sync.Mutex
-	closed bool
-	open   []net.Conn
-}
-
-func (cs *connections) track(c net.Conn, err error) (net.Conn, error) {
-	if err != nil {
-		return nil, err
-	}
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	if cs.closed {
-		c.Close()
-		return nil, net.ErrClosed
-	}
-	cs.open = append(cs.open, c)
-	return c, nil
-}
-
-func (cs *connections) closeAll() {
-	cs.mu.Lock()
-	defer cs.mu.Unlock()
-	cs.closed = true
-	for _, c := range cs.open {
-		c.Close()
 	}
 }
 

@@ -130,8 +130,9 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 			sorted = append(sorted, *f)
 		}
 	}
-	slices.SortFunc(sorted, func(scrape, b model.Flow) int {
-		return cmp.Or(cmp.Compare(b.Work, scrape.Work), cmp.Compare(b.Rejected, scrape.Rejected), cmp.Compare(scrape.Level, b.Level), cmp.Compare(scrape.Schema, b.Schema))
+	slices.SortFunc(sorted, func(a, b model.Flow) int {
+		return cmp.Or(cmp.Compare(b.Work, a.Work), cmp.Compare(b.Rejected, a.Rejected),
+			cmp.Compare(a.Level, b.Level), cmp.Compare(a.Schema, b.Schema))
 	})
 	return sorted
 }

@@ -129,7 +129,11 @@ func (s *Source) scrapeTarget(ctx context.Context, t target) (int64, error) {
 	request := exposition.Request{URL: "http://" + net.JoinHostPort(t.ip, strconv.Itoa(p.port)) + "/metrics"}
 	var scrape *exposition.Scrape
 	var size int64
-	err := s.addTLS(ctx, &request, t, p)
+	var err error
+	if p.secure {
+		request.URL = strings.Replace(request.URL, "http", "https", 1)
+		request.Trust, err = s.credentials.tlsConfig(ctx, t)
+	}
 	if err == nil {
 		scrape, size, err = p.wanted.Fetch(ctx, request, s.clock.Now)
 	}
@@ -149,15 +153,6 @@ func (s *Source) nameOf(t target) feed.Target {
 		return feed.Target{Namespace: t.namespace, Pod: r.pod}
 	}
 	return feed.Target{}
-}
-
-// addTLS switches the request to HTTPS if the program requires it.
-func (s *Source) addTLS(ctx context.Context, request *exposition.Request, t target, p program) (err error) {
-	if p.secure {
-		request.URL = "https" + request.URL[len("http"):]
-		request.Trust, err = s.credentials.tlsConfig(ctx, t)
-	}
-	return err
 }
 
 func (s *Source) record(t target, scrape *exposition.Scrape, err error) {
@@ -233,8 +228,8 @@ func (s *Source) observePod(t target, pod *corev1.Pod, c *source.Component, o *m
 	defer s.mu.Unlock()
 	r := s.scraped[t.pod]
 	if r == nil {
-		r = &podMetrics{pod: strings.Clone(pod.Name)}
-		s.scraped[types.UID(strings.Clone(string(t.pod)))] = r // Without Clone, the key would keep the pod in memory.
+		r = &podMetrics{pod: pod.Name}
+		s.scraped[t.pod] = r
 	}
 	r.lastUsed = o.Now
 	name, startedAt := feed.Target{Namespace: t.namespace, Pod: pod.Name}, source.Started(pod, c.Container)

@@ -128,13 +128,11 @@ func best(scraped, queried *podMetrics, started, now time.Time) *podMetrics {
 	if queried == nil || !queried.at.After(started) {
 		return scraped
 	}
+	preferScraped := scraped.at.After(queried.at)
 	if scraped.isCurrent(now) != queried.isCurrent(now) {
-		if scraped.isCurrent(now) {
-			return scraped
-		}
-		return queried
+		preferScraped = scraped.isCurrent(now)
 	}
-	if scraped.at.After(queried.at) {
+	if preferScraped {
 		return scraped
 	}
 	return queried

@@ -3,7 +3,6 @@ package feed
 import (
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -73,8 +72,7 @@ func (f *Feed) Want(t Target, started time.Time, urgent bool) bool {
 	s := f.targets[t]
 	if s == nil {
 		s = &state{}
-		// The strings are cloned, or the key would keep the whole pod in memory.
-		f.targets[Target{strings.Clone(t.Namespace), strings.Clone(t.Pod), strings.Clone(t.Container)}] = s
+		f.targets[t] = s
 	}
 	if s.scrapedAt.Before(started) {
 		s.scrapedAt = time.Time{}

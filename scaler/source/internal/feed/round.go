@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/metapilot/metapilot/internal/promclient"
@@ -167,15 +168,12 @@ func (f *Feed) read(ctx context.Context, namespaces []string, urgent bool, wake 
 
 // startsIn returns the targets in the namespaces, with the start times of their containers.
 func (f *Feed) startsIn(namespaces []string) map[Target]time.Time {
-	selected := map[string]bool{}
-	for _, namespace := range namespaces {
-		selected[namespace] = true
-	}
+	selected := sets.New(namespaces...)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	targets := map[Target]time.Time{}
 	for t, s := range f.targets {
-		if selected[t.Namespace] {
+		if selected.Has(t.Namespace) {
 			targets[t] = s.started
 		}
 	}
