@@ -77,8 +77,7 @@ func discover(t *testing.T, kubeconfig string, jobs []*promconfig.ScrapeConfig) 
 	}
 }
 
-func TestSharedWatchFindsWhatPrometheusFinds(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{})
+func testSharedWatch(t *testing.T, env *testenv.Env) {
 	admin, kubeconfig := kubernetes.NewForConfigOrDie(env.Config), filepath.Join(t.TempDir(), "kubeconfig")
 	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
 	var generated, ordinary []*promconfig.ScrapeConfig

@@ -22,25 +22,33 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-// TestProgramsShowMetricsAndNothingElse to Prometheus as the jobs describe it. The programs are real ones, with the flags about trust that a tenant's have.
-func TestProgramsShowMetricsAndNothingElse(t *testing.T) {
+func TestOnAPIServer(t *testing.T) {
 	folder := t.TempDir()
 	ca, err := pki.NewAuthority("servers", time.Now(), time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
 	serving, err := ca.Issue(pki.Request{CommonName: "kube-apiserver", Hosts: []string{"kube-apiserver"}, Validity: time.Hour}, time.Now())
-	crt, key, kubeconfig := filepath.Join(folder, "tls.crt"), filepath.Join(folder, "tls.key"), filepath.Join(folder, "kubeconfig")
+	crt, key := filepath.Join(folder, "tls.crt"), filepath.Join(folder, "tls.key")
 	if err := errors.Join(err, os.WriteFile(crt, serving.Cert, 0o600), os.WriteFile(key, serving.Key, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{"tls-sni-cert-key": crt + "," + key + ":kube-apiserver"}})
+	// This one counts the tenants of the whole cluster, so it runs first.
+	t.Run("tenants come and go", func(t *testing.T) { testTenantsComeAndGo(t, env) })
+	t.Run("the shared watch finds what Prometheus finds", func(t *testing.T) { testSharedWatch(t, env) })
+	t.Run("the certificate reads only metrics", func(t *testing.T) { testMetricsAccess(t, env, ca.Cert) })
+}
+
+// testMetricsAccess uses the jobs' credentials on real components, with a tenant's authentication flags.
+func testMetricsAccess(t *testing.T, env *testenv.Env, ca []byte) {
+	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	user, err := env.AddUser(envtest.User{Name: "cluster-scaler", Groups: []string{"system:monitoring"}}, nil)
 	if err := errors.Join(err, os.WriteFile(kubeconfig, env.KubeConfig, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	s := secret(t, "tc-a-1", "a")
-	s.Data["tls.crt"], s.Data["tls.key"], s.Data["ca.crt"] = user.Config().CertData, user.Config().KeyData, ca.Cert
+	s.Data["tls.crt"], s.Data["tls.key"], s.Data["ca.crt"] = user.Config().CertData, user.Config().KeyData, ca
 	jobs := written(t, s)
 
 	api, address := jobs["tc-a-1/kube-apiserver"].HTTPClientConfig, strings.TrimSuffix(env.Config.Host, "/")

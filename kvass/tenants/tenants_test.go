@@ -166,9 +166,7 @@ func create(t *testing.T, admin kubernetes.Interface, s *corev1.Secret) {
 	}
 }
 
-// TestTenantsComeAndGo with a real API server, which decides what may be read.
-func TestTenantsComeAndGo(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{})
+func testTenantsComeAndGo(t *testing.T, env *testenv.Env) {
 	admin, err := kubernetes.NewForConfig(env.Config)
 	if err != nil {
 		t.Fatal(err)

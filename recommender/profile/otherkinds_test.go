@@ -2,7 +2,6 @@ package profile
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -22,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-const rolloutCRD = `
+const RolloutCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: rollouts.example.com}
@@ -67,11 +66,9 @@ spec:
   jobTemplate: {spec: {template: {spec: {restartPolicy: Never, containers: [{name: app, image: app}]}}}}
 `
 
+// CheckOtherKinds is exported so that it can share the API server of TestProfiles.
 // The recommender runs with the chart's RBAC rules, which do not let it read a Rollout or a ReplicaSet.
-func TestOtherKindsOfWorkloads(t *testing.T) {
-	crds := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(crds, "rollout.yaml"), []byte(rolloutCRD), 0o600))
-	env := testenv.Start(t, testenv.Options{CRDs: []string{crds}})
+func CheckOtherKinds(t *testing.T, env *testenv.Env) {
 	admin, err := client.New(env.Config, client.Options{})
 	must(t, err)
 	createOtherWorkloads(t, admin)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -289,7 +290,12 @@ func is(p *v1alpha1.WorkloadProfile, kind string, status metav1.ConditionStatus,
 
 func TestProfiles(t *testing.T) {
 	ctrl.SetLogger(zap.New(zap.WriteTo(os.Stderr))) // not the test's: goroutines of a stopped recommender may still say something
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
+	rollouts := t.TempDir()
+	if err := os.WriteFile(filepath.Join(rollouts, "rollout.yaml"), []byte(profile.RolloutCRD), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates", rollouts}})
+	t.Run("OtherKindsOfWorkloads", func(t *testing.T) { profile.CheckOtherKinds(t, env) })
 	for name, test := range map[string]func(*testing.T, *world){
 		"EveryAdmittedWorkloadHasOne":        testKept,
 		"UsageIsKnownFromThePast":            testFilled,

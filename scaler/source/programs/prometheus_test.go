@@ -115,8 +115,7 @@ apiserver_admission_webhook_admission_duration_seconds_count{name="slow.example.
 `
 
 // realMetrics returns two scrapes each of a real API server and a real etcd, with writes in between.
-func realMetrics(t *testing.T) (server, member []string) {
-	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{"etcd-count-metric-poll-period": "2s"}})
+func realMetrics(t *testing.T, env *testenv.Env) (server, member []string) {
 	clients := kubernetes.NewForConfigOrDie(env.Config)
 	counted := regexp.MustCompile(`(?m)^apiserver_\w+_objects\{.*resource="namespaces"\} [1-9]`)
 	commits := regexp.MustCompile(commit + `_count \d+`)
@@ -153,7 +152,9 @@ func get(t *testing.T, url string) string {
 }
 
 func TestPrometheusAndDirectScrapes(t *testing.T) {
-	server, member := realMetrics(t)
+	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{"etcd-count-metric-poll-period": "2s"}})
+	server, member := realMetrics(t, env)
+	t.Run("scrape the real components", func(t *testing.T) { testRealComponents(t, env) })
 	t.Run("agree on an overloaded API server", func(t *testing.T) { testOverloaded(t, server) })
 	t.Run("agree on a healthy API server except for storage latency", func(t *testing.T) {
 		p := newTwoPaths(t, "kube-apiserver")

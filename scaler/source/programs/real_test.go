@@ -22,9 +22,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// TestRealProgramsTell asks a real kube-apiserver and a real etcd as the source does, with the rights that the master-operator's certificate gives.
-func TestRealProgramsTell(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{"etcd-count-metric-poll-period": "2s"}})
+// testRealComponents runs the source with the permissions of a tenant's metrics certificate.
+func testRealComponents(t *testing.T, env *testenv.Env) {
 	known, err := env.AddUser(envtest.User{Name: "cluster-scaler", Groups: []string{"system:monitoring"}}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -41,6 +40,7 @@ func TestRealProgramsTell(t *testing.T) {
 		"kube-apiserver": {apiServer, number(t, api.Port()), true},
 		"etcd":           {etcd, number(t, store.Port()), false},
 	}
+	s.scheduler.AtMostEvery(3 * time.Second)
 	go func() { _ = s.Start(t.Context(), func() {}) }()
 	clients := kubernetes.NewForConfigOrDie(env.Config)
 
