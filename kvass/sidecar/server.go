@@ -71,7 +71,7 @@ func (s *server) targets(ctx context.Context) ([]activeTarget, error) {
 // sampleCounts are the samples of a scrape before and after metric relabeling.
 type sampleCounts struct{ scraped, kept int64 }
 
-// sampleCounts returns the counts of all targets by label fingerprint. They are -1 if the last scrape failed.
+// samples returns the counts of all targets by label fingerprint. They are -1 if the last scrape failed.
 func (s *server) samples(ctx context.Context) (map[model.Fingerprint]sampleCounts, error) {
 	const up, scraped, kept = "up", "scrape_samples_scraped", "scrape_samples_post_metric_relabeling"
 	result, err := s.query.Query(ctx, `{__name__=~"`+up+"|"+scraped+"|"+kept+`"}`)

@@ -65,7 +65,7 @@ func (s *Settings) calibrate(c *model.Container, elapsed int) {
 		settings: s, container: c, usage: u, state: state, day: day, week: week, weekPeak: highest(week),
 		debt: debt, margin: s.Margin(c), tail: s.TailFactor * s.TargetExceedance * math.Exp(-tailGain*debt),
 	}
-	if c.DailyLow && c.WokeWithin(minHistory) { // The low may have ended during the sleep.
+	if c.DailyLow && c.WokeWithin(oneDay) { // The low may have ended during the sleep.
 		target, _ := k.estimate()
 		k.hold(max(held, target), false)
 		return

@@ -50,7 +50,7 @@ func (k *calibration) dailyLow(full float64) (target float64) {
 
 // knowsTimeOfDay reports whether the last days are known, with no sleep that has moved their peaks to other hours.
 func (k *calibration) knowsTimeOfDay() bool {
-	return k.usage.Span() >= minSeasonDays*minHistory && !k.container.WokeWithin(lowDays*minHistory)
+	return k.usage.Span() >= minSeasonDays*oneDay && !k.container.WokeWithin(lowDays*oneDay)
 }
 
 // earlierDays returns the peak, on the days before yesterday, of the 3-hour period that is ahead periods from now.

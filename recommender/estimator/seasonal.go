@@ -1,10 +1,13 @@
 package estimator
 
 import (
+	"time"
+
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
 const (
+	oneDay         = 24 * time.Hour
 	periodsPerDay  = 8
 	minSeasonDays  = 2
 	seasonPeakDays = 3
@@ -32,7 +35,7 @@ func Seasonal(c *model.Container, r model.Resource) Recommendation {
 	var buffer [model.Week]float64
 	peak := highest(u.Weekly(seasonPeakDays*periodsPerDay+1, buffer[:0]))
 	full := atLeastCurrentUsage(c, r, peak*seasonMargin[r], "based on the 3d peak")
-	if r == model.Memory || c.WokeWithin(minHistory) {
+	if r == model.Memory || c.WokeWithin(oneDay) {
 		return full
 	}
 	lowPeak := currentLowPeak(u, peak)
