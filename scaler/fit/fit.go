@@ -1,6 +1,5 @@
-// Package fit learns from a fleet what a component of a tenant of a given scale needs, and how wrong that is for tenants that it has not seen.
-//
-// It owns the model and its error. It never says what a tenant should get: it knows nothing of what makes one tenant different from others of its scale.
+// Package fit trains a linear model that predicts a component's resource need from the scale of its tenant's cluster,
+// and estimates the model's error by cross-validation.
 package fit
 
 import (
@@ -10,67 +9,66 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Tenant is one that the fleet has: its scale, and what its component was seen to need.
+// Tenant is one training sample: a cluster's scale and the observed need of its component.
 type Tenant struct {
 	Scale model.Scale
 	Need  int64
 }
 
-// Model is what a tenant of no size needs, and how much more for each thing it has; none of them makes it need less.
+// Model is a linear model with non-negative weights.
 type Model struct {
-	Tenants int   // that it rests on
-	Error   int64 // percent of the true need within which nine of ten tenants were that the model had not seen
+	Tenants int   // size of the training set
+	Error   int64 // 90th percentile of the cross-validated error, in percent
 
-	weights terms
+	weights vector
 }
 
-// terms of the model: a constant, nodes, pods, objects, MiB of the database, and requests in a second.
-type terms [6]float64
+// vector has one value per feature: a constant, nodes, pods, objects, database MiB and requests per second.
+type vector [6]float64
 
-func termsOf(s *model.Scale) terms {
-	return terms{1, float64(s.Nodes), float64(s.Pods), float64(s.Objects), float64(s.Bytes) / (1 << 20), float64(s.Requests)}
+func features(s *model.Scale) vector {
+	return vector{1, float64(s.Nodes), float64(s.Pods), float64(s.Objects), float64(s.Bytes) / (1 << 20), float64(s.Requests)}
 }
 
 const (
-	// Least is how many tenants a model rests on at least: five for each of its terms, a common rule of thumb (Harrell, Regression Modeling Strategies,
-	// asks for 10 to 20 where each term is to be believed by itself, which nobody does here).
+	// Least is the minimum size of the training set: five samples per feature.
 	Least = 30
 	folds = 10
 )
 
-// Of learns from tenants, whose order matters only for which of them are left out together. With too few of them there is no model.
+// Of trains a model. It returns false if there are too few samples.
 func Of(tenants []Tenant) (Model, bool) {
 	tenants = slices.DeleteFunc(slices.Clone(tenants), func(t Tenant) bool { return t.Need <= 0 })
 	if len(tenants) < Least {
 		return Model{}, false
 	}
-	return Model{Tenants: len(tenants), Error: crossed(tenants), weights: solve(tenants)}, true
+	return Model{Tenants: len(tenants), Error: crossValidate(tenants), weights: solve(tenants)}, true
 }
 
-// Need of a tenant of this scale.
+// Need predicts the need of a tenant of the given scale.
 func (m *Model) Need(s *model.Scale) int64 {
 	need := 0.0
-	for i, x := range termsOf(s) {
+	for i, x := range features(s) {
 		need += m.weights[i] * x
 	}
 	return int64(need)
 }
 
-// crossed is the error for tenants that were left out when the model was made, a tenth of all at a time.
-func crossed(tenants []Tenant) int64 {
+// crossValidate returns the 90th percentile of the relative error in a k-fold cross-validation, in percent.
+func crossValidate(tenants []Tenant) int64 {
 	errors := make([]float64, 0, len(tenants))
 	for fold := range folds {
-		var known, left []Tenant
+		var training, heldOut []Tenant
 		for i, t := range tenants {
 			if i%folds == fold {
-				left = append(left, t)
+				heldOut = append(heldOut, t)
 			} else {
-				known = append(known, t)
+				training = append(training, t)
 			}
 		}
-		m := Model{weights: solve(known)}
-		for i := range left {
-			errors = append(errors, math.Abs(float64(m.Need(&left[i].Scale)-left[i].Need))/float64(left[i].Need))
+		m := Model{weights: solve(training)}
+		for i := range heldOut {
+			errors = append(errors, math.Abs(float64(m.Need(&heldOut[i].Scale)-heldOut[i].Need))/float64(heldOut[i].Need))
 		}
 	}
 	slices.Sort(errors)
@@ -78,21 +76,21 @@ func crossed(tenants []Tenant) int64 {
 }
 
 const (
-	rounds = 8   // of weighing anew: tenants that no line explains count less each time
-	sweeps = 200 // of the coordinates in a round; the terms are few and of one size, so that is plenty
-	enough = 1e-9
-	// tuning is Huber's constant: with it the estimate is 95% as good as least squares where nothing is odd (Huber, Robust Statistics, 1981).
-	tuning = 1.345
+	rounds  = 8   // of reweighting the samples
+	sweeps  = 200 // of coordinate descent in each round
+	epsilon = 1e-9
+	// huberConstant gives 95% of the efficiency of least squares if there are no outliers.
+	huberConstant = 1.345
 )
 
-// solve finds terms of zero or more by least squares of relative errors, robustly: errors that are far beyond the usual one count as such, not squared.
-func solve(tenants []Tenant) terms {
+// solve minimizes the Huber loss of the relative errors, by iteratively reweighted non-negative least squares.
+func solve(tenants []Tenant) vector {
 	rows, scale := normalized(tenants)
-	var w terms
-	trust := slices.Repeat([]float64{1}, len(rows))
+	var w vector
+	sampleWeights := slices.Repeat([]float64{1}, len(rows))
 	for range rounds {
-		w = descend(rows, trust, w)
-		doubt(rows, w, trust)
+		w = coordinateDescent(rows, sampleWeights, w)
+		reweight(rows, w, sampleWeights)
 	}
 	for i := range w {
 		w[i] /= scale[i]
@@ -100,21 +98,21 @@ func solve(tenants []Tenant) terms {
 	return w
 }
 
-// row is one tenant with its need as the unit, so that errors are relative: x · w should be 1.
-type row terms
+// row is a sample's features divided by its need, so that errors are relative: a perfect model has row · w = 1.
+type row vector
 
-// normalized brings the terms to one size, by their means.
-func normalized(tenants []Tenant) (rows []row, scale terms) {
+// normalized returns the rows with each feature divided by its mean, and those means.
+func normalized(tenants []Tenant) (rows []row, scale vector) {
 	for i := range tenants {
-		for j, x := range termsOf(&tenants[i].Scale) {
+		for j, x := range features(&tenants[i].Scale) {
 			scale[j] += x / float64(tenants[i].Need) / float64(len(tenants))
 		}
 	}
 	rows = make([]row, len(tenants))
 	for i := range tenants {
-		for j, x := range termsOf(&tenants[i].Scale) {
+		for j, x := range features(&tenants[i].Scale) {
 			if scale[j] == 0 {
-				scale[j] = 1 // nobody has any of it
+				scale[j] = 1 // the feature is zero in all samples
 			}
 			rows[i][j] = x / float64(tenants[i].Need) / scale[j]
 		}
@@ -122,7 +120,7 @@ func normalized(tenants []Tenant) (rows []row, scale terms) {
 	return rows, scale
 }
 
-func (r *row) misses(w terms) float64 {
+func (r *row) residual(w vector) float64 {
 	e := -1.0
 	for j := range w {
 		e += r[j] * w[j]
@@ -130,9 +128,9 @@ func (r *row) misses(w terms) float64 {
 	return e
 }
 
-// descend along one coordinate after the other, none below zero.
-func descend(rows []row, trust []float64, w terms) terms {
-	gram, right := products(rows, trust)
+// coordinateDescent solves the weighted least-squares problem for non-negative weights, starting from w.
+func coordinateDescent(rows []row, sampleWeights []float64, w vector) vector {
+	gram, right := normalEquations(rows, sampleWeights)
 	for range sweeps {
 		moved := 0.0
 		for j := range w {
@@ -146,38 +144,38 @@ func descend(rows []row, trust []float64, w terms) terms {
 			next := max(0, w[j]-slope/gram[j][j])
 			moved, w[j] = max(moved, math.Abs(next-w[j])), next
 		}
-		if moved < enough {
+		if moved < epsilon {
 			break
 		}
 	}
 	return w
 }
 
-// products of the terms with each other, and with the need.
-func products(rows []row, trust []float64) (gram [len(terms{})]terms, right terms) {
+// normalEquations returns the Gram matrix and the right-hand side of the weighted least-squares problem.
+func normalEquations(rows []row, sampleWeights []float64) (gram [len(vector{})]vector, right vector) {
 	for i := range rows {
 		for j, x := range rows[i] {
-			right[j] += trust[i] * x
+			right[j] += sampleWeights[i] * x
 			for k, y := range rows[i] {
-				gram[j][k] += trust[i] * x * y
+				gram[j][k] += sampleWeights[i] * x * y
 			}
 		}
 	}
 	return gram, right
 }
 
-// doubt weighs tenants by how far they are off, against the median of that.
-func doubt(rows []row, w terms, trust []float64) {
-	off := make([]float64, len(rows))
+// reweight gives outliers a lower weight.
+func reweight(rows []row, w vector, sampleWeights []float64) {
+	residuals := make([]float64, len(rows))
 	for i := range rows {
-		off[i] = math.Abs(rows[i].misses(w))
+		residuals[i] = math.Abs(rows[i].residual(w))
 	}
-	sorted := slices.Sorted(slices.Values(off))
-	usual := sorted[len(sorted)/2] / 0.6745 // the median of a normal distribution's absolute values
-	for i := range trust {
-		trust[i] = 1
-		if far := tuning * usual; off[i] > far && off[i] > enough {
-			trust[i] = max(far, enough) / off[i]
+	sorted := slices.Sorted(slices.Values(residuals))
+	sigma := sorted[len(sorted)/2] / 0.6745 // a robust estimate of the standard deviation
+	for i := range sampleWeights {
+		sampleWeights[i] = 1
+		if cutoff := huberConstant * sigma; residuals[i] > cutoff && residuals[i] > epsilon {
+			sampleWeights[i] = max(cutoff, epsilon) / residuals[i]
 		}
 	}
 }

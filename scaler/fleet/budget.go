@@ -2,25 +2,26 @@ package fleet
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
-// Event is something that happened to a component of a group.
+// Event is one use of a group's budget.
 type Event struct {
 	At    time.Time
 	Group string
 }
 
-// Past is what has happened, in any order.
+// Past holds the events that budgets count, in any order.
 type Past struct {
-	Downs   []Event // steps down that were made
-	Dry     []Event // and those that would have been
-	Regrets []Event // when a step down was taken back
+	Downs   []Event // applied scale-downs
+	Dry     []Event // dry-run scale-downs
+	Regrets []Event // rollbacks
 }
 
-// timesByGroup are when it happened to each group, oldest first.
+// timesByGroup returns the times of each group's events, oldest first.
 func timesByGroup(events []Event) map[string][]time.Time {
 	groups := map[string][]time.Time{}
 	for _, e := range events {
@@ -32,18 +33,13 @@ func timesByGroup(events []Event) map[string][]time.Time {
 	return groups
 }
 
-// recent are the times that a budget still counts, of those that are ordered. What comes from a clock that is ahead counts, too.
+// recent returns those of the sorted times that are within the budget's window, or in the future because of clock skew.
 func (b Budget) recent(times []time.Time, now time.Time) []time.Time {
-	i, _ := slices.BinarySearchFunc(times, now.Add(-b.Within), func(at, old time.Time) int {
-		if at.After(old) {
-			return 1
-		}
-		return -1
-	})
-	return times[i:]
+	start := now.Add(-b.Within)
+	return times[sort.Search(len(times), func(i int) bool { return times[i].After(start) }):]
 }
 
-// Spent tells whether nothing more may happen now, and until when; until is zero for a budget of nothing.
+// Spent reports whether the sorted times have used up the budget, and until when. until is zero if Count is zero.
 func (b Budget) Spent(times []time.Time, now time.Time) (until time.Time, spent bool) {
 	recent := b.recent(times, now)
 	switch {
@@ -55,62 +51,60 @@ func (b Budget) Spent(times []time.Time, now time.Time) (until time.Time, spent 
 	return recent[len(recent)-b.Count].Add(b.Within), true
 }
 
-// wave is how much of a budget may be used at once: a tenth in a tenth of the time, and two at least. So the first ones show whether it is right
-// before the others follow.
-func (b Budget) wave() Budget {
+// burst limits a budget to a tenth of its count, but at least two, in a tenth of its window. That way the first
+// scale-downs can fail before the rest are applied.
+func (b Budget) burst() Budget {
 	return Budget{min(b.Count, max(2, (b.Count+9)/10)), b.Within / 10}
 }
 
-// line is a queue before one budget: how many may go now, and when the others may at the earliest.
-type line struct {
-	budgets []Budget
-	times   []time.Time // of what has been, and then of those that go; ordered
-	opens   []time.Time // of those that wait, in their order
+// limiter enforces one budget and its burst limit.
+type limiter struct {
+	budgets   []Budget    // the budget, then its burst limit
+	used      []time.Time // past and newly admitted scale-downs, oldest first
+	projected []time.Time // earliest admission of each waiting scale-down, in queue order
 }
 
-// newLine takes what a clock that is ahead has told for now.
-func newLine(b Budget, times []time.Time, now time.Time) *line {
+// newLimiter treats times in the future as now.
+func newLimiter(b Budget, times []time.Time, now time.Time) *limiter {
 	times = slices.Clone(times)
 	for i := range times {
 		times[i] = timeutil.Earlier(times[i], now)
 	}
-	return &line{budgets: []Budget{b, b.wave()}, times: times}
+	return &limiter{budgets: []Budget{b, b.burst()}, used: times}
 }
 
-// spent is the budget that lets nobody go now, the whole before its part; nil if none does.
-func (l *line) spent(now time.Time) *Budget {
+// exhausted returns the first budget that is used up, or nil.
+func (l *limiter) exhausted(now time.Time) *Budget {
 	for i := range l.budgets {
-		if _, spent := l.budgets[i].Spent(l.times, now); spent {
+		if _, spent := l.budgets[i].Spent(l.used, now); spent {
 			return &l.budgets[i]
 		}
 	}
 	return nil
 }
 
-// origin tells the user which field a spent budget comes from. A wave is derived from that field, not set by it.
-func (l *line) origin(b *Budget, field string) string {
+// origin names the API field from which a budget is derived, for messages.
+func (l *limiter) origin(b *Budget, field string) string {
 	if b == &l.budgets[0] {
 		return " (" + field + ")"
 	}
 	return " (burst limit of " + field + ")"
 }
 
-// goes: somebody's turn has come.
-func (l *line) goes(now time.Time) { l.times = append(l.times, now) }
-
-// waits is when the next one may go at the earliest, if all before it go as soon as they may; zero for never.
-func (l *line) waits(now time.Time) time.Time {
+// enqueue adds a waiting scale-down and returns its earliest admission, or zero for never.
+func (l *limiter) enqueue(now time.Time) time.Time {
 	at := now
 	for _, b := range l.budgets {
-		switch before := len(l.times) + len(l.opens) - b.Count; {
+		// The slot becomes free when the entry that is Count places ahead leaves the window.
+		switch ahead := len(l.used) + len(l.projected) - b.Count; {
 		case b.Count <= 0:
 			return time.Time{}
-		case before >= len(l.times):
-			at = timeutil.Later(at, l.opens[before-len(l.times)].Add(b.Within))
-		case before >= 0:
-			at = timeutil.Later(at, l.times[before].Add(b.Within))
+		case ahead >= len(l.used):
+			at = timeutil.Later(at, l.projected[ahead-len(l.used)].Add(b.Within))
+		case ahead >= 0:
+			at = timeutil.Later(at, l.used[ahead].Add(b.Within))
 		}
 	}
-	l.opens = append(l.opens, at)
+	l.projected = append(l.projected, at)
 	return at
 }

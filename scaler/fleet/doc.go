@@ -1,10 +1,6 @@
-// Package fleet orders the steps down of all tenants: which of them may be made now, in which order the others follow and when, and when nothing
-// shrinks any more because too much of it was taken back.
+// Package fleet computes the fleet's scale-down queue: which scale-downs the budgets admit now, in which order the
+// others follow, and whether too many rollbacks suspend them all. It does no I/O.
 //
-// It owns budgets, groups and risk. It never says whether a step down is right, which package plan does, and it holds nothing that grows.
-//
-// A candidate is a component that every other guard lets shrink:
-//
-//	waiting -> open (its turn has come) -> made, and counted as a down -> perhaps taken back, and counted as a regret
-//	              \-> passed over (its turn was not used), and back to waiting an hour later
+// A scale-down enters the queue once every other guard of package plan has passed it. If it is admitted but not
+// applied, it is requeued after an hour.
 package fleet

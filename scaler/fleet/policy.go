@@ -10,18 +10,18 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Policy is how much may happen at the same time.
+// Policy holds the budgets of the fleet and of its groups.
 type Policy struct {
-	GroupBy  string // label that tells a tenant's group; without it there are no groups
+	GroupBy  string // the label whose value is a tenant's group; empty if there are no groups
 	Fleet    Budgets
 	PerGroup Budgets
-	Groups   map[string]Budgets // in the place of PerGroup
+	Groups   map[string]Budgets // overrides PerGroup
 }
 
-// Budgets are how much may happen to some tenants.
+// Budgets limits disruptions, added API servers, scale-downs, rollbacks and raised requests, in that order.
 type Budgets struct{ Moves, Servers, Downs, Regrets, Requests Budget }
 
-// Budget is how often something may happen within a time.
+// Budget allows Count events in any period of length Within.
 type Budget struct {
 	Count  int
 	Within time.Duration
@@ -31,35 +31,35 @@ func (b Budget) String() string {
 	return fmt.Sprintf("%d per %s", b.Count, model.ShortDuration(b.Within))
 }
 
-// Defaults are the budgets where nobody has said anything (docs/concepts/policies-and-budgets.md says where each number is from).
+// Defaults returns the default budgets. docs/concepts/policies-and-budgets.md explains the numbers.
 func Defaults() Policy {
 	fleet := Budgets{
-		Moves: Budget{5, 10 * time.Minute}, Servers: Budget{10, 10 * time.Minute}, Downs: Budget{240, time.Hour}, Regrets: Budget{10, 6 * time.Hour},
-		Requests: Budget{100, 10 * time.Minute},
+		Moves: Budget{5, 10 * time.Minute}, Servers: Budget{10, 10 * time.Minute}, Downs: Budget{240, time.Hour},
+		Regrets: Budget{10, 6 * time.Hour}, Requests: Budget{100, 10 * time.Minute},
 	}
 	return Policy{Fleet: fleet, PerGroup: perGroup(fleet)}
 }
 
-// With is the policy with what a ScalingPolicy says of the fleet in its place; nil says nothing. What it says of the whole fleet bounds a group, too.
-func (p Policy) With(says *v1alpha1.FleetPolicy) Policy {
-	if says == nil {
+// With returns the policy overridden by a ScalingPolicy's spec.fleet, which may be nil.
+func (p Policy) With(spec *v1alpha1.FleetPolicy) Policy {
+	if spec == nil {
 		return p
 	}
-	p.GroupBy = says.GroupBy
-	p.Fleet = p.Fleet.with(&says.FleetBudgets)
+	p.GroupBy = spec.GroupBy
+	p.Fleet = p.Fleet.with(&spec.FleetBudgets)
 	p.PerGroup = perGroup(p.Fleet)
-	if says.PerGroup != nil {
-		p.PerGroup = p.PerGroup.with(says.PerGroup)
+	if spec.PerGroup != nil {
+		p.PerGroup = p.PerGroup.with(spec.PerGroup)
 	}
-	p.Groups = make(map[string]Budgets, len(says.Groups))
-	for i := range says.Groups {
-		p.Groups[says.Groups[i].Name] = p.PerGroup.with(&says.Groups[i].FleetBudgets)
+	p.Groups = make(map[string]Budgets, len(spec.Groups))
+	for i := range spec.Groups {
+		p.Groups[spec.Groups[i].Name] = p.PerGroup.with(&spec.Groups[i].FleetBudgets)
 	}
 	return p
 }
 
-// Chosen is the ScalingPolicy whose word about the fleet counts; nil if none says anything. It is of Metapilot's own namespace and about all
-// ClusterScalers, for nobody else speaks for the whole fleet; of several the one with the highest priority, and of those the first by name.
+// Chosen returns the ScalingPolicy whose spec.fleet applies, or nil. It must be in Metapilot's namespace and have no
+// selector. The highest priority wins, and then the first name.
 func Chosen(all []*v1alpha1.ScalingPolicy) (chosen *v1alpha1.ScalingPolicy) {
 	for _, p := range all {
 		if p.Spec.Fleet == nil || p.Namespace != v1alpha1.SystemNamespace || p.Spec.Selector != nil {
@@ -72,9 +72,9 @@ func Chosen(all []*v1alpha1.ScalingPolicy) (chosen *v1alpha1.ScalingPolicy) {
 	return chosen
 }
 
-func (b Budgets) with(says *v1alpha1.FleetBudgets) Budgets {
+func (b Budgets) with(spec *v1alpha1.FleetBudgets) Budgets {
 	for into, from := range map[*Budget]*v1alpha1.FleetBudget{
-		&b.Moves: says.Moves, &b.Servers: says.Servers, &b.Downs: says.Downs, &b.Regrets: says.Regrets, &b.Requests: says.Requests,
+		&b.Moves: spec.Moves, &b.Servers: spec.Servers, &b.Downs: spec.Downs, &b.Regrets: spec.Regrets, &b.Requests: spec.Requests,
 	} {
 		if from != nil {
 			*into = Budget{int(from.Count), from.Within.Duration}
@@ -83,13 +83,13 @@ func (b Budgets) with(says *v1alpha1.FleetBudgets) Budgets {
 	return b
 }
 
-// perGroup: a group that nobody has said anything about may move and shrink as the fleet does, and be wrong half as often.
+// perGroup returns a group's default budgets: those of the fleet, with half as many rollbacks.
 func perGroup(fleet Budgets) Budgets {
 	fleet.Regrets.Count = (fleet.Regrets.Count + 1) / 2
 	return fleet
 }
 
-// Of is the budgets of a group; of no group if there are none.
+// Of returns the budgets of a group, and false if the fleet has no groups.
 func (p *Policy) Of(group string) (b Budgets, grouped bool) {
 	if p.GroupBy == "" {
 		return Budgets{}, false

@@ -11,36 +11,36 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Place is a candidate in its order, and whether its turn has come.
+// Place is a candidate's position in the queue.
 type Place struct {
 	Candidate
 	Turn    model.Turn
-	At      time.Time // when its turn comes at the earliest, to the second; zero if that is not known
-	Number  int       // in its queue, from 1
-	Of      int       // so many are in it
-	Stopped bool
+	At      time.Time // earliest admission, not rounded like Turn.Until; zero if unknown
+	Number  int       // position, starting at 1
+	Of      int       // length of the queue
+	Stopped bool      // scale-down is suspended for its group or for the fleet
 }
 
-// Schedule is what may be done now, and what comes after it.
+// Schedule is the state of the scale-down queue.
 type Schedule struct {
-	Places []Place // in their order
-	Stops  []Stop  // of the fleet first, then of groups by name
-	Next   time.Time
+	Places []Place   // in queue order
+	Stops  []Stop    // of the fleet first, then of groups by name
+	Next   time.Time // when it has to be recomputed even if no input changes; zero for never
 }
 
-// Stop says that nothing shrinks, in the whole fleet or in a group.
+// Stop is a suspension of scale-downs after too many rollbacks, for the whole fleet or for one group.
 type Stop struct {
 	Fleet bool
 	Group string
-	Says  string
-	Since time.Time // when the step that was too much was taken back
+	Says  string    // the reason
+	Since time.Time // time of the rollback that exceeded the budget
 	Until time.Time
 }
 
-// About is whom it stops.
-func (s *Stop) About() string { return about(s.Group, s.Fleet) }
+// About names the scope of the suspension, for messages.
+func (s *Stop) About() string { return scopeName(s.Group, s.Fleet) }
 
-func about(group string, all bool) string {
+func scopeName(group string, all bool) string {
 	switch {
 	case all:
 		return "the fleet"
@@ -50,32 +50,32 @@ func about(group string, all bool) string {
 	return "group " + group
 }
 
-// Plan orders all candidates. Dry runs stand behind what is really made smaller and behind each other as if they were made, and keep nobody else waiting,
-// so that they tell what would be.
+// Plan computes the queue. Dry runs wait as if they were real, so that they predict what Auto would do, but they never
+// delay a real scale-down.
 func Plan(now time.Time, p *Policy, past *Past, candidates []Candidate) Schedule {
-	s := Schedule{Stops: stops(now, p, past.Regrets)}
+	s := Schedule{Stops: suspensions(now, p, past.Regrets)}
 	all := make([]*Candidate, len(candidates))
 	for i := range candidates {
 		all[i] = &candidates[i]
 	}
-	slices.SortFunc(all, before(now))
-	inEarnest := slices.DeleteFunc(slices.Clone(all), func(c *Candidate) bool { return c.DryRun })
-	made := newQueue(now, p, past.Downs, s.Stops).admit(inEarnest)
-	if len(inEarnest) < len(all) {
-		dry := newQueue(now, p, slices.Concat(past.Downs, past.Dry), s.Stops).admit(all)
-		for i := range dry {
-			if !dry[i].DryRun {
-				dry[i], made = made[0], made[1:]
+	slices.SortFunc(all, queueOrder(now))
+	applied := slices.DeleteFunc(slices.Clone(all), func(c *Candidate) bool { return c.DryRun })
+	places := newQueue(now, p, past.Downs, s.Stops).admit(applied)
+	if len(applied) < len(all) {
+		withDryRuns := newQueue(now, p, slices.Concat(past.Downs, past.Dry), s.Stops).admit(all)
+		for i := range withDryRuns {
+			if !withDryRuns[i].DryRun {
+				withDryRuns[i], places = places[0], places[1:]
 			}
 		}
-		made = dry
+		places = withDryRuns
 	}
-	s.Places, s.Next = made, next(now, made, s.Stops)
+	s.Places, s.Next = places, nextChange(now, places, s.Stops)
 	return s
 }
 
-// next is when something is different without anybody's doing; zero for never.
-func next(now time.Time, places []Place, stops []Stop) (at time.Time) {
+// nextChange returns the next admission or end of a suspension, or zero.
+func nextChange(now time.Time, places []Place, stops []Stop) (at time.Time) {
 	sooner := func(t time.Time) {
 		if t.After(now) && (at.IsZero() || t.Before(at)) {
 			at = t
@@ -90,27 +90,27 @@ func next(now time.Time, places []Place, stops []Stop) (at time.Time) {
 	return at
 }
 
-// stops are in force where more steps were taken back than the budget allows. For the fleet a group counts no more than its own budget, and one at
-// least: beyond that its trouble is its own.
-func stops(now time.Time, p *Policy, regrets []Event) []Stop {
+// suspensions finds where rollbacks exceed their budget. A group contributes at most its own budget to the fleet's
+// count, so that one bad group does not suspend all others.
+func suspensions(now time.Time, p *Policy, rollbacks []Event) []Stop {
 	var found []Stop
 	var fleet []time.Time
-	groups := timesByGroup(regrets)
+	groups := timesByGroup(rollbacks)
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		times := groups[group]
 		budget, grouped := p.Of(group)
 		if grouped {
-			found = append(found, budget.Regrets.stop(times, now, Stop{Group: group})...)
+			found = append(found, budget.Regrets.suspendIfExceeded(times, now, Stop{Group: group})...)
 			times = times[len(times)-min(len(times), max(budget.Regrets.Count, 1)):]
 		}
 		fleet = append(fleet, times...)
 	}
 	slices.SortFunc(fleet, time.Time.Compare)
-	return append(p.Fleet.Regrets.stop(fleet, now, Stop{Fleet: true}), found...)
+	return append(p.Fleet.Regrets.suspendIfExceeded(fleet, now, Stop{Fleet: true}), found...)
 }
 
-// stop is in force if more is recent than the budget; none otherwise.
-func (b Budget) stop(times []time.Time, now time.Time, s Stop) []Stop {
+// suspendIfExceeded completes and returns s if the rollbacks at the given times exceed the budget.
+func (b Budget) suspendIfExceeded(times []time.Time, now time.Time, s Stop) []Stop {
 	recent := b.recent(times, now)
 	over := len(recent) - b.Count
 	if over <= 0 {
@@ -131,58 +131,58 @@ func budgetField(budget string, fleet bool) string {
 	return budget + " in spec.fleet.perGroup or spec.fleet.groups"
 }
 
-// queue is those who wait before the budgets of the fleet and of their groups.
+// queue admits candidates within the budgets of the fleet and of their groups.
 type queue struct {
 	now    time.Time
 	policy *Policy
 	stops  []Stop
 	past   map[string][]time.Time
-	fleet  *line
-	groups map[string]*line
+	fleet  *limiter
+	groups map[string]*limiter
 }
 
 func newQueue(now time.Time, p *Policy, downs []Event, stops []Stop) *queue {
-	q := &queue{now: now, policy: p, stops: stops, past: timesByGroup(downs), groups: map[string]*line{}}
+	q := &queue{now: now, policy: p, stops: stops, past: timesByGroup(downs), groups: map[string]*limiter{}}
 	all := slices.Concat(slices.Collect(maps.Values(q.past))...)
 	slices.SortFunc(all, time.Time.Compare)
-	q.fleet = newLine(p.Fleet.Downs, all, now)
+	q.fleet = newLimiter(p.Fleet.Downs, all, now)
 	return q
 }
 
-// lines are those before the budgets that count for a group: the fleet's, and its own if there are groups.
-func (q *queue) lines(group string) []*line {
+// limitersFor returns the fleet's limiter, followed by the group's if there are groups.
+func (q *queue) limitersFor(group string) []*limiter {
 	budget, grouped := q.policy.Of(group)
 	if !grouped {
-		return []*line{q.fleet}
+		return []*limiter{q.fleet}
 	}
 	if q.groups[group] == nil {
-		q.groups[group] = newLine(budget.Downs, q.past[group], q.now)
+		q.groups[group] = newLimiter(budget.Downs, q.past[group], q.now)
 	}
-	return []*line{q.fleet, q.groups[group]}
+	return []*limiter{q.fleet, q.groups[group]}
 }
 
-// admit lets go who may, in their order, and tells the others when.
+// admit admits as many candidates as the budgets allow, in order, and estimates when the others follow.
 func (q *queue) admit(ordered []*Candidate) []Place {
 	places := make([]Place, len(ordered))
 	for i, c := range ordered {
 		places[i] = Place{Candidate: *c, Number: i + 1, Of: len(ordered)}
-		places[i].Turn, places[i].Stopped = q.letGo(c)
+		places[i].Turn, places[i].Stopped = q.tryAdmit(c)
 	}
 	for i := range places {
 		p := &places[i]
 		if !p.Turn.Open && p.Turn.Says == "" {
-			p.Turn = q.wait(p)
-			if i > 0 && p.Number <= named {
+			p.Turn = q.enqueue(p)
+			if i > 0 && p.Number <= exactPositions {
 				p.Turn.Says += ", after " + places[i-1].String()
 			}
 		}
-		p.At, p.Turn.Until = p.Turn.Until, coarse(q.now, p.Turn.Until)
+		p.At, p.Turn.Until = p.Turn.Until, roundTime(q.now, p.Turn.Until)
 	}
 	return places
 }
 
-// letGo says whether its turn has come, or why it is nobody's who waits in line. A turn without words is one to wait for.
-func (q *queue) letGo(c *Candidate) (turn model.Turn, stopped bool) {
+// tryAdmit returns the zero Turn if the candidate only has to wait for a budget.
+func (q *queue) tryAdmit(c *Candidate) (turn model.Turn, stopped bool) {
 	if c.DryRun && c.Told {
 		return model.Turn{Open: true}, false
 	}
@@ -191,65 +191,64 @@ func (q *queue) letGo(c *Candidate) (turn model.Turn, stopped bool) {
 			return model.Turn{Says: s.Says, Until: s.Until}, true
 		}
 	}
-	if again := c.Missed.Add(rested); !c.Missed.IsZero() && q.now.Before(again) {
+	if again := c.Missed.Add(requeueDelay); !c.Missed.IsZero() && q.now.Before(again) {
 		return model.Turn{Says: "requeued because the scale-down was not applied when it reached the front of the queue",
 			Until: again}, false
 	}
-	lines := q.lines(c.Group)
-	if slices.ContainsFunc(lines, func(l *line) bool { return l.spent(q.now) != nil }) {
+	limiters := q.limitersFor(c.Group)
+	if slices.ContainsFunc(limiters, func(l *limiter) bool { return l.exhausted(q.now) != nil }) {
 		return model.Turn{}, false
 	}
-	for _, l := range lines {
-		l.goes(q.now)
+	for _, l := range limiters {
+		l.used = append(l.used, q.now)
 	}
 	return model.Turn{Open: true}, false
 }
 
-// wait says when the turn comes, which budget that rests on, and how many come before.
-func (q *queue) wait(p *Place) (turn model.Turn) {
+// enqueue returns the turn of a waiting candidate, with its earliest admission and the budget that delays it.
+func (q *queue) enqueue(p *Place) (turn model.Turn) {
 	never := false
-	for i, l := range q.lines(p.Group) {
-		if b := l.spent(q.now); b != nil && turn.Says == "" {
+	for i, l := range q.limitersFor(p.Group) {
+		if b := l.exhausted(q.now); b != nil && turn.Says == "" {
 			turn.Says = fmt.Sprintf("%s may have %d %s per %s%s",
-				about(p.Group, i == 0), b.Count, render.Plural(b.Count, "scale-down", "scale-downs"), model.ShortDuration(b.Within),
+				scopeName(p.Group, i == 0), b.Count, render.Plural(b.Count, "scale-down", "scale-downs"), model.ShortDuration(b.Within),
 				l.origin(b, budgetField("downs", i == 0)))
 		}
-		at := l.waits(q.now)
+		at := l.enqueue(q.now)
 		never, turn.Until = never || at.IsZero(), timeutil.Later(turn.Until, at)
 	}
 	if never {
 		turn.Until = time.Time{}
 	}
 	roughly := ""
-	if p.Of > named {
+	if p.Of > exactPositions {
 		roughly = "about "
 	}
-	turn.Says += fmt.Sprintf("; %s%s of %d in the scale-down queue", roughly, ordinal(rounded(p.Number)), rounded(p.Of))
+	turn.Says += fmt.Sprintf("; %s%s of %d in the scale-down queue", roughly, ordinal(roundPosition(p.Number)), roundPosition(p.Of))
 	return turn
 }
 
-// named is up to which place the one before is told by name.
-const named = 10
+// exactPositions is the number of queue positions that are reported exactly.
+const exactPositions = 10
 
-// coarse is a time that does not move whenever somebody before is late by some seconds, for each that waits writes it down. It is never too early.
-func coarse(now, at time.Time) time.Time {
-	grain := time.Hour
+// roundTime rounds a distant time up, so that small delays do not rewrite the status of every waiting component.
+func roundTime(now, at time.Time) time.Time {
+	unit := time.Hour
 	switch left := at.Sub(now); {
 	case at.IsZero() || left <= 10*time.Minute:
 		return at
 	case left <= 2*time.Hour:
-		grain = 10 * time.Minute
+		unit = 10 * time.Minute
 	}
-	return at.Add(grain - 1).Truncate(grain)
+	return at.Add(unit - 1).Truncate(unit)
 }
 
-// rounded is 1, 2 or 5 times a power of ten from the tenth place on: places move with each that goes, and who is told of that writes it down. So someone who
-// waits behind ten thousand is told of ten places, and not of hundreds.
-func rounded(n int) int {
-	if n <= named {
+// roundPosition rounds a distant position up to 1, 2 or 5 times a power of ten, for the same reason.
+func roundPosition(n int) int {
+	if n <= exactPositions {
 		return n
 	}
-	for scale := named; ; scale *= 10 {
+	for scale := exactPositions; ; scale *= 10 {
 		for _, step := range [...]int{2, 5, 10} {
 			if n <= step*scale {
 				return step * scale

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Admission is what is known about the sizes that the API server admits for a component's pods. The zero value
 // admits everything.
@@ -88,3 +91,15 @@ const (
 	RetryQuota   = time.Minute
 	RetryWebhook = 15 * time.Minute
 )
+
+// NewRefusal returns the refusal of a change at the given time, with the API server's message.
+func NewRefusal(from, to Size, message string, at time.Time) Refusal {
+	r := Refusal{From: from, To: to, Message: message, Until: at.Add(RetryWebhook)}
+	// The wording of the ResourceQuota and LimitRanger admission plugins.
+	for _, text := range [...]string{"exceeded quota", "status unknown for quota", " usage per ", "limit to request ratio per"} {
+		if strings.Contains(message, text) {
+			r.Until = at.Add(RetryQuota)
+		}
+	}
+	return r
+}

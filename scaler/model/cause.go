@@ -2,19 +2,19 @@ package model
 
 import "time"
 
-// Cause is why a component is in trouble, as far as that can be told from what was seen.
+// Cause is a diagnosis of why a component is degraded.
 type Cause struct {
-	Type       string   // by which it is known: CPUBound, SeatsFull, ...
-	Confidence int64    // percent, in steps that noise does not cross
-	Says       string   // what was seen, without numbers that are others at every look
-	Helps      string   // what would help
-	Evidence   []string // the numbers
+	Type       string   // such as CPUBound or SeatsFull
+	Confidence int64    // percent; one of a few fixed levels, so that noise does not change it
+	Says       string   // the finding, without measured values
+	Helps      string   // the remedy
+	Evidence   []string // the measured values
 	CPU        Effect   // of more CPU
 	Memory     Effect   // of more memory
-	Replicas   Effect   // of another pod; the same as of more CPU if it says nothing of that
+	Replicas   Effect   // of another replica; defaults to that of more CPU
 }
 
-// Of is what more of a resource does about it. Another pod is CPU elsewhere.
+// Of returns the effect that more of a resource would have.
 func (c *Cause) Of(r Resource) Effect {
 	switch {
 	case r == Memory:
@@ -25,28 +25,28 @@ func (c *Cause) Of(r Resource) Effect {
 	return c.CPU
 }
 
-// Effect is what more of a resource does about a cause; empty if the cause says nothing of it.
+// Effect is whether scaling up a resource resolves a cause. It is empty if that is unknown.
 type Effect string
 
-// What more of a resource does.
+// Effects of a scale-up.
 const (
 	Helps      Effect = "Helps"
 	Delays     Effect = "Delays" // helps for a while
 	CannotHelp Effect = "CannotHelp"
 )
 
-// HadCause tells whether a cause was told at the last look.
+// HadCause reports whether the previous reconcile diagnosed a cause.
 func (o *Observed) HadCause(cause string) bool {
-	_, told := o.Causes[cause]
-	return told
+	_, had := o.Causes[cause]
+	return had
 }
 
-// CausesNow are causes as the next look knows them: since when each is told.
+// CausesNow returns the value of Causes for the next reconcile. Causes that persist keep their start time.
 func (o *Observed) CausesNow(found []Cause) map[string]time.Time {
 	all := make(map[string]time.Time, len(found))
 	for i := range found {
 		all[found[i].Type] = o.Now
-		if since, told := o.Causes[found[i].Type]; told {
+		if since, had := o.Causes[found[i].Type]; had {
 			all[found[i].Type] = since
 		}
 	}

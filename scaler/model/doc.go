@@ -1,4 +1,5 @@
-// Package model holds the values that decisions about sizes are made of: what was seen, what the policy says, what is proposed and decided.
+// Package model defines the inputs and outputs of a scaling decision: Observed, Policy and Plan.
 //
-// It owns their meaning and units: CPU in thousandths of a core, memory in bytes, zero for none. It decides nothing.
+// CPU is in millicores and memory in bytes, and zero means unset. Every field named Says is a message for users. Every
+// string field named Unknown holds the reason why data is missing, and is empty if it is available.
 package model

@@ -1,42 +1,44 @@
 package model
 
-import "time"
+import (
+	"time"
+)
 
-// Plan is what was decided about one component, and all of why.
+// Plan is the decision about one component, with its reasons.
 type Plan struct {
 	Decision  Decision
 	DryRun    bool
 	From, To  Size
-	Wants     Size     // To, and what is held beside it
-	Held      *Verdict // of the guard that held first; nil if none did
+	Wants     Size     // To plus the changes that guards have blocked
+	Held      *Verdict // the first verdict that blocked a change, or nil
 	Reason    string
 	Stalled   string      // why admission blocks a rescue or an override; empty if it does not
 	Blocked   string      // why bounds.max or the nodes block a rescue; empty if they do not
-	Source    string      // that has seen what the decision rests on; empty if no source calls for it
-	Signal    time.Time   // when that happened
-	Smaller   string      // why it is not smaller, or by how much it could be
-	Lower     Size        // that it would have if its turn came, or has come; zero if something else keeps it from being smaller
-	Debt      string      // what a restart would bring; empty if nothing
-	Idle      IdlePeriods // what to know at the next look
+	Source    string      // the source that triggered the decision, if any
+	Signal    time.Time   // when the triggering event happened
+	Smaller   string      // the possible scale-down, or why there is none
+	Lower     Size        // target of a scale-down that has passed all guards before the fleet's queue, or zero
+	Debt      string      // why the pods need a restart, or ""
+	Idle      IdlePeriods // input of the next reconcile
 	Proposals []Proposal
-	Causes    []Cause   // of its trouble, the surest first
-	Verdicts  []Verdict // of the guards, for each resource up to the one that held
-	News      bool      // nobody was told of it within the hour
-	Recheck   time.Duration
+	Causes    []Cause       // highest confidence first
+	Verdicts  []Verdict     // for each resource, up to the guard that blocked it
+	News      bool          // no similar decision has been recorded recently
+	Recheck   time.Duration // when the block ends; zero if unknown
 
-	ReturnsCPU bool // Lower only gives back CPU that the scaler added, which is no dry run
+	ReturnsCPU bool // Lower only returns CPU that the scaler added, so it applies even if mode.down is DryRun
 
 	// Deprecated: always zero, because a size includes no boost.
 	BoostedFrom int64
 }
 
-// Acts tells whether something is to be done.
+// Acts reports whether the plan changes anything.
 func (p *Plan) Acts() bool { return !p.DryRun && p.Decision != Stay && p.Decision != Hold }
 
-// Record tells whether it is worth a record, because it is carried out or news.
+// Record reports whether the plan needs a ScalingRecord.
 func (p *Plan) Record() bool { return p.News || p.Acts() }
 
-// Decided is the plan as a record remembers it.
+// Decided returns the plan as an entry of the history.
 func (p *Plan) Decided(at time.Time) Decided {
 	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source}
 	if p.Decision == Revert {
@@ -48,42 +50,54 @@ func (p *Plan) Decided(at time.Time) Decided {
 	return d
 }
 
-// Decision is what is to be done with the size.
+// Decision is the type of a plan.
 type Decision string
 
-// What can be decided.
+// Decisions.
 const (
-	Stay    Decision = "" // nothing calls for another size
+	Stay    Decision = "" // no change is needed
 	Up      Decision = "Up"
 	Down    Decision = "Down"
-	Follow  Decision = "Follow"  // of requests that the next hours do not need; in place
-	Revert  Decision = "Revert"  // to a size that its pods can have, for they cannot get the decided one, or from a pod that has not helped
-	Restart Decision = "Restart" // of its pods, one after the other, so that they profit from their size
-	Hold    Decision = "Hold"    // something is called for, and a guard holds it
+	Follow  Decision = "Follow"  // lower a request in place, to what the next hours need
+	Revert  Decision = "Revert"  // undo a size that pods cannot get, or a replica that did not help
+	Restart Decision = "Restart" // roll the pods, so that GOMEMLIMIT matches their limit
+	Hold    Decision = "Hold"    // a change is needed, but a guard blocks it
 )
 
-// Proposal is what an estimator proposes for one resource. One without a value abstains, and says why.
+// Proposal is an estimator's result for one resource. If Value is zero, the estimator abstains and Says has the reason.
 type Proposal struct {
 	Estimator string
 	Resource  Resource
-	Value     int64 // steered amount
-	Proven    int64 // amount that was seen to be needed
-	Urgent    bool  // a kill or a regret: knows no tolerance and no cool-down
-	Back      bool  // it had as much a while ago, so it is no step
-	Less      bool  // it may be made smaller to this
-	Floor     bool  // it is not made smaller than this
-	Temporary bool  // it calls for a boost, and leaves the size alone
+	Value     int64 // see Size.Amount
+	Proven    int64 // the amount that was observed to be needed
+	Urgent    bool  // an emergency or a rollback, which skips tolerance and cooldowns
+	Back      bool  // it restores an earlier size, so the maximum step does not apply
+	Less      bool  // Value is a scale-down target
+	Floor     bool  // Value is a lower bound for scale-downs
+	Temporary bool  // Value is for a CPU boost, and does not change the size
 	Says      string
-	Source    string    // that has seen what it rests on
-	Signal    time.Time // when that happened; zero if it abstains
-	Pod       string    // that it rests on
+	Source    string    // the source of the evidence
+	Signal    time.Time // the time of the evidence
+	Pod       string    // the pod that the evidence is about
 }
 
-// Verdict is what a guard said.
+// Verdict is the result of one guard.
 type Verdict struct {
 	Guard    string
-	Resource Resource // that it is about; empty for all
-	Held     bool
+	Resource Resource // empty for a restart or a revert
+	Held     bool     // the change is blocked
 	Says     string
-	Until    time.Time // zero if it is not known
+	Until    time.Time // when the block ends; zero if unknown
 }
+
+// Boost is a temporary CPU request for one running pod. It is never part of a Size.
+type Boost struct {
+	Pod, UID       string
+	CPU            int64 // the whole request, in millicores
+	Source, Reason string
+	Until          time.Time
+	DryRun         bool
+}
+
+// SourcePacking marks a CPU request that was raised to what a pod needs on a packed node.
+const SourcePacking = "packing"

@@ -2,82 +2,75 @@ package model
 
 import "time"
 
-// Mode is what is done with a decision.
+// Mode selects whether decisions are made and applied.
 type Mode string
 
-// What is done with a decision.
+// Modes.
 const (
 	Off    Mode = "Off"
 	DryRun Mode = "DryRun"
 	Auto   Mode = "Auto"
 )
 
-// Policy is how one component is decided about: all layers merged.
+// Policy is the effective configuration of one component. The comments name the API fields, which
+// docs/reference/defaults.md explains.
 type Policy struct {
 	Up, Down    Mode
-	Paused      string // why; empty if not
+	Paused      string // pause.reason; empty if there is no pause
 	PausedUntil time.Time
 
-	OOM    bool // whether the source counts
-	Probe  bool // whether it counts
-	CPU    Utilization
-	Memory Utilization
+	OOM, Probe              bool // sources.oom.enabled, sources.probe.enabled
+	CPU, Memory, Throttling Utilization
+	Pressure                PressurePolicy
 
-	Throttling Utilization // of periods in which the CPU limit was used up
+	Factors                 []int64       // estimators.oom.factorsPercent
+	RepeatWithin            time.Duration // estimators.oom.repeatWithin
+	Estimate                bool          // estimators.utilization.enabled
+	CPUTarget, MemoryTarget int64         // estimators.utilization.cpuTargetPercent and memoryTargetPercent
+	MaxStep                 int64         // estimators.utilization.maxStepPercent
+	Profile                 bool          // estimators.profile.enabled
+	TargetExceedance        string        // estimators.profile.targetExceedance, such as 0.25%; may be empty
+	BySize                  bool          // estimators.size.enabled
 
-	Pressure PressurePolicy
+	Below      int64         // scaleDown.belowPercent; if zero, estimator.ScaleDownRuleFor chooses it
+	DownWindow time.Duration // scaleDown.window
+	CPUWindow  time.Duration // shorter default window for a CPU request that changes in place; may be zero
+	History    time.Duration // scaleDown.history
+	DownStep   int64         // scaleDown.maxStepPercent
+	Watch      time.Duration // scaleDown.watch
 
-	Factors      []int64 // in percent, for the first kill, the second, and so on
-	RepeatWithin time.Duration
+	Follow       bool          // follow.enabled
+	FollowBelow  int64         // follow.belowPercent
+	FollowWindow time.Duration // follow.window
+	ListRoom     int64         // follow.listRoomPercent
 
-	TargetExceedance string // for the CPU recommendation, such as 0.25%; empty leaves it to the workload-recommender
+	UpCooldown, DownCooldown, BoostCooldown time.Duration
 
-	BySize     bool  // whether the scale of the cluster counts
-	Profile    bool  // whether its recommendation counts
-	Below      int64 // percent of the size: what needs less is too large; zero leaves it to estimator.Shrinks
-	DownWindow time.Duration
-	CPUWindow  time.Duration // replaces a longer DownWindow for a CPU request that changes in place; zero if it does not
-	History    time.Duration // that a profile has to have before anything is taken
-	DownStep   int64         // percent of the size that one step takes
-	Watch      time.Duration
+	Min, Max              Amounts // bounds
+	Replicas              Count
+	Tolerance             int64         // tolerancePercent
+	EarlyCheck, LateCheck time.Duration // outcome.early, outcome.late
+	QuietBeforeDebts      time.Duration // restarts.quietFor
+	Causes                bool          // causes.enabled
+	ListStorms            Mode          // listStorms.mode
+	RuleDuration          time.Duration // listStorms.ruleDuration
 
-	Follow       bool          // whether requests are what the next hours need, and limits have room
-	FollowBelow  int64         // percent of a request: what needs less is given back
-	FollowWindow time.Duration // in which that has to be so, and since the component has grown
-	ListRoom     int64         // percent of what is recommended that the memory limit of who answers lists is at least
-
-	Estimate         bool  // by utilisation
-	CPUTarget        int64 // percent of the request
-	MemoryTarget     int64 // percent of the limit
-	MaxStep          int64 // percent of the present size
-	Min, Max         Amounts
-	Replicas         Count
-	UpCooldown       time.Duration
-	DownCooldown     time.Duration
-	BoostCooldown    time.Duration
-	Tolerance        int64 // percent
-	EarlyCheck       time.Duration
-	LateCheck        time.Duration
-	QuietBeforeDebts time.Duration
-
-	Causes bool // whether they are looked for
-
-	ListStorms   Mode          // what is done with a gateway rule against a list storm
-	RuleDuration time.Duration // until such a rule expires
-
-	FleetMoves  int // disruptive moves of the whole fleet within FleetWithin
-	FleetWithin time.Duration
-	GroupMoves  int           // of its group within GroupWithin
-	GroupWithin time.Duration // zero if there are no groups
+	FleetMoves, GroupMoves   int           // disruption budgets of the fleet and of the component's group
+	FleetWithin, GroupWithin time.Duration // their windows; GroupWithin is zero if there are no groups
 }
 
-// Count is how many pods there may be. The zero value is that nobody decides their number.
+// IsPaused reports whether a pause is in effect.
+func (p *Policy) IsPaused(now time.Time) bool {
+	return p.Paused != "" && (p.PausedUntil.IsZero() || now.Before(p.PausedUntil))
+}
+
+// Count is the range of an autoscaled replica count. The zero value disables replica autoscaling.
 type Count struct{ Min, Max int64 }
 
-// Utilization is when a source calls for more.
+// Utilization is a threshold that triggers a scale-up.
 type Utilization struct {
 	Enabled    bool
-	Above      int64 // percent; zero for CPU makes it depend on evidence of contention
-	For        time.Duration
-	Projection time.Duration // growth that reaches the limit within this counts, too; zero for none
+	Above      int64         // percent; zero for CPU makes it depend on evidence of contention
+	For        time.Duration // how long it must be exceeded
+	Projection time.Duration // growth that would reach the limit within this time also triggers; zero disables that
 }

@@ -1,21 +1,24 @@
 package model
 
-import "time"
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
 
-// Probe is what using a tenant from outside has shown: its readiness, a list, a write that is not kept, a watch. The zero value is that nobody asks;
-// then nothing rests on it.
+// Probe is the result of a tenant's API probe: a readiness check, a list, a dry-run write and a watch.
 type Probe struct {
-	Asked   bool      // somebody asks this tenant
-	Unknown string    // why nobody knows whether it answers; empty if that is known
-	New     bool      // it is not known because nobody has asked since the program began
-	Failing bool      // it was asked as users ask, and did not do what they need
-	Slow    bool      // it did, and took longer than users should wait
-	Says    string    // what fails, in words
-	At      time.Time // of the last question that told whether it answers; zero if none has
-	Since   time.Time // of the first one after which that has been so; zero if there is none
+	Asked   bool   // probes are enabled; otherwise all fields are zero
+	Unknown string // why there is no result
+	New     bool   // the tenant has not been probed since startup
+	Failing bool
+	Slow    bool      // the probe succeeded, but with high latency
+	Says    string    // what fails
+	At      time.Time // time of the last conclusive probe
+	Since   time.Time // time of the first probe with this result
 }
 
-// Problem is why nobody can say that the tenant answers; empty if it does, or if nobody asks.
+// Problem returns why the tenant cannot be assumed healthy. It returns "" if the probe succeeds or is disabled.
 func (p *Probe) Problem() string {
 	switch {
 	case p.Unknown != "":
@@ -24,4 +27,64 @@ func (p *Probe) Problem() string {
 		return "the tenant's API probe is failing: " + p.Says
 	}
 	return ""
+}
+
+// Fleet summarizes the API probes of all tenants. The zero value means that probes are disabled.
+type Fleet struct {
+	Asked                     bool      // probes are enabled
+	New                       bool      // most tenants have not been probed since startup
+	Tenants, Failing, Unknown int       // probed tenants, and how many of them fail or have no result
+	Outage                    bool      // so many probes fail that scale-down is suspended for all tenants
+	Began                     string    // describes the start of the outage, for messages
+	Calm                      time.Time // since when failures have been below outageEndPercent; zero if they are not
+}
+
+// Thresholds of a fleet-wide outage, in failing tenants. Start and end differ so that the state does not flap.
+const (
+	outageStartPercent = 10
+	outageEndPercent   = 8
+	minOutageTenants   = 2
+	CalmFor            = 5 * time.Minute // how long failures must stay low before the outage ends
+)
+
+// Next returns the state that follows f, given the current probe counts.
+func (f Fleet) Next(now time.Time, tenants, failing, unknown int) Fleet {
+	next := Fleet{Asked: true, Tenants: tenants, Failing: failing, Unknown: unknown, Outage: f.Outage, Began: f.Began}
+	switch {
+	case failing >= minOutageTenants && failing*100 >= tenants*outageStartPercent:
+		if !f.Outage {
+			next.Outage, next.Began = true, fmt.Sprintf("%d of %d at %s", failing, tenants, now.UTC().Format(time.DateTime))
+		}
+	case f.Outage && (failing < minOutageTenants || failing*100 < tenants*outageEndPercent) && !next.mostlyUnknown():
+		next.Calm = cmp.Or(f.Calm, now)
+		if now.Sub(next.Calm) >= CalmFor {
+			next.Outage, next.Began, next.Calm = false, "", time.Time{}
+		}
+	}
+	return next
+}
+
+func (f *Fleet) mostlyUnknown() bool { return f.Unknown*2 > f.Tenants }
+
+// Stopped returns why scale-down is suspended for the whole fleet, or "".
+func (f *Fleet) Stopped() string {
+	switch {
+	case !f.Asked:
+		return ""
+	case f.Outage:
+		return fmt.Sprintf("API probes are failing across the fleet (%s); scale-down resumes once fewer than %d%% of "+
+			"tenants have been failing for %s",
+			f.Began, outageEndPercent, ShortDuration(CalmFor))
+	case f.mostlyUnknown():
+		return "more than half of all tenants have no API probe result"
+	}
+	return ""
+}
+
+// Resumes returns the earliest end of the outage, or zero if that is unknown.
+func (f *Fleet) Resumes() time.Time {
+	if !f.Outage || f.Calm.IsZero() {
+		return time.Time{}
+	}
+	return f.Calm.Add(CalmFor)
 }

@@ -2,40 +2,41 @@ package model
 
 import "time"
 
-// Reading is what the program of a pod says of itself in its metrics, as rates over the time between two answers. A part that is nil is not known. Where
-// Unknown says why nothing is known now, only what changes slowly may be there: objects, size and quota, of the last two hours.
+// Reading holds the metrics scraped from an API server or etcd member, as rates between two scrapes. If Unknown is set,
+// only the object counts and the database's size and quota may be present.
 type Reading struct {
-	At        time.Time     // of the newer answer
-	Over      time.Duration // between the two
-	Unknown   string        // why nothing is known now; empty if something is
-	APIServer *APIServer
-	Etcd      *Etcd
+	At        time.Time     // time of the later scrape
+	Over      time.Duration // time between the two scrapes
+	Unknown   string        // why there are no current rates
+	APIServer *APIServer    // nil if unknown
+	Etcd      *Etcd         // nil if unknown
 }
 
-// staleReading is how old an answer may be that says something about now: programs' own metrics are asked for at least once a minute.
-const staleReading = 5 * time.Minute
+// maxReadingAge is the age from which scraped rates are stale.
+const maxReadingAge = 5 * time.Minute
 
-// FreshReading is what the program of a pod says of itself, if it says so now; nil if not.
+// FreshReading returns the pod's scraped metrics, or nil if they are missing or stale.
 func (p *Pod) FreshReading(now time.Time) *Reading {
 	r := &p.Reading
-	if r.Unknown != "" || r.At.IsZero() || now.Sub(r.At) > staleReading || p.Terminating {
+	if r.Unknown != "" || r.At.IsZero() || now.Sub(r.At) > maxReadingAge || p.Terminating {
 		return nil
 	}
 	return r
 }
 
-// slowReading is how old an answer may be that says how large a database is: that changes slowly, and a large fleet is asked in hours.
-const slowReading = 2 * time.Hour
+// maxDatabaseAge is longer, because a database grows slowly and scraping a large fleet takes hours.
+const maxDatabaseAge = 2 * time.Hour
 
-// Database is what a member of etcd has said of its database lately, also where its rates are not known; nil if it has said nothing.
+// Database returns an etcd member's metrics if they are recent enough to judge its database size, and otherwise nil.
 func (p *Pod) Database(now time.Time) *Etcd {
-	if r := &p.Reading; !p.Terminating && now.Sub(r.At) <= slowReading {
+	if r := &p.Reading; !p.Terminating && now.Sub(r.At) <= maxDatabaseAge {
 		return r.Etcd
 	}
 	return nil
 }
 
-// Unserved are the requests that wait and those that are turned away in a second, of all API servers together, in thousandths.
+// Unserved returns the requests that are queued, plus those rejected with 429 per second, over all API servers and in
+// thousandths.
 func (o *Observed) Unserved() (requests int64, known bool) {
 	for i := range o.Pods {
 		r := o.Pods[i].FreshReading(o.Now)
@@ -51,17 +52,16 @@ func (o *Observed) Unserved() (requests int64, known bool) {
 	return requests, known
 }
 
-// relief is by how much fewer requests have to wait or be turned away with another API server that helps, in percent. Ours: where ten times as many come as
-// a server takes, another one brings a tenth; a client that asks again at once fills whatever there is.
-const relief = 10
+// minImprovementPercent is by how much an added API server must reduce the unserved requests. It is low because the
+// load may be many times the capacity of one server.
+const minImprovementPercent = 10
 
-// StillUnserved tells whether about as many requests find no seat as before an API server was added for them, in thousandths; it was added for none if that is zero.
+// StillUnserved reports whether about as many requests are unserved as before, which is an earlier result of Unserved.
 func (o *Observed) StillUnserved(before int64) bool {
 	now, known := o.Unserved()
-	return known && before > 0 && now > 0 && now*100 > before*(100-relief)
+	return known && before > 0 && now > 0 && now*100 > before*(100-minImprovementPercent)
 }
 
-// unserved: where no level is told, what is turned away is.
 func (a *APIServer) unserved() (n float64) {
 	if len(a.Levels) == 0 {
 		return a.Rejected
@@ -72,55 +72,55 @@ func (a *APIServer) unserved() (n float64) {
 	return n
 }
 
-// APIServer is what a kube-apiserver says.
+// APIServer holds the metrics of a kube-apiserver.
 type APIServer struct {
-	Requests float64 // answered in a second, watches aside
-	Rejected float64 // of them with 429 in a second
+	Requests float64 // per second, without watches
+	Rejected float64 // responses with 429 per second
 	Levels   []PriorityLevel
 	Flows    []Flow
 	Webhooks []Webhook
-	Storage  Latency          // of its questions to etcd
+	Storage  Latency          // of its requests to etcd
 	Objects  map[string]int64 // stored, by resource
 }
 
-// PriorityLevel is one of priority and fairness: a number of seats that requests of its flow schemas share.
+// PriorityLevel holds the metrics of one level of API Priority and Fairness (APF).
 type PriorityLevel struct {
 	Name      string
-	Seats     float64 // that it has at least (nominal)
-	Executing float64 // that are taken now
-	Queued    float64 // requests that wait now
-	Rejected  float64 // requests in a second that were turned away
-	Reason    string  // of most of those: queue-full, concurrency-limit, time-out
+	Seats     float64 // nominal concurrency limit
+	Executing float64 // seats in use
+	Queued    float64 // waiting requests
+	Rejected  float64 // requests per second
+	Reason    string  // of most rejections: queue-full, concurrency-limit or time-out
 }
 
-// Flow is what came in through one flow schema.
+// Flow holds the metrics of one FlowSchema.
 type Flow struct {
 	Level, Schema string
-	Requests      float64 // dispatched in a second
-	Work          float64 // seats that its requests asked for in a second, without those for who watches a change: a list of much asks for many
-	Rejected      float64 // requests in a second
+	Requests      float64 // dispatched per second
+	Work          float64 // seats requested per second, without those charged for notifying watchers
+	Rejected      float64 // requests per second
 }
 
-// Webhook is one admission webhook.
+// Webhook holds the metrics of one admission webhook.
 type Webhook struct {
 	Name     string
-	Calls    float64 // in a second
+	Calls    float64 // per second
 	Latency  Latency
-	Rejected float64 // calls in a second that failed or were refused
+	Rejected float64 // failed or denied calls per second
 }
 
-// Etcd is what an etcd member says.
+// Etcd holds the metrics of an etcd member.
 type Etcd struct {
-	Fsync, Commit   Latency // of its write-ahead log, of its backend
+	Fsync, Commit   Latency // WAL fsync and backend commit
 	Size            int64   // of the database in bytes
-	Used            int64   // of it that is in use
-	Quota           int64   // that it may grow to; 0 if it does not tell
-	LeaderChanges   float64 // in an hour
-	ProposalsFailed float64 // in a second
+	Used            int64   // bytes of it in use
+	Quota           int64   // zero if unknown
+	LeaderChanges   float64 // per hour
+	ProposalsFailed float64 // per second
 }
 
-// Latency is how long something took: as many times in a second, the 99th percentile and the mean.
+// Latency summarizes a histogram of durations.
 type Latency struct {
-	Count     float64
+	Count     float64 // observations per second
 	P99, Mean time.Duration
 }

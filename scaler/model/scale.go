@@ -5,39 +5,39 @@ import (
 	"time"
 )
 
-// Scale is how large a tenant's cluster is, by what its API servers and its etcd tell.
+// Scale is the size of a tenant's cluster, according to the metrics of its API servers and etcd.
 type Scale struct {
 	Unknown  string // why it is not known; empty if it is
 	At       time.Time
 	Nodes    int64
 	Pods     int64
 	Objects  int64 // of all resources
-	Bytes    int64 // of the database that are in use
-	Requests int64 // answered in a second, watches aside and those that were turned away
+	Bytes    int64 // in use in etcd's database
+	Requests int64 // per second, without watches and rejected requests
 }
 
-// Describe it in words.
+// Describe formats the scale for messages.
 func (s *Scale) Describe() string {
-	says := fmt.Sprintf("%d nodes, %d pods, %d objects", s.Nodes, s.Pods, s.Objects)
+	text := fmt.Sprintf("%d nodes, %d pods, %d objects", s.Nodes, s.Pods, s.Objects)
 	if s.Bytes > 0 {
-		says += ", " + Short(Memory, s.Bytes) + " in etcd"
+		text += ", " + Short(Memory, s.Bytes) + " in etcd"
 	}
-	return fmt.Sprintf("%s, %d requests/s", says, s.Requests)
+	return fmt.Sprintf("%s, %d requests/s", text, s.Requests)
 }
 
-// BySize is what components of a tenant of this scale are known to need. It never lowers anything: two tenants of one scale may need ten times as much
-// as each other.
+// BySize is what a component typically needs in a cluster of this scale. It never causes a scale-down, because tenants
+// of equal scale can differ tenfold.
 type BySize struct {
 	Unknown string  // why it is not known; empty if it is
-	Floor   Amounts // less is known to be too little
-	Row     string  // of the size table that it is from
+	Floor   Amounts // minimum from the size table
+	Row     string  // the table row that applies
 	Fleet   Estimates
 }
 
-// Estimates are what the fleet's own tenants of this scale need.
+// Estimates are the predictions of the models that were trained on this fleet.
 type Estimates struct{ CPU, Memory Estimate }
 
-// Of is the estimate of a resource.
+// Of returns the estimate for a resource.
 func (e *Estimates) Of(r Resource) *Estimate {
 	if r == CPU {
 		return &e.CPU
@@ -45,9 +45,9 @@ func (e *Estimates) Of(r Resource) *Estimate {
 	return &e.Memory
 }
 
-// Estimate by a fitted model.
+// Estimate is one model's prediction.
 type Estimate struct {
 	Amount  int64 // zero if there is none
-	Error   int64 // percent of the true amount within which nine of ten tenants were that the model had not seen
-	Tenants int   // that it rests on
+	Error   int64 // 90th percentile of the cross-validated error, in percent
+	Tenants int   // size of the training set
 }

@@ -1,4 +1,3 @@
-// Package record writes decisions down as ScalingRecords, follows what comes of them, and says which ones need not be kept any longer.
-//
-// It owns what a record says and in which phase it is; it reads no cluster and writes to none.
+// Package record builds ScalingRecords, computes their status as decisions take effect, and selects the expired ones.
+// It does no I/O; scaler/internal/history stores the records.
 package record

@@ -18,26 +18,27 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// ScalerLabel on a record names the ClusterScaler that decided.
+// ScalerLabel on a record names its ClusterScaler.
 const ScalerLabel = "metapilot.io/scaler"
 
-// New writes a decision down. Its name follows from what was decided and why, so that the same decision, made again after a restart, is the same
-// record.
+// New returns the record of a plan. Its name is deterministic, so a decision that is repeated after a restart gets no
+// second record.
 func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1.ScalingRecord {
 	r := &v1alpha1.ScalingRecord{
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "ScalingRecord"},
 		ObjectMeta: metav1.ObjectMeta{
-			Name: name(cs.Name, o, p), Namespace: cs.Namespace,
-			Labels: map[string]string{ScalerLabel: cs.Name, v1alpha1.ComponentLabel: cut(o.Component, 63)},
+			Name: recordName(cs.Name, o, p), Namespace: cs.Namespace,
+			Labels: map[string]string{ScalerLabel: cs.Name, v1alpha1.ComponentLabel: truncateName(o.Component, 63)},
 			OwnerReferences: []metav1.OwnerReference{{
 				APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
 			}},
 		},
 		Spec: v1alpha1.ScalingRecordSpec{
-			Scaler: cs.Name, TargetUID: types.UID(o.Target), Component: o.Component, Decision: v1alpha1.Decision(p.Decision), DryRun: p.DryRun, Reason: plan.Explain(p), Source: p.Source,
+			Scaler: cs.Name, TargetUID: types.UID(o.Target), Component: o.Component,
+			Decision: v1alpha1.Decision(p.Decision), DryRun: p.DryRun, Reason: plan.Explain(p), Source: p.Source,
 			Disruptive: Disruptive(o, p),
 			SeenAt:     metav1.NewMicroTime(o.Now), DecidedAt: metav1.NewMicroTime(o.Now),
-			From: convert.SizeToAPI(p.From), To: convert.SizeToAPI(outcomeSize(p)),
+			From: convert.SizeToAPI(p.From), To: convert.SizeToAPI(recordedSize(p)),
 			Pods:  int32(o.Live()),
 			Kills: Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
 			Proposals: convert.ProposalsToAPI(p.Proposals), Guards: convert.VerdictsToAPI(p.Verdicts),
@@ -47,7 +48,7 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 		r.Spec.Saving = Saving(o, p.From, p.To)
 	}
 	if estimator.AddedForSeats(p) {
-		if n, known := o.Unserved(); known {
+		if n, rec := o.Unserved(); rec {
 			r.Spec.Unserved = resource.NewMilliQuantity(n, resource.DecimalSI)
 		}
 	}
@@ -57,59 +58,62 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 	return r
 }
 
-// outcomeSize is the size that was decided; for a hold the one that was wanted.
-func outcomeSize(p *model.Plan) model.Size {
+// recordedSize returns the decided size, or the desired one if the change was blocked.
+func recordedSize(p *model.Plan) model.Size {
 	if p.Decision == model.Hold {
 		return p.Wants
 	}
 	return p.To
 }
 
-// Saving of a smaller size in the API's words.
+// Saving returns plan.SavingOf in its API form.
 func Saving(o *model.Observed, from, to model.Size) *v1alpha1.Saving {
 	s := plan.SavingOf(o, from, to)
 	size := convert.SizeToAPI(model.Size{Requests: s.Requests, Limits: s.Limits})
 	return &v1alpha1.Saving{Pods: int32(s.Pods), Requests: size.Requests, Limits: size.Limits}
 }
 
-// Disruptive tells whether pods are replaced to carry a plan out.
+// Disruptive reports whether applying a plan replaces pods.
 func Disruptive(o *model.Observed, p *model.Plan) bool {
 	return !p.DryRun && (p.Decision == model.Restart || p.Decision != model.Hold && o.Replaced)
 }
 
-// cut leaves a name that ends as names have to.
-func cut(name string, most int) string { return strings.TrimRight(name[:min(len(name), most)], "-.") }
-
-// name is short, and different for what is decided at different times: holds and dry runs are repeated by the hour at most, and requests that follow usage go to and fro in
-// no less than two of plan.Defaults' FollowWindow.
-func name(scaler string, o *model.Observed, p *model.Plan) string {
-	repeat := time.Time{}
-	switch {
-	case p.Decision == model.Hold, p.DryRun:
-		repeat = o.Now.Truncate(time.Hour)
-	case p.Decision == model.Follow:
-		repeat = o.Now.Truncate(5 * time.Minute)
-	}
-	from, to := p.From, outcomeSize(p)
-	said := fmt.Sprint(o.Target, o.Component, p.Decision, p.DryRun, containers(from), containers(to), repeat.Unix(), o.Grown.Unix(), o.Shrunk.Unix())
-	if from.Replicas > 0 {
-		said += fmt.Sprintf(" in %d to %d", from.Replicas, to.Replicas)
-	}
-	if p.Source == model.OOMSource { // utilisation has another signal with every sample
-		said += fmt.Sprint(p.Signal.Unix())
-	}
-	if p.Decision == model.Restart {
-		said += fmt.Sprint(o.Restarted.Unix())
-	}
-	if p.Decision == model.Hold && p.Held != nil {
-		said += p.Held.Guard
-	}
-	sum := sha256.Sum256([]byte(said))
-	return fmt.Sprintf("%s-%s-%s", scaler, hex.EncodeToString(sum[:5]), cut(o.Component, 40))
+// truncateName shortens a name so that it stays valid.
+func truncateName(name string, length int) string {
+	return strings.TrimRight(name[:min(len(name), length)], "-.")
 }
 
-// containers are what a size gives each of them, written as it always was: a name that changed with the program would be another decision.
-func containers(s model.Size) any {
+// recordName hashes what identifies a decision. Decisions that can recur with the same sizes include a time bucket. The
+// hashed text must not change between releases.
+func recordName(scaler string, o *model.Observed, p *model.Plan) string {
+	timeBucket := time.Time{}
+	switch {
+	case p.Decision == model.Hold, p.DryRun:
+		timeBucket = o.Now.Truncate(time.Hour)
+	case p.Decision == model.Follow:
+		timeBucket = o.Now.Truncate(5 * time.Minute)
+	}
+	from, to := p.From, recordedSize(p)
+	identity := fmt.Sprint(o.Target, o.Component, p.Decision, p.DryRun, hashedFields(from), hashedFields(to),
+		timeBucket.Unix(), o.Grown.Unix(), o.Shrunk.Unix())
+	if from.Replicas > 0 {
+		identity += fmt.Sprintf(" in %d to %d", from.Replicas, to.Replicas)
+	}
+	if p.Source == model.OOMSource { // other sources have a new signal time with every sample
+		identity += fmt.Sprint(p.Signal.Unix())
+	}
+	if p.Decision == model.Restart {
+		identity += fmt.Sprint(o.Restarted.Unix())
+	}
+	if p.Decision == model.Hold && p.Held != nil {
+		identity += p.Held.Guard
+	}
+	sum := sha256.Sum256([]byte(identity))
+	return fmt.Sprintf("%s-%s-%s", scaler, hex.EncodeToString(sum[:5]), truncateName(o.Component, 40))
+}
+
+// hashedFields returns the part of a size that record names include.
+func hashedFields(s model.Size) any {
 	return struct{ Requests, Limits model.Amounts }{s.Requests, s.Limits}
 }
 
@@ -135,7 +139,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 				Uses: convert.SizeToAPI(model.Size{Requests: model.Amounts{CPU: last.CPU, Memory: last.Memory}}).Requests})
 		}
 	}
-	all = append(all, profiled(o, p)...)
+	all = append(all, profileEvidence(o, p)...)
 	if o.Metrics != "" {
 		all = append(all, v1alpha1.Evidence{Source: "utilization", Says: o.Metrics})
 	}
@@ -148,30 +152,31 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	return all
 }
 
-// profiled is what the profile says, and for how long, of each resource that it knows.
-func profiled(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
+// profileEvidence describes the recommendation and the idle period of each resource.
+func profileEvidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	profile := &o.Profile
 	at := metav1.NewTime(profile.LastSample)
 	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
-		known, spell := profile.Of(r), p.Idle.Of(r)
-		if profile.Unknown != "" || known.Target == 0 {
+		rec, idle := profile.Of(r), p.Idle.Of(r)
+		if profile.Unknown != "" || rec.Target == 0 {
 			continue
 		}
-		says := fmt.Sprintf("%s %s recommends %s of %s (range %s to %s, %s without bounds), with history since "+
+		message := fmt.Sprintf("%s %s recommends %s of %s (range %s to %s, %s without bounds), with history since "+
 			"%s (%d%% missing)", profile.Name, profile.Algorithm,
-			model.Short(r, known.Target), r, model.Short(r, known.Lower), model.Short(r, known.Upper), model.Short(r, known.Uncapped), minute(known.Since), known.Gaps)
-		if !spell.Since.IsZero() {
-			says += fmt.Sprintf("; at most %s since %s", model.Short(r, spell.Highest), minute(spell.Since))
+			model.Short(r, rec.Target), r, model.Short(r, rec.Lower), model.Short(r, rec.Upper),
+			model.Short(r, rec.Uncapped), formatMinute(rec.Since), rec.Gaps)
+		if !idle.Since.IsZero() {
+			message += fmt.Sprintf("; at most %s since %s", model.Short(r, idle.Highest), formatMinute(idle.Since))
 		}
-		if known.Says != "" {
-			says += ": " + known.Says
+		if rec.Says != "" {
+			message += ": " + rec.Says
 		}
-		all = append(all, v1alpha1.Evidence{Source: "profile", At: &at, Says: says})
+		all = append(all, v1alpha1.Evidence{Source: "profile", At: &at, Says: message})
 	}
 	return all
 }
 
-func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
+func formatMinute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
 
 // Causes converts diagnosed causes to their API form.
 func Causes(found []model.Cause) []v1alpha1.Cause { return convert.CausesToAPI(found) }

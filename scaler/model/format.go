@@ -1,6 +1,8 @@
 package model
 
 import (
+	"fmt"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -15,4 +17,17 @@ func ShortDuration(d time.Duration) string {
 		text = strings.TrimSuffix(text, "0m")
 	}
 	return text
+}
+
+// Short formats an amount for messages, such as 250m or 512Mi.
+func Short(r Resource, amount int64) string {
+	switch {
+	case r == Replicas:
+		return strconv.FormatInt(amount, 10)
+	case r == CPU:
+		return fmt.Sprintf("%dm", amount)
+	case amount >= 10<<30:
+		return fmt.Sprintf("%.1fGi", float64(amount)/(1<<30))
+	}
+	return fmt.Sprintf("%dMi", amount>>20)
 }

@@ -377,10 +377,10 @@ func aged(t *testing.T, words string) *v1alpha1.ScalingRecord {
 	}
 	if parts[2] == "Add" || parts[2] == "Checked" {
 		r.Spec.Decision, r.Spec.From.Replicas, r.Spec.To.Replicas = v1alpha1.DecisionUp, 1, 2
-		r.Status.Outcomes = []v1alpha1.Outcome{{Check: early}}
+		r.Status.Outcomes = []v1alpha1.Outcome{{Check: earlyCheck}}
 	}
 	if parts[2] == "Checked" {
-		r.Status.Outcomes = append(r.Status.Outcomes, v1alpha1.Outcome{Check: late})
+		r.Status.Outcomes = append(r.Status.Outcomes, v1alpha1.Outcome{Check: lateCheck})
 	}
 	return r
 }

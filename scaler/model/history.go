@@ -1,0 +1,141 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
+)
+
+// Decided is a past decision, as its ScalingRecord describes it.
+type Decided struct {
+	Decision Decision
+	DryRun   bool
+	To       Size
+	From     Size
+	Guard    string // the guard that blocked it
+	Source   string // the source that triggered it
+	Reason   string // of a revert
+	At       time.Time
+	Stored   bool      // the size was written
+	Had      time.Time // when all pods had the size; zero until then
+	Checked  bool      // its outcome has been checked
+	Good     bool      // that check passed
+	Unserved int64     // Observed.Unserved before a replica was added for lack of APF seats
+	Regret   time.Time // when it was rolled back, or zero
+
+	BoostedFrom int64 // To's CPU request without its boost; only in records of release 0.2
+}
+
+// Remember adds a decision to the history. Call it in chronological order.
+func (o *Observed) Remember(d Decided) {
+	d.From, d.To = d.From.ComparableTo(o.Size), d.To.ComparableTo(o.Size)
+	if d.Decision == Down {
+		o.LastDown = d
+	} else {
+		o.Last = d.mergedWith(&o.Last)
+	}
+	if d.DryRun {
+		return
+	}
+	o.Regretted = timeutil.Later(o.Regretted, d.Regret)
+	if d.Undoes(&o.Lowered) {
+		o.Regretted = timeutil.Later(o.Regretted, d.At)
+	}
+	switch d.Decision {
+	case Revert:
+		o.rememberRevert(d)
+	case Down:
+		o.Lowered, o.Carried = d, d
+	case Up:
+		o.rememberUp(d)
+	case Follow:
+		o.Carried = d
+	case Restart, Stay, Hold:
+	}
+}
+
+func (o *Observed) rememberUp(d Decided) {
+	if d.Source == PressureSource {
+		o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
+	}
+	if IsRescue(d.Source) && d.To.Limits.Memory > d.From.Limits.Memory {
+		o.Rescued = d.At
+	}
+	o.Carried = d
+	if d.AddsPod() {
+		o.Added = d
+	}
+}
+
+func (o *Observed) rememberRevert(d Decided) {
+	o.Reverted, o.Carried = d, d
+	if d.Source == SourceAdmission {
+		// Keep every refusal, or two refused resources would be retried in turn without a pause.
+		o.Admission.Refusals = append(slices.Clip(o.Admission.Refusals), NewRefusal(d.To, d.From, d.Reason, d.At))
+	}
+	if d.To.Replicas < d.From.Replicas {
+		if o.Added.Checked && !o.Added.Good {
+			o.Useless = d.At
+		}
+		o.Added = Decided{}
+	}
+}
+
+// AddsPod reports whether the decision added a replica.
+func (d Decided) AddsPod() bool {
+	return !d.DryRun && d.Decision == Up && d.To.Replicas > d.From.Replicas
+}
+
+// Undoes reports whether d rolls back a scale-down, for at least one resource.
+func (d *Decided) Undoes(down *Decided) bool {
+	if d.Source == SourcePageCache { // only the limit is restored, and not because it was too low
+		return false
+	}
+	// A request that rises with its recommendation, or as a precaution, shows no harm.
+	routine := d.Source == "profile" || d.Source == SourcePacking || d.Source == "startup" || d.Source == "saturation"
+	for _, r := range [...]Resource{CPU, Memory, MemoryRequest, Replicas} {
+		if routine && (r == CPU || r == MemoryRequest) {
+			continue
+		}
+		if down.Reduced(r, d.From) && d.To.Amount(r) >= down.From.Amount(r) {
+			return d.Decision == Up || d.Decision == Revert
+		}
+	}
+	return false
+}
+
+// Reduced reports whether d scaled a resource down to the amount that size still has.
+func (d *Decided) Reduced(r Resource, size Size) bool {
+	return d.Decision == Down && d.To.Amount(r) < d.From.Amount(r) && d.To.Amount(r) == size.Amount(r)
+}
+
+// DateChanges updates Grown or Shrunk from the last record, in case the scaler stopped before it wrote the status.
+func (o *Observed) DateChanges() {
+	if o.Carried.To != o.Size {
+		return
+	}
+	switch at := o.Carried.At; o.Carried.Decision {
+	case Up:
+		o.Grown = timeutil.Later(o.Grown, at)
+	case Down, Revert:
+		o.Shrunk = timeutil.Later(o.Shrunk, at)
+	case Stay, Follow, Restart, Hold:
+	}
+}
+
+// RecordInterval is how often an unchanged dry run or blocked scale-up is recorded.
+const RecordInterval = time.Hour
+
+// mergedWith returns an unapplied scale-up with the largest amounts of itself and its recent predecessor. Otherwise
+// alternating proposals, such as more CPU and more memory, would be recorded at every reconcile.
+func (d Decided) mergedWith(previous *Decided) Decided {
+	unapplied := d.Decision == Hold || d.Decision == Up && d.DryRun
+	sameKind := d.Decision == previous.Decision && d.DryRun == previous.DryRun && d.Guard == previous.Guard
+	if unapplied && sameKind && d.From == previous.From && d.At.Sub(previous.At) < RecordInterval {
+		d.To.Requests = d.To.Requests.Max(previous.To.Requests)
+		d.To.Limits = d.To.Limits.Max(previous.To.Limits)
+		d.To.Replicas = max(d.To.Replicas, previous.To.Replicas)
+	}
+	return d
+}

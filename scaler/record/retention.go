@@ -1,0 +1,157 @@
+package record
+
+import (
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+const day = 24 * time.Hour
+
+// Retention limits the records of one component.
+type Retention struct {
+	Keep   int // maximum per category
+	Share  int // maximum for all categories together: the component's share of the fleet's limit
+	MaxAge time.Duration
+}
+
+// Limit returns how many records of one category and age are kept, if the component has records in that many
+// categories. The fleet's limit leaves at least two for a day: a blocked change and a dry run share a category, and
+// would otherwise keep evicting and recreating each other.
+func (k Retention) Limit(categories int, age time.Duration) int {
+	minimum := 1
+	if age <= day {
+		minimum = 2
+	}
+	return min(k.Keep, max(minimum, k.Share/categories))
+}
+
+// bucket identifies the records that count against the same limit.
+type bucket struct {
+	component string
+	category  Category
+}
+
+// Expired returns the records that exceed a limit or MaxAge. The newest of each category never expires, nor do those
+// that later decisions depend on.
+func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time) (expired []*v1alpha1.ScalingRecord) {
+	counts, categories := map[bucket]int{}, countCategories(newestFirst)
+	replicas := map[string]replicaHistory{} // by component
+	newerIsPending := map[bucket]bool{}     // it may still fail, which moves it to another category
+	for _, r := range newestFirst {
+		b, age := bucket{r.Spec.Component, CategoryOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
+		counts[b]++
+		history := replicas[b.component]
+		needed := history.visit(r) || neededByDecisions(r, age)
+		replicas[b.component] = history
+
+		limit := k.Limit(categories[b.component], age)
+		switch {
+		case isRecentRescue(r, age):
+			limit = k.Keep
+		case newerIsPending[b] || isOpen(r, age):
+			limit = k.Limit(categories[b.component], 0)
+		}
+		newerIsPending[b] = r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
+		if n := counts[b]; n > 1 && !needed && (n > limit || age > k.MaxAge) {
+			expired = append(expired, r)
+		}
+	}
+	return expired
+}
+
+// countCategories returns the number of categories in which each component has records.
+func countCategories(all []*v1alpha1.ScalingRecord) map[string]int {
+	seen, categories := map[bucket]bool{}, map[string]int{}
+	for _, r := range all {
+		if b := (bucket{r.Spec.Component, CategoryOf(r)}); !seen[b] {
+			seen[b] = true
+			categories[b.component]++
+		}
+	}
+	return categories
+}
+
+// Lingers reports whether a record of that age may outlive newer ones of its category.
+func Lingers(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	return neededByDecisions(r, age) || isRecentRescue(r, age)
+}
+
+// neededByDecisions reports whether budgets or cooldowns are still computed from the record.
+func neededByDecisions(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	downOrRevert := r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Decision == v1alpha1.DecisionRevert
+	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != Nothing && downOrRevert
+}
+
+// isRecentRescue selects the emergency scale-ups of the last day, which are exempt from the fleet's limit.
+func isRecentRescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	return age < day && CategoryOf(r) == Resize && model.IsRescue(r.Spec.Source)
+}
+
+// isOpen reports whether a record is retained like a new one: its late check is pending, it added a replica that may be
+// removed again, or its rollback still counts as a risk in the scale-down queue.
+func isOpen(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	switch r.Status.Phase {
+	case v1alpha1.PhaseApplied, v1alpha1.PhaseEffective, v1alpha1.PhaseVerified, v1alpha1.PhaseDegraded:
+		return !hasOutcome(&r.Status, lateCheck) || addedReplicas(r) > 0
+	default:
+		return r.Status.Phase == v1alpha1.PhaseRegretted && age < 8*day // a day until the rollback, and a week after it
+	}
+}
+
+func hasOutcome(s *v1alpha1.ScalingRecordStatus, check string) bool {
+	return slices.ContainsFunc(s.Outcomes, func(o v1alpha1.Outcome) bool { return o.Check == check })
+}
+
+// replicaHistory finds the records that replica decisions need at any age: the last addition without a late check, the
+// last removal, and the addition before that removal.
+type replicaHistory struct{ foundUnchecked, foundRemoval, foundAddition bool }
+
+// visit takes a component's records, newest first, and reports whether one is needed.
+func (h *replicaHistory) visit(r *v1alpha1.ScalingRecord) (needed bool) {
+	before := *h
+	switch added := addedReplicas(r); {
+	case added < 0:
+		h.foundRemoval = true
+	case added > 0:
+		unchecked := r.Status.Phase != v1alpha1.PhaseSuperseded && !hasOutcome(&r.Status, lateCheck)
+		h.foundUnchecked = h.foundUnchecked || unchecked
+		h.foundAddition = h.foundRemoval
+	}
+	return *h != before
+}
+
+// addedReplicas is negative for a revert that removed replicas.
+func addedReplicas(r *v1alpha1.ScalingRecord) int32 {
+	if CategoryOf(r) != Resize {
+		return 0
+	}
+	return r.Spec.To.Replicas - r.Spec.From.Replicas
+}
+
+// Category groups records for retention, so that frequent dry runs do not evict the record of the current size.
+type Category uint8
+
+// Categories of records.
+const (
+	Nothing  Category = iota // not applied: a dry run, or a blocked or failed change
+	Resize                   // any change of the size but a scale-down
+	StepDown                 // a scale-down
+	Restart
+	Categories // the number of categories
+)
+
+// CategoryOf returns the category of a record.
+func CategoryOf(r *v1alpha1.ScalingRecord) Category {
+	switch {
+	case r.Spec.DryRun, r.Spec.Decision == v1alpha1.DecisionHold, r.Status.Phase == v1alpha1.PhaseFailed:
+		return Nothing
+	case r.Spec.Decision == v1alpha1.DecisionRestart:
+		return Restart
+	case r.Spec.Decision == v1alpha1.DecisionDown:
+		return StepDown
+	}
+	return Resize
+}
