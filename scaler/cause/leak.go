@@ -9,41 +9,36 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// A leak is a line, and nothing less than hours of it, after a day in which the season would have shown, and above all that was used in a week.
-// The numbers are ours.
+// Thresholds of a leak. It is judged by the profile's half-hourly memory peaks.
 const (
-	leakPeaks   = 12  // of half an hour
-	leakFit     = 0.9 // coefficient of determination
-	longLeak    = 40  // peaks: most of a day, in which no office hours rise all the time
-	leakRise    = 20  // percent, from the first of them to the last
-	leakKnown   = 24  // hours that the profile knows
-	leakKept    = 80  // percent of the last peak that is still in use
-	leakTop     = 98  // percent of the highest in a week
-	leakRepeats = 90  // percent of the last peak from which an earlier one counts as the same
-	recent      = 30 * time.Minute
+	leakPeaks    = 12             // shortest rise
+	longLeak     = 40             // a rise of this many peaks is longer than any working day
+	leakFit      = 0.9            // coefficient of determination
+	leakRise     = 20             // percent, from the first peak to the last
+	leakHistory  = 24 * time.Hour // enough to show a daily pattern
+	leakKept     = 80             // percent of the last peak that must still be in use
+	leakTop      = 98             // percent of the week's peak that the last peak must reach
+	leakRepeats  = 90             // percent of the last peak from which an earlier one counts as equal
+	peakInterval = 30 * time.Minute
 )
 
-// leak: memory has been rising along a line for hours, and nothing of it is given back.
-func leak(s *sight) model.Cause {
-	m := &s.o.Profile.Memory
-	if s.o.Profile.Problem(s.o.Now) != "" || m.Since.IsZero() || s.o.Now.Sub(m.Since) < leakKnown*time.Hour {
+// leak detects memory usage that has grown linearly for hours without being released.
+func leak(d *detector) model.Cause {
+	since := d.o.Profile.Memory.Since
+	if d.o.Profile.Problem(d.o.Now) != "" || since.IsZero() || d.o.Now.Sub(since) < leakHistory {
 		return none
 	}
-	all := s.peaks()
-	for _, of := range [...]struct {
-		peaks int
-		sure  int64
-	}{{len(all), likely + 5}, {leakPeaks, maybe}} {
-		if n := len(all); n < of.peaks || of.sure > maybe && n < longLeak {
-			continue
-		}
-		earlier, rise := all[:len(all)-of.peaks], all[len(all)-of.peaks:]
-		if c := s.rises(rise); c.Says != "" && !reachedBefore(earlier, rise[len(rise)-1].Memory) {
-			c.Confidence = of.sure
+	peaks := d.peaks()
+	if len(peaks) >= longLeak {
+		if c := d.linearGrowth(peaks, likely+5); c.Confidence > 0 {
 			return c
 		}
 	}
-	return none
+	start := len(peaks) - leakPeaks
+	if start < 0 || reachedBefore(peaks[:start], peaks[len(peaks)-1].Memory) {
+		return none
+	}
+	return d.linearGrowth(peaks[start:], maybe)
 }
 
 // reachedBefore reports whether usage was about as high earlier in the last day, and fell again without an OOM kill.
@@ -52,17 +47,17 @@ func reachedBefore(earlier []model.Sample, peak int64) bool {
 	return slices.ContainsFunc(earlier, func(p model.Sample) bool { return p.Memory*100 >= peak*leakRepeats })
 }
 
-// rises is the cause if the peaks are a line upwards to the top of the week, and still in use.
-func (s *sight) rises(peaks []model.Sample) model.Cause {
+// linearGrowth returns the cause if the peaks rise linearly to the week's maximum, and that memory is still in use.
+func (d *detector) linearGrowth(peaks []model.Sample, confidence int64) model.Cause {
 	first, last := peaks[0], peaks[len(peaks)-1]
 	slope, fit := estimator.LinearFit(peaks)
 	if slope <= 0 || fit < leakFit || (last.Memory-first.Memory)*100 < first.Memory*leakRise ||
-		last.Memory*100 < s.o.Profile.Memory.Peak*leakTop || s.gaveBack(last.Memory) {
+		last.Memory*100 < d.o.Profile.Memory.Peak*leakTop || d.released(last.Memory) {
 		return none
 	}
 	return model.Cause{
-		Memory: model.Delays,
-		Says:   "memory usage has grown linearly for hours without being released: a leak, or steadily growing data",
+		Confidence: confidence, Memory: model.Delays,
+		Says: "memory usage has grown linearly for hours without being released: a leak, or steadily growing data",
 		Helps: "check a heap profile and the object counts, or restart the component periodically; " +
 			"more memory only delays the OOM kill",
 		Evidence: []string{fmt.Sprintf("grew from %s to %s in %s (linear fit, R-squared %.2f)",
@@ -71,33 +66,28 @@ func (s *sight) rises(peaks []model.Sample) model.Cause {
 	}
 }
 
-// peaks of half hours since the last gap or kill, the oldest first.
-func (s *sight) peaks() (all []model.Sample) {
-	known := s.o.Profile.Memory.Recent
-	end := s.o.Profile.LastSample
-	var after time.Time
-	if n := len(s.o.Kills); n > 0 {
-		after = s.o.Kills[n-1].At
-	}
-	all = make([]model.Sample, 0, len(known))
-	for i, peak := range known {
-		at := end.Add(-time.Duration(len(known)-1-i) * recent)
-		if peak < 0 || !at.Add(-recent).After(after) {
-			all = all[:0]
+// peaks returns the half-hourly peaks since the last gap or kill, oldest first.
+func (d *detector) peaks() []model.Sample {
+	recent, lastKill := d.o.Profile.Memory.Recent, d.o.LastKill()
+	peaks := make([]model.Sample, 0, len(recent))
+	for i, peak := range recent {
+		at := d.o.Profile.LastSample.Add(-time.Duration(len(recent)-1-i) * peakInterval)
+		if peak < 0 || !at.Add(-peakInterval).After(lastKill) {
+			peaks = peaks[:0]
 			continue
 		}
-		all = append(all, model.Sample{At: at, Memory: peak})
+		peaks = append(peaks, model.Sample{At: at, Memory: peak})
 	}
-	return all
+	return peaks
 }
 
-// gaveBack: all pods use clearly less than the last peak. Of pods that nothing is known of, it is not said.
-func (s *sight) gaveBack(peak int64) bool {
-	most, known := int64(0), false
-	for i := range s.o.Pods {
-		if u := s.o.Pods[i].Usage; len(u) > 0 {
-			most, known = max(most, u[len(u)-1].Memory), true
+// released reports whether all sampled pods now use clearly less than the peak.
+func (d *detector) released(peak int64) bool {
+	highest, known := int64(0), false
+	for i := range d.o.Pods {
+		if u := d.o.Pods[i].Usage; len(u) > 0 {
+			highest, known = max(highest, u[len(u)-1].Memory), true
 		}
 	}
-	return known && most*100 < peak*leakKept
+	return known && highest*100 < peak*leakKept
 }

@@ -10,14 +10,14 @@ import (
 // Cause is a named diagnosis and the rule that detects it.
 type Cause struct {
 	Type string
-	find func(*sight) model.Cause // returns a confidence of zero if the cause is not detected
+	find func(*detector) model.Cause // returns a confidence of zero if the cause is not detected
 }
 
 // All lists the causes. Causes of equal confidence are reported in this order.
 //
 // To add a cause:
 //
-//  1. Write a rule in a new file. It returns the cause, or none if the cause is not detected. Keep measured values out
+//  1. Write a rule in a new file. It returns the cause, with no confidence if it is absent. Keep measured values out
 //     of Says and Helps and put them in Evidence, and use fixed confidence levels: otherwise the status is rewritten
 //     at every reconcile. Set CPU to CannotHelp only when that is certain, because it blocks CPU scale-ups.
 //  2. Add it to this list. The type appears in the status and in events and must not change after a release.
@@ -47,13 +47,13 @@ func Find(o *model.Observed, p *model.Policy) (found []model.Cause) {
 		return nil
 	}
 	for _, c := range All {
-		one := c.find(&sight{o: o, p: p, told: o.HadCause(c.Type)})
-		if one.Confidence == 0 {
+		detected := c.find(&detector{o: o, p: p, active: o.HadCause(c.Type)})
+		if detected.Confidence == 0 {
 			continue
 		}
-		one.Type = c.Type
-		one.Evidence = one.Evidence[:min(len(one.Evidence), mostLines)]
-		found = append(found, one)
+		detected.Type = c.Type
+		detected.Evidence = detected.Evidence[:min(len(detected.Evidence), maxEvidenceLines)]
+		found = append(found, detected)
 	}
 	slices.SortStableFunc(found, func(a, b model.Cause) int { return cmp.Compare(b.Confidence, a.Confidence) })
 	return found

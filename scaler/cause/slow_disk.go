@@ -8,8 +8,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// What etcd asks of a disk (etcd.io/docs, FAQ and tuning: 99th percentile of wal_fsync_duration_seconds below 10 ms, of
-// backend_commit_duration_seconds below 25 ms), and when its answers count as slow (etcd-mixin, etcdGRPCRequestsSlow).
+// The p99 latencies that etcd's documentation requires of a disk, and that of etcd-mixin's alert for slow requests.
 const (
 	slowFsync   = 10 * time.Millisecond
 	slowCommit  = 25 * time.Millisecond
@@ -18,49 +17,50 @@ const (
 
 var dedicatedEtcds = []string{"etcd-events", "etcd-leases", "etcd-pods"}
 
-// slowDisk: etcd waits for its disk. Of an API server it is told when that waits for such an etcd.
-func slowDisk(s *sight) model.Cause {
+// slowDisk detects high disk latency in etcd, or an API server that is slowed down by it.
+func slowDisk(d *detector) model.Cause {
 	c := model.Cause{
 		Says:  "etcd disk latency is high",
 		Helps: "give etcd a faster or dedicated disk",
 	}
-	// A dedicated etcd has the main one beside it, too, but waits only for its own disk.
-	if main := s.o.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, s.o.Component) {
+	// A dedicated etcd is a sibling of the main one, but depends only on its own disk.
+	if main := d.o.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, d.o.Component) {
 		etcd := slices.Clip(main)
 		for _, name := range dedicatedEtcds {
-			etcd = append(etcd, s.o.Beside[name]...)
+			etcd = append(etcd, d.o.Beside[name]...)
 		}
-		return s.behindSlowDisk(etcd, c)
+		return d.behindSlowDisk(etcd, c)
 	}
 	busy := false
-	for i := range s.o.Pods {
-		s.disk(&s.o.Pods[i], &c)
-		used := s.cpu(&s.o.Pods[i])
-		busy = busy || s.o.Pods[i].Throttled >= throttled || used.known && used.least > s.busy()
+	for i := range d.o.Pods {
+		d.checkDisk(&d.o.Pods[i], &c)
+		used := d.cpuUsage(&d.o.Pods[i])
+		busy = busy || d.o.Pods[i].Throttled >= throttledPercent || used.known && used.low > d.cpuThreshold()
 	}
 	switch {
 	case c.Confidence == 0:
 		return none
-	case busy: // what waits for CPU measures that, too
+	case busy: // a lack of CPU also inflates the measured latency
 		c.Confidence = maybe
 	default:
 		c.Memory = model.CannotHelp
 	}
-	c.Evidence = append(c.Evidence, s.storageBeside()...)
+	c.Evidence = append(c.Evidence, d.apiServerEvidence()...)
 	return c
 }
 
-// disk adds what a member of etcd says of its disk, if that is bad and was seen often enough.
-func (s *sight) disk(pod *model.Pod, c *model.Cause) {
-	r := pod.FreshReading(s.o.Now)
+// checkDisk adds confidence and evidence to c if an etcd member's disk is slow.
+func (d *detector) checkDisk(pod *model.Pod, c *model.Cause) {
+	r := pod.FreshReading(d.o.Now)
 	if r == nil || r.Etcd == nil {
 		return
 	}
-	fsync, commit := s.slow(r, &r.Etcd.Fsync, slowFsync), s.slow(r, &r.Etcd.Commit, slowCommit)
+	fsync, commit := d.isSlow(r, &r.Etcd.Fsync, slowFsync), d.isSlow(r, &r.Etcd.Commit, slowCommit)
 	if !fsync && !commit {
 		return
 	}
-	if c.Confidence = max(c.Confidence, likely); fsync && commit {
+	c.Confidence = max(c.Confidence, likely)
+	if fsync && commit {
 		c.Confidence = sure
 	}
 	c.Evidence = append(c.Evidence, fmt.Sprintf("%s: WAL fsync p99 %s (%.0f/s; should be below 10ms), "+
@@ -68,40 +68,40 @@ func (s *sight) disk(pod *model.Pod, c *model.Cause) {
 		pod.Name, ms(r.Etcd.Fsync.P99), r.Etcd.Fsync.Count, ms(r.Etcd.Commit.P99), r.Etcd.Commit.Count))
 }
 
-func (s *sight) slow(r *model.Reading, l *model.Latency, threshold time.Duration) bool {
-	return times(r, l.Count) >= enough && s.over(float64(l.P99), float64(threshold))
+func (d *detector) isSlow(r *model.Reading, l *model.Latency, threshold time.Duration) bool {
+	return countOf(r, l.Count) >= minP99Samples && d.exceeds(float64(l.P99), float64(threshold))
 }
 
-// storageBeside is how slow the API servers find the etcd that is looked at.
-func (s *sight) storageBeside() (all []string) {
-	servers := s.o.Beside["kube-apiserver"]
+// apiServerEvidence describes the etcd latency that the tenant's API servers see.
+func (d *detector) apiServerEvidence() (all []string) {
+	servers := d.o.Beside["kube-apiserver"]
 	for i := range servers {
-		if r := servers[i].FreshReading(s.o.Now); r != nil && r.APIServer != nil && r.APIServer.Storage.Count > 0 {
-			all = append(all, storageWords(&servers[i], &r.APIServer.Storage))
+		if r := servers[i].FreshReading(d.o.Now); r != nil && r.APIServer != nil && r.APIServer.Storage.Count > 0 {
+			all = append(all, describeStorageLatency(&servers[i], &r.APIServer.Storage))
 		}
 	}
 	return all
 }
 
-func storageWords(pod *model.Pod, l *model.Latency) string {
+func describeStorageLatency(pod *model.Pod, l *model.Latency) string {
 	return fmt.Sprintf("%s: etcd request latency p99 %s, mean %s (%.0f/s)", pod.Name, ms(l.P99), ms(l.Mean), l.Count)
 }
 
-// behindSlowDisk is what etcd's disk does to an API server: nothing unless that is answered slowly.
-func (s *sight) behindSlowDisk(etcd []model.Pod, c model.Cause) model.Cause {
+// behindSlowDisk returns the cause for an API server, if both etcd's disk and its requests to etcd are slow.
+func (d *detector) behindSlowDisk(etcd []model.Pod, c model.Cause) model.Cause {
 	for i := range etcd {
-		s.disk(&etcd[i], &c)
+		d.checkDisk(&etcd[i], &c)
 	}
 	waits := false
-	s.servers(func(pod *model.Pod, r *model.Reading) {
-		if s.slow(r, &r.APIServer.Storage, slowStorage) {
-			waits, c.Evidence = true, append(c.Evidence, storageWords(pod, &r.APIServer.Storage))
+	d.eachAPIServer(func(pod *model.Pod, r *model.Reading) {
+		if d.isSlow(r, &r.APIServer.Storage, slowStorage) {
+			waits, c.Evidence = true, append(c.Evidence, describeStorageLatency(pod, &r.APIServer.Storage))
 		}
 	})
 	if c.Confidence == 0 || !waits {
 		return none
 	}
-	c.Confidence -= 10 // there are other reasons for slow answers
+	c.Confidence -= 10 // slow requests can have other causes
 	c.Says, c.CPU, c.Memory = "the API server is slowed down by high etcd disk latency", model.CannotHelp, model.CannotHelp
 	return c
 }

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// young is how long a component counts as new: the hour in which its clients connect and its caches fill.
-	young = time.Hour
+	// startupPeriod is the time in which a new component's clients connect and its caches fill.
+	startupPeriod = time.Hour
 	// beforeKill is the period in which usage shows whether a kill came from the steady state or from a burst.
 	beforeKill = 5 * time.Minute
 	// farBelow is the percentage of the limit under which a container had ample memory.
 	farBelow = 50
 )
 
-// tooSmallFromBirth: it was killed or throttled in its first hour, had never been larger, and no load explains that.
-func tooSmallFromBirth(s *sight) model.Cause {
-	o := s.o
+// tooSmallFromBirth detects a component that was OOM-killed or throttled in its first hour, without unusual load.
+func tooSmallFromBirth(d *detector) model.Cause {
+	o := d.o
 	if o.Born.IsZero() || !o.Lowered.At.IsZero() || !o.Shrunk.IsZero() {
 		return none
 	}
@@ -27,8 +27,8 @@ func tooSmallFromBirth(s *sight) model.Cause {
 		Says:  "the initial size was too small: the component was OOM-killed or throttled within an hour of its creation",
 		Helps: "use a larger preset or bounds.min for similar tenants; the autoscaler scales this one up",
 	}
-	if k := o.Kills; killedYoung(o, s.p) {
-		c.Confidence = s.killedWithoutLoad(&k[0])
+	if k := o.Kills; killedAtStartup(o, d.p) {
+		c.Confidence = d.killedWithoutLoad(&k[0])
 	}
 	if k := o.Kills; c.Confidence > 0 {
 		c.Memory = model.Helps
@@ -36,38 +36,39 @@ func tooSmallFromBirth(s *sight) model.Cause {
 			k[0].Pod, model.Short(model.Memory, k[0].Limit), model.ShortDuration(k[0].At.Sub(o.Born).Round(time.Second))))
 	}
 	for i := range o.Pods {
-		if pod := &o.Pods[i]; throttledYoung(o, pod) {
+		if pod := &o.Pods[i]; throttledAtStartup(o, pod) {
 			c.Confidence, c.CPU = max(c.Confidence, likely), model.Helps
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of CFS periods", pod.Name, pod.Throttled))
 		}
 	}
-	if c.Confidence == 0 || s.stormSeen() {
+	if c.Confidence == 0 || d.stormSeen() {
 		return none
 	}
 	return c
 }
 
-// killedYoung: the first of its recent kills was in its first hour and before it ever grew, and the last one matters still.
-func killedYoung(o *model.Observed, p *model.Policy) bool {
+// killedAtStartup reports whether a series of kills began at the initial size in the startupPeriod, and is recent.
+func killedAtStartup(o *model.Observed, p *model.Policy) bool {
 	if len(o.Kills) == 0 || !o.Kills[0].AtLimit() {
 		return false
 	}
 	first, last := o.Kills[0].At, o.Kills[len(o.Kills)-1].At
-	return !first.Before(o.Born) && first.Sub(o.Born) <= young && (o.Grown.IsZero() || !o.Grown.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
+	return !first.Before(o.Born) && first.Sub(o.Born) <= startupPeriod &&
+		(o.Grown.IsZero() || !o.Grown.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
 }
 
 // killedWithoutLoad returns the confidence that the container's ordinary usage has caused a kill. The samples decide
 // before the scale-up, which may replace the pod and lose them; afterwards that finding stands.
-func (s *sight) killedWithoutLoad(kill *model.Kill) int64 {
-	samples := samplesBefore(s.o, kill)
+func (d *detector) killedWithoutLoad(kill *model.Kill) int64 {
+	samples := samplesBefore(d.o, kill)
 	switch {
 	case slices.ContainsFunc(samples, func(u model.Sample) bool { return u.Memory*100 < kill.Limit*farBelow }):
 		return 0
-	case !s.o.Grown.IsZero() && !s.told:
+	case !d.o.Grown.IsZero() && !d.active:
 		return 0
 	case len(samples) > 0:
 		return sure
-	case s.told, kill.At.Sub(s.o.Born) <= beforeKill:
+	case d.active, kill.At.Sub(d.o.Born) <= beforeKill:
 		return likely
 	}
 	return 0
@@ -86,15 +87,15 @@ func samplesBefore(o *model.Observed, kill *model.Kill) (samples []model.Sample)
 
 // stormSeen reports whether the tenant has a list storm by its API servers' metrics, or has had one in the last hour
 // by its API gateway.
-func (s *sight) stormSeen() bool {
-	if at := s.o.StormRecorded; !at.Before(s.o.Born) && s.o.Now.Sub(at) <= young || s.o.HadCause("ListStorm") {
+func (d *detector) stormSeen() bool {
+	if at := d.o.StormRecorded; !at.Before(d.o.Born) && d.o.Now.Sub(at) <= startupPeriod || d.o.HadCause("ListStorm") {
 		return true
 	}
-	servers := *s.o
-	servers.Pods = slices.Concat(s.o.Pods, s.o.Beside["kube-apiserver"])
-	return listStorm(&sight{o: &servers, p: s.p}).Confidence > 0
+	servers := *d.o
+	servers.Pods = slices.Concat(d.o.Pods, d.o.Beside["kube-apiserver"])
+	return listStorm(&detector{o: &servers, p: d.p}).Confidence > 0
 }
 
-func throttledYoung(o *model.Observed, pod *model.Pod) bool {
-	return o.Now.Sub(o.Born) <= young && o.Grown.IsZero() && pod.Throttled >= throttled && !pod.Terminating
+func throttledAtStartup(o *model.Observed, pod *model.Pod) bool {
+	return o.Now.Sub(o.Born) <= startupPeriod && o.Grown.IsZero() && pod.Throttled >= throttledPercent && !pod.Terminating
 }

@@ -8,18 +8,17 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Follows tells whether the CPU request follows the hours of the day. That costs a write in place, and what was given back is there again within a minute; so
-// not where nobody looks at what is used, nor where another size replaces pods, nor where a limit follows the request and would throttle what CPU there is
-// for free.
+// Follows reports whether the CPU request tracks the daily load (the policy's follow section). It must be possible to
+// raise it again quickly and cheaply, which takes usage metrics, in-place resizes and no CPU limit.
 func Follows(o *model.Observed, p *model.Policy) bool {
 	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !packed(o, p, model.CPU)
 }
 
-// followTarget is what share of a CPU request that follows is used after it was too little, in percent.
+// followTarget is the target utilization of a scale-up under follow, in percent.
 const followTarget = 90
 
-// CPUSource is when use of CPU calls for more, and which share of the request it is to be then. A request that follows is there to be used up, so only more
-// than that calls for more, and at once.
+// CPUSource returns the threshold for a CPU scale-up, and its target utilization. Under follow a request is meant to be
+// fully used, so only usage above it triggers, but without delay.
 func CPUSource(o *model.Observed, p *model.Policy) (source model.Utilization, target int64) {
 	if Follows(o, p) {
 		return model.Utilization{Enabled: true, Above: 100}, followTarget
@@ -28,38 +27,38 @@ func CPUSource(o *model.Observed, p *model.Policy) (source model.Utilization, ta
 }
 
 const (
-	// perDay is how many half hours a day has.
-	perDay = 48
-	// likely is how many half hours tell what the next ones will be like: the last ones, and as many that came a day ago.
-	likely = 4
-	// lacking is what room for the peaks of all half hours is worth, in thousandths of a core that are idle all the time. It does not grow with the request, so
-	// a small one has room for every peak, and a large one leaves out those that nothing comes near.
-	lacking = 800
+	// slotsPerDay is the number of half-hourly peaks in Recommendation.Recent.
+	slotsPerDay = 48
+	// forecastSlots is the forecast horizon, in half hours.
+	forecastSlots = 4
+	// missedPeakCost is the cost of a peak above the request, as millicores reserved for one slot. It is constant, so a
+	// small request covers every peak and a large one ignores outliers.
+	missedPeakCost = 800
 )
 
-// comingCPU is the request that would have been cheapest in the half hours that are like the next ones. A recommendation is for a request that stays and has to
-// bear the worst hour of days; this one is changed as soon as it is too little.
-func comingCPU(known *model.Recommendation) int64 {
-	var room [2 * likely]int64
-	peaks := alike(known.Recent, room[:0])
+// forecastCPU returns the request with the lowest cost in the half hours that resemble the next ones. It can be tighter
+// than the recommendation, because it is raised as soon as it is exceeded.
+func forecastCPU(rec *model.Recommendation) int64 {
+	var buffer [2 * forecastSlots]int64
+	peaks := similarPeaks(rec.Recent, buffer[:0])
 	if len(peaks) == 0 {
-		return max(known.Target, known.Uncapped)
+		return max(rec.Target, rec.Uncapped)
 	}
 	slices.Sort(peaks)
-	best, least, n := int64(0), int64(math.MaxInt64), int64(len(peaks))
+	best, lowestCost, n := int64(0), int64(math.MaxInt64), int64(len(peaks))
 	for i, peak := range peaks {
-		if cost := peak*n + lacking*(n-1-int64(i)); cost <= least {
-			best, least = peak, cost
+		if cost := peak*n + missedPeakCost*(n-1-int64(i)); cost <= lowestCost {
+			best, lowestCost = peak, cost
 		}
 	}
 	return best
 }
 
-// alike appends the peaks of half hours that are like the next ones, without those in which nothing was seen.
-func alike(recent, into []int64) []int64 {
-	into = append(into, recent[max(0, len(recent)-likely):]...)
-	if len(recent) == perDay {
-		into = append(into, recent[:likely]...)
+// similarPeaks appends the known peaks of the last hours, and those of the coming hours one day ago.
+func similarPeaks(recent, into []int64) []int64 {
+	into = append(into, recent[max(0, len(recent)-forecastSlots):]...)
+	if len(recent) == slotsPerDay {
+		into = append(into, recent[:forecastSlots]...)
 	}
 	return slices.DeleteFunc(into, func(peak int64) bool { return peak < 0 })
 }

@@ -61,3 +61,40 @@ func peer(o *model.Observed, p *model.Policy) model.Proposal {
 			o.Peer.Name, o.Peer.LimitPercent),
 	}
 }
+
+// ListRoom keeps memory headroom for large LIST requests, which an API server and etcd hold in memory until they are
+// sent. A list storm multiplies usage within seconds, so no limit is lowered below a multiple of the recommendation or
+// of the week's peak. Under follow, the limit is also raised to the former.
+func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
+	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory
+	switch {
+	case !p.Profile:
+		return abstain(model.Memory, disabled("estimators.profile"))
+	case !servesLists[o.Component]:
+		return abstain(model.Memory, o.Component+" does not serve LIST requests")
+	case limit == 0 || limit <= o.Size.Requests.Memory:
+		return abstain(model.Memory, "the request equals the limit, so headroom for LIST requests would be reserved on "+
+			"the node")
+	case target == 0 || o.Profile.Problem(o.Now) != "" || o.Profile.Memory.History(o.Now) < minProfileHistory:
+		return abstain(model.Memory, "there is no established memory recommendation to add LIST headroom to")
+	}
+	withHeadroom := target * p.ListRoom / 100
+	message := fmt.Sprintf("headroom for LIST requests: %d%% of the %s that WorkloadProfile %s recommends",
+		p.ListRoom, model.Short(model.Memory, target), o.Profile.Name)
+	if p.Follow && limit*100 < withHeadroom*sufficientHeadroomPercent {
+		return model.Proposal{Resource: model.Memory, Value: withHeadroom, Says: message, Source: "profile", Signal: o.Profile.LastSample}
+	}
+	if peak := o.Profile.Memory.Peak; peak > target { // the recommendation falls at a weekend, and is back on Monday
+		withHeadroom = peak * p.ListRoom / 100
+		message = fmt.Sprintf("headroom for LIST requests: %d%% of the week's peak of %s (WorkloadProfile %s)",
+			p.ListRoom, model.Short(model.Memory, peak), o.Profile.Name)
+	}
+	return model.Proposal{Resource: model.Memory, Value: min(withHeadroom, limit), Floor: true, Says: message, Source: "profile"}
+}
+
+// sufficientHeadroomPercent avoids small increases, because each may need a restart to update GOMEMLIMIT.
+const sufficientHeadroomPercent = 80
+
+var servesLists = map[string]bool{
+	"etcd": true, "etcd-events": true, "etcd-leases": true, "etcd-pods": true, "kube-apiserver": true,
+}

@@ -134,6 +134,6 @@ func sourceOf(k *model.Kill) string {
 
 // killedByNode reports whether the last kill at the present limit was the node's doing.
 func killedByNode(o *model.Observed) bool {
-	last := newest(o.Kills, o.Size.Limits.Memory)
+	last := lastKillAt(o.Kills, o.Size.Limits.Memory)
 	return last >= 0 && o.Kills[last].Cause == model.NodeOOM
 }

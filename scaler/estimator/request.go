@@ -23,19 +23,19 @@ func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
 // neededMemory is the memory request that usage calls for, as far as it fits below the limit.
 func neededMemory(o *model.Observed) int64 {
 	const mib = 1 << 20
-	known := &o.Profile.Memory
-	usual := cmp.Or(known.Usual, known.Peak, known.Target*100/model.HeadroomPercent) // an older workload-recommender writes no Usual
-	need := up(usual*requestMargin/100, mib) * mib
+	rec := &o.Profile.Memory
+	usual := cmp.Or(rec.Usual, rec.Peak, rec.Target*100/model.HeadroomPercent) // an older workload-recommender writes no Usual
+	need := ceilDiv(usual*requestMargin/100, mib) * mib
 	return o.Size.With(model.MemoryRequest, need, 0).Requests.Memory
 }
 
 // packedCPU is the CPU request on a packed node.
-func packedCPU(known *model.Recommendation) int64 {
-	return wholeCPU((known.Mean*packedMeanPercent + known.StdDev*packedStdDevPercent) / 100)
+func packedCPU(rec *model.Recommendation) int64 {
+	return roundCPU((rec.Mean*packedMeanPercent + rec.StdDev*packedStdDevPercent) / 100)
 }
 
-// wholeCPU rounds up as package plan does.
-func wholeCPU(millicores int64) int64 { return up(millicores, coarsest) * coarsest }
+// roundCPU rounds up as package plan does.
+func roundCPU(millicores int64) int64 { return ceilDiv(millicores, cpuUnit) * cpuUnit }
 
 // LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes; zero if its profile
 // has too little history.
@@ -46,8 +46,8 @@ func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
 	onPackedNodes := *o
 	onPackedNodes.Packed = o.Packed || !o.PodsOnly
 	least := func(r model.Resource) int64 {
-		if s := ScaleDownRuleFor(&onPackedNodes, p, r); s.Needs*100 < o.Size.Amount(r)*s.Below {
-			return s.Worth
+		if rule := ScaleDownRuleFor(&onPackedNodes, p, r); rule.Needs*100 < o.Size.Amount(r)*rule.Below {
+			return rule.Worth
 		}
 		return o.Size.Requests.Of(r)
 	}
@@ -57,3 +57,8 @@ func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
 	}
 	return model.Amounts{CPU: max(least(model.CPU), p.Min.CPU, o.Override.Of(model.CPU)), Memory: memory}
 }
+
+// cpuUnit is the granularity of CPU requests, in millicores.
+const cpuUnit = 10
+
+func ceilDiv(sum, n int64) int64 { return (sum + n - 1) / n }

@@ -7,25 +7,25 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// CPUBySize proposes the least CPU that a control plane of its scale needs.
+// CPUBySize proposes the CPU that a component typically needs in a cluster of this scale.
 func CPUBySize(o *model.Observed, p *model.Policy) model.Proposal { return bySize(o, p, model.CPU) }
 
-// MemoryBySize does so for memory.
+// MemoryBySize is CPUBySize for memory.
 func MemoryBySize(o *model.Observed, p *model.Policy) model.Proposal {
 	return bySize(o, p, model.Memory)
 }
 
-// trusted is the error in percent up to which the fleet's model counts: with more, one tenant says little about another.
-const trusted = 50
+// maxModelError is the error, in percent, above which the fleet's model is ignored.
+const maxModelError = 50
 
-// bySize raises a component without a profile to what others of its scale need, so that a large cluster is not found out
-// kill by kill. With a young profile it only sets a floor, and later it abstains.
+// bySize raises a component without a profile to what others of its scale need, which spares a large cluster a series
+// of OOM kills. With a young profile it only sets a floor, and later it abstains.
 func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
-	have, floor := o.Size.Amount(r), o.BySize.Floor.Of(r)
+	current, floor := o.Size.Amount(r), o.BySize.Floor.Of(r)
 	switch {
 	case !p.BySize:
 		return abstain(r, disabled("estimators.size"))
-	case have == 0:
+	case current == 0:
 		return abstain(r, "the container has no request or limit for this resource")
 	case o.BySize.Unknown != "":
 		return abstain(r, o.BySize.Unknown)
@@ -34,21 +34,21 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	case replacedByProfile(o, p, r):
 		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has enough history to replace the size table")
 	}
-	says := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
+	message := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
 		o.Scale.Describe(), model.Short(r, floor), o.BySize.Row)
 	if !unmeasured(o, p, r) {
-		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}
+		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: message, Source: "size"}
 	}
 	value := floor
-	if e := o.BySize.Fleet.Of(r); e.Amount > floor && e.Error <= trusted {
+	if e := o.BySize.Fleet.Of(r); e.Amount > floor && e.Error <= maxModelError {
 		value = e.Amount
-		says = fmt.Sprintf("a cluster with %s needs %s, estimated from %d tenants (p90 error %d%%)",
+		message = fmt.Sprintf("a cluster with %s needs %s, estimated from %d tenants (p90 error %d%%)",
 			o.Scale.Describe(), model.Short(r, value), e.Tenants, e.Error)
 	}
-	if value <= have {
-		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}
+	if value <= current {
+		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: message, Source: "size"}
 	}
-	return model.Proposal{Resource: r, Value: value, Says: says, Source: "size", Signal: o.Scale.At}
+	return model.Proposal{Resource: r, Value: value, Says: message, Source: "size", Signal: o.Scale.At}
 }
 
 // replacedByProfile waits a week for the memory limit, because a weekly peak above it would be an OOM kill.
@@ -57,7 +57,7 @@ func replacedByProfile(o *model.Observed, p *model.Policy, r model.Resource) boo
 		(r == model.CPU || o.Now.Sub(o.Profile.Memory.Since) >= 7*24*time.Hour)
 }
 
-// unmeasured: no profile knows it for long enough, and nobody knew better when it was made smaller once.
+// unmeasured reports whether the component has no usable profile and has never been scaled down.
 func unmeasured(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return o.Lowered.At.IsZero() && (o.Profile.Unknown != "" || o.Profile.HistoryProblem(r, o.Now, p.History) != "")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// leastGain is the minimum increase in percent. The limit hides how much a throttled container would use.
-const leastGain = 25
+// minIncreasePercent applies because the limit hides how much a throttled container would use.
+const minIncreasePercent = 25
 
 // Throttling raises the CPU request of a throttled container by the share of time that it is throttled; the limit
 // grows with the request. It abstains for a container without a CPU limit.
@@ -32,7 +32,7 @@ func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.CPU, "no pod is throttled above sources.throttling.abovePercent for long enough")
 	}
 	return model.Proposal{
-		Resource: model.CPU, Value: have * (100 + max(percent, leastGain)) / 100, Source: "throttling", Signal: since, Pod: pod.Name,
+		Resource: model.CPU, Value: have * (100 + max(percent, minIncreasePercent)) / 100, Source: "throttling", Signal: since, Pod: pod.Name,
 		Says: fmt.Sprintf("%s has been throttled at its CPU limit of %s for %d%% of the time since %s",
 			pod.Name, model.Short(model.CPU, o.Size.Limits.CPU), percent, since.UTC().Format(time.TimeOnly)),
 	}

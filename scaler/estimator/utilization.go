@@ -9,8 +9,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// CPU proposes the request that brings the busiest pod back to its target, if it suffers or soon will (see boost.Trigger).
-// That is a boost, unless follow lowers the request again, or a limit or the user's threshold demands CPU that no boost can give.
+// CPU proposes the request that brings the busiest pod back to its target utilization (see boost.Trigger). The proposal
+// is a temporary boost, except under follow, or if a CPU limit or the user's threshold applies and no boost is
+// possible.
 func CPU(o *model.Observed, p *model.Policy) model.Proposal {
 	source, target := CPUSource(o, p)
 	proposal := byUtilization(o, p, model.CPU, source, target)
@@ -19,7 +20,7 @@ func CPU(o *model.Observed, p *model.Policy) model.Proposal {
 	return proposal
 }
 
-// triggerOf returns when a pod's usage of a resource calls for more, and what else speaks for that.
+// triggerOf returns the scale-up threshold for one pod, and any evidence of CPU contention.
 func triggerOf(o *model.Observed, p *model.Policy, r model.Resource, pod *model.Pod) (model.Utilization, string) {
 	switch {
 	case r != model.CPU:
@@ -31,60 +32,61 @@ func triggerOf(o *model.Observed, p *model.Policy, r model.Resource, pod *model.
 	return boost.Trigger(o, p, pod)
 }
 
-// Memory does so for the memory limit, and also when memory grows so that it would reach the limit soon.
+// Memory proposes the limit that brings the fullest pod back to its target utilization. It also reacts to growth that
+// would reach the limit soon.
 func Memory(o *model.Observed, p *model.Policy) model.Proposal {
 	return byUtilization(o, p, model.Memory, p.Memory, p.MemoryTarget)
 }
 
-// Bears is what a pod may use before utilization calls for more.
+// Bears returns the usage of a pod above which a scale-up is triggered.
 func Bears(o *model.Observed, p *model.Policy) model.Amounts {
-	most := func(r model.Resource, u model.Utilization) int64 {
-		if have := o.Size.Amount(r); p.Estimate && u.Enabled && have > 0 {
-			return have * u.Above / 100
+	threshold := func(r model.Resource, u model.Utilization) int64 {
+		if current := o.Size.Amount(r); p.Estimate && u.Enabled && current > 0 {
+			return current * u.Above / 100
 		}
 		return math.MaxInt64
 	}
 	cpu, _ := CPUSource(o, p)
-	return model.Amounts{CPU: most(model.CPU, cpu), Memory: most(model.Memory, p.Memory)}
+	return model.Amounts{CPU: threshold(model.CPU, cpu), Memory: threshold(model.Memory, p.Memory)}
 }
 
 func byUtilization(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization, target int64) model.Proposal {
-	have := o.Size.Amount(r)
+	current := o.Size.Amount(r)
 	switch {
 	case !p.Estimate:
 		return abstain(r, disabled("estimators.utilization"))
 	case !source.Enabled:
 		return abstain(r, disabled("sources."+string(r)))
-	case have == 0:
+	case current == 0:
 		return abstain(r, "the container has no request or limit for this resource")
 	case o.Metrics != "":
 		return abstain(r, "usage metrics are unavailable")
 	}
-	pod, need := hungriest(o, p, r)
+	pod, need := busiestPod(o, p, r)
 	switch {
 	case need.used > 0:
-	case r == model.CPU && p.CPU.Above == 0 && peak(o.Pods, r) > have:
+	case r == model.CPU && p.CPU.Above == 0 && peak(o.Pods, r) > current:
 		return abstain(r, "no pod is above its request for long enough while it waits for CPU or its node is busy")
 	default:
 		return abstain(r, "no pod is above the utilization threshold for long enough")
 	}
 	return model.Proposal{
 		Resource: r, Value: need.used * 100 / target, Proven: need.now, Source: string(r), Signal: need.since, Pod: pod.Name,
-		Says: fmt.Sprintf("%s %s, %d%% of %s%s: scaling to %d%% utilization", pod.Name, need.says(r), need.used*100/have,
-			model.Short(r, have), need.evidence, target),
+		Says: fmt.Sprintf("%s %s, %d%% of %s%s: scaling to %d%% utilization", pod.Name, need.describe(r), need.used*100/current,
+			model.Short(r, current), need.evidence, target),
 	}
 }
 
-// demand is what a pod needs; nothing if it does not call for more.
+// demand is the usage of a pod that triggers a scale-up.
 type demand struct {
-	used      int64 // what is or will be used
-	now       int64 // what is used
+	used      int64 // current or projected usage; zero if the pod triggers nothing
+	now       int64 // current usage
 	since     time.Time
-	projected time.Duration // in which time it will be used; zero if it is now
+	projected time.Duration // how far ahead used is projected, or zero
 	evidence  string        // of contention, as a clause that starts with a comma; may be empty
 }
 
-func (d demand) says(r model.Resource) string {
+func (d demand) describe(r model.Resource) string {
 	if d.projected > 0 {
 		return fmt.Sprintf("uses %s and is projected to use %s in %s", model.Short(r, d.now), model.Short(r, d.used),
 			model.ShortDuration(d.projected))
@@ -93,65 +95,65 @@ func (d demand) says(r model.Resource) string {
 		model.Short(r, d.used), d.since.UTC().Format(time.TimeOnly))
 }
 
-// hungriest is the pod with the largest demand: a size that suits the mean is too small for the one that all clients found.
-func hungriest(o *model.Observed, p *model.Policy, r model.Resource) (*model.Pod, demand) {
-	var most demand
-	var who *model.Pod
+// busiestPod returns the pod with the largest demand. The mean would be too low, because clients spread unevenly.
+func busiestPod(o *model.Observed, p *model.Policy, r model.Resource) (*model.Pod, demand) {
+	var largest demand
+	var busiest *model.Pod
 	for i := range o.Pods {
 		trigger, evidence := triggerOf(o, p, r, &o.Pods[i])
-		if d := pressing(&o.Pods[i], r, trigger, o.Size.Amount(r)); d.used > most.used {
+		if d := demandOf(&o.Pods[i], r, trigger, o.Size.Amount(r)); d.used > largest.used {
 			if evidence != "" {
 				d.evidence = ", and " + evidence
 			}
-			most, who = d, &o.Pods[i]
+			largest, busiest = d, &o.Pods[i]
 		}
 	}
-	return who, most
+	return busiest, largest
 }
 
-// pressing is the demand of one pod, if it is above the threshold all the time or will be at its limit soon.
-func pressing(pod *model.Pod, r model.Resource, source model.Utilization, have int64) demand {
+// demandOf returns a pod's demand if it has been above the threshold for long enough, or will soon reach its limit.
+func demandOf(pod *model.Pod, r model.Resource, source model.Utilization, current int64) demand {
 	if len(pod.Usage) == 0 || !source.Enabled {
 		return demand{}
 	}
 	last := pod.Usage[len(pod.Usage)-1]
-	d := demand{now: amount(last, r), since: last.At}
-	if since := above(pod.Usage, r, have*source.Above); !since.IsZero() && last.At.Sub(since) >= source.For {
+	d := demand{now: usageOf(last, r), since: last.At}
+	if since := aboveSince(pod.Usage, r, current*source.Above); !since.IsZero() && last.At.Sub(since) >= source.For {
 		d.used, d.since = d.now, since
 	}
-	if source.Projection == 0 || d.now*100 < have*trendFloor {
+	if source.Projection == 0 || d.now*100 < current*trendFloor {
 		return d
 	}
-	if ahead := project(pod.Usage, source.Projection); ahead > have && ahead > d.used {
+	if ahead := project(pod.Usage, source.Projection); ahead > current && ahead > d.used {
 		d.used, d.projected = ahead, source.Projection
 	}
 	return d
 }
 
-// above is since when every sample was above the threshold, in percent of a unit; zero if the last one is not.
-func above(usage []model.Sample, r model.Resource, threshold int64) (since time.Time) {
-	for i := len(usage) - 1; i >= 0 && amount(usage[i], r)*100 > threshold; i-- {
+// aboveSince returns since when all samples have exceeded threshold/100, or zero.
+func aboveSince(usage []model.Sample, r model.Resource, threshold int64) (since time.Time) {
+	for i := len(usage) - 1; i >= 0 && usageOf(usage[i], r)*100 > threshold; i-- {
 		since = usage[i].At
 	}
 	return since
 }
 
-func amount(s model.Sample, r model.Resource) int64 {
+func usageOf(s model.Sample, r model.Resource) int64 {
 	if r == model.CPU {
 		return s.CPU
 	}
 	return s.Memory
 }
 
-// A trend is believed when it rests on so many samples over so long, and explains so much of what they do.
+// Minimums for trusting a memory trend.
 const (
 	trendSamples = 8
 	trendSpan    = 3 * time.Minute
 	trendFit     = 0.8 // coefficient of determination
-	trendFloor   = 50  // percent of the limit that has to be used already: a program that starts grows, too
+	trendFloor   = 50  // percent of the limit in use; a starting process also grows steadily
 )
 
-// project is the memory that the straight line through the samples reaches after the given time; zero if they follow no rising line.
+// project extrapolates memory usage linearly. It returns zero unless there is a clear upward trend.
 func project(usage []model.Sample, ahead time.Duration) int64 {
 	first, last := usage[0], usage[len(usage)-1]
 	if len(usage) < trendSamples || last.At.Sub(first.At) < trendSpan {
@@ -164,7 +166,7 @@ func project(usage []model.Sample, ahead time.Duration) int64 {
 	return last.Memory + int64(slope*ahead.Seconds())
 }
 
-// LinearFit is the slope of memory in bytes per second by least squares, and its coefficient of determination.
+// LinearFit returns the least-squares slope of memory usage in bytes per second, and its coefficient of determination.
 func LinearFit(usage []model.Sample) (slope, fit float64) {
 	var x, y, xx, xy, yy float64
 	for _, s := range usage {
@@ -173,9 +175,25 @@ func LinearFit(usage []model.Sample) (slope, fit float64) {
 		x, y, xx, xy, yy = x+t, y+m, xx+t*t, xy+t*m, yy+m*m
 	}
 	n := float64(len(usage))
-	covariance, spread, scatter := n*xy-x*y, n*xx-x*x, n*yy-y*y
-	if spread == 0 || scatter == 0 {
+	covariance, varianceX, varianceY := n*xy-x*y, n*xx-x*x, n*yy-y*y
+	if varianceX == 0 || varianceY == 0 {
 		return 0, 0
 	}
-	return covariance / spread, covariance * covariance / (spread * scatter)
+	return covariance / varianceX, covariance * covariance / (varianceX * varianceY)
+}
+
+// peak returns the highest Peak of the pods.
+func peak(pods []model.Pod, r model.Resource) (highest int64) {
+	for i := range pods {
+		highest = max(highest, Peak(&pods[i], r))
+	}
+	return highest
+}
+
+// Peak returns a pod's highest usage in its samples, which cover the last 15 minutes.
+func Peak(pod *model.Pod, r model.Resource) (highest int64) {
+	for i := range pod.Usage {
+		highest = max(highest, usageOf(pod.Usage[i], r))
+	}
+	return highest
 }

@@ -32,8 +32,8 @@ func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []mod
 		if j := slices.IndexFunc(o.Boosts, func(old model.Boost) bool { return old.Pod == b.Pod && old.UID == b.UID }); j >= 0 {
 			b = o.Boosts[j]
 		}
-		most := (o.Size.Requests.CPU + pod.BoostRoom) / cpuGrain * cpuGrain
-		b = nextBoost(o, p, largestAllowed(draftBoosts(o, p, pod), causes), b, most)
+		maxCPU := (o.Size.Requests.CPU + pod.BoostRoom) / cpuUnit * cpuUnit
+		b = nextBoost(o, p, largestAllowed(draftBoosts(o, p, pod), causes), b, maxCPU)
 		if b.CPU > o.Size.Requests.CPU && o.Now.Before(b.Until) && pod.Running && !pod.Terminating {
 			all = append(all, b)
 		}
@@ -42,15 +42,17 @@ func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []mod
 }
 
 // nextBoost extends a boost that the draft still calls for, and otherwise lets it run out.
-func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, most int64) model.Boost {
+func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, maxCPU int64) model.Boost {
 	end := o.Now.Add(p.BoostCooldown)
-	b.CPU, b.DryRun = min(b.CPU, most), p.Up == model.DryRun
+	b.CPU, b.DryRun = min(b.CPU, maxCPU), p.Up == model.DryRun
 	if d == nil {
 		b.Until = timeutil.Earlier(b.Until, end)
 		return b
 	}
 	// Usage differs with every sample, so only a clear change of the need resizes the pod.
-	if cpu := min(d.value, most); cpu*100 >= max(b.CPU, o.Size.Requests.CPU)*(100+p.Tolerance) || 2*cpu <= b.CPU || b.Source != d.source && b.CPU > 0 {
+	cpu := min(d.value, maxCPU)
+	clearlyMore := cpu*100 >= max(b.CPU, o.Size.Requests.CPU)*(100+p.Tolerance)
+	if clearlyMore || 2*cpu <= b.CPU || b.Source != d.source && b.CPU > 0 {
 		b.CPU, b.Source, b.Reason = cpu, d.source, d.reason
 	}
 	if b.Until.Before(end.Add(boostLease / 2)) {
@@ -64,13 +66,13 @@ func draftBoosts(o *model.Observed, p *model.Policy, pod *model.Pod) (all []*dra
 	if !p.CPU.Enabled || !boost.Possible(o) || !pod.Running || pod.Terminating {
 		return nil
 	}
-	alone := *o
-	alone.Pods = []model.Pod{*pod}
-	for _, need := range [...]model.Proposal{boost.Precaution(o, pod), estimator.CPU(&alone, p)} {
+	onePod := *o
+	onePod.Pods = []model.Pod{*pod}
+	for _, need := range [...]model.Proposal{boost.Precaution(o, pod), estimator.CPU(&onePod, p)} {
 		if need.Temporary && need.Value > o.Size.Requests.CPU {
 			evidence, _, _ := strings.Cut(need.Says, targetClause)
 			all = append(all, &draft{
-				o: o, p: p, on: o.Size, decision: model.Up, resource: model.CPU, value: round(model.CPU, need.Value),
+				o: o, p: p, base: o.Size, decision: model.Up, resource: model.CPU, value: roundUp(model.CPU, need.Value),
 				reason: evidence, source: need.Source, boost: true,
 			})
 		}
@@ -82,7 +84,8 @@ func draftBoosts(o *model.Observed, p *model.Policy, pod *model.Pod) (all []*dra
 func largestAllowed(drafts []*draft, causes []model.Cause) (largest *draft) {
 	for _, d := range drafts {
 		d.causes = causes
-		if said := d.pass(nil); !said[len(said)-1].Held && (largest == nil || d.value > largest.value) {
+		verdicts := d.runGuards(nil)
+		if !verdicts[len(verdicts)-1].Held && (largest == nil || d.value > largest.value) {
 			largest = d
 		}
 	}
@@ -97,7 +100,7 @@ func endStoredBoost(o *model.Observed) *draft {
 		return nil
 	}
 	return &draft{
-		decision: model.Follow, resource: model.CPU, value: from, source: boost.SourceRelease, givesBack: true, boost: true,
+		decision: model.Follow, resource: model.CPU, value: from, source: boost.SourceRelease, returnsCPU: true, boost: true,
 		reason: "the size included a CPU boost, which belongs to running pods only",
 	}
 }

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"strings"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/cause"
@@ -9,46 +8,49 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Decide says what to do about a component's size. The result of carrying it out, observed, is left as it is: deciding again stays.
+// Decide returns the plan for one component. It is idempotent: once the plan is applied, the same inputs cause no
+// further change.
 //
-// Each resource is decided by itself, so that what holds one keeps nobody from helping with the other. What is held is told, also when something
-// else is done. What is missing comes first, then what is due, and last what is too much: nothing shrinks while anything else is done.
+// Drafts are tried in stages, from reverts and scale-ups to scale-downs, and the first stage that changes anything
+// wins. Within a stage each resource passes the guards separately, so a blocked CPU increase does not delay memory.
 func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	causes := cause.Find(o, p)
-	spells := idle(o, p, causes)
-	all := propose(o, p, &spells)
-	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes}, o: o, p: p}
-	less := map[model.Decision][]*draft{}
+	idle := nextIdlePeriods(o, p, causes)
+	all := propose(o, p, &idle)
+	b := builder{o: o, p: p, plan: model.Plan{
+		From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: idle, Proposals: all, Causes: causes,
+	}}
+	scaleDowns := map[model.Decision][]*draft{}
 	for _, r := range containerResources {
-		if d := shrink(o, p, r, all); d != nil {
-			less[d.decision] = append(less[d.decision], d)
+		if d := scaleDown(o, p, r, all); d != nil {
+			scaleDowns[d.decision] = append(scaleDowns[d.decision], d)
 		}
 	}
-	for _, drafts := range [...][]*draft{
-		{wayBack(o, p, causes, all)},
+	for _, stage := range [...][]*draft{
+		{revert(o, p, causes, all)},
 		{restore(o)},
 		{override(o, model.Memory), override(o, model.CPU)},
-		{grow(o, p, model.Memory, all), grow(o, p, model.CPU, all), grow(o, p, model.MemoryRequest, all), grow(o, p, model.Replicas, all)},
-		{restart(c.plan.Debt)},
+		{scaleUp(o, p, model.Memory, all), scaleUp(o, p, model.CPU, all),
+			scaleUp(o, p, model.MemoryRequest, all), scaleUp(o, p, model.Replicas, all)},
+		{restart(b.plan.Debt)},
 		{endStoredBoost(o)},
-		{giveBack(o, p, all)},
-		less[model.Down],
-		{shrink(o, p, model.Replicas, all)},
-		less[model.Follow],
+		{returnAddedCPU(o, p, all)},
+		scaleDowns[model.Down],
+		{scaleDown(o, p, model.Replicas, all)},
+		scaleDowns[model.Follow],
 	} {
-		for _, d := range drafts {
-			c.take(d)
+		for _, d := range stage {
+			b.add(d)
 		}
-		if c.plan.Decision != model.Stay || c.plan.ReturnsCPU { // a dry run must not take its place in the queue
+		if b.plan.Decision != model.Stay || b.plan.ReturnsCPU { // a dry run must not take its place in the queue
 			break
 		}
 	}
-	c.end()
-	return c.plan
+	b.finish()
+	return b.plan
 }
 
-// idle is for how long each resource has been too large, and for how long there have been too many API servers, or too few.
-func idle(o *model.Observed, p *model.Policy, causes []model.Cause) model.IdlePeriods {
+func nextIdlePeriods(o *model.Observed, p *model.Policy, causes []model.Cause) model.IdlePeriods {
 	var s model.IdlePeriods
 	for _, r := range containerResources {
 		*s.Of(r) = estimator.NextIdle(o, p, r)
@@ -65,69 +67,69 @@ var (
 	resources          = [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas}
 )
 
-// conclusion gathers what drafts come to.
-type conclusion struct {
-	plan       model.Plan
-	o          *model.Observed
-	p          *model.Policy
-	done, held *draft                    // the first of each, or the one that is urgent
-	less       map[model.Resource]string // what became of each step down
+// builder combines drafts into a plan.
+type builder struct {
+	plan              model.Plan
+	o                 *model.Observed
+	p                 *model.Policy
+	accepted, blocked *draft                    // the drafts that give the plan its source
+	downMessages      map[model.Resource]string // the result of each drafted scale-down
 }
 
-// take asks the guards about a draft, if there is one.
-func (c *conclusion) take(d *draft) {
-	if d == nil || c.superfluous(d) {
+// add runs a draft through the guards and merges the result into the plan. It ignores nil.
+func (b *builder) add(d *draft) {
+	if d == nil || b.superfluous(d) {
 		return
 	}
-	d.o, d.p, d.causes, d.on = c.o, c.p, c.plan.Causes, c.plan.To
-	wants := d.size(c.plan.Wants)
-	c.plan.Verdicts = d.pass(c.plan.Verdicts)
-	last := &c.plan.Verdicts[len(c.plan.Verdicts)-1]
-	c.noteStalled(d, last)
-	if d.lowers() {
-		c.lessens(d, last)
-		if step := d.size(c.plan.Wants); step != c.plan.Wants {
-			wants = step // nobody wants more of it at once
+	d.o, d.p, d.causes, d.base = b.o, b.p, b.plan.Causes, b.plan.To
+	wants := d.applyTo(b.plan.Wants)
+	b.plan.Verdicts = d.runGuards(b.plan.Verdicts)
+	last := &b.plan.Verdicts[len(b.plan.Verdicts)-1]
+	b.noteStalled(d, last)
+	if d.isScaleDown() {
+		b.noteScaleDown(d, last)
+		if step := d.applyTo(b.plan.Wants); step != b.plan.Wants {
+			wants = step // report only the next step of a scale-down
 		}
 	}
 	if last.Guard == tolerance { // the size is close enough, so nothing is blocked
 		return
 	}
 	if last.Held {
-		if c.plan.Held == nil {
-			c.plan.Held, c.held = last, d
+		if b.plan.Held == nil {
+			b.plan.Held, b.blocked = last, d
 		}
-		c.plan.Wants = wants
+		b.plan.Wants = wants
 		return
 	}
-	if c.done == nil || d.urgent {
-		c.done = d
+	if b.accepted == nil || d.urgent {
+		b.accepted = d
 	}
-	c.plan.To, c.plan.Wants = d.size(c.plan.To), d.size(c.plan.Wants)
-	c.plan.Decision, c.plan.Reason = d.decision, joined(c.plan.Reason, d.reason)
-	c.plan.DryRun = d.mode() == model.DryRun
+	b.plan.To, b.plan.Wants = d.applyTo(b.plan.To), d.applyTo(b.plan.Wants)
+	b.plan.Decision, b.plan.Reason = d.decision, joinMessages(b.plan.Reason, d.reason)
+	b.plan.DryRun = d.mode() == model.DryRun
 }
 
 // superfluous reports whether the earlier drafts leave no need for this one.
-func (c *conclusion) superfluous(d *draft) bool {
+func (b *builder) superfluous(d *draft) bool {
 	switch {
-	case d.lowers(): // each resource once; and smaller API servers come before fewer
-		return c.less[d.resource] != "" || d.resource == model.Replicas && c.plan.Lower != (model.Size{})
+	case d.isScaleDown(): // each resource once; and smaller API servers come before fewer
+		return b.downMessages[d.resource] != "" || d.resource == model.Replicas && b.plan.Lower != (model.Size{})
 	case d.resource == model.MemoryRequest: // a larger limit has brought it, or it would be the only reason to replace pods
-		return d.value <= c.plan.To.Requests.Memory || c.o.Replaced && !d.urgent && c.done == nil
+		return d.value <= b.plan.To.Requests.Memory || b.o.Replaced && !d.urgent && b.accepted == nil
 	}
 	return false
 }
 
-// end says what it comes to when nothing is to be done, and whether that is news.
-func (c *conclusion) end() {
-	p := &c.plan
-	p.Smaller = c.smaller()
+// finish fills in the fields that depend on all drafts.
+func (b *builder) finish() {
+	p := &b.plan
+	p.Smaller = b.scaleDownSummary()
 	if p.Held != nil {
-		p.Recheck, p.Source, p.Signal = until(c.o.Now, p.Held.Until), c.held.source, c.held.signal
+		p.Recheck, p.Source, p.Signal = recheckAfter(b.o.Now, p.Held.Until), b.blocked.source, b.blocked.signal
 	}
-	if c.done != nil {
-		p.Source, p.Signal = c.done.source, c.done.signal
+	if b.accepted != nil {
+		p.Source, p.Signal = b.accepted.source, b.accepted.signal
 	}
 	switch {
 	case p.Decision != model.Stay:
@@ -137,12 +139,13 @@ func (c *conclusion) end() {
 		p.Reason = "no resize is needed"
 		return
 	}
-	p.News = (p.Decision != model.Hold || !c.queued()) && news(c.o, p)
+	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && isNew(b.o, p)
 }
 
-// queued: what is held waits for its turn among many, and nobody waits for it: less, a memory request, or an API server that nothing calls for.
-func (c *conclusion) queued() bool {
-	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest()) && c.plan.Held.Guard == fleetBudget
+// blockIsRoutine reports whether the blocked change is not worth a record: a scale-down, or a non-urgent increase that
+// waits for the fleet's budget.
+func (b *builder) blockIsRoutine() bool {
+	return b.blocked.isScaleDown() || (b.blocked.onlyForMinReplicas() || b.blocked.raisesRequest()) && b.plan.Held.Guard == fleetBudget
 }
 
 func propose(o *model.Observed, p *model.Policy, now *model.IdlePeriods) []model.Proposal {
@@ -161,74 +164,33 @@ func propose(o *model.Observed, p *model.Policy, now *model.IdlePeriods) []model
 	return append(append(all, regrow(o, all)...), floors(o)...)
 }
 
-// Sizes are rounded up to what people read and schedulers like.
+// Sizes are rounded up to these units.
 const (
-	memoryGrain = 1 << 20 // bytes
-	cpuGrain    = 10      // thousandths of a core
+	memoryUnit = 1 << 20 // bytes
+	cpuUnit    = 10      // millicores
 )
 
-func round(r model.Resource, amount int64) int64 {
-	g := grain(r)
-	return (amount + g - 1) / g * g
+func roundUp(r model.Resource, amount int64) int64 {
+	unit := unitOf(r)
+	return (amount + unit - 1) / unit * unit
 }
 
-func grain(r model.Resource) int64 {
+func unitOf(r model.Resource) int64 {
 	switch r {
 	case model.CPU:
-		return cpuGrain
+		return cpuUnit
 	case model.Replicas:
 		return 1
 	case model.Memory, model.MemoryRequest:
 	}
-	return memoryGrain
+	return memoryUnit
 }
 
-// joined is both, and each once.
-func joined(a, b string) string {
-	switch {
-	case strings.HasPrefix(b, a):
-		return b
-	case strings.HasPrefix(a, b):
-		return a
-	}
-	return a + "; " + b
-}
-
-func until(now, then time.Time) time.Duration {
+func recheckAfter(now, then time.Time) time.Duration {
 	if then.IsZero() {
 		return 0
 	}
 	return max(then.Sub(now), time.Second)
 }
 
-// Explain is the decision in one line.
-func Explain(p *model.Plan) string {
-	if p.Decision == model.Stay || p.Decision == model.Restart {
-		return p.Reason
-	}
-	next := p.To
-	if p.Decision == model.Hold {
-		next = p.Wants
-	}
-	var b strings.Builder
-	for _, r := range resources {
-		withLimit := r == model.MemoryRequest && p.Decision != model.Down && p.From.Limits.Memory != next.Limits.Memory
-		if from, to := p.From.Amount(r), next.Amount(r); from != to && !withLimit {
-			b.WriteString(amountName(r, p.From) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
-		}
-	}
-	return b.String() + p.Reason
-}
-
-// amountName tells a request from a limit.
-func amountName(r model.Resource, size model.Size) string {
-	switch {
-	case r == model.Replicas:
-		return "replicas"
-	case r == model.CPU:
-		return "cpu request"
-	case r == model.Memory && size.Limits.Memory > 0:
-		return "memory limit"
-	}
-	return "memory request"
-}
+func roundDown(r model.Resource, amount int64) int64 { return amount / unitOf(r) * unitOf(r) }

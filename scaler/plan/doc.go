@@ -1,6 +1,5 @@
-// Package plan decides about the size of one component: estimators propose, the largest proposal wins, guards hold or trim it.
-// What proposes less is followed when nobody proposes more.
+// Package plan decides the size of one component. The estimators propose amounts, the largest proposal for each
+// resource becomes a draft, and the guards pass, reduce or block each draft.
 //
-// It owns the order of the guards and the words of every decision, also of the decision to stay. It never acts, and it has no memory of its own:
-// what it knew before comes in again as what was observed.
+// It does no I/O and keeps no state: the history of a component is part of model.Observed.
 package plan

@@ -1,39 +1,40 @@
 package plan
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// draft is a decision about one resource, or about all pods, on its way through the guards, which may trim it.
+// draft is a tentative change of one resource, a revert or a restart. Guards may modify it.
 type draft struct {
-	o        *model.Observed
-	p        *model.Policy
-	causes   []model.Cause
-	decision model.Decision
-	resource model.Resource
-	value    int64 // steered amount
-	proven   int64 // what was seen to be needed
-	most     int64 // that a memory request may be; 0 for no bound
-	least    int64 // that a memory request has to be
-	back     model.Size
-	on       model.Size // what the drafts before this one made of the size
-	manual   bool       // it carries out or reverts an override
-	urgent   bool       // it rests on a kill
-	step     int64      // percent of the present size that it may reach
-	reason   string
-	source   string // that calls for it
-	signal   time.Time
+	o          *model.Observed
+	p          *model.Policy
+	causes     []model.Cause
+	decision   model.Decision
+	resource   model.Resource
+	value      int64      // the new amount; see model.Size.Amount
+	proven     int64      // the amount that was observed to be needed
+	maxRequest int64      // upper bound of the memory request; zero for none
+	minRequest int64      // lower bound of the memory request
+	revertTo   model.Size // only for a revert
+	base       model.Size // the size after the earlier drafts
+	manual     bool       // it applies or reverts an override
+	urgent     bool       // an emergency scale-up, a rollback, an override or a forced revert
+	maxStep    int64      // in percent of the current amount
+	reason     string
+	source     string
+	signal     time.Time
 
-	request   int64 // of memory, that a larger limit brings with it
-	givesBack bool  // it returns CPU that the scaler added
-	boost     bool  // it begins or ends a CPU boost, and passes only the boostGuards
+	request    int64 // the memory request that comes with a larger limit
+	returnsCPU bool  // it returns CPU that the scaler added
+	boost      bool  // it begins or ends a CPU boost, and passes only the boostGuards
 }
 
-// prompt reports whether the draft must not wait for cooldowns, healthy pods or earlier changes. Unlike an urgent one,
-// a precaution leaves quota for rollouts, and does not stall the ClusterScaler when it is blocked.
-func (d *draft) prompt() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
+// immediate reports whether the draft must not wait for cooldowns, healthy pods or earlier changes. That includes
+// precautions, which unlike urgent drafts leave quota for rollouts and never stall the ClusterScaler.
+func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
 func isPrecaution(source string) bool {
 	return source == "peer" || source == "startup" || source == "saturation"
@@ -49,36 +50,41 @@ func (d *draft) replacesPods() bool {
 	return d.decision == model.Restart || d.o.Replaced && !d.boost
 }
 
-// size is what the draft makes of a size.
-func (d *draft) size(on model.Size) model.Size {
+// applyTo returns a size with the draft's change.
+func (d *draft) applyTo(size model.Size) model.Size {
 	switch d.decision {
 	case model.Revert:
-		return d.back
+		return d.revertTo
 	case model.Restart:
-		return on
+		return size
 	case model.Up, model.Down, model.Follow, model.Stay, model.Hold:
 	}
-	next := on.With(d.resource, d.value, max(d.request, on.Requests.Memory))
-	if d.most > 0 && d.resource == model.Memory {
-		next.Requests.Memory = min(next.Requests.Memory, max(d.most, on.Requests.Memory))
+	next := size.With(d.resource, d.value, max(d.request, size.Requests.Memory))
+	if d.maxRequest > 0 && d.resource == model.Memory {
+		next.Requests.Memory = min(next.Requests.Memory, max(d.maxRequest, size.Requests.Memory))
 	}
-	next.Requests.Memory = max(next.Requests.Memory, d.least)
+	next.Requests.Memory = max(next.Requests.Memory, d.minRequest)
 	return next
 }
 
-// lowers tells whether there is less of something then.
-func (d *draft) lowers() bool { return d.decision == model.Down || d.decision == model.Follow }
+func (d *draft) isScaleDown() bool { return d.decision == model.Down || d.decision == model.Follow }
 
-// mode is what is done with the drafted decision. Restarts, regrets, reverts and the return of added CPU belong to growing; and what may not grow again does not shrink, so of
-// the two modes the stricter one counts.
+// mode returns the mode that governs the draft. A scale-down gets the stricter of both modes, because it may need a
+// rollback. Everything else, including the return of CPU that the scaler added, follows mode.up.
 func (d *draft) mode() model.Mode {
 	switch {
 	case d.manual:
 		return model.Auto
-	case !d.lowers() || d.givesBack || d.p.Up == model.Off || d.p.Down == model.Auto:
+	case !d.isScaleDown() || d.returnsCPU || d.p.Up == model.Off || d.p.Down == model.Auto:
 		return d.p.Up
 	case d.p.Down == model.Off || d.p.Up == model.Auto:
 		return d.p.Down
 	}
 	return model.DryRun
 }
+
+// requestIsLimit reports whether the memory request cannot be sized separately: it equals the limit, or there is none.
+func (d *draft) requestIsLimit() bool { return d.o.Size.Limits.Memory <= d.o.Size.Requests.Memory }
+
+// capRequest lowers the upper bound of the memory request.
+func (d *draft) capRequest(limit int64) { d.maxRequest = min(cmp.Or(d.maxRequest, limit), limit) }

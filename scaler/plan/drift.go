@@ -13,7 +13,7 @@ func restore(o *model.Observed) *draft {
 		return nil
 	}
 	return &draft{
-		decision: model.Revert, back: o.Drift.Restore, urgent: true, source: model.SourceRestore,
+		decision: model.Revert, revertTo: o.Drift.Restore, urgent: true, source: model.SourceRestore,
 		reason: "resources were removed from the pod template; restoring the last autoscaled size",
 	}
 }
@@ -21,7 +21,7 @@ func restore(o *model.Observed) *draft {
 // regrow proposes the memory that was decided before, when a workload needs a rescue again after its size was reset.
 // That spares it the kills on the way there.
 func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
-	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && grows(o, &p, model.Memory) })
+	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && isIncrease(o, &p, model.Memory) })
 	before := &o.Carried.To
 	if i < 0 || o.Yields.IsZero() || o.Size.Limits.Memory == 0 || before.Limits.Memory <= proposals[i].Value {
 		return nil
@@ -38,7 +38,8 @@ func (d *draft) yield() model.Verdict {
 	o, until := d.o, d.o.Yields
 	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.Carried.At)
 	if rescue || d.manual || d.source == model.SourceRestore {
-		if until = o.Drift.Backoff; !o.Now.Before(until) {
+		until = o.Drift.Backoff
+		if !o.Now.Before(until) {
 			return passed
 		}
 	}

@@ -236,7 +236,7 @@ func TestWhatWasToldIsComparedWithWhatIsWanted(t *testing.T) {
 		"a restart at the same size": {size(100, 512), size(100, 512), true},
 		"a restart at another size":  {size(300, 512), size(100, 512), false},
 	} {
-		if got := told(tc.before, tc.wanted, size(100, 512)); got != tc.want {
+		if got := alreadyRecorded(tc.before, tc.wanted, size(100, 512)); got != tc.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

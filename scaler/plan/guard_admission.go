@@ -12,8 +12,8 @@ const admission = "admission"
 // guardAdmission trims a change to what the API server admits, and holds it if nothing is left. It runs after every
 // other guard that trims, so that the size it passes is the one that is written.
 func guardAdmission(d *draft) model.Verdict {
-	if d.on == (model.Size{}) {
-		d.on = d.o.Size
+	if d.base == (model.Size{}) {
+		d.base = d.o.Size
 	}
 	if d.decision == model.Revert && d.source != model.SourceRestore {
 		return passed
@@ -22,36 +22,37 @@ func guardAdmission(d *draft) model.Verdict {
 	if refused.Held || len(d.o.Admission.Constraints) == 0 {
 		return refused
 	}
-	v := d.fitConstraints(d.fitting())
+	v := d.fitConstraints(d.newAdmissionCheck())
 	if !v.Held {
-		v.Says = joined(refused.Says, v.Says)
+		v.Says = joinMessages(refused.Says, v.Says)
 	}
 	return v
 }
 
-// fitting chooses how much of a quota the draft may use. Room for a surge pod is required if the change replaces pods.
-// An in-place change leaves that room for later rollouts, unless it is gone already or a rescue needs it.
-func (d *draft) fitting() fitting {
-	f := fitting{o: d.o, from: d.on, surge: true, whole: d.replacesPods()}
-	if f.whole {
-		return f
+// newAdmissionCheck chooses how much of a quota the draft may use. Space for a surge pod is required if the change
+// replaces pods. An in-place change leaves that space for later rollouts, unless it is gone already or a rescue needs
+// it.
+func (d *draft) newAdmissionCheck() admissionCheck {
+	check := admissionCheck{o: d.o, from: d.base, surge: true, newPods: d.replacesPods()}
+	if check.newPods {
+		return check
 	}
-	if d.manual || d.lowers() || !d.surgeFits() {
-		f.surge = false
+	if d.manual || d.isScaleDown() || !d.surgeFits() {
+		check.surge = false
 	} else if d.urgent {
-		trial, from := *d, d.on.Amount(d.resource)
-		trial.fitConstraints(f)
-		f.surge = trial.value >= min(d.value, max(from+from/10, d.proven+1))
+		trial, from := *d, d.base.Amount(d.resource)
+		trial.fitConstraints(check)
+		check.surge = trial.value >= min(d.value, max(from+from/10, d.proven+1))
 	}
-	return f
+	return check
 }
 
 // surgeFits reports whether the quotas on the draft's resource have room for a surge pod at the present size.
 func (d *draft) surgeFits() bool {
-	f := fitting{o: d.o, surge: true, whole: true}
+	check := admissionCheck{o: d.o, surge: true, newPods: true}
 	for i := range d.o.Admission.Constraints {
 		c := &d.o.Admission.Constraints[i]
-		if c.Quota && (c.Resource == d.resource || d.resource == model.Replicas) && !f.admits(c, d.on) {
+		if c.Quota && (c.Resource == d.resource || d.resource == model.Replicas) && !check.admits(c, d.base) {
 			return false
 		}
 	}
@@ -59,50 +60,52 @@ func (d *draft) surgeFits() bool {
 }
 
 // fitConstraints moves the draft's value towards the present one until the size is admitted.
-func (d *draft) fitConstraints(f fitting) model.Verdict {
-	wanted, asked := d.value, d.size(d.on)
-	rule := f.violated(asked)
+func (d *draft) fitConstraints(check admissionCheck) model.Verdict {
+	wanted, size := d.value, d.applyTo(d.base)
+	rule := check.violated(size)
 	switch {
 	case rule == nil:
 		return passed
 	case d.decision == model.Restart || d.decision == model.Revert:
-		return hold(f.explain(rule, asked) + remedy(rule))
+		return block(check.explain(rule, size) + remedy(rule))
 	}
-	base, from := *d, d.on.Amount(d.resource)
+	original, from := *d, d.base.Amount(d.resource)
 	try := func(value int64) bool {
-		d.value, d.most, d.least = value, base.most, base.least
-		d.fitRequest(f)
-		return f.violated(d.size(d.on)) == nil
+		d.value, d.maxRequest, d.minRequest = value, original.maxRequest, original.minRequest
+		d.fitRequest(check)
+		return check.violated(d.applyTo(d.base)) == nil
 	}
-	if !try(wanted) { // no request makes the limit fit, so report what is wrong with the best one
-		asked = d.size(d.on)
-		rule = f.violated(asked)
+	fits := try(wanted)
+	if !fits { // no request makes the limit fit, so report what is wrong with the best one
+		size = d.applyTo(d.base)
+		rule = check.violated(size)
 	}
-	why := f.explain(rule, asked)
-	value := furthest(from, wanted, grain(d.resource), try)
-	if try(value); value == from || !d.urgent && max(value-from, from-value)*100 < from*d.p.Tolerance && value != wanted {
-		d.value, d.most, d.least = from, base.most, 0
-		return hold(why + remedy(rule))
+	why := check.explain(rule, size)
+	value := furthest(from, wanted, unitOf(d.resource), try)
+	try(value) // leaves the draft at that value
+	negligible := !d.urgent && value != wanted && max(value-from, from-value)*100 < from*d.p.Tolerance
+	if value == from || negligible {
+		d.value, d.maxRequest, d.minRequest = from, original.maxRequest, 0
+		return block(why + remedy(rule))
 	}
 	if value == wanted {
 		return model.Verdict{Says: fmt.Sprintf("request adjusted to %s: %s",
-			model.Short(model.Memory, d.size(d.on).Requests.Memory), why)}
+			model.Short(model.Memory, d.applyTo(d.base).Requests.Memory), why)}
 	}
 	return model.Verdict{Says: fmt.Sprintf("%s capped from %s to %s: %s",
 		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, value), why)}
 }
 
 // fitRequest moves the memory request into the admitted range, where it is independent of the limit.
-func (d *draft) fitRequest(f fitting) {
-	if d.resource != model.Memory || d.tight() {
+func (d *draft) fitRequest(check admissionCheck) {
+	if d.resource != model.Memory || d.requestIsLimit() {
 		return
 	}
-	least, most := f.requestRange(d.size(d.on))
-	if most = max(most, d.on.Requests.Memory); d.most == 0 || most < d.most {
-		d.most = most
-	}
-	if least < d.value && least <= most {
-		d.least = least
+	low, high := check.requestRange(d.applyTo(d.base))
+	high = max(high, d.base.Requests.Memory)
+	d.capRequest(high)
+	if low < d.value && low <= high {
+		d.minRequest = low
 	}
 }
 
@@ -123,12 +126,12 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 		if !d.o.Now.Before(r.Until) || !d.repeats(r) {
 			continue
 		}
-		switch granted, from := r.Granted.Amount(d.resource), d.on.Amount(d.resource); {
+		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); {
 		case d.decision == model.Up && from < granted && granted < r.To.Amount(d.resource):
 			d.value = min(d.value, granted)
 			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
-		case d.decision == model.Up && d.resource == model.Memory && !d.tight() && r.To.Requests.Memory > r.From.Requests.Memory:
-			d.most, v.Says = d.on.Requests.Memory, "only the limit is raised, not the request: "+r.Message
+		case d.decision == model.Up && d.resource == model.Memory && !d.requestIsLimit() && r.To.Requests.Memory > r.From.Requests.Memory:
+			d.maxRequest, v.Says = d.base.Requests.Memory, "only the limit is raised, not the request: "+r.Message
 		default:
 			return model.Verdict{Held: true, Until: r.Until, Says: r.Message + "; relax that quota or policy for this namespace"}
 		}
@@ -141,17 +144,18 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 func (d *draft) repeats(r *model.Refusal) bool {
 	switch {
 	case d.decision == model.Revert:
-		return d.back.Pod() == r.To.Pod()
+		return d.revertTo.Pod() == r.To.Pod()
 	case d.decision == model.Restart, d.resource == model.Memory && r.From.Requests.CPU != r.To.Requests.CPU && d.urgent:
 		return false
 	}
-	next := d.size(d.on)
-	return d.sameWay(next.Amount(d.resource), r.From.Amount(d.resource), r.To.Amount(d.resource)) ||
-		next.Requests != d.on.Requests && d.sameWay(next.Requests.Of(d.resource), r.From.Requests.Of(d.resource), r.To.Requests.Of(d.resource))
+	next := d.applyTo(d.base)
+	return d.sameDirection(next.Amount(d.resource), r.From.Amount(d.resource), r.To.Amount(d.resource)) ||
+		next.Requests != d.base.Requests &&
+			d.sameDirection(next.Requests.Of(d.resource), r.From.Requests.Of(d.resource), r.To.Requests.Of(d.resource))
 }
 
-// sameWay reports whether an amount goes where the refused change from one amount to another went.
-func (d *draft) sameWay(amount, from, to int64) bool {
+// sameDirection reports whether an amount goes where the refused change from one amount to another went.
+func (d *draft) sameDirection(amount, from, to int64) bool {
 	switch {
 	case to < from:
 		return amount < from
@@ -163,15 +167,15 @@ func (d *draft) sameWay(amount, from, to int64) bool {
 
 // noteStalled records that admission, bounds.max or the nodes block memory that is needed now, or an override. A person
 // has to act then.
-func (c *conclusion) noteStalled(d *draft, last *model.Verdict) {
+func (b *builder) noteStalled(d *draft, last *model.Verdict) {
 	switch {
-	case c.plan.Stalled != "":
+	case b.plan.Stalled != "":
 	case d.source == model.SourceAdmission:
-		c.plan.Stalled = d.reason
+		b.plan.Stalled = d.reason
 	case last.Held && last.Guard == admission && (d.urgent || d.source == string(model.Memory)):
-		c.plan.Stalled = last.Says
+		b.plan.Stalled = last.Says
 	case last.Held && d.urgent && d.resource == model.Memory && capacityRemedy[last.Guard] != "":
-		c.plan.Blocked = d.reason + "; the emergency scale-up is blocked: " + last.Says + "; " + capacityRemedy[last.Guard]
+		b.plan.Blocked = d.reason + "; the emergency scale-up is blocked: " + last.Says + "; " + capacityRemedy[last.Guard]
 	}
 }
 

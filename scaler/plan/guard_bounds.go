@@ -6,38 +6,41 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Bounds is the guard of what a policy leaves.
+// Bounds is the name of the guard that enforces bounds.min, bounds.max and replicas.max.
 const Bounds = "bounds"
 
-// smallest is what nothing is made smaller than, whatever anybody recommends: the least request, and a limit that is above it.
-var smallest = model.Amounts{CPU: model.MinAmounts.CPU, Memory: model.MinAmounts.Memory + memoryGrain}
+// builtInMinimum is the smallest CPU request, and the smallest memory limit that is above a valid request.
+var builtInMinimum = model.Amounts{CPU: model.MinAmounts.CPU, Memory: model.MinAmounts.Memory + memoryUnit}
 
-// guardBounds brings the size between the policy's bounds; max is the stronger one, and only for growth: what is above it already shrinks by steps as
-// all does. It never turns a step into one of the other direction, and holds what it leaves nothing of.
+// guardBounds keeps a change within the policy's bounds.
 func guardBounds(d *draft) model.Verdict {
 	switch {
-	case d.decision != model.Up && !d.lowers(), d.resource == model.MemoryRequest:
+	case d.decision != model.Up && !d.isScaleDown(), d.resource == model.MemoryRequest:
 		return passed
-	case d.resource == model.Replicas:
-		return d.countable()
+	case d.resource != model.Replicas:
+		return d.clampToBounds()
+	case d.decision == model.Up && d.value > d.p.Replicas.Max: // estimator.Replicas enforces the minimum
+		return block(fmt.Sprintf("another API server is needed, but replicas.max is %d; raise it to allow more", d.p.Replicas.Max))
 	}
-	return d.bound()
+	return passed
 }
 
-func (d *draft) bound() model.Verdict {
+// clampToBounds never reverses the direction of a change, and blocks it if nothing is left. The maximum wins over the
+// minimum. It applies only to scale-ups, so a size above it still shrinks in normal steps.
+func (d *draft) clampToBounds() model.Verdict {
 	from, wanted, which := d.o.Size.Amount(d.resource), d.value, ""
-	least, most := d.p.Min.Of(d.resource), d.p.Max.Of(d.resource)
-	if most > 0 {
-		least = min(least, most)
+	low, high := d.p.Min.Of(d.resource), d.p.Max.Of(d.resource)
+	if high > 0 {
+		low = min(low, high)
 	}
-	if d.lowers() {
-		least = max(least, smallest.Of(d.resource))
+	if d.isScaleDown() {
+		low = max(low, builtInMinimum.Of(d.resource))
 	}
-	if d.value < least {
-		d.value, which = least, "min"
+	if d.value < low {
+		d.value, which = low, "min"
 	}
-	if d.decision == model.Up && most > 0 && d.value > most {
-		d.value, which = most, "max"
+	if d.decision == model.Up && high > 0 && d.value > high {
+		d.value, which = high, "max"
 	}
 	if d.decision == model.Up {
 		d.value = max(d.value, from)
@@ -48,17 +51,47 @@ func (d *draft) bound() model.Verdict {
 		return passed
 	}
 	rule := fmt.Sprintf("bounds.%s.%s", which, d.resource)
-	if which == "min" && d.p.Min.Of(d.resource) < least {
+	if which == "min" && d.p.Min.Of(d.resource) < low {
 		rule = "the built-in minimum"
 	}
 	return model.Verdict{Held: d.value == from, Says: fmt.Sprintf("the proposed %s is %s, but %s keeps it at %s",
 		d.resource, model.Short(d.resource, wanted), rule, model.Short(d.resource, d.value))}
 }
 
-// countable: no policy's number of API servers is passed. What asks for fewer knows how many there have to be (estimator.Replicas).
-func (d *draft) countable() model.Verdict {
-	if most := d.p.Replicas.Max; d.decision == model.Up && d.value > most {
-		return hold(fmt.Sprintf("another API server is needed, but replicas.max is %d; raise it to allow more", most))
+// guardStep limits the size of one change. The rest follows after its effect has been observed.
+func guardStep(d *draft) model.Verdict {
+	if d.resource == model.Replicas || d.resource == model.MemoryRequest && !d.isScaleDown() {
+		return passed
 	}
-	return passed
+	from, wanted := d.o.Size.Amount(d.resource), d.value
+	if from == 0 { // a first request
+		return passed
+	}
+	switch d.decision {
+	case model.Up:
+		d.value = min(d.value, roundUp(d.resource, from*d.maxStep/100))
+	case model.Down, model.Follow:
+		// A step is at least one unit of rounding, or a small request could never fall.
+		d.value = max(d.value, roundUp(d.resource, from-max(from*d.maxStep/100, unitOf(d.resource))))
+	case model.Restart, model.Revert, model.Stay, model.Hold:
+	}
+	if d.value == wanted {
+		return passed
+	}
+	return model.Verdict{Says: fmt.Sprintf("%s change limited from %s to %s by the maximum step of %d%%",
+		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, d.value), d.maxStep)}
+}
+
+const tolerance = "tolerance"
+
+// guardTolerance drops a change that is too small to be worth applying, unless it is urgent.
+func guardTolerance(d *draft) model.Verdict {
+	from := d.o.Size.Amount(d.resource)
+	exempt := d.urgent || d.raisesRequest() || // its estimator applies the tolerance
+		d.returnsCPU && d.value == roundUp(model.CPU, d.o.Initial.Requests.CPU)
+	largeEnough := d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.p.Tolerance
+	if exempt || largeEnough || d.decision == model.Restart {
+		return passed
+	}
+	return block(fmt.Sprintf("the %s change is smaller than %d%% (tolerancePercent)", d.resource, d.p.Tolerance))
 }

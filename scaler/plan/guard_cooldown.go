@@ -9,18 +9,18 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardCooldown: a change shows only after a while, so the next one waits for it. A kill does not wait.
+// guardCooldown delays a change until the effect of the previous one can be seen.
 func guardCooldown(d *draft) model.Verdict {
-	if d.prompt() {
+	if d.immediate() {
 		return passed
 	}
-	if v := d.added(); v.Held {
+	if v := d.replicaCooldown(); v.Held {
 		return v
 	}
 	wait, why := d.p.UpCooldown, "the last scale-up was less than %s ago (cooldown.up)"
 	switch {
-	case d.refused():
-		wait, why = dayLater, "an earlier scale-down to this size or a larger one was reverted because the kubelet did "+
+	case d.repeatsRevertedScaleDown():
+		wait, why = retryRevertedAfter, "an earlier scale-down to this size or a larger one was reverted because the kubelet did "+
 			"not apply it; the retry waits %s"
 	case d.decision == model.Down:
 		wait, why = d.p.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
@@ -30,22 +30,22 @@ func guardCooldown(d *draft) model.Verdict {
 	case d.decision == model.Restart:
 		wait, why = d.p.QuietBeforeDebts, "the last resize, OOM kill or restart was less than %s ago (restarts.quietFor)"
 	}
-	since := d.since()
+	since := d.cooldownStart()
 	if end := since.Add(wait); !since.IsZero() && d.o.Now.Before(end) {
 		return model.Verdict{Held: true, Says: fmt.Sprintf(why, model.ShortDuration(wait)), Until: end}
 	}
 	return passed
 }
 
-// since is when the last thing happened that the decision waits for.
-func (d *draft) since() time.Time {
+// cooldownStart returns the time of the last event that starts the draft's cooldown.
+func (d *draft) cooldownStart() time.Time {
 	switch d.decision {
 	case model.Restart:
-		return latest(d.o.Grown, d.o.Shrunk, lastKill(d.o), d.o.Restarted)
+		return latest(d.o.Grown, d.o.Shrunk, d.o.LastKill(), d.o.Restarted)
 	case model.Follow:
-		return latest(d.o.Grown, d.o.Reverted.At, lastKill(d.o), d.followed())
+		return latest(d.o.Grown, d.o.Reverted.At, d.o.LastKill(), d.lastFollow())
 	case model.Down:
-		return latest(d.o.Grown, d.o.Reverted.At, lastKill(d.o))
+		return latest(d.o.Grown, d.o.Reverted.At, d.o.LastKill())
 	case model.Up, model.Revert, model.Stay, model.Hold:
 	}
 	if d.unrelatedToLastScaleUp() {
@@ -54,7 +54,7 @@ func (d *draft) since() time.Time {
 	return d.o.Grown
 }
 
-// unrelatedToLastScaleUp reports whether the last scale-up can have no effect on what the draft answers: a memory request
+// unrelatedToLastScaleUp reports whether the last scale-up cannot affect the reason for the draft: a memory request
 // changes no usage, and CPU does nothing for a memory limit that is running out.
 func (d *draft) unrelatedToLastScaleUp() bool {
 	last := &d.o.Carried
@@ -62,24 +62,24 @@ func (d *draft) unrelatedToLastScaleUp() bool {
 		return false
 	}
 	sameLimit := last.From.Limits.Memory == last.To.Limits.Memory && last.From.Replicas == last.To.Replicas
-	return requestAlone(last.From, last.To) || d.resource == model.Memory && sameLimit
+	return onlyRequestGrows(last.From, last.To) || d.resource == model.Memory && sameLimit
 }
 
-// followed is when the same request has followed, if that was the last change: its effect on what is used has to be seen first.
-func (d *draft) followed() time.Time {
+// lastFollow returns the time of the last change if it was a Follow of the same resource, and otherwise zero.
+func (d *draft) lastFollow() time.Time {
 	if last := &d.o.Carried; last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
 		return last.At
 	}
 	return time.Time{}
 }
 
-// added: clients keep their connections, so that another API server is given time to show whether it helps; and where it has not, the next one would not
-// either. Both for as long as outcomes are looked at.
-func (d *draft) added() model.Verdict {
-	if d.resource != model.Replicas || d.decision != model.Up || d.owed() {
+// replicaCooldown delays another API server until the last added one has passed its outcome check. That takes time,
+// because clients keep their connections.
+func (d *draft) replicaCooldown() model.Verdict {
+	if d.resource != model.Replicas || d.decision != model.Up || d.belowMinReplicas() {
 		return passed
 	}
-	if v := d.useless(); v.Held {
+	if v := d.backoffAfterRemoval(); v.Held {
 		return v
 	}
 	last := &d.o.Added
@@ -94,51 +94,61 @@ func (d *draft) added() model.Verdict {
 		return model.Verdict{Held: true, Until: checked, Says: "waiting to see whether the last added API server helps " +
 			"(outcome.early)"}
 	}
-	return hold("waiting for the outcome check of the last added API server")
+	return block("waiting for the outcome check of the last added API server")
 }
 
-// useless: one that was added for requests without a seat did not help and was taken back. Another one is not tried for as long as outcomes are looked at, nor
-// while the same crowd goes on.
-func (d *draft) useless() model.Verdict {
-	back, crowd := d.o.Useless, d.o.Idle.Crowded
-	end := back.Add(d.p.LateCheck)
-	over := !d.o.Now.Before(end)
-	if back.IsZero() || d.source != estimator.Seats || over && (crowd.IsZero() || crowd.After(back)) {
+// backoffAfterRemoval blocks another API server for APF seats after one did not help and was removed.
+func (d *draft) backoffAfterRemoval() model.Verdict {
+	removedAt, overloadedSince := d.o.Useless, d.o.Idle.Crowded
+	end := removedAt.Add(d.p.LateCheck)
+	expired := !d.o.Now.Before(end)
+	if removedAt.IsZero() || d.source != estimator.Seats || expired && (overloadedSince.IsZero() || overloadedSince.After(removedAt)) {
 		return passed
 	}
-	v := hold("the API server added for queued or rejected requests did not help and was removed at " +
-		back.UTC().Format(time.DateTime) + "; no other is added until outcome.late has passed and this overload has ended")
-	if !over {
+	v := block("the API server added for queued or rejected requests did not help and was removed at " +
+		removedAt.UTC().Format(time.DateTime) + "; no other is added until outcome.late has passed and this overload has ended")
+	if !expired {
 		v.Until = end
 	}
 	return v
 }
 
-// owed: there are fewer API servers than the policy asks for, whatever they are needed for.
-func (d *draft) owed() bool {
+func (d *draft) belowMinReplicas() bool {
 	return d.resource == model.Replicas && d.o.Size.Replicas < d.p.Replicas.Min
 }
 
-// dayLater is when a step down that a kubelet did not carry out is tried again: memory that was in use is often in use for good.
-const dayLater = 24 * time.Hour
+// retryRevertedAfter is long, because memory that the kubelet could not take back tends to stay in use.
+const retryRevertedAfter = 24 * time.Hour
 
-// refused: a step down to so little, or less, was taken back because its pods did not get it. Of a step of both resources memory was to blame.
-func (d *draft) refused() bool {
-	back := &d.o.Reverted
-	if d.decision != model.Down || back.At.IsZero() || d.resource == model.CPU && back.From.Amount(model.Memory) < back.To.Amount(model.Memory) {
+// repeatsRevertedScaleDown reports whether a scale-down to this amount or a larger one was reverted recently. If that
+// also lowered memory, CPU is assumed not to be the reason.
+func (d *draft) repeatsRevertedScaleDown() bool {
+	reverted := &d.o.Reverted
+	restoredMemory := reverted.From.Amount(model.Memory) < reverted.To.Amount(model.Memory)
+	if d.decision != model.Down || reverted.At.IsZero() || d.resource == model.CPU && restoredMemory {
 		return false
 	}
-	was, step := back.From.Amount(d.resource), d.o.Size.Amount(d.resource)*(100-d.p.DownStep)/100
-	return was < back.To.Amount(d.resource) && max(d.value, step) <= was && d.o.Now.Before(back.At.Add(dayLater))
-}
-
-func lastKill(o *model.Observed) time.Time {
-	if n := len(o.Kills); n > 0 {
-		return o.Kills[n-1].At
-	}
-	return time.Time{}
+	tried, step := reverted.From.Amount(d.resource), d.o.Size.Amount(d.resource)*(100-d.p.DownStep)/100
+	return tried < reverted.To.Amount(d.resource) && max(d.value, step) <= tried && d.o.Now.Before(reverted.At.Add(retryRevertedAfter))
 }
 
 func latest(times ...time.Time) time.Time {
 	return slices.MaxFunc(times, time.Time.Compare)
+}
+
+// guardWatch delays a scale-down until the observation period of the previous one has ended.
+func guardWatch(d *draft) model.Verdict {
+	if !d.isScaleDown() {
+		return passed
+	}
+	until, watched := estimator.Watched(d.o, d.p)
+	last := d.o.Shrunk // in case the record is pruned or not in the cache yet
+	if end := last.Add(d.p.Watch); !watched && !last.IsZero() && d.o.Now.Before(end) {
+		until, watched = end, true
+	}
+	if !watched {
+		return passed
+	}
+	return model.Verdict{Held: true, Until: until, Says: "the previous scale-down is still in its " +
+		model.ShortDuration(d.p.Watch) + " observation period (scaleDown.watch)"}
 }

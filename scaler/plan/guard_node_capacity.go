@@ -7,14 +7,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardNodeCapacity trims what is more than the nodes of the pods have, and holds what is left of nothing. A memory request that a node has no room
-// for stays: the limit still grows, and a kill averted is worth more than a reservation. Whether there is a node for another API server is for the scheduler
-// to find out, for one may be made for it; one that was taken back is not tried again for a while.
+// guardNodeCapacity caps a scale-up to what the pods' nodes can hold, and blocks it if nothing is left. A memory limit
+// grows even if its request cannot. Placing another replica is left to the scheduler, because a node may be added for
+// it.
 func guardNodeCapacity(d *draft) model.Verdict {
 	if from := d.o.Size.Amount(d.resource); d.decision != model.Up && d.value <= from {
 		return passed
 	}
-	v := d.tried()
+	v := d.avoidRevertedSize()
 	if d.resource == model.Replicas {
 		return v
 	}
@@ -27,56 +27,50 @@ func guardNodeCapacity(d *draft) model.Verdict {
 		}
 		if !pod.Terminating && node != nil {
 			placed = true
-			d.fit(pod, node, &v)
+			d.fitToNode(pod, node, &v)
 		}
 	}
-	if most := largestOf(d.o.Nodes, d.resource); !placed && len(d.o.Nodes) > 0 && d.value > most {
-		return hold(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.Short(d.resource, d.value), d.resource))
+	if largest := largestAllocatable(d.o.Nodes, d.resource); !placed && len(d.o.Nodes) > 0 && d.value > largest {
+		return block(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.Short(d.resource, d.value), d.resource))
 	}
 	return v
 }
 
-// tried: what was taken back within the last hour is not tried again; if that was a memory request alone, it stays and the limit grows.
-func (d *draft) tried() (v model.Verdict) {
-	says, end := d.wasInfeasible()
+// avoidRevertedSize handles a size that was reverted within the last hour. It falls back to raising only the memory
+// limit, or to half of an urgent increase, and otherwise blocks the draft.
+func (d *draft) avoidRevertedSize() model.Verdict {
+	message, until := d.recentlyReverted()
+	reverted := &d.o.Reverted
+	onlyRequestReverted := reverted.From.Limits.Memory == reverted.To.Limits.Memory
+	halfway := roundDown(model.Memory, (d.o.Size.Amount(model.Memory)+reverted.From.Amount(model.Memory))/2)
 	switch {
-	case says == "":
-	case d.resource == model.Memory && d.limitKept():
-		d.most, v.Says = d.o.Size.Requests.Memory, says+"; only the limit is raised"
-	case d.tight() && d.settles((d.o.Size.Amount(model.Memory)+d.o.Reverted.From.Amount(model.Memory))/2):
-		v.Says = says + "; trying half of that increase"
-	default:
-		v = model.Verdict{Held: true, Says: says, Until: end}
+	case message == "":
+		return passed
+	case d.resource != model.Memory:
+	case !d.requestIsLimit() && onlyRequestReverted:
+		d.maxRequest = d.o.Size.Requests.Memory
+		return model.Verdict{Says: message + "; only the limit is raised"}
+	case d.requestIsLimit() && d.stillUseful(halfway):
+		d.value = min(d.value, halfway)
+		return model.Verdict{Says: message + "; trying half of that increase"}
 	}
-	return v
+	return model.Verdict{Held: true, Says: message, Until: until}
 }
 
-// settles for less memory than a kill calls for, if that is a tenth more than there is, and more than was proven to be too little: at its present size the
-// container would be killed again and again.
-func (d *draft) settles(most int64) bool {
-	from, most := d.o.Size.Amount(model.Memory), most/memoryGrain*memoryGrain
-	if !d.urgent || d.resource != model.Memory || most <= max(from+from/10, d.proven) {
-		return false
-	}
-	d.value = min(d.value, most)
-	return true
-}
-
-// takesWhatIsFree trims a request to the room on the node, if that is still worth a change.
-func (d *draft) takesWhatIsFree(room int64) bool {
+// stillUseful reports whether the scale-up is worth applying if it is capped to an amount. For the memory limit, that
+// is only the case in an emergency, and above what is known to be too little.
+func (d *draft) stillUseful(amount int64) bool {
 	from := d.o.Size.Amount(d.resource)
-	room = room / grain(d.resource) * grain(d.resource)
-	if d.resource == model.Memory || d.manual || room <= from || (room-from)*100 < from*d.p.Tolerance {
-		return false
+	if d.resource == model.Memory {
+		return d.urgent && amount > max(from+from/10, d.proven)
 	}
-	d.value = min(d.value, room)
-	return true
+	return !d.manual && amount > from && (amount-from)*100 >= from*d.p.Tolerance
 }
 
-// wasInfeasible: as much was tried within the last hour, and taken back.
-func (d *draft) wasInfeasible() (says string, end time.Time) {
-	tried, next := &d.o.Reverted, d.size(d.o.Size)
-	if tried.At.IsZero() || tried.Source == model.SourceAdmission || d.o.Now.Sub(tried.At) >= sameAgain {
+// recentlyReverted describes the revert of the same or a smaller increase, if any, and when it may be retried.
+func (d *draft) recentlyReverted() (message string, until time.Time) {
+	tried, next := &d.o.Reverted, d.applyTo(d.o.Size)
+	if tried.At.IsZero() || tried.Source == model.SourceAdmission || d.o.Now.Sub(tried.At) >= retryInfeasibleAfter {
 		return "", time.Time{}
 	}
 	for _, amount := range [...]func(model.Size) int64{
@@ -85,49 +79,49 @@ func (d *draft) wasInfeasible() (says string, end time.Time) {
 	} {
 		if was := amount(tried.From); amount(next) >= was && was > amount(tried.To) {
 			return fmt.Sprintf("a resize to %s of %s was reverted at %s because the kubelet or the scheduler rejected it",
-				model.Short(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(sameAgain)
+				model.Short(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(retryInfeasibleAfter)
 		}
 	}
 	return "", time.Time{}
 }
 
-// fit trims the draft to the pod's own node, and holds it if that leaves nothing.
-func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
-	from, end := d.o.Size.Amount(d.resource), d.end(node)
-	if all := end.Allocatable.Of(d.resource) / grain(d.resource) * grain(d.resource); d.value > all {
-		if all <= from {
-			*v = hold(fmt.Sprintf("%s of %s exceeds the allocatable capacity of node %s (%s)",
-				model.Short(d.resource, d.value), d.resource, end.Name, model.Short(d.resource, all)))
+const retryInfeasibleAfter = time.Hour
+
+// fitToNode caps the draft to the capacity of one pod's node, and updates the verdict.
+func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
+	from, bounding := d.o.Size.Amount(d.resource), d.boundingNode(node)
+	if allocatable := roundDown(d.resource, bounding.Allocatable.Of(d.resource)); d.value > allocatable {
+		if allocatable <= from {
+			*v = block(fmt.Sprintf("%s of %s exceeds the allocatable capacity of node %s (%s)",
+				model.Short(d.resource, d.value), d.resource, bounding.Name, model.Short(d.resource, allocatable)))
 			return
 		}
-		v.Says = joined(v.Says, fmt.Sprintf("capped from %s to the allocatable capacity of node %s",
-			model.Short(d.resource, d.value), end.Name))
-		d.value = all
+		v.Says = joinMessages(v.Says, fmt.Sprintf("capped from %s to the allocatable capacity of node %s",
+			model.Short(d.resource, d.value), bounding.Name))
+		d.value = allocatable
 	}
-	have, want := pod.Size.Requests.Of(d.resource), d.size(d.o.Size).Requests.Of(d.resource)
-	room := have + max(node.Free.Of(d.resource), 0)/d.lodgers(node.Name)
+	have, want := pod.Size.Requests.Of(d.resource), d.applyTo(d.o.Size).Requests.Of(d.resource)
+	available := have + max(node.Free.Of(d.resource), 0)/d.podsOn(node.Name)
 	switch {
-	case want <= room || want <= have:
-	case d.resource == model.Memory && !d.tight():
-		most := max(d.o.Size.Requests.Memory, room/memoryGrain*memoryGrain)
-		if d.most == 0 || most < d.most {
-			d.most = most
-		}
-		v.Says = joined(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
-			"of node %s", model.Short(d.resource, d.most), node.Name))
-	case d.settles(room), d.takesWhatIsFree(room):
-		v.Says = joined(v.Says, fmt.Sprintf("capped from %s to the free capacity of node %s",
+	case want <= available || want <= have:
+	case d.resource == model.Memory && !d.requestIsLimit():
+		d.capRequest(max(d.o.Size.Requests.Memory, roundDown(d.resource, available)))
+		v.Says = joinMessages(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
+			"of node %s", model.Short(d.resource, d.maxRequest), node.Name))
+	case d.stillUseful(roundDown(d.resource, available)):
+		d.value = min(d.value, roundDown(d.resource, available))
+		v.Says = joinMessages(v.Says, fmt.Sprintf("capped from %s to the free capacity of node %s",
 			model.Short(d.resource, want), node.Name))
 	default:
-		*v = hold(fmt.Sprintf("node %s has too little free capacity for a request of %s %s for pod %s",
+		*v = block(fmt.Sprintf("node %s has too little free capacity for a request of %s %s for pod %s",
 			node.Name, model.Short(d.resource, want), d.resource, pod.Name))
 	}
 }
 
-// end is the node that has to have the whole amount. For a request it is the pod's own. A memory limit above the request may be more than a node has, and ends at
-// the largest that the component runs on: a pod on a small node, which ends where its node does either way, keeps nobody on a large one from being rescued.
-func (d *draft) end(own *model.Node) *model.Node {
-	if d.resource != model.Memory || d.tight() {
+// boundingNode returns the node whose allocatable capacity caps the amount. For a request that is the pod's own. For a
+// memory limit it is the component's largest, so that a pod on a small node does not block the rescue of the others.
+func (d *draft) boundingNode(own *model.Node) *model.Node {
+	if d.resource != model.Memory || d.requestIsLimit() {
 		return own
 	}
 	for i := range d.o.Pods {
@@ -139,16 +133,8 @@ func (d *draft) end(own *model.Node) *model.Node {
 	return own
 }
 
-// limitKept: what was taken back was a request alone.
-func (d *draft) limitKept() bool {
-	return !d.tight() && d.o.Reverted.From.Limits.Memory == d.o.Reverted.To.Limits.Memory
-}
-
-// tight: the memory request is the limit, and cannot stay behind.
-func (d *draft) tight() bool { return d.o.Size.Limits.Memory <= d.o.Size.Requests.Memory }
-
-// lodgers counts the component's pods on a node: what is free there is for all of them.
-func (d *draft) lodgers(node string) (n int64) {
+// podsOn counts the component's pods that share a node's free capacity.
+func (d *draft) podsOn(node string) (n int64) {
 	for i := range d.o.Pods {
 		if pod := &d.o.Pods[i]; pod.Node == node && !pod.Terminating {
 			n++
@@ -166,12 +152,12 @@ func nodeOf(nodes []model.Node, name string) *model.Node {
 	return nil
 }
 
-// largestOf is the most of a resource that an open node has.
-func largestOf(nodes []model.Node, r model.Resource) (most int64) {
+// largestAllocatable considers only schedulable nodes.
+func largestAllocatable(nodes []model.Node, r model.Resource) (largest int64) {
 	for i := range nodes {
 		if !nodes[i].Closed {
-			most = max(most, nodes[i].Allocatable.Of(r))
+			largest = max(largest, nodes[i].Allocatable.Of(r))
 		}
 	}
-	return most
+	return largest
 }

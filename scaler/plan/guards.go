@@ -1,11 +1,15 @@
 package plan
 
-import "github.com/metapilot/metapilot/scaler/model"
+import (
+	"strings"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
 
 // guard blocks a drafted decision, reduces it, or lets it pass.
 type guard struct {
 	name  string
-	judge func(*draft) model.Verdict
+	check func(*draft) model.Verdict
 }
 
 // guards run in this order: user settings, missing data, whether the change is worthwhile, whether it is allowed,
@@ -13,7 +17,7 @@ type guard struct {
 //
 // To add a guard:
 //
-//  1. Write guard_<name>.go with a pure function of the draft. Let urgent drafts (emergency scale-ups and rollbacks)
+//  1. Write a pure function of the draft in a guard_*.go file. Let urgent drafts (emergency scale-ups and rollbacks)
 //     pass unless acting would be wrong, and wrap the function in unlessManual if overrides are exempt from it.
 //  2. In the message, give the reason and the field or action that lifts the block, and set Verdict.Until if the end
 //     is known. Callers add what is blocked and by which guard. The message is stored in the status, so it must not
@@ -47,25 +51,43 @@ var guards = []guard{
 	{fleetDowns, guardFleetDowns},
 }
 
-// pass asks the guards until one holds, and adds what they say to what was said before.
-func (d *draft) pass(said []model.Verdict) []model.Verdict {
-	if said == nil {
-		said = make([]model.Verdict, 0, len(guards))
+// runGuards runs the guards until one blocks the draft, and appends their verdicts.
+func (d *draft) runGuards(verdicts []model.Verdict) []model.Verdict {
+	if verdicts == nil {
+		verdicts = make([]model.Verdict, 0, len(guards))
 	}
 	for _, g := range guards {
 		if d.boost && !boostGuards[g.name] {
 			continue
 		}
-		v := d.judged(g)
+		v := d.runGuard(g)
 		v.Guard, v.Resource = g.name, d.resource
-		said = append(said, v)
+		verdicts = append(verdicts, v)
 		if v.Held {
 			break
 		}
 	}
-	return said
+	return verdicts
 }
 
 var passed = model.Verdict{}
 
-func hold(says string) model.Verdict { return model.Verdict{Held: true, Says: says} }
+func block(message string) model.Verdict { return model.Verdict{Held: true, Says: message} }
+
+// targetClause ends an estimator's message with the size that it aims at, as in ": scaling to 300% of 96Mi".
+const targetClause = ": scaling to "
+
+// runGuard runs one guard. If that reduces a scale-up, its message replaces the estimator's target in the reason.
+func (d *draft) runGuard(g guard) model.Verdict {
+	value, size := d.value, d.applyTo(d.base)
+	v := g.check(d)
+	if v.Held || v.Says == "" || d.decision != model.Up || d.applyTo(d.base) == size {
+		return v
+	}
+	if evidence, target, found := strings.Cut(d.reason, targetClause); found && d.value != value {
+		_, rest, _ := strings.Cut(target, "; ")
+		d.reason = joinMessages(evidence, rest)
+	}
+	d.reason = joinMessages(d.reason, v.Says)
+	return v
+}

@@ -43,11 +43,11 @@ func overridden(o *model.Observed) bool {
 }
 
 // unlessManual exempts overrides from a guard that only restrains the autopilot.
-func unlessManual(judge func(*draft) model.Verdict) func(*draft) model.Verdict {
+func unlessManual(check func(*draft) model.Verdict) func(*draft) model.Verdict {
 	return func(d *draft) model.Verdict {
 		if d.manual {
 			return passed
 		}
-		return judge(d)
+		return check(d)
 	}
 }

@@ -14,7 +14,7 @@ func checkNoRatchet(t *testing.T, seed uint64) {
 	o, p := randomCase(seed)
 	p.Up, p.Down = model.Auto, model.Auto
 	auto, declared := Decide(o, p), o.Initial.Requests.CPU
-	if auto.To.Requests.CPU >= auto.From.Requests.CPU || declared == 0 || round(model.CPU, declared) >= auto.From.Requests.CPU {
+	if auto.To.Requests.CPU >= auto.From.Requests.CPU || declared == 0 || roundUp(model.CPU, declared) >= auto.From.Requests.CPU {
 		return
 	}
 	p.Down = model.DryRun

@@ -405,7 +405,7 @@ func checkPodsAreWell(t *testing.T, o *model.Observed) {
 
 func checkStepDown(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan, r model.Resource) {
 	from, to := plan.From.Amount(r), plan.To.Amount(r)
-	least := max(o.Profile.Of(r).Target, min(p.Min.Of(r), from), from-max(from*p.DownStep/100, grain(r)))
+	least := max(o.Profile.Of(r).Target, min(p.Min.Of(r), from), from-max(from*p.DownStep/100, unitOf(r)))
 	if to > from || to < least || plan.To.Requests.Of(r) > plan.From.Requests.Of(r) || plan.To.Limits.Of(r) > plan.From.Limits.Of(r) {
 		t.Errorf("%s goes from %d to %d, and at least %d is right", r, from, to, least)
 	}

@@ -7,121 +7,123 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// grow drafts the largest proposal for a resource. An urgent one makes it urgent, also where another one wants more.
-func grow(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
+// scaleUp drafts the largest proposed increase of a resource, or returns nil. It is urgent if any of the proposals is.
+func scaleUp(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
 	d := &draft{decision: model.Up, resource: r}
 	var largest, urgent *model.Proposal
 	for i := range proposals {
-		one := &proposals[i]
-		if !grows(o, one, r) {
+		proposal := &proposals[i]
+		if !isIncrease(o, proposal, r) {
 			continue
 		}
-		if largest == nil || one.Value > largest.Value {
-			largest = one
+		if largest == nil || proposal.Value > largest.Value {
+			largest = proposal
 		}
-		if one.Urgent {
-			urgent = one
+		if proposal.Urgent {
+			urgent = proposal
 		}
-		if d.source == "" || one.Urgent || urgent == nil && isPrecaution(one.Source) {
-			d.source, d.signal = one.Source, one.Signal
+		if d.source == "" || proposal.Urgent || urgent == nil && isPrecaution(proposal.Source) {
+			d.source, d.signal = proposal.Source, proposal.Signal
 		}
-		d.proven, d.step = max(d.proven, one.Proven), max(d.step, stepOf(o, p, one))
-		d.request = max(d.request, round(r, requestWith(o, p, one)))
+		d.proven, d.maxStep = max(d.proven, proposal.Proven), max(d.maxStep, maxStepFor(o, p, proposal))
+		d.request = max(d.request, roundUp(r, requestWith(o, p, proposal)))
 	}
 	if largest == nil {
 		return nil
 	}
-	d.value, d.proven, d.urgent, d.reason = round(r, largest.Value), round(r, d.proven), urgent != nil, growthReason(largest, urgent)
+	d.value, d.proven = roundUp(r, largest.Value), roundUp(r, d.proven)
+	d.urgent, d.reason = urgent != nil, growthReason(largest, urgent)
 	return d
 }
 
 // requestWith is the memory request that a larger limit brings with it. Where a profile maintains the request, a storm
 // is no reason to raise it; only a rollback or an eviction is.
-func requestWith(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
-	if p.Profile && o.Profile.Name != "" && !o.Replaced && !one.Back && one.Estimator != "eviction" {
+func requestWith(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
+	if p.Profile && o.Profile.Name != "" && !o.Replaced && !proposal.Back && proposal.Estimator != "eviction" {
 		return 0
 	}
-	return one.Proven
+	return proposal.Proven
 }
 
 // growthReason is that of the largest proposal, preceded by that of a rollback, or of an emergency that a precaution exceeds.
 func growthReason(largest, urgent *model.Proposal) string {
 	if urgent != nil && (urgent.Back || !largest.Urgent && isPrecaution(largest.Source)) {
-		return joined(urgent.Says, largest.Says)
+		return joinMessages(urgent.Says, largest.Says)
 	}
 	return largest.Says
 }
 
-// giveBack drafts the return of CPU that the scaler added, where other scale-downs are dry runs. Otherwise every peak
-// would raise the request for good.
-func giveBack(o *model.Observed, p *model.Policy, proposals []model.Proposal) *draft {
+// returnAddedCPU drafts the return of CPU that the scaler added, where other scale-downs are dry runs. Otherwise every
+// peak would raise the request for good.
+func returnAddedCPU(o *model.Observed, p *model.Policy, proposals []model.Proposal) *draft {
 	declared := o.Initial.Requests.CPU
 	if p.Down != model.DryRun || p.Up != model.Auto || declared == 0 || declared >= o.Size.Requests.CPU {
 		return nil
 	}
-	d := shrink(o, p, model.CPU, append(slices.Clip(proposals), model.Proposal{
+	d := scaleDown(o, p, model.CPU, append(slices.Clip(proposals), model.Proposal{
 		Resource: model.CPU, Value: declared, Floor: true,
 		Says: "mode.down is DryRun, so the request stays at or above the declared " + model.Short(model.CPU, declared),
 	}))
 	if d != nil {
-		d.givesBack = true
+		d.returnsCPU = true
 	}
 	return d
 }
 
-// grows: it is about the resource, and proposes more of it than there is.
-func grows(o *model.Observed, one *model.Proposal, r model.Resource) bool {
-	return one.Resource == r && !one.Floor && !one.Temporary && one.Value > o.Size.Amount(r)
+// isIncrease reports whether a proposal raises the size of a resource.
+func isIncrease(o *model.Observed, proposal *model.Proposal, r model.Resource) bool {
+	return proposal.Resource == r && !proposal.Floor && !proposal.Temporary && proposal.Value > o.Size.Amount(r)
 }
 
-// stepOf is the largest step that the estimator's policy allows, in percent.
-func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
-	switch have := o.Size.Amount(one.Resource); {
-	case one.Back:
-		return one.Value/max(have, 1)*100 + 200 // whatever it is: that much it had a while ago
-	case isPrecaution(one.Source): // the amount rests on no sample, so it needs no steps
-		return one.Value*100/max(have, 1) + 1
-	case one.Urgent:
+// maxStepFor returns the largest increase that the policy allows for a proposal, in percent of the current amount.
+func maxStepFor(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
+	switch have := o.Size.Amount(proposal.Resource); {
+	case proposal.Back:
+		return proposal.Value/max(have, 1)*100 + 200 // an earlier size is restored in one step
+	case isPrecaution(proposal.Source): // the amount is not derived from noisy samples
+		return proposal.Value*100/max(have, 1) + 1
+	case proposal.Urgent:
 		return max(slices.Max(p.Factors), p.Pressure.Factor)
 	}
 	return p.MaxStep
 }
 
-// shrink drafts the highest amount that is proposed below the present one; nil if there is none.
-func shrink(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
-	d := &draft{decision: model.Down, resource: r, step: estimator.ScaleDownRuleFor(o, p, r).Step}
+// scaleDown drafts the most cautious proposed decrease. It returns nil if there is none, or if an increase is proposed.
+func scaleDown(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
+	d := &draft{decision: model.Down, resource: r, maxStep: estimator.ScaleDownRuleFor(o, p, r).Step}
 	if estimator.Followed(o, p, r) {
 		d.decision = model.Follow
 	}
 	for i := range proposals {
-		switch one := &proposals[i]; {
-		case one.Resource != r:
-		case one.Value > o.Size.Amount(r):
+		switch proposal := &proposals[i]; {
+		case proposal.Resource != r:
+		case proposal.Value > o.Size.Amount(r):
 			return nil
-		case one.Less && one.Value > d.value:
-			d.value, d.reason, d.source = one.Value, one.Says, one.Source
+		case proposal.Less && proposal.Value > d.value:
+			d.value, d.reason, d.source = proposal.Value, proposal.Says, proposal.Source
 		}
 	}
 	if d.value == 0 {
 		return nil
 	}
-	d.raise(o.Size.Amount(r), proposals)
-	d.value = round(r, d.value)
+	d.applyFloors(o.Size.Amount(r), proposals)
+	d.value = roundUp(r, d.value)
 	if d.value >= o.Size.Amount(r) {
 		return nil
 	}
 	return d
 }
 
-// raise it to what nothing is made smaller than, and say so if the step would come to it.
-func (d *draft) raise(from int64, proposals []model.Proposal) {
+// applyFloors raises the draft to the proposed floors. One that limits this very step is added to the reason.
+func (d *draft) applyFloors(from int64, proposals []model.Proposal) {
 	for i := range proposals {
-		one := &proposals[i]
-		if one.Resource != d.resource || !one.Floor || one.Value <= d.value {
+		proposal := &proposals[i]
+		if proposal.Resource != d.resource || !proposal.Floor || proposal.Value <= d.value {
 			continue
 		}
-		if d.value = one.Value; one.Value > from-from*d.step/100 {
-			d.reason = joined(d.reason, one.Says)
+		d.value = proposal.Value
+		if proposal.Value > from-from*d.maxStep/100 {
+			d.reason = joinMessages(d.reason, proposal.Says)
 		}
 	}
 }

@@ -1,24 +1,26 @@
 package plan
 
 import (
+	"time"
+
 	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// restart drafts the replacement of pods that profit from their size only then.
-func restart(debt string) *draft {
-	if debt == "" {
+// restart drafts a rolling restart, if there is a reason for one.
+func restart(why string) *draft {
+	if why == "" {
 		return nil
 	}
-	return &draft{decision: model.Restart, reason: debt}
+	return &draft{decision: model.Restart, reason: why}
 }
 
-// Debt says what a restart would bring.
+// Debt returns why the component's pods need a restart to benefit from their size, or "".
 func Debt(o *model.Observed, p *model.Policy) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && misled(o, p, pod) {
+		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && needsHigherGoMemLimit(o, p, pod) {
 			return pod.Name + " still runs with GOMEMLIMIT " + model.Short(model.Memory, pod.GoMemLimit) +
 				" from its old memory limit; a restart updates it"
 		}
@@ -26,16 +28,16 @@ func Debt(o *model.Observed, p *model.Policy) string {
 	return ""
 }
 
-// misled reports whether a process runs with a GOMEMLIMIT that is too low for its limit, and has a use for more. One
-// that is too high is left alone: a lower limit is a saving, which is worth no restart.
-func misled(o *model.Observed, p *model.Policy, pod *model.Pod) bool {
+// needsHigherGoMemLimit reports whether a process runs with a GOMEMLIMIT that is too low for its limit, and has a use
+// for more. One that is too high is left alone, because a saving is worth no restart.
+func needsHigherGoMemLimit(o *model.Observed, p *model.Policy, pod *model.Pod) bool {
 	if pod.GoMemLimit >= units.GoMemLimit(pod.Size.Limits.Memory) {
 		return false
 	}
-	needed := o.Now.Sub(o.Rescued) < dayLater || o.Override.Of(model.Memory) > 0
-	return needed && !p.Follow || len(pod.Usage) == 0 || estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*hardUp
+	needed := o.Now.Sub(o.Rescued) < 24*time.Hour || o.Override.Of(model.Memory) > 0
+	return needed && !p.Follow || len(pod.Usage) == 0 || estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*gcPressurePercent
 }
 
-// hardUp is from how much use of what it was told, in percent, a Go program collects garbage more often than otherwise: with GOGC at 100 its heap doubles
-// between two collections (go.dev/doc/gc-guide).
-const hardUp = 50
+// gcPressurePercent of GOMEMLIMIT is the usage from which Go collects garbage more often, because with GOGC=100 the
+// heap doubles between collections.
+const gcPressurePercent = 50

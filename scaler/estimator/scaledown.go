@@ -7,38 +7,38 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// ScaleDownRule is when a resource of a component is too large, and what for.
+// ScaleDownRule holds the conditions and the target of a scale-down of one resource.
 type ScaleDownRule struct {
-	Below  int64         // percent of its size
-	Window time.Duration // in which it has to be
-	Step   int64         // percent of its size that is taken at once
-	Needs  int64         // the most that may be needed
-	Worth  int64         // what a size has to be
+	Below  int64         // the resource is idle while Needs is below this percentage of its size
+	Window time.Duration // how long it must be idle
+	Step   int64         // maximum reduction at once, in percent
+	Needs  int64         // upper estimate of the demand
+	Worth  int64         // the recommended size
 }
 
 // costlyBelowPercent is the default of scaleDown.belowPercent for a change that lowers a limit or replaces pods.
 const costlyBelowPercent = 40
 
-// ScaleDownRuleFor returns the rule by which a resource is lowered. A request that changes in place, without a limit, goes to
-// what is needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
+// ScaleDownRuleFor returns the rule for a resource. A request that changes in place, without a limit, goes to what is
+// needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
 func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) ScaleDownRule {
-	known := o.Profile.Of(r)
-	s := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.UpperEstimate(), Worth: recommendedSize(o, p, r)}
+	rec := o.Profile.Of(r)
+	rule := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: rec.UpperEstimate(), Worth: recommendedSize(o, p, r)}
 	switch {
 	case Followed(o, p, r):
-		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
+		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, rule.Worth
 	case p.Below == 0 && requestOnly(o, r):
-		s.Below, s.Needs = 100-p.Tolerance, s.Worth
+		rule.Below, rule.Needs = 100-p.Tolerance, rule.Worth
 		if r == model.CPU && p.CPUWindow > 0 { // the recommendation has a stabilization of its own
-			s.Window = min(s.Window, p.CPUWindow)
+			rule.Window = min(rule.Window, p.CPUWindow)
 		}
 	case p.Below == 0:
-		s.Below = costlyBelowPercent
+		rule.Below = costlyBelowPercent
 	case r == model.MemoryRequest, packed(o, p, r):
-		s.Needs = s.Worth
+		rule.Needs = rule.Worth
 	}
-	s.Needs = max(s.Needs, s.Worth)
-	return s
+	rule.Needs = max(rule.Needs, rule.Worth)
+	return rule
 }
 
 // recurrence is the age from which a profile can tell a daily memory peak from a storm.
@@ -46,20 +46,20 @@ const recurrence = 3 * 24 * time.Hour
 
 // recommendedSize is the size that a resource would be lowered to by the present recommendation.
 func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	known := o.Profile.Of(r)
+	rec := o.Profile.Of(r)
 	switch {
 	case packed(o, p, r):
-		return packedCPU(known)
+		return packedCPU(rec)
 	case r == model.CPU && Follows(o, p):
-		return comingCPU(known)
+		return forecastCPU(rec)
 	case r == model.CPU && o.Size.Limits.CPU == 0:
-		return wholeCPU(max(known.Target, known.Uncapped))
-	case r == model.MemoryRequest && o.Now.Sub(known.Since) < recurrence:
-		return max(neededMemory(o), known.Peak*requestMargin/100)
+		return roundCPU(max(rec.Target, rec.Uncapped))
+	case r == model.MemoryRequest && o.Now.Sub(rec.Since) < recurrence:
+		return max(neededMemory(o), rec.Peak*requestMargin/100)
 	case r == model.MemoryRequest:
 		return neededMemory(o)
 	}
-	return known.SafeSize()
+	return rec.SafeSize()
 }
 
 // requestOnly reports whether a resource is a request that changes in place and takes no limit with it.
@@ -82,8 +82,8 @@ func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p) || packed(o, p, r)
 }
 
-// wanted is what a profile raises a resource to.
-func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
+// recommendedIncrease returns the amount that the profile would raise a resource to, ignoring the tolerance.
+func recommendedIncrease(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	if r == model.MemoryRequest {
 		return neededMemory(o)
 	}
@@ -93,7 +93,7 @@ func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	return o.Profile.Of(r).Target
 }
 
-// ProfileRaises reports whether a profile calls for an increase of a resource that is worth a change.
+// ProfileRaises reports whether the profile calls for a worthwhile increase of a resource.
 func ProfileRaises(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return p.Profile && raised(o, p, r) > 0 || r == model.Memory && p.Follow && ListRoom(o, p).Value > o.Size.Amount(r)
+	return p.Profile && scaleUpTarget(o, p, r) > 0 || r == model.Memory && p.Follow && ListRoom(o, p).Value > o.Size.Amount(r)
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Defaults is the policy of a component that nobody has said anything about (docs/reference/defaults.md says where each number is from).
-// Package policy merges what people say over it.
+// Defaults returns the built-in policy, which docs/reference/defaults.md explains. Package policy merges the users'
+// settings over it.
 func Defaults() model.Policy {
 	return model.Policy{
 		Up: model.Auto, Down: model.DryRun, OOM: true, Probe: true, Estimate: true,

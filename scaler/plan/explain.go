@@ -1,0 +1,160 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// noteScaleDown stores the message about a drafted scale-down, given its last verdict.
+func (b *builder) noteScaleDown(d *draft, last *model.Verdict) {
+	b.noteQueued(d, last)
+	if b.downMessages == nil {
+		b.downMessages = map[model.Resource]string{}
+	}
+	next := d.applyTo(b.o.Size)
+	if next == b.o.Size || last.Guard == tolerance {
+		b.downMessages[d.resource] = last.Says
+		return
+	}
+	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.o.Size.Amount(d.resource)),
+		model.Short(d.resource, next.Amount(d.resource)), SavingOf(b.o, b.o.Size, next))
+	if last.Held {
+		b.downMessages[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, last.Guard, last.Says)
+		return
+	}
+	b.downMessages[d.resource] = step + ": " + d.reason
+}
+
+// scaleDownSummary describes, for each resource, the possible scale-down or why there is none.
+func (b *builder) scaleDownSummary() string {
+	if b.p.Down == model.Off {
+		return "mode.down is Off"
+	}
+	memoryResource, memory := model.Memory, b.scaleDownMessage(model.Memory)
+	cpu, others := b.scaleDownMessage(model.CPU), ""
+	if b.o.Size.Amount(model.MemoryRequest) > 0 {
+		if initial := b.o.Initial.Limits.Memory; initial > 0 && b.o.Size.Limits.Memory > initial {
+			others = "; memory limit: " + memory
+		}
+		memoryResource, memory = model.MemoryRequest, b.scaleDownMessage(model.MemoryRequest)
+	}
+	if b.o.Size.Replicas > 0 {
+		others += "; replicas: " + b.scaleDownMessage(model.Replicas)
+	}
+	if memory == cpu && others == "" {
+		return memory
+	}
+	return amountName(memoryResource, b.o.Size) + ": " + memory + "; cpu request: " + cpu + others
+}
+
+func (b *builder) scaleDownMessage(r model.Resource) string {
+	if step := b.downMessages[r]; step != "" {
+		return step
+	}
+	message := ""
+	for i := range b.plan.Proposals {
+		switch proposal := &b.plan.Proposals[i]; {
+		case proposal.Resource != r:
+		case proposal.Floor && proposal.Value >= b.o.Size.Amount(r):
+			return proposal.Says
+		case proposal.Temporary && proposal.Value > 0:
+			return "a pod is short of CPU at the moment"
+		case proposal.Value > b.o.Size.Amount(r):
+			return b.tooSmall(r)
+		case proposal.Less:
+			message = "another change takes priority"
+		case strings.HasSuffix(proposal.Estimator, "-profile"), proposal.Estimator == "memory-request", r == model.Replicas:
+			message = proposal.Says
+		}
+	}
+	return message
+}
+
+// tooSmall explains why a resource for which more is proposed is not scaled down.
+func (b *builder) tooSmall(r model.Resource) string {
+	if r == model.MemoryRequest && b.o.Replaced {
+		return "the request is below the usual usage, and is raised with the next scale-up that replaces the pods"
+	}
+	return "a scale-up is proposed"
+}
+
+// Saving is what a scale-down frees, summed over all affected pods.
+type Saving struct {
+	Pods             int
+	Requests, Limits model.Amounts
+}
+
+// SavingOf returns the saving of a scale-down, which either removes replicas or shrinks all pods.
+func SavingOf(o *model.Observed, from, to model.Size) Saving {
+	pods := int64(o.Live())
+	if removed := from.Replicas - to.Replicas; removed > 0 {
+		pods, to = removed, model.Size{}
+	}
+	total := func(from, to model.Amounts) model.Amounts {
+		return model.Amounts{CPU: pods * (from.CPU - to.CPU), Memory: pods * (from.Memory - to.Memory)}
+	}
+	return Saving{Pods: int(pods), Requests: total(from.Requests, to.Requests), Limits: total(from.Limits, to.Limits)}
+}
+
+// String formats the saving in cores and GiB.
+func (s Saving) String() string {
+	var parts []string
+	if s.Requests.CPU > 0 {
+		parts = append(parts, fmt.Sprintf("%.2f cores", float64(s.Requests.CPU)/1000))
+	}
+	if s.Requests.Memory > 0 {
+		parts = append(parts, fmt.Sprintf("%.2f GiB", gib(s.Requests.Memory)))
+	}
+	if s.Limits.Memory > 0 {
+		parts = append(parts, fmt.Sprintf("%.2f GiB of memory limits", gib(s.Limits.Memory)))
+	}
+	return fmt.Sprintf("%s in %d %s", strings.Join(parts, ", "), s.Pods, render.Plural(s.Pods, "pod", "pods"))
+}
+
+func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
+
+// Explain describes a plan in one line.
+func Explain(p *model.Plan) string {
+	if p.Decision == model.Stay || p.Decision == model.Restart {
+		return p.Reason
+	}
+	next := p.To
+	if p.Decision == model.Hold {
+		next = p.Wants
+	}
+	var b strings.Builder
+	for _, r := range resources {
+		withLimit := r == model.MemoryRequest && p.Decision != model.Down && p.From.Limits.Memory != next.Limits.Memory
+		if from, to := p.From.Amount(r), next.Amount(r); from != to && !withLimit {
+			b.WriteString(amountName(r, p.From) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
+		}
+	}
+	return b.String() + p.Reason
+}
+
+// amountName returns the name of a resource in messages.
+func amountName(r model.Resource, size model.Size) string {
+	switch {
+	case r == model.Replicas:
+		return "replicas"
+	case r == model.CPU:
+		return "cpu request"
+	case r == model.Memory && size.Limits.Memory > 0:
+		return "memory limit"
+	}
+	return "memory request"
+}
+
+// joinMessages joins two messages, unless one is a prefix of the other.
+func joinMessages(a, b string) string {
+	switch {
+	case strings.HasPrefix(b, a):
+		return b
+	case strings.HasPrefix(a, b):
+		return a
+	}
+	return a + "; " + b
+}
