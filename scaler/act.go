@@ -146,7 +146,7 @@ func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, l
 }
 
 func (r *Reconciler) store(ctx context.Context, c *target.Component, p *model.Plan) error {
-	from, to := convert.Requirements(convert.ResourcesToAPI(p.From)), convert.Requirements(convert.ResourcesToAPI(p.To))
+	from, to := convert.SizeToRequirements(p.From), convert.SizeToRequirements(p.To)
 	ns, err := c.Stored.Store(ctx, client.WithFieldOwner(r.Client, actuator.Owner), c.Container, from, to)
 	if apierrors.IsForbidden(err) {
 		return fmt.Errorf("%w; bind the ClusterRole metapilot:cluster-scaler-pods to the cluster-scaler in this namespace", err)

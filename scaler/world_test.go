@@ -532,7 +532,7 @@ func (w *world) kill(t *testing.T, pod *corev1.Pod) {
 func (w *world) killLater(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	w.get(t, pod)
-	must(t, podresize.Remembered(t.Context(), w, pod, pod.Spec.Containers[0].Name))
+	must(t, podresize.MarkSettled(t.Context(), w, pod, pod.Spec.Containers[0].Name))
 	<-time.After(time.Second) // exit times are whole seconds
 	w.kill(t, pod)
 }

@@ -1,4 +1,4 @@
-// Command cluster-scaler decides about the sizes of tenants' components, fast up and slowly down.
+// Command cluster-scaler autoscales the components of hosted control planes.
 package main
 
 import (

@@ -39,8 +39,8 @@ func registerReportFlags(f *pflag.FlagSet, r *fleetreport.ScheduleOptions) {
 	f.IntVar(&r.Keep, "report-keep", 14, "Number of scheduled FleetReports to keep.")
 }
 
-// recorder of Kubernetes events. If there is a receiver, it hears what is about the whole fleet, and of the rest from objects.
-func (o *options) recorder(m ctrl.Manager) (events.EventRecorder, error) {
+// newRecorder returns the recorder of Kubernetes events. With --events-url it also sets up the export of CloudEvents.
+func (o *options) newRecorder(m ctrl.Manager) (events.EventRecorder, error) {
 	recorder := m.GetEventRecorder(actuator.Owner)
 	if o.events.URL == "" {
 		return recorder, nil
@@ -52,12 +52,13 @@ func (o *options) recorder(m ctrl.Manager) (events.EventRecorder, error) {
 	return sender.Recorder(recorder), m.Add(notify.Follower{Cache: m.GetCache(), Sender: sender})
 }
 
-// reports are written by a schedule.
-func (o *options) reports(m ctrl.Manager, recorder events.EventRecorder) error {
+// addReportWriter schedules FleetReports, unless they are disabled.
+func (o *options) addReportWriter(m ctrl.Manager, recorder events.EventRecorder) error {
 	if o.report.Schedule == "" {
 		return nil
 	}
 	return m.Add(&fleetreport.Writer{
-		Client: m.GetClient(), Live: m.GetAPIReader(), Clock: clock.RealClock{}, Recorder: recorder, Lease: o.Lease(actuator.Owner), Options: o.report,
+		Client: m.GetClient(), Live: m.GetAPIReader(), Clock: clock.RealClock{}, Recorder: recorder,
+		Lease: o.Lease(actuator.Owner), Options: o.report,
 	})
 }

@@ -17,30 +17,30 @@ import (
 )
 
 // prober probes the tenants of this shard.
-func (w *wiring) prober() (source.Source, error) {
-	if w.probes.Period == 0 {
+func (b *sourceBuilder) prober() (source.Source, error) {
+	if b.probes.Period == 0 {
 		return nil, nil
 	}
-	tenants := func(ctx context.Context, take func(*v1alpha1.TenantCluster)) error {
+	tenants := func(ctx context.Context, visit func(*v1alpha1.TenantCluster)) error {
 		var list v1alpha1.TenantClusterList
-		if err := w.cluster.GetCache().List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		if err := b.cluster.GetCache().List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
 			return err
 		}
 		for i := range list.Items {
 			// Unlike Owns, Enter waits until a new leader knows its tenants.
 			if leave, ok := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(&list.Items[i])); ok {
-				take(&list.Items[i])
+				visit(&list.Items[i])
 				leave()
 			}
 		}
 		return nil
 	}
-	return probes.New(tenants, w.cluster.GetAPIReader(), clock.RealClock{}, w.probes, w.outage(w.recorder)), nil
+	return probes.New(tenants, b.cluster.GetAPIReader(), clock.RealClock{}, b.probes, b.outageReporter(b.recorder)), nil
 }
 
-// outage emits an event when failing probes suspend scale-down, and one when it resumes. Each shard decides that for
-// its own tenants.
-func (o *options) outage(recorder events.EventRecorder) func(model.Fleet) {
+// outageReporter returns a callback that emits an event when failing probes suspend scale-down, and one when it
+// resumes. Each shard decides that for its own tenants.
+func (o *options) outageReporter(recorder events.EventRecorder) func(model.Fleet) {
 	lease, prefix, scope := o.Lease(actuator.Owner), "", "fleet-wide"
 	if s := o.Shard(); s != nil {
 		lease, prefix, scope = o.Lease(s.LeaseName()), "shard "+s.LeaseName()+": ", "in shard "+s.LeaseName()

@@ -12,15 +12,15 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// querying are the flags for reading the metrics of tenant components and kubelets from Prometheus.
-type querying struct {
+// prometheusFlags configure reading the metrics of tenant components and kubelets from Prometheus.
+type prometheusFlags struct {
 	client    promclient.Options
 	matchers  string
 	period    time.Duration
 	batchSize int
 }
 
-func (q *querying) register(f *pflag.FlagSet) {
+func (q *prometheusFlags) register(f *pflag.FlagSet) {
 	f.StringVar(&q.client.URL, "prometheus-url", "",
 		"URL of a Prometheus API with the series of tenant components and kubelets, such as "+
 			"http://thanos-query.metapilot-system:9090. If set, only targets with missing or stale series are scraped directly.")
@@ -32,7 +32,7 @@ func (q *querying) register(f *pflag.FlagSet) {
 	q.client.BindFlags(f)
 }
 
-func (q *querying) check() error {
+func (q *prometheusFlags) check() error {
 	switch {
 	case q.period < time.Second || q.period > time.Minute:
 		return fmt.Errorf("invalid --prometheus-period %s: must be between 1s and 1m", q.period)
@@ -66,7 +66,7 @@ type scraper interface {
 }
 
 // apply returns the source, reading from Prometheus if there is one.
-func (q *querying) apply(s scraper) (source.Source, error) {
+func (q *prometheusFlags) apply(s scraper) (source.Source, error) {
 	if q.client.URL == "" {
 		return s, nil
 	}

@@ -30,7 +30,7 @@ type options struct {
 	sizes    string // file of a size table; empty for the default
 	records  int
 	inPlace  bool
-	scraping scraping
+	scraping scrapeFlags
 	probes   probes.Config
 	events   notify.Options
 	report   fleetreport.ScheduleOptions
@@ -93,7 +93,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	recorder, err := o.recorder(m)
+	recorder, err := o.newRecorder(m)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func run(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	if err := o.reports(m, recorder); err != nil {
+	if err := o.addReportWriter(m, recorder); err != nil {
 		return err
 	}
 	return program.Run(ctx, m)

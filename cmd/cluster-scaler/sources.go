@@ -18,16 +18,16 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/utilization"
 )
 
-// scraping are the flags of the sources that scrape tenant components and kubelets.
-type scraping struct {
+// scrapeFlags configure the sources that scrape tenant components and kubelets.
+type scrapeFlags struct {
 	bytes   int64  // per second; 0 disables scraping
 	account string // ServiceAccount for kubelets; empty disables kubelet scraping
 	caFile  string // verifies the kubelets' serving certificates
 
-	prometheus querying
+	prometheus prometheusFlags
 }
 
-func (s *scraping) register(f *pflag.FlagSet) {
+func (s *scrapeFlags) register(f *pflag.FlagSet) {
 	f.Int64Var(&s.bytes, "metrics-bytes-per-second", 8<<20,
 		"Bandwidth limit for scraping tenant components and kubelets, in total. Set to 0 to disable scraping.")
 	f.StringVar(&s.account, "kubelet-metrics-account", "metapilot-system/cluster-scaler-kubelets",
@@ -42,7 +42,7 @@ func (s *scraping) register(f *pflag.FlagSet) {
 // minBytesPerSecond allows about one scrape of one API server per minute.
 const minBytesPerSecond = 64 << 10
 
-func (s *scraping) check() error {
+func (s *scrapeFlags) check() error {
 	if s.bytes < 0 || s.bytes > 0 && s.bytes < minBytesPerSecond {
 		return fmt.Errorf("invalid --metrics-bytes-per-second %d: must be at least %d, or 0 to disable scraping",
 			s.bytes, minBytesPerSecond)
@@ -59,29 +59,30 @@ func (s *scraping) check() error {
 	return nil
 }
 
-// registry has every source: first those that say who is in trouble, then those that ask whoever is. One that flags turn off is nil.
-var registry = []func(*wiring) (source.Source, error){
-	func(*wiring) (source.Source, error) { return oom.Source{}, nil },
-	(*wiring).utilization,
-	(*wiring).pressure,
-	(*wiring).prober,
-	(*wiring).kubelets,
-	(*wiring).programs,
+// registry lists the constructors of all sources. One returns nil if flags disable it. The scrapers come last, because
+// they prioritize the components that earlier sources report as degraded.
+var registry = []func(*sourceBuilder) (source.Source, error){
+	func(*sourceBuilder) (source.Source, error) { return oom.Source{}, nil },
+	(*sourceBuilder).utilization,
+	(*sourceBuilder).pressure,
+	(*sourceBuilder).prober,
+	(*sourceBuilder).kubelets,
+	(*sourceBuilder).programs,
 }
 
-// wiring is what sources are made of.
-type wiring struct {
+// sourceBuilder holds the dependencies of the sources.
+type sourceBuilder struct {
 	*options
-	cluster  cluster.Cluster
-	recorder events.EventRecorder
-	purse    *exposition.Purse // of all that read metrics of programs
+	cluster   cluster.Cluster
+	recorder  events.EventRecorder
+	bandwidth *exposition.Purse // shared by all scrapers
 }
 
-// sources that are on, in their order.
+// sources returns the enabled sources, in order.
 func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all []source.Source, _ error) {
-	w := &wiring{o, c, recorder, exposition.NewPurse(o.scraping.bytes)}
+	b := &sourceBuilder{o, c, recorder, exposition.NewPurse(o.scraping.bytes)}
 	for _, build := range registry {
-		s, err := build(w)
+		s, err := build(b)
 		if err != nil {
 			return nil, err
 		}
@@ -92,44 +93,45 @@ func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all
 	return all, nil
 }
 
-func (w *wiring) utilization() (source.Source, error) {
-	usage, err := utilization.NewStream(w.cluster.GetConfig())
+func (b *sourceBuilder) utilization() (source.Source, error) {
+	usage, err := utilization.NewStream(b.cluster.GetConfig())
 	if err != nil {
 		return nil, err
 	}
-	return utilization.New(usage, clock.RealClock{}, w.period), nil
+	return utilization.New(usage, clock.RealClock{}, b.period), nil
 }
 
-func (w *wiring) pressure() (source.Source, error) {
-	systemOOMs, err := pressure.SystemOOMs(w.cluster.GetConfig())
+func (b *sourceBuilder) pressure() (source.Source, error) {
+	systemOOMs, err := pressure.SystemOOMs(b.cluster.GetConfig())
 	if err != nil {
 		return nil, err
 	}
-	s := pressure.New(w.cluster.GetCache(), systemOOMs, clock.RealClock{})
-	s.Stops, err = pressure.ContainerStops(w.cluster.GetConfig())
+	s := pressure.New(b.cluster.GetCache(), systemOOMs, clock.RealClock{})
+	s.Stops, err = pressure.ContainerStops(b.cluster.GetConfig())
 	return s, err
 }
 
-// kubelets are asked about throttling and memory reclaim.
-func (w *wiring) kubelets() (source.Source, error) {
-	if w.scraping.bytes == 0 || w.scraping.account == "" {
+// kubelets scrapes CPU throttling and memory reclaim.
+func (b *sourceBuilder) kubelets() (source.Source, error) {
+	if b.scraping.bytes == 0 || b.scraping.account == "" {
 		return nil, nil
 	}
-	account, err := kubelets.Account(w.scraping.account)
+	account, err := kubelets.Account(b.scraping.account)
 	if err != nil {
 		return nil, err
 	}
-	trust, err := kubelets.Trust(w.scraping.caFile, w.cluster.GetConfig())
+	tlsConfig, err := kubelets.Trust(b.scraping.caFile, b.cluster.GetConfig())
 	if err != nil {
-		return nil, fmt.Errorf("loading --kubelet-ca-file %q: %w", w.scraping.caFile, err)
+		return nil, fmt.Errorf("loading --kubelet-ca-file %q: %w", b.scraping.caFile, err)
 	}
-	c := w.cluster.GetClient()
-	return w.scraping.prometheus.apply(kubelets.New(c, kubelets.TokenOf(c, account), trust, clock.RealClock{}, w.purse))
+	c := b.cluster.GetClient()
+	return b.scraping.prometheus.apply(kubelets.New(c, kubelets.TokenOf(c, account), tlsConfig, clock.RealClock{}, b.bandwidth))
 }
 
-func (w *wiring) programs() (source.Source, error) {
-	if w.scraping.bytes == 0 {
+// programs scrapes API servers and etcd members.
+func (b *sourceBuilder) programs() (source.Source, error) {
+	if b.scraping.bytes == 0 {
 		return nil, nil
 	}
-	return w.scraping.prometheus.apply(programs.New(w.cluster.GetAPIReader(), clock.RealClock{}, w.purse))
+	return b.scraping.prometheus.apply(programs.New(b.cluster.GetAPIReader(), clock.RealClock{}, b.bandwidth))
 }

@@ -73,7 +73,7 @@ func (f *fixture) mustRefuseReplacement(memory, cause string) {
 
 func (f *fixture) mustHaveLimit(mebibytes int64) {
 	f.Helper()
-	if got := limit(f.pod, "etcd"); got != mebibytes*mi {
+	if got := specLimit(f.pod, "etcd"); got != mebibytes*mi {
 		f.Errorf("the memory limit is %d MiB, want %d; annotations %v", got/mi, mebibytes, f.pod.Annotations)
 	}
 }

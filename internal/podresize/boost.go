@@ -9,8 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -69,7 +67,7 @@ func Boost(
 	if i := slices.IndexFunc(boosts, func(b v1alpha1.Boost) bool { return b.AppliesTo(pod.UID, now) }); i >= 0 {
 		want.To, expiresIn = boosts[i].CPU.MilliValue(), boosts[i].EndTime.Sub(now)
 	}
-	hasSize := got(Status(pod, container), Complete(size, pod, container))
+	hasSize := runsWithSize(Status(pod, container), Complete(size, pod, container))
 	return expiresIn, client.IgnoreNotFound(advanceBoost(ctx, c, pod, container, want, hasSize))
 }
 
@@ -119,17 +117,12 @@ func endBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container s
 }
 
 func noteBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, value any) error {
-	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
-	return annotate(ctx, c, pod, target, containerKey(boostPrefix, container), value)
+	return annotate(ctx, c, pod, containerKey(boostPrefix, container), value)
 }
 
 func setCPURequest(ctx context.Context, c client.Client, pod *corev1.Pod, container string, millicores int64) error {
-	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
 	request := corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(millicores, resource.DecimalSI)}
-	err := patch(resizePatch(pod, container, corev1.ResourceRequirements{Requests: request}), func(raw []byte) error {
-		return c.SubResource("resize").Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, raw))
-	})
-	if err != nil {
+	if _, err := patchResize(ctx, c, pod, container, corev1.ResourceRequirements{Requests: request}); err != nil {
 		return fmt.Errorf("setting the CPU request of pod %s: %w", client.ObjectKeyFromObject(pod), err)
 	}
 	return nil

@@ -35,12 +35,12 @@ func boostExpires(f *fixture) {
 		f.Errorf("the boosted pod needs step %q, and has the boosts %v", p.Step, Boosts(f.pod))
 	}
 	f.advance("1Gi", noon)
-	if limit(f.pod, "etcd") != 1<<30 || cpuRequest(f.pod, "etcd") != 400 {
+	if specLimit(f.pod, "etcd") != 1<<30 || cpuRequest(f.pod, "etcd") != 400 {
 		f.Errorf("a rescue during the boost gives %s", Describe(Container(f.pod, "etcd").Resources))
 	}
 	f.mustBoost(f.boostTo("200m"), noon, 200)
 	f.mustBoost(f.boostTo("200m"), noon.Add(time.Minute), 50)
-	if len(Boosts(f.pod)) > 0 || limit(f.pod, "etcd") != 1<<30 {
+	if len(Boosts(f.pod)) > 0 || specLimit(f.pod, "etcd") != 1<<30 {
 		f.Errorf("after the boost the pod has %v and %s", f.pod.Annotations, Describe(Container(f.pod, "etcd").Resources))
 	}
 }

@@ -57,7 +57,7 @@ func checkReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r R
 // helps reports whether a new pod with the admitted size is worth deleting the old one for.
 func helps(admitted corev1.ResourceRequirements, pod *corev1.Pod, r Replacement) bool {
 	memory := admitted.Limits.Memory().Value()
-	if Matches(admitted, r.Size) || memory > actual(pod, r.Container) {
+	if Matches(admitted, r.Size) || memory > actualLimit(pod, r.Container) {
 		return true
 	}
 	old := Container(pod, r.Container)
@@ -75,7 +75,8 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	if conclusive := !exceedsQuota(v.refusal) && (v.refusal != "" || replicas <= 1); err != nil || conclusive {
 		return v, err
 	}
-	if old, err = livePods(ctx, c, old); err != nil {
+	old, err = livePods(ctx, c, old)
+	if err != nil {
 		return verdict{}, err
 	}
 	d := demand{pod: v.admitted, replicas: replicas, old: old, reported: v.refusal}

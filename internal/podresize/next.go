@@ -8,25 +8,26 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Step is what brings a pod closer to its size.
+// Step is the next action that brings a pod to its size.
 type Step string
 
 // Steps.
 const (
 	Done     Step = ""
 	InPlace  Step = "InPlace"
-	Recreate Step = "Recreate" // whoever makes the pod again gives it its size
-	Settle   Step = "Settle"   // it has its size, which is to be remembered
-	Held     Step = "Held"     // it waits for something, or never comes
+	Recreate Step = "Recreate" // delete it, so that its replacement gets the size
+	Settle   Step = "Settle"   // it has the size, which has to be recorded
+	Held     Step = "Held"     // the resize is waiting or impossible
 )
 
-// Next is the step that a pod needs, and why.
+// Next returns the step that a pod needs, and why.
 //
-// A running container is resized where it is, and so is one that was killed and is being started again as it was. One that was killed and waits in
-// back-off is recreated: in place, it would start with its new limit in a pod whose cgroup keeps the old one (kubernetes/kubernetes#138760), and
-// the back-off would go on. If it was killed once more while it was resized, nobody knows what its cgroup says, and it is recreated.
+// A container that runs, or is restarting without back-off, is resized in place. One in CrashLoopBackOff is recreated:
+// it would otherwise start with the new limit in a pod cgroup that keeps the old one (kubernetes/kubernetes#138760). So
+// is one that was killed during a resize, because the state of its cgroup is unknown.
 //
-// Only the amounts that want sets are compared. A recorded refusal holds the pod whatever its age; Assess knows when to retry.
+// Only the amounts that want sets are compared. A recorded refusal holds the pod whatever its age; Assess knows when to
+// retry.
 func Next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (Step, string) {
 	step, why := next(pod, container, want)
 	if r := refusalOf(pod, container, want); r != nil && r.blocks(step) {
@@ -43,16 +44,16 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	}
 	want = Complete(want, pod, container)
 	differs := !same(c.Resources, want)
-	if why := hopeless(pod, container, belowLimit(pod, container, want), differs); why != "" {
+	if why := mustRecreate(pod, container, killBelow(pod, container, want), differs); why != "" {
 		return Recreate, why
 	}
 	if why := killedInBackOff(pod, container, want); why != "" {
 		return Recreate, why
 	}
 	if differs {
-		return resizable(pod, c, status, want)
+		return resizeStep(pod, c, status, want)
 	}
-	if last := remembered(pod, container); last != nil && !last.Settled && last.To == limit(pod, container) && got(status, want) {
+	if last := lastResize(pod, container); last != nil && !last.Settled && last.To == specLimit(pod, container) && runsWithSize(status, want) {
 		return Settle, ""
 	}
 	return held(pod, container)
@@ -66,18 +67,18 @@ func held(pod *corev1.Pod, container string) (Step, string) {
 	return Done, ""
 }
 
-// hopeless is why a pod cannot get its size where it is: it waits in back-off, or was killed in a way that leaves its cgroup in doubt.
-func hopeless(pod *corev1.Pod, container string, kill *Kill, differs bool) string {
+// mustRecreate returns why an in-place resize would not take effect, or "".
+func mustRecreate(pod *corev1.Pod, container string, kill *Kill, differs bool) string {
 	status := Status(pod, container)
-	waits := status != nil && status.State.Waiting != nil && status.State.Waiting.Reason == backOff
+	inBackOff := status != nil && status.State.Waiting != nil && status.State.Waiting.Reason == backOff
 	switch {
-	case kill != nil && waits:
+	case kill != nil && inBackOff:
 		return fmt.Sprintf("it was OOM-killed at %d MiB and is in CrashLoopBackOff", kill.Limit>>20)
-	case differs && waits:
+	case differs && inBackOff:
 		return "it is in CrashLoopBackOff with its old size"
-	case kill != nil && doubtful(pod, container, kill):
+	case kill != nil && killedDuringResize(pod, container, kill):
 		return "it was OOM-killed again during the resize, so its cgroup may never get the new limit"
-	case missed(pod, container):
+	case stoppedDuringResize(pod, container):
 		return "it restarted during the resize, so its cgroup may never get the new limit"
 	}
 	return ""
@@ -101,13 +102,13 @@ func killedInBackOff(pod *corev1.Pod, container string, want corev1.ResourceRequ
 	return ""
 }
 
-// got: a container runs, and the kubelet says that it has the size. Of a container that does not run it says so, too, and is wrong.
-func got(status *corev1.ContainerStatus, want corev1.ResourceRequirements) bool {
+// runsWithSize reports whether a container runs with a size. The resources in the status of a stopped one are unreliable.
+func runsWithSize(status *corev1.ContainerStatus, want corev1.ResourceRequirements) bool {
 	return status != nil && status.State.Running != nil && status.Resources != nil && same(*status.Resources, want)
 }
 
-// belowLimit is the last kill at a lower limit than is wanted.
-func belowLimit(pod *corev1.Pod, container string, want corev1.ResourceRequirements) *Kill {
+// killBelow returns the last kill if it happened below the wanted memory limit.
+func killBelow(pod *corev1.Pod, container string, want corev1.ResourceRequirements) *Kill {
 	kills := Kills(pod, container)
 	if len(kills) == 0 {
 		return nil
@@ -118,42 +119,42 @@ func belowLimit(pod *corev1.Pod, container string, want corev1.ResourceRequireme
 	return nil
 }
 
-// doubtful: the kill came after the last resize of memory, at the limit from before it, and was not what the resize was made for.
-func doubtful(pod *corev1.Pod, container string, kill *Kill) bool {
-	last := remembered(pod, container)
-	return last != nil && !last.Settled && last.From != last.To && kill.Container != last.Ended && kill.At.After(last.At.Add(-2*time.Second))
+// killedDuringResize reports whether a new kill happened after the memory limit was changed, but before that settled.
+func killedDuringResize(pod *corev1.Pod, container string, kill *Kill) bool {
+	last := lastResize(pod, container)
+	return last != nil && !last.Settled && last.From != last.To &&
+		kill.Container != last.LastExitID && kill.At.After(last.At.Add(-2*time.Second))
 }
 
-// missed: the kubelet has looked at the pod with its new size and found the container not running, so that it starts it with that
-// (kubernetes/kubernetes#138760). Kubelets from 1.34 on say up to which generation they have looked.
-func missed(pod *corev1.Pod, container string) bool {
-	last, status := remembered(pod, container), Status(pod, container)
+// stoppedDuringResize reports whether the kubelet observed the resize while the container was not running
+// (kubernetes/kubernetes#138760). That needs status.observedGeneration, which kubelets set since 1.34.
+func stoppedDuringResize(pod *corev1.Pod, container string) bool {
+	last, status := lastResize(pod, container), Status(pod, container)
 	step, _ := pending(pod)
-	return last != nil && !last.Settled && last.Asked > 0 && pod.Status.ObservedGeneration >= last.Asked && step != Held &&
-		status != nil && status.State.Running == nil
+	return last != nil && !last.Settled && last.Generation > 0 && pod.Status.ObservedGeneration >= last.Generation &&
+		step != Held && status != nil && status.State.Running == nil
 }
 
-// resizable is how a pod gets a size that differs from its own.
-func resizable(pod *corev1.Pod, c *corev1.Container, status *corev1.ContainerStatus, want corev1.ResourceRequirements) (Step, string) {
+// resizeStep returns the step for a container whose spec differs from the wanted size.
+func resizeStep(pod *corev1.Pod, c *corev1.Container, status *corev1.ContainerStatus, want corev1.ResourceRequirements) (Step, string) {
 	switch why := notInPlace(pod, c, want); {
 	case pod.Spec.NodeName == "":
 		return Recreate, "it was never scheduled with its old size"
 	case why != "":
 		return Held, why + "; the new size applies when the pod is replaced"
-	case status == nil || status.State.Running == nil && !startsAsItWas(pod, status):
+	case status == nil || status.State.Running == nil && !restartsImmediately(pod, status):
 		return Held, "waiting for the container to start"
 	}
 	return InPlace, ""
 }
 
-// forgiven is how long after an end the kubelet has surely forgotten it: twice its longest back-off of 5 minutes, and as long again to be sure
-// (flowcontrol.Backoff, hasExpired).
-const forgiven = 20 * time.Minute
+// backOffReset is safely above the 10 minutes after which the kubelet resets a container's back-off.
+const backOffReset = 20 * time.Minute
 
-// startsAsItWas: the kubelet tells of a kill from within the sync that starts the container again, with the size from before it told. A resize that
-// comes now is what the next sync does, at once; one that comes when the container is said to run waits for the kubelet to look at its pods again,
-// up to a second. It holds only without back-off, which counts ends of the same container with the same size (kuberuntime, GetBackoffKey).
-func startsAsItWas(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
+// restartsImmediately reports whether an OOM-killed container is being restarted without back-off. The kubelet reports
+// the kill from the sync that restarts it with the old size, so a resize is safe now, and up to a second faster than
+// after the restart. Back-off counts only exits with the same size (GetBackoffKey in kuberuntime).
+func restartsImmediately(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 	end, before := status.State.Terminated, status.LastTerminationState.Terminated
 	if end == nil || end.Reason != oomKilled {
 		return false
@@ -161,27 +162,26 @@ func startsAsItWas(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 	if before == nil {
 		return status.RestartCount == 0
 	}
-	last := remembered(pod, status.Name)
-	return end.FinishedAt.Sub(before.FinishedAt.Time) > forgiven || last != nil && last.Ended == before.ContainerID
+	last := lastResize(pod, status.Name)
+	return end.FinishedAt.Sub(before.FinishedAt.Time) > backOffReset || last != nil && last.LastExitID == before.ContainerID
 }
 
 // notInPlace returns why the API server would reject a resize of a container, or "".
 func notInPlace(pod *corev1.Pod, c *corev1.Container, want corev1.ResourceRequirements) string {
 	for _, inClass := range [...]func(corev1.ResourceRequirements) bool{guaranteed, bestEffort} {
 		keepsPodOut := func(other corev1.Container) bool { return other.Name != c.Name && !inClass(other.Resources) }
-		if inClass(c.Resources) != inClass(want) && !slices.ContainsFunc(slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers), keepsPodOut) {
+		if inClass(c.Resources) != inClass(want) &&
+			!slices.ContainsFunc(slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers), keepsPodOut) {
 			return "an in-place resize would change the pod's QoS class"
 		}
 	}
 	return ""
 }
 
-// guaranteed: requests and limits are the same and complete.
 func guaranteed(r corev1.ResourceRequirements) bool {
 	return equal(r.Requests, r.Limits) && !r.Requests.Cpu().IsZero() && !r.Requests.Memory().IsZero()
 }
 
-// bestEffort: neither requests nor limits.
 func bestEffort(r corev1.ResourceRequirements) bool {
 	return equal(r.Requests, nil) && equal(r.Limits, nil)
 }
@@ -194,7 +194,7 @@ func equal(a, b corev1.ResourceList) bool {
 	return a.Cpu().MilliValue() == b.Cpu().MilliValue() && a.Memory().Cmp(*b.Memory()) == 0
 }
 
-// pending says whether the kubelet makes a resize wait.
+// pending returns Held and the reason if the pod has the condition PodResizePending.
 func pending(pod *corev1.Pod) (Step, string) {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodResizePending && c.Status == corev1.ConditionTrue {

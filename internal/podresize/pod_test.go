@@ -87,7 +87,7 @@ func has(r corev1.ResourceRequirements) change {
 // resized is what Resize notes before it resizes a pod as the others have made it, and the new size.
 func resized(at time.Time, to corev1.ResourceRequirements) change {
 	return func(p *corev1.Pod) {
-		p.Annotations[Annotation+".etcd"] = remember(p, "etcd", to.Limits.Memory().Value(), at).String()
+		p.Annotations[Annotation+".etcd"] = newResizeNote(p, "etcd", to.Limits.Memory().Value(), at).String()
 		has(to)(p)
 	}
 }
@@ -95,8 +95,8 @@ func resized(at time.Time, to corev1.ResourceRequirements) change {
 // seen: the kubelet has looked at the pod up to a generation; the resize asked for the seventh.
 func seen(observed int64) change {
 	return func(p *corev1.Pod) {
-		n := remembered(p, "etcd")
-		n.Asked, p.Status.ObservedGeneration = 7, observed
+		n := lastResize(p, "etcd")
+		n.Generation, p.Status.ObservedGeneration = 7, observed
 		p.Annotations[Annotation+".etcd"] = n.String()
 	}
 }
@@ -108,7 +108,7 @@ func runsWith(r corev1.ResourceRequirements) change {
 
 // hasSettled is what Remembered notes.
 func hasSettled(p *corev1.Pod) {
-	n := remembered(p, "etcd")
+	n := lastResize(p, "etcd")
 	n.settle(Status(p, "etcd"))
 	p.Annotations[Annotation+".etcd"] = n.String()
 }

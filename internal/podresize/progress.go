@@ -74,10 +74,10 @@ func starvedFor(
 	if !unready || Finished(pod) || status == nil || status.State.Running == nil {
 		return 0, false
 	}
-	if has := actual(pod, container); has == 0 || has >= want.Limits.Memory().Value() {
+	if has := actualLimit(pod, container); has == 0 || has >= want.Limits.Memory().Value() {
 		return 0, false
 	}
-	if last := remembered(pod, container); last != nil {
+	if last := lastResize(pod, container); last != nil {
 		since = timeutil.Later(since, last.At)
 	}
 	return since.Add(stuckAfter).Sub(now), true
@@ -110,7 +110,7 @@ func Advance(
 			p.RequeueAfter = RetryRefusedAfter
 		}
 	case Settle:
-		err = Remembered(ctx, c, pod, container)
+		err = MarkSettled(ctx, c, pod, container)
 	case Done:
 		err = dropRefusal(ctx, c, pod, container, &p, now)
 	case Held, Recreate:

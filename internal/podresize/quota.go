@@ -46,7 +46,7 @@ func checkQuotas(ctx context.Context, c client.Client, d demand) (string, error)
 	return "", nil
 }
 
-// exceeds words its answer like quota admission.
+// exceeds returns a message like that of quota admission if the quota is exceeded, or "".
 func (d demand) exceeds(quota *corev1.ResourceQuota) string {
 	named, requested := parseQuotaRefusal(d.reported)
 	if named != quota.Name && !inScope(d.pod, quota) {
@@ -65,7 +65,8 @@ func (d demand) exceeds(quota *corev1.ResourceQuota) string {
 			}
 		}
 		total := used.DeepCopy()
-		if total.Add(need); total.Cmp(hard) > 0 {
+		total.Add(need)
+		if total.Cmp(hard) > 0 {
 			return fmt.Sprintf("exceeded quota: %s, requested: %[2]s=%[3]s, used by other pods: %[2]s=%[4]s, limited: %[2]s=%[5]s",
 				quota.Name, name, &need, &used, &hard)
 		}
@@ -127,7 +128,7 @@ func matchesScope(pod *corev1.Pod, scope corev1.ScopedResourceSelectorRequiremen
 	case corev1.ResourceQuotaScopePriorityClass:
 		return MatchesClass(pod.Spec.PriorityClassName, scope)
 	case corev1.ResourceQuotaScopeCrossNamespacePodAffinity:
-		return pod.Spec.Affinity != nil && crossesNamespaces(pod.Spec.Affinity)
+		return CrossesNamespaces(pod.Spec.Affinity)
 	case corev1.ResourceQuotaScopeVolumeAttributesClass:
 		return false
 	}
@@ -156,7 +157,11 @@ func MatchesClass(class string, scope corev1.ScopedResourceSelectorRequirement) 
 	return true
 }
 
-func crossesNamespaces(affinity *corev1.Affinity) bool {
+// CrossesNamespaces reports whether an affinity refers to pods of other namespaces, which is a quota scope.
+func CrossesNamespaces(affinity *corev1.Affinity) bool {
+	if affinity == nil {
+		return false
+	}
 	var terms []corev1.PodAffinityTerm
 	for _, a := range []*corev1.PodAffinity{affinity.PodAffinity, (*corev1.PodAffinity)(affinity.PodAntiAffinity)} {
 		if a == nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -119,18 +118,17 @@ func recorded(pod *corev1.Pod, container string) *refusal {
 
 // record writes the container's refusal, or removes it if r is nil.
 func record(ctx context.Context, c client.Client, pod *corev1.Pod, container string, r *refusal) error {
-	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
 	if r == nil {
 		if recorded(pod, container) == nil {
 			return nil
 		}
-		return annotate(ctx, c, pod, target, refusalKey(container), nil)
+		return annotate(ctx, c, pod, refusalKey(container), nil)
 	}
 	raw, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
-	return annotate(ctx, c, pod, target, refusalKey(container), string(raw))
+	return annotate(ctx, c, pod, refusalKey(container), string(raw))
 }
 
 func refusalKey(container string) string { return containerKey(refusalPrefix, container) }

@@ -83,7 +83,7 @@ func canShorten(pod *corev1.Pod) bool {
 	return since.Before(pod.DeletionTimestamp.Add(-time.Duration(*grace) * time.Second))
 }
 
-// waitsForOldPod: a StatefulSet needs the old pod's name, and a Deployment may need its quota.
+// waitsForOldPod reports whether the replacement needs the old pod's name, as in a StatefulSet, or its quota.
 func waitsForOldPod(owner client.Object) bool {
 	switch w := owner.(type) {
 	case *appsv1.StatefulSet:

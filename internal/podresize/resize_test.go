@@ -168,7 +168,7 @@ func TestSizeThatTheNodeCanNeverHaveIsRemembered(t *testing.T) {
 
 func TestResizeThatAContainerHasGotIsNoted(t *testing.T) {
 	pod, a := running(resized(noon, size("50m", "96Mi", "", "768Mi"))), &api{}
-	if err := Remembered(t.Context(), a, pod, "etcd"); err != nil {
+	if err := MarkSettled(t.Context(), a, pod, "etcd"); err != nil {
 		t.Fatal(err)
 	}
 	want := `{"metadata":{"annotations":{"metapilot.io/resized.etcd":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"settled\":true,\"started\":\"2026-11-23T11:00:00Z\"}"},"uid":"u-1"}}`

@@ -1,4 +1,3 @@
-// Package actuator writes decided sizes: of tenants into TenantCluster.spec.sizing, of plain workloads into their templates and pods.
-//
-// It is the only writer of sizes. It decides nothing, and it never writes against another writer: it says who that is.
+// Package actuator applies decided sizes: to TenantCluster.spec.sizing for tenants, and to the pod template and the
+// pods of plain workloads. It never takes a tenant's size from another field manager; see ForeignError.
 package actuator

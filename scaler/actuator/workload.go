@@ -43,7 +43,7 @@ type Workload struct {
 //
 // It sends a strategic merge patch and no server-side apply. An apply would make the scaler an owner of the container's
 // list item, and nobody could rename or remove the container by their own apply any more.
-func (a Workload) Apply(ctx context.Context, workload client.Object, container string, size v1alpha1.Resources) (generation int64, err error) {
+func (a Workload) Apply(ctx context.Context, workload client.Object, container string, size v1alpha1.Resources) (int64, error) {
 	written, err := a.patch(ctx, workload, container, size)
 	if apierrors.IsForbidden(err) && refusal(err) == "" {
 		err = fmt.Errorf("%w; bind the ClusterRole metapilot:cluster-scaler-workloads to the cluster-scaler in this namespace", err)
@@ -76,18 +76,12 @@ func (a Workload) patch(
 	return written, a.Client.Patch(ctx, written, client.RawPatch(types.StrategicMergePatchType, raw), options...)
 }
 
-// Settle is Resize for a template that got its size at an unknown time.
-func (a Workload) Settle(ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources) (problem error) {
-	_, err := a.Resize(ctx, workload, container, pods, size, time.Time{})
-	return err
-}
-
 // Resize gives pods the size that new ones have been getting since the given time: in place where that works, and otherwise
 // by deleting them, one at a time, never a member that the others need, and only if the replacement is admitted. It
 // returns when to call it again; zero if only a change of a pod matters.
 func (a Workload) Resize(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources, since time.Time,
-) (again time.Duration, problem error) {
+) (recheck time.Duration, errs error) {
 	next := podresize.Replacement{
 		Owner: workload, Container: container, Size: Requirements(size), Since: since,
 		KeepGracePeriod: !a.Rescue, SizedByAdmission: a.PodsOnly,
@@ -99,13 +93,13 @@ func (a Workload) Resize(
 	var members []disruption.Member
 	for _, pod := range pods {
 		progress, err := podresize.Advance(ctx, a.Client, pod, container, Requirements(size), now)
-		problem = errors.Join(problem, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
-		again = podresize.Sooner(again, progress.RequeueAfter)
+		errs = errors.Join(errs, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
+		recheck = podresize.Sooner(recheck, progress.RequeueAfter)
 		outdated := progress.Step == podresize.Recreate && benefits(pod, next, now)
 		members = append(members, member(workload, pod, container, outdated))
 	}
 	if l := workload.GetLabels(); l[v1alpha1.EtcdClusterLabel] != "" && l["app.kubernetes.io/name"] == "etcd" {
-		return again, problem // The master-operator restarts the members of an EtcdCluster.
+		return recheck, errs // The master-operator restarts the members of an EtcdCluster.
 	}
 	for range Replicas(workload) - len(members) {
 		members = append(members, disruption.Member{Ending: true}) // until its pod is there
@@ -113,9 +107,9 @@ func (a Workload) Resize(
 	restart, disrupted := disruption.Next(members).Restart, cmp.Or(a.Disrupted, new(false))
 	if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.Name == restart }); i >= 0 && !*disrupted {
 		deleted, err := podresize.Replace(ctx, a.Client, pods[i], next, now)
-		*disrupted, problem = deleted, errors.Join(problem, err)
+		*disrupted, errs = deleted, errors.Join(errs, err)
 	}
-	return again, problem
+	return recheck, errs
 }
 
 // benefits reports whether a pod lacks something that its replacement would have.
@@ -135,7 +129,7 @@ func reference(workload client.Object) client.Object {
 	return &appsv1.Deployment{ObjectMeta: meta}
 }
 
-// Replicas is how many pods a workload has when nothing is missing.
+// Replicas returns the desired number of pods of a Deployment or StatefulSet.
 func Replicas(workload client.Object) int {
 	var n *int32
 	switch w := workload.(type) {

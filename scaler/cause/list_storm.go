@@ -34,7 +34,8 @@ func listStorm(d *detector) model.Cause {
 		return cmp.Or(cmp.Compare(a.Work, b.Work), strings.Compare(b.Schema, a.Schema))
 	})
 	requests := top.Requests + top.Rejected
-	if requests <= 0 || !d.exceeds(top.Work, stormWork) || !d.exceeds(top.Work*100, total*stormShare) || !d.exceeds(top.Work, requests*stormWidth) {
+	largeLists := requests > 0 && d.exceeds(top.Work, requests*stormWidth)
+	if !largeLists || !d.exceeds(top.Work, stormWork) || !d.exceeds(top.Work*100, total*stormShare) {
 		return none
 	}
 	c := model.Cause{

@@ -65,7 +65,8 @@ func lastHeartbeat(now time.Time, interval time.Duration, target string) time.Ti
 
 // idleExpired reports whether a gap was too long, or the clock went backwards.
 func idleExpired(idle *model.Idle, now time.Time, window time.Duration) bool {
-	return now.Before(idle.Seen) || now.Sub(idle.Seen) > heartbeatInterval(window)+maxGap || !idle.Unknown.IsZero() && now.Sub(idle.Unknown) > maxGap
+	return now.Before(idle.Seen) || now.Sub(idle.Seen) > heartbeatInterval(window)+maxGap ||
+		!idle.Unknown.IsZero() && now.Sub(idle.Unknown) > maxGap
 }
 
 // heartbeatInterval returns how often Idle.Seen is updated. Each update costs a status write.

@@ -55,7 +55,8 @@ func Pressure(o *model.Observed, p *model.Policy, pod *model.Pod) (symptom strin
 	if !pod.Running || pod.Terminating || !model.NearLimit(used, limit, p.Pressure.Threshold()) {
 		return "", time.Time{}
 	}
-	if symptom = symptomOf(o, p, pod); symptom == "" {
+	symptom = symptomOf(o, p, pod)
+	if symptom == "" {
 		return "", time.Time{}
 	}
 	return fmt.Sprintf("%s uses %s of its %s limit and %s",

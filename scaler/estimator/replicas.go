@@ -58,9 +58,10 @@ func bottleneckElsewhere(causes []model.Cause) bool {
 
 // AddedForSeats reports whether a plan adds an API server for lack of APF seats.
 func AddedForSeats(p *model.Plan) bool {
-	return p.Decision == model.Up && p.To.Replicas > p.From.Replicas && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
+	forSeats := func(proposal model.Proposal) bool {
 		return proposal.Resource == model.Replicas && proposal.Source == Seats && proposal.Value > p.From.Replicas
-	})
+	}
+	return p.Decision == model.Up && p.To.Replicas > p.From.Replicas && slices.ContainsFunc(p.Proposals, forSeats)
 }
 
 // replicaForSeats waits out short bursts, which end before a new server has started.

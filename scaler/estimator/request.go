@@ -40,7 +40,8 @@ func roundCPU(millicores int64) int64 { return ceilDiv(millicores, cpuUnit) * cp
 // LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes; zero if its profile
 // has too little history.
 func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
-	if !p.Profile || o.Profile.HistoryProblem(model.CPU, o.Now, p.History) != "" || o.Profile.HistoryProblem(model.Memory, o.Now, p.History) != "" {
+	if !p.Profile || o.Profile.HistoryProblem(model.CPU, o.Now, p.History) != "" ||
+		o.Profile.HistoryProblem(model.Memory, o.Now, p.History) != "" {
 		return model.Amounts{}
 	}
 	onPackedNodes := *o

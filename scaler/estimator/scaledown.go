@@ -23,7 +23,8 @@ const costlyBelowPercent = 40
 // needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
 func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) ScaleDownRule {
 	rec := o.Profile.Of(r)
-	rule := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: rec.UpperEstimate(), Worth: recommendedSize(o, p, r)}
+	rule := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep}
+	rule.Needs, rule.Worth = rec.UpperEstimate(), recommendedSize(o, p, r)
 	switch {
 	case Followed(o, p, r):
 		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, rule.Worth

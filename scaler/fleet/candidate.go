@@ -15,7 +15,8 @@ type Key struct{ Namespace, Name, Component string }
 func (k Key) String() string { return k.Namespace + "/" + k.Name + " " + k.Component }
 
 func (k Key) compare(other Key) int {
-	return cmp.Or(strings.Compare(k.Namespace, other.Namespace), strings.Compare(k.Name, other.Name), strings.Compare(k.Component, other.Component))
+	return cmp.Or(strings.Compare(k.Namespace, other.Namespace), strings.Compare(k.Name, other.Name),
+		strings.Compare(k.Component, other.Component))
 }
 
 // Candidate is a scale-down in the queue.

@@ -10,36 +10,36 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Conflict is what does not go together.
+// Conflict is a set of values that contradict each other.
 type Conflict struct {
-	Says string                    // with the names of all who said it, and what to write instead
-	By   []*v1alpha1.ScalingPolicy // those of them that are ScalingPolicies
+	Says string                    // names the values, their origins and the remedy
+	By   []*v1alpha1.ScalingPolicy // the ScalingPolicies among those origins
 }
 
-// Conflicts between the values that hold, each of which may be well by itself. None of them holds a rescue: of bounds the max is the stronger one.
+// Conflicts returns the contradictions between the effective values. None of them blocks an emergency scale-up.
 func (e *Effective) Conflicts() (all []Conflict) {
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		all = append(all, e.bounds(r)...)
-		all = append(all, e.loops(r)...)
+		all = append(all, e.boundsConflict(r)...)
+		all = append(all, e.oscillations(r)...)
 	}
 	return all
 }
 
-// bounds of different layers that leave nothing between them.
-func (e *Effective) bounds(r model.Resource) []Conflict {
-	least, most := minCPU, maxCPU
+// boundsConflict detects a minimum above the maximum.
+func (e *Effective) boundsConflict(r model.Resource) []Conflict {
+	minField, maxField := minCPU, maxCPU
 	if r == model.Memory {
-		least, most = minMemory, maxMemory
+		minField, maxField = minMemory, maxMemory
 	}
 	if high := e.Max.Of(r); high == 0 || e.Min.Of(r) <= high {
 		return nil
 	}
 	return e.conflict("%s is above %s, which takes precedence; set the minimum to at most "+model.Short(r, e.Max.Of(r))+
-		", or raise the maximum", least, most)
+		", or raise the maximum", minField, maxField)
 }
 
-// loops are thresholds of which one undoes the other.
-func (e *Effective) loops(r model.Resource) (all []Conflict) {
+// oscillations detects thresholds at which one change would trigger the next.
+func (e *Effective) oscillations(r model.Resource) (all []Conflict) {
 	source, target := e.CPU, e.CPUTarget
 	aboveField, targetField := cpuAbove, cpuTarget
 	if r == model.Memory {
@@ -57,7 +57,7 @@ func (e *Effective) loops(r model.Resource) (all []Conflict) {
 		all = e.conflict(fmt.Sprintf("%%s is below %%s, so every scale-up would trigger a scale-down; "+
 			"set the target to at least %d", belowPercent), targetField, below)
 	}
-	// What is used of a size is a larger share of the next one.
+	// A scale-down raises the utilization.
 	if left := 100 - e.DownStep; source.Enabled && e.Profile && belowPercent*100 > source.Above*left {
 		all = append(all, e.conflict(fmt.Sprintf("%%s with a step of %%s leaves %d%%%% utilization, above %%s, "+
 			"so a scale-down would trigger a scale-up; set belowPercent to at most %d",
@@ -66,34 +66,45 @@ func (e *Effective) loops(r model.Resource) (all []Conflict) {
 	return all
 }
 
-// conflict between fields, which are named with their values and whose they are.
+// conflict formats a message. Each %s stands for a field's name, value and origin.
 func (e *Effective) conflict(format string, names ...string) []Conflict {
 	var c Conflict
-	words := make([]any, 0, len(names))
+	var args []any
 	for _, name := range names {
-		v := e.value(indexOf(name))
-		words = append(words, fmt.Sprintf("%s %s (%s)", v.Field, v.Value, v.From))
-		if i := e.from[indexOf(name)]; i > 0 && e.voices[i-1].policy != nil && !slices.Contains(c.By, e.voices[i-1].policy) {
-			c.By = append(c.By, e.voices[i-1].policy)
+		v := e.Value(name)
+		args = append(args, fmt.Sprintf("%s %s (%s)", v.Field, v.Value, v.From))
+		if s := e.setBy[indexOf(name)]; s != nil && s.policy != nil && !slices.Contains(c.By, s.policy) {
+			c.By = append(c.By, s.policy)
 		}
 	}
-	c.Says = fmt.Sprintf(format, words...)
+	c.Says = fmt.Sprintf(format, args...)
 	return []Conflict{c}
 }
 
-func tie(a, b *v1alpha1.ScalingPolicy, what string) Conflict {
-	return Conflict{By: []*v1alpha1.ScalingPolicy{a, b}, Says: fmt.Sprintf("%s and %s set different values for %s at "+
-		"the same priority %d, so the first by name wins; raise the priority of one, or remove the field from one",
-		Name(a), Name(b), what, a.Spec.Priority)}
-}
-
-// Contradictions in all that is said about a ClusterScaler: values that do not go together, and ScalingPolicies of which only the names decide whose word
-// counts. The same may be told of several components.
+// Contradictions returns the conflicts of all components, and the ties between ScalingPolicies. It may repeat some.
 func (l *Layers) Contradictions() []Conflict {
-	all := l.rivals()
+	all := l.sectionTies()
 	for _, name := range append(l.NamedComponents(), "") {
-		e := l.merge(l.voices(name))
+		e := l.merge(l.settingsFor(name))
 		all = append(append(all, e.ties()...), e.Conflicts()...)
 	}
 	return all
+}
+
+// Conflicts returns the distinct messages of the components' conflicts.
+func (l *Layers) Conflicts(components []string) (messages []string) {
+	collect := func(e *Effective) {
+		for _, c := range e.Conflicts() {
+			if !slices.Contains(messages, c.Says) {
+				messages = append(messages, c.Says)
+			}
+		}
+	}
+	collect(l.common)
+	for _, name := range components {
+		if l.hasOwnSettings(name) {
+			collect(l.Of(name))
+		}
+	}
+	return messages
 }

@@ -3,95 +3,95 @@ package policy
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// said is what one layer says of a component.
-type said struct {
-	mode *v1alpha1.ComponentMode // nil for nothing
-	*v1alpha1.ComponentPolicy
-}
-
-// field is one value of a policy, by its name in the API.
+// field connects one setting of the API with its place in a model.Policy.
 type field struct {
 	name string
-	take func(*model.Policy, *said) bool // puts what is said into the policy, and tells whether anything is
-	show func(*model.Policy) string
+	from any // the layer's value; nil or empty if it sets none
+	to   any // a pointer into the policy; its type selects how the value is converted and formatted
 }
 
-// fields are all that layers can say of a component, in the order of the API. A test compares them with it.
-var fields = []field{
-	mode("mode.up", func(m *v1alpha1.ComponentMode) v1alpha1.ModeType { return m.Up }, func(p *model.Policy) *model.Mode { return &p.Up }),
-	mode("mode.down", func(m *v1alpha1.ComponentMode) v1alpha1.ModeType { return m.Down }, func(p *model.Policy) *model.Mode { return &p.Down }),
+// Types of field.to that need special treatment.
+type (
+	cpuBound    int64
+	memoryBound int64
+	downWindow  model.Policy // a window that a user sets also replaces the shorter default for CPU
+)
 
-	flag("sources.oom.enabled", func(s *said) *bool { return s.Sources.OOM.Enabled }, func(p *model.Policy) *bool { return &p.OOM }),
-	flag("sources.cpu.enabled", func(s *said) *bool { return s.Sources.CPU.Enabled }, func(p *model.Policy) *bool { return &p.CPU.Enabled }),
-	percent(cpuAbove, func(s *said) *v1alpha1.Percent { return s.Sources.CPU.AbovePercent }, func(p *model.Policy) *int64 { return &p.CPU.Above }),
-	span("sources.cpu.for", func(s *said) *metav1.Duration { return s.Sources.CPU.For }, func(p *model.Policy) *time.Duration { return &p.CPU.For }),
-	flag("sources.memory.enabled", func(s *said) *bool { return s.Sources.Memory.Enabled }, func(p *model.Policy) *bool { return &p.Memory.Enabled }),
-	percent(memoryAbove, func(s *said) *v1alpha1.Percent { return s.Sources.Memory.AbovePercent }, func(p *model.Policy) *int64 { return &p.Memory.Above }),
-	span("sources.memory.for", func(s *said) *metav1.Duration { return s.Sources.Memory.For }, func(p *model.Policy) *time.Duration { return &p.Memory.For }),
-	span("sources.memory.projection", func(s *said) *metav1.Duration { return s.Sources.Memory.Projection }, func(p *model.Policy) *time.Duration { return &p.Memory.Projection }),
-	flag("sources.throttling.enabled", func(s *said) *bool { return s.Sources.Throttling.Enabled }, func(p *model.Policy) *bool { return &p.Throttling.Enabled }),
-	percent("sources.throttling.abovePercent", func(s *said) *v1alpha1.Percent { return s.Sources.Throttling.AbovePercent }, func(p *model.Policy) *int64 { return &p.Throttling.Above }),
-	span("sources.throttling.for", func(s *said) *metav1.Duration { return s.Sources.Throttling.For }, func(p *model.Policy) *time.Duration { return &p.Throttling.For }),
-	flag("sources.probe.enabled", func(s *said) *bool { return s.Sources.Probe.Enabled }, func(p *model.Policy) *bool { return &p.Probe }),
-	flag("sources.pressure.enabled", func(s *said) *bool { return s.Sources.Pressure.Enabled }, func(p *model.Policy) *bool { return &p.Pressure.Enabled }),
-	percent("sources.pressure.abovePercent", func(s *said) *v1alpha1.Percent { return s.Sources.Pressure.AbovePercent }, func(p *model.Policy) *int64 { return &p.Pressure.Above }),
-	percent("sources.pressure.factorPercent", func(s *said) *v1alpha1.Percent { return s.Sources.Pressure.FactorPercent }, func(p *model.Policy) *int64 { return &p.Pressure.Factor }),
-
-	{"estimators.oom.factorsPercent", takeFactors, func(p *model.Policy) string {
-		return strings.Trim(strings.ReplaceAll(fmt.Sprint(p.Factors), " ", ", "), "[]")
-	}},
-	span("estimators.oom.repeatWithin", func(s *said) *metav1.Duration { return s.Estimators.OOM.RepeatWithin }, func(p *model.Policy) *time.Duration { return &p.RepeatWithin }),
-	flag("estimators.utilization.enabled", func(s *said) *bool { return s.Estimators.Utilization.Enabled }, func(p *model.Policy) *bool { return &p.Estimate }),
-	percent(cpuTarget, func(s *said) *v1alpha1.Percent { return s.Estimators.Utilization.CPUTargetPercent }, func(p *model.Policy) *int64 { return &p.CPUTarget }),
-	percent(memoryTarget, func(s *said) *v1alpha1.Percent { return s.Estimators.Utilization.MemoryTargetPercent }, func(p *model.Policy) *int64 { return &p.MemoryTarget }),
-	percent("estimators.utilization.maxStepPercent", func(s *said) *v1alpha1.Percent { return s.Estimators.Utilization.MaxStepPercent }, func(p *model.Policy) *int64 { return &p.MaxStep }),
-	flag("estimators.profile.enabled", func(s *said) *bool { return s.Estimators.Profile.Enabled }, func(p *model.Policy) *bool { return &p.Profile }),
-	{"estimators.profile.targetExceedance", takeTargetExceedance, func(p *model.Policy) string { return cmp.Or(p.TargetExceedance, unset) }},
-	flag("estimators.size.enabled", func(s *said) *bool { return s.Estimators.Size.Enabled }, func(p *model.Policy) *bool { return &p.BySize }),
-
-	bound(minCPU, model.CPU, func(s *said) v1alpha1.Quantities { return v1alpha1.Quantities(s.Bounds.Min) }, func(p *model.Policy) *model.Amounts { return &p.Min }),
-	bound(minMemory, model.Memory, func(s *said) v1alpha1.Quantities { return v1alpha1.Quantities(s.Bounds.Min) }, func(p *model.Policy) *model.Amounts { return &p.Min }),
-	bound(maxCPU, model.CPU, func(s *said) v1alpha1.Quantities { return v1alpha1.Quantities(s.Bounds.Max) }, func(p *model.Policy) *model.Amounts { return &p.Max }),
-	bound(maxMemory, model.Memory, func(s *said) v1alpha1.Quantities { return v1alpha1.Quantities(s.Bounds.Max) }, func(p *model.Policy) *model.Amounts { return &p.Max }),
-
-	{"replicas", takeReplicas, func(p *model.Policy) string {
-		if p.Replicas == (model.Count{}) {
-			return "not autoscaled"
-		}
-		return fmt.Sprintf("%d to %d", p.Replicas.Min, p.Replicas.Max)
-	}},
-	span("cooldown.up", func(s *said) *metav1.Duration { return s.Cooldown.Up }, func(p *model.Policy) *time.Duration { return &p.UpCooldown }),
-	span("cooldown.down", func(s *said) *metav1.Duration { return s.Cooldown.Down }, func(p *model.Policy) *time.Duration { return &p.DownCooldown }),
-	span("cooldown.boost", func(s *said) *metav1.Duration { return s.Cooldown.Boost }, func(p *model.Policy) *time.Duration { return &p.BoostCooldown }),
-	percent(below, func(s *said) *v1alpha1.Percent { return s.ScaleDown.BelowPercent }, func(p *model.Policy) *int64 { return &p.Below }),
-	{"scaleDown.window", takeWindow, showWindow},
-	percent(downStep, func(s *said) *v1alpha1.Percent { return s.ScaleDown.MaxStepPercent }, func(p *model.Policy) *int64 { return &p.DownStep }),
-	span("scaleDown.history", func(s *said) *metav1.Duration { return s.ScaleDown.History }, func(p *model.Policy) *time.Duration { return &p.History }),
-	span("scaleDown.watch", func(s *said) *metav1.Duration { return s.ScaleDown.Watch }, func(p *model.Policy) *time.Duration { return &p.Watch }),
-	flag("follow.enabled", func(s *said) *bool { return s.Follow.Enabled }, func(p *model.Policy) *bool { return &p.Follow }),
-	percent("follow.belowPercent", func(s *said) *v1alpha1.Percent { return s.Follow.BelowPercent }, func(p *model.Policy) *int64 { return &p.FollowBelow }),
-	span("follow.window", func(s *said) *metav1.Duration { return s.Follow.Window }, func(p *model.Policy) *time.Duration { return &p.FollowWindow }),
-	percent("follow.listRoomPercent", func(s *said) *v1alpha1.Percent { return s.Follow.ListRoomPercent }, func(p *model.Policy) *int64 { return &p.ListRoom }),
-	percent("tolerancePercent", func(s *said) *v1alpha1.Percent { return s.TolerancePercent }, func(p *model.Policy) *int64 { return &p.Tolerance }),
-	span("outcome.early", func(s *said) *metav1.Duration { return s.Outcome.Early }, func(p *model.Policy) *time.Duration { return &p.EarlyCheck }),
-	span("outcome.late", func(s *said) *metav1.Duration { return s.Outcome.Late }, func(p *model.Policy) *time.Duration { return &p.LateCheck }),
-	flag("causes.enabled", func(s *said) *bool { return s.Causes.Enabled }, func(p *model.Policy) *bool { return &p.Causes }),
-	{"listStorms.mode", takeListStormsMode, func(p *model.Policy) string { return string(p.ListStorms) }},
-	span("listStorms.ruleDuration", ruleDuration, func(p *model.Policy) *time.Duration { return &p.RuleDuration }),
-	span("restarts.quietFor", func(s *said) *metav1.Duration { return s.Restarts.QuietFor }, func(p *model.Policy) *time.Duration { return &p.QuietBeforeDebts }),
+// fieldsOf lists all settings of a component in the order of the API. A test checks that none is missing.
+func fieldsOf(s *settings, p *model.Policy) []field {
+	mode := cmp.Or(s.mode, &v1alpha1.ComponentMode{})
+	return []field{
+		{"mode.up", model.Mode(mode.Up), &p.Up},
+		{"mode.down", model.Mode(mode.Down), &p.Down},
+		{"sources.oom.enabled", s.Sources.OOM.Enabled, &p.OOM},
+		{"sources.cpu.enabled", s.Sources.CPU.Enabled, &p.CPU.Enabled},
+		{cpuAbove, s.Sources.CPU.AbovePercent, &p.CPU.Above},
+		{"sources.cpu.for", s.Sources.CPU.For, &p.CPU.For},
+		{"sources.memory.enabled", s.Sources.Memory.Enabled, &p.Memory.Enabled},
+		{memoryAbove, s.Sources.Memory.AbovePercent, &p.Memory.Above},
+		{"sources.memory.for", s.Sources.Memory.For, &p.Memory.For},
+		{"sources.memory.projection", s.Sources.Memory.Projection, &p.Memory.Projection},
+		{"sources.throttling.enabled", s.Sources.Throttling.Enabled, &p.Throttling.Enabled},
+		{"sources.throttling.abovePercent", s.Sources.Throttling.AbovePercent, &p.Throttling.Above},
+		{"sources.throttling.for", s.Sources.Throttling.For, &p.Throttling.For},
+		{"sources.probe.enabled", s.Sources.Probe.Enabled, &p.Probe},
+		{"sources.pressure.enabled", s.Sources.Pressure.Enabled, &p.Pressure.Enabled},
+		{"sources.pressure.abovePercent", s.Sources.Pressure.AbovePercent, &p.Pressure.Above},
+		{"sources.pressure.factorPercent", s.Sources.Pressure.FactorPercent, &p.Pressure.Factor},
+		{"estimators.oom.factorsPercent", s.Estimators.OOM.FactorsPercent, &p.Factors},
+		{"estimators.oom.repeatWithin", s.Estimators.OOM.RepeatWithin, &p.RepeatWithin},
+		{"estimators.utilization.enabled", s.Estimators.Utilization.Enabled, &p.Estimate},
+		{cpuTarget, s.Estimators.Utilization.CPUTargetPercent, &p.CPUTarget},
+		{memoryTarget, s.Estimators.Utilization.MemoryTargetPercent, &p.MemoryTarget},
+		{"estimators.utilization.maxStepPercent", s.Estimators.Utilization.MaxStepPercent, &p.MaxStep},
+		{"estimators.profile.enabled", s.Estimators.Profile.Enabled, &p.Profile},
+		{"estimators.profile.targetExceedance", s.Estimators.Profile.TargetExceedance, &p.TargetExceedance},
+		{"estimators.size.enabled", s.Estimators.Size.Enabled, &p.BySize},
+		{minCPU, s.Bounds.Min.CPU, (*cpuBound)(&p.Min.CPU)},
+		{minMemory, s.Bounds.Min.Memory, (*memoryBound)(&p.Min.Memory)},
+		{maxCPU, s.Bounds.Max.CPU, (*cpuBound)(&p.Max.CPU)},
+		{maxMemory, s.Bounds.Max.Memory, (*memoryBound)(&p.Max.Memory)},
+		{"replicas", s.Replicas, &p.Replicas},
+		{"cooldown.up", s.Cooldown.Up, &p.UpCooldown},
+		{"cooldown.down", s.Cooldown.Down, &p.DownCooldown},
+		{"cooldown.boost", s.Cooldown.Boost, &p.BoostCooldown},
+		{below, s.ScaleDown.BelowPercent, &p.Below},
+		{"scaleDown.window", s.ScaleDown.Window, (*downWindow)(p)},
+		{downStep, s.ScaleDown.MaxStepPercent, &p.DownStep},
+		{"scaleDown.history", s.ScaleDown.History, &p.History},
+		{"scaleDown.watch", s.ScaleDown.Watch, &p.Watch},
+		{"follow.enabled", s.Follow.Enabled, &p.Follow},
+		{"follow.belowPercent", s.Follow.BelowPercent, &p.FollowBelow},
+		{"follow.window", s.Follow.Window, &p.FollowWindow},
+		{"follow.listRoomPercent", s.Follow.ListRoomPercent, &p.ListRoom},
+		{"tolerancePercent", s.TolerancePercent, &p.Tolerance},
+		{"outcome.early", s.Outcome.Early, &p.EarlyCheck},
+		{"outcome.late", s.Outcome.Late, &p.LateCheck},
+		{"causes.enabled", s.Causes.Enabled, &p.Causes},
+		{"listStorms.mode", model.Mode(s.ListStorms.Mode), &p.ListStorms},
+		{"listStorms.ruleDuration", s.ListStorms.RuleDuration, &p.RuleDuration},
+		{"restarts.quietFor", s.Restarts.QuietFor, &p.QuietBeforeDebts},
+	}
 }
 
-// Fields that contradictions are looked for in.
+var (
+	noSettings = &settings{ComponentPolicy: &v1alpha1.ComponentPolicy{}}
+	allFields  = fieldsOf(noSettings, &model.Policy{}) // for their names
+)
+
+// Names of the fields that can conflict with each other.
 const (
 	cpuAbove, memoryAbove   = "sources.cpu.abovePercent", "sources.memory.abovePercent"
 	cpuTarget, memoryTarget = "estimators.utilization.cpuTargetPercent", "estimators.utilization.memoryTargetPercent"
@@ -103,125 +103,73 @@ const (
 // unset is shown for a field whose default is not a single value.
 const unset = "unset"
 
-// indexOf a field by its name.
 func indexOf(name string) int {
-	return slices.IndexFunc(fields, func(f field) bool { return f.name == name })
+	return slices.IndexFunc(allFields, func(f field) bool { return f.name == name })
 }
 
-func mode(name string, from func(*v1alpha1.ComponentMode) v1alpha1.ModeType, into func(*model.Policy) *model.Mode) field {
-	return field{name, func(p *model.Policy, s *said) bool {
-		if s.mode == nil || from(s.mode) == "" {
-			return false
-		}
-		*into(p) = model.Mode(from(s.mode))
-		return true
-	}, func(p *model.Policy) string { return string(*into(p)) }}
+func (f field) isSet() bool {
+	v := reflect.ValueOf(f.from)
+	return !v.IsZero() && (v.Kind() != reflect.Slice || v.Len() > 0)
 }
 
-func flag(name string, from func(*said) *bool, into func(*model.Policy) *bool) field {
-	return field{name, func(p *model.Policy, s *said) bool {
-		v := from(s)
-		if v != nil {
-			*into(p) = *v
+// apply copies the layer's value, which must be set, into the policy.
+func (f field) apply() {
+	switch to := f.to.(type) {
+	case *bool:
+		*to = *f.from.(*bool)
+	case *int64:
+		*to = int64(*f.from.(*v1alpha1.Percent))
+	case *time.Duration:
+		*to = f.from.(*metav1.Duration).Duration
+	case *cpuBound:
+		*to = cpuBound(f.from.(*resource.Quantity).MilliValue())
+	case *memoryBound:
+		*to = memoryBound(f.from.(*resource.Quantity).Value())
+	case *downWindow:
+		to.DownWindow, to.CPUWindow = f.from.(*metav1.Duration).Duration, 0
+	case *model.Count:
+		replicas := f.from.(*v1alpha1.ReplicasPolicy)
+		*to = model.Count{Min: int64(replicas.Min), Max: int64(replicas.Max)}
+	case *[]int64:
+		*to = nil
+		for _, percent := range f.from.([]v1alpha1.Percent) {
+			*to = append(*to, int64(percent))
 		}
-		return v != nil
-	}, func(p *model.Policy) string { return fmt.Sprint(*into(p)) }}
-}
-
-func percent(name string, from func(*said) *v1alpha1.Percent, into func(*model.Policy) *int64) field {
-	return field{name, func(p *model.Policy, s *said) bool {
-		v := from(s)
-		if v != nil {
-			*into(p) = int64(*v)
-		}
-		return v != nil
-	}, func(p *model.Policy) string {
-		if *into(p) == 0 {
-			return unset
-		}
-		return fmt.Sprint(*into(p))
-	}}
-}
-
-func span(name string, from func(*said) *metav1.Duration, into func(*model.Policy) *time.Duration) field {
-	return field{name, func(p *model.Policy, s *said) bool {
-		v := from(s)
-		if v != nil {
-			*into(p) = v.Duration
-		}
-		return v != nil
-	}, func(p *model.Policy) string { return Short(*into(p)) }}
-}
-
-func bound(name string, r model.Resource, from func(*said) v1alpha1.Quantities, into func(*model.Policy) *model.Amounts) field {
-	return field{name, func(p *model.Policy, s *said) bool {
-		v := from(s)
-		switch {
-		case r == model.CPU && v.CPU != nil:
-			into(p).CPU = v.CPU.MilliValue()
-		case r == model.Memory && v.Memory != nil:
-			into(p).Memory = v.Memory.Value()
-		default:
-			return false
-		}
-		return true
-	}, func(p *model.Policy) string {
-		if into(p).Of(r) == 0 {
-			return "none"
-		}
-		return model.Short(r, into(p).Of(r))
-	}}
-}
-
-func takeFactors(p *model.Policy, s *said) bool {
-	all := s.Estimators.OOM.FactorsPercent
-	if len(all) == 0 {
-		return false
+	default:
+		reflect.ValueOf(to).Elem().Set(reflect.ValueOf(f.from))
 	}
-	p.Factors = make([]int64, len(all))
-	for i, f := range all {
-		p.Factors[i] = int64(f)
+}
+
+// format returns the policy's value as the status shows it.
+func (f field) format() string {
+	value := reflect.ValueOf(f.to).Elem()
+	orIfZero := func(text, zero string) string {
+		if value.IsZero() {
+			return zero
+		}
+		return text
 	}
-	return true
-}
-
-func takeTargetExceedance(p *model.Policy, s *said) bool {
-	p.TargetExceedance = cmp.Or(s.Estimators.Profile.TargetExceedance, p.TargetExceedance)
-	return s.Estimators.Profile.TargetExceedance != ""
-}
-
-// takeWindow applies a window to all resources, also to the one with a shorter default.
-func takeWindow(p *model.Policy, s *said) bool {
-	if s.ScaleDown.Window == nil {
-		return false
+	switch to := f.to.(type) {
+	case *int64, *string:
+		return orIfZero(fmt.Sprint(value), unset)
+	case *time.Duration:
+		return Short(*to)
+	case *cpuBound:
+		return orIfZero(model.Short(model.CPU, int64(*to)), "none")
+	case *memoryBound:
+		return orIfZero(model.Short(model.Memory, int64(*to)), "none")
+	case *downWindow:
+		if to.CPUWindow == 0 || to.Below > 0 {
+			return Short(to.DownWindow)
+		}
+		return Short(to.DownWindow) + " (CPU: " + Short(to.CPUWindow) + ")"
+	case *model.Count:
+		return orIfZero(fmt.Sprintf("%d to %d", to.Min, to.Max), "not autoscaled")
+	case *[]int64:
+		return strings.Trim(strings.ReplaceAll(fmt.Sprint(*to), " ", ", "), "[]")
 	}
-	p.DownWindow, p.CPUWindow = s.ScaleDown.Window.Duration, 0
-	return true
+	return fmt.Sprint(value)
 }
 
-func showWindow(p *model.Policy) string {
-	if p.CPUWindow == 0 || p.Below > 0 {
-		return Short(p.DownWindow)
-	}
-	return Short(p.DownWindow) + " (CPU: " + Short(p.CPUWindow) + ")"
-}
-
-func takeReplicas(p *model.Policy, s *said) bool {
-	if s.Replicas == nil {
-		return false
-	}
-	p.Replicas = model.Count{Min: int64(s.Replicas.Min), Max: int64(s.Replicas.Max)}
-	return true
-}
-
-func takeListStormsMode(p *model.Policy, s *said) bool {
-	p.ListStorms = cmp.Or(model.Mode(s.ListStorms.Mode), p.ListStorms)
-	return s.ListStorms.Mode != ""
-}
-
-func ruleDuration(s *said) *metav1.Duration { return s.ListStorms.RuleDuration }
-
-// Short is a duration as people write it: 12h and not 12h0m0s.
-func Short(d time.Duration) string {
-	return model.ShortDuration(d)
-}
+// Short formats a duration like model.ShortDuration.
+func Short(d time.Duration) string { return model.ShortDuration(d) }

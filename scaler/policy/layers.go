@@ -9,15 +9,15 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Layers are all that is said about one ClusterScaler.
+// Layers holds all configuration that applies to one ClusterScaler.
 type Layers struct {
 	defaults model.Policy
 	cs       *v1alpha1.ClusterScaler
-	policies []*v1alpha1.ScalingPolicy // that reach it, the weakest first
-	all      *Effective                // of every component of which nothing special is said, as mostly
+	policies []*v1alpha1.ScalingPolicy // lowest precedence first
+	common   *Effective                // for components without settings of their own
 }
 
-// For finds the layers of a ClusterScaler over the defaults, among ScalingPolicies that may be of anybody. They are read, and not changed.
+// For selects the ScalingPolicies that apply to a ClusterScaler. It modifies none of its arguments.
 func For(defaults model.Policy, cs *v1alpha1.ClusterScaler, all []v1alpha1.ScalingPolicy) *Layers {
 	l := &Layers{defaults: defaults, cs: cs}
 	for i := range all {
@@ -25,13 +25,13 @@ func For(defaults model.Policy, cs *v1alpha1.ClusterScaler, all []v1alpha1.Scali
 			l.policies = append(l.policies, &all[i])
 		}
 	}
-	slices.SortFunc(l.policies, strength)
-	l.all = l.merge(l.voices(""))
+	slices.SortFunc(l.policies, comparePrecedence)
+	l.common = l.merge(l.settingsFor(""))
 	return l
 }
 
-// layer that a ScalingPolicy is in: of the whole fleet, of a namespace, of some labels.
-func layer(p *v1alpha1.ScalingPolicy) int {
+// specificity is 0 for a fleet-wide policy, 1 for that of a namespace, and 2 for one with a selector.
+func specificity(p *v1alpha1.ScalingPolicy) int {
 	switch {
 	case p.Spec.Selector != nil:
 		return 2
@@ -41,35 +41,36 @@ func layer(p *v1alpha1.ScalingPolicy) int {
 	return 0
 }
 
-// strength orders two policies: more of a layer, more priority, or the first name is stronger, and comes later.
-func strength(a, b *v1alpha1.ScalingPolicy) int {
-	return cmp.Or(rank(a, b), strings.Compare(b.Name, a.Name), strings.Compare(b.Namespace, a.Namespace))
+// comparePrecedence sorts the winning policy last. Between equal ranks, the first name wins.
+func comparePrecedence(a, b *v1alpha1.ScalingPolicy) int {
+	return cmp.Or(compareRank(a, b), strings.Compare(b.Name, a.Name), strings.Compare(b.Namespace, a.Namespace))
 }
 
-// rank is what people have decided of the order; where it is 0 the name has to.
-func rank(a, b *v1alpha1.ScalingPolicy) int {
-	return cmp.Or(cmp.Compare(layer(a), layer(b)), cmp.Compare(a.Spec.Priority, b.Spec.Priority))
+// compareRank compares by specificity, then by priority.
+func compareRank(a, b *v1alpha1.ScalingPolicy) int {
+	return cmp.Or(cmp.Compare(specificity(a), specificity(b)), cmp.Compare(a.Spec.Priority, b.Spec.Priority))
 }
 
-// voice is what somebody says of a component.
-type voice struct {
-	said
-	policy *v1alpha1.ScalingPolicy // nil for the ClusterScaler
-	own    bool                    // about the component alone
+// settings are the values that one layer sets.
+type settings struct {
+	mode *v1alpha1.ComponentMode // may be nil
+	*v1alpha1.ComponentPolicy
+	policy       *v1alpha1.ScalingPolicy // nil for the ClusterScaler
+	perComponent bool                    // from spec.components, not spec.defaults
 }
 
-// voices about a component, the weakest first. An empty name has those that are about all.
-func (l *Layers) voices(component string) []voice {
-	all := make([]voice, 0, 2*len(l.policies)+2)
+// settingsFor returns the layers of a component, lowest precedence first. An empty name selects the common ones.
+func (l *Layers) settingsFor(component string) []settings {
+	all := make([]settings, 0, 2*len(l.policies)+2)
 	for _, p := range l.policies {
-		all = append(all, voice{said{p.Spec.Mode, &p.Spec.Defaults}, p, false})
+		all = append(all, settings{p.Spec.Mode, &p.Spec.Defaults, p, false})
 	}
 	for _, p := range l.policies {
-		all = special(all, p, p.Spec.Components, l.entryName(p.Spec.Components, component))
+		all = appendNamed(all, p, p.Spec.Components, l.entryName(p.Spec.Components, component))
 	}
 	spec := &l.cs.Spec
-	all = append(all, voice{said{(*v1alpha1.ComponentMode)(&spec.Mode), &spec.Defaults}, nil, false})
-	return special(all, nil, spec.Components, l.entryName(spec.Components, component))
+	all = append(all, settings{(*v1alpha1.ComponentMode)(&spec.Mode), &spec.Defaults, nil, false})
+	return appendNamed(all, nil, spec.Components, l.entryName(spec.Components, component))
 }
 
 // entryName lets a dedicated etcd use the entry for etcd, in a list that has none for it.
@@ -83,44 +84,41 @@ func (l *Layers) entryName(named []v1alpha1.NamedComponentPolicy, component stri
 	return "etcd"
 }
 
-// special adds what is said of the component alone.
-func special(all []voice, p *v1alpha1.ScalingPolicy, named []v1alpha1.NamedComponentPolicy, component string) []voice {
+// appendNamed appends the entries of spec.components that have a name.
+func appendNamed(all []settings, p *v1alpha1.ScalingPolicy, named []v1alpha1.NamedComponentPolicy, component string) []settings {
 	for i := range named {
 		if c := &named[i]; c.Name == component {
-			all = append(all, voice{said{c.Mode, &c.ComponentPolicy}, p, true})
+			all = append(all, settings{c.Mode, &c.ComponentPolicy, p, true})
 		}
 	}
 	return all
 }
 
-// Effective is the policy of a component, and who said what of it.
+// Effective is the merged policy of a component, with the origin of each value.
 type Effective struct {
 	model.Policy
-	layers *Layers
-	voices []voice
-	from   [mostFields]int16 // of each field the voice, counted from 1; 0 for the defaults
+	layers   *Layers
+	settings []settings
+	setBy    []*settings // by index in fieldsOf; nil for a default
 }
 
-// mostFields is as many as there may be; a test counts them.
-const mostFields = 64
-
-// Of is the policy of a component. It is read, and not changed.
+// Of returns the policy of a component. Callers must not modify it.
 func (l *Layers) Of(component string) *Effective {
-	if !l.singles(component) {
-		return l.all
+	if !l.hasOwnSettings(component) {
+		return l.common
 	}
-	return l.merge(l.voices(component))
+	return l.merge(l.settingsFor(component))
 }
 
-// singles tells whether anybody says something special of a component.
-func (l *Layers) singles(component string) bool {
+// hasOwnSettings reports whether any layer has an entry for the component.
+func (l *Layers) hasOwnSettings(component string) bool {
 	fallback := l.entryName(nil, component)
 	named := func(c v1alpha1.NamedComponentPolicy) bool { return c.Name == component || c.Name == fallback }
 	return slices.ContainsFunc(l.cs.Spec.Components, named) ||
 		slices.ContainsFunc(l.policies, func(p *v1alpha1.ScalingPolicy) bool { return slices.ContainsFunc(p.Spec.Components, named) })
 }
 
-// NamedComponents are the components of which somebody says something special, by name.
+// NamedComponents returns the sorted names in spec.components of all layers.
 func (l *Layers) NamedComponents() (names []string) {
 	for i := range l.cs.Spec.Components {
 		names = append(names, l.cs.Spec.Components[i].Name)
@@ -134,13 +132,14 @@ func (l *Layers) NamedComponents() (names []string) {
 	return slices.Compact(names)
 }
 
-// merge what is said, field by field.
-func (l *Layers) merge(voices []voice) *Effective {
-	e := &Effective{Policy: l.defaults, layers: l, voices: voices}
-	for v := range e.voices {
-		for f := range fields {
-			if fields[f].take(&e.Policy, &e.voices[v].said) {
-				e.from[f] = int16(v + 1)
+// merge applies settings over the defaults, field by field.
+func (l *Layers) merge(all []settings) *Effective {
+	e := &Effective{Policy: l.defaults, layers: l, settings: all, setBy: make([]*settings, len(allFields))}
+	for i := range all {
+		for j, f := range fieldsOf(&all[i], &e.Policy) {
+			if f.isSet() {
+				f.apply()
+				e.setBy[j] = &all[i]
 			}
 		}
 	}
@@ -156,21 +155,25 @@ func (l *Layers) merge(voices []voice) *Effective {
 	return e
 }
 
-// pause is the one that lasts longest: no layer ends that of another.
+// pause returns the pause that ends last, because no layer may shorten that of another.
 func (l *Layers) pause() (longest *v1alpha1.Pause, by *v1alpha1.ScalingPolicy) {
 	longest = l.cs.Spec.Pause
 	for _, p := range slices.Backward(l.policies) {
-		if next := p.Spec.Pause; next != nil && (longest == nil || longest.Until != nil && (next.Until == nil || next.Until.After(longest.Until.Time))) {
+		next := p.Spec.Pause
+		if next == nil {
+			continue
+		}
+		if longest == nil || longest.Until != nil && (next.Until == nil || next.Until.After(longest.Until.Time)) {
 			longest, by = next, p
 		}
 	}
 	return longest, by
 }
 
-// Name of a ScalingPolicy, as people are told of it.
+// Name identifies a ScalingPolicy in messages.
 func Name(p *v1alpha1.ScalingPolicy) string { return "ScalingPolicy " + p.Namespace + "/" + p.Name }
 
-// Maintenance windows that count, and whose they are: those of the strongest layer that has any; by is nil for the ClusterScaler.
+// Maintenance returns the windows of the highest layer that has any. by is nil if that is the ClusterScaler.
 func (l *Layers) Maintenance() (windows []v1alpha1.MaintenanceWindow, by *v1alpha1.ScalingPolicy) {
 	if own := l.cs.Spec.Maintenance; len(own) > 0 {
 		return own, nil
@@ -183,5 +186,5 @@ func (l *Layers) Maintenance() (windows []v1alpha1.MaintenanceWindow, by *v1alph
 	return nil, nil
 }
 
-// Policies that reach the ClusterScaler, the weakest first. The freezes of all of them hold.
+// Policies returns those that apply, lowest precedence first.
 func (l *Layers) Policies() []*v1alpha1.ScalingPolicy { return l.policies }

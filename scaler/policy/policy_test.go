@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -27,11 +28,10 @@ func leaves(of reflect.Type, path string) (all []string) {
 	return all
 }
 
-// Whoever adds a field to the API has to say here what it does, or nobody would hear it.
-func TestEveryFieldOfTheAPIIsHeard(t *testing.T) {
+func TestEveryFieldOfTheAPIIsListed(t *testing.T) {
 	want := append(leaves(reflect.TypeFor[v1alpha1.ComponentMode](), "mode"), leaves(reflect.TypeFor[v1alpha1.ComponentPolicy](), "")...)
 	var got []string
-	for _, f := range fields {
+	for _, f := range allFields {
 		got = append(got, f.name)
 	}
 	slices.Sort(want)
@@ -39,8 +39,44 @@ func TestEveryFieldOfTheAPIIsHeard(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("fields are\n%q, and the API has\n%q", got, want)
 	}
-	if len(fields) > mostFields {
-		t.Errorf("%d fields are more than mostFields", len(fields))
+}
+
+func TestEveryFieldCanBeAppliedAndFormatted(t *testing.T) {
+	var spec struct {
+		Mode   v1alpha1.ComponentMode
+		Policy v1alpha1.ComponentPolicy
+	}
+	setAll(reflect.ValueOf(&spec).Elem())
+	for _, f := range fieldsOf(&settings{mode: &spec.Mode, ComponentPolicy: &spec.Policy}, &model.Policy{}) {
+		before := f.format()
+		f.apply()
+		if !f.isSet() || f.format() == before {
+			t.Errorf("%s stays %s", f.name, before)
+		}
+	}
+}
+
+// setAll gives every field a value other than zero.
+func setAll(v reflect.Value) {
+	switch kind := v.Kind(); {
+	case v.Type() == reflect.TypeFor[resource.Quantity]():
+		v.Set(reflect.ValueOf(resource.MustParse("1")))
+	case kind == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		setAll(v.Elem())
+	case kind == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		setAll(v.Index(0))
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			setAll(v.Field(i))
+		}
+	case kind == reflect.String:
+		v.SetString("x")
+	case kind == reflect.Bool:
+		v.SetBool(true)
+	default:
+		v.SetInt(1)
 	}
 }
 

@@ -9,107 +9,107 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Finding is what is found about a ScalingPolicy beside others.
+// Finding is the result of Survey for one ScalingPolicy.
 type Finding struct {
-	Reaches   int // ClusterScalers
+	Reaches   int // number of ClusterScalers that it applies to
 	Conflicts []string
-	Unknown   []string // components that it names, and none of those ClusterScalers has
-	Known     []string // that they have, by name, where it names unknown ones
+	Unknown   []string // components that it names and none of those ClusterScalers has
+	Known     []string // their components, sorted; set only together with Unknown
 }
 
-// Survey looks at all ScalingPolicies and whom they reach. What two of them say is compared once for all ClusterScalers that both reach, and for one
-// without labels in each namespace that has policies, so that it is told before there is any. The findings are in the order of the policies. Components are
-// those of every tenant.
-func Survey(defaults model.Policy, policies []v1alpha1.ScalingPolicy, scalers []v1alpha1.ClusterScaler, components []string) []Finding {
-	s := survey{defaults: defaults, found: make([]Finding, len(policies)), at: map[*v1alpha1.ScalingPolicy]int{}, by: map[string][]*v1alpha1.ScalingPolicy{}, seen: map[string]bool{}}
+// Survey returns a finding for each policy, in order. components are those that every tenant has.
+func Survey(
+	defaults model.Policy, policies []v1alpha1.ScalingPolicy, scalers []v1alpha1.ClusterScaler, components []string,
+) []Finding {
+	s := survey{
+		defaults: defaults, findings: make([]Finding, len(policies)), index: map[*v1alpha1.ScalingPolicy]int{},
+		byNamespace: map[string][]*v1alpha1.ScalingPolicy{}, checked: map[string]bool{},
+	}
+	existing := make([]map[string]bool, len(policies)) // components of the ClusterScalers that each policy applies to
 	for i := range policies {
 		p := &policies[i]
-		s.at[p], s.by[p.Namespace] = i, append(s.by[p.Namespace], p)
+		s.index[p], existing[i] = i, map[string]bool{}
+		s.byNamespace[p.Namespace] = append(s.byNamespace[p.Namespace], p)
 	}
-	have := make([]map[string]bool, len(policies))
 	for i := range scalers {
-		for _, p := range s.meet(&scalers[i]) {
-			at := s.at[p]
-			if s.found[at].Reaches++; len(p.Spec.Components) > 0 {
-				have[at] = with(have[at], &scalers[i], components)
+		matching := s.matching(scalers[i].Namespace, scalers[i].Labels)
+		s.addConflicts(matching)
+		for _, p := range matching {
+			s.findings[s.index[p]].Reaches++
+			if len(p.Spec.Components) > 0 {
+				addComponents(existing[s.index[p]], &scalers[i], components)
 			}
 		}
 	}
-	for i := range have {
-		s.found[i].name(policies[i].Spec.Components, have[i])
-	}
 	for i := range policies {
-		bare := &v1alpha1.ClusterScaler{}
-		bare.Namespace = policies[i].Namespace
-		s.meet(bare)
+		s.findings[i].addUnknown(policies[i].Spec.Components, existing[i])
+		s.addConflicts(s.matching(policies[i].Namespace, nil)) // even before the namespace has a ClusterScaler
 	}
-	return s.found
+	return s.findings
 }
 
-// with adds the components that a ClusterScaler looks after: its workloads, or those of its tenant.
-func with(have map[string]bool, cs *v1alpha1.ClusterScaler, components []string) map[string]bool {
-	if have == nil {
-		have = map[string]bool{}
-	}
+// addComponents adds the components of a ClusterScaler to a set.
+func addComponents(existing map[string]bool, cs *v1alpha1.ClusterScaler, components []string) {
 	for _, c := range cs.Spec.WorkloadComponents() {
-		have[c.Name] = true
+		existing[c.Name] = true
 	}
 	if len(cs.Spec.Workloads) == 0 {
 		for _, name := range components {
-			have[name] = true
+			existing[name] = true
 		}
 		for i := range cs.Status.Components { // such as a gateway
-			have[cs.Status.Components[i].Name] = true
+			existing[cs.Status.Components[i].Name] = true
 		}
 	}
-	return have
 }
 
-// name the components that nobody has. Who reaches nobody yet may be right.
-func (f *Finding) name(components []v1alpha1.NamedComponentPolicy, have map[string]bool) {
+// addUnknown lists the named components that do not exist, unless the policy applies to nothing yet.
+func (f *Finding) addUnknown(components []v1alpha1.NamedComponentPolicy, existing map[string]bool) {
 	for i := range components {
-		if name := components[i].Name; f.Reaches > 0 && !have[name] {
+		if name := components[i].Name; f.Reaches > 0 && !existing[name] {
 			f.Unknown = append(f.Unknown, name)
 		}
 	}
 	if len(f.Unknown) > 0 {
-		f.Known = slices.Sorted(maps.Keys(have))
+		f.Known = slices.Sorted(maps.Keys(existing))
 	}
 }
 
 type survey struct {
-	defaults model.Policy
-	found    []Finding
-	at       map[*v1alpha1.ScalingPolicy]int
-	by       map[string][]*v1alpha1.ScalingPolicy // namespace
-	seen     map[string]bool                      // those that met already
+	defaults    model.Policy
+	findings    []Finding
+	index       map[*v1alpha1.ScalingPolicy]int // into findings
+	byNamespace map[string][]*v1alpha1.ScalingPolicy
+	checked     map[string]bool // combinations of policies whose conflicts have been added
 }
 
-// meet tells which policies reach a ClusterScaler, and notes what does not go together in them.
-func (s *survey) meet(cs *v1alpha1.ClusterScaler) []*v1alpha1.ScalingPolicy {
-	l := &Layers{defaults: s.defaults, cs: &v1alpha1.ClusterScaler{}}
-	var key []byte
-	for _, namespace := range slices.Compact([]string{v1alpha1.SystemNamespace, cs.Namespace}) {
-		for _, p := range s.by[namespace] {
-			if selects(p.Spec.Selector, cs.Labels) {
-				l.policies, key = append(l.policies, p), binary.AppendUvarint(key, uint64(s.at[p]))
+// matching returns the policies that apply to a ClusterScaler with this namespace and these labels.
+func (s *survey) matching(namespace string, labels map[string]string) (policies []*v1alpha1.ScalingPolicy) {
+	for _, namespace := range slices.Compact([]string{v1alpha1.SystemNamespace, namespace}) {
+		for _, p := range s.byNamespace[namespace] {
+			if selects(p.Spec.Selector, labels) {
+				policies = append(policies, p)
 			}
 		}
 	}
-	if !s.seen[string(key)] {
-		s.seen[string(key)] = true
-		met := slices.Clone(l.policies)
-		slices.SortFunc(l.policies, strength)
-		s.note(l)
-		return met
-	}
-	return l.policies
+	return policies
 }
 
-func (s *survey) note(l *Layers) {
-	for _, c := range l.Contradictions() {
+// addConflicts checks each combination of policies once. It may reorder them.
+func (s *survey) addConflicts(policies []*v1alpha1.ScalingPolicy) {
+	var key []byte
+	for _, p := range policies {
+		key = binary.AppendUvarint(key, uint64(s.index[p]))
+	}
+	if s.checked[string(key)] {
+		return
+	}
+	s.checked[string(key)] = true
+	slices.SortFunc(policies, comparePrecedence)
+	layers := Layers{defaults: s.defaults, cs: &v1alpha1.ClusterScaler{}, policies: policies}
+	for _, c := range layers.Contradictions() {
 		for _, p := range c.By {
-			if f := &s.found[s.at[p]]; !slices.Contains(f.Conflicts, c.Says) {
+			if f := &s.findings[s.index[p]]; !slices.Contains(f.Conflicts, c.Says) {
 				f.Conflicts = append(f.Conflicts, c.Says)
 			}
 		}

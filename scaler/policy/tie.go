@@ -10,31 +10,31 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// maxRivals is the number of strongest policies of a rank with which each other one is compared. The winner is among
-// them, so every overridden value is reported, and the cost stays linear.
-const maxRivals = 4
+// maxCompared is the number of highest-precedence policies of a rank with which each other one is compared. The winner
+// is among them, so every overridden value is reported, and the cost stays linear.
+const maxCompared = 4
 
-// setting is the value that the voice or policy at an index gives to a field.
-type setting struct {
+// indexedValue is the value that the layer at an index gives to a field.
+type indexedValue struct {
 	index int
 	value string
 }
 
-// indexedConflict is a conflict between the voices or policies at two indexes.
+// indexedConflict is a conflict between the layers at two indexes.
 type indexedConflict struct {
 	weaker, stronger int
 	Conflict
 }
 
-// compareRivals calls compare for the pairs of settings that have the same rank. They must be sorted by strength.
-func compareRivals(settings []setting, sameRank func(i, j int) bool, compare func(weaker, stronger setting)) {
-	for start, end := 0, 0; start < len(settings); start = end {
-		for end++; end < len(settings) && sameRank(settings[start].index, settings[end].index); {
+// compareEqualRanks calls compare for pairs of values of the same rank. They must be sorted by precedence.
+func compareEqualRanks(values []indexedValue, sameRank func(i, j int) bool, compare func(weaker, stronger indexedValue)) {
+	for start, end := 0, 0; start < len(values); start = end {
+		for end < len(values) && sameRank(values[start].index, values[end].index) {
 			end++
 		}
 		for i := start; i < end; i++ {
-			for j := max(i+1, end-maxRivals); j < end; j++ {
-				compare(settings[i], settings[j])
+			for j := max(i+1, end-maxCompared); j < end; j++ {
+				compare(values[i], values[j])
 			}
 		}
 	}
@@ -55,22 +55,26 @@ func (e *Effective) ties() []Conflict {
 	if !e.layers.hasEqualRanks() {
 		return nil
 	}
-	sameRank := func(i, j int) bool {
-		return e.voices[i].own == e.voices[j].own && rank(e.voices[i].policy, e.voices[j].policy) == 0
-	}
-	var found []indexedConflict
-	var scratch model.Policy
-	for f := range fields {
-		var settings []setting
-		for i := range e.voices {
-			if v := &e.voices[i]; v.policy != nil && fields[f].take(&scratch, &v.said) {
-				settings = append(settings, setting{i, fields[f].show(&scratch)})
+	values := make([][]indexedValue, len(allFields))
+	for i := range e.settings {
+		for j, f := range fieldsOf(&e.settings[i], &model.Policy{}) {
+			if e.settings[i].policy != nil && f.isSet() {
+				f.apply()
+				values[j] = append(values[j], indexedValue{i, f.format()})
 			}
 		}
-		compareRivals(settings, sameRank, func(b, a setting) {
-			if a.value != b.value {
-				what := fmt.Sprintf("%s (%s and %s)", fields[f].name, a.value, b.value)
-				found = append(found, indexedConflict{b.index, a.index, tie(e.voices[a.index].policy, e.voices[b.index].policy, what)})
+	}
+	sameRank := func(i, j int) bool {
+		a, b := &e.settings[i], &e.settings[j]
+		return a.perComponent == b.perComponent && compareRank(a.policy, b.policy) == 0
+	}
+	var found []indexedConflict
+	for j := range values {
+		compareEqualRanks(values[j], sameRank, func(weaker, stronger indexedValue) {
+			if stronger.value != weaker.value {
+				what := fmt.Sprintf("%s (%s and %s)", allFields[j].name, stronger.value, weaker.value)
+				conflict := tie(e.settings[stronger.index].policy, e.settings[weaker.index].policy, what)
+				found = append(found, indexedConflict{weaker.index, stronger.index, conflict})
 			}
 		})
 	}
@@ -79,25 +83,25 @@ func (e *Effective) ties() []Conflict {
 
 func (l *Layers) hasEqualRanks() bool {
 	for i := 1; i < len(l.policies); i++ {
-		if rank(l.policies[i-1], l.policies[i]) == 0 {
+		if compareRank(l.policies[i-1], l.policies[i]) == 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// rivals returns the ties in maintenance and fleet, which are not merged field by field.
-func (l *Layers) rivals() []Conflict {
+// sectionTies returns the ties in maintenance and fleet, which are not merged field by field.
+func (l *Layers) sectionTies() []Conflict {
 	var found []indexedConflict
 	check := func(name string, isSet func(*v1alpha1.ScalingPolicy) bool, equal func(a, b *v1alpha1.ScalingPolicySpec) bool) {
-		var settings []setting
+		var values []indexedValue
 		for i, p := range l.policies {
 			if isSet(p) {
-				settings = append(settings, setting{index: i})
+				values = append(values, indexedValue{index: i})
 			}
 		}
-		sameRank := func(i, j int) bool { return rank(l.policies[i], l.policies[j]) == 0 }
-		compareRivals(settings, sameRank, func(weaker, stronger setting) {
+		sameRank := func(i, j int) bool { return compareRank(l.policies[i], l.policies[j]) == 0 }
+		compareEqualRanks(values, sameRank, func(weaker, stronger indexedValue) {
 			if a, b := l.policies[stronger.index], l.policies[weaker.index]; !equal(&a.Spec, &b.Spec) {
 				found = append(found, indexedConflict{weaker.index, stronger.index, tie(a, b, name)})
 			}
@@ -105,7 +109,13 @@ func (l *Layers) rivals() []Conflict {
 	}
 	check("maintenance", func(p *v1alpha1.ScalingPolicy) bool { return len(p.Spec.Maintenance) > 0 },
 		func(a, b *v1alpha1.ScalingPolicySpec) bool { return slices.Equal(a.Maintenance, b.Maintenance) })
-	check("fleet", func(p *v1alpha1.ScalingPolicy) bool { return layer(p) == 0 && p.Spec.Fleet != nil },
+	check("fleet", func(p *v1alpha1.ScalingPolicy) bool { return specificity(p) == 0 && p.Spec.Fleet != nil },
 		func(a, b *v1alpha1.ScalingPolicySpec) bool { return reflect.DeepEqual(a.Fleet, b.Fleet) })
 	return inPairOrder(found)
+}
+
+func tie(a, b *v1alpha1.ScalingPolicy, what string) Conflict {
+	return Conflict{By: []*v1alpha1.ScalingPolicy{a, b}, Says: fmt.Sprintf("%s and %s set different values for %s at "+
+		"the same priority %d, so the first by name wins; raise the priority of one, or remove the field from one",
+		Name(a), Name(b), what, a.Spec.Priority)}
 }

@@ -20,13 +20,13 @@ func TestEveryLoserOfALargeTieIsReportedInLinearSpace(t *testing.T) {
 	}
 	cs := &v1alpha1.ClusterScaler{}
 	cs.Namespace = "a"
-	conflicts, losers := For(model.Policy{}, cs, policies).all.ties(), map[string]bool{}
+	conflicts, losers := For(model.Policy{}, cs, policies).common.ties(), map[string]bool{}
 	for _, c := range conflicts {
 		if c.By[0].Name == "p0000" {
 			losers[c.By[1].Name] = true
 		}
 	}
-	if len(losers) != len(policies)-1 || len(conflicts) > maxRivals*len(policies) {
+	if len(losers) != len(policies)-1 || len(conflicts) > maxCompared*len(policies) {
 		t.Errorf("%d conflicts name %d policies that lose to the first", len(conflicts), len(losers))
 	}
 }

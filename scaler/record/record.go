@@ -123,7 +123,8 @@ func Kills(o *model.Observed) []v1alpha1.OOMKill { return convert.KillsToAPI(o.K
 func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	for _, k := range o.Kills {
 		at := metav1.NewTime(k.At)
-		e := v1alpha1.Evidence{Source: model.OOMSource, Pod: k.Pod, At: &at, Says: "OOM-killed at a memory limit of " + model.Short(model.Memory, k.Limit)}
+		e := v1alpha1.Evidence{Source: model.OOMSource, Pod: k.Pod, At: &at}
+		e.Says = "OOM-killed at a memory limit of " + model.Short(model.Memory, k.Limit)
 		if k.Cause != "" {
 			e.Source, e.Says = model.PressureSource, k.Describe()
 		}
@@ -136,7 +137,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 			at := metav1.NewTime(last.At)
 			all = append(all, v1alpha1.Evidence{Source: "utilization", Pod: pod.Name, At: &at, Says: fmt.Sprintf(
 				"uses %s of CPU and %s of memory (%d samples)", model.Short(model.CPU, last.CPU), model.Short(model.Memory, last.Memory), n),
-				Uses: convert.SizeToAPI(model.Size{Requests: model.Amounts{CPU: last.CPU, Memory: last.Memory}}).Requests})
+				Uses: convert.AmountsToAPI(model.Amounts{CPU: last.CPU, Memory: last.Memory})})
 		}
 	}
 	all = append(all, profileEvidence(o, p)...)

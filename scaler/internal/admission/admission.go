@@ -86,12 +86,8 @@ func sum(a, b model.Amounts) model.Amounts {
 	return model.Amounts{CPU: a.CPU + b.CPU, Memory: a.Memory + b.Memory}
 }
 
-func larger(a, b model.Amounts) model.Amounts {
-	return model.Amounts{CPU: max(a.CPU, b.CPU), Memory: max(a.Memory, b.Memory)}
-}
-
-// beside returns the sum of a pod's other long-running containers, and its largest init container.
-func beside(spec *corev1.PodSpec, container string) (others, init model.Size) {
+// otherContainers returns the sum of a pod's other long-running containers, and its largest init container.
+func otherContainers(spec *corev1.PodSpec, container string) (others, init model.Size) {
 	for i, c := range slices.Concat(spec.Containers, spec.InitContainers) {
 		size := convert.SizeFromRequirements(&c.Resources)
 		switch {
@@ -99,7 +95,7 @@ func beside(spec *corev1.PodSpec, container string) (others, init model.Size) {
 		case i < len(spec.Containers) || IsSidecar(&c):
 			others.Requests, others.Limits = sum(others.Requests, size.Requests), sum(others.Limits, size.Limits)
 		default:
-			init.Requests, init.Limits = larger(init.Requests, size.Requests), larger(init.Limits, size.Limits)
+			init.Requests, init.Limits = init.Requests.Max(size.Requests), init.Limits.Max(size.Limits)
 		}
 	}
 	return others, init
@@ -116,7 +112,7 @@ func podLevel(c *Component, spec *corev1.PodSpec) (all []model.Constraint) {
 	if spec.Resources == nil {
 		return nil
 	}
-	others, _ := beside(spec, c.Container)
+	others, _ := otherContainers(spec, c.Container)
 	for _, r := range resources {
 		rule := model.Constraint{Source: "the pod template", Resource: r}
 		if limit, set := amountIn(spec.Resources.Limits, r); set {

@@ -16,8 +16,8 @@ func (n *Namespace) defaults() (size model.Size) {
 	for i := range n.LimitRanges {
 		for _, item := range n.LimitRanges[i].Spec.Limits {
 			if item.Type == corev1.LimitTypeContainer {
-				size.Requests = larger(size.Requests, convert.AmountsFromResourceList(item.DefaultRequest))
-				size.Limits = larger(size.Limits, convert.AmountsFromResourceList(item.Default))
+				size.Requests = size.Requests.Max(convert.AmountsFromResourceList(item.DefaultRequest))
+				size.Limits = size.Limits.Max(convert.AmountsFromResourceList(item.Default))
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func (n *Namespace) limitRanges(c *Component, spec *corev1.PodSpec) (all []model
 				all = append(append(all, bounds(base, item)...), defaultLimits(base, item, c.Size)...)
 			case corev1.LimitTypePod:
 				pod := base
-				pod.Others, pod.Init = beside(spec, c.Container)
+				pod.Others, pod.Init = otherContainers(spec, c.Container)
 				all = append(all, slices.DeleteFunc(bounds(pod, item), func(rule model.Constraint) bool {
 					return setAtPodLevel(spec, rule.Kind, rule.Resource)
 				})...)

@@ -46,7 +46,7 @@ func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i
 			Source: fmt.Sprintf("ResourceQuota %s/%s", quota.Namespace, quota.Name), Field: string(d.name),
 			Kind: d.kind, Resource: d.resource, Amount: hard, Quota: true, Used: n.usedOutside(c, quota, d),
 		}
-		rule.Others, rule.Init = beside(spec, c.Container)
+		rule.Others, rule.Init = otherContainers(spec, c.Container)
 		rule.Others.Requests = sum(rule.Others.Requests, convert.AmountsFromResourceList(spec.Overhead))
 		rule.Others.Limits = sum(rule.Others.Limits, convert.AmountsFromResourceList(spec.Overhead))
 		counted := map[string]bool{c.Workload: true} // workloads whose pods are accounted for
@@ -95,8 +95,8 @@ func (n *Namespace) usedOutside(c *Component, quota *corev1.ResourceQuota, d dim
 // usage is what a quota charges for a pod.
 func (d dimension) usage(pod *corev1.Pod) int64 {
 	options := resourcehelper.PodResourcesOptions{UseStatusResources: true}
-	switch ended := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed; {
-	case ended && d.name != "count/pods":
+	switch {
+	case podresize.Finished(pod) && d.name != "count/pods":
 		return 0
 	case d.kind == model.MaxPods:
 		return 1
@@ -121,7 +121,7 @@ func (d dimension) growth(c *Component) int64 {
 // reserve adds what another component will use beyond its present pods: its decided size in all replicas, and, in a
 // tenant, its surge pod.
 func (n *Namespace) reserve(rule *model.Constraint, d dimension, other *Component) {
-	others, _ := beside(other.spec(), other.Container)
+	others, _ := otherContainers(other.spec(), other.Container)
 	each, defaults := int64(1), n.defaults()
 	if r := d.resource; d.kind == model.MaxLimit {
 		each = cmp.Or(other.Size.Limits.Of(r), defaults.Limits.Of(r)) + others.Limits.Of(r)

@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -26,19 +25,6 @@ func Read(ctx context.Context, cache client.Reader, namespace string) (*Namespac
 		}
 	}
 	return &Namespace{Quotas: quotas.Items, LimitRanges: ranges.Items, Pods: pods.Items}, nil
-}
-
-// Trim is a cache transform that drops what is never read of a ResourceQuota or LimitRange.
-func Trim(o any) (any, error) {
-	if quota, ok := o.(*corev1.ResourceQuota); ok {
-		quota.Status.Used = nil
-	}
-	if object, ok := o.(metav1.Object); ok {
-		object.SetManagedFields(nil)
-		object.SetAnnotations(nil)
-		object.SetLabels(nil)
-	}
-	return o, nil
 }
 
 // Changed passes the events that can change a constraint. A quota's status.used changes with every pod.

@@ -33,27 +33,8 @@ func matches(r corev1.ScopedResourceSelectorRequirement, spec *corev1.PodSpec) b
 	case corev1.ResourceQuotaScopePriorityClass:
 		return podresize.MatchesClass(spec.PriorityClassName, r)
 	case corev1.ResourceQuotaScopeCrossNamespacePodAffinity:
-		return CrossNamespace(spec.Affinity)
+		return podresize.CrossesNamespaces(spec.Affinity)
 	case corev1.ResourceQuotaScopeVolumeAttributesClass:
 	}
 	return false
-}
-
-// CrossNamespace reports whether an affinity refers to pods of other namespaces, which is a quota scope.
-func CrossNamespace(a *corev1.Affinity) bool {
-	if a == nil {
-		return false
-	}
-	if p := a.PodAffinity; p != nil &&
-		crosses(p.RequiredDuringSchedulingIgnoredDuringExecution, p.PreferredDuringSchedulingIgnoredDuringExecution) {
-		return true
-	}
-	p := a.PodAntiAffinity
-	return p != nil && crosses(p.RequiredDuringSchedulingIgnoredDuringExecution, p.PreferredDuringSchedulingIgnoredDuringExecution)
-}
-
-func crosses(required []corev1.PodAffinityTerm, preferred []corev1.WeightedPodAffinityTerm) bool {
-	other := func(t corev1.PodAffinityTerm) bool { return len(t.Namespaces) > 0 || t.NamespaceSelector != nil }
-	return slices.ContainsFunc(required, other) ||
-		slices.ContainsFunc(preferred, func(t corev1.WeightedPodAffinityTerm) bool { return other(t.PodAffinityTerm) })
 }

@@ -36,7 +36,7 @@ const (
 	// waitPercent is the share of time that a container's tasks may wait for a CPU before it counts as starved.
 	waitPercent = 10
 	// Usage in percent of the request that calls for a boost: a starved container may not even get its whole request.
-	sufferingPercent, contendedPercent = 80, 100
+	starvedPercent, contendedPercent = 80, 100
 )
 
 // Trigger returns when a pod's usage calls for a boost, and the evidence of contention. It is disabled for a pod that
@@ -46,8 +46,8 @@ func Trigger(o *model.Observed, p *model.Policy, pod *model.Pod) (trigger model.
 	if p.CPU.Above > 0 || o.Size.Limits.CPU > 0 {
 		return trigger, ""
 	}
-	if evidence = suffering(o, p, pod); evidence != "" {
-		trigger.Above = sufferingPercent
+	if evidence := starvationSymptom(o, p, pod); evidence != "" {
+		trigger.Above = starvedPercent
 		return trigger, evidence
 	}
 	if o.Packed && Packable(o, p) { // the node is meant to be busy at its peak
@@ -69,14 +69,14 @@ func UsageTrigger(o *model.Observed, p *model.Policy) model.Utilization {
 	switch {
 	case trigger.Above > 0:
 	case o.Size.Limits.CPU > 0: // usage cannot exceed a request that equals the limit
-		trigger.Above = sufferingPercent
+		trigger.Above = starvedPercent
 	default:
 		trigger.Above = contendedPercent
 	}
 	return trigger
 }
 
-func suffering(o *model.Observed, p *model.Policy, pod *model.Pod) string {
+func starvationSymptom(o *model.Observed, p *model.Policy, pod *model.Pod) string {
 	servesRequests := o.Quorum || o.Component == "kube-apiserver"
 	switch {
 	case pod.CPUWait >= waitPercent:
@@ -110,15 +110,15 @@ const (
 	warmUp = 15 * time.Second
 	// slowStart is how long a start may take on a node whose usage is unknown.
 	slowStart = 30 * time.Second
-	// hopeless is the age from which an unready container is broken rather than slow.
-	hopeless = 10 * time.Minute
+	// maxStartTime is the age from which an unready container is broken rather than slow.
+	maxStartTime = 10 * time.Minute
 )
 
 // slowStartOf describes why a starting pod needs a boost; empty if it does not.
 func slowStartOf(pod *model.Pod, now time.Time) string {
 	age := now.Sub(pod.Started)
 	switch {
-	case age >= hopeless || pod.Ready && age >= warmUp:
+	case age >= maxStartTime || pod.Ready && age >= warmUp:
 		return ""
 	case pod.CPUWait >= waitPercent:
 		return waiting(pod)

@@ -118,7 +118,7 @@ func (t *Tracker) replicaBlocked(group string, now time.Time) string {
 func (t *Tracker) exhausted(
 	confirmed map[types.NamespacedName]entry, group string, now time.Time,
 	counts func(entry) bool, budget func(fleet.Budgets) fleet.Budget,
-) (scope string, b fleet.Budget) {
+) (scope string, _ fleet.Budget) {
 	usedUp := func(b fleet.Budget, wholeFleet bool) bool {
 		used := 0
 		t.each(confirmed, func(e entry) {
@@ -128,7 +128,7 @@ func (t *Tracker) exhausted(
 		})
 		return used >= b.Count
 	}
-	if b = budget(t.policy.Fleet); usedUp(b, true) {
+	if b := budget(t.policy.Fleet); usedUp(b, true) {
 		return "the fleet", b
 	}
 	if budgets, grouped := t.policy.Of(group); grouped && usedUp(budget(budgets), false) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 )
@@ -31,10 +30,12 @@ func Trim(obj any) (any, error) {
 	case *v1alpha1.TenantCluster:
 		trimTenant(o)
 		return o, nil
-	case *corev1.ResourceQuota, *corev1.LimitRange:
-		return admission.Trim(o)
+	case *corev1.ResourceQuota:
+		o.Labels, o.Annotations, o.Status.Used = nil, nil, nil
+	case *corev1.LimitRange:
+		o.Labels, o.Annotations = nil, nil
 	case *autoscalingv2.HorizontalPodAutoscaler:
-		return hpa.Trim(o)
+		return hpa.Trim(o), nil
 	case *corev1.Namespace:
 		maps.DeleteFunc(o.Annotations, func(key, _ string) bool { return !podresize.IsStoredSize(key) })
 	case *v1alpha1.WorkloadProfile:

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 )
 
@@ -45,7 +46,7 @@ func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 		// Quota scopes select by these two, and by cross-namespace affinity.
 		PriorityClassName: spec.PriorityClassName, ActiveDeadlineSeconds: spec.ActiveDeadlineSeconds,
 	}
-	if admission.CrossNamespace(spec.Affinity) {
+	if podresize.CrossesNamespaces(spec.Affinity) {
 		trimmed.Affinity = spec.Affinity
 	}
 	for i := range spec.Containers {

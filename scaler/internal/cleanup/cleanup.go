@@ -1,4 +1,4 @@
-// Package cleanup removes what no ClusterScaler stands behind any more: sizes stored in namespaces, and CPU boosts of
+// Package cleanup removes what no ClusterScaler manages any longer: sizes stored in namespaces, and CPU boosts of
 // plain workloads. It needs no finalizers, so nothing is stuck when Metapilot is down or uninstalled.
 package cleanup
 

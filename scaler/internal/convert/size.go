@@ -94,6 +94,11 @@ func Requirements(r v1alpha1.Resources) corev1.ResourceRequirements {
 	return corev1.ResourceRequirements{Requests: resourceList(r.Requests), Limits: resourceList(r.Limits)}
 }
 
+// SizeToRequirements converts a size to the resources of a container.
+func SizeToRequirements(s model.Size) corev1.ResourceRequirements {
+	return Requirements(ResourcesToAPI(s))
+}
+
 // SizeFromRequirements converts the CPU and memory of a container.
 func SizeFromRequirements(r *corev1.ResourceRequirements) model.Size {
 	return model.Size{Requests: AmountsFromResourceList(r.Requests), Limits: AmountsFromResourceList(r.Limits)}

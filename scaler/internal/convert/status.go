@@ -95,12 +95,12 @@ func IdleFromAPI(idle *v1alpha1.Idle) model.IdlePeriods {
 	if idle == nil {
 		return model.IdlePeriods{}
 	}
-	var s model.IdlePeriods
-	*s.Of(model.CPU) = idleFromAPI(idle.CPU, model.CPU)
-	*s.Of(model.Memory) = idleFromAPI(idle.Memory, model.Memory)
-	*s.Of(model.MemoryRequest) = idleFromAPI(idle.MemoryRequest, model.MemoryRequest)
-	*s.Of(model.Replicas) = idleFromAPI(idle.Replicas, model.Replicas)
-	return s
+	return model.IdlePeriods{
+		CPU:           idleFromAPI(idle.CPU, model.CPU),
+		Memory:        idleFromAPI(idle.Memory, model.Memory),
+		MemoryRequest: idleFromAPI(idle.MemoryRequest, model.MemoryRequest),
+		Replicas:      idleFromAPI(idle.Replicas, model.Replicas),
+	}
 }
 
 func idleFromAPI(idle *v1alpha1.IdleResource, r model.Resource) model.Idle {
@@ -163,7 +163,8 @@ func BoostsToAPI(boosts []model.Boost) (all []v1alpha1.Boost) {
 func BoostsFromAPI(boosts []v1alpha1.Boost) (all []model.Boost) {
 	for _, b := range boosts {
 		all = append(all, model.Boost{
-			Pod: b.Pod, UID: string(b.UID), CPU: b.CPU.MilliValue(), Source: b.Source, Reason: b.Reason, Until: b.EndTime.Time, DryRun: b.DryRun,
+			Pod: b.Pod, UID: string(b.UID), CPU: b.CPU.MilliValue(),
+			Source: b.Source, Reason: b.Reason, Until: b.EndTime.Time, DryRun: b.DryRun,
 		})
 	}
 	return all

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -35,17 +36,12 @@ type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 type Requeue struct{ after time.Duration }
 
 // Within requests a reconcile after d at the latest. It ignores zero.
-func (r *Requeue) Within(d time.Duration) {
-	if d != 0 && (r.after == 0 || d < r.after) {
-		r.after = d
-	}
-}
+func (r *Requeue) Within(d time.Duration) { r.after = podresize.Sooner(r.after, d) }
 
 // IfActive requests an early reconcile if a component is new or boosted, was resized or killed recently, or fails its probe.
 func (r *Requeue) IfActive(o *model.Observed) {
 	recent := func(t time.Time) bool { return o.Now.Sub(t) < recentWindow }
-	killed := len(o.Kills) > 0 && recent(o.Kills[len(o.Kills)-1].At)
-	if o.Probe.Failing || len(o.Boosts) > 0 || killed || recent(o.Born) || recent(o.Grown) || recent(o.Shrunk) {
+	if o.Probe.Failing || len(o.Boosts) > 0 || recent(o.LastKill()) || recent(o.Born) || recent(o.Grown) || recent(o.Shrunk) {
 		r.Within(activePeriod)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -93,9 +94,7 @@ func (s *Store) Follow(
 ) (recheck time.Duration, err error) {
 	for _, r := range records {
 		status, after := record.NextStatus(r, state, p)
-		if after != 0 && (recheck == 0 || after < recheck) {
-			recheck = after
-		}
+		recheck = podresize.Sooner(recheck, after)
 		// reflect.DeepEqual is much cheaper, and nearly always enough.
 		if reflect.DeepEqual(&status, &r.Status) || equality.Semantic.DeepEqual(status, r.Status) {
 			continue

@@ -56,17 +56,13 @@ func Describe(a model.Autoscalers) string {
 	return strings.Join(parts, "; ")
 }
 
-// Trim is a cache transform that keeps only what Find reads.
-func Trim(o any) (any, error) {
-	hpa, ok := o.(*autoscalingv2.HorizontalPodAutoscaler)
-	if !ok {
-		return o, nil // a tombstone
-	}
+// Trim keeps only what Find reads.
+func Trim(hpa *autoscalingv2.HorizontalPodAutoscaler) *autoscalingv2.HorizontalPodAutoscaler {
 	return &autoscalingv2.HorizontalPodAutoscaler{
 		TypeMeta:   hpa.TypeMeta,
 		ObjectMeta: metav1.ObjectMeta{Namespace: hpa.Namespace, Name: hpa.Name, UID: hpa.UID, ResourceVersion: hpa.ResourceVersion},
 		Spec:       autoscalingv2.HorizontalPodAutoscalerSpec{ScaleTargetRef: hpa.Spec.ScaleTargetRef, Metrics: hpa.Spec.Metrics},
-	}, nil
+	}
 }
 
 // Changed reports whether an update changed what Find reads.

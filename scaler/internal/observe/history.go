@@ -108,14 +108,7 @@ func mergeKills(known []model.Kill, more []v1alpha1.OOMKill) []model.Kill {
 }
 
 // increased reports whether any part of a previously known size has grown.
-func increased(before, now model.Size) bool {
-	if before == (model.Size{}) {
-		return false
-	}
-	return now.Amount(model.CPU) > before.Amount(model.CPU) ||
-		now.Amount(model.Memory) > before.Amount(model.Memory) ||
-		now.ComparableTo(before).Replicas > before.Replicas
-}
+func increased(before, now model.Size) bool { return before != (model.Size{}) && now.Exceeds(before) }
 
 // SizedByScaler reports whether a component's current size is the one that the scaler applied last.
 func SizedByScaler(o *model.Observed) bool { return o.Carried.Decision != "" && o.Carried.To == o.Size }

@@ -108,8 +108,8 @@ func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, 
 
 // room returns what each of the component's pods on a node may borrow.
 func (l *Lender) room(ctx context.Context, o *model.Observed, container, name string, protected []int64) (int64, error) {
-	var node corev1.Node
-	if err := l.cache.Get(ctx, client.ObjectKey{Name: name}, &node, client.UnsafeDisableDeepCopy); err != nil {
+	node, err := getNode(ctx, l.cache, name)
+	if err != nil {
 		return 0, client.IgnoreNotFound(err)
 	}
 	pods, requested, err := podsOn(ctx, l.cache, name)

@@ -3,12 +3,14 @@ package observe
 import (
 	"context"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	resourcehelper "k8s.io/component-helpers/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodepack"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
@@ -48,11 +50,16 @@ func (r *Observer) Nodes(ctx context.Context, t *target.Target) ([]model.Node, e
 	return nodes, nil
 }
 
+func getNode(ctx context.Context, c client.Reader, name string) (*corev1.Node, error) {
+	node := &corev1.Node{}
+	return node, c.Get(ctx, client.ObjectKey{Name: name}, node, client.UnsafeDisableDeepCopy)
+}
+
 // podsOn returns the unfinished pods of a node, and the sum of their requests without boosts.
 func podsOn(ctx context.Context, c client.Reader, node string) (pods []corev1.Pod, sum model.Amounts, err error) {
 	var list corev1.PodList
 	err = c.List(ctx, &list, cache.PodsOn(node), client.UnsafeDisableDeepCopy)
-	pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return target.Terminated(&pod) })
+	pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return podresize.Finished(&pod) })
 	for i := range pods {
 		requests := unboostedRequests(&pods[i])
 		sum.CPU, sum.Memory = sum.CPU+requests.CPU, sum.Memory+requests.Memory
@@ -71,9 +78,8 @@ func unboostedRequests(pod *corev1.Pod) model.Amounts {
 // addAllocatableCPU completes the CPU usage of the pods' nodes. It stays unknown for a node that is not in the cache.
 func (r *Observer) addAllocatableCPU(ctx context.Context, pods []model.Pod) {
 	for i := range pods {
-		var node corev1.Node
 		pod := &pods[i]
-		if pod.NodeCPU.Used > 0 && r.cache.Get(ctx, client.ObjectKey{Name: pod.Node}, &node, client.UnsafeDisableDeepCopy) == nil {
+		if node, err := getNode(ctx, r.cache, pod.Node); err == nil && pod.NodeCPU.Used > 0 {
 			pod.NodeCPU.Allocatable = node.Status.Allocatable.Cpu().MilliValue()
 		}
 	}
@@ -95,4 +101,25 @@ func NodesAfter(nodes []model.Node, pods []model.Pod, p *model.Plan) []model.Nod
 		}
 	}
 	return nodes
+}
+
+// markDelay is how long after a pod's start its NodeGroup may take to mark a new node.
+const markDelay = 5 * time.Minute
+
+// addPacking sets whether the component's nodes are packed. Pods without a node, and new pods on unmarked nodes, leave
+// the previous answer in place, so that it holds through a move and through hibernation.
+func (r *Observer) addPacking(ctx context.Context, obs *Observation) {
+	o := &obs.Observed
+	o.Packed = obs.Previous.Packed
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		switch node, err := getNode(ctx, r.cache, pod.Node); {
+		case err != nil || !pod.Placed || pod.Terminating:
+		case nodepack.MarksOf(node, o.Now).Packed:
+			o.Packed = true
+		case !obs.Previous.Packed || pod.Running && o.Now.Sub(pod.Started) >= markDelay:
+			o.Packed = false
+			return
+		}
+	}
 }

@@ -87,7 +87,8 @@ func (r *Observer) Observe(
 		obs.Observed.Replaced = c.SizedInTemplate() || c.Workload == nil && r.SizeInTemplate
 		candidates := profiles
 		if c.Namespace != home { // a backup agent, or a migration's target
-			if candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName)); err != nil {
+			candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName))
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -197,4 +198,22 @@ func (r *Observer) addAutoscalers(ctx context.Context, all []Observation) error 
 		all[i].Observed.HPA = hpa.Find(list.Items, c.Kind, c.WorkloadName, c.Container)
 	}
 	return nil
+}
+
+// addPeers sets Observed.Peer: a rescued etcd for an API server, and a rescued API server for the main etcd.
+func addPeers(all []Observation) {
+	for i := range all {
+		o := &all[i].Observed
+		for j := range all {
+			other := &all[j].Observed
+			peers := o.Component == target.APIServer && other.Quorum || o.Component == target.Etcd && other.Component == target.APIServer
+			initial := other.Initial.Limits.Memory
+			if !peers || initial == 0 || o.Now.Sub(other.Rescued) > all[i].Policy.RepeatWithin {
+				continue
+			}
+			if percent := other.Size.Limits.Memory * 100 / initial; percent > o.Peer.LimitPercent {
+				o.Peer = model.Peer{Name: other.Component, Rescued: other.Rescued, LimitPercent: percent}
+			}
+		}
+	}
 }

@@ -62,17 +62,18 @@ func maskUnset(size, template model.Size) model.Size {
 // Pod returns the state of one container of a pod that should have the desired size.
 func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) model.Pod {
 	pod := model.Pod{
-		Name: p.Name, UID: string(p.UID), Node: p.Spec.NodeName, Placed: p.Spec.NodeName != "", Terminating: !p.DeletionTimestamp.IsZero(),
-		Throttled: -1,
-		Turned:    p.CreationTimestamp.Time, // without a Ready condition, it has been unready since its creation
+		Name: p.Name, UID: string(p.UID), Node: p.Spec.NodeName, Placed: p.Spec.NodeName != "",
+		Terminating: !p.DeletionTimestamp.IsZero(),
+		Throttled:   -1,
+		Turned:      p.CreationTimestamp.Time, // without a Ready condition, it has been unready since its creation
 	}
 	if c := podresize.Container(p, container); c != nil {
 		pod.Size, pod.GoMemLimit = convert.SizeFromRequirements(&c.Resources), goMemLimit(c)
 		pod.Actual = pod.Size
 	}
 	if s := podresize.Status(p, container); s != nil {
-		if pod.Running = s.State.Running != nil; pod.Running {
-			pod.Started = s.State.Running.StartedAt.Time
+		if s.State.Running != nil {
+			pod.Running, pod.Started = true, s.State.Running.StartedAt.Time
 		}
 		if s.Resources != nil {
 			pod.Actual = convert.SizeFromRequirements(s.Resources)
@@ -87,7 +88,7 @@ func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) mod
 	if pod.Pending != "" && (podresize.ResizesOthers(p, container) || boosted && pod.Actual == pod.Size) {
 		pod.Pending, pod.Says = "", ""
 	}
-	if why := podresize.Refused(p, container, convert.Requirements(convert.ResourcesToAPI(desired))); why != "" {
+	if why := podresize.Refused(p, container, convert.SizeToRequirements(desired)); why != "" {
 		pod.Pending, pod.Says, pod.Refused = corev1.PodReasonInfeasible, why, !podresize.ExceedsNode(why)
 	}
 	return pod

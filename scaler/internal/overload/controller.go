@@ -195,7 +195,8 @@ func (r *Reconciler) measure(
 		return nil, err
 	}
 	current.reports = o.reports
-	if r.baselines.Add(key, current, baselineValid); !found {
+	r.baselines.Add(key, current, baselineValid)
+	if !found {
 		return nil, nil
 	}
 	return current.since(cached.(*snapshot)), nil
@@ -262,7 +263,8 @@ func (r *Reconciler) follow(
 	o.advance(rec, status)
 	if o.measurable(rec, status) {
 		var after *interval
-		if after, err = r.measure(ctx, o, t, rec.UID, afterSpan); after != nil {
+		after, err = r.measure(ctx, o, t, rec.UID, afterSpan)
+		if after != nil {
 			conclude(status, after.load, o.now, o.settled(rec))
 		}
 	}

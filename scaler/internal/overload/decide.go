@@ -37,12 +37,8 @@ type observed struct {
 	suspects []storm // of the last minute, worst first; they may have stopped
 }
 
-func (o *observed) paused() bool {
-	return o.policy.Paused != "" && (o.policy.PausedUntil.IsZero() || o.now.Before(o.policy.PausedUntil))
-}
-
 func (o *observed) applies(r *v1alpha1.APIGatewayRule) bool {
-	return o.policy.ListStorms == model.Auto && !o.paused() && !limitsSystem(r)
+	return o.policy.ListStorms == model.Auto && !o.policy.IsPaused(o.now) && !limitsSystem(r)
 }
 
 func limitsSystem(r *v1alpha1.APIGatewayRule) bool {
@@ -107,9 +103,9 @@ func (o *observed) hasHits(rule *v1alpha1.APIGatewayRule) bool {
 
 // cameTooLate reports whether the client stopped by itself before the record's rule affected any request.
 func (o *observed) cameTooLate(r *v1alpha1.ScalingRecord) bool {
-	goesOn := func(s storm) bool { return sameClient(r.Spec.Rule, new(s.rule(o.now))) }
+	ongoing := func(s storm) bool { return sameClient(r.Spec.Rule, new(s.rule(o.now))) }
 	return r.Status.Phase == v1alpha1.PhaseEffective && o.settled(r) && len(o.reports) > 0 &&
-		!o.hasHits(r.Spec.Rule) && !slices.ContainsFunc(o.suspects, goesOn)
+		!o.hasHits(r.Spec.Rule) && !slices.ContainsFunc(o.suspects, ongoing)
 }
 
 func sameClient(a, b *v1alpha1.APIGatewayRule) bool {
@@ -203,7 +199,7 @@ func (o *observed) leaveDecided(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRe
 	case r.Spec.DryRun && limitsSystem(r.Spec.Rule):
 		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because these are system clients; to limit them, add the "+
 			"rule to spec.apiGateway.rules"
-	case r.Spec.DryRun && o.paused():
+	case r.Spec.DryRun && o.policy.IsPaused(o.now):
 		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because automatic changes are paused"
 	case r.Spec.DryRun:
 		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because listStorms.mode is DryRun"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -86,18 +87,12 @@ func (e *Estimator) Estimate(component string, scale *model.Scale) model.BySize 
 
 // Start trains the models periodically until the context ends.
 func (e *Estimator) Start(ctx context.Context) error {
-	ticker := time.NewTicker(trainingPeriod)
-	defer ticker.Stop()
-	for {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
 		if err := e.train(ctx); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to train the size model; keeping the previous one")
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
-	}
+	}, trainingPeriod)
+	return nil
 }
 
 func (e *Estimator) train(ctx context.Context) error {

@@ -30,7 +30,7 @@ const (
 
 func (c *Component) build() v1alpha1.ScaledComponent {
 	obs, state, p := c.Observation, c.State, c.Plan
-	least, oldLeast := convert.SizeToAPI(model.Size{Requests: estimator.LeastRequests(state, &obs.Policy)}).Requests, obs.Previous.LeastRequests
+	least, oldLeast := convert.AmountsToAPI(estimator.LeastRequests(state, &obs.Policy)), obs.Previous.LeastRequests
 	s := v1alpha1.ScaledComponent{
 		Name:          obs.Component.Name,
 		TargetUID:     obs.Component.UID,
@@ -123,13 +123,7 @@ func (c *Component) blockedChange() *v1alpha1.HeldChange {
 
 // ScaleUpBlocked reports whether a guard blocks an increase. A blocked scale-down or restart can wait.
 func ScaleUpBlocked(c *v1alpha1.ScaledComponent) bool {
-	if c.Held == nil {
-		return false
-	}
-	current, desired := convert.SizeFromAPI(c.Size), convert.SizeFromAPI(c.Held.Wants)
-	return desired.Amount(model.CPU) > current.Amount(model.CPU) ||
-		desired.Amount(model.Memory) > current.Amount(model.Memory) ||
-		desired.ComparableTo(current).Replicas > current.Replicas
+	return c.Held != nil && convert.SizeFromAPI(c.Held.Wants).Exceeds(convert.SizeFromAPI(c.Size))
 }
 
 // QueueEntry returns the component's entry in the scale-down queue, or nil if it has no scale-down that waits only for

@@ -39,17 +39,11 @@ func (r *Resolver) addOwnership(c *Component, ref v1alpha1.WorkloadComponent, ns
 		c.Size = overlay(declared, running)
 	case c.Stored != nil:
 		// Pods may have more than the template: from a LimitRange, or from an earlier autoscaler.
-		size := model.Size{
-			Requests: larger(declared.Requests, running.Requests), Limits: larger(declared.Limits, running.Limits),
-		}
+		size := model.Size{Requests: declared.Requests.Max(running.Requests), Limits: declared.Limits.Max(running.Limits)}
 		stored, _ := c.Stored.Of(c.Container)
 		c.Size = overlay(size, convert.SizeFromRequirements(&stored))
 	}
 	return nil
-}
-
-func larger(a, b model.Amounts) model.Amounts {
-	return model.Amounts{CPU: max(a.CPU, b.CPU), Memory: max(a.Memory, b.Memory)}
 }
 
 // runningSize returns the size in the newest pod, without a boost; zero if there is no pod.

@@ -121,8 +121,3 @@ func (c *Component) LastOtherManager() string {
 	}
 	return name
 }
-
-// Terminated reports whether a pod has ended for good, as an evicted one has.
-func Terminated(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-}

@@ -43,7 +43,8 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	if !t.Tenant.DeletionTimestamp.IsZero() {
 		t.Immutable = "the TenantCluster is being deleted"
 	}
-	if t.Hibernated = t.Tenant.Asleep(); !t.Hibernated {
+	t.Hibernated = t.Tenant.Asleep()
+	if !t.Hibernated {
 		t.Components, err = r.tenantComponents(ctx, t.Tenant)
 	}
 	if errors.Is(err, tenanttrust.ErrForeignNamespace) {
@@ -141,7 +142,7 @@ func (r *Resolver) locateAuxiliary(
 	c.Auxiliary, c.WorkloadName, c.Container = &aux, aux.Deployment, aux.Container
 	c.Namespace = aux.Namespace(tc.Namespace, tc.Status.Namespace)
 	c.Selector = labels.SelectorFromValidatedSet(aux.Selector(tc.Name))
-	c.Size = convert.SizeFromRequirements(new(aux.Size(tc, convert.Requirements(convert.ResourcesToAPI(c.Initial)))))
+	c.Size = convert.SizeFromRequirements(new(aux.Size(tc, convert.SizeToRequirements(c.Initial))))
 	if aux.Backup != "" {
 		var agents corev1.PodList
 		err := r.cache.List(ctx, &agents, client.InNamespace(c.Namespace), cache.AgentsOf(aux.Backup), client.UnsafeDisableDeepCopy)
@@ -168,7 +169,7 @@ func overlay(base, top model.Size) model.Size {
 // livePods returns the pods that match a selector and have not terminated, sorted by name.
 func livePods(pods []corev1.Pod, selector labels.Selector) (live []*corev1.Pod) {
 	for i := range pods {
-		if pod := &pods[i]; selector.Matches(labels.Set(pod.Labels)) && !Terminated(pod) {
+		if pod := &pods[i]; selector.Matches(labels.Set(pod.Labels)) && !podresize.Finished(pod) {
 			live = append(live, pod)
 		}
 	}

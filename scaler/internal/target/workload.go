@@ -38,7 +38,8 @@ func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler
 		c, err := r.findWorkload(ctx, cs.Namespace, ref)
 		switch {
 		case apierrors.IsNotFound(err):
-			if t.Fault, err = r.explainMissing(ctx, cs.Namespace, ref); err != nil {
+			t.Fault, err = r.explainMissing(ctx, cs.Namespace, ref)
+			if err != nil {
 				return nil, err
 			}
 		case err != nil:

@@ -105,7 +105,8 @@ func (r *Reporter) StatusChanged(s Subject, next *v1alpha1.ClusterScalerStatus, 
 		r.newCauses(s, &old, c, now)
 		for _, b := range c.Boosts {
 			if !b.DryRun && !slices.ContainsFunc(old.Boosts, func(before v1alpha1.Boost) bool { return before.UID == b.UID }) {
-				r.emit(s, nil, corev1.EventTypeNormal, "Boosted", "Scale", fmt.Sprintf("%s: temporary CPU request of %s: %s", c.Name, &b.CPU, b.Reason))
+				r.emit(s, nil, corev1.EventTypeNormal, "Boosted", "Scale",
+					fmt.Sprintf("%s: temporary CPU request of %s: %s", c.Name, &b.CPU, b.Reason))
 			}
 		}
 	}
