@@ -15,14 +15,13 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/actuator"
 )
 
 // The scaler beside quotas, admission policies, GitOps tools and autoscalers, on a real API server.
 func TestBesideOtherControllers(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	w := newWorld(t, env.Config, clock.RealClock{})
 	for name, run := range map[string]func(*testing.T, *world){
 		"two components share a quota":            sharesQuota,

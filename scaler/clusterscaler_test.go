@@ -16,14 +16,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler"
 )
 
 // On a real API server without nodes: what is decided, written, told, and left alone.
 func TestOnAPIServer(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	w := newWorld(t, env.Config, clock.RealClock{})
 	leads := make(chan struct{})
 	close(leads)

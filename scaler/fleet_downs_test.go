@@ -15,14 +15,13 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler"
 )
 
 // Twelve tenants of two groups that could all be smaller, two an hour: two go, what is taken back in one group stops that group only, and a scaler that
 // is started anew knows all that.
 func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	s.fleetPolicy(t, "{groupBy: example.com/stage, downs: {count: 0, within: 1h}, perGroup: {regrets: {count: 0, within: 6h}}}")
@@ -102,9 +101,19 @@ func (f *idleFleet) pass(t *testing.T, d time.Duration) {
 	t.Helper()
 	for range d / (2 * time.Minute) {
 		f.slowWorld.pass(t, 2*time.Minute, f.tenants[0].apiServer, f.profiles...)
-		for _, tc := range f.tenants[1:] {
-			f.looks(t, tc.apiServer, 1)
+		before := map[*tenant]int{}
+		for _, tc := range f.tenants {
+			before[tc] = f.meter.looked(tc.apiServer)
 		}
+		eventually(t, func() string {
+			f.meter.asked(f.tenants[0].apiServer) // triggers all tenants
+			for tc, n := range before {
+				if f.meter.looked(tc.apiServer) < n+2 { // the start of the second reconcile proves the end of the first
+					return tc.Name + " has not been reconciled"
+				}
+			}
+			return ""
+		})
 	}
 }
 

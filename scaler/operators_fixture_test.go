@@ -22,7 +22,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/internal/testing/otheroperator"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/report"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -31,7 +30,7 @@ import (
 
 // newAutopilot runs a scaler with the RBAC and the admission policies that the chart has with autopilotOnly.
 func newAutopilot(t *testing.T) *world {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	w := newWorldWithoutScaler(t, env.Config, clock.RealClock{})
 	w.apply(t, "{apiVersion: v1, kind: Namespace, metadata: {name: metapilot-system}}")
 	w.installChart(t)

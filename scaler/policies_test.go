@@ -17,13 +17,12 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/doctest"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 // On a real API server: what ScalingPolicies say reaches ClusterScalers, and everybody is told of it.
 func TestPoliciesOnAPIServer(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	w := newWorld(t, env.Config, clock.RealClock{})
 	must(t, w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}}))
 	for _, test := range []struct {

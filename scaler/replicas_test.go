@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -21,7 +20,7 @@ import (
 // that it was not. Who scales it by hand is respected.
 func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	tc := s.tenantOf(t, "crowded")

@@ -14,7 +14,6 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/internal/testing/twoshards"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/notify"
@@ -32,7 +31,7 @@ type shardedWorld struct {
 
 func TestTwoShards(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	first := newWorldWithoutScaler(t, env.Config, c)
 	first.sizeInTemplate = true

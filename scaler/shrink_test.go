@@ -14,14 +14,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // Hours of looking at what is too large, on a real API server and by a clock of the test's own.
 func TestShrinkingOnAPIServer(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	for _, test := range []struct {
@@ -332,11 +331,8 @@ func lowersADeployment(t *testing.T, s *slowWorld) {
 
 // A meta cluster without the recommender's kinds: what has to grow grows, and why nothing shrinks is told.
 func TestWithoutProfilesOnAPIServer(t *testing.T) {
-	var kinds []string
-	for _, kind := range []string{"clusterscalers", "scalingrecords", "tenantclusters"} {
-		kinds = append(kinds, "../charts/metapilot-crds/templates/metapilot.io_"+kind+".yaml")
-	}
-	w := newWorld(t, testenv.Start(t, testenv.Options{CRDs: kinds}).Config, clock.RealClock{})
+	t.Parallel()
+	w := newWorld(t, startAPIServer(t).Config, clock.RealClock{})
 	w.killed(t, "alone", "{}")
 	mustBe(t, "the status", "the WorkloadProfile CRD was not installed when the cluster-scaler started; "+
 		"install it and restart the cluster-scaler", w.status(t, "alone", "kube-apiserver").WhyNotSmaller)

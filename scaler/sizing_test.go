@@ -9,12 +9,11 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 func TestRequestsAndBoostsOnAPIServer(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	for name, run := range map[string]func(*testing.T, *slowWorld){
@@ -137,7 +136,7 @@ func publishesTargetExceedance(t *testing.T, s *slowWorld) {
 // Where a resize replaces a tenant's pods, neither a memory request nor a rescue of etcd is a reason for one.
 func TestSizesInTemplatesOnAPIServer(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	s.stop()

@@ -19,7 +19,6 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler"
 )
 
@@ -37,7 +36,7 @@ func (s *standby) AddReadyzCheck(_ string, check healthz.Checker) error {
 // Of a manager that does not lead, the cache runs and no controller.
 func TestAStandbyIsReadyWhenItHasReadEveryKind(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	scheme, cached := runtime.NewScheme(), scaler.Cached()
 	must(t, clientgoscheme.AddToScheme(scheme))
 	must(t, v1alpha1.AddToScheme(scheme))

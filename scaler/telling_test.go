@@ -27,7 +27,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/notify"
@@ -79,7 +78,7 @@ type tellingWorld struct {
 
 func TestTellsPeople(t *testing.T) {
 	t.Parallel()
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	env := startAPIServer(t, "scalingpolicies", "workloadprofiles", "fleetreports")
 	w := &tellingWorld{newWorld(t, env.Config, clock.RealClock{}), &centre{has: map[string]notify.Event{}, came: map[string]int{}}, clocktesting.NewFakeClock(time.Now())}
 	w.export(t)
 	w.again()

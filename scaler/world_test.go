@@ -34,6 +34,7 @@ import (
 	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/jsonwatch"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/internal/testing/twoshards"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/actuator"
@@ -168,6 +169,16 @@ func (w *world) start() {
 		}
 	})
 	t.Cleanup(func() { w.stop() })
+}
+
+// startAPIServer installs the CRDs that the scaler requires, and the given ones. Each further CRD slows the start.
+func startAPIServer(t *testing.T, optional ...string) *testenv.Env {
+	t.Helper()
+	var files []string
+	for _, name := range append(optional, "clusterscalers", "scalingrecords", "tenantclusters") {
+		files = append(files, "../charts/metapilot-crds/templates/metapilot.io_"+name+".yaml")
+	}
+	return testenv.Start(t, testenv.Options{CRDs: files})
 }
 
 func newWorld(t *testing.T, config *rest.Config, clock clock.PassiveClock) *world {
@@ -352,14 +363,15 @@ func (w *world) looks(t *testing.T, pod *corev1.Pod, rounds int) {
 // eventually waits until the condition says nothing any more.
 func eventually(t *testing.T, why func() string) {
 	t.Helper()
-	last := ""
+	last, delay := "", 5*time.Millisecond
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
 		if last = why(); last == "" {
 			return
 		}
 		select {
 		case <-t.Context().Done():
-		case <-time.After(50 * time.Millisecond):
+		case <-time.After(delay):
+			delay = min(2*delay, 50*time.Millisecond)
 		}
 	}
 	t.Fatal(last)

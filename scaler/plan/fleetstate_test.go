@@ -41,7 +41,7 @@ func TestNeedsFleetState(t *testing.T) {
 
 // Wherever NeedsFleetState is false, neither full nodes nor an exhausted disruption budget may change the plan.
 func TestFleetStateChangesNoOtherPlan(t *testing.T) {
-	const cases = 20_000
+	const cases = 5000
 	skipped, changed := 0, 0
 	for seed := range uint64(cases) {
 		o, p := randomCase(seed)

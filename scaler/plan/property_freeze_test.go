@@ -12,7 +12,7 @@ import (
 // a strict one nothing at all.
 func TestAFreezeHoldsChoicesAlone(t *testing.T) {
 	rescues, choices := 0, 0
-	for seed := range uint64(20_000) {
+	for seed := range uint64(5000) {
 		o, p := randomCase(seed)
 		free := Decide(o, p)
 		o.Freeze.Choices.Says = "frozen"

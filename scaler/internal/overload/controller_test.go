@@ -114,7 +114,11 @@ func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
 }
 
 func newWorld(t *testing.T) *world {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../../charts/metapilot-crds/templates"}})
+	var crds []string
+	for _, name := range []string{"clusterscalers", "scalingpolicies", "scalingrecords", "tenantclusters"} {
+		crds = append(crds, "../../../charts/metapilot-crds/templates/metapilot.io_"+name+".yaml")
+	}
+	env := testenv.Start(t, testenv.Options{CRDs: crds})
 	scheme := runtime.NewScheme()
 	check(t, v1alpha1.AddToScheme(scheme))
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
