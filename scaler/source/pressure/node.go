@@ -9,10 +9,9 @@ import (
 
 // node is the evidence that one node ran out of memory.
 type node struct {
-	systemOOMs   []time.Time          // when the kubelet reported the kernel's global OOM killer
-	oomKills     map[string]time.Time // the last OOM kill on the node, by namespace
-	pressureFrom time.Time            // when the condition MemoryPressure last became true; zero if it was not seen so
-	pressureTo   time.Time            // when it stopped being true; zero while it is
+	systemOOMs   []time.Time // when the kubelet reported the kernel's global OOM killer
+	pressureFrom time.Time   // when the condition MemoryPressure last became true; zero if it was not seen so
+	pressureTo   time.Time   // when it stopped being true; zero while it is
 }
 
 const (
@@ -22,33 +21,24 @@ const (
 	conditionLag = 20 * time.Second
 	// farBelowPercent of its limit is the most that a container may have used to count as a bystander.
 	farBelowPercent = 50
-	// otherNamespaces is in how many other namespaces containers must die at once to blame the node. One is not enough:
-	// two tenants can be in a storm at the same time.
-	otherNamespaces = 2
 )
 
-// killed reports whether the node, and not the container's limit, caused an OOM kill. A low last sample alone proves
-// nothing, since a list storm fills a limit between two samples; and without any sample only the kernel's word counts.
-// So a container that crash-loops at its limit is rescued even on a node that stays short of memory.
-func (n *node) killed(namespace string, k *model.Kill, used int64) bool {
+// killed reports whether the node, and not the container's limit, caused an OOM kill. That takes evidence from the
+// kubelet. A low last sample proves nothing, since a list storm fills a limit between two samples. Nor do simultaneous
+// kills of neighbors, which are common when many tenants are under load.
+//
+// Without any sample only a SystemOOM event counts, so a container that crash-loops at its limit is rescued even on a
+// node that stays short of memory.
+func (n *node) killed(k *model.Kill, used int64) bool {
 	switch {
 	case n == nil || model.NearLimit(used, k.Limit, farBelowPercent):
 		return false
 	case slices.ContainsFunc(n.systemOOMs, func(at time.Time) bool { return at.Sub(k.At).Abs() <= simultaneous }):
 		return true
 	}
-	return used > 0 && (n.underPressure(k.At) || n.othersKilled(namespace, k.At) >= otherNamespaces)
+	return used > 0 && n.underPressure(k.At)
 }
 
 func (n *node) underPressure(at time.Time) bool {
 	return !n.pressureFrom.IsZero() && n.pressureFrom.Sub(at) <= conditionLag && (n.pressureTo.IsZero() || n.pressureTo.After(at))
-}
-
-func (n *node) othersKilled(namespace string, at time.Time) (count int) {
-	for other, killed := range n.oomKills {
-		if other != namespace && killed.Sub(at).Abs() <= simultaneous {
-			count++
-		}
-	}
-	return count
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Source remembers recent evictions, OOM kills and memory shortages of nodes.
+// Source remembers recent evictions, container stops and memory shortages of nodes.
 type Source struct {
 	// Stops supplies the events of ContainerStops. Without it, exit code 137 alone is no kill. Set it before Start.
 	Stops toolscache.ListerWatcher
@@ -86,7 +86,7 @@ func (s *Source) classify(c *source.Component, o *model.Observed, pod *corev1.Po
 		switch k := &o.Kills[i]; {
 		case k.Limit == 0:
 			k.Used = max(k.Used, used)
-		case k.Cause == "" && s.nodes[pod.Spec.NodeName].killed(pod.Namespace, k, used):
+		case k.Cause == "" && s.nodes[pod.Spec.NodeName].killed(k, used):
 			k.Cause, k.Used = model.NodeOOM, used
 		}
 	}

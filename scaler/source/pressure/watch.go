@@ -101,12 +101,6 @@ func (s *Source) observePod(pod *corev1.Pod) {
 	for _, status := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
 		for _, end := range terminations(pod, status.Name) {
 			s.observeExit(containerKey{pod.UID, status.Name}, end)
-			if end.Reason != oomKilled {
-				continue
-			}
-			if n := s.node(pod.Spec.NodeName); end.FinishedAt.After(n.oomKills[pod.Namespace]) {
-				n.oomKills[pod.Namespace] = end.FinishedAt.Time
-			}
 		}
 	}
 }
@@ -126,7 +120,7 @@ func (s *Source) observeNode(o *corev1.Node) {
 
 func (s *Source) node(name string) *node {
 	if s.nodes[name] == nil {
-		s.nodes[name] = &node{oomKills: map[string]time.Time{}}
+		s.nodes[name] = &node{}
 	}
 	return s.nodes[name]
 }
@@ -142,7 +136,6 @@ func (s *Source) prune(before time.Time) {
 	maps.DeleteFunc(s.stops, func(_ containerKey, known stops) bool { return timeutil.Later(known.last, known.exited).Before(before) })
 	maps.DeleteFunc(s.nodes, func(_ string, n *node) bool {
 		n.systemOOMs = slices.DeleteFunc(n.systemOOMs, before.After)
-		maps.DeleteFunc(n.oomKills, func(_ string, at time.Time) bool { return at.Before(before) })
-		return len(n.systemOOMs)+len(n.oomKills) == 0 && !n.underPressure(before) && n.pressureFrom.Before(before)
+		return len(n.systemOOMs) == 0 && !n.underPressure(before) && n.pressureFrom.Before(before)
 	})
 }
