@@ -47,7 +47,7 @@ func TestOnAPIServer(t *testing.T) {
 		{"a ScalingPolicy follows Flux's status conventions", policyFollowsFluxConventions},
 		{"both kinds reconcile on request", reconcilesOnRequest},
 		{"at rest nothing is written", rests},
-		{"who needs nothing is looked at in turns", calmInTurns},
+		{"a tenant at rest is checked, but not reconciled", checksAtRest},
 		{"what is known survives a cache that lags", rememberedBehindALag},
 		{"what is known survives a mistake in the policy", rememberedAfterAMistake},
 		{"a typing error in the policy keeps nobody from being rescued", rescuesBesideAMistake},
@@ -450,23 +450,34 @@ func (w *world) versions(t *testing.T, tenants ...string) string {
 	return strings.Join(all, "\n")
 }
 
-// calmInTurns: of readings of usage that call for nothing, a tenant is looked at after every eighth.
-func calmInTurns(t *testing.T, w *world) {
-	tc := w.tenantOf(t, "unhurried")
-	w.scalerOf(t, "unhurried", "{}")
-	w.looks(t, tc.etcd, 2)
-	w.meter.quiet(true)
-	defer w.meter.quiet(false)
-	first, readings := w.meter.asked(tc.etcd), 1
-	eventually(t, func() string {
-		readings++
-		if n := w.meter.asked(tc.etcd) - first; n < 6 {
-			return fmt.Sprintf("%d reconciles after %d readings", n, readings)
+func checksAtRest(t *testing.T, w *world) {
+	restart := func(checkPeriod time.Duration) {
+		w.stop()
+		w.checkPeriod = checkPeriod
+		w.meter.quiet(checkPeriod > 0)
+		w.start()
+	}
+	tc := w.tenantOf(t, "resting")
+	w.meter.uses(tc.etcd, "10m", "100Mi")
+	w.scalerOf(t, "resting", "{}")
+	restart(4 * time.Second)
+	defer restart(0)
+	eventually(t, func() string { // the reconciles of the start may still be running
+		before := w.lag.reconciles("resting").Load()
+		w.looks(t, tc.etcd, 2)
+		if n := w.lag.reconciles("resting").Load(); n == 0 || n != before {
+			return fmt.Sprintf("the reconciles went from %d to %d", before, n)
 		}
 		return ""
 	})
-	// A slow machine merges readings, which only lowers the count. Reconciles from before may still be queued.
-	if n := w.meter.looked(tc.etcd) - first; n > readings/8+3 {
-		t.Errorf("%d reconciles after %d readings, want one per eight", n, readings)
-	}
+	// Neither an event nor an alarm reports these changes.
+	w.meter.tells(tc.apiServer, flood(12))
+	eventually(t, func() string {
+		if len(w.status(t, "resting", "kube-apiserver").Causes) == 0 {
+			return "the status has no cause"
+		}
+		return ""
+	})
+	w.meter.uses(tc.etcd, "10m", "455Mi")
+	w.awaitLimit(t, tc, "etcd", "650Mi")
 }

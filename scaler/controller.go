@@ -42,6 +42,9 @@ type Reconciler struct {
 	// SizeInTemplate is true if the master-operator replaces the pods of tenants to resize them.
 	SizeInTemplate bool
 
+	checkPeriod time.Duration // set only by tests
+
+	checker  *enqueue.Checker
 	cpu      *enqueue.CPULimiter
 	targets  *target.Resolver
 	writes   *target.Writes
@@ -81,10 +84,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, nil
 	}
 	defer leave()
-	e, err := r.evaluate(ctx, request, cs)
+	return r.scale(ctx, request, cs)
+}
+
+func (r *Reconciler) scale(
+	ctx context.Context, request reconcile.Request, cs *v1alpha1.ClusterScaler,
+) (reconcile.Result, error) {
+	e, err := r.evaluate(ctx, cs, forReconcile)
 	if err != nil {
+		r.checker.Schedule(request, r.Clock.Since(cs.CreationTimestamp.Time)) // bounds the backoff
 		return reconcile.Result{}, err
 	}
+	r.checker.Schedule(request, e.target.Age(r.Clock.Now()))
 	if e.target.CacheStale {
 		return reconcile.Result{RequeueAfter: cacheSyncDelay}, nil
 	}
@@ -110,11 +121,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 // evaluate resolves, observes and decides. It reads only from memory, so it is bound by CPU.
-func (r *Reconciler) evaluate(
-	ctx context.Context, request reconcile.Request, cs *v1alpha1.ClusterScaler,
-) (*evaluation, error) {
-	release := r.cpu.Acquire(request)
-	defer release()
+func (r *Reconciler) evaluate(ctx context.Context, cs *v1alpha1.ClusterScaler, purpose purpose) (*evaluation, error) {
+	key := client.ObjectKeyFromObject(cs)
+	if purpose == forReconcile { // the Checker limits its own CPU
+		release := r.cpu.Acquire(reconcile.Request{NamespacedName: key})
+		defer release()
+	}
 	t, err := r.targets.Resolve(ctx, cs)
 	if err != nil {
 		return nil, fmt.Errorf("resolving the target: %w", err)
@@ -130,7 +142,7 @@ func (r *Reconciler) evaluate(
 	if err != nil {
 		return nil, fmt.Errorf("observing the target: %w", err)
 	}
-	decisions, err := r.decide(ctx, request.NamespacedName, t, observations)
+	decisions, err := r.decide(ctx, key, t, observations, purpose)
 	if err != nil {
 		return nil, fmt.Errorf("reading quotas and nodes: %w", err)
 	}
@@ -164,6 +176,17 @@ func (r *Reconciler) report(
 	if slices.ContainsFunc(results, func(res result) bool { return res.deferred }) {
 		return nil // the status would describe a change that was not made
 	}
+	next := r.buildStatus(cs, e, results, actErr)
+	written, err := r.status.Write(ctx, cs, &next)
+	if written {
+		r.reporter.StatusChanged(subject(cs, e.target), &next, r.Clock.Now())
+	}
+	return err
+}
+
+func (r *Reconciler) buildStatus(
+	cs *v1alpha1.ClusterScaler, e *evaluation, results []result, actErr error,
+) v1alpha1.ClusterScalerStatus {
 	in := status.Input{Scaler: cs, Target: e.target, ActErr: actErr, Now: r.Clock.Now()}
 	for i := range e.decisions {
 		d := &e.decisions[i]
@@ -172,12 +195,7 @@ func (r *Reconciler) report(
 			State: &results[i].state, Record: results[i].record,
 		})
 	}
-	next := status.Build(&in)
-	written, err := r.status.Write(ctx, cs, &next)
-	if written {
-		r.reporter.StatusChanged(subject(cs, e.target), &next, in.Now)
-	}
-	return err
+	return status.Build(&in)
 }
 
 func subject(cs *v1alpha1.ClusterScaler, t *target.Target) telemetry.Subject {

@@ -48,7 +48,7 @@ func (d *decision) replanWith(state budget.State) budget.Usage {
 // decide plans all components. It first decides from the observation alone, and loads quotas, nodes and the fleet's
 // disruptions only where they could change the plan. In a large fleet that is a few components at a time.
 func (r *Reconciler) decide(
-	ctx context.Context, scaler types.NamespacedName, t *target.Target, observations []observe.Observation,
+	ctx context.Context, scaler types.NamespacedName, t *target.Target, observations []observe.Observation, purpose purpose,
 ) ([]decision, error) {
 	decisions := make([]decision, len(observations))
 	sizes := make([]model.Size, len(observations)) // the planned size of each component, or else its current one
@@ -73,8 +73,10 @@ func (r *Reconciler) decide(
 				return nil, err
 			}
 		}
+		if purpose == forCheck && d.needsAction() {
+			return nil, errNotAtRest
+		}
 		r.reserve(ctx, d)
-
 		nodes = observe.NodesAfter(nodes, d.input.Pods, &d.plan)
 		if d.plan.Acts() {
 			sizes[i] = d.plan.To

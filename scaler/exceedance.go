@@ -14,10 +14,7 @@ import (
 
 // publishTargetExceedance passes the policy's target to the workload-recommender, through the component's profile.
 func (r *Reconciler) publishTargetExceedance(ctx context.Context, t *target.Target, obs *observe.Observation) error {
-	// The containers of a workload share its profile, and the first one sets the target.
-	first := slices.IndexFunc(t.Components, func(c target.Component) bool { return c.WorkloadName == obs.Component.WorkloadName })
-	if obs.Profile == nil || t.Components[first].Name != obs.Component.Name ||
-		obs.Profile.Spec.PolicyTargetExceedance == obs.Policy.TargetExceedance {
+	if !targetExceedanceDiffers(t, obs) {
 		return nil
 	}
 	profile := obs.Profile.DeepCopy()
@@ -27,4 +24,11 @@ func (r *Reconciler) publishTargetExceedance(ctx context.Context, t *target.Targ
 		return fmt.Errorf("setting the target exceedance of WorkloadProfile %s: %w", profile.Name, err)
 	}
 	return nil
+}
+
+func targetExceedanceDiffers(t *target.Target, obs *observe.Observation) bool {
+	// The containers of a workload share its profile, and the first one sets the target.
+	first := slices.IndexFunc(t.Components, func(c target.Component) bool { return c.WorkloadName == obs.Component.WorkloadName })
+	return obs.Profile != nil && t.Components[first].Name == obs.Component.Name &&
+		obs.Profile.Spec.PolicyTargetExceedance != obs.Policy.TargetExceedance
 }

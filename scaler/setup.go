@@ -1,6 +1,7 @@
 package scaler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime"
@@ -58,17 +59,18 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		return err
 	}
 	mapper := enqueue.NewMapper(r.Client, index, r.Clock)
-	resync := enqueue.NewResync(mapper, r.Sources)
+	alarms := enqueue.NewAlarms(mapper, r.Sources)
 	profiles := observe.NewProfiles(r.Client, installed.WorkloadProfile)
 	sizes := sizemodel.New(r.Sizes, r.Client, index, profiles, r.Clock)
 	r.cpu = enqueue.NewCPULimiter(runtime.GOMAXPROCS(0))
+	r.checker = enqueue.NewChecker(r.check, cmp.Or(r.checkPeriod, enqueue.CheckPeriod), r.cpu)
 	r.writes = target.NewWrites(r.Clock)
 	r.targets = target.NewResolver(r.Client, index, r.writes, vpas, r.Clock, installed.ScalingPolicy)
 	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
 	r.observer.SizeInTemplate = r.SizeInTemplate
 	r.budgets = budget.NewTracker(r.Budget.policy())
 	r.ledger = budget.NewLedger(r.budgets, r.Client, r.Live)
-	r.history = history.NewStore(r.Client, r.Clock, r.Records, resync.ScalerCount)
+	r.history = history.NewStore(r.Client, r.Clock, r.Records, alarms.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)
 	r.reporter = telemetry.NewReporter(r.Recorder)
 	r.lender, err = observe.NewLender(ctx, m.GetCache())
@@ -84,7 +86,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	listStorms := overload.New(r.Client, r.Live, r.Recorder, r.Clock, r.targets, r.history)
 	errs = append(errs, listStorms.SetupWithManager(m, mapper.ForTenant), cleanup.Setup(m, index, r.targets, vpas))
 	for _, s := range r.Sources {
-		start := func(ctx context.Context) error { return s.Start(ctx, resync.Trigger) }
+		start := func(ctx context.Context) error { return s.Start(ctx, alarms.Trigger) }
 		errs = append(errs, m.Add(manager.RunnableFunc(start)))
 	}
 	if installed.ScalingPolicy {
@@ -96,8 +98,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	}
 	gate := target.NewGate(r.Client)
 	b := watches(m, mapper, installed).
-		WatchesRawSource(resync.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).
-		WatchesRawSource(vpas.Source(mapper.ForWorkload)).
+		WatchesRawSource(alarms.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).
+		WatchesRawSource(r.checker.Source()).WatchesRawSource(vpas.Source(mapper.ForWorkload)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
 	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
 }

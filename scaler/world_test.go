@@ -1,6 +1,7 @@
 package scaler_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,6 +29,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	"sigs.k8s.io/yaml"
 
@@ -56,6 +59,7 @@ type world struct {
 	lag            *lag
 	stop           func()
 	sizeInTemplate bool
+	checkPeriod    time.Duration
 	extraSource    func(ctrl.Manager) source.Source                              // nil for none
 	shard          *twoshards.Shard                                              // nil for no shards
 	also           func(ctrl.Manager, events.EventRecorder) events.EventRecorder // what else a scaler runs; nil for nothing
@@ -68,6 +72,14 @@ type lag struct {
 	still map[string]client.Object
 	fatal func() // what writing the next record leads to; nil for nothing
 	end   context.CancelFunc
+
+	reads sync.Map // see reconciles
+}
+
+// reconciles counts how often a reconcile has read a ClusterScaler.
+func (l *lag) reconciles(name string) *atomic.Int32 {
+	n, _ := l.reads.LoadOrStore(name, &atomic.Int32{})
+	return n.(*atomic.Int32)
 }
 
 // current reads from the cache of the scaler that runs now.
@@ -105,6 +117,9 @@ func (l *lag) Create(ctx context.Context, o client.Object, options ...client.Cre
 func (l *lag) Get(ctx context.Context, key client.ObjectKey, o client.Object, options ...client.GetOption) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if _, isScaler := o.(*v1alpha1.ClusterScaler); isScaler && controller.ReconcileIDFromContext(ctx) != "" {
+		l.reconciles(key.Name).Add(1)
+	}
 	if still := l.still[fmt.Sprintf("%T %s", o, key)]; still != nil {
 		reflect.ValueOf(o).Elem().Set(reflect.ValueOf(still.DeepCopyObject()).Elem())
 		return nil
@@ -148,6 +163,8 @@ func (w *world) start() {
 		Sources: []source.Source{oom.Source{}, w.meter}, Budget: scaler.Budget{Moves: 5, Within: 10 * time.Minute}, Workers: 4, Records: 100_000,
 		SizeInTemplate: w.sizeInTemplate,
 	}
+	// Tests count the calls of the meter to wait for reconciles, so no check may run unless they ask for it.
+	r.SetCheckPeriod(cmp.Or(w.checkPeriod, 24*time.Hour))
 	if w.extraSource != nil {
 		r.Sources = append(r.Sources, w.extraSource(m))
 	}

@@ -1,7 +1,9 @@
 package enqueue
 
 import (
+	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strconv"
 	"testing"
@@ -15,7 +17,6 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
-	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
@@ -48,25 +49,6 @@ func mapperOf(t *testing.T, now clock.PassiveClock, names ...string) *Mapper {
 		t.Fatal(err)
 	}
 	return NewMapper(nil, index, now)
-}
-
-func TestWatchEventOvertakesResync(t *testing.T) {
-	queue, now := newQueue(t), clocktesting.NewFakePassiveClock(time.Now())
-	resync := NewResync(mapperOf(t, now, "a", "b", "c"), nil)
-	for range target.Shards {
-		resync.run(t.Context(), queue)
-		now.SetTime(now.Now().Add(15 * time.Second))
-	}
-	queue.Add(request("c"))
-	var order []string
-	for range 3 {
-		next, _ := queue.Get()
-		order = append(order, next.Name)
-		queue.Done(next)
-	}
-	if order[0] != "c" || !slices.Equal(slices.Sorted(slices.Values(order)), []string{"a", "b", "c"}) {
-		t.Errorf("order is %v, want c first and each once", order)
-	}
 }
 
 func TestBatchesAreSpreadAndCanBeOvertaken(t *testing.T) {
@@ -133,7 +115,7 @@ func TestAlarmOvertakesResync(t *testing.T) {
 	queue := newQueue(t)
 	sources := []source.Source{alarmSource{tenant: request("alarmed").NamespacedName}}
 	addInBatches(queue, []reconcile.Request{request("quiet")})
-	NewResync(mapperOf(t, clock.RealClock{}, "alarmed"), sources).run(t.Context(), queue)
+	NewAlarms(mapperOf(t, clock.RealClock{}, "alarmed"), sources).run(t.Context(), queue)
 	length := queue.Len()
 	if first, _ := queue.Get(); first.Name != "alarmed" {
 		t.Errorf("the first of %d is %s", length, first)
@@ -203,4 +185,39 @@ func TestOnlyRelevantProfileUpdatesTriggerAReconcile(t *testing.T) {
 	if !ProfileChanged.Create(event.CreateEvent{Object: old}) || !ProfileChanged.Delete(event.DeleteEvent{Object: old}) {
 		t.Error("creating or deleting a profile triggers no reconcile")
 	}
+}
+
+func TestOnlyWhatIsNotAtRestIsReconciled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ages := map[string]time.Duration{"resting": time.Hour, "new": time.Minute, "changed": time.Hour, "broken": time.Hour}
+		checks, queue := map[string]int{}, newQueue(t)
+		checker := NewChecker(func(_ context.Context, key types.NamespacedName) (bool, time.Duration) {
+			checks[key.Name]++
+			if key.Name == "broken" {
+				panic("a bug")
+			}
+			return key.Name != "changed", ages[key.Name]
+		}, CheckPeriod, NewCPULimiter(2))
+		if err := checker.Source().Start(t.Context(), queue); err != nil {
+			t.Fatal(err)
+		}
+		for name, age := range ages {
+			checker.Schedule(request(name), age)
+		}
+		time.Sleep(2*CheckPeriod + time.Second)
+		synctest.Wait()
+		if want := map[string]int{"resting": 2, "new": 16, "changed": 1, "broken": 1}; !maps.Equal(checks, want) {
+			t.Errorf("got checks %v, want %v", checks, want)
+		}
+		queue.Add(request("killed"))
+		var order []string
+		for range queue.Len() {
+			next, _ := queue.Get()
+			order = append(order, next.Name)
+		}
+		slices.Sort(order[1:])
+		if want := []string{"killed", "broken", "changed"}; !slices.Equal(order, want) {
+			t.Errorf("got reconciles %v, want %v", order, want)
+		}
+	})
 }

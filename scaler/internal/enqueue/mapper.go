@@ -141,7 +141,7 @@ var ProfileChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool 
 	return !reflect.DeepEqual(recommendations(before), recommendations(after))
 }}
 
-// recommendations returns what decisions read of a profile, without the parts that can wait for the next resync.
+// recommendations returns what decisions read of a profile, without the parts that can wait for the next check.
 func recommendations(p *v1alpha1.WorkloadProfile) (all []model.Profile) {
 	for i := range p.Status.Containers {
 		profile := convert.ProfileFromAPI(p, p.Status.Containers[i].Name)

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// alarmPriority ranks below watch events and above periodic resyncs.
+	// alarmPriority ranks below watch events and above routine work.
 	alarmPriority = handler.LowPriority + 1
 
 	// A change that affects all tenants is enqueued in batches, so that it does not saturate the API server. At 400 per
@@ -38,16 +38,16 @@ type Requeue struct{ after time.Duration }
 // Within requests a reconcile after d at the latest. It ignores zero.
 func (r *Requeue) Within(d time.Duration) { r.after = podresize.Sooner(r.after, d) }
 
-// IfActive requests an early reconcile if a component is new or boosted, was resized or killed recently, or fails its probe.
+// IfActive requests an early reconcile if a component is boosted, was resized or killed recently, or fails its probe.
 func (r *Requeue) IfActive(o *model.Observed) {
 	recent := func(t time.Time) bool { return o.Now.Sub(t) < recentWindow }
-	if o.Probe.Failing || len(o.Boosts) > 0 || recent(o.LastKill()) || recent(o.Born) || recent(o.Grown) || recent(o.Shrunk) {
+	if o.Probe.Failing || len(o.Boosts) > 0 || recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk) {
 		r.Within(activePeriod)
 	}
 }
 
 // Result returns the earliest requested time. A distant one gets low priority; otherwise the request would keep the
-// priority of its last event, even in periodic resyncs.
+// priority of its last event, long after that event.
 func (r *Requeue) Result() reconcile.Result {
 	if r.after > activePeriod {
 		return reconcile.Result{RequeueAfter: r.after, Priority: new(handler.LowPriority)}

@@ -95,8 +95,7 @@ func (s *Store) Follow(
 	for _, r := range records {
 		status, after := record.NextStatus(r, state, p)
 		recheck = podresize.Sooner(recheck, after)
-		// reflect.DeepEqual is much cheaper, and nearly always enough.
-		if reflect.DeepEqual(&status, &r.Status) || equality.Semantic.DeepEqual(status, r.Status) {
+		if hasStatus(r, &status) {
 			continue
 		}
 		onChange(r, &status)
@@ -105,16 +104,34 @@ func (s *Store) Follow(
 	return recheck, err
 }
 
+// UpToDate reports whether Follow would change nothing.
+func UpToDate(records []*v1alpha1.ScalingRecord, state *model.Observed, p *model.Policy) bool {
+	return !slices.ContainsFunc(records, func(r *v1alpha1.ScalingRecord) bool {
+		status, _ := record.NextStatus(r, state, p)
+		return !hasStatus(r, &status)
+	})
+}
+
+func hasStatus(r *v1alpha1.ScalingRecord, status *v1alpha1.ScalingRecordStatus) bool {
+	// reflect.DeepEqual is much cheaper, and nearly always enough.
+	return reflect.DeepEqual(status, &r.Status) || equality.Semantic.DeepEqual(status, &r.Status)
+}
+
 // Prune deletes the expired ones among a ClusterScaler's records, including those of components that no longer exist.
 func (s *Store) Prune(ctx context.Context, cs *v1alpha1.ClusterScaler, records []*v1alpha1.ScalingRecord) (err error) {
+	for _, r := range s.Expired(cs, records) {
+		err = errors.Join(err, client.IgnoreNotFound(s.client.Delete(ctx, r.DeepCopy())))
+	}
+	return err
+}
+
+// Expired returns the records that Prune would delete.
+func (s *Store) Expired(cs *v1alpha1.ClusterScaler, records []*v1alpha1.ScalingRecord) []*v1alpha1.ScalingRecord {
 	retention := record.Retention{Keep: int(cs.Spec.Records.Keep), Share: s.limitPerComponent(), MaxAge: defaultMaxAge}
 	if maxAge := cs.Spec.Records.MaxAge; maxAge != nil {
 		retention.MaxAge = maxAge.Duration
 	}
-	for _, r := range retention.Expired(records, s.clock.Now()) {
-		err = errors.Join(err, client.IgnoreNotFound(s.client.Delete(ctx, r.DeepCopy())))
-	}
-	return err
+	return retention.Expired(records, s.clock.Now())
 }
 
 func (s *Store) limitPerComponent() int {

@@ -2,9 +2,7 @@ package target
 
 import (
 	"cmp"
-	"hash/crc32"
 	"slices"
-	"strconv"
 
 	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -12,12 +10,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Shards is the number of groups into which ClusterScalers are divided for periodic resyncs.
-const Shards = 8
-
 const (
 	indexByTarget = "metapilot.io/target"
-	indexByShard  = "metapilot.io/shard"
 	// anyWorkload stands for the tenant of ClusterScalers that manage plain workloads. No object has this name.
 	anyWorkload = "*"
 )
@@ -25,22 +19,18 @@ const (
 // Index looks up cached ClusterScalers without copying them. Callers must not modify the results.
 type Index struct{ indexer toolscache.Indexer }
 
-// NewIndex adds its indexes to a store of ClusterScalers.
+// NewIndex adds its index to a store of ClusterScalers.
 func NewIndex(indexer toolscache.Indexer) (Index, error) {
 	return Index{indexer}, indexer.AddIndexers(toolscache.Indexers{
 		indexByTarget: func(o any) ([]string, error) {
 			return []string{targetKey(o.(*v1alpha1.ClusterScaler))}, nil
-		},
-		indexByShard: func(o any) ([]string, error) {
-			hash := crc32.ChecksumIEEE([]byte(o.(*v1alpha1.ClusterScaler).Name))
-			return []string{strconv.Itoa(int(hash % Shards))}, nil
 		},
 	})
 }
 
 // ForTenant returns the ClusterScalers of a TenantCluster.
 func (x Index) ForTenant(tenant types.NamespacedName) []*v1alpha1.ClusterScaler {
-	return x.lookup(indexByTarget, tenant.String())
+	return x.lookup(tenant.String())
 }
 
 // ForWorkloads returns the ClusterScalers that manage plain workloads in a namespace.
@@ -48,14 +38,9 @@ func (x Index) ForWorkloads(namespace string) []*v1alpha1.ClusterScaler {
 	return x.ForTenant(types.NamespacedName{Namespace: namespace, Name: anyWorkload})
 }
 
-// InShard returns the ClusterScalers of one of the Shards.
-func (x Index) InShard(shard int) []*v1alpha1.ClusterScaler {
-	return x.lookup(indexByShard, strconv.Itoa(shard))
-}
-
 // Competitors returns the other ClusterScalers that manage something that cs also manages.
 func (x Index) Competitors(cs *v1alpha1.ClusterScaler) []*v1alpha1.ClusterScaler {
-	competitors := slices.DeleteFunc(x.lookup(indexByTarget, targetKey(cs)), func(other *v1alpha1.ClusterScaler) bool {
+	competitors := slices.DeleteFunc(x.lookup(targetKey(cs)), func(other *v1alpha1.ClusterScaler) bool {
 		return other.Name == cs.Name || sharedTarget(cs, other) == ""
 	})
 	slices.SortFunc(competitors, compareNames)
@@ -69,10 +54,13 @@ func (x Index) All() []*v1alpha1.ClusterScaler {
 	return all
 }
 
-func (x Index) lookup(index, key string) []*v1alpha1.ClusterScaler {
-	objects, err := x.indexer.ByIndex(index, key)
+// Len returns the number of ClusterScalers.
+func (x Index) Len() int { return len(x.indexer.ListKeys()) }
+
+func (x Index) lookup(key string) []*v1alpha1.ClusterScaler {
+	objects, err := x.indexer.ByIndex(indexByTarget, key)
 	if err != nil {
-		panic(err) // only for an unknown index, and NewIndex has added them
+		panic(err) // only for an unknown index, and NewIndex has added it
 	}
 	return asScalers(objects)
 }

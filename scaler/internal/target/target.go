@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -56,6 +57,15 @@ func (t *Target) ComponentNames() []string {
 		names[i] = t.Components[i].Name
 	}
 	return names
+}
+
+// Age returns the age of the newest component. A target without components counts as old.
+func (t *Target) Age(now time.Time) time.Duration {
+	var created time.Time
+	for i := range t.Components {
+		created = timeutil.Later(created, t.Components[i].Created)
+	}
+	return now.Sub(created)
 }
 
 // Component is one scaled container, in all pods of a workload.
