@@ -476,7 +476,8 @@ func (w *world) tenantOf(t *testing.T, name string) *tenant {
 	w.make(t, "TenantCluster", name, "{version: v1.36.3}")
 	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}
 	namespace := "tc-" + name
-	must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})))
+	labels := map[string]string{v1alpha1.TenantLabel: name, v1alpha1.FleetLabel: "default"}
+	must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace, Labels: labels}})))
 	w.tell(t, tc, func() {
 		tc.Status.Namespace = namespace
 		tc.Status.Sizes = []v1alpha1.ComponentSize{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -22,20 +23,30 @@ func (b *sourceBuilder) prober() (source.Source, error) {
 		return nil, nil
 	}
 	tenants := func(ctx context.Context, visit func(*v1alpha1.TenantCluster)) error {
-		var list v1alpha1.TenantClusterList
-		if err := b.cluster.GetCache().List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-			return err
-		}
-		for i := range list.Items {
-			// Unlike Owns, Enter waits until a new leader knows its tenants.
-			if leave, ok := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(&list.Items[i])); ok {
-				visit(&list.Items[i])
-				leave()
-			}
-		}
-		return nil
+		return eachProbedTenant(ctx, b.cluster.GetCache(), visit)
 	}
 	return probes.New(tenants, b.cluster.GetAPIReader(), clock.RealClock{}, b.probes, b.outageReporter(b.recorder)), nil
+}
+
+// eachProbedTenant visits the tenants of this shard. It skips those whose status.namespace is not their own, because a
+// probe uses the credentials in that namespace.
+func eachProbedTenant(ctx context.Context, cache client.Reader, visit func(*v1alpha1.TenantCluster)) error {
+	var list v1alpha1.TenantClusterList
+	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+		return err
+	}
+	for i := range list.Items {
+		tc := &list.Items[i]
+		if namespace, err := tenanttrust.Namespace(ctx, cache, tc); err != nil || namespace == "" {
+			continue
+		}
+		// Unlike Owns, Enter waits until a new leader knows its tenants.
+		if leave, ok := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(tc)); ok {
+			visit(tc)
+			leave()
+		}
+	}
+	return nil
 }
 
 // outageReporter returns a callback that emits an event when failing probes suspend scale-down, and one when it

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -34,7 +35,7 @@ func sourcesOf(t *testing.T, flags ...string) map[string]source.Source {
 	if err != nil {
 		t.Fatal(err)
 	}
-	authority, _, err := cert.GenerateSelfSignedCertKey("meta", nil, nil)
+	authority, err := metaCA()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,6 +53,11 @@ func sourcesOf(t *testing.T, flags ...string) map[string]source.Source {
 	}
 	return named
 }
+
+var metaCA = sync.OnceValues(func() ([]byte, error) {
+	ca, _, err := cert.GenerateSelfSignedCertKey("meta", nil, nil)
+	return ca, err
+})
 
 // silent is a meta cluster of one tenant, whose API hangs.
 type silent struct {
@@ -86,7 +92,8 @@ func (hanging) Get(ctx context.Context, _ client.ObjectKey, _ client.Object, _ .
 type oneTenant struct{ cache.Cache }
 
 func (oneTenant) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
-	tc := v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one"}}
+	tc := v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one", UID: "1"}}
+	tc.Status.Namespace = "tc-one-1"
 	tc.Spec.ControlPlaneEndpoint = &v1alpha1.Endpoint{Host: "127.0.0.1", Port: 1}
 	tc.Status.Initialization.ControlPlaneInitialized = true
 	if tenants, ok := list.(*v1alpha1.TenantClusterList); ok {

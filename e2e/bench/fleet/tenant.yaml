@@ -13,7 +13,7 @@ terminationGracePeriodSeconds: 60, containers: [{
 {{- end -}}
 apiVersion: v1
 kind: Namespace
-metadata: {name: {{.Home}}, labels: {metapilot.io/tenant: {{.Name}}, app.kubernetes.io/managed-by: master-operator}}
+metadata: {name: {{.Home}}, labels: {metapilot.io/tenant: {{.Name}}, metapilot.io/fleet: {{.Fleet}}, app.kubernetes.io/managed-by: master-operator}}
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: TenantCluster

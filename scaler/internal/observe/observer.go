@@ -71,11 +71,7 @@ func (r *Observer) Observe(
 	if len(t.Components) == 0 {
 		return nil, nil
 	}
-	home := t.Components[0].Namespace
-	if t.Tenant != nil {
-		home = t.Tenant.Status.Namespace
-	}
-	profiles, err := r.profiles.List(ctx, home)
+	profiles, err := r.profiles.List(ctx, t.Namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +82,7 @@ func (r *Observer) Observe(
 		*obs = newObservation(cs, t, c, now)
 		obs.Observed.Replaced = c.SizedInTemplate() || c.Workload == nil && r.SizeInTemplate
 		candidates := profiles
-		if c.Namespace != home { // a backup agent, or a migration's target
+		if c.Namespace != t.Namespace { // a backup agent, or a migration's target
 			candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName))
 			if err != nil {
 				return nil, err

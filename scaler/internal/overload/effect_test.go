@@ -5,9 +5,12 @@ import (
 	"testing"
 	"time"
 
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
 func TestOnlyAFallOfTheLoadIsASuccess(t *testing.T) {
@@ -25,4 +28,12 @@ func TestOnlyAFallOfTheLoadIsASuccess(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", after, got, want)
 		}
 	}
+}
+
+func TestNoCredentialsAreReadFromAnUnverifiedNamespace(t *testing.T) {
+	tenant := &v1alpha1.TenantCluster{}
+	tenant.Status.Namespace = "tc-neighbor"
+	withoutSecrets := &podReader{secrets: fake.NewFakeClient(), clients: utilcache.NewLRUExpireCache(1)}
+	_, err := withoutSecrets.snapshot(t.Context(), &target.Target{Tenant: tenant}, time.Now())
+	check(t, err)
 }

@@ -83,8 +83,7 @@ func (p *podReader) reports(ctx context.Context, t *target.Target) (reports, err
 	if at < 0 || !slices.ContainsFunc(t.Components[at].Pods, gatewayapi.Running) {
 		return nil, nil
 	}
-	namespace := t.Tenant.Status.Namespace
-	c, err := p.client(ctx, namespace)
+	c, err := p.client(ctx, t.Namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +100,7 @@ func (p *podReader) reports(ctx context.Context, t *target.Target) (reports, err
 			report, err := gatewayapi.Get(ctx, c, gatewayapi.URL(pod, gatewayapi.ReportPath))
 			if err != nil {
 				ctrl.LoggerFrom(ctx).Error(err, "Cannot read an API gateway", "pod", client.ObjectKeyFromObject(pod))
-				p.clients.Remove(namespace) // the certificate may have been replaced
+				p.clients.Remove(t.Namespace) // the certificate may have been replaced
 				return
 			}
 			mu.Lock()
@@ -114,7 +113,10 @@ func (p *podReader) reports(ctx context.Context, t *target.Target) (reports, err
 }
 
 func (p *podReader) snapshot(ctx context.Context, t *target.Target, now time.Time) (*snapshot, error) {
-	c, err := p.client(ctx, t.Tenant.Status.Namespace)
+	if t.Namespace == "" {
+		return &snapshot{at: now}, nil
+	}
+	c, err := p.client(ctx, t.Namespace)
 	if err != nil {
 		return nil, err
 	}

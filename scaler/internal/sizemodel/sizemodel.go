@@ -16,6 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/fit"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
@@ -133,7 +134,11 @@ func (e *Estimator) addSamples(ctx context.Context, cs *v1alpha1.ClusterScaler, 
 	if err := e.cache.Get(ctx, key, tc, client.UnsafeDisableDeepCopy); err != nil {
 		return client.IgnoreNotFound(err)
 	}
-	profiles, err := e.profiles.List(ctx, tc.Status.Namespace)
+	namespace, err := tenanttrust.Namespace(ctx, e.cache, tc)
+	if err != nil || namespace == "" {
+		return nil // one invalid status must not stop the training
+	}
+	profiles, err := e.profiles.List(ctx, namespace)
 	if err != nil {
 		return err
 	}

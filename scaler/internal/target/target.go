@@ -23,6 +23,7 @@ import (
 type Target struct {
 	TenantKey  client.ObjectKey        // zero for plain workloads
 	Tenant     *v1alpha1.TenantCluster // nil for plain workloads, empty if it does not exist
+	Namespace  string                  // of the components; empty for a tenant unless its status.namespace has been verified
 	Components []Component
 
 	Fault      Fault  // a mistake in the ClusterScaler; the components that were found are still managed

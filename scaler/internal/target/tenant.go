@@ -51,7 +51,11 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 		t.Fault = Fault{ReasonTargetNotFound, "status.namespace of the TenantCluster is invalid: " + err.Error()}
 		return t, nil
 	}
-	t.CacheStale = slices.ContainsFunc(t.Components, func(c Component) bool { return c.Workload != nil && r.writes.CacheIsStale(c.Workload) })
+	if len(t.Components) > 0 { // tenantComponents has verified it
+		t.Namespace = t.Tenant.Status.Namespace
+	}
+	stale := func(c Component) bool { return c.Workload != nil && r.writes.CacheIsStale(c.Workload) }
+	t.CacheStale = slices.ContainsFunc(t.Components, stale)
 	return t, err
 }
 

@@ -23,7 +23,7 @@ import (
 
 // findWorkloads resolves plain workloads. One that is missing is a fault, and the others are still managed.
 func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
-	t, ns := &Target{}, &corev1.Namespace{}
+	t, ns := &Target{Namespace: cs.Namespace}, &corev1.Namespace{}
 	if err := r.cache.Get(ctx, client.ObjectKey{Name: cs.Namespace}, ns, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, err
 	}
