@@ -194,8 +194,8 @@ func (r *Reconciler) resizePods(
 		want, sized = convert.ResourcesToAPI(convert.SizeFromRequirements(&stored)), len(keys) > 0
 	}
 	if sized && c.DryRunReason == "" {
-		workloads.Rescue, workloads.Disrupted = model.IsRescue(state.Carried.Source), disrupted
-		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, want, state.Carried.At)
+		workloads.Rescue, workloads.Disrupted = model.IsRescue(state.LastChange().Source), disrupted
+		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, want, state.LastChange().At)
 	}
 	boosts := convert.BoostsToAPI(state.Boosts)
 	for _, pod := range c.Pods {

@@ -52,7 +52,7 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 // reserves memory on the node.
 func oomWithoutLimit(o *model.Observed, p *model.Policy) model.Proposal {
 	for _, k := range slices.Backward(o.Kills) {
-		handled := k.Request < o.Size.Requests.Memory || model.IsRescue(o.Carried.Source) && k.At.Before(o.Carried.At)
+		handled := k.Request < o.Size.Requests.Memory || model.IsRescue(o.LastChange().Source) && k.At.Before(o.LastChange().At)
 		if handled || k.Limit > 0 || k.Cause == model.Evicted || o.Now.Sub(k.At) > p.RepeatWithin {
 			continue
 		}

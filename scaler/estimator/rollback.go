@@ -39,12 +39,12 @@ func Rollback(o *model.Observed, p *model.Policy, now *model.IdlePeriods) (all [
 // pods do not have the smaller size yet.
 func Watched(o *model.Observed, p *model.Policy) (until time.Time, watched bool) {
 	down := &o.Lowered
-	since := down.Had // when the pods got the size
+	since := down.EffectiveAt()
 	switch {
 	case down.At.IsZero() || !slices.ContainsFunc(scalable[:], func(r model.Resource) bool { return down.Reduced(r, o.Size) }):
 		return time.Time{}, false
 	case since.IsZero() && down.To != o.Size: // an unrelated change came before it took effect
-		since = o.Carried.At
+		since = o.LastChange().At
 	case since.IsZero():
 		return time.Time{}, true
 	}
@@ -147,7 +147,7 @@ func unreadyPod(o *model.Observed) symptom {
 
 // failingProbe detects a lasting probe failure that began right after the scale-down.
 func failingProbe(o *model.Observed, p *model.Policy) symptom {
-	probe, appliedAt := &o.Probe, timeutil.Later(o.Lowered.At, o.Lowered.Had)
+	probe, appliedAt := &o.Probe, timeutil.Later(o.Lowered.At, o.Lowered.EffectiveAt())
 	begun := p.Probe && probe.Failing && !probe.Since.Before(o.Lowered.At) && probe.Since.Sub(appliedAt) <= failureGrace
 	if !begun || probe.At.Sub(probe.Since) < failureGrace {
 		return symptom{}

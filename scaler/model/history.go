@@ -27,6 +27,12 @@ type Decided struct {
 	BoostedFrom int64 // To's CPU request without its boost; only in records of release 0.2
 }
 
+// EffectiveAt returns when all pods had the decided size, or zero.
+func (d *Decided) EffectiveAt() time.Time { return d.Had }
+
+// LastChange returns the last applied change of the size. It is never nil.
+func (o *Observed) LastChange() *Decided { return &o.Carried }
+
 // Remember adds a decision to the history. Call it in chronological order.
 func (o *Observed) Remember(d Decided) {
 	d.From, d.To = d.From.ComparableTo(o.Size), d.To.ComparableTo(o.Size)

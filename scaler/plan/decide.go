@@ -145,7 +145,8 @@ func (b *builder) finish() {
 // blockIsRoutine reports whether the blocked change is not worth a record: a scale-down, or a non-urgent increase that
 // waits for the fleet's budget.
 func (b *builder) blockIsRoutine() bool {
-	return b.blocked.isScaleDown() || (b.blocked.onlyForMinReplicas() || b.blocked.raisesRequest()) && b.plan.Held.Guard == fleetBudget
+	d := b.blocked
+	return d.isScaleDown() || (d.onlyForMinReplicas() || d.raisesRequest()) && b.plan.Held.Guard == fleetBudget
 }
 
 func propose(o *model.Observed, p *model.Policy, now *model.IdlePeriods) []model.Proposal {

@@ -22,7 +22,7 @@ func restore(o *model.Observed) *draft {
 // That spares it the kills on the way there.
 func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && isIncrease(o, &p, model.Memory) })
-	before := &o.Carried.To
+	before := &o.LastChange().To
 	if i < 0 || o.Yields.IsZero() || o.Size.Limits.Memory == 0 || before.Limits.Memory <= proposals[i].Value {
 		return nil
 	}
@@ -36,7 +36,7 @@ func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 // override and a restore end that, subject to a backoff in case the other writer keeps resetting the size.
 func (d *draft) yield() model.Verdict {
 	o, until := d.o, d.o.Yields
-	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.Carried.At)
+	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.LastChange().At)
 	if rescue || d.manual || d.source == model.SourceRestore {
 		until = o.Drift.Backoff
 		if !o.Now.Before(until) {

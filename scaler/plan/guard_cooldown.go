@@ -57,7 +57,7 @@ func (d *draft) cooldownStart() time.Time {
 // unrelatedToLastScaleUp reports whether the last scale-up cannot affect the reason for the draft: a memory request
 // changes no usage, and CPU does nothing for a memory limit that is running out.
 func (d *draft) unrelatedToLastScaleUp() bool {
-	last := &d.o.Carried
+	last := d.o.LastChange()
 	if last.Decision != model.Up || d.o.Grown.After(last.At) || d.resource == model.MemoryRequest {
 		return false
 	}
@@ -84,7 +84,7 @@ func (d *draft) replicaCooldown() model.Verdict {
 	}
 	last := &d.o.Added
 	end := last.At.Add(d.p.LateCheck)
-	switch checked := last.Had.Add(d.p.EarlyCheck); {
+	switch checked := last.EffectiveAt().Add(d.p.EarlyCheck); {
 	case last.At.IsZero() || !d.o.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
 		return passed
 	case last.Checked:
@@ -102,7 +102,8 @@ func (d *draft) backoffAfterRemoval() model.Verdict {
 	removedAt, overloadedSince := d.o.Useless, d.o.Idle.Crowded
 	end := removedAt.Add(d.p.LateCheck)
 	expired := !d.o.Now.Before(end)
-	if removedAt.IsZero() || d.source != estimator.Seats || expired && (overloadedSince.IsZero() || overloadedSince.After(removedAt)) {
+	overloadEnded := overloadedSince.IsZero() || overloadedSince.After(removedAt)
+	if removedAt.IsZero() || d.source != estimator.Seats || expired && overloadEnded {
 		return passed
 	}
 	v := block("the API server added for queued or rejected requests did not help and was removed at " +
@@ -129,7 +130,8 @@ func (d *draft) repeatsRevertedScaleDown() bool {
 		return false
 	}
 	tried, step := reverted.From.Amount(d.resource), d.o.Size.Amount(d.resource)*(100-d.p.DownStep)/100
-	return tried < reverted.To.Amount(d.resource) && max(d.value, step) <= tried && d.o.Now.Before(reverted.At.Add(retryRevertedAfter))
+	return tried < reverted.To.Amount(d.resource) && max(d.value, step) <= tried &&
+		d.o.Now.Before(reverted.At.Add(retryRevertedAfter))
 }
 
 func latest(times ...time.Time) time.Time {

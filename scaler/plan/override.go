@@ -35,7 +35,7 @@ func floors(o *model.Observed) (all []model.Proposal) {
 // overridden reports whether the present size is the result of an override. Reverting such a size must pass the same
 // guards that the override passed, or a pause would leave pods with a size that they cannot get.
 func overridden(o *model.Observed) bool {
-	if o.Carried.Source == model.SourceOverride && o.Carried.To.Pod() == o.Size.Pod() {
+	if o.LastChange().Source == model.SourceOverride && o.LastChange().To.Pod() == o.Size.Pod() {
 		return true
 	}
 	at := func(r model.Resource) bool { return o.Override.Of(r) > 0 && o.Override.Of(r) == o.Size.Amount(r) }

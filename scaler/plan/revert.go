@@ -43,7 +43,7 @@ func revertUnschedulable(o *model.Observed) *draft {
 		case pod.Pending != "Unschedulable" || pod.Size != o.Size.Pod():
 		case replicaStarting(o):
 			return revertReplica(o, pod)
-		case o.Carried.Decision == model.Up && o.Carried.To.Pod() == o.Size.Pod():
+		case o.LastChange().Decision == model.Up && o.LastChange().To.Pod() == o.Size.Pod():
 			return revertRequests(o, pod)
 		}
 	}
@@ -52,24 +52,24 @@ func revertUnschedulable(o *model.Observed) *draft {
 
 // revertInterrupted reports whether a revert was recorded but not applied, because the scaler stopped in between.
 func revertInterrupted(o *model.Observed) bool {
-	last := &o.Carried
+	last := o.LastChange()
 	return last.Decision == model.Revert && last.From.Pod() == o.Size.Pod() && last.From.Pod() != last.To.Pod()
 }
 
 // replicaStarting reports whether a replica was added and has not been seen running yet.
 func replicaStarting(o *model.Observed) bool {
 	last := &o.Added
-	return last.AddsPod() && last.Had.IsZero() && !last.Checked && last.To.Replicas == o.Size.Replicas
+	return last.AddsPod() && last.EffectiveAt().IsZero() && !last.Checked && last.To.Replicas == o.Size.Replicas
 }
 
 // revertRequests restores the requests from before a recent scale-up.
 func revertRequests(o *model.Observed, pod *model.Pod) *draft {
-	size := withLowerRequests(o.Size, o.Carried.From)
+	size := withLowerRequests(o.Size, o.LastChange().From)
 	if guaranteed(o.Size) { // the limits must stay equal to the requests
-		size = o.Carried.From
+		size = o.LastChange().From
 		size.Replicas = o.Size.Replicas
 	}
-	if size == o.Size || o.Now.Sub(o.Carried.At) >= resizeTimeout {
+	if size == o.Size || o.Now.Sub(o.LastChange().At) >= resizeTimeout {
 		return nil
 	}
 	return urgentRevert(size, pod.Name+" is unschedulable with its new requests: "+pod.Says)
@@ -100,7 +100,7 @@ func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cau
 	limitWaits := func(pod model.Pod) bool {
 		return pod.Pending == "Deferred" && pod.Actual.Limits.Memory < o.Size.Limits.Memory
 	}
-	last := &o.Carried
+	last := o.LastChange()
 	switch {
 	case last.To.Pod() != o.Size.Pod():
 		return revertInterrupted(o)

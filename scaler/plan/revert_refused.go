@@ -16,7 +16,7 @@ const rolloutGrace = time.Minute
 // rollingOut reports whether a plain workload's controller is replacing the pods, which makes a resize unnecessary.
 func rollingOut(o *model.Observed) bool {
 	sized := func(pod model.Pod) bool { return pod.Size == o.Size.Pod() && pod.Pending == "" && !pod.Terminating }
-	return o.Replaced && (o.Now.Sub(o.Carried.At) < rolloutGrace || slices.ContainsFunc(o.Pods, sized))
+	return o.Replaced && (o.Now.Sub(o.LastChange().At) < rolloutGrace || slices.ContainsFunc(o.Pods, sized))
 }
 
 // revertInfeasible undoes a size that the kubelet or admission refuses for a pod. If requests were changed along with a
@@ -42,7 +42,7 @@ func revertInfeasible(o *model.Observed) *draft {
 
 // causedByUs reports whether the size that a pod cannot get is the result of the scaler's last change.
 func causedByUs(o *model.Observed, pod *model.Pod) bool {
-	last := &o.Carried
+	last := o.LastChange()
 	if last.To.Pod() != o.Size.Pod() {
 		return revertInterrupted(o) || overridden(o)
 	}
@@ -71,7 +71,7 @@ func limitAlone(o *model.Observed, pod *model.Pod) (model.Size, bool) {
 // revertInadmissible drafts the revert of growth that a quota or LimitRange no longer admits, while pods are missing.
 // No pod exists then that could report the refusal.
 func revertInadmissible(o *model.Observed) *draft {
-	last := &o.Carried
+	last := o.LastChange()
 	if last.Decision != model.Up || last.To.Pod() != o.Size.Pod() || last.From.Pod() == last.To.Pod() || o.Live() >= o.Replicas {
 		return nil
 	}

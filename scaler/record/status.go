@@ -29,7 +29,7 @@ func NextStatus(r *v1alpha1.ScalingRecord, o *model.Observed, p *model.Policy) (
 	case "", v1alpha1.PhaseDecided:
 		t.checkApplied()
 	case v1alpha1.PhaseFailed: // a write that timed out may have succeeded
-		if t.isApplied() && r.Spec.DecidedAt.After(o.Carried.At) {
+		if t.isApplied() && r.Spec.DecidedAt.After(o.LastChange().At) {
 			t.checkApplied()
 		}
 	case v1alpha1.PhaseApplied:
@@ -72,7 +72,7 @@ func (t *tracker) checkApplied() {
 
 // repeated reports whether a later decision started from the same size, which shows that this one never changed it.
 func (t *tracker) repeated() bool {
-	later := &t.o.Carried
+	later := t.o.LastChange()
 	return t.spec.Decision != v1alpha1.DecisionRestart && later.At.Sub(t.spec.DecidedAt.Time) > time.Second && later.From == t.from
 }
 
@@ -139,7 +139,7 @@ func (t *tracker) unlessRolledBack(next func()) {
 		next()
 		return
 	}
-	message := "rolled back at " + t.o.Carried.At.UTC().Format(time.TimeOnly) + "; the rollback's ScalingRecord has the reason"
+	message := "rolled back at " + t.o.LastChange().At.UTC().Format(time.TimeOnly) + "; the rollback's ScalingRecord has the reason"
 	outcome := v1alpha1.Outcome{Check: rollbackCheck, At: metav1.NewTime(t.o.Now), Says: message}
 	for _, k := range t.o.Kills {
 		if !k.At.Before(t.spec.DecidedAt.Truncate(time.Second)) {
@@ -152,7 +152,7 @@ func (t *tracker) unlessRolledBack(next func()) {
 
 // isRolledBack reports whether the last change undid this scale-down within its observation period.
 func (t *tracker) isRolledBack() bool {
-	lastChange := &t.o.Carried
+	lastChange := t.o.LastChange()
 	this := model.Decided{Decision: model.Decision(t.spec.Decision), From: t.from, To: t.to}
 	if !lastChange.Undoes(&this) || lastChange.To != t.o.Size || lastChange.At.Before(t.spec.DecidedAt.Time) {
 		return false

@@ -49,18 +49,19 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 	}
 	if obs.Component.SizedInTemplate() {
 		// Release 0.2 recorded a boost as the size, although the template lacked it.
-		o.Carried.To.Requests.CPU = min(o.Carried.To.Requests.CPU, cmp.Or(o.Carried.BoostedFrom, o.Carried.To.Requests.CPU))
+		last := o.LastChange()
+		last.To.Requests.CPU = min(last.To.Requests.CPU, cmp.Or(last.BoostedFrom, last.To.Requests.CPU))
 		o.Initial.Requests.CPU = obs.declaredCPU()
 	}
 	o.DateChanges()
-	if o.Carried.To == o.Size || obs.Component.DryRunReason != "" {
+	if o.LastChange().To == o.Size || obs.Component.DryRunReason != "" {
 		return
 	}
 	if increased(convert.SizeFromAPI(obs.Previous.Size), o.Size) { // a manual scale-up also starts the cooldown
 		o.Grown = o.Now
 	}
-	if obs.Component.Workload != nil && o.Carried.Stored {
-		o.Drift = drift.Of(obs.Component.TemplateSize, o.Carried.To, records, o.Now)
+	if obs.Component.Workload != nil && o.LastChange().Stored {
+		o.Drift = drift.Of(obs.Component.TemplateSize, o.LastChange().To, records, o.Now)
 		if o.PodsOnly { // An operator that removes resources has not handed them over.
 			o.Drift = model.Drift{}
 		}
@@ -72,7 +73,7 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 func (obs *Observation) declaredCPU() int64 {
 	request := obs.Observed.Size.Requests.CPU
 	if declared := obs.Previous.DeclaredCPU; declared != nil {
-		if request == convert.SizeFromAPI(obs.Previous.Size).Requests.CPU || request == obs.Observed.Carried.To.Requests.CPU {
+		if request == convert.SizeFromAPI(obs.Previous.Size).Requests.CPU || request == obs.Observed.LastChange().To.Requests.CPU {
 			return declared.MilliValue()
 		}
 		return request
@@ -111,4 +112,6 @@ func mergeKills(known []model.Kill, more []v1alpha1.OOMKill) []model.Kill {
 func increased(before, now model.Size) bool { return before != (model.Size{}) && now.Exceeds(before) }
 
 // SizedByScaler reports whether a component's current size is the one that the scaler applied last.
-func SizedByScaler(o *model.Observed) bool { return o.Carried.Decision != "" && o.Carried.To == o.Size }
+func SizedByScaler(o *model.Observed) bool {
+	return o.LastChange().Decision != "" && o.LastChange().To == o.Size
+}
