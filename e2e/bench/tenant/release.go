@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
 )
 
 // releaseCommit is the baseline of the ratios.
