@@ -93,7 +93,7 @@ func newlyBlocked(d *scalerreport.ComponentDifference) string {
 
 // isScaleUp nets CPU against memory, with one core equal to 4 GiB. The memory limit counts only if the request stays.
 func isScaleUp(old, next model.Size) bool {
-	millicores := next.Steered(model.CPU) - old.Steered(model.CPU)
+	millicores := next.Amount(model.CPU) - old.Amount(model.CPU)
 	memory := cmp.Or(next.Requests.Memory-old.Requests.Memory, next.Limits.Memory-old.Limits.Memory)
 	return millicores+memory>>22 > 0
 }
@@ -102,7 +102,7 @@ func isScaleUp(old, next model.Size) bool {
 func formatSize(s, other model.Size) string {
 	var parts []string
 	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
-		if amount := s.Steered(r); amount > 0 && (r != model.MemoryRequest || amount != other.Requests.Memory) {
+		if amount := s.Amount(r); amount > 0 && (r != model.MemoryRequest || amount != other.Requests.Memory) {
 			name := strings.ReplaceAll(string(r), "-", " ")
 			if r == model.Memory && s.Limits.Memory > 0 {
 				name = "memory limit"

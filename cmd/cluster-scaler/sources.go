@@ -75,12 +75,12 @@ type sourceBuilder struct {
 	*options
 	cluster   cluster.Cluster
 	recorder  events.EventRecorder
-	bandwidth *exposition.Purse // shared by all scrapers
+	bandwidth *exposition.Budget // shared by all scrapers
 }
 
 // sources returns the enabled sources, in order.
 func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all []source.Source, _ error) {
-	b := &sourceBuilder{o, c, recorder, exposition.NewPurse(o.scraping.bytes)}
+	b := &sourceBuilder{o, c, recorder, exposition.NewBudget(o.scraping.bytes)}
 	for _, build := range registry {
 		s, err := build(b)
 		if err != nil {

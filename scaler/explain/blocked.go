@@ -20,8 +20,8 @@ func Blocked(c *v1alpha1.ScaledComponent) bool {
 		return false
 	}
 	size := plan.SizeOf(c.Size)
-	desired := plan.SizeOf(c.Held.Wants).As(size)
-	grows := func(r model.Resource) bool { return desired.Steered(r) > size.Steered(r) }
+	desired := plan.SizeOf(c.Held.Wants).ComparableTo(size)
+	grows := func(r model.Resource) bool { return desired.Amount(r) > size.Amount(r) }
 	return grows(model.CPU) || grows(model.Memory) || grows(model.Replicas) || desired.Limits.CPU > size.Limits.CPU ||
 		len(c.Kills) > 0 && desired.Requests.Memory > size.Requests.Memory
 }

@@ -41,14 +41,14 @@ func (r *Run) isSteady() bool {
 func (r *Run) needsScaleUp() bool {
 	o, p := &r.observed, &r.policy
 	for _, of := range [...]model.Resource{model.CPU, model.Memory} {
-		if p.BySize && max(o.BySize.Floor.Of(of), o.BySize.Fleet.Of(of).Amount) > o.Size.Steered(of) {
+		if p.BySize && max(o.BySize.Floor.Of(of), o.BySize.Fleet.Of(of).Amount) > o.Size.Amount(of) {
 			return true
 		}
-		if estimator.Asks(o, p, of) {
+		if estimator.ProfileRaises(o, p, of) {
 			return true
 		}
 	}
-	return !o.Replaced && estimator.Asks(o, p, model.MemoryRequest)
+	return !o.Replaced && estimator.ProfileRaises(o, p, model.MemoryRequest)
 }
 
 // decisionKey holds all inputs of a steady decision except the time. Most steps leave it unchanged, so the last
@@ -105,18 +105,18 @@ func (r *Run) scaleDownOf(of model.Resource) scaleDown {
 	if s.Since.IsZero() {
 		return scaleDown{}
 	}
-	have, shrinks := o.Size.Steered(of), estimator.Shrinks(o, p, of)
+	have, shrinks := o.Size.Amount(of), estimator.ScaleDownRuleFor(o, p, of)
 	if o.Now.Sub(s.Since) < shrinks.Window {
 		return scaleDown{}
 	}
-	to := estimator.Enough(o, p, of, s)
+	to := estimator.ScaleDownTarget(o, p, of, s)
 	if to >= have || of == model.Memory && have <= o.Initial.Limits.Memory {
 		return scaleDown{}
 	}
 	if to < have-have*max(shrinks.Step, p.Tolerance)/100-roundingMargin.Of(of) {
 		to = stepLimited
 	}
-	return scaleDown{to, cmp.Or(estimator.Blind(o), o.Profile.Thin(of, o.Now, p.History))}
+	return scaleDown{to, cmp.Or(estimator.MissingUsage(o), o.Profile.HistoryProblem(of, o.Now, p.History))}
 }
 
 // roundingMargin exceeds the amounts by which sizes are rounded.
@@ -145,7 +145,7 @@ func (r *Run) expiryOf(p *model.Plan) time.Time {
 		if p.Decision != model.Down {
 			recorded = r.observed.Last.At
 		}
-		end = timeutil.Earlier(end, recorded.Add(plan.DownAgain))
+		end = timeutil.Earlier(end, recorded.Add(plan.DownRecordInterval))
 	}
 	r.blockedUntil = time.Time{}
 	if p.Held != nil {

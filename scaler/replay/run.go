@@ -37,7 +37,7 @@ type Run struct {
 	lastKey       decisionKey
 	expiry        time.Time // of the last decision
 	blockedUntil  time.Time // zero if unknown
-	nextIdle      model.Spells
+	nextIdle      model.IdlePeriods
 	step          Step
 	totals        Totals
 }
@@ -133,10 +133,10 @@ func (r *Run) firstReconcile(end time.Time) time.Time {
 	p, size := r.config.Policy(r.observed.Now), &r.observed.Size
 	cpu, _ := estimator.CPUSource(&r.observed, p)
 	delay := time.Duration(0)
-	if have := size.Steered(model.CPU); have > 0 && r.demand.CPU*100 > have*cpu.Above {
+	if have := size.Amount(model.CPU); have > 0 && r.demand.CPU*100 > have*cpu.Above {
 		delay = cpu.For + reconcileInterval
 	}
-	if have := size.Steered(model.Memory); have > 0 && r.demand.Memory*100 > have*p.Memory.Above {
+	if have := size.Amount(model.Memory); have > 0 && r.demand.Memory*100 > have*p.Memory.Above {
 		delay = max(delay, p.Memory.For+reconcileInterval)
 	}
 	if delay == 0 || r.demand.Unknown {

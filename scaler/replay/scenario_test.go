@@ -134,7 +134,7 @@ func travel(t *testing.T, w *world, d *datadriven.TestData) string {
 		s := w.run.Advance(step, Demand{Unknown: unknown, CPU: cpu[0] + (cpu[1]-cpu[0])*k/n, Memory: memory[0] + (memory[1]-memory[0])*k/n})
 		if s.Kills+s.Up+s.Down+s.Restarts > 0 {
 			fmt.Fprintf(&w.told, "%s kills %d, up %d, down %d, restarts %d, regrets %d: memory %s, cpu %s\n", since(s.At), s.Kills, s.Up, s.Down, s.Restarts, s.Regrets,
-				model.Short(model.Memory, s.Size.Steered(model.Memory)), model.Short(model.CPU, s.Size.Steered(model.CPU)))
+				model.Short(model.Memory, s.Size.Amount(model.Memory)), model.Short(model.CPU, s.Size.Amount(model.CPU)))
 		}
 		if s.Held != held {
 			fmt.Fprintf(&w.told, "%s held by %q\n", since(s.At), s.Held)

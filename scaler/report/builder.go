@@ -67,7 +67,7 @@ type component struct {
 	name     string
 	replicas int32
 	lines    []*line // that count it; nil if it has only records from before the period
-	retained [record.Sorts]retained
+	retained [record.Categories]retained
 }
 
 // New returns an empty Builder.
@@ -211,7 +211,7 @@ func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
 func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 	t := b.tenants[name{r.Namespace, r.Spec.Scaler}]
 	if t != nil {
-		t.component(r.Spec.Component).retained[record.SortOf(r)].add(r, &b.options)
+		t.component(r.Spec.Component).retained[record.CategoryOf(r)].add(r, &b.options)
 	}
 	switch {
 	case !b.inPeriod(r.Spec.DecidedAt.Time):

@@ -125,7 +125,7 @@ func (c *Outcome) Differs(o *Outcome) bool {
 func (c *Outcome) description() string {
 	text, initial, final := "", plan.SizeOf(c.From), plan.SizeOf(c.To)
 	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU} {
-		from, to := initial.Steered(r), final.Steered(r)
+		from, to := initial.Amount(r), final.Amount(r)
 		if from == 0 && to == 0 || r == model.MemoryRequest && from == to {
 			continue
 		}

@@ -16,7 +16,7 @@ func formatPending(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
 	from, to := plan.SizeOf(c.Size), plan.SizeOf(w.To)
 	var parts []string
 	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas} {
-		if a, b := from.Steered(r), to.Steered(r); a != b {
+		if a, b := from.Amount(r), to.Amount(r); a != b {
 			parts = append(parts, fmt.Sprintf("%s %s -> %s", r, model.Short(r, a), model.Short(r, b)))
 		}
 	}

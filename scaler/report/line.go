@@ -103,8 +103,8 @@ func (c *change) api() v1alpha1.ReportChange {
 }
 
 func grows(from, to model.Size) bool {
-	return to.Steered(model.CPU) > from.Steered(model.CPU) || to.Steered(model.Memory) > from.Steered(model.Memory) ||
-		to.Requests.Memory > from.Requests.Memory || to.As(from).Replicas > from.Replicas
+	return to.Amount(model.CPU) > from.Amount(model.CPU) || to.Amount(model.Memory) > from.Amount(model.Memory) ||
+		to.Requests.Memory > from.Requests.Memory || to.ComparableTo(from).Replicas > from.Replicas
 }
 
 func amounts(s *model.Size) [4]*int64 {

@@ -41,9 +41,9 @@ func (b *Builder) countPruned() (applied, unapplied int) {
 			for _, remaining := range p.retained {
 				categories += oneIf(remaining.exists)
 			}
-			pruned := func(category record.Sort) bool {
+			pruned := func(category record.Category) bool {
 				remaining := p.retained[category]
-				return remaining.records > 0 && !remaining.complete && (span > kept.MaxAge || int(remaining.records) >= kept.Room(categories, span))
+				return remaining.records > 0 && !remaining.complete && (span > kept.MaxAge || int(remaining.records) >= kept.Limit(categories, span))
 			}
 			applied += oneIf(pruned(record.Resize) || pruned(record.StepDown) || pruned(record.Restart))
 			unapplied += oneIf(pruned(record.Nothing))

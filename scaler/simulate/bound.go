@@ -54,8 +54,8 @@ func (c *replayResult) blockingBounds(scaler *snapshot.Scaler, component string,
 		if !v.Held || v.Guard != plan.Bounds || v.Resource == model.Replicas {
 			continue
 		}
-		b := Bound{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component, Which: "max", Resource: v.Resource, Has: config.policy.Max.Of(v.Resource), Wants: c.finalPlan.Wants.Steered(v.Resource)}
-		if b.Wants < c.to.Steered(v.Resource) {
+		b := Bound{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component, Which: "max", Resource: v.Resource, Has: config.policy.Max.Of(v.Resource), Wants: c.finalPlan.Wants.Amount(v.Resource)}
+		if b.Wants < c.to.Amount(v.Resource) {
 			b.Which, b.Has = "min", config.policy.Min.Of(v.Resource)
 		}
 		if b.Has > 0 { // Otherwise the built-in minimum blocks it.

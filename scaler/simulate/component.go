@@ -138,8 +138,8 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 		if step.Kills > 0 && result.firstKill.IsZero() {
 			result.firstKill = step.At
 		}
-		result.lowest.CPU = minNonZero(result.lowest.CPU, step.Size.Steered(model.CPU))
-		result.lowest.Memory = minNonZero(result.lowest.Memory, step.Size.Steered(model.Memory))
+		result.lowest.CPU = minNonZero(result.lowest.CPU, step.Size.Amount(model.CPU))
+		result.lowest.Memory = minNonZero(result.lowest.Memory, step.Size.Amount(model.Memory))
 	}
 	result.to, result.totals = run.Size(), run.Totals()
 	result.finalPlan = run.Decide()

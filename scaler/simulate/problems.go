@@ -49,7 +49,7 @@ func policyProblems(all []v1alpha1.ScalingPolicy, now time.Time) (messages []str
 	cal := calendar.New()
 	for i := range all {
 		p := &all[i]
-		_, ignored := policy.Unheard(p)
+		_, ignored := policy.Validate(p)
 		for _, problem := range [...]string{ignored, cal.PolicyProblems(p, now)} {
 			if problem != "" {
 				messages = append(messages, policy.Name(p)+": "+problem)

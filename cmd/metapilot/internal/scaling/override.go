@@ -268,7 +268,7 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 	size := plan.SizeOf(tc.Status.Sizes[i].Size)
 	floor := plan.SizeOf(v1alpha1.Size{Requests: v1alpha1.Quantities{CPU: o.CPU, Memory: o.Memory}}).Requests
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		if floor.Of(r) > size.Steered(r) {
+		if floor.Of(r) > size.Amount(r) {
 			size = size.With(r, floor.Of(r), 0)
 		}
 	}

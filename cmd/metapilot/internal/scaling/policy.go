@@ -79,7 +79,7 @@ func writePolicy(out *render.Text, layers *policy.Layers, component string) {
 		table.Add(v.Field, v.Value, v.From, strings.Join(overridden, ", "))
 	}
 	out.Table("", &table)
-	if others := slices.DeleteFunc(layers.Singled(), func(name string) bool { return name == component }); len(others) > 0 {
+	if others := slices.DeleteFunc(layers.NamedComponents(), func(name string) bool { return name == component }); len(others) > 0 {
 		out.Blank()
 		out.Linef("Use --component to see the settings specific to: %s", strings.Join(others, ", "))
 	}
