@@ -15,7 +15,7 @@ const (
 )
 
 // Generate returns an endless series of rounds that depends only on the seed and the number of tenants. A round has
-// one or two major operations and two or three minor ones. Kinds are dealt from shuffled decks, so that even a short
+// one or two major operations and up to three minor ones. Kinds are dealt from shuffled decks, so that even a short
 // run has many different ones.
 func Generate(seed uint64, tenants int) iter.Seq[Round] {
 	return func(yield func(Round) bool) {
@@ -23,10 +23,10 @@ func Generate(seed uint64, tenants int) iter.Seq[Round] {
 		for {
 			var round Round
 			for range 1 + min(1, g.random.IntN(4)) {
-				round = append(round, g.deal(round, true, majorSpreadSeconds))
+				round = g.deal(round, true, majorSpreadSeconds)
 			}
 			for range 2 + g.random.IntN(2) {
-				round = append(round, g.deal(round, false, minorSpreadSeconds))
+				round = g.deal(round, false, minorSpreadSeconds)
 			}
 			slices.SortStableFunc(round, func(a, b Operation) int { return cmp.Compare(a.Delay, b.Delay) })
 			g.past = append(g.past, round)
@@ -45,21 +45,27 @@ type generator struct {
 	past  Sequence
 }
 
-// deal takes the first kind from a deck that fits the round. The kinds that it passes over stay on top.
-func (g *generator) deal(round Round, major bool, spreadSeconds int) Operation {
+// deal adds the first kind of a deck that fits the round, if any kind does. The kinds that it passes over stay on top.
+func (g *generator) deal(round Round, major bool, spreadSeconds int) Round {
 	o := Operation{Tenant: g.random.IntN(g.tenants), Delay: time.Duration(g.random.IntN(spreadSeconds)) * time.Second}
+	fits := func(k Kind) bool {
+		return catalog[k].major == major && conflict(g.past, round, Operation{Tenant: o.Tenant, Kind: k}) == nil
+	}
+	if !slices.ContainsFunc(Kinds(), fits) {
+		return round
+	}
 	for i := 0; ; i++ {
 		if i == len(g.decks[major]) {
 			g.decks[major] = append(g.decks[major], g.shuffled(major)...)
 		}
-		if o.Kind = g.decks[major][i]; conflict(g.past, round, o) != nil {
+		if o.Kind = g.decks[major][i]; !fits(o.Kind) {
 			continue
 		}
 		g.decks[major] = slices.Delete(g.decks[major], i, i+1)
 		if variants := catalog[o.Kind].variants; len(variants) > 0 {
 			o.Variant = variants[g.random.IntN(len(variants))]
 		}
-		return o
+		return append(round, o)
 	}
 }
 
