@@ -19,6 +19,20 @@ var cheapEstimators = slices.DeleteFunc(slices.Clone(estimator.All), func(e esti
 	}, e.Name)
 })
 
+// steadyKey returns the decision key, or the zero key if a full decision is needed. The busiest pod stands for all if it
+// has samples, because the others have only its latest one.
+func (r *Run) steadyKey() (key decisionKey) {
+	pods := r.observed.Pods
+	if len(pods[0].Usage) > 0 {
+		r.observed.Pods = pods[:1]
+	}
+	if !r.config.Thorough && r.isSteady() {
+		r.fillKey(&key)
+	}
+	r.observed.Pods = pods
+	return key
+}
+
 // isSteady reports whether no scale-up, restart or rollback is due, so that a decision can only be to stay or scale
 // down.
 func (r *Run) isSteady() bool {
@@ -40,11 +54,11 @@ func (r *Run) isSteady() bool {
 // needsScaleUp reports whether the profile or the size table calls for a scale-up.
 func (r *Run) needsScaleUp() bool {
 	o, p := &r.observed, &r.policy
-	for _, of := range [...]model.Resource{model.CPU, model.Memory} {
-		if p.BySize && max(o.BySize.Floor.Of(of), o.BySize.Fleet.Of(of).Amount) > o.Size.Amount(of) {
+	for _, resource := range [...]model.Resource{model.CPU, model.Memory} {
+		if p.BySize && max(o.BySize.Floor.Of(resource), o.BySize.Fleet.Of(resource).Amount) > o.Size.Amount(resource) {
 			return true
 		}
-		if estimator.ProfileRaises(o, p, of) {
+		if estimator.ProfileRaises(o, p, resource) {
 			return true
 		}
 	}
@@ -74,16 +88,14 @@ type scaleDown struct {
 
 const stepLimited = -1
 
-// currentKey computes the decision key, and the idle periods that it is based on.
-func (r *Run) currentKey() decisionKey {
+// fillKey computes the decision key, and the idle periods that it is based on.
+func (r *Run) fillKey(key *decisionKey) {
 	o, p := &r.observed, &r.policy
-	for _, of := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
-		*r.nextIdle.Of(of) = estimator.NextIdle(o, p, of)
+	for _, resource := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
+		*r.nextIdle.Of(resource) = estimator.NextIdle(o, p, resource)
 	}
-	key := decisionKey{
-		steady: true, policy: r.configured, size: o.Size, killCount: r.killCount,
-		cpu: r.scaleDownOf(model.CPU), memory: r.scaleDownOf(model.Memory), request: r.scaleDownOf(model.MemoryRequest),
-	}
+	key.steady, key.policy, key.size, key.killCount = true, r.configured, o.Size, r.killCount
+	key.cpu, key.memory, key.request = r.scaleDownOf(model.CPU), r.scaleDownOf(model.Memory), r.scaleDownOf(model.MemoryRequest)
 	if key.memory.to != 0 {
 		key.headroom = estimator.ListRoom(o, p).Value
 	}
@@ -91,7 +103,6 @@ func (r *Run) currentKey() decisionKey {
 		r.observeSchedules()
 		key.windows, key.freeze, key.turn = o.Windows, o.Freeze, o.Turn
 	}
-	return key
 }
 
 // isNoop reports whether nothing is proposed at all.
@@ -100,33 +111,33 @@ func (key *decisionKey) isNoop() bool {
 }
 
 // scaleDownOf returns what the profile estimator would propose for a resource.
-func (r *Run) scaleDownOf(of model.Resource) scaleDown {
-	o, p, s := &r.observed, &r.policy, r.nextIdle.Of(of)
+func (r *Run) scaleDownOf(resource model.Resource) scaleDown {
+	o, p, s := &r.observed, &r.policy, r.nextIdle.Of(resource)
 	if s.Since.IsZero() {
 		return scaleDown{}
 	}
-	have, shrinks := o.Size.Amount(of), estimator.ScaleDownRuleFor(o, p, of)
-	if o.Now.Sub(s.Since) < shrinks.Window {
+	current, rule := o.Size.Amount(resource), estimator.ScaleDownRuleFor(o, p, resource)
+	if o.Now.Sub(s.Since) < rule.Window {
 		return scaleDown{}
 	}
-	to := estimator.ScaleDownTarget(o, p, of, s)
-	if to >= have || of == model.Memory && have <= o.Initial.Limits.Memory {
+	to := estimator.ScaleDownTarget(o, p, resource, s)
+	if to >= current || resource == model.Memory && current <= o.Initial.Limits.Memory {
 		return scaleDown{}
 	}
-	if to < have-have*max(shrinks.Step, p.Tolerance)/100-roundingMargin.Of(of) {
+	if to < current-current*max(rule.Step, p.Tolerance)/100-roundingMargin.Of(resource) {
 		to = stepLimited
 	}
-	return scaleDown{to, cmp.Or(estimator.MissingUsage(o), o.Profile.HistoryProblem(of, o.Now, p.History))}
+	return scaleDown{to, cmp.Or(estimator.MissingUsage(o), o.Profile.HistoryProblem(resource, o.Now, p.History))}
 }
 
 // roundingMargin exceeds the amounts by which sizes are rounded.
 var roundingMargin = model.Amounts{CPU: 20, Memory: 2 << 20}
 
 // reuseDecision repeats the last decision, or clears it if nothing is proposed.
-func (r *Run) reuseDecision(key decisionKey) {
+func (r *Run) reuseDecision(key *decisionKey) {
 	r.observed.Idle = r.nextIdle
 	if key.isNoop() {
-		r.recheck, r.blockedBy, r.dryRun, r.queuedSize, r.lastKey = 0, "", model.Stay, model.Size{}, key
+		r.recheck, r.blockedBy, r.dryRun, r.queuedSize, r.expiry = 0, "", model.Stay, model.Size{}, time.Time{}
 		return
 	}
 	if !r.blockedUntil.IsZero() {

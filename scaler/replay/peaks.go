@@ -18,7 +18,14 @@ const (
 
 // add records the usage of a step that ends now.
 func (p *peaks) add(now time.Time, used int64) {
-	at := now.Add(-1).Truncate(peakSlot)
+	if now.After(p.newest.Add(peakSlot)) {
+		p.advance(now.Add(-1).Truncate(peakSlot))
+	}
+	p.slots[len(p.slots)-1] = max(p.slots[len(p.slots)-1], used)
+}
+
+// advance appends empty slots, up to the one that starts at the given time.
+func (p *peaks) advance(at time.Time) {
 	if p.newest.IsZero() || at.Sub(p.newest) >= slotsPerDay*peakSlot {
 		p.newest, p.slots = at.Add(-peakSlot), p.slots[:0]
 	}
@@ -28,5 +35,4 @@ func (p *peaks) add(now time.Time, used int64) {
 		}
 		p.slots = append(p.slots, -1)
 	}
-	p.slots[len(p.slots)-1] = max(p.slots[len(p.slots)-1], used)
 }

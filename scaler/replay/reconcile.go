@@ -37,11 +37,11 @@ func (r *Run) sampleUsage(until time.Time) {
 		s.At = until.Add(-left)
 		r.addSample(s)
 	}
+	r.latest = append(r.latest[:0], s)
 }
 
 // addSample records one sample of usage and of CPU throttling.
 func (r *Run) addSample(s model.Sample) {
-	r.latest = append(r.latest[:0], s)
 	if !r.crash.restartAt.IsZero() {
 		return
 	}
@@ -105,13 +105,10 @@ func (r *Run) updateProfile() {
 // reconcile observes, decides and acts, as the cluster-scaler does.
 func (r *Run) reconcile() {
 	r.observe()
-	key := decisionKey{}
-	if !r.config.Thorough && r.isSteady() {
-		key = r.currentKey()
-		if key.isNoop() || key == r.lastKey && r.observed.Now.Before(r.expiry) {
-			r.reuseDecision(key)
-			return
-		}
+	key := r.steadyKey()
+	if key.isNoop() || key.steady && key == r.lastKey && r.observed.Now.Before(r.expiry) {
+		r.reuseDecision(&key)
+		return
 	}
 	r.observeSchedules()
 	p := plan.Decide(&r.observed, &r.policy)
