@@ -12,7 +12,7 @@ import (
 )
 
 const hibernatedTenant = `kind: TenantCluster, metadata: {generation: 3},
-spec: {version: v1.36.3, hibernate: true, identity: {}, apiServer: {
+spec: {version: v1.36.3, hibernate: true, identity: {}, certificates: {leafValidity: 24h}, etcd: {storage: {size: 8Gi}}, apiServer: {
   extraArgs: [{name: encryption-provider-config, value: /etc/keys.yaml}],
   files: [{path: /etc/keys.yaml, secret: {name: keys, key: config}}]}},
 status: {namespace: tc-prod, version: v1.35.4, etcd: {version: v3.6.5}, hibernation: {phase: Hibernated}}`
