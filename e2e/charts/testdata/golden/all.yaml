@@ -2542,7 +2542,9 @@ spec:
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantendpointdown
         summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} cannot be reached
           at its endpoint.
-      expr: metapilot_tenant_safeguard_failing{reason="EndpointUnreachable"} == 1
+      expr: metapilot_tenant_safeguard_failing{reason="EndpointUnreachable"} == 1 or
+        (metapilot_tenant_safeguard_failing{reason="NeverReached"} == 1 and on (namespace,
+        name) metapilot_tenant_safeguard_failing{reason="NeverReached"} offset 10m)
       for: 2m
       labels:
         severity: critical
