@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 	"github.com/metapilot/metapilot/kvass/wire"
@@ -34,12 +33,16 @@ type metrics struct {
 
 func newMetrics(r prometheus.Registerer) *metrics {
 	gauge := func(name, help string, labels ...string) *prometheus.GaugeVec {
-		return promauto.With(r).NewGaugeVec(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
+		vec := prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
+		r.MustRegister(vec)
+		return vec
 	}
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
-		return promauto.With(r).NewCounterVec(prometheus.CounterOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
+		vec := prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
+		r.MustRegister(vec)
+		return vec
 	}
-	return &metrics{
+	m := &metrics{
 		targets: gauge("targets", "Number of targets by stage: uncovered (no shard has capacity), "+
 			"planned (assignment not yet accepted), ordered (accepted, not yet scraped), confirmed (scraped).", "stage"),
 		seconds: counter("target_seconds_total", "Time that targets spent in each stage, summed over targets.", "stage"),
@@ -50,7 +53,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		load:        gauge("shard_load_ratio", "Utilization of a shard's capacity: the highest of series, samples and bytes.", "shard"),
 		series:      gauge("shard_series", "Number of series of the targets assigned to a shard.", "shard"),
 		staleSeries: gauge("shard_debt_series", "Number of stale series still in a shard's head block.", "shard"),
-		took: promauto.With(r).NewHistogram(prometheus.HistogramOpts{
+		took: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: "metapilot_kvass", Name: "plan_duration_seconds",
 			Help:    "Time taken to compute the target assignment.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
@@ -66,6 +69,8 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		undiscovered: gauge("job_undiscovered", "1 for a job whose targets cannot be discovered, by reason: "+
 			"Unsupported (unknown service discovery), NoResponse (a provider has not responded yet).", "scrape_job", "reason"),
 	}
+	r.MustRegister(m.took)
+	return m
 }
 
 // report updates the metrics from a view, and adds the time since the previous one to the counters.

@@ -20,7 +20,13 @@ type Question = Request
 type Purse = Budget
 
 // Deprecated: use Scheduler.
-type Turns[T any] = Scheduler[T]
+type Turns[T any] struct{ *Scheduler[T] }
+
+// Deprecated: use Scheduler.AtMostEvery.
+func (t *Turns[T]) AtMostEvery(interval time.Duration) *Turns[T] {
+	t.Scheduler.AtMostEvery(interval)
+	return t
+}
 
 // Deprecated: use Succeeded, TimedOut, NotConfigured and StartTime.
 const (
@@ -34,8 +40,8 @@ const (
 func NewPurse(perSecond int64) *Budget { return NewBudget(perSecond) }
 
 // Deprecated: use NewScheduler.
-func NewTurns[T any](c clock.Clock, budget *Budget) *Scheduler[T] {
-	return NewScheduler[T](withRealTicker{c}, budget)
+func NewTurns[T any](c clock.Clock, budget *Budget) *Turns[T] {
+	return &Turns[T]{NewScheduler[T](withRealTicker{c}, budget)}
 }
 
 // withRealTicker adapts the clock of NewTurns. The workqueue needs a ticker only as a fallback for its timers.

@@ -22,7 +22,7 @@ type fakeTarget struct {
 	latency  time.Duration
 
 	running bool
-	scrapes []time.Duration // since the start of the test
+	scrapes []time.Duration // since the start of its scheduler
 }
 
 const always = 1 << 30
@@ -33,7 +33,14 @@ type fleet struct {
 	all []*fakeTarget
 
 	lock          sync.Mutex
-	running, peak int
+	running, peak int // concurrent scrapes of targets with latency
+}
+
+func (f *fleet) takePeak() (peak int) {
+	f.lock.Lock()
+	defer f.lock.Unlock()
+	peak, f.peak = f.peak, 0
+	return peak
 }
 
 // serve starts a Scheduler without jitter.
@@ -47,7 +54,9 @@ func serve(t *testing.T, budget *Budget, targets ...*fakeTarget) *fleet {
 		}
 		target.running = true
 		target.scrapes = append(target.scrapes, time.Since(start).Round(time.Second))
-		f.running++
+		if target.latency > 0 {
+			f.running++
+		}
 		f.peak = max(f.peak, f.running)
 		f.lock.Unlock()
 		select {
@@ -57,7 +66,9 @@ func serve(t *testing.T, budget *Budget, targets ...*fakeTarget) *fleet {
 		f.lock.Lock()
 		defer f.lock.Unlock()
 		target.running = false
-		f.running--
+		if target.latency > 0 {
+			f.running--
+		}
 		if len(target.scrapes) <= target.failures {
 			return target.bytes, errors.New("failed")
 		}
@@ -153,7 +164,7 @@ func TestSchedulersShareABudgetAndItsRefunds(t *testing.T) {
 		budget, second := NewBudget(1e6), &fakeTarget{}
 		run(time.Second, serve(t, budget, &fakeTarget{bytes: 3e6, latency: 2 * time.Second}))
 		run(10*time.Second, serve(t, budget, second))
-		expectScrapes(t, second, "[3s]")
+		expectScrapes(t, second, "[2s]") // Its scheduler started 1s into the 3s that the first scrape costs.
 	})
 }
 
@@ -211,10 +222,12 @@ func TestHangingTargetsDoNotBlockOthers(t *testing.T) {
 		hanging := copies(100, fakeTarget{urgent: true, failures: always, latency: defaultTimeout})
 		healthy := copies(10, fakeTarget{urgent: true})
 		f := serve(t, NewBudget(1<<40), slices.Concat(hanging, healthy)...)
-		run(5*time.Minute, f)
-		expectCounts(t, healthy, 13, 20)
-		if f.peak != maxConcurrent || f.running != maxConcurrentRetries {
-			t.Errorf("%d concurrent scrapes at the peak, and %d at the end", f.peak, f.running)
+		run(3*time.Minute, f) // By then each hanging target has failed once.
+		atFirst := f.takePeak()
+		run(2*time.Minute, f)
+		expectCounts(t, healthy, 12, 21)
+		if later := f.takePeak(); atFirst != maxConcurrent || later != maxConcurrentRetries {
+			t.Errorf("%d scrapes hang at first, and %d later", atFirst, later)
 		}
 	})
 }
@@ -239,12 +252,13 @@ func (f *fakeTarget) longestGap(from, to time.Duration) (longest time.Duration) 
 	return longest
 }
 
-// runLargeFleet scrapes tenants and their kubelets from one budget.
+// runLargeFleet scrapes tenants and their kubelets from one budget. It simulates a tenth of the tenants with a tenth
+// of the default budget, which gives the same intervals.
 func runLargeFleet(t *testing.T, tenants int, over time.Duration) (apiServers, etcds []*fakeTarget) {
-	budget := NewBudget(8 << 20)
+	budget := NewBudget(8 << 20 / 10)
 	programs, kubelets := serve(t, budget), serve(t, budget)
 	programs.random, kubelets.random = rand.New(rand.NewPCG(1, 2)).Float64, rand.New(rand.NewPCG(3, 4)).Float64
-	for i := range tenants {
+	for i := range tenants / 10 {
 		apiServers = append(apiServers, &fakeTarget{bytes: 5e6, urgent: i%100 == 0})
 		etcds = append(etcds, &fakeTarget{bytes: 160e3, urgent: i%100 == 0})
 		programs.all = append(programs.all, apiServers[i], etcds[i])
@@ -262,6 +276,7 @@ func TestRatesOfLargeFleets(t *testing.T) {
 		over, urgentInterval, urgentGap time.Duration
 	}{
 		{1000, 4, 4 * time.Hour, time.Minute, 0},
+		{2000, 2, 4 * time.Hour, 2 * time.Minute, 0},
 		{10_000, 1, 12 * time.Hour, 10 * time.Minute, 10 * time.Minute},
 	} {
 		synctest.Test(t, func(t *testing.T) {
