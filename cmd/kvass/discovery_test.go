@@ -137,7 +137,7 @@ func discover(t *testing.T, f *config.File) *discovery.Set {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	d, err := discovery.New(ctx, slog.New(slog.NewTextHandler(os.Stderr, nil)), prometheus.NewRegistry(), discovery.Hold{})
+	d, err := discovery.New(ctx, slog.New(slog.NewTextHandler(os.Stderr, nil)), prometheus.NewRegistry(), discovery.RemovalDelay{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +145,7 @@ func discover(t *testing.T, f *config.File) *discovery.Set {
 		t.Fatal(err)
 	}
 	go d.Run(ctx)
-	for d.Set().Silent() {
+	for d.Set().Pending() {
 		select {
 		case <-d.Changed():
 		case <-ctx.Done():
