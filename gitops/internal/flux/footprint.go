@@ -82,6 +82,9 @@ func producerOf(c *build.Cluster, namespace, name string) string {
 
 // Footprint returns what a Kustomization, HelmRelease or ResourceSet would read.
 func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
+	if isFragment(o) {
+		return p
+	}
 	if o.GetKind() == "ResourceSet" {
 		text, _ := yaml.Marshal(o.Object["spec"]) // It was decoded from YAML.
 		for _, name := range build.PathsIn(text) {

@@ -66,6 +66,9 @@ func Apply(r *build.Repository, c *build.Cluster, o *build.Object) (built build.
 	if err := cmp.Or(checkFluxFields(o), o.DecodeSpec(&spec)); err != nil {
 		return built, err
 	}
+	if isFragment(o) {
+		return built, o.ErrorAt("spec", "spec.sourceRef is required; if this file is a patch, list it in %s", source.ExclusionFile)
+	}
 	s, err := filesOf(r, c, o, "spec.sourceRef", spec.SourceRef)
 	if err != nil {
 		return built, err
@@ -86,6 +89,13 @@ func Apply(r *build.Repository, c *build.Cluster, o *build.Object) (built build.
 	substitute(r, vars, o, &built)
 	spec.CommonMetadata.apply(built.Objects, o.File)
 	return built, nil
+}
+
+// isFragment reports whether a Kustomization names neither a source nor a path, as in a patch. The API server rejects
+// it, so it does not stand for the top of the repository.
+func isFragment(o *build.Object) bool {
+	spec, _ := o.Object["spec"].(map[string]any)
+	return build.IsFluxKustomization(o) && len(spec) > 0 && spec["sourceRef"] == nil && spec["path"] == nil
 }
 
 // BuildFolder builds a folder as Flux does: without a kustomization, it consists of all YAML files and kustomizations
