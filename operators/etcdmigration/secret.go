@@ -2,6 +2,7 @@ package etcdmigration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -59,7 +60,7 @@ func (r *Reconciler) storeSecret(ctx context.Context, s *state) error {
 }
 
 func (s *state) pullSecrets() ([]*corev1.Secret, []corev1.LocalObjectReference) {
-	return s.inputs.PullSecrets(s.meta(secretName(s.Migration), plan.MigrateRole), s.source.Tenant)
+	return s.inputs.PullSecrets(s.meta(secretName(s.Migration), plan.MigrateRole), cmp.Or(s.source.Tenant, s.target.Tenant))
 }
 
 func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {

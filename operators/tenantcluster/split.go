@@ -60,7 +60,7 @@ func (r *Reconciler) observeSplits(ctx context.Context, obs *plan.Observed, _ *v
 		if client.IgnoreNotFound(err) != nil {
 			return err
 		}
-		if err == nil && m.Spec.Resource == string(s.Resource) && m.Spec.Source.Name == tc.Name && (!s.Routed || len(m.Finalizers) > 0) {
+		if err == nil && m.Spec.Resource == string(s.Resource) && m.Spec.Target.Name == m.Name && (!s.Routed || len(m.Finalizers) > 0) {
 			obs.Split.Migrations[s.Resource] = m
 		}
 	}

@@ -45,6 +45,25 @@ func TestSplitTenantIsRestored(t *testing.T) {
 	b.mustHavePodsAndConfigMaps("before-split early")
 }
 
+func TestMigratedTenantIsSplit(t *testing.T) {
+	b := &busyTenant{Tenant: hosted.New(scenario.NewOwn(t), "busy", "")}
+	b.createPodAndConfigMap("a-before-migration")
+	b.createTarget()
+	b.etcd("migrate", b.Name, "next", "--soak=0s")
+	b.awaitField("tenantcluster/busy", "{.status.etcd.servedBy}", "next")
+	b.createPodAndConfigMap("b-after-migration")
+
+	b.etcd("split", b.Name, "pods", "--soak=1h")
+	b.createPodAndConfigMap("c-rolled-back")
+	b.etcd("split", b.Name, "pods", "--rollback")
+	b.createPodAndConfigMap("d-after-rollback")
+
+	b.etcd("split", b.Name, "pods", "--soak=0s")
+	b.awaitMigration("busy-pods", "Succeeded", "4 keys were deleted from next")
+	b.createPodAndConfigMap("e-after-split")
+	b.mustHavePodsAndConfigMaps("a-before-migration b-after-migration c-rolled-back d-after-rollback e-after-split")
+}
+
 // quietMoment returns a time that is some seconds away from the test's writes.
 func quietMoment() string {
 	time.Sleep(6 * time.Second)

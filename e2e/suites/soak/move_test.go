@@ -16,8 +16,7 @@ import (
 const rollbackAfter = 15 * time.Second
 
 func (tc *tenant) split(ctx context.Context, o soak.Operation) error {
-	_, err := tc.splitUntil(ctx, o.Variant, "0s", v1alpha1.MigrationSucceeded)
-	return err
+	return tc.splitUntil(ctx, o.Variant, "0s", v1alpha1.MigrationSucceeded)
 }
 
 func (tc *tenant) splitAndRollBack(ctx context.Context, _ soak.Operation) error {
@@ -29,30 +28,30 @@ func (tc *tenant) splitAndRollBack(ctx context.Context, _ soak.Operation) error 
 	if t.DedicatedEtcdStatus("leases").Resource != "" {
 		resource = "pods"
 	}
-	if started, err := tc.splitUntil(ctx, resource, "1h", v1alpha1.MigrationSoaking); err != nil || !started {
+	if err := tc.splitUntil(ctx, resource, "1h", v1alpha1.MigrationSoaking); err != nil {
 		return err
 	}
 	return steps(func() error { return pause(ctx, rollbackAfter) }, func() error { return tc.withdrawSplit(ctx, resource) })
 }
 
 // splitUntil splits a resource, and waits for a phase of its migration. It follows the remedy of SplitFailed: it tries
-// again after another operation, and gives up if the main etcd has been migrated, which rules out a split.
-func (tc *tenant) splitUntil(ctx context.Context, resource, soakTime, phase string) (started bool, err error) {
+// again after another operation.
+func (tc *tenant) splitUntil(ctx context.Context, resource, soakTime, phase string) error {
 	for {
 		if err := tc.metapilot(ctx, "etcd", "split", tc.Name, resource, "--soak="+soakTime, "--wait=false"); err != nil {
-			return false, err
+			return err
 		}
-		refusal, err := tc.awaitMigration(ctx, tc.Name+"-"+resource, phase, "OperationInProgress", "ClusterMoved")
+		refusal, err := tc.awaitMigration(ctx, tc.Name+"-"+resource, phase, "OperationInProgress")
 		if err != nil || refusal == "" {
-			return err == nil, err
+			return err
 		}
 		if err := tc.await(ctx, "the remedy for the refused split", func(t *v1alpha1.TenantCluster) bool {
 			return stalled(t.Status.Conditions).Reason == v1alpha1.SplitFailedReason
 		}); err != nil {
-			return false, err
+			return err
 		}
-		if err := tc.withdrawSplit(ctx, resource); err != nil || refusal == "ClusterMoved" {
-			return false, err
+		if err := tc.withdrawSplit(ctx, resource); err != nil {
+			return err
 		}
 	}
 }

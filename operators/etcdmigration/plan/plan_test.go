@@ -72,6 +72,15 @@ func TestEachKindPassesAllPhases(t *testing.T) {
 	}
 }
 
+func TestSplitAfterAMigrationUsesTheTenantsGateway(t *testing.T) {
+	w := newWorld(t)
+	w.asSplitAfterMigration()
+	w.reach(v1alpha1.MigrationPreparing)
+	if got := w.o.Migration.Status.Gateway; got != "first" {
+		t.Errorf("got the gateway of %q", got)
+	}
+}
+
 func TestColdMigrationFencesBeforeItCopies(t *testing.T) {
 	w := newWorld(t)
 	kinds["cold"](w)
@@ -101,6 +110,11 @@ func TestPreflightRefusesWithoutAChange(t *testing.T) {
 		{"ClusterMoved", "has moved to next", func(w *world) { w.o.Source.Object = new(routed("old", "next")) }},
 		{"InvalidRequest", "no fence would pause them all", func(w *world) { w.o.Source.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "old")} }},
 		{"InvalidRequest", "serves the clients of x", func(w *world) { w.o.Target.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "new")} }},
+		{"InvalidRequest", "spec.etcd.dedicated", func(w *world) { w.asSplitAfterMigration(); w.o.Source.RoutedFrom = nil }},
+		{"ClusterReadOnly", "EtcdCluster old", func(w *world) {
+			w.asSplitAfterMigration()
+			w.o.Source.Object.Spec = v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{}}
+		}},
 		{"TargetNotEmpty", "has keys", func(w *world) {
 			w.asSplit()
 			w.runUntil(func() bool { return w.o.Pods[plan.PreflightRole].Finished })

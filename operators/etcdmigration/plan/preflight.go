@@ -57,34 +57,42 @@ func (d *decision) checkClusters() phase.Outcome {
 
 func (d *decision) checkSplit() phase.Outcome {
 	source, target := d.Source.Object, d.Target.Object
-	resource := v1alpha1.DedicatedResource(d.spec.Resource)
+	main, resource := d.entryPoint(), v1alpha1.DedicatedResource(d.spec.Resource)
 	switch {
 	case !d.isSplit():
-	case source.TenantName() != source.Name || target.TenantName() != source.Name || target.Spec.Tenant.Resource != resource ||
+	case main.TenantName() != main.Name || target.TenantName() != main.Name || target.Spec.Tenant.Resource != resource ||
 		d.Migration.Name != target.Name && !d.spec.DryRun:
 		return refuse(InvalidRequestReason, "a resource moves only from a tenant's main etcd to its dedicated one; add "+
 			"it to spec.etcd.dedicated of the TenantCluster instead")
-	case source.RoutedTo(resource.KeyPrefix()) != "":
+	case main.RoutedTo(resource.KeyPrefix()) == target.Name:
 		return refuse(ClusterMovedReason, "%s have already moved to EtcdCluster %s", resource, target.Name)
+	case isReadOnly(source): // The cleanup deletes the resource from it.
+		return refuse(ClusterReadOnlyReason, "%s", readOnlyMessage(source))
 	}
 	return phase.Proceed()
 }
 
-// chooseGateway finds the gateway through which the clients reach the source. After an earlier migration, that is the
-// gateway of the earlier source.
-func (d *decision) chooseGateway() phase.Outcome {
-	owner, inbound := d.Source.Object, d.Source.RoutedFrom
-	switch moved := owner.RoutedTo(""); {
-	case moved != "":
-		return refuse(ClusterMovedReason, "the data of EtcdCluster %s has moved to %s; use that as the source", owner.Name, moved)
-	case len(inbound) == 0:
-	case len(inbound) > 1 || owner.Spec.Gateway != nil || inbound[0].RoutedTo("") != owner.Name:
-		return refuse(InvalidRequestReason, "clients reach EtcdCluster %s through the gateway of %s and in other ways, so "+
-			"no fence would pause them all; leave them one gateway", owner.Name, inbound[0].Name)
-	default:
-		owner = &inbound[0]
+// entryPoint is the EtcdCluster to which the source's clients connect. After an earlier migration, that is the earlier
+// source, whose gateway routes them.
+func (d *decision) entryPoint() *v1alpha1.EtcdCluster {
+	if inbound := d.Source.RoutedFrom; len(inbound) > 0 && inbound[0].RoutedTo("") == d.Source.Object.Name {
+		return &inbound[0]
 	}
-	return d.useGateway(owner)
+	return d.Source.Object
+}
+
+// chooseGateway requires that one gateway can pause all of the source's clients.
+func (d *decision) chooseGateway() phase.Outcome {
+	source, inbound := d.Source.Object, d.Source.RoutedFrom
+	switch moved := source.RoutedTo(""); {
+	case moved != "":
+		return refuse(ClusterMovedReason, "the data of EtcdCluster %s has moved to %s; use that as the source", source.Name, moved)
+	case len(inbound) == 0:
+	case len(inbound) > 1 || source.Spec.Gateway != nil || d.entryPoint() == source:
+		return refuse(InvalidRequestReason, "clients reach EtcdCluster %s through the gateway of %s and in other ways, so "+
+			"no fence would pause them all; leave them one gateway", source.Name, inbound[0].Name)
+	}
+	return d.useGateway(d.entryPoint())
 }
 
 func (d *decision) useGateway(owner *v1alpha1.EtcdCluster) phase.Outcome {

@@ -88,6 +88,16 @@ func (w *world) asSplit() {
 	w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{{DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: "pods"}}}
 }
 
+// asSplitAfterMigration splits the tenant "first", whose main etcd was migrated to the source.
+func (w *world) asSplitAfterMigration() {
+	w.asSplit()
+	w.o.Migration.Name, w.o.Migration.Spec.Target.Name, w.o.Target.Object.Name = "first-pods", "first-pods", "first-pods"
+	w.o.Source.Object = cluster("old", v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{}})
+	first := cluster("first", v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}, Gateway: &v1alpha1.EtcdGateway{}})
+	first.Status.Gateway = &v1alpha1.EtcdGatewayStatus{Routes: []v1alpha1.EtcdGatewayRoute{{Cluster: "old"}}}
+	w.o.Source.RoutedFrom = []v1alpha1.EtcdCluster{*first}
+}
+
 // write checks the two invariants: a cluster that takes a write has all earlier ones, and so there is only one.
 func (w *world) write() {
 	if w.o.Source.Object.Spec.Gateway == nil || w.o.Migration.Spec.Mode == v1alpha1.MigrationV2ToV3 || w.detached() {

@@ -66,7 +66,9 @@ func adjustForSplits(o Observed) Observed {
 }
 
 func advanceSplit(o Observed, s v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
-	m, hasRoute := o.Split.Migrations[s.Resource], o.EtcdCluster.RoutedTo(s.Resource.KeyPrefix()) != ""
+	m := o.Split.Migrations[s.Resource]
+	// A rollback leaves a route too, to the cluster that has the main etcd's data.
+	hasRoute := o.EtcdCluster.RoutedTo(s.Resource.KeyPrefix()) == s.Resource.ClusterName(o.Tenant.Name)
 	switch {
 	case m != nil && m.Status.RollbackCutover != nil:
 		s.Moved = s.Moved && hasRoute
@@ -116,7 +118,7 @@ func planSplits(o Observed, r disruption.Running, p *Plan) (first tenant.Fault) 
 			first = cmp.Or(first, followSplit(o.Tenant, m, p))
 		} else if p.Split.Create == nil && mayStartSplit(o, view) {
 			if p.Split.wait = r.Wait(disruption.Split); p.Split.wait == "" {
-				p.Split.Create = newSplit(o.Tenant, view.DedicatedEtcd.viewed)
+				p.Split.Create = newSplit(o, view.DedicatedEtcd.viewed)
 			}
 		}
 	}
@@ -159,14 +161,16 @@ func mayStartSplit(o, view Observed) bool {
 		!isDropped(o.Tenant, s.Resource) && maySplit(o.Tenant)
 }
 
-func newSplit(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
-	name := resource.ClusterName(t.Name)
+// newSplit copies from the cluster that has the main etcd's data, which is the target of a migration if there was one.
+func newSplit(o Observed, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
+	t := o.Tenant
+	name, source := resource.ClusterName(t.Name), cmp.Or(servedBy(o), t.Name)
 	return &v1alpha1.EtcdMigration{
 		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: name, Labels: Labels(t), OwnerReferences: []metav1.OwnerReference{{
 			APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: t.Name, UID: t.UID,
 		}}},
 		Spec: v1alpha1.EtcdMigrationSpec{
-			Source: v1alpha1.EtcdClusterRef{Name: t.Name}, Target: v1alpha1.EtcdClusterRef{Name: name},
+			Source: v1alpha1.EtcdClusterRef{Name: source}, Target: v1alpha1.EtcdClusterRef{Name: name},
 			Mode: v1alpha1.MigrationHot, Resource: string(resource), Soak: t.Spec.Etcd.SplitSoak,
 		},
 	}
@@ -191,10 +195,6 @@ func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) 
 		return tenant.Fault{}
 	}
 	ready := cmp.Or(tenant.FindCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
-	if ready.Reason == "ClusterMoved" { // No retry can succeed.
-		return tenant.Stall(v1alpha1.SplitFailedReason, m.Spec.Resource+" stay in the main etcd, because it has been migrated to "+
-			"another EtcdCluster, which cannot be split. Remove them from spec.etcd.dedicated")
-	}
 	return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
 		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message))
 }

@@ -32,7 +32,7 @@ func splitting(phase string, moved bool) *world {
 		w.o.EtcdCluster.Status.Gateway.Routes = []v1alpha1.EtcdGatewayRoute{{Prefix: "/registry/pods/", Cluster: "demo-pods"}}
 	}
 	if phase != "" {
-		m := newSplit(t, "pods")
+		m := newSplit(w.o, "pods")
 		m.Status.Phase = phase
 		w.o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"pods": m}
 	}
@@ -111,14 +111,23 @@ func TestSplit(t *testing.T) {
 	}
 }
 
-func TestFailedSplitSuggestsARetryOnlyIfOneCanSucceed(t *testing.T) {
-	for reason, retry := range map[string]bool{"OperationInProgress": true, "ClusterMoved": false} {
-		w := splitting("Failed", false)
-		w.o.Split.Migrations["pods"].Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReadyCondition, Reason: reason}}
-		got := tenant.FindCondition(Decide(w.o, w.c).Status.Conditions, v1alpha1.StalledCondition).Message
-		if !strings.Contains(got, "Remove them from spec.etcd.dedicated") || strings.Contains(got, "retry") != retry {
-			t.Errorf("%s: %s", reason, got)
-		}
+func TestMigratedTenantIsSplitFromTheClusterThatServesIt(t *testing.T) {
+	migrated := func() *world {
+		w := splitting("", false)
+		w.o.EtcdCluster.Status.Gateway.Routes = []v1alpha1.EtcdGatewayRoute{{Cluster: "next"}}
+		w.o.Split.Targets = map[string]*v1alpha1.EtcdCluster{"next": {}}
+		return w
+	}
+	w := migrated()
+	if m := Decide(w.o, w.c).Split.Create; m == nil || m.Spec.Source.Name != "next" {
+		t.Errorf("got the migration %+v", m)
+	}
+
+	w = migrated()
+	gateway := w.o.EtcdCluster.Status.Gateway
+	gateway.Routes = append(gateway.Routes, v1alpha1.EtcdGatewayRoute{Prefix: "/registry/pods/", Cluster: "next"})
+	if got := describeSplit(Decide(w.o, w.c)); got != "etcd-pods create" {
+		t.Errorf("with the route that an earlier rollback has left: got %q", got)
 	}
 }
 
