@@ -251,6 +251,9 @@ func testTenant(f *fixture) {
 	if *d.Spec.Replicas != 3 || api.Spec.NodeSelector["pool"] != "tenants" || len(api.Spec.TopologySpreadConstraints) != 2 {
 		t.Errorf("got %+v", d.Spec)
 	}
+	if env := api.Spec.Containers[0].Env; len(env) != 1 || env[0].ValueFrom.ConfigMapKeyRef.Key != "etcd.gomaxprocs" {
+		t.Errorf("the gateway does not get etcd's GOMAXPROCS: %+v", env)
+	}
 
 	next, err := pki.NewAuthority("next", time.Now(), 1000*24*time.Hour)
 	must(t, err)

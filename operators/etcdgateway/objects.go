@@ -135,6 +135,10 @@ func (g *gateway) podSpec(c Config, size corev1.ResourceRequirements) corev1.Pod
 	container.StartupProbe, container.LivenessProbe, container.ReadinessProbe = probe("/readyz"), probe("/livez"), probe("/readyz")
 	container.StartupProbe.PeriodSeconds, container.StartupProbe.FailureThreshold = 1, 3600 // It waits for etcd.
 	podspec.RelaxProbes(container, podspec.GatewayReadiness)
+	if g.target.Tenant != nil { // It carries the load of its etcd, whatever the size of the node.
+		container.Env = append(container.Env, podspec.MaxProcsEnv(g.target.Name))
+		podspec.KeepSizingCached(&pod.PodSpec)
+	}
 	g.place(&pod.PodSpec)
 	return pod.PodSpec
 }

@@ -51,7 +51,7 @@ func controllerTuningFlags(t *v1alpha1.TenantCluster, component string) config.F
 func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
 	own := &pod.Containers[0]
 	own.Env = append(own.Env, sizing.RuntimeEnv(t.Spec.Preset, p.name)...)
-	sizing.KeepCached(pod)
+	podspec.KeepSizingCached(pod)
 	if p.component == Etcd || p.component == APIServer {
 		podspec.RelaxProbes(own, podspec.ServerReadiness)
 	} else {
@@ -66,11 +66,11 @@ func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
 	}
 	if gateway := findContainer(pod.Containers, v1alpha1.APIGatewayComponent); gateway != nil {
 		podspec.RelaxProbes(gateway, podspec.GatewayReadiness)
-		gateway.Env = append(gateway.Env, sizing.MaxProcsEnv(APIServer))
+		gateway.Env = append(gateway.Env, podspec.MaxProcsEnv(APIServer))
 	}
 	if tunnel := findContainer(pod.InitContainers, TunnelServer); tunnel != nil {
 		relaxTunnelProbes(tunnel)
-		tunnel.Env = append(tunnel.Env, sizing.MaxProcsEnv(APIServer))
+		tunnel.Env = append(tunnel.Env, podspec.MaxProcsEnv(APIServer))
 	}
 }
 

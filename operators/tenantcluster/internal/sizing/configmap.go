@@ -9,12 +9,13 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // SizingConfigMap mirrors the stored sizes. It is written after the namespace's annotations, so workloads wait for it.
 // Earlier releases' admission policy reads it.
-const SizingConfigMap = "sizing"
+const SizingConfigMap = podspec.SizingConfigMap
 
 // GoMemLimit tells a Go program at its start at which use of memory to collect garbage harder.
 const GoMemLimit = "GOMEMLIMIT"
@@ -24,7 +25,7 @@ func (s StoredSizes) ConfigMap(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
 	data := s.data()
 	for component, stored := range s {
 		if tenant.IsComponent(component) {
-			data[component+maxProcsSuffix] = strconv.FormatInt(maxProcs(t, component, stored.Size), 10)
+			data[podspec.MaxProcsKey(component)] = strconv.FormatInt(maxProcs(t, component, stored.Size), 10)
 		}
 	}
 	return &corev1.ConfigMap{TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, SizingConfigMap, ""), Data: data}

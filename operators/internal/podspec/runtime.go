@@ -1,0 +1,29 @@
+package podspec
+
+import corev1 "k8s.io/api/core/v1"
+
+// SizingConfigMap is in each tenant's namespace, and has the sizes of its components.
+const SizingConfigMap = "sizing"
+
+// MaxProcsKey is the key of a component's GOMAXPROCS in the sizing ConfigMap.
+func MaxProcsKey(component string) string { return component + ".gomaxprocs" }
+
+// MaxProcsEnv takes GOMAXPROCS from the sizing ConfigMap when a container starts, so that it follows the component's
+// size without a change of the pod template. Without the key, Go uses all cores of the node.
+func MaxProcsEnv(component string) corev1.EnvVar {
+	return corev1.EnvVar{Name: "GOMAXPROCS", ValueFrom: &corev1.EnvVarSource{ConfigMapKeyRef: &corev1.ConfigMapKeySelector{
+		LocalObjectReference: corev1.LocalObjectReference{Name: SizingConfigMap}, Key: MaxProcsKey(component), Optional: new(true),
+	}}}
+}
+
+// KeepSizingCached mounts the sizing ConfigMap into a pod that uses MaxProcsEnv. A kubelet drops a ConfigMap that only variables
+// refer to from its cache, and could then not restart a container while the meta cluster's API is down.
+func KeepSizingCached(pod *corev1.PodSpec) {
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: SizingConfigMap, VolumeSource: corev1.VolumeSource{
+		ConfigMap: &corev1.ConfigMapVolumeSource{
+			LocalObjectReference: corev1.LocalObjectReference{Name: SizingConfigMap}, Optional: new(true), DefaultMode: new(int32(0o440)),
+		},
+	}})
+	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts,
+		corev1.VolumeMount{Name: SizingConfigMap, MountPath: "/etc/metapilot/sizing", ReadOnly: true})
+}
