@@ -14,7 +14,9 @@ spec:
   workers: {}                                            # install the tunnel, CoreDNS and kube-proxy
   encryption: {}                                         # encrypt Secrets in etcd
   networkPolicy: {}                                      # deny other traffic of the control plane
-  placement: {priorityClassName: metapilot-control-plane}
+  placement:
+    priorityClassName: metapilot-control-plane
+    nodeSpread: Required                                 # needs three nodes
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
