@@ -56,10 +56,11 @@ func (r *fleetResults) rows() []bench.Row {
 		return bench.Plain(r.name+metric, "", r.of[a].Nodes/r.of[b].Nodes,
 			fmt.Sprintf("%.1f nodes with %s, bound by %s, over %.1f with %s", r.of[a].Nodes, a, r.of[a].Bound(), r.of[b].Nodes, b))
 	}
-	overGardener, overAuto := ratio("_nodes_vs_gardener_vpa", packed, gardener), ratio("_default_nodes_vs_auto", defaults, downAuto)
+	overGardener := ratio("_nodes_vs_gardener_vpa", packed, gardener)
+	overAuto := withAim(maxDefaultNodesOverAuto, ratio("_default_nodes_vs_auto", defaults, downAuto))
 	rows := []bench.Row{withAim(maxMemoryBoundNodesOverGardener, overGardener), overAuto}
 	if !r.memoryBound {
-		rows = []bench.Row{withAim(maxNodesOverGardener, overGardener), r.tunedRow(), withAim(maxDefaultNodesOverAuto, overAuto)}
+		rows = []bench.Row{withAim(maxNodesOverGardener, overGardener), r.tunedRow(), overAuto}
 	}
 	return append(rows, ratio("_nodes_vs_unpacked", packed, downAuto),
 		ratio("_default_nodes_vs_gardener_vpa", defaults, gardener), ratio("_auto_nodes_vs_gardener_vpa", downAuto, gardener))
