@@ -115,6 +115,7 @@ func TestAPI(t *testing.T) {
 	t.Run("regions", func(t *testing.T) { joinsRegions(t, w, viewer.token) })
 	t.Run("the suggested manifest enables a scale-down", func(t *testing.T) { enablesScaleDown(t, w, owner) })
 	t.Run("pages", func(t *testing.T) { pages(t, w, owner) })
+	t.Run("another operator's control plane", func(t *testing.T) { showsOtherOperator(t, w, owner) })
 	t.Run("revocation", func(t *testing.T) {
 		must(t, w.Delete(t.Context(), &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: "payments", Name: "viewer-viewer"}}))
 		viewer.await(t, "fleet", http.StatusForbidden)
@@ -333,4 +334,22 @@ func pages(t *testing.T, w *world, owner user) {
 	if got := names(t, owner, "fleet?q=extra&page=2"); got != "extra-50 extra-51" {
 		t.Errorf("the second page has %s", got)
 	}
+}
+
+func showsOtherOperator(t *testing.T, w *world, owner user) {
+	w.apply(t, `
+apiVersion: metapilot.io/v1alpha1
+kind: ClusterScaler
+metadata: {namespace: search, name: foreign}
+spec: {workloads: [{kind: Deployment, name: foreign, containers: [{name: server, role: APIServer}]}]}
+status:
+  mode: {up: Auto, down: DryRun}
+  components:
+  - name: kube-apiserver
+    replicas: 2
+    dryRunReason: VerticalPodAutoscaler foreign resizes this container
+    size: {requests: {cpu: 2, memory: 2Gi}}`)
+	owner.await(t, "fleet?q=foreign", http.StatusOK, `"total":1`)
+	owner.await(t, "tenants/search/foreign", http.StatusOK, `"isTenant":false`, "kube-apiserver", "VerticalPodAutoscaler foreign")
+	owner.get(t, "tenants/search/foreign/history", http.StatusOK, "kube-apiserver")
 }
