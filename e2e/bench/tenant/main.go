@@ -8,14 +8,17 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 )
 
+var allParts = []string{"create", "default", "production"}
+
 type options struct {
 	runs           int
 	settle, window time.Duration
-	peer           string
+	peer, parts    string
 	fleet          bool
 }
 
@@ -25,6 +28,7 @@ func main() {
 	flag.DurationVar(&o.settle, "settle", time.Minute, "time between Ready and the measurement of idle cost")
 	flag.DurationVar(&o.window, "window", 2*time.Minute, "how long idle cost is measured; Go collects garbage every two minutes")
 	flag.StringVar(&o.peer, "peer", "", "absolute path of a Kamaji checkout to compare with")
+	flag.StringVar(&o.parts, "parts", strings.Join(allParts, ","), "what to compare with the release")
 	flag.BoolVar(&o.fleet, "fleet", false, "also create ten tenants, one by one and at once")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)

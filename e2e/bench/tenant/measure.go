@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"k8s.io/client-go/kubernetes"
 
@@ -32,6 +33,11 @@ type bencher struct {
 func (o options) check() error {
 	if o.runs < 1 || o.window < 2*samplePeriod {
 		return fmt.Errorf("-runs must be at least 1, and -window at least %s", 2*samplePeriod)
+	}
+	for name := range strings.SplitSeq(o.parts, ",") {
+		if !slices.Contains(allParts, name) {
+			return fmt.Errorf("-parts has %q; the parts are %v", name, allParts)
+		}
 	}
 	if _, err := os.Stat(filepath.Join(o.peer, "charts", "kamaji")); o.peer != "" && (err != nil || !filepath.IsAbs(o.peer)) {
 		return fmt.Errorf("-peer %s is not the absolute path of a Kamaji checkout", o.peer)
@@ -73,9 +79,12 @@ func (b *bencher) compare(ctx context.Context) (err error) {
 		ctx := context.WithoutCancel(ctx)
 		err = errors.Join(err, b.deleteTenants(ctx), install.Run(ctx, b.c, progress.New(os.Stderr)))
 	}()
-	for _, step := range []func(context.Context) error{
-		b.installShards, b.compareCreation, b.measureEmpty, b.compareDefault, b.compareProduction, b.compareKamaji,
-	} {
+	parts := map[string]func(context.Context) error{"create": b.compareCreation, "default": b.compareDefault, "production": b.compareProduction}
+	steps := []func(context.Context) error{b.installShards, b.measureEmpty}
+	for name := range strings.SplitSeq(b.parts, ",") {
+		steps = append(steps, parts[name])
+	}
+	for _, step := range append(steps, b.compareKamaji) {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -71,7 +71,11 @@ func (b *bencher) create(ctx context.Context, manifests string) (time.Duration, 
 func (b *bencher) createScaled(ctx context.Context, spec string, all ...contender) error {
 	var tenants, scalers string
 	for _, c := range all {
-		tenants += c.manifest(spec)
+		if spec == productionSpec && c.name == b.current.name { // The release's set has no standbys.
+			tenants += c.manifest(spec + " standbyControllers: true,")
+		} else {
+			tenants += c.manifest(spec)
+		}
 		scalers += fmt.Sprintf("---\napiVersion: metapilot.io/v1alpha1\nkind: ClusterScaler\nmetadata: {name: %s}\nspec: {}\n", c.id())
 	}
 	if _, err := b.create(ctx, tenants); err != nil {
