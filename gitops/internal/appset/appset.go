@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/yaml"
 
+	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
@@ -55,7 +56,7 @@ func Expand(set *unstructured.Unstructured, repository Repository) (applications
 		own, _, _ := unstructured.NestedMap(generator, typeOf(generator), "template")
 		for i := 0; failed == nil && i < len(all); i++ {
 			var application *unstructured.Unstructured
-			application, failed = e.application(overlay(e.Template, own), all[i])
+			application, failed = e.application(withDefaults(own, e.Template), all[i])
 			if failed == nil {
 				application.SetNamespace(set.GetNamespace())
 				applications = append(applications, application)
@@ -143,7 +144,7 @@ func (e *expansion) matrix(config any) (all []params, err error) {
 			return nil, err
 		}
 		for _, second := range seconds {
-			all = append(all, overlay(second, first))
+			all = append(all, build.MergePatch(second, first))
 		}
 	}
 	return all, nil
@@ -180,29 +181,29 @@ func (e *expansion) application(template map[string]any, p params) (*unstructure
 	if err != nil {
 		return nil, fmt.Errorf("templatePatch: %w", err)
 	}
-	application.Object = overlay(application.Object, patch)
+	finalizers := application.GetFinalizers()
+	application.Object = build.MergePatch(application.Object, patch)
+	if patched := application.GetFinalizers(); patched != nil && !slices.Equal(patched, finalizers) { // The patch is strategic.
+		application.SetFinalizers(slices.Compact(slices.Sorted(slices.Values(slices.Concat(finalizers, patched)))))
+	}
 	application.SetAPIVersion("argoproj.io/v1alpha1")
 	application.SetKind("Application")
 	return application, nil
 }
 
-// overlay merges maps recursively into a new one. As in a merge patch, null removes a key.
-func overlay(base, top map[string]any) map[string]any {
-	all := make(map[string]any, len(base))
-	maps.Copy(all, base)
-	for key, value := range top {
-		below, _ := all[key].(map[string]any)
-		switch v := value.(type) {
-		case nil:
-			delete(all, key)
-		case map[string]any:
-			if len(v) > 0 || below == nil {
-				all[key] = overlay(below, v)
-			}
-		default:
-			if _, set := all[key]; !set || value != "" {
-				all[key] = value
-			}
+// withDefaults fills a generator's template from that of its set. Argo CD takes an empty value for a missing one, so
+// that prune: false does not override prune: true.
+func withDefaults(own, defaults map[string]any) map[string]any {
+	all := build.Merged(own, nil)
+	for key, fallback := range defaults {
+		inner, isMap := own[key].(map[string]any)
+		list, isList := own[key].([]any)
+		switch {
+		case isMap:
+			below, _ := fallback.(map[string]any)
+			all[key] = withDefaults(inner, below)
+		case own[key] == nil, own[key] == "", own[key] == false, isList && len(list) == 0:
+			all[key] = fallback
 		}
 	}
 	return all

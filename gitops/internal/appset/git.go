@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
 type gitGenerator struct {
@@ -45,7 +47,7 @@ func (e *expansion) git(config any) (all []params, err error) {
 			}
 		}
 		for _, content := range contents {
-			p, err := e.withValues(&g, overlay(content, e.pathParams(g.PathParamPrefix, folder, file)))
+			p, err := e.withValues(&g, build.MergePatch(content, e.pathParams(g.PathParamPrefix, folder, file)))
 			if err != nil {
 				return nil, err
 			}
@@ -94,7 +96,7 @@ func (e *expansion) readParams(name string) (all []params, err error) {
 		return []params{one}, nil
 	}
 	if yaml.Unmarshal(text, &all) != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, build.Located(name, 0, err)
 	}
 	return all, nil
 }
@@ -129,11 +131,11 @@ func (e *expansion) withValues(g *gitGenerator, p params) (params, error) {
 	}
 	values := params{}
 	for key, template := range g.Values {
-		value, err := e.render(template, overlay(p, g.Inherited))
+		value, err := e.render(template, build.MergePatch(p, g.Inherited))
 		if err != nil {
 			return nil, err
 		}
 		values[key] = value
 	}
-	return overlay(p, params{"values": values}), nil
+	return build.MergePatch(p, params{"values": values}), nil
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/kustomize"
 	"github.com/metapilot/metapilot/gitops/internal/source"
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
-	"github.com/metapilot/metapilot/internal/manifest"
 )
 
 // argoBuild is the rendering of one Application.
@@ -124,6 +123,7 @@ func (b *argoBuild) build(s *argoSource) (built build.Result, err error) {
 	if !b.IsDir(folder) {
 		return built, b.owner.MissingFolder(strings.Join(s.field, ".")+".path", s.Path, branch)
 	}
+	s.Helm, s.Kustomize, s.Directory = unlessEmpty(s.Helm), unlessEmpty(s.Kustomize), unlessEmpty(s.Directory)
 	if err := b.applyOverrides(s, folder); err != nil {
 		return built, err
 	}
@@ -134,19 +134,21 @@ func (b *argoBuild) build(s *argoSource) (built build.Result, err error) {
 
 // buildLocal chooses the tool for a folder as Argo CD does.
 func (b *argoBuild) buildLocal(s *argoSource, folder string) (build.Result, error) {
-	s.Helm, s.Kustomize, s.Directory = unlessEmpty(s.Helm), unlessEmpty(s.Kustomize), unlessEmpty(s.Directory)
+	if tools := s.tools(); len(tools) > 1 {
+		return build.Result{}, b.errorAt(s, tools[1], "its source has options for %s, and Argo CD accepts only one tool", strings.Join(tools, " and "))
+	}
 	if s.Plugin != nil {
 		return build.Result{}, b.opaqueAt(build.CommitOutput, s, "plugin", "it uses a plugin, and rendering executes no programs")
 	}
 	b.Use(folder)
 	switch {
 	case s.Directory != nil:
-	case s.Helm != nil || s.Kustomize == nil && b.Exists(path.Join(folder, "Chart.yaml")):
-		return b.buildChart(s, folder)
-	case b.KustomizationFile(folder) != "":
+	case s.Helm == nil && b.KustomizationFile(folder) != "":
 		return kustomize.Build(b.Repository, &b.Files, folder, s.Kustomize.overlay(&b.Files, folder, b.owner.File)), nil
 	case s.Kustomize != nil:
 		return build.Result{}, b.errorAt(s, "path", "%s has no kustomization.yaml", s.Path)
+	case s.Helm != nil || b.Exists(path.Join(folder, "Chart.yaml")):
+		return b.buildChart(s, folder)
 	}
 	return b.buildDirectory(s, folder)
 }
@@ -162,12 +164,19 @@ func (b *argoBuild) applyOverrides(s *argoSource, folder string) error {
 		if err != nil {
 			return err
 		}
-		if err := build.Convert(l.Values, s); err != nil {
+		var options map[string]any
+		var merged argoSource
+		err = build.Convert(s, &options)
+		if err = cmp.Or(err, build.Convert(build.MergePatch(options, l.Values), &merged)); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+		s.Helm, s.Kustomize, s.Directory, s.Plugin = merged.Helm, merged.Kustomize, merged.Directory, merged.Plugin
 	}
 	return nil
 }
+
+// manifestExtension is case-sensitive, as in Argo CD.
+var manifestExtension = regexp.MustCompile(`\.(yaml|yml|json|jsonnet)$`)
 
 func (b *argoBuild) buildDirectory(s *argoSource, folder string) (built build.Result, err error) {
 	options := cmp.Or(s.Directory, &argoDirectory{})
@@ -177,7 +186,8 @@ func (b *argoBuild) buildDirectory(s *argoSource, folder string) (built build.Re
 		return built, b.errorAt(s, "directory", "invalid include or exclude pattern: %w", err)
 	}
 	err = b.Walk(folder, func(name string, isDir bool) bool {
-		if inside := strings.TrimPrefix(name, folder+"/"); !isDir && include.Match(inside) && !exclude.Match(inside) {
+		if inside := strings.TrimPrefix(name, folder+"/"); !isDir && include.Match(inside) && !exclude.Match(inside) &&
+			(options.DisableExtensionFilter || manifestExtension.MatchString(name)) {
 			b.addDirectoryFile(name, folder, &built)
 		}
 		return options.Recurse
@@ -190,7 +200,7 @@ func (b *argoBuild) addDirectoryFile(name, folder string, built *build.Result) {
 	case path.Ext(name) == ".jsonnet":
 		built.Add(name, nil, build.Opaque(build.CommitOutput, fmt.Errorf("%s: Jsonnet is not rendered", name)))
 		b.Use(name)
-	case !manifest.IsManifest(name) || b.skipsRendering(name):
+	case b.skipsRendering(name):
 	case source.IsKustomizationFile(name) && len(b.File(name).Objects) > 0:
 		built.Add(name, nil, fmt.Errorf("%s: Application %s would apply this kustomization as an object; "+
 			"remove its directory options, or exclude the file", name, b.owner.GetName()))

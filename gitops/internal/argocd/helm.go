@@ -2,6 +2,7 @@ package argocd
 
 import (
 	"cmp"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ func (b *argoBuild) buildChart(s *argoSource, folder string) (built build.Result
 	in := &helm.Installation{
 		Owner: b.owner, Chart: c, Name: cmp.Or(h.ReleaseName, b.owner.GetName()),
 		Namespace: cmp.Or(h.Namespace, b.spec.Destination.Namespace, build.DefaultNamespace),
-		SkipCRDs:  h.SkipCRDs, SkipSchema: h.SkipSchemaValidation,
+		SkipCRDs:  h.SkipCRDs, SkipSchema: h.SkipSchemaValidation, KubeVersion: h.KubeVersion, APIVersions: h.APIVersions,
 	}
 	for _, reference := range h.ValueFiles {
 		if err := b.addValueFile(in, s, folder, reference); err != nil {
@@ -75,6 +76,8 @@ func (b *argoBuild) addValueFile(in *helm.Installation, s *argoSource, folder, r
 	switch {
 	case err != nil:
 		return err
+	case slices.ContainsFunc(in.Layers, func(l build.Layer) bool { return l.File == b.Original(name) }): // Argo CD passes it once.
+		return nil
 	case !b.Exists(name) && s.Helm.IgnoreMissingValueFiles:
 		return nil
 	case !b.Exists(name):
@@ -104,10 +107,9 @@ func (b *argoBuild) addParameters(in *helm.Installation, s *argoSource, h *argoH
 		return nil
 	}
 	in.Add(helm.InlineLayer(b.owner, nil, slices.Concat(s.field, []string{"helm", "parameters"})...))
-	environment := strings.NewReplacer(b.buildEnvironment(s)...)
 	for _, p := range h.Parameters {
-		value, parse := environment.Replace(p.Value), strvals.ParseInto
-		if !strings.HasPrefix(value, "{") { // Commas separate only the items of a list.
+		value, parse := b.expand(s, p.Value), strvals.ParseInto
+		if !strings.HasPrefix(value, "{") || !strings.HasSuffix(value, "}") { // Commas separate only the items of a list.
 			value = strings.ReplaceAll(strings.ReplaceAll(value, `\,`, ","), ",", `\,`)
 		}
 		if p.ForceString {
@@ -134,12 +136,17 @@ func (b *argoBuild) addParameters(in *helm.Installation, s *argoSource, h *argoH
 	return nil
 }
 
-// buildEnvironment returns pairs of Argo CD's variables and their values.
-func (b *argoBuild) buildEnvironment(s *argoSource) (pairs []string) {
-	for name, value := range map[string]string{
-		"ARGOCD_APP_NAME": b.owner.GetName(), "ARGOCD_APP_NAMESPACE": b.spec.Destination.Namespace, "ARGOCD_APP_SOURCE_PATH": s.Path,
-	} {
-		pairs = append(pairs, "${"+name+"}", value)
+// expand replaces the variables of Argo CD's build environment. Those of the commit stay, so that revisions compare.
+func (b *argoBuild) expand(s *argoSource, text string) string {
+	environment := map[string]string{
+		"$": "$", "ARGOCD_APP_NAME": b.owner.GetName(), "ARGOCD_APP_NAMESPACE": b.spec.Destination.Namespace,
+		"ARGOCD_APP_PROJECT_NAME": b.spec.Project, "ARGOCD_APP_SOURCE_PATH": s.Path,
+		"ARGOCD_APP_SOURCE_REPO_URL": s.RepoURL, "ARGOCD_APP_SOURCE_TARGET_REVISION": s.TargetRevision,
 	}
-	return append(pairs, "$ARGOCD_APP_NAMESPACE", b.spec.Destination.Namespace, "$ARGOCD_APP_NAME", b.owner.GetName())
+	return os.Expand(text, func(name string) string {
+		if strings.HasPrefix(name, "ARGOCD_APP_REVISION") {
+			return "$" + name
+		}
+		return environment[name]
+	})
 }

@@ -15,6 +15,7 @@ import (
 
 // application has the fields of an Argo CD Application's spec that affect what it applies.
 type application struct {
+	Project        string       `json:"project"`
 	Source         *argoSource  `json:"source"`
 	Sources        []argoSource `json:"sources"`
 	SourceHydrator struct {
@@ -43,9 +44,16 @@ type argoSource struct {
 }
 
 type argoDirectory struct {
-	Recurse bool   `json:"recurse"`
-	Include string `json:"include"`
-	Exclude string `json:"exclude"`
+	Recurse                bool   `json:"recurse"`
+	Include                string `json:"include"`
+	Exclude                string `json:"exclude"`
+	DisableExtensionFilter bool   `json:"disableExtensionFilter"`
+	// Jsonnet only selects the tool.
+	Jsonnet struct {
+		ExtVars []any    `json:"extVars"`
+		TLAs    []any    `json:"tlas"`
+		Libs    []string `json:"libs"`
+	} `json:"jsonnet"`
 }
 
 type argoHelm struct {
@@ -57,6 +65,8 @@ type argoHelm struct {
 	ValuesObject            map[string]any `json:"valuesObject"`
 	SkipCRDs                bool           `json:"skipCrds"`
 	SkipSchemaValidation    bool           `json:"skipSchemaValidation"`
+	KubeVersion             string         `json:"kubeVersion"`
+	APIVersions             []string       `json:"apiVersions"`
 	Parameters              []struct {
 		Name        string `json:"name"`
 		Value       string `json:"value"`
@@ -66,6 +76,11 @@ type argoHelm struct {
 		Name string `json:"name"`
 		Path string `json:"path"`
 	} `json:"fileParameters"`
+
+	// These only select the tool.
+	Version         string `json:"version"`
+	PassCredentials bool   `json:"passCredentials"`
+	SkipTests       bool   `json:"skipTests"`
 }
 
 type argoKustomize struct {
@@ -116,10 +131,34 @@ func (a *application) cluster() string {
 
 // unlessEmpty drops options that set nothing, as Argo CD does before it chooses the tool.
 func unlessEmpty[T any](options *T) *T {
-	if options == nil || reflect.ValueOf(*options).IsZero() {
+	if options == nil || isEmpty(reflect.ValueOf(*options)) {
 		return nil
 	}
 	return options
+}
+
+func isEmpty(v reflect.Value) bool {
+	if v.Kind() != reflect.Struct {
+		return v.IsZero() || (v.Kind() == reflect.Slice || v.Kind() == reflect.Map) && v.Len() == 0
+	}
+	for i := range v.NumField() {
+		if !isEmpty(v.Field(i)) {
+			return false
+		}
+	}
+	return true
+}
+
+// tools returns those for which a source has options.
+func (s *argoSource) tools() (names []string) {
+	for name, given := range map[string]bool{
+		"directory": s.Directory != nil, "helm": s.Helm != nil, "kustomize": s.Kustomize != nil, "plugin": s.Plugin != nil,
+	} {
+		if given {
+			names = append(names, name)
+		}
+	}
+	return sortedSet(names)
 }
 
 // Destination names the cluster of an Application. It is empty for Argo CD's own.

@@ -143,6 +143,9 @@ func Located(name string, above int, err error) error {
 		line, _ := strconv.Atoi(found[1])
 		return fmt.Errorf("%s:%d: %s", name, above+line, message[len(found[0]):])
 	}
+	if strings.HasPrefix(message, "found ") || strings.HasPrefix(message, "mapping values") { // The scanner omits line 1.
+		return fmt.Errorf("%s:%d: %s", name, above+1, message)
+	}
 	return fmt.Errorf("%s: %s", name, message)
 }
 

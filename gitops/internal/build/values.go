@@ -16,6 +16,23 @@ func Merged[V any](first, second map[string]V) map[string]V {
 	return all
 }
 
+// MergePatch applies a JSON merge patch into a new map: maps are merged, null removes a key, and anything else replaces.
+func MergePatch(base, patch map[string]any) map[string]any {
+	all := Merged(base, nil)
+	for key, value := range patch {
+		switch v := value.(type) {
+		case nil:
+			delete(all, key)
+		case map[string]any:
+			below, _ := all[key].(map[string]any)
+			all[key] = MergePatch(below, v)
+		default:
+			all[key] = value
+		}
+	}
+	return all
+}
+
 // Convert fills a struct from a decoded JSON value.
 func Convert(value, into any) error {
 	raw, err := json.Marshal(value)

@@ -24,7 +24,9 @@ type output struct {
 // execute runs the templates, unless another cluster or revision has done so with the same inputs.
 func (in *Installation) execute(installed *chart.Chart, values common.Values) ([]build.Object, error) {
 	// Unlike JSON, the dump distinguishes integers from floats, as templates do.
-	key := sha256.Sum256([]byte(dump.ForHash([]any{in.Chart.digest, in.Name, in.Namespace, in.upgrade, in.SkipCRDs, in.Defaults, in.Values})))
+	key := sha256.Sum256([]byte(dump.ForHash([]any{
+		in.Chart.digest, in.Name, in.Namespace, in.upgrade, in.SkipCRDs, in.KubeVersion, in.APIVersions, in.Defaults, in.Values,
+	})))
 	if cached, found := in.Chart.outputs.Load(key); found {
 		out := cached.(output)
 		in.tenantTemplates, in.calledLookup = slices.Concat(in.tenantTemplates, out.tenantTemplates), in.calledLookup || out.calledLookup

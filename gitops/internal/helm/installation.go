@@ -29,6 +29,8 @@ type Installation struct {
 	Chart                *Chart
 	Name, Namespace      string
 	SkipCRDs, SkipSchema bool
+	KubeVersion          string // If set, it replaces the cluster's, and so do APIVersions.
+	APIVersions          []string
 	Defaults             map[string]any // If not nil, they replace the chart's values.yaml.
 	Layers               []build.Layer
 	Values               map[string]any       // The layers, merged.
@@ -135,8 +137,27 @@ func (in *Installation) prepare() (*chart.Chart, common.Values, error) {
 	if in.upgrade {
 		options.Revision, options.IsInstall, options.IsUpgrade = 2, false, true
 	}
-	values, err := util.ToRenderValuesWithSchemaValidation(installed, in.Values, options, capabilities, true)
+	cluster, err := in.capabilities()
+	if err != nil {
+		return nil, nil, err
+	}
+	values, err := util.ToRenderValuesWithSchemaValidation(installed, in.Values, options, cluster, true)
 	return installed, values, err
+}
+
+func (in *Installation) capabilities() (*common.Capabilities, error) {
+	c := *capabilities
+	if len(in.APIVersions) > 0 {
+		c.APIVersions = slices.Concat(common.DefaultCapabilities.APIVersions, in.APIVersions)
+	}
+	if in.KubeVersion != "" {
+		version, err := common.ParseKubeVersion(in.KubeVersion)
+		if err != nil {
+			return nil, fmt.Errorf("invalid kubeVersion: %w", err)
+		}
+		c.KubeVersion = *version
+	}
+	return &c, nil
 }
 
 // checkChart rejects what helm install rejects before it renders, but leaves out the dependencies that are missing.

@@ -27,6 +27,9 @@ func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*render
 			if next := comparison.Successor(at); next != nil && next.Owner != nil && next.Branch != at.Branch {
 				report(next.Owner, "its source changes to "+cmp.Or(next.Branch, "the default branch")+", whose files are not compared")
 			}
+			if reason := comparison.Uncertainty(at.Owner); reason != "" {
+				report(at.Owner, reason)
+			}
 			if comparison.Deletion(o) == "" && v.changesBehindOwner(comparison, at) {
 				v.addFinding(rendered.Finding{
 					Subject: at.Owner.String(), File: at.Owner.File, Suspect: true, Remedy: "change them after it is gone from the cluster",

@@ -3,6 +3,7 @@ package rendered
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -59,6 +60,21 @@ func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
 		return ""
 	}
 	return when(prunes, "%s may prune it before its new owner applies it", owner)
+}
+
+// Uncertainty returns why the repository does not show whether the change to an owner reaches the cluster, or the empty
+// string. An owner that keeps its old spec applies other files than those that are rendered for it.
+func (c *Comparison) Uncertainty(o *Object) string {
+	next, owner := c.Successor(o), c.ownerOf(o)
+	switch {
+	case owner == nil || c.Deletion(o) != "":
+		return ""
+	case next == nil:
+		return when(owner.GetKind() == "ApplicationSet" && !setPrunes(owner, o) && c.HiddenBy(o) == nil,
+			"%s keeps it only if Argo CD honors applicationsSync, which its controller's --policy overrides", owner)
+	}
+	same := reflect.DeepEqual(o.spec(), next.spec()) && slices.Equal(o.GetFinalizers(), next.GetFinalizers())
+	return when(!same && next.Owner != nil && !updates(next), "%s is set not to update it, so it may keep its old spec", next.Owner)
 }
 
 // retargets reports whether an owner is pointed at another cluster. It cannot delete anything in the old one then.

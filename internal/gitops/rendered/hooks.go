@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -29,6 +30,9 @@ func (c *Comparison) deletionByArgo(o, next *Object, owner string) string {
 	if cause := deletedAtSync(next); cause != "" && (deletedAtSync(o) == "" || c.isOutOfSync(next)) {
 		return fmt.Sprintf("%s deletes it at every sync, because %s", owner, cause)
 	}
+	if isForceReplaced(o, next) && c.isOutOfSync(next) {
+		return owner + " deletes it at the next sync, because the sync options Force=true and Replace=true in the cluster still count"
+	}
 	if argoHook(o) != "" || argoHook(next) == "" {
 		return ""
 	}
@@ -49,16 +53,20 @@ func argoHook(o *Object) string {
 
 var syncPhase = regexp.MustCompile(`Sync|(pre|post)-(install|upgrade)`)
 
-// deletedAtSync returns why a sync deletes an object, or the empty string. Argo CD replaces no Namespace or CRD.
+// deletedAtSync returns why a sync deletes an object, or the empty string.
 func deletedAtSync(o *Object) string {
-	switch {
-	case syncPhase.MatchString(argoHook(o)):
+	if syncPhase.MatchString(argoHook(o)) {
 		return "it is a hook"
-	case o.GetKind() == "Namespace", o.GetKind() == "CustomResourceDefinition":
-		return ""
 	}
-	forced := syncOption(o.Owner, o, "Force") == "true" && syncOption(o.Owner, o, "Replace") == "true"
-	return when(forced, "it has the sync options Force=true and Replace=true")
+	return when(isForceReplaced(o, o), "it has the sync options Force=true and Replace=true")
+}
+
+// isForceReplaced takes each option from either object. Only Replace can also be set on the Application. Argo CD
+// replaces no Namespace or CRD.
+func isForceReplaced(live, desired *Object) bool {
+	options := slices.Concat(objectSyncOptions(live), objectSyncOptions(desired))
+	return slices.Contains(options, "Force=true") && live.GetKind() != "Namespace" && live.GetKind() != "CustomResourceDefinition" &&
+		slices.Contains(append(options, applicationSyncOptions(desired.Owner)...), "Replace=true")
 }
 
 // isOutOfSync reports whether the change adds, alters or removes an object of the same owner. Without an owner, only

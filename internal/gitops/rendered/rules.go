@@ -43,16 +43,28 @@ func (o *Object) specString(path ...string) string {
 	return value
 }
 
+func hasFluxOption(o *Object, key, value string) bool {
+	key = "kustomize.toolkit.fluxcd.io/" + key
+	return strings.EqualFold(o.GetLabels()[key], value) || strings.EqualFold(o.GetAnnotations()[key], value)
+}
+
+func fluxIgnores(o *Object) bool {
+	return hasFluxOption(o, "reconcile", "disabled") || hasFluxOption(o, "ssa", "ignore")
+}
+
 // fluxExcludes follows the exclusions of kustomize-controller's garbage collection.
-func fluxExcludes(o *Object) bool {
-	const prefix = "kustomize.toolkit.fluxcd.io/"
-	labels, annotations := o.GetLabels(), o.GetAnnotations()
-	for key, value := range map[string]string{"prune": "disabled", "reconcile": "disabled", "ssa": "ignore"} {
-		if strings.EqualFold(labels[prefix+key], value) || strings.EqualFold(annotations[prefix+key], value) {
-			return true
-		}
+func fluxExcludes(o *Object) bool { return fluxIgnores(o) || hasFluxOption(o, "prune", "disabled") }
+
+// updates reports whether an object's owner applies changes to it once it exists.
+func updates(o *Object) bool {
+	switch o.Owner.GetKind() {
+	case "Kustomization":
+		return !fluxIgnores(o) && !hasFluxOption(o, "ssa", "IfNotPresent")
+	case "ApplicationSet":
+		policy := o.Owner.specString("syncPolicy", "applicationsSync")
+		return policy != "create-only" && policy != "create-delete"
 	}
-	return false
+	return true
 }
 
 // fluxPrunes takes a missing spec.prune, which the CRD requires, for true.
@@ -98,17 +110,28 @@ func releaseTarget(o *Object) [3]string {
 
 // syncOption returns an option of the object, or else of its Application, which may be nil.
 func syncOption(application, o *Object, name string) string {
-	options := strings.Split(o.GetAnnotations()["argocd.argoproj.io/sync-options"], ",")
-	if application != nil {
-		defaults, _, _ := unstructured.NestedStringSlice(application.Object, "spec", "syncPolicy", "syncOptions")
-		options = append(options, defaults...)
-	}
-	for _, option := range options {
-		if value, found := strings.CutPrefix(strings.TrimSpace(option), name+"="); found {
+	for _, option := range append(objectSyncOptions(o), applicationSyncOptions(application)...) {
+		if value, found := strings.CutPrefix(option, name+"="); found {
 			return value
 		}
 	}
 	return ""
+}
+
+func objectSyncOptions(o *Object) []string {
+	options := strings.Split(o.GetAnnotations()["argocd.argoproj.io/sync-options"], ",")
+	for i := range options {
+		options[i] = strings.TrimSpace(options[i])
+	}
+	return options
+}
+
+// applicationSyncOptions accepts nil.
+func applicationSyncOptions(application *Object) (options []string) {
+	if application != nil {
+		options, _, _ = unstructured.NestedStringSlice(application.Object, "spec", "syncPolicy", "syncOptions")
+	}
+	return options
 }
 
 // argoPrunes ignores allowEmpty: without it, the last objects of an Application are pruned when it next has one.
