@@ -1,13 +1,16 @@
 package v1alpha1
 
 // EnvVar is an environment variable of a component's container.
+//
+// +kubebuilder:validation:XValidation:rule="self.name != 'GOMAXPROCS' || self.value.matches('^[1-9][0-9]*$')",message="GOMAXPROCS must be a whole number of cores, such as 4"
+// +kubebuilder:validation:XValidation:rule="self.name != 'GOGC' || self.value.matches('^([0-9]+|off)$')",message="GOGC must be a percentage without a sign, such as 100, or off"
 type EnvVar struct {
 	// Name is the name of the variable. GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER and names that start with ETCD_ or
 	// LD_ are reserved.
 	//
 	// +kubebuilder:validation:MaxLength=100
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z_][A-Za-z0-9_]*$')",message="must be a variable name of letters, digits and underscores, such as HTTPS_PROXY"
-	// +kubebuilder:validation:XValidation:rule="!self.matches('^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$')",message="the variable is reserved; GOMEMLIMIT follows the memory limit, and etcd's settings belong in extraArgs"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$')",message="GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER, ETCD_* and LD_* are reserved; etcd's settings belong in extraArgs"
 	Name string `json:"name"`
 	// Value is the literal value. References such as $(NAME) are not expanded.
 	//

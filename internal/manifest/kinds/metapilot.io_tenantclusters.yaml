@@ -437,8 +437,9 @@ spec:
                           - message: must be a variable name of letters, digits and
                               underscores, such as HTTPS_PROXY
                             rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
-                          - message: the variable is reserved; GOMEMLIMIT follows
-                              the memory limit, and etcd's settings belong in extraArgs
+                          - message: GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER,
+                              ETCD_* and LD_* are reserved; etcd's settings belong
+                              in extraArgs
                             rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
                         value:
                           description: Value is the literal value. References such
@@ -449,6 +450,13 @@ spec:
                       - name
                       - value
                       type: object
+                      x-kubernetes-validations:
+                      - message: GOMAXPROCS must be a whole number of cores, such
+                          as 4
+                        rule: self.name != 'GOMAXPROCS' || self.value.matches('^[1-9][0-9]*$')
+                      - message: GOGC must be a percentage without a sign, such as
+                          100, or off
+                        rule: self.name != 'GOGC' || self.value.matches('^([0-9]+|off)$')
                     maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:
@@ -951,8 +959,9 @@ spec:
                           - message: must be a variable name of letters, digits and
                               underscores, such as HTTPS_PROXY
                             rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
-                          - message: the variable is reserved; GOMEMLIMIT follows
-                              the memory limit, and etcd's settings belong in extraArgs
+                          - message: GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER,
+                              ETCD_* and LD_* are reserved; etcd's settings belong
+                              in extraArgs
                             rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
                         value:
                           description: Value is the literal value. References such
@@ -963,6 +972,13 @@ spec:
                       - name
                       - value
                       type: object
+                      x-kubernetes-validations:
+                      - message: GOMAXPROCS must be a whole number of cores, such
+                          as 4
+                        rule: self.name != 'GOMAXPROCS' || self.value.matches('^[1-9][0-9]*$')
+                      - message: GOGC must be a percentage without a sign, such as
+                          100, or off
+                        rule: self.name != 'GOGC' || self.value.matches('^([0-9]+|off)$')
                     maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:
@@ -1233,8 +1249,9 @@ spec:
                           - message: must be a variable name of letters, digits and
                               underscores, such as HTTPS_PROXY
                             rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
-                          - message: the variable is reserved; GOMEMLIMIT follows
-                              the memory limit, and etcd's settings belong in extraArgs
+                          - message: GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER,
+                              ETCD_* and LD_* are reserved; etcd's settings belong
+                              in extraArgs
                             rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
                         value:
                           description: Value is the literal value. References such
@@ -1245,6 +1262,13 @@ spec:
                       - name
                       - value
                       type: object
+                      x-kubernetes-validations:
+                      - message: GOMAXPROCS must be a whole number of cores, such
+                          as 4
+                        rule: self.name != 'GOMAXPROCS' || self.value.matches('^[1-9][0-9]*$')
+                      - message: GOGC must be a percentage without a sign, such as
+                          100, or off
+                        rule: self.name != 'GOGC' || self.value.matches('^([0-9]+|off)$')
                     maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:
@@ -2357,8 +2381,9 @@ spec:
                           - message: must be a variable name of letters, digits and
                               underscores, such as HTTPS_PROXY
                             rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
-                          - message: the variable is reserved; GOMEMLIMIT follows
-                              the memory limit, and etcd's settings belong in extraArgs
+                          - message: GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER,
+                              ETCD_* and LD_* are reserved; etcd's settings belong
+                              in extraArgs
                             rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
                         value:
                           description: Value is the literal value. References such
@@ -2369,6 +2394,13 @@ spec:
                       - name
                       - value
                       type: object
+                      x-kubernetes-validations:
+                      - message: GOMAXPROCS must be a whole number of cores, such
+                          as 4
+                        rule: self.name != 'GOMAXPROCS' || self.value.matches('^[1-9][0-9]*$')
+                      - message: GOGC must be a percentage without a sign, such as
+                          100, or off
+                        rule: self.name != 'GOGC' || self.value.matches('^([0-9]+|off)$')
                     maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:
