@@ -47,13 +47,42 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 	failure := c.handshake(ctx, endpoint, roots)
 	switch {
 	case failure == nil:
-		c.set(tenant.ConditionTrue(v1alpha1.EndpointReachableCondition, "Reachable", "the API answers at "+endpoint.HostPort()))
+		return c.reportAnswer(ctx)
 	case c.handshake(ctx, tenant.ServiceEndpoint(c.tenant), roots) == nil: // Otherwise the endpoint is not the cause.
 		if c.endpointFailures = failures + 1; c.endpointFailures >= confirmations {
 			c.set(c.unreachable(failure))
 		}
 	}
 	return nil
+}
+
+// reportAnswer counts an answer as evidence only if it took the path of an outside client.
+func (c *check) reportAnswer(ctx context.Context) error {
+	service, key := &corev1.Service{}, client.ObjectKey{Namespace: c.tenant.Status.Namespace, Name: tenant.APIServer}
+	if err := c.Client.Get(ctx, key, service); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	condition := tenant.ConditionTrue(v1alpha1.EndpointReachableCondition, "Reachable",
+		"the API answers at "+c.tenant.Spec.ControlPlaneEndpoint.HostPort())
+	if why := shortcut(service); why != "" && !expose.UsesRoute(c.tenant) {
+		condition.Status, condition.Reason = metav1.ConditionUnknown, "ReachableFromInside"
+		condition.Message += ", but " + why + "; monitor the endpoint from outside the meta cluster"
+	}
+	c.set(condition)
+	return nil
+}
+
+// shortcut explains how kube-proxy treats a pod's connections to a Service differently from an outside client's.
+func shortcut(s *corev1.Service) string {
+	if s.Spec.Type == corev1.ServiceTypeNodePort && s.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal {
+		return "externalTrafficPolicy Local does not apply to pods, so a node without an API server answers the master-operator too"
+	}
+	for _, ingress := range s.Status.LoadBalancer.Ingress {
+		if ingress.IP != "" && (ingress.IPMode == nil || *ingress.IPMode == corev1.LoadBalancerIPModeVIP) {
+			return "the load balancer has ipMode VIP, so the master-operator's connections do not pass it"
+		}
+	}
+	return ""
 }
 
 func (c *check) servingCAs(ctx context.Context) (*x509.CertPool, error) {

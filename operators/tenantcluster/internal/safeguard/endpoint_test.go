@@ -160,8 +160,31 @@ func TestEndpointOutage(t *testing.T) {
 	awaitCondition(paused, "absent")
 	e.await("a node that stays away is tainted", e.evicts)
 
+	balancer := &corev1.Service{ObjectMeta: owned(home, "kube-apiserver", "")}
+	balancer.Spec.Type, balancer.Spec.ExternalTrafficPolicy = corev1.ServiceTypeNodePort, corev1.ServiceExternalTrafficPolicyLocal
+	e.must(e.Client.Create(t.Context(), balancer))
+	e.expect(1, reachable, "Unknown ReachableFromInside")
+
 	tc := e.tenant()
 	tc.Spec.Expose.SkipProbe = true
 	e.must(e.Client.Update(t.Context(), tc))
 	e.expect(1, reachable, "absent")
+}
+
+func TestOnlySomeLoadBalancersSeeAPodsConnections(t *testing.T) {
+	for name, test := range map[string]struct {
+		ingress  corev1.LoadBalancerIngress
+		bypassed bool
+	}{
+		"a virtual IP":         {corev1.LoadBalancerIngress{IP: "192.0.2.1", IPMode: new(corev1.LoadBalancerIPModeVIP)}, true},
+		"an IP without a mode": {corev1.LoadBalancerIngress{IP: "192.0.2.1"}, true},
+		"a proxy":              {corev1.LoadBalancerIngress{IP: "192.0.2.1", IPMode: new(corev1.LoadBalancerIPModeProxy)}, false},
+		"a hostname":           {corev1.LoadBalancerIngress{Hostname: "lb.example.org"}, false},
+	} {
+		s := &corev1.Service{Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
+		s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{test.ingress}
+		if got := shortcut(s); (got != "") != test.bypassed {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
 }
