@@ -34,8 +34,8 @@ func (c *cluster) checkProbes(conditionType, remedy string, applies func(*v1alph
 		t := &tenants[i]
 		name := client.ObjectKeyFromObject(t).String()
 		switch condition := apimeta.FindStatusCondition(t.Status.Conditions, conditionType); {
-		case !applies(t) || t.Asleep():
-		case condition == nil:
+		case !applies(t) || t.Asleep() || t.DeletionTimestamp != nil:
+		case condition == nil || condition.Status == metav1.ConditionUnknown:
 			unknown = append(unknown, name)
 		case condition.Status == metav1.ConditionTrue:
 			passed = append(passed, name)
@@ -47,7 +47,7 @@ func (c *cluster) checkProbes(conditionType, remedy string, applies func(*v1alph
 	case len(failed) > 0:
 		return Result{Status: Warn, Message: conditionType + " is false for " + summarize(failed, ", "), Remedy: remedy, Details: details}, err
 	case len(unknown) > 0:
-		return skip("not confirmed, because the master-operator has not probed " + summarize(unknown, ", ")), err
+		return skip("the master-operator has not probed " + summarize(unknown, ", ") + ", or its probe is no evidence"), err
 	case len(passed) == 0:
 		return skip("no running tenant needs this"), err
 	}

@@ -20,8 +20,12 @@ func (c *cluster) checkSavings(context.Context) (Result, error) {
 		fleet.AddScaler(&scalers[i])
 	}
 	switch unused := fleet.Report(); {
+	case len(scalers) == 0:
+		return skip("no tenant is autoscaled"), nil
 	case unused == nil:
 		return pass("no autoscaled tenant runs without scale-down and packing"), nil
+	case unused.Measured == 0:
+		return skip(unused.Message + "; " + unused.Remedy), nil
 	case unused.Nodes == nil || *unused.Nodes == 0:
 		return pass("%s; %s", unused.Message, unused.Remedy), nil
 	default:

@@ -16,7 +16,7 @@ func TestSavingsWarnsOnceTheCostIsKnown(t *testing.T) {
 		Conditions:  []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
 		Allocatable: corev1.ResourceList{"cpu": resource.MustParse("4"), "pods": resource.MustParse("110")},
 	}}
-	for want, least := range map[Status]*resource.Quantity{Pass: nil, Warn: new(resource.MustParse("1"))} {
+	for want, least := range map[Status]*resource.Quantity{Skip: nil, Pass: new(resource.MustParse("3900m")), Warn: new(resource.MustParse("1"))} {
 		var cs v1alpha1.ClusterScaler
 		cs.Status.Components = []v1alpha1.ScaledComponent{{
 			Replicas: 5, LeastRequests: v1alpha1.Quantities{CPU: least},
