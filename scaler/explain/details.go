@@ -259,7 +259,9 @@ func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
 	}
 	add("CPU request", model.CPU, c.Idle.CPU)
 	add("memory request", model.Memory, c.Idle.MemoryRequest)
-	add(memory, model.Memory, c.Idle.Memory)
+	if e.lastKill(c) == nil { // Samples miss the peak that has just killed the container.
+		add(memory, model.Memory, c.Idle.Memory)
+	}
 	add("replicas", model.Replicas, c.Idle.Replicas)
 	return strings.Join(parts, "; ")
 }

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -217,8 +218,13 @@ func resizePending(c *v1alpha1.ScaledComponent) *Headline {
 	return &Headline{Summary: "In progress: resizing " + c.Name, Reason: c.Waits}
 }
 
+// firstSampleDelay is how long metrics-server may take to report a container that has started.
+const firstSampleDelay = 2 * time.Minute
+
 func (e *Explanation) degraded() *Headline {
-	abnormal := AbnormalConditions(e.Scaler.Status.Conditions)
+	abnormal := slices.DeleteFunc(AbnormalConditions(e.Scaler.Status.Conditions), func(c metav1.Condition) bool {
+		return c.Reason == "NoReading" && e.Now.Sub(c.LastTransitionTime.Time) < firstSampleDelay
+	})
 	if len(abnormal) == 0 {
 		return nil
 	}

@@ -67,16 +67,23 @@ func (e *Explanation) tenantInProgress() *Headline {
 // recentKill finds a component's last OOM kill, if the response to it so far has the given severity.
 func (e *Explanation) recentKill(severity Severity) check {
 	return check{severity, e.eachComponent(func(c *v1alpha1.ScaledComponent) *Headline {
-		for i := range slices.Backward(c.Kills) {
-			if kill := &c.Kills[i]; kill.OOMKilled() && e.Now.Sub(kill.Time.Time) < killAttention {
-				if h := e.killHeadline(c, kill); h.Severity == severity {
-					return h
-				}
-				break
+		if kill := e.lastKill(c); kill != nil {
+			if h := e.killHeadline(c, kill); h.Severity == severity {
+				return h
 			}
 		}
 		return nil
 	})}
+}
+
+// lastKill returns a component's latest OOM kill if that is recent, and otherwise nil.
+func (e *Explanation) lastKill(c *v1alpha1.ScaledComponent) *v1alpha1.OOMKill {
+	for i := range slices.Backward(c.Kills) {
+		if kill := &c.Kills[i]; kill.OOMKilled() && e.Now.Sub(kill.Time.Time) < killAttention {
+			return kill
+		}
+	}
+	return nil
 }
 
 func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.OOMKill) *Headline {

@@ -144,3 +144,30 @@ func TestRescueThatAQuotaCutShortNeedsAttention(t *testing.T) {
 		t.Errorf("after a full scale-up: got %+v, want no finding", h)
 	}
 }
+
+func TestOOMKillIsExplainedWhileItsContainerRestarts(t *testing.T) {
+	const restarting = `
+status:
+  conditions:
+  - {type: Ready, status: "True"}
+  - {type: UsageKnown, status: "False", reason: NoReading, lastTransitionTime: "2026-01-05T00:00:00Z"}
+  components:
+  - name: etcd
+    size: {limits: {memory: 768Mi}}
+    idle: {memory: {since: "2026-01-05T00:00:01Z", highest: 139Mi}}
+`
+	cs := &v1alpha1.ClusterScaler{}
+	if err := yaml.UnmarshalStrict([]byte(restarting), cs); err != nil {
+		t.Fatal(err)
+	}
+	etcd := &cs.Status.Components[0]
+	etcd.Kills = []v1alpha1.OOMKill{{Time: metav1.NewTime(monday), Limit: 512 << 20}}
+	e := &Explanation{Scaler: cs, Now: monday.Add(5 * time.Second)}
+	if got := e.Headline().Summary; !strings.HasPrefix(got, "Handled OOM kill: etcd") || e.formatIdle(etcd) != "" {
+		t.Errorf("got the headline %q, and oversized: %q", got, e.formatIdle(etcd))
+	}
+	e.Now = monday.Add(firstSampleDelay)
+	if got := e.Headline().Summary; !strings.HasPrefix(got, "Degraded: UsageKnown") {
+		t.Errorf("once a sample is overdue: got %q", got)
+	}
+}
