@@ -183,7 +183,7 @@ func componentsHealthy(o Observed) metav1.Condition {
 		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
 	}
 	return tenant.ConditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh",
-		"kube-controller-manager and kube-scheduler are renewing their leader Leases")
+		"kube-controller-manager and kube-scheduler have leader Leases that have not expired")
 }
 
 // proberAdmitted is told where it could not be done, and where it then could; a tenant that nobody could use says nothing about it.
