@@ -53,7 +53,7 @@ linters:
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodepack,node/nodeusage,savings,disruption,timeutil,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodepack,node/nodeusage,sizing/savings,controller/disruption,format/timeutil,format/units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -86,11 +86,11 @@ linters:
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1
             - github.com/metapilot/metapilot/internal/etcd/etcdnames
-            - github.com/metapilot/metapilot/internal/render
-            - github.com/metapilot/metapilot/internal/savings
-            - github.com/metapilot/metapilot/internal/disruption
-            - github.com/metapilot/metapilot/internal/timeutil
-            - github.com/metapilot/metapilot/internal/units
+            - github.com/metapilot/metapilot/internal/format/render
+            - github.com/metapilot/metapilot/internal/sizing/savings
+            - github.com/metapilot/metapilot/internal/controller/disruption
+            - github.com/metapilot/metapilot/internal/format/timeutil
+            - github.com/metapilot/metapilot/internal/format/units
             - github.com/metapilot/metapilot/kvass/assign
             - github.com/metapilot/metapilot/operators # the pure ones of them; allow has no patterns, so archtest tells which
             - github.com/metapilot/metapilot/recommender/estimator

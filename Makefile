@@ -34,11 +34,12 @@ NO_RACE := hack/compat hack/doccheck internal/archtest
 # Decisions as pure functions. They start no goroutine, and their property tests are many times slower with the detector.
 NO_RACE += $(addsuffix /plan,scaler $(addprefix operators/,etcdbackup etcdcluster etcdcluster/workload etcdmigration etcdmirror \
 	etcdrestore nodegroup nodeoperation tenantcluster tenantworkers upgradepolicy))
-NO_RACE += kvass/assign recommender/estimator recommender/model internal/node/nodefit internal/node/nodeplan internal/disruption \
+NO_RACE += kvass/assign recommender/estimator recommender/model internal/node/nodefit internal/node/nodeplan internal/controller/disruption \
 	internal/etcd/etcdinspect/check $(addprefix scaler/,estimator fit fleet model policy record sizetable)
 # Parsers, renderers and reports that start no goroutine.
 NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain scaler/report \
-	$(addprefix internal/,conditions contract/etcdgatewayapi etcd/etcdkeys etcd/etcdnames jointoken pki render) \
+	$(addprefix internal/,controller/conditions contract/etcdgatewayapi etcd/etcdkeys etcd/etcdnames format/render) \
+	$(addprefix internal/credentials/,jointoken pki) \
 	$(addprefix operators/internal/,agentpod etcdflags etcdset phase)
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
 NO_RACE += cmd/metapilot $(addprefix cmd/metapilot/internal/,gitops scaling) gitops scaler/replay scaler/simulate

@@ -6,7 +6,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	estimate "github.com/metapilot/metapilot/internal/savings"
+	estimate "github.com/metapilot/metapilot/internal/sizing/savings"
 )
 
 type unusedView struct {

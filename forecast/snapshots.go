@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/simulate"
 	"github.com/metapilot/metapilot/scaler/snapshot"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/review"
 	"github.com/metapilot/metapilot/gitops/internal/source"
 	"github.com/metapilot/metapilot/gitops/internal/vfs"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // ReviewedChange is a change with the verdict on what rendering does not cover.

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/flux"
 	"github.com/metapilot/metapilot/gitops/internal/kustomize"
 	"github.com/metapilot/metapilot/gitops/internal/source"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // root is a folder that no kustomization refers to, so it may be applied by itself.

@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/vpa"
 	"github.com/metapilot/metapilot/scaler/fleet"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
@@ -36,6 +35,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/status"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/internal/telemetry"
+	"github.com/metapilot/metapilot/scaler/internal/vpa"
 )
 
 // SetupWithManager builds the parts of the controller and registers them, together with the sources.

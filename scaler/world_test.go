@@ -34,9 +34,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
-	"github.com/metapilot/metapilot/internal/jsonwatch"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/controller/jsonwatch"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/internal/testing/twoshards"
 	"github.com/metapilot/metapilot/scaler"

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/gateway/apiserver"
-	"github.com/metapilot/metapilot/internal/softlimit"
+	"github.com/metapilot/metapilot/internal/sizing/softlimit"
 	"github.com/metapilot/metapilot/internal/version"
 )
 

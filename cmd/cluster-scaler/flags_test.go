@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/metapilot/metapilot/internal/program/programtest"
+	"github.com/metapilot/metapilot/internal/controller/program/programtest"
 )
 
 func TestFlagReference(t *testing.T) {

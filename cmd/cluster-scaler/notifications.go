@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/controller/program"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/notify"

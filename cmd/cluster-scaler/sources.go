@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
-	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/controller/program"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 	"github.com/metapilot/metapilot/scaler/source/kubelets"

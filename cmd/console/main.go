@@ -8,7 +8,7 @@ import (
 	"syscall"
 	_ "time/tzdata" // Schedules use time zones, and container images have no zone files.
 
-	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/controller/program"
 )
 
 func main() {

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/prepare"
 	"github.com/metapilot/metapilot/etcdagent/seed"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/softlimit"
+	"github.com/metapilot/metapilot/internal/sizing/softlimit"
 	"github.com/metapilot/metapilot/internal/version"
 )
 

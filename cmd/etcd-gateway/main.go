@@ -9,7 +9,7 @@ import (
 	"runtime/debug"
 	"syscall"
 
-	"github.com/metapilot/metapilot/internal/softlimit"
+	"github.com/metapilot/metapilot/internal/sizing/softlimit"
 )
 
 // gcPercent saves CPU time: the heap is small, so collecting it less often is cheap.

@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"github.com/metapilot/metapilot/internal/program/programtest"
+	"github.com/metapilot/metapilot/internal/controller/program/programtest"
 )
 
 func TestFlagReference(t *testing.T) {

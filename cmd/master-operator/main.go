@@ -6,7 +6,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/controller/program"
 )
 
 func main() {

@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
-	"github.com/metapilot/metapilot/internal/prober"
-	"github.com/metapilot/metapilot/internal/program"
-	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/internal/controller/prober"
+	"github.com/metapilot/metapilot/internal/controller/program"
+	"github.com/metapilot/metapilot/internal/controller/secretscope"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/program/programtest"
+	"github.com/metapilot/metapilot/internal/controller/program/programtest"
 	"github.com/metapilot/metapilot/recommender/source/prometheus"
 )
 

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/controller/program"
 	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	"github.com/metapilot/metapilot/recommender/profile"

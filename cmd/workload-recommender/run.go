@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/controller/program"
 	"github.com/metapilot/metapilot/recommender/profile"
 	"github.com/metapilot/metapilot/recommender/source"
 	"github.com/metapilot/metapilot/recommender/source/metricsserver"

@@ -23,7 +23,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/internal/controller/secretscope"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	etcdplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdfleet"

@@ -18,7 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/kvass/config"
 	tenantjobs "github.com/metapilot/metapilot/kvass/tenants"

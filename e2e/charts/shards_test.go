@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/internal/shardlease"
+	"github.com/metapilot/metapilot/internal/controller/shardlease"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 

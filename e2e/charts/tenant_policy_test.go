@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/internal/controller/secretscope"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

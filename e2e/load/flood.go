@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"github.com/metapilot/metapilot/internal/liststorm"
+	"github.com/metapilot/metapilot/internal/overload/liststorm"
 )
 
 // ahead is a revision that no tenant reaches.

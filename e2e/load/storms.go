@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/metapilot/metapilot/internal/liststorm"
+	"github.com/metapilot/metapilot/internal/overload/liststorm"
 )
 
 // Pattern is a kind of overload. It expects a tenant that is filled for both targets.

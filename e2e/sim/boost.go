@@ -74,7 +74,7 @@ func (f *fleet) checkUnneededBoost(c *component, pod *model.Pod, b *model.Boost,
 	return ""
 }
 
-// applyBoost gives a pod the boost in the status, or takes it back, as internal/podresize does.
+// applyBoost gives a pod the boost in the status, or takes it back, as internal/sizing/podresize does.
 func (f *fleet) applyBoost(c *component, p *pod) {
 	b := boostOf(c.status.Boosts, p.name)
 	added := max(b.CPU-c.size.Requests.CPU, 0)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 )
 
 // rolloutTimeout is how long the scaler waits for a restart before it requests another.
@@ -43,7 +43,7 @@ func (f *fleet) mustRecreate(c *component, p *pod) bool {
 	return p.node == nil && p.size != c.size || !p.running && f.now.Before(p.backoffUntil) && (p.size != c.size || below)
 }
 
-// rollQuorum replaces one outdated member of a quorum, as internal/disruption says.
+// rollQuorum replaces one outdated member of a quorum, as internal/controller/disruption says.
 func (f *fleet) rollQuorum(c *component) {
 	var members []disruption.Member
 	leader := slices.IndexFunc(c.pods, func(p *pod) bool { return p.ready(f.now) })

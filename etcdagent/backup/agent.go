@@ -24,7 +24,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // maxHeldRevisions keeps what a killed agent has to catch up with well below maxBacklog.

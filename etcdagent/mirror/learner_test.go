@@ -14,7 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/seed"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 

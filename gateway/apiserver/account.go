@@ -9,7 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // account is who makes a list, a watch or a write, and what that has cost.

@@ -28,8 +28,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/asn1"
 
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/listcost"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 func must[T any](value T, err error) T {

@@ -24,7 +24,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // Gateway serves the API of one API server.

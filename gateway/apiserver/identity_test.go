@@ -8,7 +8,7 @@ import (
 
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 func TestAuditedAddressesEndWithTheRealOne(t *testing.T) {

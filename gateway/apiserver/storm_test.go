@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // Each list takes as long as a scan of 50 MiB, and returns nothing.

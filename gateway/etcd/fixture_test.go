@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 

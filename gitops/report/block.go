@@ -3,7 +3,7 @@ package report
 import (
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // block is a section of the Markdown. It is shortened by dropping whole rows from its end.

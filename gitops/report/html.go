@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 //go:embed page.html

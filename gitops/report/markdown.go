@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // Marker is the first line of the Markdown. A CI job uses it to find its earlier comment.

@@ -3,7 +3,7 @@ package report
 import (
 	"fmt"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // NodeGroup is what a change does to the number of nodes in a NodeGroup.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // Report describes the effects of one change.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 var timingNames = [...]string{atMerge: "At the merge", inReplay: "Replayed week"}

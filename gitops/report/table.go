@@ -3,7 +3,7 @@ package report
 import (
 	"io"
 
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // Renderers maps the name of each output format to its renderer.

@@ -252,7 +252,7 @@ func TestWhatTheHouseAllows(t *testing.T) {
 			"internal/testing/testenv/environment.go": source("testenv", "sigs.k8s.io/controller-runtime/pkg/envtest"),
 		},
 		"values in pure rooms": {
-			"scaler/plan/plan.go": source("plan", "fmt", "net/netip", "time", "~/scaler/cause", "~/internal/units",
+			"scaler/plan/plan.go": source("plan", "fmt", "net/netip", "time", "~/scaler/cause", "~/internal/format/units",
 				"k8s.io/apimachinery/pkg/api/resource") + "const age = time.Hour\nvar end = time.Unix(0, 0)\n",
 			"recommender/estimator/estimator.go": source("estimator", "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util"),
 		},

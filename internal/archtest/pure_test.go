@@ -19,11 +19,11 @@ var pureRooms = []string{
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",
-	"kvass/assign", "gitops/report", "internal/render", "internal/private", "internal/timeutil",
-	"internal/contract/auxiliary", "internal/disruption", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
+	"kvass/assign", "gitops/report", "internal/format/render", "internal/format/timeutil",
+	"internal/contract/auxiliary", "internal/controller/disruption", "internal/format/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
 	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan", "internal/node/nodeusage",
-	"internal/node/nodepack", "internal/savings",
-	"internal/cronspec", "operators/tenantcluster/internal/hibernation",
+	"internal/node/nodepack", "internal/sizing/savings",
+	"internal/format/cronspec", "operators/tenantcluster/internal/hibernation",
 	"e2e/metacluster/supervisor/plan",
 }
 

@@ -15,8 +15,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/cronspec"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/cronspec"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // stringChecks are the fields that controllers parse and that a CRD cannot fully validate.

@@ -18,7 +18,7 @@ import (
 	promhttp "github.com/prometheus/common/config"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 

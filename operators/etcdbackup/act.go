@@ -7,9 +7,9 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/apply"
 )
 
 func (r *Reconciler) act(ctx context.Context, s *state, p plan.Plan) error {

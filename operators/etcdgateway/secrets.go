@@ -12,8 +12,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

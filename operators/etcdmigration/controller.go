@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/internal/prober"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"

@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 

@@ -16,9 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/status"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"

@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )

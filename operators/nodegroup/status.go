@@ -7,7 +7,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 

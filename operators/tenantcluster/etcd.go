@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/prober"
-	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/controller/prober"
+	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"

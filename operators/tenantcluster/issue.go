@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/userconfig"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/credentials/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )

@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

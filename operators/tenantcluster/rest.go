@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/prober"
+	"github.com/metapilot/metapilot/internal/controller/prober"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	tenantinfo "github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

@@ -16,8 +16,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
-	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/userconfig"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/credentials/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )

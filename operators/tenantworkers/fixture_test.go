@@ -25,8 +25,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

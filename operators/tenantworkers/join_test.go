@@ -18,8 +18,8 @@ import (
 	"k8s.io/client-go/util/certificate/csr"
 	"k8s.io/client-go/util/keyutil"
 
-	"github.com/metapilot/metapilot/internal/jointoken"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/jointoken"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 

@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/disruption"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
 // Workload writes the size of a plain Deployment or StatefulSet.

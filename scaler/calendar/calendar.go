@@ -8,7 +8,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/cronspec"
+	"github.com/metapilot/metapilot/internal/format/cronspec"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/policy"
 )

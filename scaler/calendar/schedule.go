@@ -3,7 +3,7 @@ package calendar
 import (
 	"github.com/robfig/cron/v3"
 
-	"github.com/metapilot/metapilot/internal/cronspec"
+	"github.com/metapilot/metapilot/internal/format/cronspec"
 )
 
 // State is the state of a window at one time.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // Event is one use of a group's budget.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

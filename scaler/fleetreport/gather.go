@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/savings"
+	"github.com/metapilot/metapilot/internal/sizing/savings"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/report"
 )

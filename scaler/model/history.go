@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // Decided is a past decision, as its ScalingRecord describes it.

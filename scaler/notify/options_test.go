@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 func TestOptionsThatMakeNoSense(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"

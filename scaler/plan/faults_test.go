@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
-	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 )

@@ -3,7 +3,7 @@ package plan
 import (
 	"time"
 
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 )

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // Renderer writes a report. Only HTML uses the charts.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // Version is the format's version. It is raised when an older reader would misread a file.

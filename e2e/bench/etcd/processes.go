@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 const waitTimeout = 10 * time.Minute

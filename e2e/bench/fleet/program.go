@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // program is a running cluster-scaler, seen from outside.

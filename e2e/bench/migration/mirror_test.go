@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/migration/rig"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // programs are paths of binaries.

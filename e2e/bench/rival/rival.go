@@ -4,7 +4,7 @@
 // It owns the installation: what VPA's own manifests leave to whoever installs it, and the way back. Everything else is VPA's default. Three
 // things differ, and nothing runs here without them:
 //   - the images are those that we build from VPA's module, because no registry is reached;
-//   - the admission controller's certificates come from internal/pki instead of VPA's script, which needs openssl;
+//   - the admission controller's certificates come from internal/credentials/pki instead of VPA's script, which needs openssl;
 //   - its objects say minReplicas: 1, or its updater would leave workloads of one replica alone.
 //
 // It never measures anything, and never decides what VPA is to look after.
@@ -25,7 +25,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // What VPA calls its things; its manifests and programs agree on these names.

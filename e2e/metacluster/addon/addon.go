@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 //go:embed *.yaml

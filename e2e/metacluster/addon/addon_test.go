@@ -7,7 +7,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/addon"
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 func TestRender(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
 	"github.com/metapilot/metapilot/e2e/metacluster/wholefile"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // writeIdentities makes the certificates, keys and kubeconfigs that are not there yet.

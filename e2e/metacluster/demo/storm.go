@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
-	"github.com/metapilot/metapilot/internal/liststorm"
+	"github.com/metapilot/metapilot/internal/overload/liststorm"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

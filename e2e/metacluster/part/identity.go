@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // Authorities. Each trust domain has its own: who may ask etcd is no user of the API, and the front proxy may speak for anybody.

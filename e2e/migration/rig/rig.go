@@ -16,8 +16,8 @@ import (
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 

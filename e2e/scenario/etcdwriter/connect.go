@@ -19,7 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // Connect returns a client for each of the first members of an etcd StatefulSet on the local meta cluster. It exposes

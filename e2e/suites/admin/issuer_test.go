@@ -19,7 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/scenario"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // issuer is an OpenID Connect provider with the authorization code flow and PKCE, whose one user is logged in.

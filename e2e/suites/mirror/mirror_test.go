@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 func TestMain(m *testing.M) { scenario.Main(m) }

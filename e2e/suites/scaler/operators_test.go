@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/internal/testing/otheroperator"
 )
 

@@ -22,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
-	"github.com/metapilot/metapilot/internal/shardlease"
+	"github.com/metapilot/metapilot/internal/controller/shardlease"
 )
 
 func TestMain(m *testing.M) { scenario.Main(m) }

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 	"github.com/metapilot/metapilot/e2e/soak/check"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
 // freeCPU is left on each node for each tenant, in millicores. That is enough for the pods that a migration, a split and

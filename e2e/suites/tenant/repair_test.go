@@ -13,7 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // Two API servers: one of them ends, then the other, with grace and without, and no client that retries notices.

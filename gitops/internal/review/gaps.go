@@ -11,9 +11,9 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/internal/build"
 	"github.com/metapilot/metapilot/gitops/internal/source"
+	format "github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
-	format "github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/units"
 )
 
 // gapChange is a gap in two revisions, of which one may lack it.

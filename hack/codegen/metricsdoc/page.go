@@ -13,9 +13,9 @@ var components = []struct {
 	name string
 	dirs []string
 }{
-	{"All controllers", []string{"internal/shard"}},
+	{"All controllers", []string{"internal/controller/shard"}},
 	{"cluster-scaler", []string{"scaler"}},
-	{"master-operator", []string{"operators", "internal/prober"}},
+	{"master-operator", []string{"operators", "internal/controller/prober"}},
 	{"workload-recommender", []string{"recommender"}},
 	{"kvass", []string{"kvass"}},
 	{"api-gateway", []string{"gateway/apiserver"}},

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // Ports of the gateway in a tenant's API server pod.

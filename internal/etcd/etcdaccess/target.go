@@ -14,8 +14,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/internal/tenanttrust"
 )
 
 // Errors of Resolve and LoadCredentials that are about the objects and not about the API server. Use errors.Is.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/etcd/etcdkeys"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // Limits of what is kept about keys, whose names the cluster's users choose.

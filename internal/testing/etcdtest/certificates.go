@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // IssueDir issues a client certificate that is also a server certificate for any hosts given, and writes ca.crt,

@@ -14,7 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
 // Label puts a TenantCluster into the second shard, whatever its value.

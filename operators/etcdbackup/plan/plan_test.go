@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 )
 
 // EvictPod evicts the pod of a voter, which its PodDisruptionBudget may refuse for now.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 )
 

@@ -9,10 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/apply"
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 

@@ -12,8 +12,8 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/gatetest"
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
 )

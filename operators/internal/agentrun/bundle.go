@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/internal/pki"
 )
 
 const caBundleFormat = "metapilot.io/etcd-cas/v1"

@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/dedupe"
-	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/internal/controller/dedupe"
+	"github.com/metapilot/metapilot/internal/controller/secretscope"
 )
 
 // Cache is a client whose reads come from a cache of the objects with v1alpha1.EtcdClusterLabel. An object without the

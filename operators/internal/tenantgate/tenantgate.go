@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
 // ForClusters returns the gate of a controller of EtcdClusters.

@@ -3,7 +3,7 @@ package plan
 import (
 	"fmt"
 
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // dataLostWith describes the data that removing a node would destroy, or returns "".

@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/node/nodepack"
 	"github.com/metapilot/metapilot/internal/node/nodeusage"
-	"github.com/metapilot/metapilot/internal/savings"
+	"github.com/metapilot/metapilot/internal/sizing/savings"
 )
 
 // load is what a group with packing knows of a node.

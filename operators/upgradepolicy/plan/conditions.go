@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // Reasons of an UpgradePolicy's conditions.

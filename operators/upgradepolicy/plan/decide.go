@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // busyRecheck notices timeouts. Everything else changes an object.

@@ -5,7 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
 // inScope reports whether a quota counts pods with this spec.

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 )
 
@@ -67,7 +67,7 @@ func trimEnv(env []corev1.EnvVar) []corev1.EnvVar {
 	return filter(env, func(e corev1.EnvVar) bool { return e.Name == GoMemLimitEnv })
 }
 
-// trimAnnotations keeps the annotations about restarts, and those of internal/podresize.
+// trimAnnotations keeps the annotations about restarts, and those of internal/sizing/podresize.
 func trimAnnotations(annotations map[string]string) map[string]string {
 	kept := map[string]string{}
 	for key, value := range annotations {

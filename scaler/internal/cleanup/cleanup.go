@@ -23,10 +23,10 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
-	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/shard"
-	"github.com/metapilot/metapilot/internal/vpa"
+	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/internal/vpa"
 )
 
 type cleaner struct {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/node/nodepack"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/target"

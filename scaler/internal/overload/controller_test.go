@@ -21,7 +21,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/target"

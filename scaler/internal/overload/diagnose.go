@@ -15,7 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // A storm is one client's lists of one resource, within the gateways' window of about a minute. It repeats, unlike an

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

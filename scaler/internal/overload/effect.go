@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )

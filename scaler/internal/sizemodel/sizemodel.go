@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/shard"
-	"github.com/metapilot/metapilot/internal/tenanttrust"
+	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/scaler/fit"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"

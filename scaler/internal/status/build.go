@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
 	"github.com/metapilot/metapilot/scaler/internal/target"

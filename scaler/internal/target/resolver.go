@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/vpa"
 	"github.com/metapilot/metapilot/scaler/calendar"
+	"github.com/metapilot/metapilot/scaler/internal/vpa"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
 )

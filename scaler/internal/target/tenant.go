@@ -15,8 +15,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
-	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/tenanttrust"
+	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // Budget limits the bytes per second that one or more Schedulers scrape. A response's size is not known in advance, so

@@ -10,7 +10,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 const (

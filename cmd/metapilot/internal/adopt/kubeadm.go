@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/util/keyutil"
 
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
-	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

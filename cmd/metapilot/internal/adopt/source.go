@@ -18,8 +18,8 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/manifest"
-	"github.com/metapilot/metapilot/internal/render"
 )
 
 // object is a JSON object. Manifests stay untyped, so that only the fields that were given are sent.

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // AliasOf is the annotation on a command or flag that names the preferred spelling.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/version"
 )
 

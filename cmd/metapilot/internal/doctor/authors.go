@@ -15,7 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 

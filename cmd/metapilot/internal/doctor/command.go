@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 var formats = map[string]func(Report, io.Writer) error{

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/shardlease"
+	"github.com/metapilot/metapilot/internal/controller/shardlease"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 

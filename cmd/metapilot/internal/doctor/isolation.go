@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/internal/controller/secretscope"
 )
 
 const scopePolicy = "operator-scope.metapilot.io"

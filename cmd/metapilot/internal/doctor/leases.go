@@ -12,7 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/shardlease"
+	"github.com/metapilot/metapilot/internal/controller/shardlease"
 )
 
 // clockSkew is how far this machine's clock may be ahead of the leader's.

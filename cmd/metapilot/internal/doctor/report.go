@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // Status is the outcome of a check.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/metapilot/metapilot/internal/savings"
+	"github.com/metapilot/metapilot/internal/sizing/savings"
 )
 
 // checkSavings reports what it costs that scale-down or packing is off. It warns from one node on.

@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 func addBackupFlag(flags *pflag.FlagSet, name *string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // inspectOptions are the flags of an inspection on demand.

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/etcd/etcdkeys"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // maxKeys bounds the memory that one page of keys takes.

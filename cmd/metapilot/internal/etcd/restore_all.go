@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // runAll restores all etcds of a tenant. It takes a second round for those that a rebuilt tenant learns of from its backup.

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
-	"github.com/metapilot/metapilot/internal/render"
 )
 
 // proposalOptions are the flags of propose.

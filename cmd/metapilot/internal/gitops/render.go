@@ -14,7 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/gitops"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 )
 
 // objectFilter is the flags that select rendered objects, and the output format.

@@ -21,8 +21,8 @@ import (
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
-	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 

@@ -18,9 +18,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
-	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
 

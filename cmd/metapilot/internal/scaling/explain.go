@@ -11,7 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/shardlease"
+	"github.com/metapilot/metapilot/internal/controller/shardlease"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/explain"
 )

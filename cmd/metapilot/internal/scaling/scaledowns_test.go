@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/scaler"
 )
 

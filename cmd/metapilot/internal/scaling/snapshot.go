@@ -13,8 +13,8 @@ import (
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/forecast"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/promclient"
-	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/policy"
 	"github.com/metapilot/metapilot/scaler/snapshot"

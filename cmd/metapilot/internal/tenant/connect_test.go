@@ -25,7 +25,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/userconfig"
+	"github.com/metapilot/metapilot/internal/credentials/userconfig"
 )
 
 func noError(t *testing.T, errs ...error) {

@@ -15,8 +15,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
-	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // hibernateManager is the field manager of what these commands set. Flux removes the fields of managers named kubectl*.

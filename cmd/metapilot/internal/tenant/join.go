@@ -13,8 +13,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/jointoken"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/credentials/jointoken"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	workersplan "github.com/metapilot/metapilot/operators/tenantworkers/plan"
 	"github.com/metapilot/metapilot/scaler/explain"

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/render"
-	"github.com/metapilot/metapilot/internal/userconfig"
+	"github.com/metapilot/metapilot/internal/credentials/userconfig"
+	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/scaler/explain"
 )

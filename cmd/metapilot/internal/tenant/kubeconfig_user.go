@@ -19,8 +19,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/tenanttrust"
-	"github.com/metapilot/metapilot/internal/userconfig"
+	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
+	"github.com/metapilot/metapilot/internal/credentials/userconfig"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/scaler/explain"
 )

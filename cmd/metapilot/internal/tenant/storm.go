@@ -17,7 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/liststorm"
+	"github.com/metapilot/metapilot/internal/overload/liststorm"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
-	"github.com/metapilot/metapilot/internal/gatewaytop"
-	"github.com/metapilot/metapilot/internal/listcost"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/overload/gatewaytop"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // TopCommand returns metapilot top.

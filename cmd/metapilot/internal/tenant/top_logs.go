@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/metapilot/metapilot/internal/gatewaytop"
-	"github.com/metapilot/metapilot/internal/listcost"
-	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/overload/gatewaytop"
+	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
 // logFiles is a string flag that may be repeated.

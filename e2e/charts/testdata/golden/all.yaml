@@ -1702,7 +1702,7 @@ spec:
         )}}
 ---
 # Sizes the new pods of other operators' workloads from the annotations of their namespace, even while Metapilot is down.
-# internal/podresize/stored.go describes the annotations. If anything fails, a pod keeps the size of its template.
+# internal/sizing/podresize/stored.go describes the annotations. If anything fails, a pod keeps the size of its template.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:

@@ -1,6 +1,6 @@
 package check
 
-import "github.com/metapilot/metapilot/internal/render"
+import "github.com/metapilot/metapilot/internal/format/render"
 
 // checkSlowWatchers uses the lower of two scrapes, because every watch that starts in the past is briefly slow.
 func checkSlowWatchers(d *Data, o *outcome) {

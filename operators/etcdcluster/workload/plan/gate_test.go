@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/gatetest"
 )
 

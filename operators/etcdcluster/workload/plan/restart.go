@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 

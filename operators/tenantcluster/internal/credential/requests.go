@@ -65,7 +65,7 @@ const (
 	Keyring    Kind = "Keyring"
 )
 
-// Request says what a credential is for. Field names as in internal/pki.
+// Request says what a credential is for. Field names as in internal/credentials/pki.
 type Request struct {
 	Name          string
 	Kind          Kind

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/apply"
-	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )

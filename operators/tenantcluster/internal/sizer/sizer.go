@@ -25,8 +25,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
-	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/shard"
+	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"

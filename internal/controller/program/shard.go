@@ -1,0 +1,74 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/pflag"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/shard"
+)
+
+// sharding is the flag of a program that can be sharded.
+type sharding struct {
+	text   string
+	tenant client.Object
+	shard  *shard.Shard
+}
+
+// RegisterShard adds --watch-label-selector. A program that does not cache whole TenantClusters sets metadataOnly.
+func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool) {
+	f.StringVar(&o.sharding.text, "watch-label-selector", "",
+		"Label selector for the TenantClusters of this shard, such as metapilot.io/shard=a. Each selector has a leader of "+
+			"its own. The one that matches a tenant without labels also does the work for the whole fleet. "+
+			"If empty, there are no shards.")
+	o.sharding.tenant = &v1alpha1.TenantCluster{}
+	if metadataOnly {
+		o.sharding.tenant = &metav1.PartialObjectMetadata{
+			TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster"},
+		}
+	}
+}
+
+// Shard returns the shard of the manager, which Manager must have made. It is nil without shards.
+func (o *Options) Shard() *shard.Shard { return o.sharding.shard }
+
+// shardSelector returns nil if there are no shards.
+func (o *Options) shardSelector() (labels.Selector, error) {
+	selector, err := labels.Parse(o.sharding.text)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("invalid --watch-label-selector %q: %w", o.sharding.text, err)
+	case selector.Empty():
+		return nil, nil
+	case !o.election.Enable:
+		return nil, errors.New("--watch-label-selector requires --enable-leader-election, " +
+			"because a shard without a leader loses its tenants")
+	}
+	return selector, nil
+}
+
+// setShard returns the name of the leader election Lease. A program without a selector that finds claims acts as a shard
+// that selects every tenant, so that it waits for shards that are still running.
+func (o *Options) setShard(name string, config *rest.Config) (leaseName string, _ error) {
+	selector, err := o.shardSelector()
+	if err == nil && selector == nil && o.sharding.tenant != nil && o.election.Enable {
+		var claimed bool
+		if claimed, err = shard.HasClaims(config, o.Lease(name).Namespace, name); claimed {
+			selector = labels.Everything()
+		}
+	}
+	if selector == nil {
+		return name, err
+	}
+	o.sharding.shard = shard.New(shard.Config{
+		Program: name, Selector: selector, Tenant: o.sharding.tenant,
+		Namespace: o.Lease(name).Namespace, LeaseDuration: o.election.LeaseDuration,
+	})
+	return o.Shard().LeaseName(), nil
+}
