@@ -2,7 +2,7 @@ apiVersion: v2
 name: region
 description: The TenantClusters, ClusterScalers and ScalingPolicies of one product in one region
 type: application
-version: 0.2.0
-appVersion: 0.2.0
+version: 0.3.0
+appVersion: 0.3.0
 home: https://github.com/metapilot/metapilot
 sources: [https://github.com/metapilot/metapilot]

@@ -54,7 +54,7 @@ func TestInstallPageLeavesTenantsAlone(t *testing.T) {
 	}
 	images := s.Cluster.Images
 	p := readPage(t, s.Cluster.Kubeconfig(), map[string]string{"helm": helm.Program, "kubectl": filepath.Join(s.Cluster.Tools, "kubectl")})
-	setValues(t, p, "0.2.0", install.Values(images))
+	setValues(t, p, "0.3.0", install.Values(images))
 	p.Run(t, upgrading, "helm uninstall")
 	s.Kubectl("delete", "namespace", install.Namespace)
 	untouched("uninstalled")
@@ -111,7 +111,7 @@ func readPage(t *testing.T, kubeconfig string, programs map[string]string) insta
 	if err := os.CopyFS(filepath.Join(p.Dir, "charts"), os.DirFS(filepath.Join(checkout, "charts"))); err != nil {
 		t.Fatal(err)
 	}
-	p.Env = append(p.Env, "registry=registry.example.org/metapilot", "version=0.2.0")
+	p.Env = append(p.Env, "registry=registry.example.org/metapilot", "version=0.3.0")
 	return p
 }
 

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
@@ -24,7 +24,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: 1001000
 preemptionPolicy: Never
 description: Metapilot's controllers.
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: 1000000
 description: Control planes of Metapilot's tenants.
 ---
@@ -55,7 +55,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -81,7 +81,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -107,7 +107,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -133,7 +133,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -159,7 +159,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -177,7 +177,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -195,7 +195,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -213,7 +213,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -230,7 +230,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
@@ -243,7 +243,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -256,7 +256,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -268,7 +268,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # ServiceMonitors and metapilot doctor scrape with tokens of this account, which can do nothing else.
 apiVersion: v1
@@ -281,7 +281,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -294,7 +294,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # The coordinator saves the last good configuration here, for a restart while the ConfigMap is invalid. The chart sets
 # no data, so that upgrades keep it.
@@ -308,7 +308,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 type: Opaque
 ---
 apiVersion: v1
@@ -322,7 +322,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 type: kubernetes.io/service-account-token
 ---
 apiVersion: v1
@@ -335,7 +335,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   cluster-scaler.json: |-
@@ -351,7 +351,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   controllers.json: |-
@@ -367,7 +367,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   etcd.json: |-
@@ -383,7 +383,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   gateways.json: |-
@@ -399,7 +399,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   kvass.json: |-
@@ -415,7 +415,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   master-operator.json: |-
@@ -431,7 +431,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   tenants.json: |-
@@ -447,7 +447,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     grafana_dashboard: "1"
 data:
   workload-recommender.json: |-
@@ -462,7 +462,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # The writes are for spec.discovery of ScalingPolicies.
 - {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch, create, patch, delete]}
@@ -498,7 +498,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -516,7 +516,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -534,7 +534,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
@@ -548,7 +548,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 ---
@@ -562,7 +562,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [namespaces, nodes, pods, services, endpoints], verbs: [get, list, watch]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
@@ -577,7 +577,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
@@ -654,7 +654,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
@@ -668,7 +668,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
 - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
@@ -682,7 +682,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {nonResourceURLs: [/metrics], verbs: [get]}
 ---
@@ -696,7 +696,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
 ---
@@ -709,7 +709,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -736,7 +736,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -755,7 +755,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -774,7 +774,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -793,7 +793,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -812,7 +812,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -831,7 +831,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -850,7 +850,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilot:metrics-auth}
 subjects:
 - {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
@@ -866,7 +866,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -888,7 +888,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -908,7 +908,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
@@ -928,7 +928,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [cluster-scaler-kubelets], verbs: [create]}
 - {apiGroups: [metapilot.io], resources: [fleetreports], verbs: [get, list, create, delete]}
@@ -944,7 +944,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [kvass], verbs: [get, update]}
@@ -962,7 +962,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
@@ -981,7 +981,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: ["mirror"], verbs: [get]}
 ---
@@ -995,7 +995,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -1014,7 +1014,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1034,7 +1034,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1054,7 +1054,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1074,7 +1074,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1094,7 +1094,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: master-operator-pull-secrets}
 subjects:
 - {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
@@ -1109,7 +1109,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1129,7 +1129,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler
@@ -1148,7 +1148,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: kvass
@@ -1167,7 +1167,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator
@@ -1186,7 +1186,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -1205,7 +1205,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1292,7 +1292,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1436,7 +1436,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1536,7 +1536,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1635,7 +1635,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -1712,7 +1712,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Ignore
   reinvocationPolicy: Never
@@ -1816,7 +1816,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: sizing.metapilot.io
   matchResources:
@@ -1831,7 +1831,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: workloads.sizing.metapilot.io
 ---
@@ -1845,7 +1845,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxNodes: 10
   packing:
@@ -1873,7 +1873,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   catchAll: true
   packing: {mode: Auto, window: 1m}
@@ -1891,7 +1891,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     release: prometheus
 spec:
   groups:
@@ -2671,7 +2671,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   priority: -1000
   mode: {down: Auto}
@@ -2686,7 +2686,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     release: prometheus
 spec:
   selector:
@@ -2714,7 +2714,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     release: prometheus
 spec:
   selector:
@@ -2738,7 +2738,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     release: prometheus
 spec:
   selector:
@@ -2766,7 +2766,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     release: prometheus
 spec:
   selector:
@@ -2794,7 +2794,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2865,7 +2865,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2948,7 +2948,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2973,7 +2973,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -3012,7 +3012,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Ignore
   paramKind: {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster}
@@ -3042,7 +3042,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -3077,7 +3077,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: operator-scope.metapilot.io
   validationActions: [Deny]
@@ -3091,7 +3091,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: tenants.metapilot.io
   validationActions: [Deny]
@@ -3105,7 +3105,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: overrides.metapilot.io
   validationActions: [Deny]
@@ -3119,7 +3119,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: etcdclusters.metapilot.io
   validationActions: [Deny]
@@ -3133,7 +3133,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -3148,7 +3148,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {namespace: "eu-1", selector: {}, parameterNotFoundAction: Allow}
@@ -3163,7 +3163,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {namespace: "eu-2", selector: {}, parameterNotFoundAction: Allow}
@@ -3178,7 +3178,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {namespace: "eu-3", selector: {}, parameterNotFoundAction: Allow}
@@ -3193,7 +3193,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: cluster-scaler.metapilot.io
   validationActions: [Deny]

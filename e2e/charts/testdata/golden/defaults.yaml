@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
@@ -24,7 +24,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: 1001000
 preemptionPolicy: Never
 description: Metapilot's controllers.
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: 1000000
 description: Control planes of Metapilot's tenants.
 ---
@@ -55,7 +55,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -99,7 +99,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -121,7 +121,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -139,7 +139,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -157,7 +157,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -174,7 +174,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
@@ -187,7 +187,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -200,7 +200,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -212,7 +212,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -223,7 +223,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # The writes are for spec.discovery of ScalingPolicies.
 - {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch, create, patch, delete]}
@@ -259,7 +259,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -277,7 +277,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -295,7 +295,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
@@ -308,7 +308,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
@@ -383,7 +383,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
@@ -397,7 +397,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -424,7 +424,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -443,7 +443,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -462,7 +462,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -481,7 +481,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -501,7 +501,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
@@ -521,7 +521,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [cluster-scaler-kubelets], verbs: [create]}
 - {apiGroups: [metapilot.io], resources: [fleetreports], verbs: [get, list, create, delete]}
@@ -537,7 +537,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
@@ -556,7 +556,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -575,7 +575,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -595,7 +595,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -615,7 +615,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -635,7 +635,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -655,7 +655,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler
@@ -674,7 +674,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator
@@ -693,7 +693,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -712,7 +712,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -732,7 +732,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: cluster-scaler
-        image: registry.example.org/metapilot/cluster-scaler:0.2.0
+        image: registry.example.org/metapilot/cluster-scaler:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
@@ -782,7 +782,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -802,14 +802,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: master-operator
-        image: registry.example.org/metapilot/master-operator:0.2.0
+        image: registry.example.org/metapilot/master-operator:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
-          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.2.0
-          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.2.0
-          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.2.0
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.3.0
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.3.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.3.0
         ports:
         - name: metrics
           containerPort: 8080
@@ -856,7 +856,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -876,7 +876,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.2.0
+        image: registry.example.org/metapilot/workload-recommender:0.3.0
         imagePullPolicy: IfNotPresent
         ports:
         - name: metrics
@@ -928,7 +928,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -1005,7 +1005,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Ignore
   reinvocationPolicy: Never
@@ -1109,7 +1109,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: sizing.metapilot.io
   matchResources:
@@ -1124,7 +1124,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: workloads.sizing.metapilot.io
 ---
@@ -1138,7 +1138,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1173,7 +1173,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: cluster-scaler.metapilot.io
   validationActions: [Deny]

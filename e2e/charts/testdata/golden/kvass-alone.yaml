@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -27,7 +27,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # The coordinator saves the last good configuration here, for a restart while the ConfigMap is invalid. The chart sets
 # no data, so that upgrades keep it.
@@ -41,7 +41,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 type: Opaque
 ---
 # Only the client certificates for scraping tenants.
@@ -54,7 +54,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 ---
@@ -68,7 +68,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 ---
@@ -81,7 +81,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -100,7 +100,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -120,7 +120,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [kvass], verbs: [get, update]}
@@ -137,7 +137,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -157,7 +157,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: kvass
@@ -176,7 +176,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 1
   selector:
@@ -199,7 +199,7 @@ spec:
           - tenants
           - --folder=/tenants
           - --once
-          image: registry.example.org/metapilot/kvass:0.2.0
+          image: registry.example.org/metapilot/kvass:0.3.0
           imagePullPolicy: IfNotPresent
           name: first-tenants
           resources:
@@ -218,7 +218,7 @@ spec:
         - args:
           - tenants
           - --folder=/tenants
-          image: registry.example.org/metapilot/kvass:0.2.0
+          image: registry.example.org/metapilot/kvass:0.3.0
           imagePullPolicy: IfNotPresent
           name: tenants
           resources:
@@ -237,7 +237,7 @@ spec:
             name: tenants
       containers:
       - name: kvass
-        image: registry.example.org/metapilot/kvass:0.2.0
+        image: registry.example.org/metapilot/kvass:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - coordinator
@@ -311,7 +311,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   groups:
   - name: kvass

@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -32,7 +32,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -49,7 +49,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -60,7 +60,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -87,7 +87,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -107,7 +107,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -126,7 +126,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -165,7 +165,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -185,7 +185,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.2.0
+        image: registry.example.org/metapilot/workload-recommender:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --source=metrics-server,prometheus

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
@@ -24,7 +24,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: 1001000
 preemptionPolicy: Never
 description: Metapilot's controllers.
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 value: 1000000
 description: Control planes of Metapilot's tenants.
 ---
@@ -55,7 +55,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -99,7 +99,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -121,7 +121,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -143,7 +143,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -165,7 +165,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -187,7 +187,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -209,7 +209,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -227,7 +227,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -245,7 +245,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -263,7 +263,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -281,7 +281,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -299,7 +299,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -317,7 +317,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   maxUnavailable: 1
   selector:
@@ -334,7 +334,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
@@ -347,7 +347,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -360,7 +360,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -372,7 +372,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 # ServiceMonitors and metapilot doctor scrape with tokens of this account, which can do nothing else.
 apiVersion: v1
@@ -385,7 +385,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -398,7 +398,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 ---
 apiVersion: v1
 kind: Secret
@@ -411,7 +411,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 type: kubernetes.io/service-account-token
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -423,7 +423,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # The writes are for spec.discovery of ScalingPolicies.
 - {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch, create, patch, delete]}
@@ -459,7 +459,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -477,7 +477,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -495,7 +495,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
@@ -509,7 +509,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - apiGroups: [metapilot.io]
   resources: [tenantclusters, clusterscalers, scalingrecords, nodegroups, nodeoperations, etcdclusters, etcdinspections,
@@ -528,7 +528,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [secrets], verbs: [get]}
 - {apiGroups: [""], resources: [pods/portforward], verbs: [get, create]}
@@ -543,7 +543,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - apiGroups: [metapilot.io]
   resources:
@@ -571,7 +571,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [etcdclusters/keys], verbs: [get]}
 ---
@@ -584,7 +584,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
@@ -659,7 +659,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
@@ -673,7 +673,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
 - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
@@ -687,7 +687,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {nonResourceURLs: [/metrics], verbs: [get]}
 ---
@@ -700,7 +700,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -727,7 +727,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -746,7 +746,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -765,7 +765,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -784,7 +784,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -803,7 +803,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilot:metrics-auth}
 subjects:
 - {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
@@ -819,7 +819,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -838,7 +838,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -858,7 +858,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
@@ -878,7 +878,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [cluster-scaler-kubelets], verbs: [create]}
 - {apiGroups: [metapilot.io], resources: [fleetreports], verbs: [get, list, create, delete]}
@@ -894,7 +894,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
@@ -913,7 +913,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -932,7 +932,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -952,7 +952,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -972,7 +972,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -992,7 +992,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1012,7 +1012,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler
@@ -1031,7 +1031,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler-shard-a
@@ -1050,7 +1050,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: console
@@ -1069,7 +1069,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator
@@ -1088,7 +1088,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator-shard-a
@@ -1107,7 +1107,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -1126,7 +1126,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender-shard-a
@@ -1145,7 +1145,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1165,7 +1165,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: cluster-scaler
-        image: registry.example.org/metapilot/cluster-scaler:0.2.0
+        image: registry.example.org/metapilot/cluster-scaler:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
@@ -1226,7 +1226,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1247,7 +1247,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: cluster-scaler
-        image: registry.example.org/metapilot/cluster-scaler:0.2.0
+        image: registry.example.org/metapilot/cluster-scaler:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
@@ -1308,7 +1308,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 1
   selector:
@@ -1328,7 +1328,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: console
-        image: registry.example.org/metapilot/console:0.2.0
+        image: registry.example.org/metapilot/console:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --system-namespace=metapilot-system
@@ -1378,7 +1378,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1398,14 +1398,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: master-operator
-        image: registry.example.org/metapilot/master-operator:0.2.0
+        image: registry.example.org/metapilot/master-operator:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
-          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.2.0
-          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.2.0
-          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.2.0
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.3.0
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.3.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.3.0
           - --watch-label-selector=!metapilot.io/shard
           - --metrics-secure=true
           - --metrics-cert-dir=/etc/metapilot/metrics
@@ -1463,7 +1463,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1484,14 +1484,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: master-operator
-        image: registry.example.org/metapilot/master-operator:0.2.0
+        image: registry.example.org/metapilot/master-operator:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
-          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.2.0
-          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.2.0
-          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.2.0
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.3.0
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.3.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.3.0
           - --watch-label-selector=metapilot.io/shard=a
           - --metrics-secure=true
           - --metrics-cert-dir=/etc/metapilot/metrics
@@ -1549,7 +1549,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1569,7 +1569,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.2.0
+        image: registry.example.org/metapilot/workload-recommender:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --watch-label-selector=!metapilot.io/shard
@@ -1629,7 +1629,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   replicas: 2
   selector:
@@ -1650,7 +1650,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.2.0
+        image: registry.example.org/metapilot/workload-recommender:0.3.0
         imagePullPolicy: IfNotPresent
         args:
           - --watch-label-selector=metapilot.io/shard=a
@@ -1709,7 +1709,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   priorityLevelConfiguration: {name: metapilot-urgent}
   matchingPrecedence: 1000 # before service-accounts, which has 9000
@@ -1740,7 +1740,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   priorityLevelConfiguration: {name: metapilot-urgent}
   matchingPrecedence: 1000
@@ -1767,7 +1767,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -1844,7 +1844,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Ignore
   reinvocationPolicy: Never
@@ -1948,7 +1948,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: sizing.metapilot.io
   matchResources:
@@ -1963,7 +1963,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: workloads.sizing.metapilot.io
 ---
@@ -1978,7 +1978,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   type: Limited
   limited:
@@ -1998,7 +1998,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     matchLabels:
@@ -2025,7 +2025,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     matchLabels:
@@ -2052,7 +2052,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     matchLabels:
@@ -2079,7 +2079,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     matchLabels:
@@ -2106,7 +2106,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     matchLabels:
@@ -2133,7 +2133,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   selector:
     matchLabels:
@@ -2160,7 +2160,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2195,7 +2195,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.2.0
+    helm.sh/chart: metapilot-0.3.0
 spec:
   policyName: cluster-scaler.metapilot.io
   validationActions: [Deny]
