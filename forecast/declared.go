@@ -161,6 +161,10 @@ var declared = map[string]kindEffects{
 			each(harmless("it describes or labels the nodes"), "monthlyNodePrice template.architecture template.cpu template.gpu template.labels template.memory"),
 			each(either(addsItems, disrupts("a new taint may evict the pods of tenants"), harmless("taints are removed")), "template.taints")),
 	},
+	"TenantClusterTemplate": {
+		harmless("a ClusterClass can use it"), harmless("its tenants stay"),
+		each(always(report.NotAssessed, "Cluster API applies it to all tenants of its ClusterClass"), "template"),
+	},
 	"UpgradePolicy": {
 		either(specHas("Latest", "podTemplates"), disrupts("pods whose template has changed with Metapilot are replaced"), harmless("it paces upgrades")),
 		harmless("upgrades are no longer paced"),

@@ -23,7 +23,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&EtcdMirror{}, &EtcdMirrorList{},
 		&EtcdMigration{}, &EtcdMigrationList{},
 		&EtcdInspection{}, &EtcdInspectionList{}, &NodeOperation{}, &NodeOperationList{},
-		&UpgradePolicy{}, &UpgradePolicyList{},
+		&UpgradePolicy{}, &UpgradePolicyList{}, &TenantClusterTemplate{}, &TenantClusterTemplateList{},
 		&NodeGroup{}, &NodeGroupList{})
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil

@@ -149,6 +149,11 @@ ScalingPolicy:
   - "{selector,discovery.workloads[].selector}.{matchLabels,matchExpressions[].{key,operator,values}}"
   - fleet.{groupBy,groups[].name,{,perGroup.,groups[].}{downs,moves,regrets,requests,servers}.{count,within}}
 
+# It has no effect by itself. The TenantClusters that Cluster API makes of it are checked, after all patches.
+TenantClusterTemplate:
+  open:
+  - template.{spec,metadata.{labels,annotations}}
+
 UpgradePolicy:
   open:
   - "{maxConcurrent,maxFailures,paused,podTemplates,timeout,canaries.soak}"
