@@ -22,10 +22,10 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// settle is the time for what was written to come back through the watch.
+// settle is how long a write takes to reach the cache.
 const settle = 100 * time.Millisecond
 
-// keep adds the finalizer before anything is made that would have to be removed.
+// keep adds the finalizer. It must run before anything is created.
 func (r *Reconciler) keep(ctx context.Context, tc *v1alpha1.TenantCluster) error {
 	before := tc.DeepCopy()
 	if !controllerutil.AddFinalizer(tc, Finalizer) {
@@ -34,7 +34,7 @@ func (r *Reconciler) keep(ctx context.Context, tc *v1alpha1.TenantCluster) error
 	return r.Client.Patch(ctx, tc, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 }
 
-// act does what the plan says, and tells whether anything had to be done.
+// act executes the plan, and reports whether it changed anything.
 func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (changed bool, err error) {
 	if p.Release {
 		return false, r.release(ctx, v)
@@ -42,7 +42,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 	if err := r.record(ctx, tc, p.Record); err != nil {
 		return true, status.IgnoreConflict(err)
 	}
-	for _, repair := range []func(context.Context, *v1alpha1.TenantCluster, *vault) (bool, error){r.rescue, r.mark} {
+	for _, repair := range []func(context.Context, *v1alpha1.TenantCluster, *vault) (bool, error){r.recreateDeleted, r.repairMetadata} {
 		if changed, err = repair(ctx, tc, v); changed || err != nil {
 			return changed, err
 		}
@@ -97,7 +97,7 @@ func (r *Reconciler) prune(ctx context.Context, objects []metav1.Object) (change
 	return changed, problem
 }
 
-// publish writes where the tenant is reached, which the user has left to us.
+// publish sets spec.controlPlaneEndpoint, which the user has left empty.
 func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, at *v1alpha1.Endpoint) error {
 	if at == nil || tc.Spec.ControlPlaneEndpoint != nil {
 		return nil

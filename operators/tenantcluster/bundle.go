@@ -67,14 +67,14 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 
 // checkCopy returns the digest of a CA or signing key. It covers the public part, so the private key must match that.
 func checkCopy(name string, data map[string][]byte) (string, error) {
-	judge := judgeAuthority
+	validate := validateCA
 	switch name {
 	case plan.ServiceAccount:
-		judge = judgeSigningKey
+		validate = validateSigningKey
 	case v1alpha1.KeyringSecret:
-		judge = judgeKeyring
+		validate = validateKeyring
 	}
-	c := judge(&corev1.Secret{Data: data})
+	c := validate(&corev1.Secret{Data: data})
 	if c.Fault != "" {
 		return "", errors.New(c.Fault)
 	}

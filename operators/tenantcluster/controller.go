@@ -49,7 +49,7 @@ type Reconciler struct {
 	// Dialer, if set, opens the connections to etcd members.
 	Dialer etcdaccess.Dialer
 
-	admitted    sync.Map // key of a TenantCluster -> letIn
+	admitted    sync.Map // key of a TenantCluster -> proberGrant
 	inspections sync.Map // key of a TenantCluster -> *inspection
 	writes      apply.History
 	agentIndex  sizer.AgentIndex
@@ -132,7 +132,7 @@ func (r *Reconciler) finish(
 	if err := errors.Join(actErr, status.IgnoreConflict(reportErr)); err != nil {
 		return reconcile.Result{}, err
 	}
-	if changed || reportErr != nil { // what was made is seen by its watch; what needed it comes next
+	if changed || reportErr != nil { // dependent steps follow once the cache has the writes
 		return reconcile.Result{RequeueAfter: settle}, nil
 	}
 	if p.Recheck > checkPeriod {

@@ -20,7 +20,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// Who the operator is in a tenant. Both certificates live for minutes in its memory and are written nowhere.
+// The operator's identities in a tenant. Both certificates are valid for minutes, and are kept only in memory.
 var (
 	// probeIdentity may do what the canary needs and nothing else.
 	probeIdentity = pki.Request{CommonName: "metapilot:operator", Client: true, Validity: identityValidity}
@@ -47,7 +47,7 @@ type tenant struct {
 
 // dial returns the tenant's API at its Service. The name that outside clients use may not be reachable from a pod.
 func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request) (*tenant, error) {
-	trust, err := r.identify(v, plan.CA, who)
+	trust, err := r.clientTLS(v, plan.CA, who)
 	if err != nil {
 		return nil, err
 	}
@@ -56,8 +56,8 @@ func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request)
 	return t, err
 }
 
-// identify trusts the servers of an authority and has it sign who we are.
-func (r *Reconciler) identify(v *vault, signer string, who pki.Request) (*tls.Config, error) {
+// clientTLS issues a client certificate from the given CA, and trusts servers of that CA.
+func (r *Reconciler) clientTLS(v *vault, signer string, who pki.Request) (*tls.Config, error) {
 	authority, err := v.authority(signer)
 	if err != nil {
 		return nil, err
@@ -79,8 +79,7 @@ func server(e *v1alpha1.Endpoint) string {
 	return "https://" + net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 }
 
-// bootstrap makes the roles that the tenant does not bring along: of the administrator, of its API servers towards kubelets, of the operator.
-// What is there already gets the rules and subjects of today.
+// bootstrap creates or updates the RBAC of the admin user, of the API servers' access to kubelets, and of the operator.
 func bootstrap(ctx context.Context, root *tenant) error {
 	roles, update := root.RbacV1(), metav1.UpdateOptions{FieldManager: Owner}
 	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: operatorRole}, Rules: operatorRules}

@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-// issue makes the credentials of a plan and writes them. What cannot be written does not hold up the others, unless they hang on it.
+// issue generates and stores a plan's credentials. A failure blocks only the credentials that depend on it.
 func (r *Reconciler) issue(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (problem error) {
 	for _, request := range p.Issue {
 		data, err := r.make(tc, v, request, p)
@@ -72,7 +72,7 @@ func newSigningKey(tc *v1alpha1.TenantCluster, v *vault) (pki.Pair, error) {
 	return pki.NewSigningKey()
 }
 
-// sign makes a certificate, and of the administrator's a kubeconfig.
+// sign issues a certificate, and wraps the admin's in a kubeconfig.
 func (r *Reconciler) sign(v *vault, request plan.Request, at *v1alpha1.Endpoint) (map[string][]byte, error) {
 	authority, err := v.authority(request.Signer)
 	if err != nil {

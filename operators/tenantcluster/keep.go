@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// adopt takes a Secret back that has lost the labels by which the cache knows it. An authority keeps its content.
+// adopt repairs a Secret that the cache misses because it has lost its labels. A CA or signing key keeps its content.
 func (r *Reconciler) adopt(ctx context.Context, v *vault, wanted *corev1.Secret, request plan.Request) error {
 	have := &corev1.Secret{}
 	if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(wanted), have); err != nil {
@@ -32,25 +32,25 @@ func (r *Reconciler) adopt(ctx context.Context, v *vault, wanted *corev1.Secret,
 		return fmt.Errorf("adopting Secret %s: %w", client.ObjectKeyFromObject(have), err)
 	}
 	v.secrets[request.Name] = have
-	delete(v.authorities, request.Name) // the one that was just made for nothing
+	delete(v.authorities, request.Name) // discard the CA that was just generated
 	return nil
 }
 
-// identify gives a Secret the marks that it should have, and tells whether it lacked any.
+// identify adds the wanted labels, annotations and finalizers, and reports whether any were missing.
 func identify(have, wanted *corev1.Secret) (changed bool) {
-	for _, marks := range []struct {
+	for _, field := range []struct {
 		have   *map[string]string
 		wanted map[string]string
 	}{
 		{&have.Labels, wanted.Labels}, {&have.Annotations, wanted.Annotations},
 	} {
-		for key, value := range marks.wanted {
-			if (*marks.have)[key] != value {
+		for key, value := range field.wanted {
+			if (*field.have)[key] != value {
 				changed = true
-				if *marks.have == nil {
-					*marks.have = map[string]string{}
+				if *field.have == nil {
+					*field.have = map[string]string{}
 				}
-				(*marks.have)[key] = value
+				(*field.have)[key] = value
 			}
 		}
 	}
@@ -60,8 +60,8 @@ func identify(have, wanted *corev1.Secret) (changed bool) {
 	return changed
 }
 
-// mark repairs the labels, annotations and finalizers of authorities and signing keys; those of certificates come back with the next one.
-func (r *Reconciler) mark(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault) (changed bool, err error) {
+// repairMetadata repairs the metadata of CAs and signing keys. That of a certificate is repaired when it is reissued.
+func (r *Reconciler) repairMetadata(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault) (changed bool, err error) {
 	for _, request := range plan.Requests(tc) {
 		s := v.secrets[request.Name]
 		if s == nil || request.Kind == plan.Leaf || !s.DeletionTimestamp.IsZero() {
@@ -80,7 +80,7 @@ func (r *Reconciler) mark(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 	return changed, nil
 }
 
-// drop lets a Secret go for good.
+// drop removes a Secret's finalizer and deletes it.
 func (r *Reconciler) drop(ctx context.Context, s *corev1.Secret) error {
 	s = s.DeepCopy()
 	if controllerutil.RemoveFinalizer(s, keepFinalizer) {
@@ -88,12 +88,12 @@ func (r *Reconciler) drop(ctx context.Context, s *corev1.Secret) error {
 			return client.IgnoreNotFound(err)
 		}
 	}
-	return client.IgnoreNotFound(r.Client.Delete(ctx, s, client.Preconditions{UID: &s.UID})) // not one that has come since
+	return client.IgnoreNotFound(r.Client.Delete(ctx, s, client.Preconditions{UID: &s.UID})) // not its replacement
 }
 
-// rescue brings authorities and signing keys back that somebody is deleting: first a copy, then the original is let go; it is made again
-// from the copy in the next round, and then the copy goes. Killed in between, the next round goes on.
-func (r *Reconciler) rescue(ctx context.Context, _ *v1alpha1.TenantCluster, v *vault) (changed bool, err error) {
+// recreateDeleted restores CAs and signing keys that are being deleted. Each reconcile takes one step, so a crash loses
+// nothing: copy the Secret, let the original go, recreate it from the copy, delete the copy.
+func (r *Reconciler) recreateDeleted(ctx context.Context, _ *v1alpha1.TenantCluster, v *vault) (changed bool, err error) {
 	for name, s := range v.secrets {
 		kept := v.secrets[name+keptSuffix]
 		switch {
@@ -108,14 +108,15 @@ func (r *Reconciler) rescue(ctx context.Context, _ *v1alpha1.TenantCluster, v *v
 		default:
 			err = r.drop(ctx, s)
 		}
-		if changed = true; err != nil {
+		changed = true
+		if err != nil {
 			return changed, fmt.Errorf("recreating Secret %s: %w", client.ObjectKeyFromObject(s), err)
 		}
 	}
 	return changed, nil
 }
 
-// release lets all Secrets go that are kept against deletion.
+// release deletes all Secrets that have keepFinalizer.
 func (r *Reconciler) release(ctx context.Context, v *vault) error {
 	for _, s := range v.secrets {
 		if controllerutil.ContainsFinalizer(s, keepFinalizer) {

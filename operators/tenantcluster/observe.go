@@ -32,7 +32,7 @@ func (r *Reconciler) observe(ctx context.Context, obs *plan.Observed) (*vault, e
 			return nil, err
 		}
 	}
-	obs.Function = r.try(ctx, *obs, v)
+	obs.Function = r.probeTenant(ctx, *obs, v)
 	return v, r.observeFeatures(ctx, obs, v)
 }
 

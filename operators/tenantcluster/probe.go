@@ -39,9 +39,9 @@ var (
 	errCanaryChanged  = errors.New("admission has changed its data")
 )
 
-// try uses the tenant as a user does, through its Service, once an API server is ready; and asks etcd's members once one runs, beside it:
-// a member that does not answer takes no time from the canary. What fails is a finding, not an error.
-func (r *Reconciler) try(ctx context.Context, obs plan.Observed, v *vault) plan.Function {
+// probeTenant probes the API through its Service, and etcd's members in parallel, so that an unresponsive member does not
+// use up the canary's timeout. Failures are part of the result.
+func (r *Reconciler) probeTenant(ctx context.Context, obs plan.Observed, v *vault) plan.Function {
 	var members []plan.Member
 	var work sync.WaitGroup
 	access, err := r.etcdAccess(v)
@@ -50,7 +50,7 @@ func (r *Reconciler) try(ctx context.Context, obs plan.Observed, v *vault) plan.
 	}
 	var f plan.Function
 	if obs.Deployments[plan.APIServer].Ready > 0 && obs.Tenant.Spec.ControlPlaneEndpoint != nil && !controllersAreNext(obs) {
-		f = r.use(ctx, obs.Tenant, v)
+		f = r.probeAPI(ctx, obs.Tenant, v)
 	}
 	work.Wait()
 	f.Members = members
@@ -77,11 +77,11 @@ func controllersAreNext(obs plan.Observed) bool {
 	})
 }
 
-func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *vault) plan.Function {
-	ctx, cancel := context.WithTimeout(whole, probeLimit)
+func (r *Reconciler) probeAPI(parent context.Context, tc *v1alpha1.TenantCluster, v *vault) plan.Function {
+	ctx, cancel := context.WithTimeout(parent, probeLimit)
 	defer cancel()
 	f := plan.Function{Asked: true}
-	api, done, err := prober.Connect(whole, "api", func() (*tenant, func(), error) {
+	api, done, err := prober.Connect(parent, "api", func() (*tenant, func(), error) {
 		api, err := r.dial(tc, v, probeIdentity)
 		return api, func() { api.Close() }, err
 	})
@@ -94,7 +94,7 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	err = r.runCanary(ctx, tc, v, api)
 	f.Took = r.Clock.Since(start)
 	if errors.Is(err, errCanaryWrite) { // A webhook may have used up the time.
-		ctx, cancel = context.WithTimeout(whole, probeLimit)
+		ctx, cancel = context.WithTimeout(parent, probeLimit)
 		defer cancel()
 	}
 	renewed := r.checkLeases(ctx, tc, api, &f)
@@ -108,7 +108,7 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 		f.Fault, f.NoDefaultRoles = agentpod.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
 	}
 	if f.Fault == "" {
-		f.Prober = r.admit(whole, tc, v, api)
+		f.Prober = r.ensureProberAccess(parent, tc, v, api)
 	}
 	return f
 }
@@ -154,7 +154,7 @@ func (r *Reconciler) createCanarySecret(ctx context.Context, tc *v1alpha1.Tenant
 	}
 }
 
-// canary writes an object, reads it and sees the write through a watch that was opened before; and the administrator's rights are there.
+// canary writes a ConfigMap, waits for the write to arrive on a watch, and checks the admin user's permissions.
 func canary(ctx context.Context, api *tenant, now time.Time) error {
 	maps := api.CoreV1().ConfigMaps(system)
 	have, err := maps.Get(ctx, canaryName, metav1.GetOptions{})
@@ -164,13 +164,13 @@ func canary(ctx context.Context, api *tenant, now time.Time) error {
 		}
 	}
 	if err != nil {
-		return wrapped("reading", err)
+		return canaryError("reading", err)
 	}
 	watcher, err := maps.Watch(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("metadata.name", canaryName).String(), ResourceVersion: have.ResourceVersion,
 	})
 	if err != nil {
-		return wrapped("watching", err)
+		return canaryError("watching", err)
 	}
 	defer watcher.Stop()
 	have.ResourceVersion = "" // A concurrent write, such as the late one of an earlier probe, is no failure.
@@ -182,17 +182,17 @@ func canary(ctx context.Context, api *tenant, now time.Time) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errCanaryWrite, err)
 	}
-	if err := hear(ctx, watcher, have.Data[canaryKey]); err != nil {
+	if err := awaitNonce(ctx, watcher, have.Data[canaryKey]); err != nil {
 		return err
 	}
-	return administratorMay(ctx, api)
+	return checkAdminAccess(ctx, api)
 }
 
-func wrapped(verb string, err error) error {
+func canaryError(verb string, err error) error {
 	return fmt.Errorf("%s canary ConfigMap %s/%s in the tenant: %w", verb, system, canaryName, err)
 }
 
-func hear(ctx context.Context, watcher watch.Interface, nonce string) error {
+func awaitNonce(ctx context.Context, watcher watch.Interface, nonce string) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -208,8 +208,8 @@ func hear(ctx context.Context, watcher watch.Interface, nonce string) error {
 	}
 }
 
-// administratorMay asks whether the holder of the kubeconfig may do all things: RBAC's own roles are there, and the binding to them.
-func administratorMay(ctx context.Context, api *tenant) error {
+// checkAdminAccess verifies that the admin kubeconfig's user has cluster-admin permissions.
+func checkAdminAccess(ctx context.Context, api *tenant) error {
 	review, err := api.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User: plan.AdminUser, Groups: []string{plan.AdminGroup},

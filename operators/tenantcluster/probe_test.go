@@ -46,7 +46,7 @@ func TestCanaryPassesDespiteAConcurrentWrite(t *testing.T) {
 			}
 		}}
 	})
-	await(t, "the admin's rights", func(ctx context.Context) bool { return administratorMay(ctx, &tenant{Clientset: root}) == nil })
+	await(t, "the admin's rights", func(ctx context.Context) bool { return checkAdminAccess(ctx, &tenant{Clientset: root}) == nil })
 	if err := canary(t.Context(), &tenant{Clientset: clientOf(t, config)}, time.Now()); err != nil || writes != 1 {
 		t.Errorf("after %d concurrent writes: %v", writes, err)
 	}

@@ -23,23 +23,23 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
-// proberAgain is when what lets the prober in is applied once more, for it may have been edited. A role that is missing is seen before.
-const proberAgain = time.Hour
+// proberResyncPeriod is how often the prober's RBAC is reapplied, to undo edits. Lost access is repaired at once.
+const proberResyncPeriod = time.Hour
 
-// letIn is when the prober was let into a tenant last.
-type letIn struct {
+// proberGrant records when the prober's RBAC was last applied to a tenant.
+type proberGrant struct {
 	uid types.UID
 	at  time.Time
 }
 
-// admit lets the cluster-scaler's probe into the tenant, and tells why it could not; empty if it could. It is done when the operator has just started,
-// where the probe has no rights, and every hour; a failure is tried again with the next look.
-func (r *Reconciler) admit(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, api *tenant) string {
+// ensureProberAccess grants the cluster-scaler's prober access to the tenant: after the operator starts, when access is
+// lost, and periodically. It returns a message on failure; the next reconcile retries.
+func (r *Reconciler) ensureProberAccess(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, api *tenant) string {
 	ctx, cancel := context.WithTimeout(ctx, probeLimit)
 	defer cancel()
 	key, now := client.ObjectKeyFromObject(tc), r.Clock.Now()
 	last, _ := r.admitted.Load(key)
-	if done, is := last.(letIn); is && done.uid == tc.UID && now.Sub(done.at) < proberAgain && proberMay(ctx, api) {
+	if done, ok := last.(proberGrant); ok && done.uid == tc.UID && now.Sub(done.at) < proberResyncPeriod && proberHasAccess(ctx, api) {
 		return ""
 	}
 	root, err := r.dial(tc, v, bootstrapIdentity)
@@ -54,12 +54,12 @@ func (r *Reconciler) admit(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 	if err != nil {
 		return agentpod.Truncate(err.Error())
 	}
-	r.admitted.Store(key, letIn{tc.UID, now})
+	r.admitted.Store(key, proberGrant{tc.UID, now})
 	return ""
 }
 
-// proberMay asks whether the prober still has its rights.
-func proberMay(ctx context.Context, api *tenant) bool {
+// proberHasAccess reports whether RBAC still allows the prober's requests.
+func proberHasAccess(ctx context.Context, api *tenant) bool {
 	review, err := api.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
 		Spec: authorizationv1.SubjectAccessReviewSpec{
 			User:               v1alpha1.ProbesUser,
@@ -69,44 +69,45 @@ func proberMay(ctx context.Context, api *tenant) bool {
 	return err == nil && review.Status.Allowed
 }
 
-// Names of what lets the prober in.
+// Names of the prober's objects in the tenant.
 const (
 	proberRole   = "metapilot:cluster-scaler-probes"
 	proberPolicy = "cluster-scaler-probes.metapilot.io"
 )
 
-// admitProber makes what the prober needs in a tenant. RBAC knows no right to a dry run alone, so a policy refuses all else, and comes first.
+// admitProber applies the prober's RBAC. RBAC cannot allow only dry runs, so an admission policy, which is applied first,
+// denies real writes.
 func admitProber(ctx context.Context, root kubernetes.Interface) error {
-	how := metav1.ApplyOptions{FieldManager: Owner, Force: true}
+	options := metav1.ApplyOptions{FieldManager: Owner, Force: true}
 	steps := []struct {
 		what  string
 		apply func() error
 	}{
 		{"ValidatingAdmissionPolicy " + proberPolicy, func() error {
-			_, err := root.AdmissionregistrationV1().ValidatingAdmissionPolicies().Apply(ctx, dryRunOnly(), how)
+			_, err := root.AdmissionregistrationV1().ValidatingAdmissionPolicies().Apply(ctx, dryRunOnly(), options)
 			return err
 		}},
 		{"ValidatingAdmissionPolicyBinding " + proberPolicy, func() error {
 			binding := admission.ValidatingAdmissionPolicyBinding(proberPolicy).WithSpec(admission.ValidatingAdmissionPolicyBindingSpec().
 				WithPolicyName(proberPolicy).WithValidationActions(admissionregistrationv1.Deny))
-			_, err := root.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Apply(ctx, binding, how)
+			_, err := root.AdmissionregistrationV1().ValidatingAdmissionPolicyBindings().Apply(ctx, binding, options)
 			return err
 		}},
 		{"Namespace " + v1alpha1.ProbesNamespace, func() error {
-			_, err := root.CoreV1().Namespaces().Apply(ctx, core.Namespace(v1alpha1.ProbesNamespace), how)
+			_, err := root.CoreV1().Namespaces().Apply(ctx, core.Namespace(v1alpha1.ProbesNamespace), options)
 			return err
 		}},
 		{"Role " + proberRole, func() error {
 			role := rbac.Role(proberRole, v1alpha1.ProbesNamespace).WithRules(rbac.PolicyRule().
 				WithAPIGroups("").WithResources("configmaps").WithVerbs("create", "list", "watch"))
-			_, err := root.RbacV1().Roles(v1alpha1.ProbesNamespace).Apply(ctx, role, how)
+			_, err := root.RbacV1().Roles(v1alpha1.ProbesNamespace).Apply(ctx, role, options)
 			return err
 		}},
 		{"RoleBinding " + proberRole, func() error {
 			binding := rbac.RoleBinding(proberRole, v1alpha1.ProbesNamespace).
 				WithRoleRef(rbac.RoleRef().WithAPIGroup(rbacv1.GroupName).WithKind("Role").WithName(proberRole)).
 				WithSubjects(rbac.Subject().WithAPIGroup(rbacv1.GroupName).WithKind(rbacv1.UserKind).WithName(v1alpha1.ProbesUser))
-			_, err := root.RbacV1().RoleBindings(v1alpha1.ProbesNamespace).Apply(ctx, binding, how)
+			_, err := root.RbacV1().RoleBindings(v1alpha1.ProbesNamespace).Apply(ctx, binding, options)
 			return err
 		}},
 	}
@@ -118,14 +119,14 @@ func admitProber(ctx context.Context, root kubernetes.Interface) error {
 	return nil
 }
 
-// dryRunOnly refuses whatever the prober would really create: who has stolen its key can read the names of an empty namespace, and write nothing.
+// dryRunOnly denies the prober's real writes, so that a stolen key can only list an empty namespace.
 func dryRunOnly() *admission.ValidatingAdmissionPolicyApplyConfiguration {
 	prober := admission.MatchCondition().WithName("prober").WithExpression("request.userInfo.username == '" + v1alpha1.ProbesUser + "'")
 	refused := admission.Validation().WithExpression("request.dryRun").
 		WithMessage("the cluster-scaler's probe may only make dry-run requests (dryRun=All)")
 	creates := admission.NamedRuleWithOperations().WithAPIGroups("").WithAPIVersions("v1").WithResources("configmaps").WithOperations(admissionregistrationv1.Create)
-	there := meta.LabelSelector().WithMatchLabels(map[string]string{"kubernetes.io/metadata.name": v1alpha1.ProbesNamespace})
+	namespace := meta.LabelSelector().WithMatchLabels(map[string]string{"kubernetes.io/metadata.name": v1alpha1.ProbesNamespace})
 	return admission.ValidatingAdmissionPolicy(proberPolicy).WithSpec(admission.ValidatingAdmissionPolicySpec().
 		WithFailurePolicy(admissionregistrationv1.Fail).WithMatchConditions(prober).WithValidations(refused).
-		WithMatchConstraints(admission.MatchResources().WithResourceRules(creates).WithNamespaceSelector(there)))
+		WithMatchConstraints(admission.MatchResources().WithResourceRules(creates).WithNamespaceSelector(namespace)))
 }

@@ -26,7 +26,7 @@ func TestProberInATenant(t *testing.T) {
 		t.Fatal(err)
 	}
 	root, prober := clientOf(t, env.Config), clientOf(t, user.Config())
-	if proberMay(t.Context(), &tenant{Clientset: root}) {
+	if proberHasAccess(t.Context(), &tenant{Clientset: root}) {
 		t.Error("it is said to have rights that nobody gave it")
 	}
 	for range 2 { // what is there already is no trouble
@@ -34,7 +34,7 @@ func TestProberInATenant(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	await(t, "its rights", func(ctx context.Context) bool { return proberMay(ctx, &tenant{Clientset: root}) })
+	await(t, "its rights", func(ctx context.Context) bool { return proberHasAccess(ctx, &tenant{Clientset: root}) })
 	t.Run("writes nothing", func(t *testing.T) { writesNothing(t, root, prober) })
 	t.Run("sees nothing else", func(t *testing.T) { seesNothingElse(t, prober) })
 	t.Run("edited rights come back, and no more is written", func(t *testing.T) { proberComesBack(t, root) })
@@ -120,11 +120,11 @@ func proberComesBack(t *testing.T, root *kubernetes.Clientset) {
 	if err := policies.Delete(t.Context(), proberPolicy, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "its rights to be gone", func(ctx context.Context) bool { return !proberMay(ctx, &tenant{Clientset: root}) })
+	await(t, "its rights to be gone", func(ctx context.Context) bool { return !proberHasAccess(ctx, &tenant{Clientset: root}) })
 	if err := admitProber(t.Context(), root); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "its rights to be back", func(ctx context.Context) bool { return proberMay(ctx, &tenant{Clientset: root}) })
+	await(t, "its rights to be back", func(ctx context.Context) bool { return proberHasAccess(ctx, &tenant{Clientset: root}) })
 	versionOf(t, root)
 }
 

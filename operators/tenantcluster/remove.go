@@ -20,9 +20,9 @@ const (
 	// namespacePeriod is longer, because the end of a namespace is seen by its watch.
 	namespacePeriod = 10 * time.Second
 	namespacePrefix = "namespace "
-	// endGrace, in seconds: nobody is left to be drained.
-	endGrace = int64(1)
-	page     = int64(500)
+	// podGraceSeconds is short, because a deleted tenant has no clients to drain.
+	podGraceSeconds = int64(1)
+	page            = int64(500)
 )
 
 // remove applies the deletion policy, and lets the TenantCluster go when nothing is left: objects, pods, volumes.
@@ -30,7 +30,7 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 	if !controllerutil.ContainsFinalizer(tc, Finalizer) {
 		return reconcile.Result{}, nil
 	}
-	left, err := r.clear(ctx, tc)
+	left, err := r.deleteResources(ctx, tc)
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("deleting the tenant: %w", err)
 	}
@@ -47,8 +47,8 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Patch(ctx, tc, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})))
 }
 
-// clear says what is left; empty if nothing is. A namespace that is not the tenant's own is not touched.
-func (r *Reconciler) clear(ctx context.Context, tc *v1alpha1.TenantCluster) (string, error) {
+// deleteResources returns a description of what remains, or "". It never touches a namespace of another owner.
+func (r *Reconciler) deleteResources(ctx context.Context, tc *v1alpha1.TenantCluster) (string, error) {
 	if left, err := r.removeEtcdClusters(ctx, tc); left != "" || err != nil {
 		return left, err
 	}
@@ -113,14 +113,14 @@ func (r *Reconciler) clearNamespace(ctx context.Context, name string) (string, e
 			return "", client.IgnoreNotFound(err)
 		}
 	}
-	grace := endGrace
+	grace := podGraceSeconds
 	err := r.Client.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(name), &client.DeleteAllOfOptions{
 		DeleteOptions: client.DeleteOptions{GracePeriodSeconds: &grace},
 	})
 	return namespacePrefix + name, err
 }
 
-// volumesLeft looks for volumes whose claims were the tenant's. One whose class says Retain stays: that is its owner's will.
+// volumesLeft names a volume of the tenant that is still to be deleted. It ignores volumes whose policy is Retain.
 func (r *Reconciler) volumesLeft(ctx context.Context, namespace string) (string, error) {
 	var list corev1.PersistentVolumeList
 	options := []client.ListOption{client.Limit(page)}

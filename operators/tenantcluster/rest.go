@@ -58,7 +58,7 @@ func (r *Reconciler) observeUnwatched(ctx context.Context, key client.ObjectKey,
 	if err != nil || !serving {
 		return obs, err
 	}
-	if obs.Function = r.use(ctx, tc, v); obs.Function.Fault != "" {
+	if obs.Function = r.probeAPI(ctx, tc, v); obs.Function.Fault != "" {
 		return obs, nil
 	}
 	obs.Function.Members = r.reportedSizes(ctx, tc)

@@ -29,15 +29,15 @@ const (
 	caKey         = corev1.ServiceAccountRootCAKey
 	publicKey     = tenantbundle.PublicKey
 	privateKey    = tenantbundle.PrivateKey
-	kubeconfigKey = "value" // as Cluster API has it
+	kubeconfigKey = "value" // required by Cluster API
 )
 
 const (
 	// requestAnnotation is the digest of the request that a credential was made for.
 	requestAnnotation = "metapilot.io/request"
-	// keepFinalizer keeps authorities and signing keys when somebody deletes them: all of a tenant's trust hangs on them.
+	// keepFinalizer protects CAs and signing keys from deletion, because they cannot be regenerated.
 	keepFinalizer = "metapilot.io/keep"
-	// keptSuffix names the copy from which a deleted one comes back.
+	// keptSuffix names the temporary copy from which a deleted Secret is recreated.
 	keptSuffix = "-kept"
 )
 
@@ -70,15 +70,15 @@ func (r *Reconciler) open(ctx context.Context, tc *v1alpha1.TenantCluster) (*vau
 	return v, client.IgnoreNotFound(err)
 }
 
-// credentials judges what is there. What a Secret is, its name says: labels and annotations can be edited by anybody.
+// credentials validates the existing Secrets. It identifies them by name, because labels and annotations can be edited.
 func (v *vault) credentials(tc *v1alpha1.TenantCluster, now time.Time) map[string]plan.Credential {
 	all := map[string]plan.Credential{}
 	if s := v.secrets[v1alpha1.KeyringSecret]; s != nil { // also if the TenantCluster does not know of it
-		all[s.Name] = judgeKeyring(s)
+		all[s.Name] = validateKeyring(s)
 	}
 	for _, request := range plan.Requests(tc) {
 		if s := v.secrets[request.Name]; s != nil {
-			c := v.judge(request, s, now)
+			c := v.validate(request, s, now)
 			if at := tc.Spec.ControlPlaneEndpoint; request.Name == plan.Admin && at != nil && !userconfig.IsUnedited(s.Data[kubeconfigKey], server(at)) {
 				c.Fault = cmp.Or(c.Fault, "the kubeconfig was edited")
 			}
@@ -89,25 +89,25 @@ func (v *vault) credentials(tc *v1alpha1.TenantCluster, now time.Time) map[strin
 	return all
 }
 
-// judge tells whether the Secret's content can be used.
-func (v *vault) judge(request plan.Request, s *corev1.Secret, now time.Time) plan.Credential {
+// validate checks whether the Secret's content can be used.
+func (v *vault) validate(request plan.Request, s *corev1.Secret, now time.Time) plan.Credential {
 	switch request.Kind {
 	case plan.SigningKey:
-		return judgeSigningKey(s)
+		return validateSigningKey(s)
 	case plan.Authority:
-		return judgeAuthority(s)
+		return validateCA(s)
 	case plan.Keyring:
-		return judgeKeyring(s)
+		return validateKeyring(s)
 	default:
-		return v.judgeLeaf(request, s, now)
+		return v.validateLeaf(request, s, now)
 	}
 }
 
 // kindLabel says what kind of credential a Secret holds.
 const kindLabel = "metapilot.io/credential"
 
-// judgeKeyring takes the keyring's ID for its digest, because its content changes with every phase.
-func judgeKeyring(s *corev1.Secret) plan.Credential {
+// validateKeyring takes the keyring's ID for its digest, because its content changes with every phase.
+func validateKeyring(s *corev1.Secret) plan.Credential {
 	k, err := keyring.Parse(s.Data)
 	if err != nil {
 		return plan.Credential{Fault: err.Error()}
@@ -115,14 +115,14 @@ func judgeKeyring(s *corev1.Secret) plan.Credential {
 	return plan.Credential{Digest: k.ID}
 }
 
-func judgeSigningKey(s *corev1.Secret) plan.Credential {
+func validateSigningKey(s *corev1.Secret) plan.Credential {
 	if _, err := keyutil.ParsePrivateKeyPEM(s.Data[privateKey]); err != nil {
 		return plan.Credential{Fault: fmt.Sprintf("invalid private key: %v", err)}
 	}
 	return plan.Credential{Digest: digest(s.Data[publicKey])}
 }
 
-func judgeAuthority(s *corev1.Secret) plan.Credential {
+func validateCA(s *corev1.Secret) plan.Credential {
 	a, err := pki.ParseAuthority(pki.Pair{Cert: s.Data[certKey], Key: s.Data[keyKey]})
 	if err != nil {
 		return plan.Credential{Fault: err.Error()}
@@ -131,7 +131,7 @@ func judgeAuthority(s *corev1.Secret) plan.Credential {
 	return plan.Credential{NotBefore: from, NotAfter: to, Digest: digest(s.Data[certKey])}
 }
 
-func (v *vault) judgeLeaf(request plan.Request, s *corev1.Secret, now time.Time) plan.Credential {
+func (v *vault) validateLeaf(request plan.Request, s *corev1.Secret, now time.Time) plan.Credential {
 	pair, ca, err := leafOf(s)
 	if err != nil {
 		return plan.Credential{Fault: err.Error()}
@@ -171,8 +171,8 @@ func issuerMismatch(chain, ca []byte, authority *pki.Authority, rotation keyring
 	return ""
 }
 
-// leafOf reads a certificate and the authority beside it, from its own keys or from a kubeconfig. Of a kubeconfig only what is in it is read:
-// it lies where users write, and may name files.
+// leafOf reads a certificate and its CA from a TLS Secret or a kubeconfig. Only a kubeconfig's inline data is read: users
+// can edit it, and could point it at the operator's files.
 func leafOf(s *corev1.Secret) (pair pki.Pair, ca []byte, err error) {
 	raw, is := s.Data[kubeconfigKey]
 	if !is {
@@ -182,7 +182,7 @@ func leafOf(s *corev1.Secret) (pair pki.Pair, ca []byte, err error) {
 	return pki.Pair{Cert: admin.Cert, Key: admin.Key}, admin.CA, err
 }
 
-// authority is the named authority of the tenant.
+// authority returns the tenant's CA of that name.
 func (v *vault) authority(name string) (*pki.Authority, error) {
 	if a := v.authorities[name]; a != nil {
 		return a, nil

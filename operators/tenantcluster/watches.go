@@ -67,7 +67,7 @@ var tenantChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))
 }}
 
-// Watched are the kinds that the operator makes, and the pods that come of them.
+// Watched are the kinds that the operator creates, and their pods.
 func Watched() []client.Object {
 	return []client.Object{
 		&corev1.Namespace{}, &corev1.Service{}, &corev1.ConfigMap{}, &corev1.Secret{}, &corev1.Pod{},

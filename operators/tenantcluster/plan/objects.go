@@ -19,15 +19,15 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// render lists the objects that have to be there now, in the order of applying: first what others need to be rendered at all. A component
-// whose spec is wrong is left as it is; the first fault is returned.
+// render returns the desired objects in the order in which they are applied. It skips components whose spec is invalid,
+// and returns the first such fault.
 func render(o Observed, c Config, pending *Preflight, supporting []metav1.Object) ([]metav1.Object, tenant.Fault) {
 	t := o.Tenant
 	all := []metav1.Object{namespace(t, c), withNodePortAllocation(t, expose.APIService(t))}
 	for _, e := range allEtcds(o) {
 		all = append(all, etcdSet(t, EtcdNames(e).Name).Service(true, "client", "peer"))
 	}
-	if o.Address == "" || !o.Sized && !c.SizeInTemplate { // certificates and flags need the one, pods the other
+	if o.Address == "" || !o.Sized && !c.SizeInTemplate { // certificates and flags need the address, pods the sizes
 		return all, tenant.Fault{}
 	}
 	all = append(all, kubeconfig(t, ControllerManager, credential.ControllerIdentity), kubeconfig(t, Scheduler, credential.SchedulerIdentity))
@@ -69,8 +69,8 @@ func withRetry(o Observed, component string, workload metav1.Object) metav1.Obje
 	return workload
 }
 
-// due tells whether it is time for a component: at the birth of a tenant each waits for what it would otherwise look for in vain, with a
-// growing pause between its tries. What is there stays, whatever it waits for.
+// due reports whether a component's workload should exist. In a new tenant, each component waits for its dependencies, so
+// that it does not start into a back-off. An existing workload always stays.
 func due(o Observed, component string) bool {
 	if component == Etcd { // A bootstrap ConfigMap that came back with a restore must be gone before any pod starts.
 		return o.Etcd.Spec != nil || !o.BootstrapExists || !etcdInitialized(o)

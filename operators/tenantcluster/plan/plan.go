@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 )
 
-// Config is how the operator was started.
+// Config holds the operator's flags.
 type Config struct {
 	Images Images
 	// SizeInTemplate is set where the meta cluster serves no MutatingAdmissionPolicy v1: then a size reaches pods through their template.
@@ -33,7 +33,7 @@ type Config struct {
 	tunnelImage string // replaces the default image of the konnectivity server
 }
 
-// Observed is all that a decision rests on.
+// Observed is the input of a decision.
 type Observed struct {
 	Now         time.Time
 	Tenant      *v1alpha1.TenantCluster
@@ -44,8 +44,8 @@ type Observed struct {
 	EtcdHash    string                // of the template that the StatefulSet of etcd has
 	Pods        []Pod
 	Function    Function
-	Sized       bool // the sizes are where pods get them at their creation
-	Terminating bool // the tenant's namespace is being removed by somebody
+	Sized       bool // the sizes for new pods are stored
+	Terminating bool // the tenant's namespace is being deleted
 
 	Sizing     SizingState // stored sizes and what admission refused
 	Etcd       StatefulSet
@@ -103,7 +103,7 @@ type StatefulSet struct {
 	History etcdset.History
 }
 
-// Deployment is how a stateless component is.
+// Deployment is the state of a stateless component.
 type Deployment struct {
 	Version  string // of the template
 	Replicas int32  // wanted
@@ -125,13 +125,13 @@ func (d Deployment) rolled() bool {
 	return d.Current && d.Replicas > 0 && d.Updated == d.Replicas && d.Total == d.Replicas && d.Ready == d.Replicas
 }
 
-// Function is what was seen when the tenant was used through its Service.
+// Function is the result of probing the tenant through its Service.
 type Function struct {
-	Asked      bool          // whether it was worth asking
+	Asked      bool          // whether the probe ran
 	Fault      string        // why a canary could not be written, read and watched; empty if it could
 	Controller string        // why the controller manager does not work; empty if its lease is fresh
 	Scheduler  string        // why the scheduler does not work; empty if its lease is fresh
-	Prober     string        // why the cluster-scaler's probe could not be let in; empty if it could, or nobody tried
+	Prober     string        // why granting the cluster-scaler's prober access failed, if it did
 	Members    []Member      // etcd's own view
 	Took       time.Duration // of write, read and watch together
 
@@ -139,7 +139,7 @@ type Function struct {
 	Findings       finding.Set
 }
 
-// Member is an etcd member as it answered itself.
+// Member is the status that an etcd member reports.
 type Member struct {
 	Pod     string
 	Healthy bool // it answers and has a leader
@@ -154,15 +154,15 @@ type Member struct {
 // Plan is what to do.
 type Plan struct {
 	Namespace string
-	Release   bool            // the namespace goes, so nothing in it is held back
-	Issue     []Request       // credentials to make or to replace, authorities first
-	Objects   []metav1.Object // what has to be there, in the order of applying
-	Unwanted  []metav1.Object // what must not be there any more
+	Release   bool            // the namespace is terminating, so finalizers in it are removed
+	Issue     []Request       // credentials to create or replace, CAs first
+	Objects   []metav1.Object // objects to apply, in order
+	Unwanted  []metav1.Object // objects to delete
 	Endpoint  *v1alpha1.Endpoint
 	Restart   *Restart
 	Preflight *Preflight
 	Status    v1alpha1.TenantClusterStatus
-	Recheck   time.Duration // when to look again; what happens in between wakes the operator earlier
+	Recheck   time.Duration // when to requeue
 
 	// Record must be stored before anything else is done.
 	Record *Record

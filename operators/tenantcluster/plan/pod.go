@@ -21,8 +21,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// HashAnnotation on a pod template and its pods is the digest of the template: one a component, so that nothing but a change of that
-// component replaces its pods.
+// HashAnnotation holds the digest of a pod template. Each component has its own, so that only a change of that component
+// replaces its pods.
 const HashAnnotation = etcdset.HashAnnotation
 
 // program is what differs between the components' pods.
@@ -42,7 +42,7 @@ type probes struct {
 	port             int32
 	scheme           corev1.URIScheme
 	live, ready      string // paths
-	startup, failing int32  // seconds until a start, a running one is given up
+	startup, failing int32  // seconds until the startup probe and the liveness probe fail
 }
 
 func programOf(o Observed, component string) program {
@@ -61,7 +61,7 @@ func etcdProgram(o Observed) program {
 	}
 }
 
-// apiServerProgram is alive without etcd: or a blip of etcd would restart every API server.
+// apiServerProgram excludes etcd from the liveness probe, so that a brief etcd outage does not restart API servers.
 func apiServerProgram(o Observed) program {
 	return program{
 		component: APIServer, version: o.Tenant.Spec.Version, grace: gracePeriod(nil),
@@ -87,8 +87,8 @@ func schedulerProgram(o Observed) program {
 	}
 }
 
-// followers is the version of the controller manager and the scheduler: they are never newer than an API server, so they follow when all
-// API servers have arrived.
+// followers returns the version of the controller manager and the scheduler. They must not be newer than any API server,
+// so they are upgraded last.
 func followers(o Observed) string {
 	api, follower := o.Deployments[APIServer], o.Deployments[ControllerManager]
 	switch {
@@ -222,7 +222,7 @@ func adaptToPlatforms(c *corev1.Container) {
 	c.StartupProbe.TerminationGracePeriodSeconds, c.LivenessProbe.TerminationGracePeriodSeconds = &grace, &grace
 }
 
-// inPlace: a container that gets another size is not restarted for it.
+// inPlace is the resize policy that never restarts the container.
 var inPlace = []corev1.ContainerResizePolicy{
 	{ResourceName: corev1.ResourceCPU, RestartPolicy: corev1.NotRequired},
 	{ResourceName: corev1.ResourceMemory, RestartPolicy: corev1.NotRequired},
@@ -261,7 +261,7 @@ func mounts(p program) []corev1.VolumeMount {
 	return all
 }
 
-// get is a probe that gives up after the given seconds.
+// get returns an HTTP probe that fails after the given seconds.
 func (p probes) get(path string, period, giveUp int32) *corev1.Probe {
 	return &corev1.Probe{
 		ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{

@@ -21,7 +21,7 @@ type Replacement struct {
 	Because   string
 }
 
-// Replacements are what another spec comes to in a tenant that runs. The error says what of it would not be carried out.
+// Replacements returns the rollouts that a new spec would cause in a running tenant, or why it would not be applied.
 func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err error) {
 	c := Config{Images: Images{Repository: "any"}, APIGatewayImage: "any"}
 	old := withEtcdVersion(Observed{Tenant: before, Address: "any"}, c)
@@ -52,7 +52,7 @@ func specFault(o Observed, component string) tenant.Fault {
 	return cmp.Or(placementFault(o.Tenant), metadata.Check(o.Tenant), quotaFault(o))
 }
 
-// because of which version or flags pods are replaced.
+// because describes the change of version or flags that replaces the pods.
 func because(old, next Observed, component string) string {
 	var parts []string
 	if was, is := programOf(old, component).version, programOf(next, component).version; was != is {

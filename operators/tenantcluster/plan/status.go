@@ -20,7 +20,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// status says how the tenant is. It keeps nothing in mind: conditions keep their times as long as their status stays.
+// status computes the tenant's status. A condition keeps its transition time while its status is unchanged.
 func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus {
 	t := o.Tenant
 	s := v1alpha1.TenantClusterStatus{
@@ -120,12 +120,12 @@ func etcdHealthy(o Observed) metav1.Condition {
 	if movedTo(o) != "" {
 		return targetHealthy(o)
 	}
-	wanted, said := int(o.Tenant.Spec.Etcd.Members), etcdStatus(o).ReadyMembers
-	var ill []string
+	wanted, count := int(o.Tenant.Spec.Etcd.Members), etcdStatus(o).ReadyMembers
+	var unhealthy []string
 	alarm := ""
 	for _, m := range o.Function.Members {
 		if !m.Healthy {
-			ill = append(ill, m.Pod)
+			unhealthy = append(unhealthy, m.Pod)
 		}
 		alarm = cmp.Or(alarm, m.Alarm)
 	}
@@ -134,11 +134,11 @@ func etcdHealthy(o Observed) metav1.Condition {
 		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
 	case alarm != "":
 		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd has an active alarm: "+alarm)
-	case len(o.Function.Members)-len(ill) < wanted:
+	case len(o.Function.Members)-len(unhealthy) < wanted:
 		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown",
-			fmt.Sprintf("%s members are healthy; unhealthy: %s", said, strings.Join(ill, ", ")))
+			fmt.Sprintf("%s members are healthy; unhealthy: %s", count, strings.Join(unhealthy, ", ")))
 	}
-	return tenant.ConditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members are healthy")
+	return tenant.ConditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", count+" members are healthy")
 }
 
 func available(o Observed) metav1.Condition {
@@ -186,7 +186,7 @@ func componentsHealthy(o Observed) metav1.Condition {
 		"kube-controller-manager and kube-scheduler have leader Leases that have not expired")
 }
 
-// proberAdmitted is told where it could not be done, and where it then could; a tenant that nobody could use says nothing about it.
+// proberAdmitted is set once granting the prober access has failed. It is not updated while the API cannot be probed.
 func proberAdmitted(o Observed) []metav1.Condition {
 	switch {
 	case o.Function.Prober != "":
@@ -211,7 +211,7 @@ func kubeconfigReady(o Observed, p Plan) metav1.Condition {
 	return tenant.ConditionFalse(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waiting for the API server endpoint")
 }
 
-// sizeApplied: what is missing is on its way, or says what it waits for.
+// sizeApplied reports whether the pods have their desired size, or what a resize is waiting for.
 func sizeApplied(o Observed) metav1.Condition {
 	if f := sizing.Refusal(o.Sizing); f.Reason != "" {
 		return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, f.Reason, f.Message)

@@ -9,14 +9,14 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// tunable are flags that Metapilot sets and users may set otherwise; the rest of what it sets holds a tenant together.
+// tunable are the flags that Metapilot sets and users may override.
 var tunable = map[string][]string{
 	tenant.APIServer:         tenant.SortedKeys(APIServerDefaults()),
 	tenant.ControllerManager: append(tenant.SortedKeys(ControllerDefaults()), "endpoint-updates-batch-period", "endpointslice-updates-batch-period"),
 	tenant.Scheduler:         {"kube-api-qps", "kube-api-burst", "profiling"},
 }
 
-// dangerous are flags that no tenant survives.
+// dangerous are flags that would break any tenant.
 var dangerous = map[string]map[string]string{
 	tenant.APIServer: {
 		"etcd-prefix":            "hides all existing data",

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-// Authorities and the signing key; each is a Secret of the tenant's namespace.
+// CAs and the signing key. Each is a Secret in the tenant's namespace.
 const (
 	CA             = "ca" // signs the API servers' serving certificates and the certificates of all clients of the API
 	FrontProxyCA   = "front-proxy-ca"
@@ -48,7 +48,7 @@ const (
 // (k8s.io/kubernetes/plugin/pkg/auth/authorizer/rbac/bootstrappolicy).
 const monitoringGroup = "system:monitoring"
 
-// AuthorityValidity is what kubeadm and Cluster API give their authorities.
+// AuthorityValidity is the lifetime of a CA, as in kubeadm and Cluster API.
 const AuthorityValidity = 10 * 365 * 24 * time.Hour
 
 // OutdatedFault marks a certificate that still works, but has the issuer, chain or CA bundle of another phase.
@@ -69,7 +69,7 @@ const (
 type Request struct {
 	Name          string
 	Kind          Kind
-	Signer        string // the authority; of a leaf
+	Signer        string // the CA of a leaf certificate
 	CommonName    string
 	Organizations []string
 	Hosts         []string
@@ -82,7 +82,7 @@ type Request struct {
 	From          string // the Source of the copy from which a CA or signing key is restored; empty to generate it
 }
 
-// Key is the same for requests that ask for the same, whatever the reason.
+// Key identifies the content of a request, and ignores its reason.
 func (r Request) Key() string {
 	return fmt.Sprintf("%s|%s|%s|%s|%s|%t|%s|%s", r.Kind, r.Signer, r.CommonName, strings.Join(r.Organizations, ","), strings.Join(r.Hosts, ","), r.Client, r.Server, r.Validity)
 }
@@ -110,7 +110,7 @@ type Input struct {
 	Further []Request
 }
 
-// Requests lists all that the tenant needs, authorities first. Certificates for the API servers need their address.
+// Requests lists the tenant's credentials, CAs first. The API servers' certificates need their address.
 func Requests(in Input) []Request {
 	t := in.Tenant
 	all := []Request{
@@ -167,7 +167,7 @@ func Client(t *v1alpha1.TenantCluster, name, signer, user string, groups ...stri
 	}
 }
 
-// beside marks what no program of the tenant uses: no pod mounts it, and the tenant is ready without it.
+// beside marks a credential as optional: no pod mounts it, and the tenant is ready without it.
 func beside(r Request) Request {
 	r.Beside = true
 	return r
@@ -185,8 +185,8 @@ func etcdHosts(t *v1alpha1.TenantCluster) []string {
 	return hosts
 }
 
-// ToIssue are the requests whose credential is missing, cannot be used, was made for something else or ends soon. What a
-// new CA signed is reissued with it. Certificates are left alone while their CA is lost, invalid or being restored.
+// ToIssue returns the requests whose credential is missing, invalid, outdated or about to expire. A new CA's certificates
+// are reissued with it. Certificates are left alone while their CA is lost, invalid or being restored.
 func ToIssue(in Input) []Request {
 	generated := map[string]bool{}
 	var all []Request
@@ -228,7 +228,7 @@ func whyIssue(in Input, r Request) (why string, renewal bool) {
 		return OutdatedFault, true
 	case !there:
 		return "it is missing", false
-	case r.Kind != Leaf: // only a rotation replaces an authority: all that it signed would fall with it; see credentialsFault
+	case r.Kind != Leaf: // only a rotation may replace a CA or key; see credentialsFault
 		return "", false
 	case have.Fault != "":
 		return have.Fault, false
@@ -267,8 +267,7 @@ func signersOf(in Input, secrets []string) []string {
 	return signers
 }
 
-// renewBefore is a third of a certificate's own validity unless the spec says otherwise, so that a shorter one that was forced upon us is
-// renewed in time as well.
+// renewBefore defaults to a third of the certificate's actual lifetime, which may be shorter than requested.
 func renewBefore(t *v1alpha1.TenantCluster, have Credential) time.Duration {
 	if r := t.Spec.Certificates.RenewBefore; r != nil {
 		return r.Duration
@@ -287,7 +286,7 @@ func NextRenewal(in Input) time.Duration {
 	return max(wait, time.Second)
 }
 
-// CertificateStatus is, for each authority, the certificate that ends first.
+// CertificateStatus returns, for each CA, the certificate that expires first.
 func CertificateStatus(in Input) []v1alpha1.CertificateStatus {
 	first := map[string]v1alpha1.CertificateStatus{}
 	for _, r := range Requests(in) {
@@ -310,7 +309,7 @@ func CertificateStatus(in Input) []v1alpha1.CertificateStatus {
 // Credential is what a Secret of the tenant holds, as far as it was checked.
 type Credential struct {
 	Fault     string    // why it cannot be used; empty if it can
-	NotBefore time.Time // zero for what has no end, such as a signing key
+	NotBefore time.Time // zero if it does not expire, as for a signing key
 	NotAfter  time.Time
 	Digest    string // of its public part
 	Request   string // digest of the request that it was made for

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Size is what a container asks for and may use.
+// Size holds a container's requests and limits. Its JSON form is stored in StoredSizes.
 type Size struct {
 	Requests, Limits Amounts
 }
@@ -19,8 +19,8 @@ type Amounts struct {
 	CPU, Memory resource.Quantity
 }
 
-// presetS is the size at birth: what an idle tenant was measured to use, with room (bench/README.md, tenant). Memory has a limit, so that one
-// tenant's storm is its own; CPU has none, so that nobody is throttled while the node idles.
+// presetS is the initial size: an idle tenant's measured usage plus headroom (see bench/README.md). Memory has a limit, to
+// isolate tenants. CPU has none, to avoid throttling on an idle node.
 var presetS = map[string]Size{
 	tenant.Etcd:              {Amounts{resource.MustParse("50m"), resource.MustParse("96Mi")}, Amounts{Memory: resource.MustParse("512Mi")}},
 	tenant.APIServer:         {Amounts{resource.MustParse("100m"), resource.MustParse("320Mi")}, Amounts{Memory: resource.MustParse("1Gi")}},
@@ -28,14 +28,13 @@ var presetS = map[string]Size{
 	tenant.Scheduler:         {Amounts{resource.MustParse("20m"), resource.MustParse("64Mi")}, Amounts{Memory: resource.MustParse("256Mi")}},
 }
 
-// EffectiveSize is the preset with what sizing says in its place. Of a request and a limit that do not go together the one that was decided
-// holds.
+// EffectiveSize is the initial size overridden by spec.sizing. If a request exceeds its limit, spec.sizing wins.
 func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
 	size, decided := InitialSize(t, presetComponent(component)), decidedResources(t, component)
 	size.Requests.override(decided.Requests)
 	size.Limits.override(decided.Limits)
-	size.Requests.CPU, size.Limits.CPU = together(size.Requests.CPU, size.Limits.CPU, decided.Limits.CPU != nil)
-	size.Requests.Memory, size.Limits.Memory = together(size.Requests.Memory, size.Limits.Memory, decided.Limits.Memory != nil)
+	size.Requests.CPU, size.Limits.CPU = resolveConflict(size.Requests.CPU, size.Limits.CPU, decided.Limits.CPU != nil)
+	size.Requests.Memory, size.Limits.Memory = resolveConflict(size.Requests.Memory, size.Limits.Memory, decided.Limits.Memory != nil)
 	return size
 }
 
@@ -73,8 +72,8 @@ func (s Size) complete() bool {
 	return !s.Requests.CPU.IsZero() && !s.Requests.Memory.IsZero() && !s.Limits.Memory.IsZero()
 }
 
-// together lowers the request to a limit that was decided, or else raises the limit to the request. No limit stays none.
-func together(request, limit resource.Quantity, limitDecided bool) (resource.Quantity, resource.Quantity) {
+// resolveConflict lowers the request to a limit that was decided, or else raises the limit to the request. No limit stays none.
+func resolveConflict(request, limit resource.Quantity, limitDecided bool) (resource.Quantity, resource.Quantity) {
 	switch {
 	case limit.IsZero() || request.Cmp(limit) <= 0:
 		return request, limit
