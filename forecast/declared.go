@@ -193,6 +193,8 @@ var tenantFields = map[string]rule{
 	"etcd.splitSoak": harmless("it applies to later splits"),
 	"etcd.storage":   harmless("volumes are expanded"),
 	"expose":         harmless("its Services, routes and certificates are updated"),
+	"extraComponents": either(losesItems, disrupts("an extra component is replaced or removed, and a sidecar with its API servers"),
+		harmless("an extra component starts")),
 	"hibernationSchedule": either(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
 		disrupts("the tenant's API is unavailable while it hibernates")),
 	"identity":          always(report.NotAssessed, "the master-operator writes it, and stops the tenant if it does not match the data"),

@@ -67,6 +67,12 @@ type NetworkPeer struct {
 
 // NetworkEgress allows TCP connections to a destination.
 type NetworkEgress struct {
+	// Component makes this a rule for one of spec.extraComponents, in place of the API servers. A sidecar shares its
+	// network with them.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=30
+	Component string `json:"component,omitempty"`
 	// To is the destination.
 	To NetworkPeer `json:"to"`
 	// Ports are TCP ports; for pods, those of the containers and not of a Service. If empty, all ports are allowed.

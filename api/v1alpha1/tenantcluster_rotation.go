@@ -16,6 +16,10 @@ type Encryption struct {
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
 	Resources []EncryptedResource `json:"resources,omitempty"`
+	// KMS leaves the key to a key management service. If unset, it is kept in a Secret of the meta cluster.
+	//
+	// +optional
+	KMS *KMS `json:"kms,omitempty"`
 }
 
 // EncryptedResource names a resource as plural.group.

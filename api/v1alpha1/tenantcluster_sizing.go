@@ -36,8 +36,8 @@ type Sizing struct {
 	// +optional
 	Scheduler *ComponentSizing `json:"scheduler,omitempty"`
 	// Auxiliary holds the sizes of the tenant's other containers, by their names in status.sizes: api-gateway,
-	// konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), and NAME-backup for the agent of an
-	// EtcdBackup. Their memory limits are never below the initial ones.
+	// konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), NAME-backup for the agent of an
+	// EtcdBackup, and extra-NAME or sidecar-NAME. Their memory limits are never below the initial ones.
 	//
 	// +optional
 	Auxiliary *AuxiliarySizings `json:"auxiliary,omitempty"` // A pointer keeps Sizing comparable.

@@ -50,6 +50,7 @@ type TenantClusterList struct {
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint is immutable once set, because kubeconfigs refer to it; restore the previous value, or omit the field"
 // +kubebuilder:validation:XValidation:rule="oldSelf.hasValue() || has(self.identity) || has(self.initialData) || !has(self.preset) || self.preset == 'S' || self.network.podCIDRs.all(c, !isCIDR(c) || (c.contains(':') ? 64 : self.network.?nodeCIDRMaskSize.orValue(24)) - cidr(c).prefixLength() >= (self.preset == 'M' ? 9 : self.preset == 'L' ? 11 : 13))",optionalOldSelf=true,message="network.podCIDRs is too small for the preset's nodes and cannot be changed later; with a /24 per node use 10.128.0.0/15 for M, 10.128.0.0/13 for L or 10.128.0.0/11 for XL (IPv6: /55, /53, /51)"
 // +kubebuilder:validation:XValidation:rule="!self.version.matches('^v1[.](39|[4-9][0-9])[.]') || self.?allowUnsupportedVersion.orValue(false)",fieldPath=".version",message="this release supports Kubernetes up to 1.38; to run a later one untested, set allowUnsupportedVersion"
+// +kubebuilder:validation:XValidation:rule="!has(self.encryption) || !has(self.encryption.kms) || has(self.extraComponents) && self.extraComponents.exists(c, c.name == self.encryption.kms.component && has(c.sidecar) && c.sidecar && !(has(c.kubeconfig) && c.kubeconfig))",message="encryption.kms.component must name one of extraComponents that is a sidecar and has no kubeconfig"
 type TenantClusterSpec struct {
 	// Version is the Kubernetes version, 1.33 to 1.38, such as v1.36.3. The minor version can be raised by one at a
 	// time and cannot be lowered. An upgrade that has not started can be taken back.
@@ -128,6 +129,15 @@ type TenantClusterSpec struct {
 	//
 	// +optional
 	Scheduler Component `json:"scheduler,omitempty"`
+
+	// ExtraComponents run with the control plane, out of the tenant's reach: as sidecars of the API servers, or in pods
+	// of their own.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=name
+	ExtraComponents []ExtraComponent `json:"extraComponents,omitempty"`
 
 	// Authentication configures OIDC, structured authentication and service account issuers.
 	//

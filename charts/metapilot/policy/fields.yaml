@@ -22,6 +22,7 @@ TenantCluster:
     scheduler.env[].name: in env
     apiGateway.memoryLimit: max memory
   checked:
+  - extraComponents[].{image,memoryLimit}
   - "{preset,imageRepository,workers.konnectivity.serverImage,etcd.storage.size}"
   - "{etcd,apiServer,controllerManager,scheduler}.image"
   - "{podMetadata[],namespaceMetadata}.{labels,annotations}"
@@ -34,6 +35,9 @@ TenantCluster:
   - "{audit.{policy,webhook},authentication.{config,oidc.ca}}.{secret,configMap}.{name,key}"
   - "{workers.addons[].{name,secret,configMap},imagePullSecrets[].name}"
   - identity.{namespace,credentials,etcd.{id,clusterID,revision},dedicatedEtcds[].{resource,initialized,routed,moved}}
+  - extraComponents[].files[].{path,{secret,configMap}.{name,key}}
+  # Listing an image in tenantPolicy.componentImages allows it with any of these.
+  - extraComponents[].{name,sidecar,command,args,env[].{name,value},kubeconfig,ports,replicas,healthCheck.{port,path,scheme}}
   # Probes connect there, but send nothing to a server without the tenant's certificate.
   - controlPlaneEndpoint.{host,port}
   # The quota of the tenant's namespace bounds these.
@@ -41,7 +45,7 @@ TenantCluster:
   # These run on the tenant's own nodes.
   - workers.{{coreDNS,konnectivity,kubeProxy}.{disabled,image},kubeProxy.configuration,kubeletConfiguration,takeOverJoinConfig}
   # These concern only the tenant.
-  - "{version,allowUnsupportedVersion,deletionPolicy,initialData,hibernate,encryption.resources,etcd.{version,splitSoak}}"
+  - "{version,allowUnsupportedVersion,deletionPolicy,initialData,hibernate,encryption.{resources,kms.component},etcd.{version,splitSoak}}"
   - "{etcd,apiServer,controllerManager,scheduler}.{env[].value,probes.{startup,liveness,readiness}.{periodSeconds,timeoutSeconds,failureThreshold}}"
   - apiGateway.{listBudget,featureGates.{TKEListSkipLimit,TKEResetListRVZero}}
   - apiGateway.{rules,automaticRules}[].{name,action,resource,verbs,users,userAgents,excludeUserAgents,dryRun,expiresAt}
@@ -52,7 +56,7 @@ TenantCluster:
   - expose.{loadBalancer.{allocateNodePorts,sourceRanges},route.{port,gateway.sectionName}}
   - hibernationSchedule.{idleAfter,resumeTime,windows[].{schedule,duration,timeZone}}
   - network.{clusterDomain,nodeCIDRMaskSize,podCIDRs,serviceCIDRs}
-  - networkPolicy.{{apiSources,metricsSources}[].{cidr,except,namespaceName,podLabels},egress[].{ports,to.{except,podLabels}}}
+  - networkPolicy.{{apiSources,metricsSources}[].{cidr,except,namespaceName,podLabels},egress[].{component,ports,to.{except,podLabels}}}
   - placement.{nodeSpread,zoneSpread,tolerations[].{operator,value,effect,tolerationSeconds}}
   - podMetadata[].component
   - rotation.{serviceAccountKeyOverlap,requests[].{name,id,confirm,force}}

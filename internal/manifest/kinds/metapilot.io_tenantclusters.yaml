@@ -1172,6 +1172,19 @@ spec:
                 description: Encryption encrypts resources in etcd. If unset, they
                   are stored in clear.
                 properties:
+                  kms:
+                    description: KMS leaves the key to a key management service. If
+                      unset, it is kept in a Secret of the meta cluster.
+                    properties:
+                      component:
+                        description: |-
+                          Component is the name of a sidecar in extraComponents that listens on /run/metapilot/NAME.sock. Naming another
+                          one rewrites all objects; the previous one has to stay until that rotation has completed.
+                        maxLength: 30
+                        type: string
+                    required:
+                    - component
+                    type: object
                   resources:
                     description: |-
                       Resources are encrypted in addition to Secrets. Each is a lowercase plural, followed by its API group unless that
@@ -1725,6 +1738,231 @@ spec:
                     has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class) &&
                     self.loadBalancer.class == oldSelf.loadBalancer.class : !(has(oldSelf.loadBalancer)
                     && has(oldSelf.loadBalancer.class))'
+              extraComponents:
+                description: |-
+                  ExtraComponents run with the control plane, out of the tenant's reach: as sidecars of the API servers, or in pods
+                  of their own.
+                items:
+                  description: |-
+                    ExtraComponent is a container of the user's that runs with the control plane, such as a cloud controller manager or a
+                    KMS plugin. It runs without root, on a read-only file system with a writable /tmp.
+                  properties:
+                    args:
+                      description: Args are the command's arguments. $(NAME) is replaced
+                        by an environment variable.
+                      items:
+                        maxLength: 4096
+                        type: string
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    command:
+                      description: Command replaces the image's entrypoint.
+                      items:
+                        maxLength: 4096
+                        type: string
+                      maxItems: 8
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    env:
+                      description: Env are environment variables.
+                      items:
+                        description: EnvVar is an environment variable of a component's
+                          container.
+                        properties:
+                          name:
+                            description: |-
+                              Name is the name of the variable. GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER and names that start with ETCD_ or
+                              LD_ are reserved.
+                            maxLength: 100
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a variable name of letters, digits
+                                and underscores, such as HTTPS_PROXY
+                              rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                            - message: GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER,
+                                ETCD_* and LD_* are reserved; etcd's settings belong
+                                in extraArgs
+                              rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
+                          value:
+                            description: Value is the literal value. References such
+                              as $(NAME) are not expanded.
+                            maxLength: 4096
+                            type: string
+                        required:
+                        - name
+                        - value
+                        type: object
+                        x-kubernetes-validations:
+                        - message: GOMAXPROCS must be a whole number of cores, such
+                            as 4
+                          rule: self.name != 'GOMAXPROCS' || self.value.matches('^[1-9][0-9]*$')
+                        - message: GOGC must be a percentage without a sign, such
+                            as 100, or off
+                          rule: self.name != 'GOGC' || self.value.matches('^([0-9]+|off)$')
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - name
+                      x-kubernetes-list-type: map
+                    files:
+                      description: Files are mounted into this container only, such
+                        as the credentials for a cloud.
+                      items:
+                        description: File is a read-only file in a component's container.
+                          A change of its content rolls out new pods.
+                        properties:
+                          configMap:
+                            description: ConfigMap selects a key of a ConfigMap.
+                            properties:
+                              key:
+                                description: Key is the key that holds the content.
+                                maxLength: 253
+                                pattern: ^[a-zA-Z0-9._-]+$
+                                type: string
+                              name:
+                                description: Name is the name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          path:
+                            description: 'Path is where the file appears: below /etc,
+                              but not below /etc/metapilot.'
+                            maxLength: 200
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a file path below /etc, such as /etc/kubernetes/admission.yaml
+                              rule: self.matches('^/etc(/[a-zA-Z0-9_][a-zA-Z0-9._-]*)+$')
+                            - message: is reserved for Metapilot or the kubelet; choose
+                                a path such as /etc/kubernetes/admission.yaml
+                              rule: '!self.matches(''^/etc/(metapilot|hosts|hostname|resolv[.]conf)(/|$)'')'
+                          secret:
+                            description: Secret selects a key of a Secret.
+                            properties:
+                              key:
+                                description: Key is the key that holds the content.
+                                maxLength: 253
+                                pattern: ^[a-zA-Z0-9._-]+$
+                                type: string
+                              name:
+                                description: Name is the name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - path
+                        type: object
+                        x-kubernetes-validations:
+                        - message: set exactly one of secret and configMap
+                          rule: has(self.secret) != has(self.configMap)
+                      maxItems: 8
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - path
+                      x-kubernetes-list-type: map
+                    healthCheck:
+                      description: |-
+                        HealthCheck decides whether the container is ready, and restarts it after five minutes of failure. If unset, it
+                        is ready while it runs.
+                      properties:
+                        path:
+                          description: Path is the path of the URL. If unset, it is
+                            /healthz.
+                          maxLength: 200
+                          pattern: ^/
+                          type: string
+                        port:
+                          description: Port is the container's port.
+                          format: int32
+                          maximum: 65535
+                          minimum: 1024
+                          type: integer
+                        scheme:
+                          description: Scheme is HTTP or HTTPS. If unset, it is HTTP.
+                          enum:
+                          - HTTP
+                          - HTTPS
+                          type: string
+                      required:
+                      - port
+                      type: object
+                    image:
+                      description: Image is the container's image.
+                      maxLength: 512
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be an image reference without scheme or spaces,
+                          such as registry.example.org/name:tag
+                        rule: self.matches('^[a-zA-Z0-9._:/@-]+$') && !self.contains('//')
+                    kubeconfig:
+                      description: |-
+                        Kubeconfig mounts a kubeconfig for the tenant, whose path is in the variable KUBECONFIG. Its user,
+                        metapilot:component:NAME, has only the roles that are bound to it in the tenant, for example by workers.addons.
+                      type: boolean
+                    memoryLimit:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: MemoryLimit is the initial memory limit, which
+                        the ClusterScaler may raise. If unset, it is 256Mi.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    name:
+                      description: |-
+                        Name identifies the component. Its container, and its entry in status.sizes, are called extra-NAME, or
+                        sidecar-NAME for a sidecar.
+                      maxLength: 30
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be lowercase letters, digits and dashes, such
+                          as cloud-controller
+                        rule: self.matches('^[a-z]([a-z0-9-]*[a-z0-9])?$')
+                      - message: must not end in backup, which is reserved for backup
+                          agents
+                        rule: '!self.matches(''(^|-)backup$'')'
+                    ports:
+                      description: Ports are TCP ports. They get a Service with the
+                        container's name.
+                      items:
+                        format: int32
+                        maximum: 65535
+                        minimum: 1024
+                        type: integer
+                      maxItems: 8
+                      type: array
+                      x-kubernetes-list-type: set
+                    replicas:
+                      description: Replicas is the number of pods, from 1 to 9. If
+                        unset, there is one.
+                      format: int32
+                      maximum: 9
+                      minimum: 1
+                      type: integer
+                    sidecar:
+                      description: |-
+                        Sidecar runs it in the pods of the API servers, with which it shares the directory /run/metapilot. While it fails,
+                        its API server is not ready. If unset, the component has a Deployment of its own.
+                      type: boolean
+                  required:
+                  - image
+                  - name
+                  type: object
+                  x-kubernetes-validations:
+                  - message: a sidecar runs once beside each API server; remove replicas
+                    rule: '!self.?sidecar.orValue(false) || !has(self.replicas)'
+                maxItems: 8
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               hibernate:
                 description: Hibernate stops all pods and keeps the data. Unset it
                   to wake the tenant at its last size.
@@ -2057,6 +2295,12 @@ spec:
                     items:
                       description: NetworkEgress allows TCP connections to a destination.
                       properties:
+                        component:
+                          description: |-
+                            Component makes this a rule for one of spec.extraComponents, in place of the API servers. A sidecar shares its
+                            network with them.
+                          maxLength: 30
+                          type: string
                         ports:
                           description: Ports are TCP ports; for pods, those of the
                             containers and not of a Service. If empty, all ports are
@@ -2726,8 +2970,8 @@ spec:
                       type: object
                     description: |-
                       Auxiliary holds the sizes of the tenant's other containers, by their names in status.sizes: api-gateway,
-                      konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), and NAME-backup for the agent of an
-                      EtcdBackup. Their memory limits are never below the initial ones.
+                      konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), NAME-backup for the agent of an
+                      EtcdBackup, and extra-NAME or sidecar-NAME. Their memory limits are never below the initial ones.
                     type: object
                   controllerManager:
                     description: ControllerManager is the size of kube-controller-manager.
@@ -3409,6 +3653,11 @@ spec:
               message: this release supports Kubernetes up to 1.38; to run a later
                 one untested, set allowUnsupportedVersion
               rule: '!self.version.matches(''^v1[.](39|[4-9][0-9])[.]'') || self.?allowUnsupportedVersion.orValue(false)'
+            - message: encryption.kms.component must name one of extraComponents that
+                is a sidecar and has no kubeconfig
+              rule: '!has(self.encryption) || !has(self.encryption.kms) || has(self.extraComponents)
+                && self.extraComponents.exists(c, c.name == self.encryption.kms.component
+                && has(c.sidecar) && c.sidecar && !(has(c.kubeconfig) && c.kubeconfig))'
           status:
             description: Status is the observed state.
             properties:
