@@ -5,10 +5,8 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 type options struct {
@@ -22,11 +20,5 @@ func main() {
 	flag.StringVar(&o.metapilot, "metapilot", "../bin/metapilot", "the program")
 	flag.IntVar(&o.tenants, "tenants", 10_000, "size of the fleet, from 100 to 99,999")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, o)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench-console:", err)
-		os.Exit(1)
-	}
+	bench.Main("console", func(ctx context.Context) error { return run(ctx, o) })
 }

@@ -11,16 +11,14 @@ import (
 	"slices"
 	"time"
 
-	"sigs.k8s.io/controller-runtime/pkg/envtest"
-
 	"github.com/metapilot/metapilot/e2e/bench"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
 type measurement struct {
 	options
-	checkout, folder string
-	env              *envtest.Environment
+	*controlplane.Plane
 }
 
 func run(ctx context.Context, o options) (err error) {
@@ -28,23 +26,14 @@ func run(ctx context.Context, o options) (err error) {
 		return errors.New("-tenants must be between 100 and 99,999")
 	}
 	m := measurement{options: o}
-	if m.checkout, err = component.Checkout(); err != nil {
+	if m.Plane, err = controlplane.New(); err != nil {
 		return err
 	}
-	if m.folder, err = os.MkdirTemp("", "bench-console-"); err != nil {
+	defer func() { err = errors.Join(err, m.Stop()) }()
+	if err := start(m.Plane); err != nil {
 		return err
 	}
-	defer os.RemoveAll(m.folder)
-	if m.env, err = newEnvironment(m.checkout, m.folder); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, m.env.Stop()) }()
-	if _, err := m.env.Start(); err != nil {
-		return err
-	}
-	err = errors.Join(load(ctx, m.env, o.tenants), os.WriteFile(m.file("kubeconfig"), m.env.KubeConfig, 0o600),
-		os.WriteFile(m.file("ca.crt"), m.env.Config.CAData, 0o600))
-	if err != nil {
+	if err := errors.Join(load(ctx, m.Plane, o.tenants), m.Write("ca.crt", string(m.Env.Config.CAData))); err != nil {
 		return err
 	}
 	rows, err := m.measure(ctx)
@@ -54,8 +43,6 @@ func run(ctx context.Context, o options) (err error) {
 	return bench.Write(os.Stdout, o.out, "console", rows)
 }
 
-func (m *measurement) file(name string) string { return filepath.Join(m.folder, name) }
-
 func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
 
 func (m *measurement) measure(ctx context.Context) ([]bench.Row, error) {
@@ -63,7 +50,7 @@ func (m *measurement) measure(ctx context.Context) ([]bench.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := startServer(ctx, m.metapilot, m.file("kubeconfig"))
+	s, err := startServer(ctx, m.metapilot, m.Path("kubeconfig"))
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +68,7 @@ func (m *measurement) measure(ctx context.Context) ([]bench.Row, error) {
 		savings = append(savings, milliseconds(took))
 	}
 	times, browserErr := m.browse(ctx, s.link)
-	peak, err := s.peakMiB()
+	usage, err := process.UsageOf(s.cmd.Process.Pid)
 	if err := errors.Join(browserErr, err); err != nil {
 		return nil, err
 	}
@@ -90,15 +77,15 @@ func (m *measurement) measure(ctx context.Context) ([]bench.Row, error) {
 		bench.AtMost("fleet_10k_first_page_ms", "ms", bench.Median(times.FirstPage), 1000,
 			size+"navigation until 50 rows are in the page, median of 7").Beside("kubectl", milliseconds(kubectl)),
 		bench.AtMost("update_visible_ms", "ms", slices.Max(times.Update), 2000, "status patch until it is in the page, slowest of 20"),
-		bench.AtMost("server_rss_mib_10k", "MiB", peak, 512, size+"peak, with 4 ScalingRecords each"),
+		bench.AtMost("server_rss_mib_10k", "MiB", usage.PeakMiB, 512, size+"peak, with 4 ScalingRecords each"),
 		bench.Plain("startup_seconds", "s", startup.Seconds(), "start of the process until the fleet is served"),
 		bench.Plain("savings_ms", "ms", bench.Median(savings), "one response for the savings page, median of 10"),
 	}, nil
 }
 
 func (m *measurement) kubectl(ctx context.Context) (time.Duration, error) {
-	cmd := exec.CommandContext(ctx, filepath.Join(m.env.BinaryAssetsDirectory, "kubectl"), "--kubeconfig", m.file("kubeconfig"),
-		"--cache-dir", m.file("cache"), "get", "tenantclusters,clusterscalers", "--all-namespaces")
+	cmd := exec.CommandContext(ctx, m.Asset("kubectl"), "--kubeconfig", m.Path("kubeconfig"),
+		"--cache-dir", m.Path("cache"), "get", "tenantclusters,clusterscalers", "--all-namespaces")
 	cmd.Stderr = os.Stderr
 	start := time.Now()
 	err := cmd.Run()
@@ -109,14 +96,14 @@ type browserTimes struct{ FirstPage, Update []float64 }
 
 func (m *measurement) browse(ctx context.Context, link string) (times browserTimes, _ error) {
 	settings, err := json.Marshal(map[string]any{
-		"link": link, "tenants": m.tenants, "apiServer": m.env.Config.Host, "adminToken": adminToken,
+		"link": link, "tenants": m.tenants, "apiServer": m.Env.Config.Host, "adminToken": adminToken,
 	})
 	if err != nil {
 		return times, err
 	}
 	cmd := exec.CommandContext(ctx, "node", "test/bench.js")
-	cmd.Dir, cmd.Stderr = filepath.Join(m.checkout, "console", "ui"), os.Stderr
-	cmd.Env = append(os.Environ(), "CONSOLE_TEST="+string(settings), "NODE_EXTRA_CA_CERTS="+m.file("ca.crt"))
+	cmd.Dir, cmd.Stderr = filepath.Join(m.Checkout, "console", "ui"), os.Stderr
+	cmd.Env = append(os.Environ(), "CONSOLE_TEST="+string(settings), "NODE_EXTRA_CA_CERTS="+m.Path("ca.crt"))
 	out, err := cmd.Output()
 	if err != nil {
 		return times, fmt.Errorf("running the browser: %w", err)

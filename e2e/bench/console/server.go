@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -60,19 +59,11 @@ func (s *server) await(ctx context.Context, path string) (took time.Duration, er
 		}
 		defer response.Body.Close()
 		body, err := io.ReadAll(response.Body)
-		if took = time.Since(start); response.StatusCode != http.StatusOK && response.StatusCode != http.StatusServiceUnavailable {
+		took = time.Since(start)
+		if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusServiceUnavailable {
 			return false, fmt.Errorf("%s: %s", path, body)
 		}
 		return response.StatusCode == http.StatusOK, err
 	})
 	return took, err
-}
-
-// peakMiB returns the highest resident set size so far.
-func (s *server) peakMiB() (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
-	var kib float64
-	_, scanErr := fmt.Sscan(rest, &kib)
-	return kib / 1024, errors.Join(err, scanErr)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 	"github.com/metapilot/metapilot/e2e/scenario/s3server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -23,7 +24,7 @@ type trial struct {
 	source  *member
 
 	schedule string
-	backup   *process
+	backup   *process.Process
 	api      *agentapi.Client
 
 	rssMiB, rpoSeconds, sizeRatio               float64
@@ -111,14 +112,14 @@ func (t *trial) stopBackup() error {
 	if t.backup == nil {
 		return nil
 	}
-	peak, err := t.backup.peakMiB()
-	t.backup.kill()
+	peak, err := t.backup.PeakMiB()
+	t.backup.Kill()
 	t.backup, t.rssMiB = nil, max(t.rssMiB, peak)
 	return err
 }
 
 func (t *trial) awaitStatus(ctx context.Context, what string, done func(agentapi.BackupStatus) bool) error {
-	return t.backup.await(ctx, what, func(ctx context.Context) bool {
+	return awaitProcess(ctx, t.backup, what, func(ctx context.Context) bool {
 		status, err := t.api.Status(ctx)
 		return err == nil && done(status)
 	})

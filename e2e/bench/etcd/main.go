@@ -4,10 +4,7 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/metapilot/metapilot/e2e/bench"
 )
@@ -16,13 +13,7 @@ import (
 var measurements = []func(context.Context, options) ([]bench.Row, error){measureReplacement, measureAgent}
 
 func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-etcd:", err)
-		stop()
-		os.Exit(1)
-	}
+	bench.Main("etcd", run)
 }
 
 func run(ctx context.Context) error {

@@ -98,8 +98,8 @@ func (t *trial) prepareAndSeed(ctx context.Context, scratchDir, dataDir string) 
 	if err != nil {
 		return err
 	}
-	defer prepare.kill()
-	err = prepare.await(ctx, "prepare", func(ctx context.Context) bool {
+	defer prepare.Kill()
+	err = awaitProcess(ctx, prepare, "prepare", func(ctx context.Context) bool {
 		result, _ := api.Result(ctx)
 		return result.Done
 	})

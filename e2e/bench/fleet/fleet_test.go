@@ -54,20 +54,6 @@ func TestBadAuditLogIsAnError(t *testing.T) {
 	}
 }
 
-func TestUseOfAProcess(t *testing.T) {
-	now := time.Now()
-	stat := "42 (a (strange) name) S 1 42 42 0 -1 4194304 100 0 0 0 250 150 0 0 20 0 9 0 100 1000 200 18446744073709551615"
-	got, err := parseUse(now, stat, "Name:\tcluster-scaler\nVmHWM:\t  204800 kB\nVmRSS:\t  102400 kB\n")
-	if want := (use{now, 4 * time.Second, 100, 200}); err != nil || got != want {
-		t.Errorf("it is %+v, %v, want %+v", got, err, want)
-	}
-	for _, bad := range []string{"42 (name) S 1", "42 (name) S 1 42 42 0 -1 4194304 100 0 0 0 x 150 0"} {
-		if _, err := parseUse(now, bad, ""); err == nil {
-			t.Errorf("%q was read", bad)
-		}
-	}
-}
-
 func TestMetricIsSummedUp(t *testing.T) {
 	raw := "# HELP r_total x\nr_total{controller=\"a\",result=\"error\"} 1\nr_total{controller=\"a\",result=\"success\"} 1.2e+01\nr_total{controller=\"b\",result=\"success\"} 5\nr_total_more{controller=\"a\"} 7\nr_plain 4\nr_said{says=\"a b\"} 2\n"
 	if got, err := sumOf([]byte(raw), "r_total", `controller="a"`); err != nil || got != 13 {

@@ -84,7 +84,7 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 func (m *mourner) killOne(ctx context.Context, p *plane, i int) error {
 	c := components[i%len(components)]
 	pod := &corev1.Pod{}
-	if err := p.client.Get(ctx, types.NamespacedName{Namespace: homeOf(i), Name: c.Pod}, pod); err != nil {
+	if err := p.Get(ctx, types.NamespacedName{Namespace: homeOf(i), Name: c.Pod}, pod); err != nil {
 		return err
 	}
 	s := &pod.Status.ContainerStatuses[0]
@@ -97,7 +97,7 @@ func (m *mourner) killOne(ctx context.Context, p *plane, i int) error {
 	m.killed[nameOf(i)] = now
 	m.mu.Unlock()
 	m.note(nameOf(i), "killed", now)
-	if err := p.client.Status().Update(ctx, pod); err != nil {
+	if err := p.Status().Update(ctx, pod); err != nil {
 		return err
 	}
 	m.note(nameOf(i), "written", time.Now())
@@ -106,13 +106,13 @@ func (m *mourner) killOne(ctx context.Context, p *plane, i int) error {
 
 // watch sees sizes as they are written: nothing else changes the generation of a TenantCluster here.
 func (m *mourner) watch(ctx context.Context, p *plane) error {
-	watcher, err := client.NewWithWatch(p.env.Config, client.Options{Scheme: p.client.Scheme()})
+	watcher, err := client.NewWithWatch(p.Env.Config, client.Options{Scheme: p.Scheme()})
 	if err != nil {
 		return err
 	}
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantClusterList"))
-	if err := p.client.List(ctx, list, client.InNamespace(fleet), client.Limit(1)); err != nil {
+	if err := p.List(ctx, list, client.InNamespace(fleet), client.Limit(1)); err != nil {
 		return err
 	}
 	w, err := watcher.Watch(ctx, list, client.InNamespace(fleet), &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: list.ResourceVersion}})

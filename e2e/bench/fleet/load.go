@@ -60,7 +60,7 @@ func (p *plane) load(ctx context.Context, tenants, records int, o outside) error
 
 func (p *plane) node(ctx context.Context, name string) error {
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	if err := p.client.Create(ctx, node); err != nil {
+	if err := p.Create(ctx, node); err != nil {
 		return err
 	}
 	node.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi"), corev1.ResourcePods: resource.MustParse("250")}
@@ -70,7 +70,7 @@ func (p *plane) node(ctx context.Context, name string) error {
 		node.Status.Images = append(node.Status.Images, corev1.ContainerImage{Names: []string{image + "@sha256:" + strings.Repeat("0", 64), image + ":v1.0.0"}, SizeBytes: 1 << 26})
 	}
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue, LastHeartbeatTime: metav1.Now(), LastTransitionTime: metav1.Now()}}
-	return p.client.Status().Update(ctx, node)
+	return p.Status().Update(ctx, node)
 }
 
 // birth of an object of our own kinds, as the API server stores it.
@@ -160,7 +160,7 @@ func (p *plane) loaded(ctx context.Context, tenants int) error {
 // count reads all objects of a kind.
 func (p *plane) count(ctx context.Context, list client.ObjectList) (n int, err error) {
 	for next := ""; ; {
-		if err := p.client.List(ctx, list, client.Limit(1000), client.Continue(next)); err != nil {
+		if err := p.List(ctx, list, client.Limit(1000), client.Continue(next)); err != nil {
 			return 0, err
 		}
 		n += apimeta.LenList(list)

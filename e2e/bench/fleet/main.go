@@ -6,11 +6,11 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 func main() {
@@ -20,10 +20,5 @@ func main() {
 		os.Exit(2)
 	}
 	log.SetLogger(zap.New(zap.WriteTo(os.Stderr)))
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx, o); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-fleet:", err)
-		os.Exit(1)
-	}
+	bench.Main("fleet", func(ctx context.Context) error { return measure(ctx, o) })
 }

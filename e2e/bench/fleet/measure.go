@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/e2e/bench"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
 // Aims, at aimed tenants.
@@ -25,17 +25,12 @@ const (
 )
 
 func measure(ctx context.Context, o options) error {
-	checkout, err := checkoutOf()
-	if err != nil {
-		return err
-	}
 	folder, err := os.MkdirTemp("", "bench-fleet-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
-	path, err := build(ctx, checkout, folder)
-	if err != nil {
+	if err := process.Build(ctx, folder, "cluster-scaler"); err != nil {
 		return err
 	}
 	before, err := bench.Read(o.out, "fleet")
@@ -44,7 +39,7 @@ func measure(ctx context.Context, o options) error {
 	}
 	rows := others(before, o.sizes)
 	for _, tenants := range o.sizes {
-		f, err := measureOne(ctx, o, checkout, path, tenants)
+		f, err := measureOne(ctx, o, filepath.Join(folder, "cluster-scaler"), tenants)
 		if err != nil {
 			return fmt.Errorf("%d tenants: %w", tenants, err)
 		}
@@ -56,17 +51,6 @@ func measure(ctx context.Context, o options) error {
 		return err
 	}
 	return bench.Write(os.Stdout, o.out, "fleet", rows)
-}
-
-func checkoutOf() (string, error) {
-	checkout, err := component.Checkout()
-	if err != nil {
-		return "", err
-	}
-	if _, err := os.Stat(filepath.Join(checkout, "bin", "assets", "kube-apiserver")); err != nil {
-		return "", fmt.Errorf("no etcd and kube-apiserver: run make assets, which builds them: %w", err)
-	}
-	return checkout, nil
 }
 
 // label of a size in the names of metrics.

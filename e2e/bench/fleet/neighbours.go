@@ -55,7 +55,7 @@ func (p *plane) moveIn(ctx context.Context) error {
 		for wait(ctx, often) == nil {
 			for _, o := range all {
 				patch := fmt.Appendf(nil, `{"metadata": {"annotations": {"example.org/seen": %q}}}`, time.Now().Format(time.RFC3339))
-				if err := p.client.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch)); err != nil && ctx.Err() == nil {
+				if err := p.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch)); err != nil && ctx.Err() == nil {
 					fmt.Fprintf(os.Stderr, "bench-fleet: a %s does not change now: %v\n", o.GetKind(), err)
 				}
 			}

@@ -7,17 +7,14 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -78,31 +75,8 @@ func (p *plane) programs(ctx context.Context) (*programs, error) {
 		return nil, err
 	}
 	s := &programs{authority: authority}
-	client, err := rest.HTTPClientFor(p.env.Config)
-	if err != nil {
-		return nil, err
-	}
-	if s.apiServer, err = told(ctx, client, strings.TrimSuffix(p.env.Config.Host, "/")+"/metrics"); err != nil {
-		return nil, err
-	}
-	s.etcd, err = told(ctx, http.DefaultClient, p.env.ControlPlane.Etcd.URL.String()+"/metrics")
+	s.apiServer, s.etcd, err = p.Scrape(ctx)
 	return s, err
-}
-
-func told(ctx context.Context, client *http.Client, address string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = answer.Body.Close() }()
-	if answer.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers with %s", address, answer.Status)
-	}
-	return io.ReadAll(answer.Body)
 }
 
 func (s *programs) serve(address string) error {
@@ -152,7 +126,7 @@ func (s *programs) stop() (problem error) {
 
 // letIn has the API server answer probes, with the rights that the master-operator gives them in each tenant (operators/tenantcluster/prober.go).
 func (p *plane) letIn(ctx context.Context, o *outside) error {
-	at, err := url.Parse(p.env.Config.Host)
+	at, err := url.Parse(p.Env.Config.Host)
 	if err != nil {
 		return err
 	}
@@ -160,7 +134,7 @@ func (p *plane) letIn(ctx context.Context, o *outside) error {
 	if o.Port, err = strconv.Atoi(at.Port()); err != nil {
 		return err
 	}
-	prober, err := p.env.AddUser(envtest.User{Name: v1alpha1.ProbesUser}, nil)
+	prober, err := p.Env.AddUser(envtest.User{Name: v1alpha1.ProbesUser}, nil)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
 )
 
 // figures of one size.
@@ -48,9 +48,9 @@ const profiles, profilesEach = 4, 50
 const sweepsLookedAt = 5
 
 // measureOne measures one size on an API server of its own.
-func measureOne(ctx context.Context, o options, checkout, path string, tenants int) (f figures, err error) {
-	p, err := startPlane(checkout)
-	if err != nil {
+func measureOne(ctx context.Context, o options, binary string, tenants int) (f figures, err error) {
+	p := &plane{}
+	if p.Plane, err = controlplane.New(); err != nil {
 		return f, err
 	}
 	r := &run{plane: p, o: o, tenants: tenants, figures: figures{tenants: tenants}}
@@ -59,6 +59,9 @@ func measureOne(ctx context.Context, o options, checkout, path string, tenants i
 			fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: after all was measured: %v\n", tenants, err)
 		}
 	}()
+	if err := p.start(); err != nil {
+		return f, err
+	}
 	var how outside
 	if r.tenancy, how, err = p.open(ctx); err != nil {
 		return f, err
@@ -69,11 +72,7 @@ func measureOne(ctx context.Context, o options, checkout, path string, tenants i
 	if r.metrics, err = p.serveMetrics(ctx, tenants); err != nil {
 		return f, err
 	}
-	kubeconfig, err := p.kubeconfig()
-	if err != nil {
-		return f, err
-	}
-	if r.program, err = start(path, kubeconfig, filepath.Join(o.logs(p.folder), fmt.Sprintf("cluster-scaler-%d.log", tenants)), o.flags); err != nil {
+	if r.program, err = r.startScaler(binary); err != nil {
 		return f, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -86,17 +85,9 @@ func measureOne(ctx context.Context, o options, checkout, path string, tenants i
 	return r.figures, nil
 }
 
-// logs is the folder for what the scaler says.
-func (o *options) logs(otherwise string) string {
-	if o.keep != "" {
-		return o.keep
-	}
-	return otherwise
-}
-
 func (r *run) end() (problem error) {
 	if r.program != nil {
-		problem = r.program.stop()
+		problem = r.program.Terminate(30 * time.Second)
 	}
 	if r.metrics != nil {
 		problem = errors.Join(problem, r.metrics.stop())
@@ -125,7 +116,7 @@ func (r *run) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.figures.first = at.Sub(r.program.began)
+	r.figures.first = at.Sub(r.program.started)
 	fmt.Printf("%d tenants: all decided about %.1f s after the start; settling for %s\n", r.tenants, r.figures.first.Seconds(), r.o.settle)
 	return wait(ctx, r.o.settle)
 }
@@ -166,7 +157,7 @@ func (r *run) decided(ctx context.Context, before float64) (time.Time, error) {
 		if err := wait(ctx, time.Second); err != nil { // each question has the scaler read all ClusterScalers
 			return time.Time{}, err
 		}
-		if _, err := r.program.use(); err != nil {
+		if _, err := r.program.Usage(); err != nil {
 			return time.Time{}, err
 		}
 	}
@@ -197,7 +188,7 @@ func (r *run) sweep(ctx context.Context) error {
 // change the fleet's policy in something that changes no decision.
 func (p *plane) change(ctx context.Context, to int) error {
 	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
-	_, err := controllerutil.CreateOrPatch(ctx, p.client, policy, func() error {
+	_, err := controllerutil.CreateOrPatch(ctx, p.Client, policy, func() error {
 		policy.Spec.Priority = int32(to) //nolint:gosec // a few
 		return nil
 	})
@@ -214,36 +205,37 @@ func (r *run) atRest(ctx context.Context) error {
 		return err
 	}
 	known := len(all)
-	before, err := r.program.use()
+	before, err := r.program.Usage()
 	if err != nil {
 		return err
 	}
 	now := before
-	for until := before.at.Add(r.o.rest); now.at.Before(until); {
+	for until := before.At.Add(r.o.rest); now.At.Before(until); {
 		if err := wait(ctx, time.Second); err != nil {
 			return err
 		}
-		last := now.at
-		if now, err = r.program.use(); err != nil {
+		last := now.At
+		if now, err = r.program.Usage(); err != nil {
 			return err
 		}
-		r.figures.rss = max(r.figures.rss, now.rss)
-		if last.Sub(before.at)/scrapes != now.at.Sub(before.at)/scrapes {
+		r.figures.rss = max(r.figures.rss, now.RSSMiB)
+		if last.Sub(before.At)/scrapes != now.At.Sub(before.At)/scrapes {
 			if r.figures.told, err = r.program.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`); err != nil {
 				return err
 			}
 		}
 	}
-	lasted := now.at.Sub(before.at)
-	r.figures.peak, r.figures.cores, r.figures.restLasted = now.peak, float64(now.cpu-before.cpu)/float64(lasted), lasted
+	lasted := now.At.Sub(before.At)
+	r.figures.peak, r.figures.restLasted = now.PeakMiB, lasted
+	r.figures.cores = (now.CPUSeconds - before.CPUSeconds) / lasted.Seconds()
 	if all, err = r.requests(); err != nil {
 		return err
 	}
 	r.figures.rest = map[string]float64{}
-	for what, n := range between(all[known:], before.at, now.at) {
+	for what, n := range between(all[known:], before.At, now.At) {
 		r.figures.rest[what] = float64(n) / lasted.Seconds()
 	}
-	fmt.Printf("%d tenants: at rest %.0f MiB (most ever %.0f), %.3f cores, %.0f answers of programs, requests in a second: %v\n", r.tenants, r.figures.rss, now.peak, r.figures.cores, r.figures.told, r.figures.rest)
+	fmt.Printf("%d tenants: at rest %.0f MiB (most ever %.0f), %.3f cores, %.0f answers of programs, requests in a second: %v\n", r.tenants, r.figures.rss, now.PeakMiB, r.figures.cores, r.figures.told, r.figures.rest)
 	if r.o.keep != "" {
 		return r.program.keep(ctx, r.o.keep, fmt.Sprintf("rest-%d", r.tenants))
 	}

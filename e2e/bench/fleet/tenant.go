@@ -108,12 +108,12 @@ func (p *plane) makeTenant(ctx context.Context, f filling) (uids []string, err e
 			return nil, fmt.Errorf("reading %s: %w", document, err)
 		}
 		status := o.Object["status"]
-		if err := p.client.Create(ctx, o); err != nil {
+		if err := p.Create(ctx, o); err != nil {
 			return nil, fmt.Errorf("creating %s %s: %w", o.GetKind(), o.GetName(), err)
 		}
 		if owners[o.GetKind()] = string(o.GetUID()); status != nil {
 			o.Object["status"] = status
-			if err := p.client.Status().Update(ctx, o); err != nil {
+			if err := p.Status().Update(ctx, o); err != nil {
 				return nil, fmt.Errorf("writing the status of %s %s: %w", o.GetKind(), o.GetName(), err)
 			}
 		}

@@ -5,15 +5,13 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"go.uber.org/zap/zapcore"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 func main() {
@@ -21,13 +19,9 @@ func main() {
 	nodes := flag.Int("nodes", 1000, "Number of nodes, a multiple of 100. There are ten pods for each.")
 	flag.Parse()
 	ctrl.SetLogger(zap.New(zap.Level(zapcore.ErrorLevel)))
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	ctx, cancel := context.WithTimeout(ctx, 14*time.Minute)
-	err := run(ctx, *out, *nodes)
-	cancel()
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
+	bench.Main("nodes", func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, 14*time.Minute)
+		defer cancel()
+		return run(ctx, *out, *nodes)
+	})
 }

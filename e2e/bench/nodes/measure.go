@@ -32,7 +32,7 @@ func (p *plane) measurePlan(ctx context.Context, nodes int) ([]bench.Row, error)
 	var seconds []float64
 	var peak float64
 	for range 3 {
-		cmd := p.command(ctx, filepath.Join(p.checkout, "bin", "metapilot"),
+		cmd := p.command(ctx, filepath.Join(p.Checkout, "bin", "metapilot"),
 			"nodes", "plan", "--order-by=utilization", fmt.Sprint("--count=", nodes/4), "-o", "json")
 		cmd.Stderr = os.Stderr
 		began := time.Now()
@@ -85,7 +85,7 @@ func (p *plane) measureDrains(ctx context.Context, nodes int) ([]bench.Row, erro
 
 // startOperator runs the node controllers in this process, and counts the violations of budgets.
 func (p *plane) startOperator(ctx context.Context) (*atomic.Int64, error) {
-	m, err := ctrl.NewManager(p.env.Config, ctrl.Options{Scheme: p.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"}})
+	m, err := ctrl.NewManager(p.Env.Config, ctrl.Options{Scheme: p.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"}})
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (p *plane) drainSerially(ctx context.Context, zone, nodes int) (seconds flo
 	}
 	began := time.Now()
 	for _, args := range commands {
-		if out, err := p.command(ctx, p.asset("kubectl"), args...).CombinedOutput(); err != nil {
+		if out, err := p.command(ctx, p.Asset("kubectl"), args...).CombinedOutput(); err != nil {
 			return 0, fmt.Errorf("kubectl %v: %w: %s", args, err, out)
 		}
 	}

@@ -26,7 +26,6 @@ const (
 	// Each tenant has one ReplicaSet for each of the components, with a budget that allows one disruption.
 	replicas     = 5
 	minAvailable = replicas - 1
-	startTimeout = 2 * time.Minute
 )
 
 var components = []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "etcd-gateway"}

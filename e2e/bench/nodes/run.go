@@ -8,18 +8,19 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
 )
 
 func run(ctx context.Context, out string, nodes int) (err error) {
 	if nodes < 100 || nodes%100 != 0 {
 		return fmt.Errorf("invalid -nodes %d: use a multiple of 100", nodes)
 	}
-	p, err := newPlane(ctx)
-	if err != nil {
+	p := &plane{}
+	if p.Plane, err = controlplane.New(); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, p.stop()) }()
-	if err := p.start(); err != nil {
+	defer func() { err = errors.Join(err, p.Stop()) }()
+	if err := p.start(ctx); err != nil {
 		return err
 	}
 	if err := p.populate(ctx, nodes); err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -48,7 +47,7 @@ func apiGatewayRows(ctx context.Context, with programs, version string, brief bo
 	if brief {
 		b.phase, b.objects = time.Second, 100
 	}
-	defer b.close()
+	defer b.Close()
 	if err := b.prepare(ctx, with); err != nil {
 		return nil, err
 	}
@@ -199,9 +198,8 @@ func (b *apiBench) memory(ctx context.Context) (bench.Row, error) {
 		return bench.Row{}, err
 	}
 	time.Sleep(b.phase / 2)
-	status, readErr := os.ReadFile(fmt.Sprintf("/proc/%d/status", b.processes[len(b.processes)-1].Process.Pid))
-	kib, err := numberAfter("VmHWM:", status)
-	return bench.AtMost("gateway_rss_mib", "MiB", kib/1024, 64, fmt.Sprintf(
+	peak, err := b.Running["gateway"].PeakMiB()
+	return bench.AtMost("gateway_rss_mib", "MiB", peak, 64, fmt.Sprintf(
 		"the API gateway's peak in all of the above, and with %d watches open while %d clients stream %d uncompressed lists",
-		openWatches, stormClients, lists.Answered.Load())), errors.Join(readErr, err)
+		openWatches, stormClients, lists.Answered.Load())), err
 }

@@ -5,16 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"syscall"
+	"strings"
 	"time"
 
 	"k8s.io/client-go/rest"
 
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
@@ -25,78 +23,38 @@ type programs struct{ etcd, apiServer, gateway string }
 
 // controlPlane is etcd, kube-apiserver and an API gateway on loopback.
 type controlPlane struct {
-	dir                          string
+	process.Group
 	ca                           *pki.Authority
 	storeURL, direct, viaGateway string
-	processes                    []*exec.Cmd // the gateway is the last
-}
-
-func (c *controlPlane) path(name string) string { return filepath.Join(c.dir, name) }
-
-func (c *controlPlane) close() {
-	for _, p := range c.processes {
-		p.Process.Kill()
-		_ = p.Wait() // it reports the kill
-	}
-	_ = os.RemoveAll(c.dir) // it is temporary
 }
 
 func (c *controlPlane) start(ctx context.Context, with programs) (err error) {
-	if c.dir, err = os.MkdirTemp("", "bench-overload-"); err != nil {
+	if c.Group, err = process.NewGroup(); err != nil {
 		return err
 	}
-	ports, err := freeLoopbackPorts(4)
-	if err = errors.Join(err, c.writeCredentials(), os.WriteFile(c.path("rules.json"), []byte("{}"), 0o600)); err != nil {
+	if err := errors.Join(c.writeCredentials(), c.Write("rules.json", "{}")); err != nil {
 		return err
 	}
-	c.storeURL, c.direct, c.viaGateway = "http://127.0.0.1:"+ports[0], "https://127.0.0.1:"+ports[2], "https://127.0.0.1:"+ports[3]
+	apiServer, gateway := process.FreeAddress(), process.FreeAddress()
+	_, apiPort, _ := strings.Cut(apiServer, ":")
+	c.storeURL, c.direct, c.viaGateway = "http://"+process.FreeAddress(), "https://"+apiServer, "https://"+gateway
 	serving := []string{"--tls-cert-file=serving.crt", "--tls-private-key-file=serving.key", "--client-ca-file=ca.crt"}
 	if err := errors.Join(
-		c.run(with.etcd, "--data-dir=data", "--unsafe-no-fsync", "--listen-client-urls="+c.storeURL,
-			"--advertise-client-urls="+c.storeURL, "--listen-peer-urls=http://127.0.0.1:"+ports[1]),
-		c.run(with.apiServer, append(serving, "--etcd-servers="+c.storeURL, "--bind-address=127.0.0.1", "--secure-port="+ports[2],
+		c.Run("etcd", with.etcd, "--data-dir=data", "--unsafe-no-fsync", "--listen-client-urls="+c.storeURL,
+			"--advertise-client-urls="+c.storeURL, "--listen-peer-urls=http://"+process.FreeAddress()),
+		c.Run("kube-apiserver", with.apiServer, append(serving, "--etcd-servers="+c.storeURL, "--bind-address=127.0.0.1", "--secure-port="+apiPort,
 			"--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
 			"--authorization-mode=RBAC", "--service-account-issuer=https://bench",
 			"--service-account-key-file=serving.crt", "--service-account-signing-key-file=serving.key",
 			"--requestheader-client-ca-file=proxy-ca.crt", "--requestheader-allowed-names=proxy",
 			"--requestheader-username-headers=X-Remote-User", "--requestheader-group-headers=X-Remote-Group",
 			"--requestheader-extra-headers-prefix=X-Remote-Extra-")...),
-		c.run(with.gateway, append(serving, "--upstream="+c.direct, "--listen-address=127.0.0.1:"+ports[3], "--admin-address=",
+		c.Run("gateway", with.gateway, append(serving, "--upstream="+c.direct, "--listen-address="+gateway, "--admin-address=",
 			"--proxy-client-cert-file=proxy.crt", "--proxy-client-key-file=proxy.key", "--rules-file=rules.json")...),
 	); err != nil {
 		return err
 	}
 	return c.awaitReady(ctx)
-}
-
-func freeLoopbackPorts(n int) (ports []string, err error) {
-	for range n {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer listener.Close()
-		ports = append(ports, fmt.Sprint(listener.Addr().(*net.TCPAddr).Port))
-	}
-	return ports, nil
-}
-
-func (c *controlPlane) run(program string, args ...string) error {
-	program, err := filepath.Abs(program)
-	if err != nil {
-		return err
-	}
-	log, err := os.Create(c.path(filepath.Base(program) + ".log"))
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.Command(program, args...)
-	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = c.dir, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err = cmd.Start(); err == nil {
-		c.processes = append(c.processes, cmd)
-	}
-	return err
 }
 
 func (c *controlPlane) writeCredentials() (err error) {
@@ -109,7 +67,7 @@ func (c *controlPlane) writeCredentials() (err error) {
 	proxy, proxyErr := proxyCA.Issue(pki.Request{CommonName: "proxy", Client: true, Validity: time.Hour}, now)
 	err = errors.Join(servingErr, proxyErr)
 	for name, pair := range map[string]pki.Pair{"ca": c.ca.Pair, "proxy-ca": proxyCA.Pair, "serving": serving, "proxy": proxy} {
-		err = errors.Join(err, os.WriteFile(c.path(name+".crt"), pair.Cert, 0o600), os.WriteFile(c.path(name+".key"), pair.Key, 0o600))
+		err = errors.Join(err, os.WriteFile(c.Path(name+".crt"), pair.Cert, 0o600), os.WriteFile(c.Path(name+".key"), pair.Key, 0o600))
 	}
 	return err
 }
@@ -169,14 +127,13 @@ func (c *controlPlane) awaitReady(ctx context.Context) error {
 	return cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		_, notReady := admin.get(ctx, "/readyz")
 		_, noNamespace := admin.get(ctx, "/api/v1/namespaces/default")
-		log, _ := os.ReadFile(c.path("kube-apiserver.log"))
-		return notReady == nil && noNamespace == nil, fmt.Sprintf("%v; kube-apiserver: %s", notReady, log[max(0, len(log)-500):])
+		return notReady == nil && noNamespace == nil, fmt.Sprintf("%v; kube-apiserver: %s", notReady, c.Running["kube-apiserver"].LogTail())
 	})
 }
 
 // setRules returns once the gateway uses them.
 func (c *controlPlane) setRules(ctx context.Context, admin caller, rules string) error {
-	if err := os.WriteFile(c.path("rules.json"), []byte(rules), 0o600); err != nil {
+	if err := c.Write("rules.json", rules); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)

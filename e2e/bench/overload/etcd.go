@@ -155,8 +155,8 @@ func (b *etcdBench) memory(ctx context.Context) (bench.Row, error) {
 			return bench.Row{}, err
 		}
 	}
-	ours, oursErr := etcdPeakMiB(b.gatewayProcess)
-	proxy, err := etcdPeakMiB(b.proxyProcess)
+	ours, oursErr := b.Running["gateway"].PeakMiB()
+	proxy, err := b.Running["proxy"].PeakMiB()
 	how := fmt.Sprintf("peak RSS over all of the above and %d concurrent responses of %d MiB", etcdStormClients,
 		etcdEvents*etcdEventBytes>>20)
 	return bench.AtMost("etcd_gateway_rss_mib", "MiB", ours, 64, how).Beside("grpc-proxy", proxy), errors.Join(oursErr, err)
@@ -178,7 +178,7 @@ func (b *etcdBench) memoryPerClient(ctx context.Context) (bench.Row, error) {
 			}
 		}
 		var err error
-		if peaks[half], err = etcdPeakMiB(b.gatewayProcess); err != nil {
+		if peaks[half], err = b.Running["gateway"].PeakMiB(); err != nil {
 			return bench.Row{}, err
 		}
 	}

@@ -5,19 +5,17 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 )
@@ -26,48 +24,46 @@ const etcdStartTimeout = 2 * time.Minute
 
 // etcdBench is an etcd member, with the gateway and etcd grpc-proxy before it.
 type etcdBench struct {
-	period         time.Duration
-	dir, statusURL string
-	trust          *tls.Config
-	cleanups       []func()
+	process.Group
+	period    time.Duration
+	statusURL string
+	trust     *tls.Config
+	clients   []*clientv3.Client
 
-	gatewayProcess, proxyProcess *exec.Cmd
-	direct, gateway, proxy       *clientv3.Client
+	direct, gateway, proxy *clientv3.Client
 }
 
-func (b *etcdBench) path(name string) string { return filepath.Join(b.dir, name) }
-
 func (b *etcdBench) close() {
-	for i := len(b.cleanups) - 1; i >= 0; i-- {
-		b.cleanups[i]()
+	for _, c := range b.clients {
+		c.Close()
 	}
+	b.Close()
 }
 
 func (b *etcdBench) start(ctx context.Context, assets, gatewayBinary string) (err error) {
-	if b.dir, err = os.MkdirTemp("", "bench-etcd-gateway-"); err != nil {
+	if b.Group, err = process.NewGroup(); err != nil {
 		return err
 	}
-	b.cleanups = append(b.cleanups, func() { _ = os.RemoveAll(b.dir) }) // It is only a temporary directory.
-	ports, err := freeLoopbackPorts(5)
-	if err = errors.Join(err, b.writeFiles()); err != nil {
+	if err := b.writeFiles(); err != nil {
 		return err
 	}
-	member, peer, gateway, proxy := "127.0.0.1:"+ports[0], "127.0.0.1:"+ports[1], "127.0.0.1:"+ports[2], "127.0.0.1:"+ports[3]
-	b.statusURL = "http://127.0.0.1:" + ports[4] + "/status"
-	etcd, ca, cert, key := filepath.Join(assets, "etcd"), b.path("ca.crt"), b.path("tls.crt"), b.path("tls.key")
+	member, peer, proxy := process.FreeAddress(), process.FreeAddress(), process.FreeAddress()
+	gateway, metrics := process.FreeAddress(), process.FreeAddress()
+	b.statusURL = "http://" + metrics + "/status"
+	etcd, ca, cert, key := filepath.Join(assets, "etcd"), b.Path("ca.crt"), b.Path("tls.crt"), b.Path("tls.key")
 	serving := []string{"--trusted-ca-file=" + ca, "--cert-file=" + cert, "--key-file=" + key}
-	if _, b.direct, err = b.run(ctx, member, etcd, append(serving, "--client-cert-auth", "--data-dir="+b.path("data"),
+	if b.direct, err = b.serve(ctx, "etcd", member, etcd, append(serving, "--client-cert-auth", "--data-dir="+b.Path("data"),
 		"--listen-client-urls=https://"+member, "--advertise-client-urls=https://"+member, "--listen-peer-urls=http://"+peer,
 		"--initial-advertise-peer-urls=http://"+peer, "--initial-cluster=default=http://"+peer)...); err != nil {
 		return err
 	}
-	if b.gatewayProcess, b.gateway, err = b.run(ctx, gateway, gatewayBinary, "--listen="+gateway, "--endpoints=https://"+member,
-		"--metrics-listen=127.0.0.1:"+ports[4], "--config="+b.path("rules.yaml"), "--tls-dir="+b.dir,
-		"--etcd-credentials-dir="+b.dir); err != nil {
+	if b.gateway, err = b.serve(ctx, "gateway", gateway, gatewayBinary, "--listen="+gateway, "--endpoints=https://"+member,
+		"--metrics-listen="+metrics, "--config="+b.Path("rules.yaml"), "--tls-dir="+b.Dir,
+		"--etcd-credentials-dir="+b.Dir); err != nil {
 		return err
 	}
-	b.proxyProcess, b.proxy, err = b.run(ctx, proxy, etcd, append([]string{"grpc-proxy", "start", "--listen-addr=" + proxy,
-		"--endpoints=https://" + member, "--cacert=" + ca, "--cert=" + cert, "--key=" + key, "--data-dir=" + b.path("proxy"),
+	b.proxy, err = b.serve(ctx, "proxy", proxy, etcd, append([]string{"grpc-proxy", "start", "--listen-addr=" + proxy,
+		"--endpoints=https://" + member, "--cacert=" + ca, "--cert=" + cert, "--key=" + key, "--data-dir=" + b.Path("proxy"),
 		"--advertise-client-url=" + proxy}, serving...)...)
 	if err != nil {
 		return err
@@ -90,44 +86,32 @@ func (b *etcdBench) writeFiles() error {
 	for name, data := range map[string][]byte{
 		"ca.crt": ca.Cert, "tls.crt": pair.Cert, "tls.key": pair.Key, "rules.yaml": []byte("presets: [Events]"),
 	} {
-		err = errors.Join(err, os.WriteFile(b.path(name), data, 0o600))
+		err = errors.Join(err, os.WriteFile(b.Path(name), data, 0o600))
 	}
 	return err
 }
 
-// run starts a server, and returns its client once it serves.
-func (b *etcdBench) run(ctx context.Context, address, binary string, args ...string) (*exec.Cmd, *clientv3.Client, error) {
-	log, err := os.CreateTemp(b.dir, "log-")
-	if err != nil {
-		return nil, nil, err
+// serve starts a server, and returns its client once it serves.
+func (b *etcdBench) serve(ctx context.Context, name, address, binary string, args ...string) (*clientv3.Client, error) {
+	if err := b.Run(name, binary, args...); err != nil {
+		return nil, err
 	}
-	defer log.Close()
-	cmd := exec.Command(binary, args...)
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		return nil, nil, err
-	}
-	b.cleanups = append(b.cleanups, func() {
-		cmd.Process.Kill()
-		_ = cmd.Wait() // It was killed.
-	})
 	c, err := b.connect("https://" + address)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, etcdStartTimeout)
 	defer cancel()
 	if _, err := c.Get(ctx, "health"); err != nil {
-		output, _ := os.ReadFile(log.Name()) // The error is worth returning without it.
-		return nil, nil, fmt.Errorf("%s does not serve: %w\n%s", binary, err, output[max(0, len(output)-2000):])
+		return nil, fmt.Errorf("%s does not serve: %w\n%s", binary, err, b.Running[name].LogTail())
 	}
-	return cmd, c, nil
+	return c, nil
 }
 
 func (b *etcdBench) connect(url string) (*clientv3.Client, error) {
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, TLS: b.trust, Logger: zap.NewNop()})
 	if err == nil {
-		b.cleanups = append(b.cleanups, func() { c.Close() })
+		b.clients = append(b.clients, c)
 	}
 	return c, err
 }
@@ -148,27 +132,11 @@ func (b *etcdBench) writeEvents(ctx context.Context) error {
 
 // setRules replaces the gateway's rule file, and waits until its status has a text.
 func (b *etcdBench) setRules(ctx context.Context, rules, applied string) error {
-	if err := os.WriteFile(b.path("rules.yaml"), []byte(rules), 0o600); err != nil {
+	if err := b.Write("rules.yaml", rules); err != nil {
 		return err
 	}
 	return wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, etcdStartTimeout, true, func(context.Context) (bool, error) {
-		response, err := http.Get(b.statusURL)
-		if err != nil {
-			return false, err
-		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
+		body, err := process.Get(ctx, http.DefaultClient, b.statusURL)
 		return strings.Contains(string(body), applied), err
 	})
-}
-
-func etcdPeakMiB(cmd *exec.Cmd) (float64, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	var kib float64
-	_, rest, _ := strings.Cut(string(text), "VmHWM:")
-	_, err = fmt.Sscan(rest, &kib)
-	return kib / 1024, err
 }

@@ -4,10 +4,8 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 // options are the flags.
@@ -24,11 +22,5 @@ func main() {
 	flag.StringVar(&o.out, "out", "../bench", "folder for overload.json")
 	flag.BoolVar(&o.brief, "brief", false, "measure only long enough to see that the benchmark works")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, o); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-overload:", err)
-		stop()
-		os.Exit(1)
-	}
+	bench.Main("overload", func(ctx context.Context) error { return run(ctx, o) })
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
 func run(ctx context.Context, o options) error {
@@ -17,10 +17,8 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	defer os.RemoveAll(binaries)
-	build := exec.CommandContext(ctx, "go", "build", "-o", binaries, "./cmd/api-gateway", "./cmd/etcd-gateway")
-	build.Dir = ".."
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the gateways (run the benchmark in e2e): %w\n%s", err, out)
+	if err := process.Build(ctx, binaries, "api-gateway", "etcd-gateway"); err != nil {
+		return err
 	}
 	var all []bench.Row
 	for part := range strings.SplitSeq(o.only, ",") {

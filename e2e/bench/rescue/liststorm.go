@@ -8,17 +8,13 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
 // listStorm is a new tenant of the default size whose clients list all its objects again and again.
@@ -45,20 +41,8 @@ func newListStorm(i int, random *rand.Rand) listStorm {
 
 func (s listStorm) run(ctx context.Context, r *rig, into *result) (err error) {
 	into.storm = fmt.Sprintf("%s (%d clients list %d objects from %s)", s.name, s.clients, s.objects, s.target)
-	if err := r.cluster.Apply(ctx, namespace, fmt.Sprintf(`
-apiVersion: metapilot.io/v1alpha1
-kind: TenantCluster
-metadata: {name: %[1]s}
-spec: {version: %[2]s, expose: {type: NodePort, hostname: %[3]q}}
----
-apiVersion: metapilot.io/v1alpha1
-kind: ClusterScaler
-metadata: {name: %[1]s}
-`, s.name, component.DefaultVersion, r.node)); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, r.delete(ctx, "clusterscaler,tenantcluster", s.name)) }()
-	config, err := s.connect(ctx, r)
+	defer func() { err = errors.Join(err, r.Remove(ctx, "clusterscaler,tenantcluster", s.name)) }()
+	config, _, err := r.CreateTenant(ctx, s.name, "{}")
 	if err != nil {
 		return err
 	}
@@ -71,43 +55,26 @@ metadata: {name: %[1]s}
 	if err := load.Fill(ctx, config, s.target, s.objects, objectBytes); err != nil {
 		return err
 	}
-	if err := s.endure(ctx, r, config, into); err != nil {
+	if err := s.awaitRescue(ctx, r, config, into); err != nil {
 		return err
 	}
 	return r.finish(ctx, s.name, into)
 }
 
-func (s listStorm) connect(ctx context.Context, r *rig) (*rest.Config, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.timeout)
-	defer cancel()
-	if err := cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		var tc v1alpha1.TenantCluster
-		err := r.client.Get(ctx, key(s.name), &tc)
-		return apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.ReadyCondition), fmt.Sprint(s.name, " is not Ready: ", tc.Status.Conditions, err)
-	}); err != nil {
-		return nil, err
-	}
-	var secret corev1.Secret
-	if err := r.client.Get(ctx, key(s.name+"-kubeconfig"), &secret); err != nil {
-		return nil, err
-	}
-	return clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
-}
-
 // shrink returns when the API server's container runs with its smaller memory request.
 func (s listStorm) shrink(ctx context.Context, r *rig) error {
-	meta, err := r.cluster.REST()
+	meta, err := r.Cluster.REST()
 	if err != nil {
 		return err
 	}
 	var tc v1alpha1.TenantCluster
-	if err := errors.Join(load.Shrink(ctx, meta, key(s.name)), r.client.Get(ctx, key(s.name), &tc)); err != nil {
+	if err := errors.Join(load.Shrink(ctx, meta, r.Key(s.name)), r.Get(ctx, r.Key(s.name), &tc)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	return cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := r.cluster.Kubectl(ctx, "--namespace", tc.Status.Namespace, "get", "pods", "-l", v1alpha1.ComponentLabel+"=kube-apiserver",
+		out, err := r.Cluster.Kubectl(ctx, "--namespace", tc.Status.Namespace, "get", "pods", "-l", v1alpha1.ComponentLabel+"=kube-apiserver",
 			"-o", "jsonpath={.items[*].status.containerStatuses[0].resources.requests.memory}").Output()
 		return string(out) == tc.Spec.Sizing.APIServer.Resources.Requests.Memory.String(), fmt.Sprint("the API server requests ", string(out), err)
 	})
@@ -116,7 +83,7 @@ func (s listStorm) shrink(ctx context.Context, r *rig) error {
 // stable is for how long a rescued tenant has to serve the storm and a bystander without a failure or another scale-up.
 const stable = 20 * time.Second
 
-func (s listStorm) endure(ctx context.Context, r *rig, config *rest.Config, into *result) error {
+func (s listStorm) awaitRescue(ctx context.Context, r *rig, config *rest.Config, into *result) error {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	lists, err := load.Storm(ctx, config, s.target, s.clients)

@@ -7,9 +7,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 // options are the flags.
@@ -33,10 +33,5 @@ func main() {
 		fmt.Fprintln(os.Stderr, "bench-rescue: -list-storms and -thrashings must not be negative, and not both be 0")
 		os.Exit(2)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx, o); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-rescue:", err)
-		os.Exit(1)
-	}
+	bench.Main("rescue", func(ctx context.Context) error { return run(ctx, o) })
 }

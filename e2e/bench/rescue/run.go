@@ -42,7 +42,7 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, rig.close(context.WithoutCancel(ctx))) }()
+	defer func() { err = errors.Join(err, rig.Remove(context.WithoutCancel(ctx), "namespace", namespace)) }()
 	random := rand.New(rand.NewPCG(o.seed, 0))
 	on, off, lists := make([]result, o.thrashings), make([]result, o.thrashings), make([]result, o.listStorms)
 	for i := range on {

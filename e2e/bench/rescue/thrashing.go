@@ -43,14 +43,14 @@ kind: ClusterScaler
 metadata: {name: %[1]s}
 spec: {workloads: [{kind: %[2]s, name: %[1]s}], defaults: {sources: {pressure: {enabled: %[3]t}, cpu: {enabled: false}}}}
 `, t.Name, t.Kind, pressure)
-	manifests, err := r.cluster.Render(t.Manifests() + scaler)
+	manifests, err := r.Cluster.Render(t.Manifests() + scaler)
 	if err == nil {
-		err = r.cluster.Apply(ctx, namespace, manifests)
+		err = r.Cluster.Apply(ctx, namespace, manifests)
 	}
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, r.delete(ctx, "clusterscaler,service,"+t.Kind, t.Name)) }()
+	defer func() { err = errors.Join(err, r.Remove(ctx, "clusterscaler,service,"+t.Kind, t.Name)) }()
 	address, err := t.awaitServing(ctx, r)
 	if err != nil {
 		return err
@@ -62,10 +62,10 @@ spec: {workloads: [{kind: %[2]s, name: %[1]s}], defaults: {sources: {pressure: {
 
 func (t thrashing) awaitServing(ctx context.Context, r *rig) (address string, err error) {
 	var service corev1.Service
-	if err := r.client.Get(ctx, key(t.Name), &service); err != nil {
+	if err := r.Get(ctx, r.Key(t.Name), &service); err != nil {
 		return "", err
 	}
-	address = net.JoinHostPort(r.node, strconv.Itoa(int(service.Spec.Ports[0].NodePort)))
+	address = net.JoinHostPort(r.NodeAddress, strconv.Itoa(int(service.Spec.Ports[0].NodePort)))
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	return address, cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
@@ -90,7 +90,8 @@ func (t thrashing) squeeze(ctx context.Context, r *rig, address string, into *re
 			into.toLimit = time.Since(start)
 		}
 	}
-	switch into.unavailable = outage.total; {
+	into.unavailable = outage.total
+	switch {
 	case into.toLimit == 0:
 		into.failure, into.toLimit = "it got no larger limit", time.Since(start)
 	case ctx.Err() != nil:
@@ -102,7 +103,7 @@ func (t thrashing) squeeze(ctx context.Context, r *rig, address string, into *re
 
 func (t thrashing) hasLargerLimit(ctx context.Context, r *rig) bool {
 	var pods corev1.PodList
-	if r.client.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabels{"app": t.Name}) != nil {
+	if r.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabels{"app": t.Name}) != nil {
 		return false
 	}
 	for i := range pods.Items {

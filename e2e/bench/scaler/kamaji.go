@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/tools/clientcmd"
+	appsv1 "k8s.io/api/apps/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/rival"
@@ -70,12 +70,12 @@ func (b *bencher) measureKamaji(ctx context.Context, checkout string) (err error
 }
 
 func (k *kamajiBench) addVPA(ctx context.Context, rows []bench.Row) (err error) {
-	defer func() { err = errors.Join(err, rival.Remove(context.WithoutCancel(ctx), k.c)) }()
-	if err := rival.Install(ctx, k.c, progress.New(os.Stdout)); err != nil {
+	defer func() { err = errors.Join(err, rival.Remove(context.WithoutCancel(ctx), k.Cluster)) }()
+	if err := rival.Install(ctx, k.Cluster, progress.New(os.Stdout)); err != nil {
 		return err
 	}
 	theirs, err := k.storms(ctx, func(ctx context.Context) error {
-		return rival.AttachOwner(ctx, k.c, rival.Mode(k.o.vpaMode), kamajiNamespace, "kamaji.clastix.io/v1alpha1", "TenantControlPlane", kamajiTenant)
+		return rival.AttachOwner(ctx, k.Cluster, rival.Mode(k.o.vpaMode), kamajiNamespace, "kamaji.clastix.io/v1alpha1", "TenantControlPlane", kamajiTenant)
 	}, "verticalpodautoscalers,verticalpodautoscalercheckpoints")
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func (k *kamajiBench) attachMetapilot(ctx context.Context) error {
 		return err
 	}
 	policy := strings.NewReplacer("metapilot-system", kamajiNamespace, "up: DryRun", "up: Auto").Replace(string(example))
-	if err := k.c.Apply(ctx, kamajiNamespace, policy); err != nil {
+	if err := k.Cluster.Apply(ctx, kamajiNamespace, policy); err != nil {
 		return err
 	}
 	return k.run(ctx, "wait clusterscaler/peer --for=create", "wait clusterscaler/peer --for=condition=Ready")
@@ -122,40 +122,40 @@ func (k *kamajiBench) createTenant(ctx context.Context) (*tenant, error) {
 	if err := k.script(ctx, "tenant"); err != nil {
 		return nil, err
 	}
-	secret, err := k.client.CoreV1().Secrets(kamajiNamespace).Get(ctx, kamajiTenant+"-admin-kubeconfig", metav1.GetOptions{})
-	if err != nil {
-		return nil, err
-	}
-	config, err := clientcmd.RESTConfigFromKubeConfig(secret.Data["super-admin.conf"])
+	config, err := k.Kubeconfig(ctx, kamajiTenant+"-admin-kubeconfig", "super-admin.conf")
 	if err != nil {
 		return nil, err
 	}
 	if err := load.Fill(ctx, config, load.APIServer, objects/2, bytes); err != nil {
 		return nil, err
 	}
-	const size = `{"requests":{"cpu":"250m","memory":"256Mi"},"limits":{"memory":"512Mi"}}`
-	err = k.run(ctx, `patch tenantcontrolplane/peer --type=merge -p {"spec":{"controlPlane":{"deployment":{"resources":{"apiServer":`+size+`}}}}}`,
+	// On a saturated machine, Kamaji's probe timeout of 1 s would restart the container, which would count as a kill.
+	const deployment = `{"resources":{"apiServer":{"requests":{"cpu":"250m","memory":"256Mi"},"limits":{"memory":"512Mi"}}},` +
+		`"probes":{"liveness":{"failureThreshold":30},"startup":{"failureThreshold":30}}}`
+	err = k.run(ctx, `patch tenantcontrolplane/peer --type=merge -p {"spec":{"controlPlane":{"deployment":`+deployment+`}}}`,
 		"wait deployment/peer --for=jsonpath={.spec.template.spec.containers[0].resources.limits.memory}=512Mi",
 		"rollout status deployment/peer")
 	if err != nil {
 		return nil, err
 	}
-	t := &tenant{b: k.bencher, home: kamajiNamespace, config: config, selector: "kamaji.clastix.io/name=" + kamajiTenant}
+	t := &tenant{b: k.bencher, home: kamajiNamespace, config: config}
+	t.selector = client.MatchingLabels{"kamaji.clastix.io/name": kamajiTenant}
 	return t, cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		pods, err := k.client.CoreV1().Pods(t.home).List(ctx, metav1.ListOptions{LabelSelector: t.selector})
-		return err == nil && len(pods.Items) == 1, fmt.Sprint("waiting for the pod without a limit to end: ", err)
+		pods, err := t.listPods(ctx, t.selector)
+		return err == nil && len(pods) == 1, fmt.Sprint("waiting for the pod without a limit to end: ", err)
 	})
 }
 
 // storm lists until the first kill has been followed by a larger limit.
 func (k *kamajiBench) storm(ctx context.Context, t *tenant, attach func(context.Context) error, r *rescues) error {
-	stormy, stop := context.WithTimeout(ctx, k.o.limit)
-	defer stop()
-	w, end := t.watch(stormy, "kube-apiserver")
 	generation, revision, err := k.versions(ctx)
 	if err := errors.Join(err, attach(ctx)); err != nil {
 		return err
 	}
+	stormy, stop := context.WithTimeout(ctx, k.o.limit)
+	defer stop()
+	w, end := t.watch(stormy, "kube-apiserver")
+	time.Sleep(time.Second) // for the watcher to find the container before it is killed
 	if _, err := load.Storm(stormy, t.config, load.APIServer, 2*clients); err != nil {
 		return err
 	}
@@ -179,8 +179,8 @@ func (k *kamajiBench) storm(ctx context.Context, t *tenant, attach func(context.
 }
 
 func (k *kamajiBench) versions(ctx context.Context) (generation, revision float64, err error) {
-	d, err := k.client.AppsV1().Deployments(kamajiNamespace).Get(ctx, kamajiTenant, metav1.GetOptions{})
-	if err != nil {
+	var d appsv1.Deployment
+	if err := k.Get(ctx, k.Key(kamajiTenant), &d); err != nil {
 		return 0, 0, err
 	}
 	revision, err = strconv.ParseFloat(d.Annotations["deployment.kubernetes.io/revision"], 64)
@@ -190,7 +190,7 @@ func (k *kamajiBench) versions(ctx context.Context) (generation, revision float6
 // run runs kubectl commands in Kamaji's namespace.
 func (k *kamajiBench) run(ctx context.Context, commands ...string) error {
 	for _, command := range commands {
-		if _, err := k.kubectl(ctx, strings.Fields("--namespace "+kamajiNamespace+" "+command)...); err != nil {
+		if _, err := k.Kubectl(ctx, strings.Fields(command)...); err != nil {
 			return err
 		}
 	}
@@ -199,8 +199,8 @@ func (k *kamajiBench) run(ctx context.Context, commands ...string) error {
 
 func (k *kamajiBench) script(ctx context.Context, verb string) error {
 	cmd := exec.CommandContext(ctx, "bash", filepath.Join(k.checkout, "e2e", "bench", "tenant", "kamaji.sh"),
-		verb, k.o.peer, k.c.Kubeconfig(), k.work, "node-1", k.address(ctx), component.DefaultVersion)
-	cmd.Env = append(os.Environ(), "PATH="+k.c.Tools+":"+os.Getenv("PATH"))
+		verb, k.o.peer, k.Cluster.Kubeconfig(), k.work, "node-1", k.NodeAddress, component.DefaultVersion)
+	cmd.Env = append(os.Environ(), "PATH="+k.Cluster.Tools+":"+os.Getenv("PATH"))
 	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("kamaji.sh %s: %w", verb, err)

@@ -7,10 +7,9 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/signal"
-	"syscall"
 	"time"
 
+	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/rival"
 )
 
@@ -37,10 +36,9 @@ func main() {
 		fmt.Fprintf(os.Stderr, "bench-scaler: -kills %d -storms %d: give at least 1 of each\n", o.kills, o.storms)
 		os.Exit(2)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx, o); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-scaler:", err)
-		os.Exit(1)
+	if mode := rival.Mode(o.vpaMode); mode != rival.InPlaceOrRecreate && mode != rival.Recreate {
+		fmt.Fprintf(os.Stderr, "bench-scaler: invalid -vpa-mode %q: use InPlaceOrRecreate or Recreate\n", mode)
+		os.Exit(2)
 	}
+	bench.Main("scaler", func(ctx context.Context) error { return measure(ctx, o) })
 }

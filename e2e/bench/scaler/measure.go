@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/metapilot/metapilot/e2e/bench"
-	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+	"github.com/metapilot/metapilot/e2e/bench/internal/stormrig"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
@@ -16,29 +16,26 @@ func measure(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	c, err := cluster.OpenOwn()
+	rig, err := stormrig.Open(ctx, namespace)
 	if err != nil {
 		return err
 	}
-	client, err := c.Client()
-	if err != nil {
-		return err
-	}
-	b := &bencher{c: c, client: client, o: o}
+	b := &bencher{Rig: rig, o: o}
 	if o.peer != "" {
+		rig.Namespace = kamajiNamespace
 		return b.measureKamaji(ctx, checkout)
 	}
-	if err := c.Apply(ctx, namespace, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}\n"); err != nil {
+	if err := rig.Reset(ctx); err != nil {
 		return err
 	}
 	var rows []bench.Row
-	var problem error // does not lose what was measured before
 	for _, part := range []func(context.Context) ([]bench.Row, error){b.decide, b.growth, b.reaction, b.survival} {
-		some, err := part(ctx)
-		rows = append(rows, some...)
-		if problem = err; problem != nil {
+		var more []bench.Row
+		more, err = part(ctx)
+		rows = append(rows, more...)
+		if err != nil { // The rows so far are still written.
 			break
 		}
 	}
-	return errors.Join(problem, bench.Write(os.Stdout, filepath.Join(checkout, "bench"), "scaler", rows))
+	return errors.Join(err, bench.Write(os.Stdout, filepath.Join(checkout, "bench"), "scaler", rows))
 }

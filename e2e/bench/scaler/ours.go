@@ -6,9 +6,10 @@ import (
 	"testing"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -90,7 +91,7 @@ const manyKills = `{defaults: {estimators: {oom: {factorsPercent: [110]}, utiliz
 // react puts tenants through storms, one after the other, until enough kills of the component were mended.
 func (b *bencher) react(ctx context.Context, target load.Target) (seconds []float64, err error) {
 	for tried := 1; len(seconds) < b.o.kills; tried++ {
-		t, err := b.make(ctx, fmt.Sprintf("reaction-%d", tried), manyKills)
+		t, err := b.newTenant(ctx, fmt.Sprintf("reaction-%d", tried), manyKills)
 		if err != nil {
 			return nil, err
 		}
@@ -136,7 +137,7 @@ const shortWindows = `{defaults: {sources: {cpu: {for: 15s}}, cooldown: {up: 15s
 
 // growth has a tenant use more CPU than it asks for, and a client that never stops asking.
 func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
-	t, err := b.make(ctx, "growth", shortWindows)
+	t, err := b.newTenant(ctx, "growth", shortWindows)
 	if err != nil {
 		return nil, err
 	}
@@ -172,12 +173,12 @@ func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
 
 // pods are the restarts of each pod by its uid.
 func (t *tenant) pods(ctx context.Context) (map[types.UID]int32, error) {
-	list, err := t.b.client.CoreV1().Pods(t.home).List(ctx, metav1.ListOptions{Limit: 100})
+	pods, err := t.listPods(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
 	all := map[types.UID]int32{}
-	for _, p := range list.Items {
+	for _, p := range pods {
 		for _, s := range p.Status.ContainerStatuses {
 			all[p.UID] += s.RestartCount
 		}
@@ -201,11 +202,11 @@ func restarts(before, after map[types.UID]int32) (n int32) {
 func (t *tenant) awaitGrowth(ctx context.Context) string {
 	for ctx.Err() == nil {
 		time.Sleep(time.Second)
-		list, err := t.b.client.CoreV1().Pods(t.home).List(ctx, metav1.ListOptions{LabelSelector: "metapilot.io/component=kube-apiserver", Limit: 10})
+		pods, err := t.listPods(ctx, client.MatchingLabels{v1alpha1.ComponentLabel: "kube-apiserver"})
 		if err != nil {
 			continue
 		}
-		for _, p := range list.Items {
+		for _, p := range pods {
 			for _, s := range p.Status.ContainerStatuses {
 				if s.Resources != nil && s.Resources.Requests.Cpu().MilliValue() > 100 {
 					return s.Resources.Requests.Cpu().String()

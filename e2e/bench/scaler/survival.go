@@ -40,11 +40,9 @@ func (b *bencher) survival(ctx context.Context) ([]bench.Row, error) {
 	}
 	var theirs []ordeal
 	if b.o.vpa {
-		if theirs, err = b.rivals(ctx); err != nil {
-			return nil, err
-		}
+		theirs, err = b.rivals(ctx)
 	}
-	return rowsOf(ours, theirs, b.o), nil
+	return rowsOf(ours, theirs, b.o), err
 }
 
 func rowsOf(ours, theirs []ordeal, o options) []bench.Row {
@@ -100,14 +98,10 @@ func mean(all []ordeal, of func(ordeal) float64) (sum float64) {
 
 // rivals has VPA look after tenants while no program of Metapilot does.
 func (b *bencher) rivals(ctx context.Context) (done []ordeal, err error) {
-	if err := rival.Install(ctx, b.c, progress.New(os.Stdout)); err != nil {
+	defer func() { err = errors.Join(err, rival.Remove(context.WithoutCancel(ctx), b.Cluster)) }()
+	if err := rival.Install(ctx, b.Cluster, progress.New(os.Stdout)); err != nil {
 		return nil, err
 	}
-	defer func() {
-		if wrong := rival.Remove(context.WithoutCancel(ctx), b.c); err == nil {
-			err = wrong
-		}
-	}()
 	return b.ordeals(ctx, "vpa", "")
 }
 
@@ -125,7 +119,7 @@ func (b *bencher) ordeals(ctx context.Context, side, policy string) (done []orde
 
 // endure puts one tenant through one storm.
 func (b *bencher) endure(ctx context.Context, name, policy string) (o ordeal, err error) {
-	t, err := b.make(ctx, name, policy)
+	t, err := b.newTenant(ctx, name, policy)
 	if err != nil {
 		return o, err
 	}
@@ -149,12 +143,12 @@ func (b *bencher) endure(ctx context.Context, name, policy string) (o ordeal, er
 // The tenant's workloads are taken from Metapilot, which would set their sizes back.
 func (t *tenant) handOver(ctx context.Context) (back func() error, err error) {
 	for kind, name := range map[string]string{"StatefulSet": "etcd", "Deployment": "kube-apiserver"} {
-		if err := rival.Attach(ctx, t.b.c, rival.Mode(t.b.o.vpaMode), t.home, kind, name); err != nil {
+		if err := rival.Attach(ctx, t.b.Cluster, rival.Mode(t.b.o.vpaMode), t.home, kind, name); err != nil {
 			return nil, err
 		}
 	}
 	scale := func(n string) error {
-		_, err := t.b.kubectl(context.WithoutCancel(ctx), "--namespace", "metapilot-system", "scale", "deployment/master-operator", "--replicas="+n)
+		_, err := t.b.Kubectl(context.WithoutCancel(ctx), "--namespace", "metapilot-system", "scale", "deployment/master-operator", "--replicas="+n)
 		return err
 	}
 	return func() error { return scale("1") }, scale("0")

@@ -1,31 +1,25 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"fmt"
-	"os/exec"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/bench/internal/stormrig"
 )
 
-const namespace = "bench"
+const namespace = "bench-scaler"
 
 // bencher measures in a namespace of its own.
 type bencher struct {
-	c      *cluster.Cluster
-	client *kubernetes.Clientset
-	o      options
+	*stormrig.Rig
+	o options
 }
 
 // tenant is one that is measured.
@@ -34,66 +28,23 @@ type tenant struct {
 	name     string
 	home     string // namespace in which it runs
 	config   *rest.Config
-	selector string // of its pods, if they lack Metapilot's labels
+	selector client.MatchingLabels // of its pods, if they lack Metapilot's labels
 }
 
-// make makes a tenant with a ClusterScaler, or without one if the policy is empty.
-func (b *bencher) make(ctx context.Context, name, policy string) (*tenant, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
-	defer cancel()
-	manifest := fmt.Sprintf(`
-apiVersion: metapilot.io/v1alpha1
-kind: TenantCluster
-metadata: {name: %s}
-spec: {version: %s, expose: {type: NodePort, hostname: %q}}
-`, name, component.DefaultVersion, b.address(ctx))
-	if policy != "" {
-		manifest += fmt.Sprintf("---\napiVersion: metapilot.io/v1alpha1\nkind: ClusterScaler\nmetadata: {name: %s}\nspec: %s\n", name, policy)
-	}
-	if err := b.c.Apply(ctx, namespace, manifest); err != nil {
-		return nil, err
-	}
-	if err := cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := b.kubectl(ctx, "get", "tenantcluster", name, "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status}`)
-		return err == nil && out == "True", out
-	}); err != nil {
-		return nil, fmt.Errorf("tenant %s: %w", name, err)
-	}
-	t := &tenant{b: b, name: name}
-	return t, t.connect(ctx)
+// newTenant creates a tenant, with a ClusterScaler unless the policy is empty.
+func (b *bencher) newTenant(ctx context.Context, name, policy string) (*tenant, error) {
+	config, home, err := b.CreateTenant(ctx, name, policy)
+	return &tenant{b: b, name: name, home: home, config: config}, err
 }
 
-func (b *bencher) address(ctx context.Context) string {
-	out, err := b.kubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
-	if err != nil {
-		return ""
-	}
-	return out
-}
-
-func (t *tenant) connect(ctx context.Context) (err error) {
-	if t.home, err = t.b.kubectl(ctx, "get", "tenantcluster", t.name, "-o", "jsonpath={.status.namespace}"); err != nil {
-		return err
-	}
-	secret, err := t.b.client.CoreV1().Secrets(namespace).Get(ctx, t.name+"-kubeconfig", metav1.GetOptions{})
-	if err != nil {
-		return err
-	}
-	t.config, err = clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
-	return err
+func (t *tenant) listPods(ctx context.Context, labels client.MatchingLabels) ([]corev1.Pod, error) {
+	var list corev1.PodList
+	err := t.b.List(ctx, &list, client.InNamespace(t.home), labels)
+	return list.Items, err
 }
 
 func (t *tenant) remove(ctx context.Context) error {
-	_, err := t.b.kubectl(ctx, "delete", "clusterscaler,tenantcluster", t.name, "--ignore-not-found", "--timeout=3m")
-	return err
-}
-
-func (b *bencher) kubectl(ctx context.Context, args ...string) (string, error) {
-	out, err := b.c.Kubectl(ctx, append([]string{"--namespace", namespace}, args...)...).Output()
-	if exit, ok := err.(*exec.ExitError); ok { //nolint:errorlint // Output returns it as it is
-		err = fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, exit.Stderr)
-	}
-	return string(out), err
+	return t.b.Remove(ctx, "clusterscaler,tenantcluster", t.name)
 }
 
 // watch starts to watch a component's deaths; what it returns ends that and gives what was seen.
@@ -124,14 +75,17 @@ func (l *living) get() []string {
 }
 
 func (l *living) follow(ctx context.Context, t *tenant, component string) {
-	selector := cmp.Or(t.selector, "metapilot.io/component="+component)
+	selector := t.selector
+	if selector == nil {
+		selector = client.MatchingLabels{v1alpha1.ComponentLabel: component}
+	}
 	ticker := time.NewTicker(200 * time.Millisecond)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
-		list, err := t.b.client.CoreV1().Pods(t.home).List(ctx, metav1.ListOptions{LabelSelector: selector, Limit: 10})
+		pods, err := t.listPods(ctx, selector)
 		if err == nil {
 			var uids []string
-			for _, p := range list.Items {
+			for _, p := range pods {
 				if p.DeletionTimestamp == nil {
 					uids = append(uids, string(p.UID))
 				}

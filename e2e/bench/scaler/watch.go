@@ -80,7 +80,8 @@ func (w *watcher) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		<-ticker.C
 		if now.folder != "" && lives(now.folder) {
-			if limit := limitOf(now.folder); limit != now.limit {
+			// A cgroup that is being removed reads as unlimited, which is no rescue.
+			if limit := limitOf(now.folder); limit != now.limit && limit != cgroup.Unlimited {
 				now.limit = limit
 				w.lived(now)
 			}
@@ -89,7 +90,8 @@ func (w *watcher) run(ctx context.Context) {
 		if now.folder != "" && slices.Contains(w.uids(), now.uid) { // one whose pod was deleted was not killed
 			w.died(now)
 		}
-		if now = w.find(); now.folder != "" {
+		now = w.find()
+		if now.folder != "" {
 			w.lived(now)
 		}
 	}

@@ -1,0 +1,103 @@
+// Package controlplane runs etcd and kube-apiserver on loopback, with Metapilot's CRDs, for benchmarks that need no kubelet.
+package controlplane
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+)
+
+const timeout = 3 * time.Minute
+
+// Plane is a control plane. Its client has no cache and no rate limit, and its Group has the admin's "kubeconfig".
+type Plane struct {
+	client.Client
+	process.Group
+	Env      *envtest.Environment
+	Checkout string
+}
+
+// New prepares a control plane. The caller can change Env before Start, and must call Stop even if Start fails.
+func New() (*Plane, error) {
+	checkout, err := component.Checkout()
+	if err != nil {
+		return nil, err
+	}
+	env := &envtest.Environment{
+		BinaryAssetsDirectory:    filepath.Join(checkout, "bin", "assets"),
+		CRDDirectoryPaths:        []string{filepath.Join(checkout, "charts", "metapilot-crds", "templates")},
+		CRDInstallOptions:        envtest.CRDInstallOptions{MaxTime: timeout},
+		ErrorIfCRDPathMissing:    true,
+		UseExistingCluster:       new(false),
+		ControlPlane:             envtest.ControlPlane{Etcd: &envtest.Etcd{}},
+		ControlPlaneStartTimeout: timeout,
+		ControlPlaneStopTimeout:  timeout,
+	}
+	group, err := process.NewGroup()
+	return &Plane{Group: group, Env: env, Checkout: checkout}, err
+}
+
+// Start returns when the API server serves the CRDs.
+func (p *Plane) Start() error {
+	config, err := p.Env.Start()
+	if err != nil {
+		return fmt.Errorf("starting etcd and kube-apiserver, which make assets builds: %w", err)
+	}
+	config.QPS, config.DisableCompression = -1, true
+	scheme := runtime.NewScheme()
+	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
+		return err
+	}
+	if p.Client, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
+		return err
+	}
+	return p.Write("kubeconfig", string(p.Env.KubeConfig))
+}
+
+// Stop ends the group's processes first, because their watches would delay the API server's exit.
+func (p *Plane) Stop() error {
+	p.Kill()
+	return errors.Join(p.Env.Stop(), p.Close())
+}
+
+// Asset returns the path of a Kubernetes binary.
+func (p *Plane) Asset(name string) string { return filepath.Join(p.Env.BinaryAssetsDirectory, name) }
+
+// Kubeconfig returns the credentials of a ServiceAccount in Metapilot's namespace.
+func (p *Plane) Kubeconfig(serviceAccount string) ([]byte, error) {
+	user, err := p.Env.AddUser(envtest.User{
+		Name:   "system:serviceaccount:" + v1alpha1.SystemNamespace + ":" + serviceAccount,
+		Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + v1alpha1.SystemNamespace},
+	}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return user.KubeConfig()
+}
+
+// Scrape returns the metrics of kube-apiserver and etcd.
+func (p *Plane) Scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
+	c, err := rest.HTTPClientFor(p.Env.Config)
+	if err != nil {
+		return nil, nil, err
+	}
+	if apiServer, err = process.Get(ctx, c, strings.TrimSuffix(p.Env.Config.Host, "/")+"/metrics"); err != nil {
+		return nil, nil, err
+	}
+	etcd, err = process.Get(ctx, http.DefaultClient, p.Env.ControlPlane.Etcd.URL.String()+"/metrics")
+	return apiServer, etcd, err
+}

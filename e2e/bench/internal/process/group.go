@@ -1,0 +1,54 @@
+package process
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// Group runs named processes in a temporary directory, which also holds their logs.
+type Group struct {
+	Dir     string
+	Running map[string]*Process
+}
+
+// NewGroup creates the directory.
+func NewGroup() (Group, error) {
+	dir, err := os.MkdirTemp("", "metapilot-bench-")
+	return Group{Dir: dir, Running: map[string]*Process{}}, err
+}
+
+// Path returns the path of a file in the directory.
+func (g *Group) Path(name string) string { return filepath.Join(g.Dir, name) }
+
+// Write writes a file in the directory.
+func (g *Group) Write(name, text string) error {
+	return os.WriteFile(g.Path(name), []byte(text), 0o600)
+}
+
+// Run starts a program. A relative path is resolved in the benchmark's working directory.
+func (g *Group) Run(name, program string, args ...string) (err error) {
+	cmd := exec.Command(program, args...)
+	cmd.Dir = g.Dir
+	if cmd.Path, err = filepath.Abs(cmd.Path); err != nil {
+		return err
+	}
+	p, err := Start(cmd, g.Path(name+".log"))
+	if err == nil {
+		g.Running[name] = p
+	}
+	return err
+}
+
+// Kill ends all processes, and keeps their logs.
+func (g *Group) Kill() {
+	for _, p := range g.Running {
+		p.Kill()
+	}
+}
+
+// Close ends all processes, and removes the directory.
+func (g *Group) Close() error {
+	g.Kill()
+	return os.RemoveAll(g.Dir)
+}

@@ -1,0 +1,44 @@
+package process
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"sync"
+)
+
+var usedAddresses sync.Map
+
+// FreeAddress returns an unused loopback address, and never the same one twice. It panics if it cannot listen.
+func FreeAddress() string {
+	for {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			panic(err)
+		}
+		address := listener.Addr().String()
+		listener.Close()
+		if _, used := usedAddresses.LoadOrStore(address, true); !used {
+			return address
+		}
+	}
+}
+
+// Get returns the body of a response, whose status must be 200.
+func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := c.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("GET %s: %s", url, response.Status)
+	}
+	return io.ReadAll(response.Body)
+}
