@@ -1,4 +1,4 @@
-# All that people and CI do with this repository. Recipes stay short: what needs thought is a program below e2e or hack.
+# Entry points for developers and CI. Keep recipes short, and put logic into programs under e2e or hack.
 SHELL := /bin/bash -o pipefail
 .DEFAULT_GOAL := help
 
@@ -131,7 +131,7 @@ conformance: seed bin/metacluster bin/metapilot bin/gotestsum ## Upstream's api-
 	SUITE=conformance RUN='$(value RUN)' hack/e2e
 
 .PHONY: e2e-kvass
-e2e-kvass: seed bin/gotestsum ## kvass with real Prometheus servers, judged by what they scrape (half an hour); RUN=<regexp> picks some
+e2e-kvass: seed bin/gotestsum ## kvass with real Prometheus servers, checking what they scrape (half an hour); RUN=<regexp> picks some
 	cd e2e && ../bin/gotestsum --format standard-verbose -- ./kvass -count=1 -timeout 2h -run '$(value RUN)'
 
 .PHONY: e2e-migration
@@ -205,7 +205,7 @@ lint: bin/golangci-lint ## Run the linters
 .PHONY: verify
 verify: generate console-assets lint ## Regenerate and lint; fail if that changes a file
 	@changed=$$(git status --porcelain); test -z "$$changed" || \
-		{ echo "$$changed"; echo "make verify: these files are not committed as they should be: run make generate and commit"; exit 1; }
+		{ echo "$$changed"; echo "make verify: these files are out of date; run make generate and commit"; exit 1; }
 
 .PHONY: bench-metacluster
 bench-metacluster: assets ## Start time and memory of the local meta cluster

@@ -1,5 +1,4 @@
-// Package bench writes down what a bench has measured: a table for people and rows of JSON for programs, in the form that every bench of
-// the project shares. It measures nothing itself.
+// Package bench reports the results of benchmarks, as a table and as JSON.
 package bench
 
 import (
@@ -58,7 +57,7 @@ func Plain(metric, unit string, ours float64, how string) Row {
 	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "-", How: how}
 }
 
-// Beside adds what a rival did in the same run.
+// Beside adds a competitor's result from the same run.
 func (r Row) Beside(rival string, value float64) Row {
 	r.Rivals = maps.Clone(r.Rivals)
 	if r.Rivals == nil {
@@ -68,7 +67,7 @@ func (r Row) Beside(rival string, value float64) Row {
 	return r
 }
 
-// Percentile returns the least value that at least so many percent of the values do not exceed, by the nearest rank.
+// Percentile returns the nearest-rank percentile.
 func Percentile(values []float64, percent int) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	rank := (len(sorted)*percent + 99) / 100
@@ -85,7 +84,7 @@ func Median(values []float64) float64 {
 	return (sorted[middle-1] + sorted[middle]) / 2
 }
 
-// Read the rows that a bench wrote last; none if there are none.
+// Read returns the rows of a benchmark's last run, if any.
 func Read(folder, name string) (rows []Row, err error) {
 	raw, err := os.ReadFile(filepath.Join(folder, name+".json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -95,7 +94,7 @@ func Read(folder, name string) (rows []Row, err error) {
 		err = json.Unmarshal(raw, &rows)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading what bench %s wrote last: %w", name, err)
+		return nil, fmt.Errorf("reading the last results of bench %s: %w", name, err)
 	}
 	return rows, nil
 }
@@ -132,7 +131,7 @@ func writeTable(out io.Writer, rows []Row) {
 	w.Flush()
 }
 
-// rivals are the names of all that were measured beside us.
+// rivals returns the names of all competitors.
 func rivals(rows []Row) []string {
 	all := map[string]bool{}
 	for _, r := range rows {
@@ -155,7 +154,7 @@ func number(v *float64) string {
 	if v == nil {
 		return "-"
 	}
-	if *v > 0 && *v < 1 { // or 0.34 would look as if it held an aim of 0.3
+	if *v > 0 && *v < 1 { // so that 0.34 does not seem to meet a target of 0.3
 		return fmt.Sprintf("%.2f", *v)
 	}
 	return fmt.Sprintf("%.1f", *v)

@@ -22,7 +22,7 @@ func TestRepositoryKeepsTheRules(t *testing.T) {
 			t.Errorf("%s was not read, so the rules may have seen little of the repository", known)
 		}
 	}
-	for _, p := range judge(repository) {
+	for _, p := range checkAll(repository) {
 		t.Error(p)
 	}
 }
@@ -65,7 +65,7 @@ func functions(n int, head string, lines int) string {
 	return "// Package x.\npackage x\n" + strings.Repeat(one, n)
 }
 
-func judgeFiles(t *testing.T, files map[string]string) []string {
+func checkSources(t *testing.T, files map[string]string) []string {
 	t.Helper()
 	root := fstest.MapFS{}
 	for name, text := range files {
@@ -76,7 +76,7 @@ func judgeFiles(t *testing.T, files map[string]string) []string {
 		t.Fatal(err)
 	}
 	var all []string
-	for _, p := range judge(parsed) {
+	for _, p := range checkAll(parsed) {
 		all = append(all, p.String())
 	}
 	return all
@@ -89,11 +89,11 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 	}{
 		"component imports component": {
 			map[string]string{"scaler/actuator/act.go": source("actuator", "fmt", "~/operators/etcd")},
-			[]string{"scaler/actuator/act.go:3: scaler imports operators/etcd; components meet in the API server, so read there what the other one writes, or move what both need to internal"},
+			[]string{"scaler/actuator/act.go:3: scaler imports operators/etcd; components communicate through the API server, so read the object there, or move what both need to internal"},
 		},
 		"test of a component imports another component": {
 			map[string]string{"gitops/render_test.go": source("gitops", "~/recommender/model")},
-			[]string{"gitops/render_test.go:2: gitops imports recommender/model; components meet in the API server, so read there what the other one writes, or move what both need to internal"},
+			[]string{"gitops/render_test.go:2: gitops imports recommender/model; components communicate through the API server, so read the object there, or move what both need to internal"},
 		},
 		"component imports cmd": {
 			map[string]string{"operators/tenant/act.go": source("tenant", "~/cmd/master-operator/options")},
@@ -113,7 +113,7 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 		},
 		"internal imports a component": {
 			map[string]string{"internal/podresize/resize.go": source("podresize", "~/operators/etcd")},
-			[]string{"internal/podresize/resize.go:2: internal imports operators/etcd; internal serves every component and knows none, so take the value as an argument, or move the code into the component"},
+			[]string{"internal/podresize/resize.go:2: internal imports operators/etcd; internal must not depend on a component, so take the value as an argument, or move the code into the component"},
 		},
 		"api imports ours": {
 			map[string]string{"api/v1alpha1/types.go": source("v1alpha1", "~/internal/units")},
@@ -121,13 +121,13 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 		},
 		"api imports more than apimachinery": {
 			map[string]string{"api/v1alpha1/types.go": source("v1alpha1", "k8s.io/api/core/v1", "k8s.io/apimachinery/pkg/runtime")},
-			[]string{"api/v1alpha1/types.go:2: api imports k8s.io/api/core/v1; api rests on k8s.io/apimachinery and the standard library alone, so declare the type here, or move the code out of api"},
+			[]string{"api/v1alpha1/types.go:2: api imports k8s.io/api/core/v1; api may import only k8s.io/apimachinery and the standard library, so declare the type here, or move the code out of api"},
 		},
-		"folder outside the house": {
+		"unknown directory": {
 			map[string]string{"pkg/cache/doc.go": "// Package cache.\n" + source("cache")},
-			[]string{"pkg/cache/doc.go:2: lies in no room of the house; move it to one of api, charts, cmd, console, e2e, etcdagent, forecast, gateway, gitops, hack, internal, kvass, operators, recommender, scaler"},
+			[]string{"pkg/cache/doc.go:2: is in an unknown top-level directory; move it to one of api, charts, cmd, console, e2e, etcdagent, forecast, gateway, gitops, hack, internal, kvass, operators, recommender, scaler"},
 		},
-		"lean binary links controller code from afar": {
+		"sidecar binary links controller code from afar": {
 			map[string]string{
 				"cmd/kvass/main.go":         source("main", "~/kvass/coordinator"),
 				"kvass/coordinator/loop.go": source("coordinator", "~/internal/apply"),
@@ -143,43 +143,43 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 				"scaler/controller.go":         source("scaler", "~/scaler/calendar"),
 				"scaler/simulate/component.go": source("simulate", "~/scaler/calendar"),
 			},
-			[]string{`cmd/metapilot/main.go:1: cmd/metapilot reads time zones (cmd/metapilot -> scaler/simulate -> scaler/calendar), and images have no files of them; import _ "time/tzdata" there`},
+			[]string{`cmd/metapilot/main.go:1: cmd/metapilot reads time zones (cmd/metapilot -> scaler/simulate -> scaler/calendar), and images have no zoneinfo files; import _ "time/tzdata" there`},
 		},
-		"lean binary links another component": {
+		"sidecar binary links another component": {
 			map[string]string{
 				"cmd/kvass/main.go":      source("main", "~/scaler/actuator"),
 				"scaler/actuator/doc.go": source("actuator", "sigs.k8s.io/controller-runtime"),
 			},
 			[]string{"cmd/kvass/main.go:2: cmd/kvass links scaler/actuator (cmd/kvass); it must not carry controller code, so move what needs this to a package that it does not import"},
 		},
-		"pure room does I/O": {
+		"pure package does I/O": {
 			map[string]string{"operators/etcd/plan/quorum/quorum.go": source("quorum", "os/exec", "net/http")},
 			[]string{
-				"operators/etcd/plan/quorum/quorum.go:2: pure room operators/etcd/plan/quorum imports os/exec; observe outside, and take what was found as a value",
-				"operators/etcd/plan/quorum/quorum.go:3: pure room operators/etcd/plan/quorum imports net/http; observe outside, and take what was found as a value (net/netip is one)",
+				"operators/etcd/plan/quorum/quorum.go:2: pure package operators/etcd/plan/quorum imports os/exec; do the I/O in the caller, and pass the result as a value",
+				"operators/etcd/plan/quorum/quorum.go:3: pure package operators/etcd/plan/quorum imports net/http; do the I/O in the caller, and pass the result as a value (net/netip is one)",
 			},
 		},
-		"pure room waits, locks and draws": {
+		"pure package waits, locks and uses randomness": {
 			map[string]string{"kvass/assign/assign.go": source("assign", "context", "sync/atomic", "math/rand/v2")},
 			[]string{
-				"kvass/assign/assign.go:2: pure room kvass/assign imports context; nothing waits here, so leave cancelling to the caller",
-				"kvass/assign/assign.go:3: pure room kvass/assign imports sync/atomic; arguments are read-only and results new, so there is nothing to lock",
-				"kvass/assign/assign.go:4: pure room kvass/assign imports math/rand/v2; take the drawn numbers, or a function that draws them, as an argument",
+				"kvass/assign/assign.go:2: pure package kvass/assign imports context; nothing waits here, so leave cancelling to the caller",
+				"kvass/assign/assign.go:3: pure package kvass/assign imports sync/atomic; arguments are read-only and results new, so there is nothing to lock",
+				"kvass/assign/assign.go:4: pure package kvass/assign imports math/rand/v2; pass the random numbers, or their generator, as an argument",
 			},
 		},
-		"pure room imports an impure one": {
+		"pure package imports an impure one": {
 			map[string]string{"scaler/plan/plan.go": source("plan", "~/internal/pki")},
-			[]string{"scaler/plan/plan.go:2: pure room scaler/plan imports internal/pki; pure rooms import only each other, so take the value as an argument, or move its type into a pure room"},
+			[]string{"scaler/plan/plan.go:2: pure package scaler/plan imports internal/pki; pure packages import only each other, so take the value as an argument, or move its type into a pure package"},
 		},
-		"pure room imports a library": {
+		"pure package imports a library": {
 			map[string]string{"recommender/model/model.go": source("model", "k8s.io/client-go/kubernetes")},
-			[]string{"recommender/model/model.go:2: pure room recommender/model imports k8s.io/client-go/kubernetes; only the value libraries that archtest names may be imported, so take a value of our own as an argument"},
+			[]string{"recommender/model/model.go:2: pure package recommender/model imports k8s.io/client-go/kubernetes; only the value libraries that archtest names may be imported, so take a value of our own as an argument"},
 		},
-		"pure room reads the clock": {
+		"pure package reads the clock": {
 			map[string]string{"scaler/cause/cause.go": source("cause", "clock time") + "var now = clock.Now\nvar age = clock.Since(now())\n"},
 			[]string{
-				"scaler/cause/cause.go:3: pure room scaler/cause uses time.Now; time is data: compare with the field Now of what was observed, and return how long to wait as Recheck",
-				"scaler/cause/cause.go:4: pure room scaler/cause uses time.Since; time is data: compare with the field Now of what was observed, and return how long to wait as Recheck",
+				"scaler/cause/cause.go:3: pure package scaler/cause uses time.Now; use the field Now of the observed state, and return how long to wait as Recheck",
+				"scaler/cause/cause.go:4: pure package scaler/cause uses time.Since; use the field Now of the observed state, and return how long to wait as Recheck",
 			},
 		},
 		"package of everything": {
@@ -211,7 +211,7 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 				"operators/etcd/controller.go": functions(1, "func (r *Reconciler) Reconcile()", 41),
 				"operators/etcd/observe.go":    functions(20, "func observe()", 3),
 			},
-			[]string{"operators/etcd/controller.go:3: Reconcile of 41 lines, over the budget of 40; let it read as a sentence: observe, decide, act, tell"},
+			[]string{"operators/etcd/controller.go:3: Reconcile of 41 lines, over the budget of 40; split it into observe, decide, act and report"},
 		},
 		"more than a tenth of the functions are very long": {
 			map[string]string{"internal/pki/a.go": functions(8, "func a()", 2), "internal/pki/b.go": functions(2, "func b()", 36)},
@@ -220,14 +220,14 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := judgeFiles(t, tc.files); !slices.Equal(got, tc.want) {
+			if got := checkSources(t, tc.files); !slices.Equal(got, tc.want) {
 				t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(tc.want, "\n"))
 			}
 		})
 	}
 }
 
-func TestWhatTheHouseAllows(t *testing.T) {
+func TestAllowedCode(t *testing.T) {
 	for name, files := range map[string]map[string]string{
 		"imports downwards": {
 			"cmd/metapilot/main.go":        source("main", "~/cmd/metapilot/command", "~/scaler/record", "~/internal/pki", "~/api/v1alpha1"),
@@ -246,22 +246,22 @@ func TestWhatTheHouseAllows(t *testing.T) {
 			"kvass/wire/wire_test.go":    source("wire") + strings.Repeat("\n", 1000),
 			"internal/pki/pki_test.go":   functions(9, "func a()", 50),
 		},
-		"lean binary whose tests are not lean": {
+		"sidecar binary whose tests are not lean": {
 			"cmd/kvass/main.go":                       source("main", "~/kvass/coordinator"),
 			"kvass/coordinator/loop_test.go":          source("coordinator", "~/internal/testenv"),
 			"internal/testing/testenv/environment.go": source("testenv", "sigs.k8s.io/controller-runtime/pkg/envtest"),
 		},
-		"values in pure rooms": {
+		"values in pure packages": {
 			"scaler/plan/plan.go": source("plan", "fmt", "net/netip", "time", "~/scaler/cause", "~/internal/format/units",
 				"k8s.io/apimachinery/pkg/api/resource") + "const age = time.Hour\nvar end = time.Unix(0, 0)\n",
 			"recommender/estimator/estimator.go": source("estimator", "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util"),
 		},
-		"names that only begin like a room's or a package's": {
+		"names that only begin like a listed one": {
 			"scaler/planner/clock.go":  source("planner", "os", "time") + "var now = time.Now()\n",
 			"scaler/cause/address.go":  source("cause", "contextual", "network"),
 			"internal/commons/sort.go": source("commons"),
 		},
-		"code that nobody writes": {
+		"generated and vendored code": {
 			"api/v1alpha1/zz_generated.deepcopy.go": source("v1alpha1", "k8s.io/api/core/v1") + strings.Repeat("\n", 1000),
 			"api/client/client.go":                  "// Code generated by client-gen. DO NOT EDIT.\n\n" + source("client", "k8s.io/client-go/rest"),
 			"scaler/plan/testdata/src/a.go":         "not Go at all",
@@ -276,7 +276,7 @@ func TestWhatTheHouseAllows(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := judgeFiles(t, files); len(got) != 0 {
+			if got := checkSources(t, files); len(got) != 0 {
 				t.Errorf("got, although nothing is wrong:\n%s", strings.Join(got, "\n"))
 			}
 		})

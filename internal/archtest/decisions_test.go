@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Branches that grow beside each other take the same number, and then "ADR 19" is two.
-func TestEachDecisionHasANumberOfItsOwn(t *testing.T) {
+// Parallel branches can pick the same number.
+func TestADRNumbersAreUnique(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(findRoot(t), "docs/adr/*.md"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("there are %d decisions: %v", len(files), err)
@@ -30,7 +30,8 @@ func TestEachDecisionHasANumberOfItsOwn(t *testing.T) {
 		if other := has[number]; other != "" {
 			t.Errorf("%s and %s have the same number: give the newer one the next that is free", other, name)
 		}
-		if has[number] = name; !strings.HasPrefix(string(text), fmt.Sprintf("# %d. ", number)) {
+		has[number] = name
+		if !strings.HasPrefix(string(text), fmt.Sprintf("# %d. ", number)) {
 			t.Errorf("%s: begin it with \"# %d. \" and its title", name, number)
 		}
 	}

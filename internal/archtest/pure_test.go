@@ -6,9 +6,8 @@ import (
 	"slices"
 )
 
-// pureRooms are the folders, and all below them, whose code is a function of its arguments: same input, same bytes. part and addon of
-// the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
-var pureRooms = []string{
+// purePackages, and the packages below them, must be deterministic: no I/O, clock or randomness.
+var purePackages = []string{
 	"operators/*/plan", "operators/*/*/plan", "operators/internal/cmdline", "operators/internal/etcdflags",
 	"operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
 	"operators/internal/podspec", "operators/internal/restorefit",
@@ -27,7 +26,7 @@ var pureRooms = []string{
 	"e2e/metacluster/supervisor/plan",
 }
 
-// valueLibraries are the packages of others that pure rooms may import: values and arithmetic only.
+// valueLibraries are the other packages that pure packages may import: types and arithmetic only.
 var valueLibraries = []string{
 	module + "/api/v1alpha1",
 	"k8s.io/api/apps/v1", "k8s.io/api/core/v1", "k8s.io/api/policy/v1", // what a plan renders
@@ -45,27 +44,27 @@ var valueLibraries = []string{
 	"k8s.io/apimachinery/pkg/apis/meta/v1",
 	"k8s.io/apimachinery/pkg/types",
 	"k8s.io/apimachinery/pkg/util/intstr",
-	"sigs.k8s.io/yaml", // of tables that are part of a program
-	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1", // as which they are kept
+	"sigs.k8s.io/yaml", // embedded tables
+	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1", // histogram checkpoints
 	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util",           // decaying histograms
 }
 
-// impure are the parts of the standard library that pure rooms do without, each with all packages below it, and the way out.
+// impure lists the forbidden parts of the standard library, including subpackages, with advice.
 var impure = []struct{ path, instead string }{
 	{"context", "nothing waits here, so leave cancelling to the caller"},
-	{"net", "observe outside, and take what was found as a value (net/netip is one)"},
-	{"os", "observe outside, and take what was found as a value"},
-	{"syscall", "observe outside, and take what was found as a value"},
-	{"log", "say it in the plan's reason and message; the caller tells"},
+	{"net", "do the I/O in the caller, and pass the result as a value (net/netip is one)"},
+	{"os", "do the I/O in the caller, and pass the result as a value"},
+	{"syscall", "do the I/O in the caller, and pass the result as a value"},
+	{"log", "return a reason and message in the plan, for the caller to log"},
 	{"sync", "arguments are read-only and results new, so there is nothing to lock"},
-	{"math/rand", "take the drawn numbers, or a function that draws them, as an argument"},
-	{"crypto/rand", "take the drawn numbers, or a function that draws them, as an argument"},
+	{"math/rand", "pass the random numbers, or their generator, as an argument"},
+	{"crypto/rand", "pass the random numbers, or their generator, as an argument"},
 }
 
 func pure(folder string) bool {
 	for ; folder != "."; folder = path.Dir(folder) {
-		if slices.ContainsFunc(pureRooms, func(room string) bool {
-			matched, _ := path.Match(room, folder) // the patterns are ours and well-formed
+		if slices.ContainsFunc(purePackages, func(pattern string) bool {
+			matched, _ := path.Match(pattern, folder) // the patterns are ours and well-formed
 			return matched
 		}) {
 			return true
@@ -83,22 +82,22 @@ func checkPureImports(t tree) []problem {
 	var found []problem
 	for _, f := range pureFiles(t) {
 		for _, i := range f.imports {
-			if instead := wayOut(i.name); instead != "" {
-				found = append(found, problem{f.path, i.line, fmt.Sprintf("pure room %s imports %s", f.folder(), shown(i.name)), instead})
+			if instead := pureImportAdvice(i.name); instead != "" {
+				found = append(found, problem{f.path, i.line, fmt.Sprintf("pure package %s imports %s", f.folder(), shown(i.name)), instead})
 			}
 		}
 	}
 	return found
 }
 
-// wayOut is what a pure room does instead of importing a package; empty if it may import it.
-func wayOut(imported string) string {
+// pureImportAdvice returns what a pure package should do instead of an import, or "" if the import is allowed.
+func pureImportAdvice(imported string) string {
 	folder, own := ours(imported)
 	switch {
 	case own && pure(folder), imported == "net/netip", slices.Contains(valueLibraries, imported):
 		return ""
 	case own:
-		return "pure rooms import only each other, so take the value as an argument, or move its type into a pure room"
+		return "pure packages import only each other, so take the value as an argument, or move its type into a pure package"
 	case !standard(imported):
 		return "only the value libraries that archtest names may be imported, so take a value of our own as an argument"
 	}
@@ -114,8 +113,8 @@ func checkClock(t tree) []problem {
 	var found []problem
 	for _, f := range pureFiles(t) {
 		for _, c := range f.clock {
-			found = append(found, problem{f.path, c.line, fmt.Sprintf("pure room %s uses %s", f.folder(), c.name),
-				"time is data: compare with the field Now of what was observed, and return how long to wait as Recheck"})
+			found = append(found, problem{f.path, c.line, fmt.Sprintf("pure package %s uses %s", f.folder(), c.name),
+				"use the field Now of the observed state, and return how long to wait as Recheck"})
 		}
 	}
 	return found

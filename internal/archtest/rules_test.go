@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// module is where the import paths of this repository start; those of the modules below it go on with their folder.
+// module is the prefix of all import paths in this repository.
 const module = "github.com/metapilot/metapilot"
 
 // problem says what is wrong at a place, and what to do instead.
@@ -23,8 +23,8 @@ func (p problem) String() string {
 	return fmt.Sprintf("%s:%d: %s; %s", p.path, p.line, p.wrong, p.instead)
 }
 
-// judge applies every rule.
-func judge(t tree) []problem {
+// checkAll applies every rule.
+func checkAll(t tree) []problem {
 	var all []problem
 	for _, rule := range []func(tree) []problem{
 		checkDirections, checkAPI, checkLinks, checkZones, checkPureImports, checkClock, checkNames,
@@ -38,7 +38,7 @@ func judge(t tree) []problem {
 var components = []string{"operators", "recommender", "scaler", "kvass", "gitops", "etcdagent", "gateway"}
 
 // importable lists what each top-level directory may import besides itself: cmd -> forecast -> components -> internal
-// -> api. e2e and hack use the whole product from outside, so they have the same rights as cmd.
+// -> api. e2e and hack use the whole product from outside, so they may import what cmd may.
 var importable = map[string][]string{
 	"api":         {},
 	"charts":      {},
@@ -57,8 +57,8 @@ var importable = map[string][]string{
 	"hack":        append([]string{"forecast", "internal", "api"}, components...),
 }
 
-// roomOf is the room that a folder lies in: its first element, but each binary has a room of its own below cmd.
-func roomOf(folder string) string {
+// layerOf returns a folder's top-level directory, or cmd/<binary>.
+func layerOf(folder string) string {
 	elements := strings.SplitN(folder, "/", 3)
 	if elements[0] == "cmd" && len(elements) > 1 {
 		return path.Join(elements[:2]...)
@@ -66,8 +66,8 @@ func roomOf(folder string) string {
 	return elements[0]
 }
 
-// kindOf is the key of a room in importable.
-func kindOf(room string) string { return strings.SplitN(room, "/", 2)[0] }
+// kindOf returns a layer's key in importable.
+func kindOf(layer string) string { return strings.SplitN(layer, "/", 2)[0] }
 
 // ours returns the folder of an imported package if it is one of this repository.
 func ours(imported string) (folder string, ok bool) { return strings.CutPrefix(imported, module+"/") }
@@ -80,7 +80,7 @@ func standard(imported string) bool {
 	return !strings.Contains(first, ".")
 }
 
-// within tells whether a slashed path is the given one or lies below it.
+// within reports whether a slash-separated path is parent or below it.
 func within(name, parent string) bool { return name == parent || strings.HasPrefix(name, parent+"/") }
 
 func withinAny(name string, parents []string) bool {
@@ -91,36 +91,36 @@ func withinAny(name string, parents []string) bool {
 func checkDirections(t tree) []problem {
 	var found []problem
 	for _, f := range t {
-		room := roomOf(f.folder())
-		allowed, known := importable[kindOf(room)]
+		layer := layerOf(f.folder())
+		allowed, known := importable[kindOf(layer)]
 		if !known {
-			found = append(found, problem{f.path, f.pkg.line, "lies in no room of the house",
+			found = append(found, problem{f.path, f.pkg.line, "is in an unknown top-level directory",
 				"move it to one of " + strings.Join(slices.Sorted(maps.Keys(importable)), ", ")})
 			continue
 		}
 		for _, i := range f.imports {
 			folder, own := ours(i.name)
-			to := roomOf(folder)
-			if !own || to == room || slices.Contains(allowed, to) || f.test() && to == "internal" {
+			to := layerOf(folder)
+			if !own || to == layer || slices.Contains(allowed, to) || f.test() && to == "internal" {
 				continue
 			}
-			found = append(found, problem{f.path, i.line, fmt.Sprintf("%s imports %s", room, folder), detour(room, to)})
+			found = append(found, problem{f.path, i.line, fmt.Sprintf("%s imports %s", layer, folder), importAdvice(layer, to)})
 		}
 	}
 	return found
 }
 
-// detour is what to do instead of an import from one room to another.
-func detour(from, to string) string {
+// importAdvice returns what to do instead of a forbidden import.
+func importAdvice(from, to string) string {
 	switch {
 	case kindOf(to) == "cmd":
 		return "nothing imports cmd, so move what both need to internal or into a component"
 	case from == "api":
 		return "api imports nothing of ours, so move the type to api, or what uses it out of api"
 	case from == "internal":
-		return "internal serves every component and knows none, so take the value as an argument, or move the code into the component"
+		return "internal must not depend on a component, so take the value as an argument, or move the code into the component"
 	case slices.Contains(components, from) && slices.Contains(components, to):
-		return "components meet in the API server, so read there what the other one writes, or move what both need to internal"
+		return "components communicate through the API server, so read the object there, or move what both need to internal"
 	}
 	return "imports go cmd -> forecast -> components -> internal -> api, so move what both need to internal"
 }
@@ -139,41 +139,41 @@ func checkScalerImports(t tree) []problem {
 	return found
 }
 
-// checkAPI keeps api light for those who import our types: every dependency of it becomes theirs. What its tests need does not.
+// checkAPI limits the dependencies of api, because everyone who imports the types inherits them.
 func checkAPI(t tree) []problem {
 	var found []problem
 	for _, f := range t.production() {
-		if roomOf(f.folder()) != "api" {
+		if layerOf(f.folder()) != "api" {
 			continue
 		}
 		for _, i := range f.imports {
 			if _, own := ours(i.name); !own && !standard(i.name) && !within(i.name, "k8s.io/apimachinery") {
 				found = append(found, problem{f.path, i.line, "api imports " + i.name,
-					"api rests on k8s.io/apimachinery and the standard library alone, so declare the type here, or move the code out of api"})
+					"api may import only k8s.io/apimachinery and the standard library, so declare the type here, or move the code out of api"})
 			}
 		}
 	}
 	return found
 }
 
-// lean is the binary that runs as a sidecar in other people's pods, and so has to stay small and without controller code.
-const lean = "cmd/kvass"
+// sidecarBinary runs in users' Prometheus pods, so it must stay small and free of controller code.
+const sidecarBinary = "cmd/kvass"
 
-// tooHeavy is what the lean binary must not link.
+// tooHeavy is what the sidecar binary must not link.
 var tooHeavy = []string{module + "/operators", module + "/recommender", module + "/scaler", "sigs.k8s.io/controller-runtime"}
 
-// checkLinks looks at all our packages that the lean binary links, however far away.
+// checkLinks checks the sidecar binary's transitive imports.
 func checkLinks(t tree) []problem {
-	ways := linked(t.production(), lean, tooHeavy)
+	chains := linked(t.production(), sidecarBinary, tooHeavy)
 	var found []problem
 	for _, f := range t.production() {
-		way, ok := ways[f.folder()]
+		chain, ok := chains[f.folder()]
 		if !ok {
 			continue
 		}
 		for _, i := range f.imports {
 			if withinAny(i.name, tooHeavy) {
-				found = append(found, problem{f.path, i.line, fmt.Sprintf("%s links %s (%s)", lean, shown(i.name), way),
+				found = append(found, problem{f.path, i.line, fmt.Sprintf("%s links %s (%s)", sidecarBinary, shown(i.name), chain),
 					"it must not carry controller code, so move what needs this to a package that it does not import"})
 			}
 		}
@@ -181,14 +181,14 @@ func checkLinks(t tree) []problem {
 	return found
 }
 
-// linked returns the folders of a binary and of what it imports of ours, each with the way there. It does not go on from
-// what is too heavy: the import of that is the fault.
+// linked returns the repository's packages that a binary links, each with its import chain. It does not follow imports of
+// tooHeavy.
 func linked(t tree, binary string, tooHeavy []string) map[string]string {
 	next := map[string][]string{}
-	ways := map[string]string{}
+	chains := map[string]string{}
 	for _, f := range t {
 		if within(f.folder(), binary) {
-			ways[f.folder()] = f.folder()
+			chains[f.folder()] = f.folder()
 		}
 		for _, i := range f.imports {
 			if folder, own := ours(i.name); own && !withinAny(i.name, tooHeavy) {
@@ -196,42 +196,42 @@ func linked(t tree, binary string, tooHeavy []string) map[string]string {
 			}
 		}
 	}
-	for queue := slices.Sorted(maps.Keys(ways)); len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Sorted(maps.Keys(chains)); len(queue) > 0; queue = queue[1:] {
 		for _, folder := range next[queue[0]] {
-			if _, known := ways[folder]; !known {
-				ways[folder] = ways[queue[0]] + " -> " + folder
+			if _, known := chains[folder]; !known {
+				chains[folder] = chains[queue[0]] + " -> " + folder
 				queue = append(queue, folder)
 			}
 		}
 	}
-	return ways
+	return chains
 }
 
-// zoned reads time zones by their names.
-const zoned = "scaler/calendar"
+// timeZonePackage loads time zones by name.
+const timeZonePackage = "scaler/calendar"
 
-// checkZones: images have no files of time zones, so that a binary that reads schedules has to bring them along.
+// checkZones requires binaries that load time zones to embed them, because images have no zoneinfo files.
 func checkZones(t tree) []problem {
 	var found []problem
-	brings := map[string]bool{}
+	embeds := map[string]bool{}
 	for _, f := range t.production() {
 		for _, i := range f.imports {
-			brings[f.folder()] = brings[f.folder()] || i.name == "time/tzdata"
+			embeds[f.folder()] = embeds[f.folder()] || i.name == "time/tzdata"
 		}
 	}
 	for _, f := range t.production() {
-		if f.pkg.name != "main" || path.Base(f.path) != "main.go" || kindOf(roomOf(f.folder())) != "cmd" || brings[f.folder()] {
+		if f.pkg.name != "main" || path.Base(f.path) != "main.go" || kindOf(layerOf(f.folder())) != "cmd" || embeds[f.folder()] {
 			continue
 		}
-		if way, reads := linked(t.production(), f.folder(), nil)[zoned]; reads {
-			found = append(found, problem{f.path, f.pkg.line, fmt.Sprintf("%s reads time zones (%s), and images have no files of them", f.folder(), way),
+		if chain, reads := linked(t.production(), f.folder(), nil)[timeZonePackage]; reads {
+			found = append(found, problem{f.path, f.pkg.line, fmt.Sprintf("%s reads time zones (%s), and images have no zoneinfo files", f.folder(), chain),
 				`import _ "time/tzdata" there`})
 		}
 	}
 	return found
 }
 
-// checkNames refuses packages that are named after nothing, since everything fits into them.
+// checkNames rejects generic package names.
 func checkNames(t tree) []problem {
 	var found []problem
 	seen := map[string]bool{}

@@ -54,7 +54,7 @@ func checkReconcilers(t tree) []problem {
 		for _, fn := range f.funcs {
 			if fn.method && fn.name == "Reconcile" && fn.lines > reconcileBudget {
 				found = append(found, problem{f.path, fn.line, fmt.Sprintf("Reconcile of %d lines, over the budget of %d", fn.lines, reconcileBudget),
-					"let it read as a sentence: observe, decide, act, tell"})
+					"split it into observe, decide, act and report"})
 			}
 		}
 	}

@@ -17,22 +17,22 @@ import (
 type tree []file
 
 type file struct {
-	path    string // below the repository's root, with slashes
-	pkg     spot   // the package clause
+	path    string   // below the repository's root, with slashes
+	pkg     position // the package clause
 	lines   int
-	imports []spot // of import paths
-	clock   []spot // of functions that read the clock or wait for it
+	imports []position // of import paths
+	clock   []position // of functions that read the clock or wait for it
 	funcs   []function
 }
 
-// spot is a name and where it stands.
-type spot struct {
+// position is a name and its line.
+type position struct {
 	name string
 	line int
 }
 
 type function struct {
-	spot
+	position
 	method bool
 	lines  int // from func to the closing brace, both counted
 }
@@ -48,7 +48,7 @@ func (t tree) production() tree {
 // clockNames are what the package time offers beyond values and arithmetic.
 var clockNames = []string{"Now", "Since", "Until", "Sleep", "After", "Tick", "NewTimer", "NewTicker", "AfterFunc"}
 
-// parseTree reads all modules below root. It leaves out generated code, because nobody could follow advice about it.
+// parseTree reads all modules below root, except for generated code.
 func parseTree(root fs.FS) (tree, error) {
 	var t tree
 	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
@@ -79,21 +79,21 @@ func parseTree(root fs.FS) (tree, error) {
 
 func describe(fset *token.FileSet, name string, source []byte, syntax *ast.File) file {
 	line := func(p token.Pos) int { return fset.Position(p).Line }
-	f := file{path: name, pkg: spot{syntax.Name.Name, line(syntax.Package)}, lines: bytes.Count(source, []byte("\n"))}
+	f := file{path: name, pkg: position{syntax.Name.Name, line(syntax.Package)}, lines: bytes.Count(source, []byte("\n"))}
 	for _, spec := range syntax.Imports {
 		imported, _ := strconv.Unquote(spec.Path.Value) // the parser has seen that it is a string
-		f.imports = append(f.imports, spot{imported, line(spec.Pos())})
+		f.imports = append(f.imports, position{imported, line(spec.Pos())})
 	}
 	clock := clockIn(syntax)
 	ast.Inspect(syntax, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
 			if x, ok := n.X.(*ast.Ident); ok && x.Name == clock && slices.Contains(clockNames, n.Sel.Name) {
-				f.clock = append(f.clock, spot{"time." + n.Sel.Name, line(n.Pos())})
+				f.clock = append(f.clock, position{"time." + n.Sel.Name, line(n.Pos())})
 			}
 		case *ast.FuncDecl:
 			start := line(n.Pos())
-			f.funcs = append(f.funcs, function{spot{n.Name.Name, start}, n.Recv != nil, line(n.End()) - start + 1})
+			f.funcs = append(f.funcs, function{position{n.Name.Name, start}, n.Recv != nil, line(n.End()) - start + 1})
 		}
 		return true
 	})

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// request is one of the scaler's, as the API server has written it down.
+// request is an audit event of the scaler.
 type request struct {
 	Stage                    string
 	RequestURI               string
@@ -21,7 +21,7 @@ type request struct {
 	StageTimestamp           time.Time
 }
 
-// requests are all that the API server has written down, but for those that are still going on.
+// requests returns the completed requests and started watches of the audit log.
 func (p *plane) requests() (all []request, err error) {
 	file, err := os.Open(p.audit)
 	if err != nil {
@@ -42,7 +42,7 @@ func (p *plane) requests() (all []request, err error) {
 	return all, lines.Err()
 }
 
-// what is asked for, in a person's words.
+// what returns the verb and resource, such as "list pods".
 func (r *request) what() string {
 	what := r.Verb + " " + r.ObjectRef.Resource
 	if r.ObjectRef.APIGroup == usageGroup { // or they would be taken for pods themselves
@@ -54,7 +54,7 @@ func (r *request) what() string {
 	return what
 }
 
-// between are the requests that came in from one time to another, by what they ask for.
+// between counts the requests of a period by verb and resource.
 func between(all []request, from, until time.Time) map[string]int {
 	n := map[string]int{}
 	for i := range all {
@@ -65,9 +65,8 @@ func between(all []request, from, until time.Time) map[string]int {
 	return n
 }
 
-// unlimited are lists of everything at once, by what they are of. An API server without a cache, as this one, keeps to a limit also where any state is good
-// enough; others are asked to stream by the program as it is shipped. A list again of what fitted one page before has no limit, for it is asked from a version
-// on, which API servers with a cache answer from it (client-go, tools/cache/reflector.go). The metrics API knows no limit: questions to it are counted apart.
+// unlimited counts unpaginated lists by resource. It skips relists from a resource version, which client-go's reflector
+// sends without a limit so that the watch cache serves them. The metrics API has no pagination, and is counted separately.
 func unlimited(all []request) (lists map[string]int, usage int) {
 	lists = map[string]int{}
 	for i := range all {
@@ -79,12 +78,12 @@ func unlimited(all []request) (lists map[string]int, usage int) {
 			usage++
 			continue
 		}
-		asked, err := url.ParseRequestURI(r.RequestURI)
+		uri, err := url.ParseRequestURI(r.RequestURI)
 		if err != nil {
 			lists[r.what()]++
 			continue
 		}
-		if version := asked.Query().Get("resourceVersion"); asked.Query().Get("limit") == "" && (version == "" || version == "0") {
+		if version := uri.Query().Get("resourceVersion"); uri.Query().Get("limit") == "" && (version == "" || version == "0") {
 			lists[r.what()]++
 		}
 	}

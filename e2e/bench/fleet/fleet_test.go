@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-const written = `{"stage":"ResponseStarted","requestURI":"/api/v1/pods?watch=true&sendInitialEvents=true","verb":"watch","objectRef":{"resource":"pods"},"requestReceivedTimestamp":"2026-11-24T04:00:00.000000Z"}
+const auditLog = `{"stage":"ResponseStarted","requestURI":"/api/v1/pods?watch=true&sendInitialEvents=true","verb":"watch","objectRef":{"resource":"pods"},"requestReceivedTimestamp":"2026-11-24T04:00:00.000000Z"}
 {"stage":"ResponseComplete","requestURI":"/api/v1/pods?limit=500","verb":"list","objectRef":{"resource":"pods"},"requestReceivedTimestamp":"2026-11-24T04:00:01.000000Z"}
 {"stage":"ResponseComplete","requestURI":"/api/v1/pods?resourceVersion=0","verb":"list","objectRef":{"resource":"pods"},"requestReceivedTimestamp":"2026-11-24T04:00:02.000000Z"}
 {"stage":"ResponseComplete","requestURI":"/api/v1/pods?resourceVersion=77","verb":"list","objectRef":{"resource":"pods"},"requestReceivedTimestamp":"2026-11-24T04:00:01.000000Z"}
@@ -23,9 +23,9 @@ const written = `{"stage":"ResponseStarted","requestURI":"/api/v1/pods?watch=tru
 {"stage":"ResponseComplete","requestURI":"/x","verb":"patch","objectRef":{"resource":"clusterscalers","subresource":"status"},"requestReceivedTimestamp":"2026-11-24T04:00:04.000000Z"}
 `
 
-func TestAuditLogTellsWhatWasAskedFor(t *testing.T) {
+func TestAuditLogCountsRequests(t *testing.T) {
 	p := &plane{audit: filepath.Join(t.TempDir(), "audit.log")}
-	if err := os.WriteFile(p.audit, []byte(written), 0o600); err != nil {
+	if err := os.WriteFile(p.audit, []byte(auditLog), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	all, err := p.requests()
@@ -57,7 +57,7 @@ func TestBadAuditLogIsAnError(t *testing.T) {
 func TestMetricIsSummedUp(t *testing.T) {
 	raw := "# HELP r_total x\nr_total{controller=\"a\",result=\"error\"} 1\nr_total{controller=\"a\",result=\"success\"} 1.2e+01\nr_total{controller=\"b\",result=\"success\"} 5\nr_total_more{controller=\"a\"} 7\nr_plain 4\nr_said{says=\"a b\"} 2\n"
 	if got, err := sumOf([]byte(raw), "r_total", `controller="a"`); err != nil || got != 13 {
-		t.Errorf("it is %g, %v, want 13", got, err)
+		t.Errorf("got %g, %v, want 13", got, err)
 	}
 	for name, want := range map[string]float64{"r_plain": 4, "r_said": 2, "r_none": 0} {
 		if got, err := sumOf([]byte(raw), name); err != nil || got != want {
@@ -66,23 +66,22 @@ func TestMetricIsSummedUp(t *testing.T) {
 	}
 }
 
-// Names of all tenants have one length, so that copies of what is stored, whose lengths are stored beside them, can be read.
+// Protobuf stores the length of each string, so a copy is valid only if no length changes.
 func TestCopyIsAnotherTenantOfTheSameLength(t *testing.T) {
-	s := stamp{"/registry/pods/" + homeOf(0) + "/etcd-0", []byte("\x0c" + nameOf(0) + " on " + nodeOf(0) + " is one-uid, two-uid")}
-	key, value := s.of(77, []string{"one-uid", "two-uid"}, []string{"eins-ui", "zwei-ui"})
+	s := storedObject{"/registry/pods/" + namespaceOf(0) + "/etcd-0", []byte("\x0c" + nameOf(0) + " on " + nodeOf(0) + " is one-uid, two-uid")}
+	key, value := s.copyFor(77, []string{"one-uid", "two-uid"}, []string{"eins-ui", "zwei-ui"})
 	if key != "/registry/pods/tc-tenant-00077/etcd-0" || value != "\x0ctenant-00077 on node-00003 is eins-ui, zwei-ui" {
-		t.Errorf("it is %q: %q", key, value)
+		t.Errorf("got %q: %q", key, value)
 	}
-	for _, name := range []func(int) string{nameOf, homeOf, nodeOf} {
-		if len(name(0)) != len(name(most)) {
-			t.Errorf("%s and %s are not of one length", name(0), name(most))
+	for _, name := range []func(int) string{nameOf, namespaceOf, nodeOf} {
+		if len(name(0)) != len(name(maxTenants)) {
+			t.Errorf("%s and %s are not of one length", name(0), name(maxTenants))
 		}
 	}
 }
 
-// Every object of a tenant has a status, or is of a kind that has none, and names nobody else.
 func TestManifestOfATenant(t *testing.T) {
-	all, err := documents(first(time.Now(), 2, outside{Host: "127.0.0.1", Port: 6443, PodIP: "127.1.1.1"}))
+	all, err := documents(first(time.Now(), 2, endpoints{Host: "127.0.0.1", Port: 6443, PodIP: "127.1.1.1"}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,8 +110,8 @@ func TestReadingIsOfItsPod(t *testing.T) {
 	}
 }
 
-func TestAimsAreAboutTheSizeThatWasPromised(t *testing.T) {
-	f := figures{tenants: aimed, rss: aimMiB + 1, cores: 0.3, sweeps: []float64{31}, waits: []float64{1, 0.2}, rest: map[string]float64{"list pods": 1, "update leases": 0.5}}
+func TestTargetsApplyToOneSize(t *testing.T) {
+	f := figures{tenants: targetSize, rss: aimMiB + 1, cores: 0.3, sweeps: []float64{31}, waits: []float64{1, 0.2}, rest: map[string]float64{"list pods": 1, "update leases": 0.5}}
 	held := map[string]bool{}
 	for _, row := range f.rows() {
 		if row.Holds != nil {

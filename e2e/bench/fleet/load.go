@@ -22,16 +22,16 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// stamp is one object of the first tenant as the API server has stored it. All names in it are as long as those of other tenants, so that an object
-// of another tenant is the same bytes with other names and uids: 270,000 objects are there in a minute or two, and nobody can tell them from others.
-type stamp struct {
+// storedObject is an object of the first tenant as it is stored in etcd. All tenants' names have the same length, so
+// replacing names and UIDs in the bytes gives a valid copy. That loads 270,000 objects in a minute or two.
+type storedObject struct {
 	key   string
 	value []byte
 }
 
 // load fills the API server with tenants and the nodes that they run on.
-func (p *plane) load(ctx context.Context, tenants, records int, o outside) error {
-	begun := time.Now()
+func (p *plane) load(ctx context.Context, tenants, records int, o endpoints) error {
+	start := time.Now()
 	if err := p.create(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+fleet+"}"); err != nil {
 		return err
 	}
@@ -40,21 +40,21 @@ func (p *plane) load(ctx context.Context, tenants, records int, o outside) error
 			return err
 		}
 	}
-	uids, err := p.makeTenant(ctx, first(begun, records, o))
+	uids, err := p.makeTenant(ctx, first(start, records, o))
 	if err != nil {
 		return err
 	}
-	stamps, err := p.stamps(ctx)
+	storedObjects, err := p.storedObjects(ctx)
 	if err != nil {
 		return err
 	}
-	if err := p.copies(ctx, tenants, stamps, uids); err != nil {
+	if err := p.writeCopies(ctx, tenants, storedObjects, uids); err != nil {
 		return err
 	}
-	if err := p.loaded(ctx, tenants); err != nil {
+	if err := p.awaitLoaded(ctx, tenants); err != nil {
 		return err
 	}
-	fmt.Printf("%d tenants, %d objects: loaded in %.0f s\n", tenants, tenants*len(stamps), time.Since(begun).Seconds())
+	fmt.Printf("%d tenants, %d objects: loaded in %.0f s\n", tenants, tenants*len(storedObjects), time.Since(start).Seconds())
 	return nil
 }
 
@@ -65,7 +65,7 @@ func (p *plane) node(ctx context.Context, name string) error {
 	}
 	node.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi"), corev1.ResourcePods: resource.MustParse("250")}
 	node.Status.Capacity = node.Status.Allocatable
-	for i := range 50 { // as many as a kubelet tells
+	for i := range 50 { // the kubelet's default maximum
 		image := fmt.Sprintf("registry.example.org/some-folder/image-%d", i)
 		node.Status.Images = append(node.Status.Images, corev1.ContainerImage{Names: []string{image + "@sha256:" + strings.Repeat("0", 64), image + ":v1.0.0"}, SizeBytes: 1 << 26})
 	}
@@ -73,26 +73,26 @@ func (p *plane) node(ctx context.Context, name string) error {
 	return p.Status().Update(ctx, node)
 }
 
-// birth of an object of our own kinds, as the API server stores it.
-var birth = regexp.MustCompile(`"creationTimestamp":"[^"]*"`)
+// creationTimestamp matches that field in a stored custom resource.
+var creationTimestamp = regexp.MustCompile(`"creationTimestamp":"[^"]*"`)
 
-// stamps are what the API server has stored of the first tenant, but older: a tenant that is new is looked at more often.
-func (p *plane) stamps(ctx context.Context) (all []stamp, err error) {
+// storedObjects returns the first tenant's objects, backdated because new tenants are reconciled more often.
+func (p *plane) storedObjects(ctx context.Context) (all []storedObject, err error) {
 	found, err := p.etcd.Get(ctx, "/registry/", clientv3.WithPrefix())
 	if err != nil {
 		return nil, err
 	}
-	born := fmt.Appendf(nil, `"creationTimestamp":%q`, lastWeek(time.Now()))
+	backdated := fmt.Appendf(nil, `"creationTimestamp":%q`, lastWeek(time.Now()))
 	for _, kv := range found.Kvs {
 		if strings.Contains(string(kv.Key), nameOf(0)) {
-			all = append(all, stamp{string(kv.Key), birth.ReplaceAll(kv.Value, born)})
+			all = append(all, storedObject{string(kv.Key), creationTimestamp.ReplaceAll(kv.Value, backdated)})
 		}
 	}
 	return all, nil
 }
 
-// of another tenant: the same with other names, on another node, and with other uids.
-func (s stamp) of(i int, uids, others []string) (key, value string) {
+// copyFor returns the object with the names, node and UIDs of tenant i.
+func (s storedObject) copyFor(i int, uids, others []string) (key, value string) {
 	raw := bytes.ReplaceAll(s.value, []byte(nameOf(0)), []byte(nameOf(i)))
 	raw = bytes.ReplaceAll(raw, []byte(nodeOf(0)), []byte(nodeOf(i/tenantsPerNode)))
 	for j, uid := range uids {
@@ -101,8 +101,8 @@ func (s stamp) of(i int, uids, others []string) (key, value string) {
 	return strings.ReplaceAll(s.key, nameOf(0), nameOf(i)), string(raw)
 }
 
-// copies of the first tenant, many at the same time. The first one is written again, to be as old as the others.
-func (p *plane) copies(ctx context.Context, tenants int, stamps []stamp, uids []string) error {
+// writeCopies writes all tenants to etcd. It rewrites the first one too, to backdate it.
+func (p *plane) writeCopies(ctx context.Context, tenants int, storedObjects []storedObject, uids []string) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(8)
 	for i := range tenants {
@@ -115,8 +115,8 @@ func (p *plane) copies(ctx context.Context, tenants int, stamps []stamp, uids []
 				others[j] = uuid.NewString()
 			}
 			var puts []clientv3.Op
-			for _, s := range stamps {
-				puts = append(puts, clientv3.OpPut(s.of(i, uids, others)))
+			for _, s := range storedObjects {
+				puts = append(puts, clientv3.OpPut(s.copyFor(i, uids, others)))
 			}
 			_, err := p.etcd.Txn(ctx).Then(puts...).Commit()
 			return err
@@ -125,12 +125,12 @@ func (p *plane) copies(ctx context.Context, tenants int, stamps []stamp, uids []
 	return g.Wait()
 }
 
-// catchUp is how long the API server's caches may take to have all that was written.
-const catchUp = 5 * time.Minute
+// loadTimeout limits the wait for the API server to serve the copies.
+const loadTimeout = 5 * time.Minute
 
-// loaded waits until the API server serves what was written, and proves that it can be read as what it is.
-func (p *plane) loaded(ctx context.Context, tenants int) error {
-	deadline := time.Now().Add(catchUp)
+// awaitLoaded waits until the API server lists all copies, which shows that they can be decoded.
+func (p *plane) awaitLoaded(ctx context.Context, tenants int) error {
+	deadline := time.Now().Add(loadTimeout)
 	for _, one := range []struct {
 		list client.ObjectList
 		want int

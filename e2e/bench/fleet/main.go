@@ -1,5 +1,5 @@
-// Command fleet (bench) measures what the cluster-scaler costs that looks after very many tenants, from outside: the program as it is shipped, with the
-// rights that it has when it is installed, on a real API server whose tenants are objects without nodes.
+// Command fleet (bench) measures the cluster-scaler with a large fleet. It runs the real binary with the chart's RBAC
+// against a real API server, in which the tenants are only objects.
 package main
 
 import (

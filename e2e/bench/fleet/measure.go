@@ -9,14 +9,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
-// Aims, at aimed tenants.
+// The targets, and the fleet size to which they apply.
 const (
-	aimed        = 10_000
+	targetSize   = 10_000
 	aimMiB       = 1536
 	aimCores     = 0.3
 	aimSweep     = 30
@@ -53,7 +54,7 @@ func measure(ctx context.Context, o options) error {
 	return bench.Write(os.Stdout, o.out, "fleet", rows)
 }
 
-// label of a size in the names of metrics.
+// label returns the suffix of a fleet size in metric names.
 func label(tenants int) string {
 	if tenants%1000 == 0 {
 		return fmt.Sprintf("%dk", tenants/1000)
@@ -61,7 +62,7 @@ func label(tenants int) string {
 	return fmt.Sprint(tenants)
 }
 
-// others are rows of sizes that are not measured now: the largest takes half an hour, and it is worth measuring alone.
+// others returns the earlier rows of the sizes that this run skips, so that each size can be measured alone.
 func others(before []bench.Row, now []int) (kept []bench.Row) {
 	for _, r := range before {
 		if n := tenantsOf(r.Metric); n > 0 && !slices.Contains(now, n) {
@@ -71,7 +72,7 @@ func others(before []bench.Row, now []int) (kept []bench.Row) {
 	return kept
 }
 
-// tenantsOf a metric, by the label at its end; 0 if it is of no size.
+// tenantsOf returns the fleet size in a metric's name, or 0.
 func tenantsOf(metric string) int {
 	size, thousands := strings.CutSuffix(metric[strings.LastIndex(metric, "_")+1:], "k")
 	n, err := strconv.Atoi(size)
@@ -84,13 +85,13 @@ func tenantsOf(metric string) int {
 	return n
 }
 
-// size has the figures with an aim, as measures has them.
+// size holds the value of each of measures for one fleet size.
 type size struct {
 	tenants int
 	ours    [len(measures)]float64
 }
 
-// sizesOf rows, the smallest first.
+// sizesOf groups rows by fleet size, smallest first.
 func sizesOf(rows []bench.Row) (all []size) {
 	for _, r := range rows {
 		for i := range measures {
@@ -107,37 +108,42 @@ func sizesOf(rows []bench.Row) (all []size) {
 	return all
 }
 
-// rows of one size. Aims are about the size that was promised.
+// rows returns the results. Only those of the target size are checked against the targets.
 func (f *figures) rows() []bench.Row {
 	size, sum := label(f.tenants), 0.0
-	var asked []string
+	var requests []string
 	for _, what := range slices.Sorted(maps.Keys(f.rest)) {
 		sum += f.rest[what]
-		asked = append(asked, fmt.Sprintf("%s %.2f", what, f.rest[what]))
+		requests = append(requests, fmt.Sprintf("%s %.2f", what, f.rest[what]))
 	}
 	lists := 0
 	for _, n := range f.unlimited {
 		lists += n
 	}
-	aim := func(metric, unit string, ours, most float64, how string) bench.Row {
-		if f.tenants != aimed {
+	aim := func(metric, unit string, ours, limit float64, how string) bench.Row {
+		if f.tenants != targetSize {
 			return bench.Plain(metric+"_"+size, unit, ours, how)
 		}
-		return bench.AtMost(metric+"_"+size, unit, ours, most, how)
+		return bench.AtMost(metric+"_"+size, unit, ours, limit, how)
 	}
 	return []bench.Row{
-		aim("scaler_rss_mib", "MiB", f.rss, aimMiB, fmt.Sprintf("the most within %s at rest, resident; most ever %.0f; metrics of tenants' programs were told %.0f times", f.restLasted.Round(1e9), f.peak, f.told)),
-		aim("scaler_cores", "cores", f.cores, aimCores, "mean over the same time, usage read every 15 s and profiles written as the workload-recommender does: each every 5 min, and no more than 50 in a second"),
-		aim("sweep_seconds", "s", bench.Median(f.sweeps), aimSweep, fmt.Sprintf("from a change of the fleet's policy until every tenant was decided about by it; median of %.2f", f.sweeps)),
-		bench.Plain("first_sweep_seconds_"+size, "s", f.first.Seconds(), "from the start of the program until every tenant was decided about and its first status written, which is the API server's work"),
-		bench.Plain("oom_to_sizing_p50_seconds_"+size, "s", bench.Median(f.waits), fmt.Sprintf("%d kills at random times while all tenants are looked at; from before the pod's status is written until the size is seen", len(f.waits))),
+		aim("scaler_rss_mib", "MiB", f.rss, aimMiB, fmt.Sprintf(
+			"highest RSS in %s of idling; overall peak %.0f; %.0f scrapes of components", f.restLasted.Round(time.Second), f.peak, f.scrapes)),
+		aim("scaler_cores", "cores", f.cores, aimCores,
+			"mean of the same period; usage read every 15 s, profiles written every 5 min and at most 50 per second"),
+		aim("sweep_seconds", "s", bench.Median(f.sweeps), aimSweep,
+			fmt.Sprintf("from a policy change until every tenant is reconciled; median of %.2f", f.sweeps)),
+		bench.Plain("first_sweep_seconds_"+size, "s", f.first.Seconds(), "from the scaler's start until every tenant has a status"),
+		bench.Plain("oom_to_sizing_p50_seconds_"+size, "s", bench.Median(f.waits),
+			fmt.Sprintf("%d OOM kills during sweeps; from the pod's status update until spec.sizing changes", len(f.waits))),
 		aim("oom_to_sizing_p99_seconds", "s", bench.Percentile(f.waits, 99), aimOOM, fmt.Sprintf("the same kills; the slowest %.2f", bench.Percentile(f.waits, 100))),
-		bench.Plain("rest_requests_per_second_"+size, "1/s", sum, strings.Join(asked, ", ")),
-		aim("lists_without_limit", "", float64(lists), aimUnlimited, fmt.Sprintf("in the API server's audit log of the whole run: %v; beside them %d of usage, of which the metrics API knows no pages: it is read pod by pod as it comes", f.unlimited, f.usageLists)),
+		bench.Plain("rest_requests_per_second_"+size, "1/s", sum, strings.Join(requests, ", ")),
+		aim("lists_without_limit", "", float64(lists), aimUnlimited, fmt.Sprintf(
+			"in the audit log: %v; excludes %d streamed lists of the metrics API, which has no pagination", f.unlimited, f.usageLists)),
 	}
 }
 
-// limits say at how many tenants each aim would be missed, by a straight line through the last two sizes: no more than a guess beyond the last one.
+// limits extrapolates linearly, from the two largest sizes, at how many tenants each target would be missed.
 func limits(all []size) (rows []bench.Row) {
 	if len(all) < 2 {
 		return nil
@@ -154,7 +160,7 @@ func limits(all []size) (rows []bench.Row) {
 	return rows
 }
 
-// measure is one figure that has an aim.
+// figure is a metric with a target.
 type figure struct {
 	name, unit, metric string
 	aim                float64
@@ -163,6 +169,6 @@ type figure struct {
 var measures = [...]figure{
 	{"rss", "MiB, resident", "scaler_rss_mib", aimMiB},
 	{"cores", "cores at rest", "scaler_cores", aimCores},
-	{"sweep", "s until all are decided about", "sweep_seconds", aimSweep},
+	{"sweep", "s until all are reconciled", "sweep_seconds", aimSweep},
 	{"oom", "s from kill to size (p99)", "oom_to_sizing_p99_seconds", aimOOM},
 }

@@ -17,7 +17,7 @@ import (
 	"k8s.io/client-go/util/cert"
 )
 
-// metricsAPI answers as metrics-server does: everything at once whatever limit is asked for, packed, with labels, and with new readings every 15 s.
+// metricsAPI imitates metrics-server: no pagination, gzip, labels, and new samples every 15 s.
 type metricsAPI struct {
 	server  *http.Server
 	port    int
@@ -26,7 +26,7 @@ type metricsAPI struct {
 
 const resolution = 15 * time.Second
 
-// serveMetrics begins to answer, and has the API server ask here.
+// serveMetrics starts the server, and registers its APIService.
 func (p *plane) serveMetrics(ctx context.Context, tenants int) (*metricsAPI, error) {
 	certificate, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
 	if err != nil {
@@ -44,7 +44,7 @@ func (p *plane) serveMetrics(ctx context.Context, tenants int) (*metricsAPI, err
 	m.server = &http.Server{Handler: m, ReadHeaderTimeout: time.Minute}
 	go func() {
 		if err := m.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			panic(err) // nothing that is measured after that means anything
+			panic(err) // The results would be invalid.
 		}
 	}()
 	return m, m.register(ctx, p)
@@ -57,25 +57,25 @@ func (m *metricsAPI) register(ctx context.Context, p *plane) error {
 			"spec: {group: metrics.k8s.io, version: v1beta1, groupPriorityMinimum: 100, versionPriority: 100, insecureSkipTLSVerify: true, service: {namespace: metapilot-system, name: metrics, port: %d}}", m.port)))
 }
 
-const kinds = `{"kind":"APIResourceList","apiVersion":"v1","groupVersion":"metrics.k8s.io/v1beta1","resources":[
+const discoveryDocument = `{"kind":"APIResourceList","apiVersion":"v1","groupVersion":"metrics.k8s.io/v1beta1","resources":[
 {"name":"pods","singularName":"","namespaced":true,"kind":"PodMetrics","verbs":["get","list"]}]}`
 
 func (m *metricsAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	switch r.URL.Path {
 	case "/apis/metrics.k8s.io/v1beta1":
-		_, _ = io.WriteString(w, kinds)
+		_, _ = io.WriteString(w, discoveryDocument)
 	case "/apis/metrics.k8s.io/v1beta1/pods":
-		m.all(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
+		m.listPods(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
 	default:
 		http.NotFound(w, r)
 	}
 }
 
-// all pods; whoever asks may go away meanwhile, which is seen by what is measured.
-func (m *metricsAPI) all(w http.ResponseWriter, packed bool) {
+// listPods ignores write errors, because the client may have gone.
+func (m *metricsAPI) listPods(w http.ResponseWriter, compress bool) {
 	into := io.Writer(w)
-	if packed {
+	if compress {
 		w.Header().Set("Content-Encoding", "gzip")
 		zip, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 		if err != nil {
@@ -101,15 +101,15 @@ func (m *metricsAPI) all(w http.ResponseWriter, packed bool) {
 	_, _ = io.WriteString(into, "]}\n")
 }
 
-// reading of a pod: a tenth more or less than it uses otherwise, at a time that differs from node to node.
+// reading appends a pod's PodMetrics, with 10% noise and a timestamp that differs between nodes.
 func reading(into []byte, i int, c *part) []byte {
 	at := time.Now().Add(-time.Duration(i/tenantsPerNode%15) * time.Second).Truncate(resolution).Add(time.Duration(i/tenantsPerNode%15) * time.Second)
-	noise := 0.9 + 0.2*rand.Float64() //nolint:gosec // nobody's secret
+	noise := 0.9 + 0.2*rand.Float64()
 	return fmt.Appendf(into, `{"metadata":{"name":"%s","namespace":"%s","creationTimestamp":"%s","labels":{"app.kubernetes.io/component":"control-plane",`+
 		`"app.kubernetes.io/instance":"%s","app.kubernetes.io/managed-by":"master-operator","app.kubernetes.io/name":"%s","app.kubernetes.io/part-of":"metapilot",`+
 		`"metapilot.io/component":"%s","metapilot.io/fleet":"fleet","metapilot.io/tenant":"%s","pod-template-hash":"6f7d9c5b8d"}},"timestamp":"%s","window":"15.021s",`+
 		`"containers":[{"name":"%s","usage":{"cpu":"%dn","memory":"%dKi"}}]}`,
-		c.Pod, homeOf(i), time.Now().UTC().Format(time.RFC3339), nameOf(i), c.Name, c.Name, nameOf(i), at.UTC().Format(time.RFC3339), c.Name,
+		c.Pod, namespaceOf(i), time.Now().UTC().Format(time.RFC3339), nameOf(i), c.Name, c.Name, nameOf(i), at.UTC().Format(time.RFC3339), c.Name,
 		int64(noise*used(c, "cpu")*1e9), int64(noise*used(c, "memory")/1024))
 }
 

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// neighbours are one object of each kind of which there are very many, and belong to nobody that is scaled. Some always change where so many run. If none did, a watch that is renewed would go
-// on from what was long ago, as there is no cache to tell it how far it has come: etcd would read again all that was written since, and take no write for a second or two.
+// neighbours are unrelated objects that keep changing, as some always do in a large cluster. Without them and without a
+// watch cache, a watch would resume from an old revision, and etcd would stall writes while it replays the history.
 const neighbours = `
 {apiVersion: v1, kind: Namespace, metadata: {name: neighbours}}
 ---
@@ -35,11 +35,10 @@ spec: {replicas: 0, selector: {matchLabels: {app: one}}, template: {metadata: {l
 {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {namespace: neighbours, name: one}, spec: {version: v1.36.3}}
 `
 
-// often enough that hardly anything else was written since.
-const often = 10 * time.Second
+const neighbourInterval = 10 * time.Second
 
-// move in, and change from now on.
-func (p *plane) moveIn(ctx context.Context) error {
+// startNeighbours creates the neighbours, and updates them until the context ends.
+func (p *plane) startNeighbours(ctx context.Context) error {
 	var all []*unstructured.Unstructured
 	for manifest := range strings.SplitSeq(neighbours, "---") {
 		if err := p.create(ctx, manifest); err != nil {
@@ -52,11 +51,11 @@ func (p *plane) moveIn(ctx context.Context) error {
 		all = append(all, o)
 	}
 	go func() {
-		for wait(ctx, often) == nil {
+		for wait(ctx, neighbourInterval) == nil {
 			for _, o := range all {
 				patch := fmt.Appendf(nil, `{"metadata": {"annotations": {"example.org/seen": %q}}}`, time.Now().Format(time.RFC3339))
 				if err := p.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch)); err != nil && ctx.Err() == nil {
-					fmt.Fprintf(os.Stderr, "bench-fleet: a %s does not change now: %v\n", o.GetKind(), err)
+					fmt.Fprintf(os.Stderr, "bench-fleet: updating a %s: %v\n", o.GetKind(), err)
 				}
 			}
 		}

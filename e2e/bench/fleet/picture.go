@@ -17,7 +17,7 @@ func picture(all []size) string {
 			ours.Points = append(ours.Points, chart.Point{X: tenants, Y: s.ours[n], Label: fmt.Sprintf("%.3g", s.ours[n])})
 			aim.Points = append(aim.Points, chart.Point{X: tenants, Y: measure.aim})
 		}
-		aim.Points = append(aim.Points, chart.Point{X: aimed, Y: measure.aim})
+		aim.Points = append(aim.Points, chart.Point{X: targetSize, Y: measure.aim})
 		panels = append(panels, chart.Panel{
 			Title: measure.unit, X: chart.Axis{Label: "tenants", Log: true}, Series: []chart.Series{ours, aim},
 		})

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
-// user is who the cluster-scaler is when it runs in a pod.
+// user is the cluster-scaler's ServiceAccount.
 const user = "system:serviceaccount:metapilot-system:cluster-scaler"
 
 // plane is a real etcd and kube-apiserver.
@@ -27,7 +27,7 @@ type plane struct {
 	audit string // path of the audit log
 }
 
-// auditPolicy has every request of the scaler written down when it has ended, and nobody else's.
+// auditPolicy logs only the scaler's requests.
 const auditPolicy = `{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
 {"level": "Metadata", "users": ["` + user + `"]}, {"level": "None"}]}`
 
@@ -46,14 +46,14 @@ func (p *plane) start() (err error) {
 	return err
 }
 
-func (p *plane) stop() (problem error) {
+func (p *plane) stop() (err error) {
 	if p.etcd != nil {
-		problem = p.etcd.Close()
+		err = p.etcd.Close()
 	}
-	return errors.Join(problem, p.Stop())
+	return errors.Join(err, p.Stop())
 }
 
-// install gives the scaler the rights that its chart gives it, and nothing else of the chart.
+// install creates the scaler's RBAC from the chart.
 func (p *plane) install(ctx context.Context) error {
 	if err := p.create(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: metapilot-system}"); err != nil {
 		return err
@@ -68,14 +68,14 @@ func (p *plane) install(ctx context.Context) error {
 	for document := range strings.SplitSeq(made, "---\n") {
 		if strings.Contains(document, "apiVersion: rbac.authorization.k8s.io/v1\n") {
 			if err := p.create(ctx, document); err != nil {
-				return fmt.Errorf("giving the scaler its rights: %w", err)
+				return fmt.Errorf("creating the scaler's RBAC: %w", err)
 			}
 		}
 	}
 	return nil
 }
 
-// create makes the object of a manifest; one that is there already stays.
+// create creates the object of a manifest, unless it exists.
 func (p *plane) create(ctx context.Context, manifest string) error {
 	o := &unstructured.Unstructured{}
 	if err := yaml.Unmarshal([]byte(manifest), &o.Object); err != nil {

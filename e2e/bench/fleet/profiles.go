@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// lastSample of a WorkloadProfile, as the API server stores it.
+// lastSample matches that field in a stored WorkloadProfile.
 var lastSample = regexp.MustCompile(`"lastSample":"[^"]*"`)
 
-// writeProfiles writes the time of the last sample into one profile after the other, all in the given time, as the recommender does where its
-// recommendations stay. It writes what the API server stores, so that the API server's own work is not what the scaler waits for.
-func (p *plane) writeProfiles(ctx context.Context, tenants int, in time.Duration) error {
-	ticker := time.NewTicker(in / time.Duration(tenants*len(components)))
+// writeProfiles updates lastSample of every profile once per period, as the recommender does. It writes to etcd directly,
+// so that the API server's CPU stays free for the scaler.
+func (p *plane) writeProfiles(ctx context.Context, tenants int, period time.Duration) error {
+	ticker := time.NewTicker(period / time.Duration(tenants*len(components)))
 	defer ticker.Stop()
 	failed := 0
 	for i := 0; ; i = (i + 1) % (tenants * len(components)) {
@@ -22,13 +22,13 @@ func (p *plane) writeProfiles(ctx context.Context, tenants int, in time.Duration
 			return nil
 		case <-ticker.C:
 		}
-		err := p.writeProfile(ctx, fmt.Sprintf("/registry/metapilot.io/workloadprofiles/%s/%s", homeOf(i/len(components)), components[i%len(components)].Name))
+		err := p.writeProfile(ctx, fmt.Sprintf("/registry/metapilot.io/workloadprofiles/%s/%s", namespaceOf(i/len(components)), components[i%len(components)].Name))
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err == nil:
 			failed = 0
-		case failed == missable:
+		case failed == maxFailedWrites:
 			return err
 		default: // etcd is busy: the next round writes it
 			failed++
@@ -36,8 +36,8 @@ func (p *plane) writeProfiles(ctx context.Context, tenants int, in time.Duration
 	}
 }
 
-// missable is how many profiles in a row may stay as they are.
-const missable = 10
+// maxFailedWrites is how many consecutive writes may fail.
+const maxFailedWrites = 10
 
 func (p *plane) writeProfile(ctx context.Context, key string) error {
 	found, err := p.etcd.Get(ctx, key)

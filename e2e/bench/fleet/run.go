@@ -15,37 +15,37 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
 )
 
-// figures of one size.
+// figures are the results for one fleet size.
 type figures struct {
 	tenants    int
-	first      time.Duration // from the start of the program until every tenant was decided about, and its first status written
-	sweeps     []float64     // seconds from a change of the fleet's policy until every tenant was decided about
+	first      time.Duration // from the scaler's start until every tenant has a status
+	sweeps     []float64     // seconds from a policy change until every tenant is reconciled
 	rss, peak  float64       // MiB
 	cores      float64
-	waits      []float64          // seconds from kills to sizes
-	rest       map[string]float64 // requests in a second, by what they ask for
+	waits      []float64          // seconds from each OOM kill until spec.sizing changes
+	rest       map[string]float64 // idle requests per second, by verb and resource
 	unlimited  map[string]int
-	usageLists int // questions to the metrics API
+	usageLists int // requests to the metrics API
 	restLasted time.Duration
-	told       float64 // answers of tenants' programs until the end of the rest
+	scrapes    float64 // successful scrapes of components
 }
 
-// run is one size on its way.
+// run measures one fleet size.
 type run struct {
 	*plane
-	o       options
-	tenants int
-	metrics *metricsAPI
-	tenancy *programs
-	program *program
-	figures figures
+	o          options
+	tenants    int
+	metrics    *metricsAPI
+	components *componentMetrics
+	scaler     *scaler
+	figures    figures
 }
 
-// The workload-recommender writes so many of a tenant, and no more than so many in a second (recommender/profile/pass.go).
-const profiles, profilesEach = 4, 50
+// The workload-recommender's profiles for each tenant, and its rate limit (recommender/profile/pass.go).
+const profilesPerTenant, profileWritesPerSecond = 4, 50
 
-// sweepsLookedAt are those whose median is told.
-const sweepsLookedAt = 5
+// sweepCount is how often all tenants are reconciled. The median is reported.
+const sweepCount = 5
 
 // measureOne measures one size on an API server of its own.
 func measureOne(ctx context.Context, o options, binary string, tenants int) (f figures, err error) {
@@ -55,29 +55,31 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f f
 	}
 	r := &run{plane: p, o: o, tenants: tenants, figures: figures{tenants: tenants}}
 	defer func() {
-		if err := r.end(); err != nil { // what was measured before is true all the same
-			fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: after all was measured: %v\n", tenants, err)
+		if err := r.end(); err != nil { // The results are still valid.
+			fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: cleaning up: %v\n", tenants, err)
 		}
 	}()
 	if err := p.start(); err != nil {
 		return f, err
 	}
-	var how outside
-	if r.tenancy, how, err = p.open(ctx); err != nil {
+	var addresses endpoints
+	if r.components, addresses, err = p.serveTenants(ctx); err != nil {
 		return f, err
 	}
-	if err := errors.Join(p.install(ctx), p.load(ctx, tenants, o.records, how)); err != nil {
+	if err := errors.Join(p.install(ctx), p.load(ctx, tenants, o.records, addresses)); err != nil {
 		return f, err
 	}
 	if r.metrics, err = p.serveMetrics(ctx, tenants); err != nil {
 		return f, err
 	}
-	if r.program, err = r.startScaler(binary); err != nil {
+	if r.scaler, err = r.startScaler(binary); err != nil {
 		return f, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for _, part := range []func(context.Context) error{r.moveIn, r.learn, r.begin, r.probed, r.sweep, r.atRest, r.killed, r.asked} {
+	for _, part := range []func(context.Context) error{
+		r.startNeighbours, r.startProfileWriter, r.awaitFirstSweep, r.awaitProbes, r.sweep, r.measureIdle, r.measureKills, r.countLists,
+	} {
 		if err := part(ctx); err != nil {
 			return f, err
 		}
@@ -85,46 +87,47 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f f
 	return r.figures, nil
 }
 
-func (r *run) end() (problem error) {
-	if r.program != nil {
-		problem = r.program.Terminate(30 * time.Second)
+func (r *run) end() (err error) {
+	if r.scaler != nil {
+		err = r.scaler.Terminate(30 * time.Second)
 	}
 	if r.metrics != nil {
-		problem = errors.Join(problem, r.metrics.stop())
+		err = errors.Join(err, r.metrics.stop())
 	}
-	if r.tenancy != nil {
-		problem = errors.Join(problem, r.tenancy.stop())
+	if r.components != nil {
+		err = errors.Join(err, r.components.stop())
 	}
-	return errors.Join(problem, r.plane.stop())
+	return errors.Join(err, r.plane.stop())
 }
 
-// learn has profiles written from now on, as a recommender does: of those without a sample for half an hour nothing is made smaller, and every status says so.
-func (r *run) learn(ctx context.Context) error {
+// startProfileWriter keeps the profiles fresh, because a stale one blocks scale-down.
+func (r *run) startProfileWriter(ctx context.Context) error {
 	if r.o.profiles > 0 {
 		go func() {
-			if err := r.writeProfiles(ctx, r.tenants, max(r.o.profiles, profiles*time.Duration(r.tenants)*time.Second/profilesEach)); err != nil {
-				panic(err) // nothing that is measured after that means anything
+			if err := r.writeProfiles(ctx, r.tenants, max(r.o.profiles, profilesPerTenant*time.Duration(r.tenants)*time.Second/profileWritesPerSecond)); err != nil {
+				panic(err) // The results would be invalid.
 			}
 		}()
 	}
 	return nil
 }
 
-// begin waits until every tenant was decided about for the first time.
-func (r *run) begin(ctx context.Context) error {
-	at, err := r.decided(ctx, 0)
+// awaitFirstSweep waits until every tenant has been reconciled once.
+func (r *run) awaitFirstSweep(ctx context.Context) error {
+	at, err := r.awaitSweep(ctx, 0)
 	if err != nil {
 		return err
 	}
-	r.figures.first = at.Sub(r.program.started)
-	fmt.Printf("%d tenants: all decided about %.1f s after the start; settling for %s\n", r.tenants, r.figures.first.Seconds(), r.o.settle)
+	r.figures.first = at.Sub(r.scaler.started)
+	fmt.Printf("%d tenants: all reconciled %.1f s after the start; settling for %s\n", r.tenants, r.figures.first.Seconds(), r.o.settle)
 	return wait(ctx, r.o.settle)
 }
 
-// probed waits until no tenant is unknown from outside: only then is anything made smaller, and all Secrets are read. Sweeps and kills before that have less to do.
-func (r *run) probed(ctx context.Context) error {
-	for deadline := time.Now().Add(longest); time.Now().Before(deadline); {
-		unknown, err := r.program.metric(ctx, "metapilot_scaler_probe_unknown")
+// awaitProbes waits until every tenant has been probed. Until then the scaler blocks scale-down and has not read all
+// Secrets, so it has less to do.
+func (r *run) awaitProbes(ctx context.Context) error {
+	for deadline := time.Now().Add(fleetTimeout); time.Now().Before(deadline); {
+		unknown, err := r.scaler.metric(ctx, "metapilot_scaler_probe_unknown")
 		if err != nil {
 			return err
 		}
@@ -135,47 +138,47 @@ func (r *run) probed(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("not all of %d tenants have answered their probe within %s", r.tenants, longest)
+	return fmt.Errorf("not all of %d tenants have answered their probe within %s", r.tenants, fleetTimeout)
 }
 
-// longest that all tenants may take to be decided about, or to be asked from outside.
-const longest = 30 * time.Minute
+// fleetTimeout limits the wait for all tenants to be reconciled or probed.
+const fleetTimeout = 30 * time.Minute
 
-// calm is how many looks in a second are no sweep: while one lasts there are 400 (scaler/mapping.go), and at rest far fewer.
-const calm = 250
+// idleRate separates a sweep, with 400 reconciles per second, from an idle scaler.
+const idleRate = 250
 
-// decided waits until as many decisions as there are tenants have ended after so many, no tenant waits for one, and a second has had few: some are decided about
-// more often.
-func (r *run) decided(ctx context.Context, before float64) (time.Time, error) {
+// awaitSweep waits until the reconcile count has grown by the number of tenants, the workqueue is empty, and the rate has
+// dropped. The count alone is not enough, because some tenants are reconciled twice.
+func (r *run) awaitSweep(ctx context.Context, before float64) (time.Time, error) {
 	last := before
-	for deadline := time.Now().Add(longest); time.Now().Before(deadline); {
-		n, waiting, err := r.program.reconciles(ctx)
-		if err == nil && waiting == 0 && n >= before+float64(r.tenants) && n < last+calm {
+	for deadline := time.Now().Add(fleetTimeout); time.Now().Before(deadline); {
+		n, waiting, err := r.scaler.reconciles(ctx)
+		if err == nil && waiting == 0 && n >= before+float64(r.tenants) && n < last+idleRate {
 			return time.Now(), nil
 		}
 		last = n
-		if err := wait(ctx, time.Second); err != nil { // each question has the scaler read all ClusterScalers
+		if err := wait(ctx, time.Second); err != nil { // Each scrape makes the scaler read all ClusterScalers.
 			return time.Time{}, err
 		}
-		if _, err := r.program.Usage(); err != nil {
+		if _, err := r.scaler.Usage(); err != nil {
 			return time.Time{}, err
 		}
 	}
-	return time.Time{}, fmt.Errorf("not all of %d tenants were decided about within %s", r.tenants, longest)
+	return time.Time{}, fmt.Errorf("not all of %d tenants were reconciled within %s", r.tenants, fleetTimeout)
 }
 
-// sweep measures from a change of the fleet's policy, which has every tenant looked at, until all of them were decided about.
+// sweep measures the time from a policy change until every tenant is reconciled.
 func (r *run) sweep(ctx context.Context) error {
-	for i := range sweepsLookedAt {
-		before, _, err := r.program.reconciles(ctx)
+	for i := range sweepCount {
+		before, _, err := r.scaler.reconciles(ctx)
 		if err != nil {
 			return err
 		}
 		changed := time.Now()
-		if err := r.change(ctx, i); err != nil {
+		if err := r.touchPolicy(ctx, i); err != nil {
 			return err
 		}
-		done, err := r.decided(ctx, before)
+		done, err := r.awaitSweep(ctx, before)
 		if err != nil {
 			return err
 		}
@@ -185,27 +188,27 @@ func (r *run) sweep(ctx context.Context) error {
 	return nil
 }
 
-// change the fleet's policy in something that changes no decision.
-func (p *plane) change(ctx context.Context, to int) error {
+// touchPolicy changes the fleet's policy without affecting any decision.
+func (p *plane) touchPolicy(ctx context.Context, to int) error {
 	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
 	_, err := controllerutil.CreateOrPatch(ctx, p.Client, policy, func() error {
-		policy.Spec.Priority = int32(to) //nolint:gosec // a few
+		policy.Spec.Priority = int32(to)
 		return nil
 	})
 	return err
 }
 
-// scrapes of the program's own metrics are as far apart as Prometheus' often are.
-const scrapes = 30 * time.Second
+// scrapeInterval is a typical one of Prometheus.
+const scrapeInterval = 30 * time.Second
 
-// atRest looks at the program while nothing happens but that usage is read and profiles are written.
-func (r *run) atRest(ctx context.Context) error {
+// measureIdle measures the scaler while only usage and profiles change.
+func (r *run) measureIdle(ctx context.Context) error {
 	all, err := r.requests()
 	if err != nil {
 		return err
 	}
 	known := len(all)
-	before, err := r.program.Usage()
+	before, err := r.scaler.Usage()
 	if err != nil {
 		return err
 	}
@@ -215,12 +218,12 @@ func (r *run) atRest(ctx context.Context) error {
 			return err
 		}
 		last := now.At
-		if now, err = r.program.Usage(); err != nil {
+		if now, err = r.scaler.Usage(); err != nil {
 			return err
 		}
 		r.figures.rss = max(r.figures.rss, now.RSSMiB)
-		if last.Sub(before.At)/scrapes != now.At.Sub(before.At)/scrapes {
-			if r.figures.told, err = r.program.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`); err != nil {
+		if last.Sub(before.At)/scrapeInterval != now.At.Sub(before.At)/scrapeInterval {
+			if r.figures.scrapes, err = r.scaler.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`); err != nil {
 				return err
 			}
 		}
@@ -235,37 +238,39 @@ func (r *run) atRest(ctx context.Context) error {
 	for what, n := range between(all[known:], before.At, now.At) {
 		r.figures.rest[what] = float64(n) / lasted.Seconds()
 	}
-	fmt.Printf("%d tenants: at rest %.0f MiB (most ever %.0f), %.3f cores, %.0f answers of programs, requests in a second: %v\n", r.tenants, r.figures.rss, now.PeakMiB, r.figures.cores, r.figures.told, r.figures.rest)
+	fmt.Printf("%d tenants: idle at %.0f MiB (peak %.0f), %.3f cores, %.0f scrapes, requests per second: %v\n",
+		r.tenants, r.figures.rss, now.PeakMiB, r.figures.cores, r.figures.scrapes, r.figures.rest)
 	if r.o.keep != "" {
-		return r.program.keep(ctx, r.o.keep, fmt.Sprintf("rest-%d", r.tenants))
+		return r.scaler.savePprof(ctx, r.o.keep, fmt.Sprintf("rest-%d", r.tenants))
 	}
 	return nil
 }
 
-func (r *run) killed(ctx context.Context) (err error) {
+func (r *run) measureKills(ctx context.Context) (err error) {
 	sweep := time.Duration(bench.Median(r.figures.sweeps) * float64(time.Second))
 	if r.o.keep != "" {
 		go func() {
-			if err := r.program.keep(ctx, r.o.keep, fmt.Sprintf("kills-%d", r.tenants)); err != nil {
-				fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: no profiles of the time of kills: %v\n", r.tenants, err)
+			if err := r.scaler.savePprof(ctx, r.o.keep, fmt.Sprintf("kills-%d", r.tenants)); err != nil {
+				fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: profiling during the kills: %v\n", r.tenants, err)
 			}
 		}()
 	}
 	r.figures.waits, err = r.kills(ctx, r.o.kills, max(sweep, 100*time.Millisecond))
 	if err == nil {
-		fmt.Printf("%d tenants: %d kills, sizes written after %.2f s (median), %.2f s (p99)\n", r.tenants, len(r.figures.waits), bench.Median(r.figures.waits), bench.Percentile(r.figures.waits, 99))
+		fmt.Printf("%d tenants: %d kills, sizes written after %.2f s (median), %.2f s (p99)\n",
+			r.tenants, len(r.figures.waits), bench.Median(r.figures.waits), bench.Percentile(r.figures.waits, 99))
 	}
 	return err
 }
 
-// asked looks at everything that the scaler has asked the API server for.
-func (r *run) asked(context.Context) error {
+// countLists finds the scaler's unpaginated lists in the audit log.
+func (r *run) countLists(context.Context) error {
 	all, err := r.requests()
 	if err != nil {
 		return err
 	}
 	if len(all) == 0 {
-		return errors.New("the API server has written no request of the cluster-scaler down")
+		return errors.New("the audit log has no request of the cluster-scaler")
 	}
 	r.figures.unlimited, r.figures.usageLists = unlimited(all)
 	return nil

@@ -17,19 +17,19 @@ import (
 )
 
 const (
-	fleet = "fleet" // namespace of all TenantClusters and ClusterScalers
-	most  = 99_999  // tenants whose names are of one length
+	fleet      = "fleet" // namespace of all TenantClusters and ClusterScalers
+	maxTenants = 99_999  // tenants whose names are of one length
 )
 
-// names of the tenant of a number, all of one length.
-func nameOf(i int) string { return fmt.Sprintf("tenant-%05d", i) }
-func homeOf(i int) string { return "tc-" + nameOf(i) }
-func nodeOf(i int) string { return fmt.Sprintf("node-%05d", i) }
+// Names have a fixed length; see storedObject.
+func nameOf(i int) string      { return fmt.Sprintf("tenant-%05d", i) }
+func namespaceOf(i int) string { return "tc-" + nameOf(i) }
+func nodeOf(i int) string      { return fmt.Sprintf("node-%05d", i) }
 
-// tenants on one node: a hundred pods.
+// tenantsPerNode gives each node a hundred pods.
 const tenantsPerNode = 25
 
-// part is a component of a tenant: its size, and what it uses, which is so little that it could be smaller.
+// part is a component's size and usage.
 type part struct {
 	Name, Pod, Kind, CPU, Memory, Limit string
 	GoMemLimit                          int64
@@ -46,26 +46,26 @@ var components = []part{
 //go:embed tenant.yaml
 var manifest string
 
-// filling of the manifest.
-type filling struct {
-	Fleet, Name, Home, Node, Now, LastWeek, LastWeekMicro               string
+// templateData is the input of tenant.yaml.
+type templateData struct {
+	Fleet, Name, Namespace, Node, Now, LastWeek, LastWeekMicro          string
 	Components                                                          []part
 	TenantConditions, PodConditions, ProfileConditions, Windows, Guards []string
 	Algorithms                                                          []string
 	Recent, Records                                                     []struct{}
-	Outside                                                             outside
-	Secrets                                                             map[string]papers
+	Endpoints                                                           endpoints
+	Secrets                                                             map[string]tlsData
 }
 
-// Arguments of its program.
+// Arguments gives the container a realistic number of flags.
 func (part) Arguments() []struct{} { return make([]struct{}, 40) }
 
-// lastWeek is when all that is there was made.
+// lastWeek is the creation time of all objects.
 func lastWeek(now time.Time) string { return now.Add(-7 * 24 * time.Hour).UTC().Format(time.RFC3339) }
 
-func first(now time.Time, records int, o outside) filling {
-	return filling{
-		Fleet: fleet, Name: nameOf(0), Home: homeOf(0), Node: nodeOf(0),
+func first(now time.Time, records int, o endpoints) templateData {
+	return templateData{
+		Fleet: fleet, Name: nameOf(0), Namespace: namespaceOf(0), Node: nodeOf(0),
 		Now: now.UTC().Format(time.RFC3339), LastWeek: lastWeek(now), LastWeekMicro: strings.Replace(lastWeek(now), "Z", ".000000Z", 1),
 		Components:        components,
 		TenantConditions:  []string{"Ready", "EtcdReady", "APIServerReady", "ControllerManagerReady", "SchedulerReady", "CertificatesReady"},
@@ -75,12 +75,12 @@ func first(now time.Time, records int, o outside) filling {
 		Guards:            []string{"mode", "owner", "pause", "missing-data", "health", "tolerance", "cooldown", "step", "bounds", "node-capacity", "fleet-budget"},
 		Algorithms:        []string{"vpa", "peak", "seasonal", "trend", "leak"},
 		Recent:            make([]struct{}, 48), Records: make([]struct{}, records),
-		Outside: o, Secrets: map[string]papers{"cluster-scaler": o.Programs, v1alpha1.ProbesSecret: o.Probes},
+		Endpoints: o, Secrets: map[string]tlsData{"cluster-scaler": o.Scrapes, v1alpha1.ProbesSecret: o.Probes},
 	}
 }
 
-// documents of the manifest, in the order in which they are to be made.
-func documents(f filling) ([]string, error) {
+// documents renders tenant.yaml, in the order of creation.
+func documents(f templateData) ([]string, error) {
 	t, err := template.New("tenant").Parse(manifest)
 	if err != nil {
 		return nil, err
@@ -92,8 +92,8 @@ func documents(f filling) ([]string, error) {
 	return strings.Split(b.String(), "\n---\n"), nil
 }
 
-// makeTenant makes the objects of a tenant through the API: each one, and then its status. It returns the uids of all.
-func (p *plane) makeTenant(ctx context.Context, f filling) (uids []string, err error) {
+// makeTenant creates a tenant's objects and their status through the API, and returns their UIDs.
+func (p *plane) makeTenant(ctx context.Context, f templateData) (uids []string, err error) {
 	all, err := documents(f)
 	if err != nil {
 		return nil, err
@@ -111,7 +111,8 @@ func (p *plane) makeTenant(ctx context.Context, f filling) (uids []string, err e
 		if err := p.Create(ctx, o); err != nil {
 			return nil, fmt.Errorf("creating %s %s: %w", o.GetKind(), o.GetName(), err)
 		}
-		if owners[o.GetKind()] = string(o.GetUID()); status != nil {
+		owners[o.GetKind()] = string(o.GetUID())
+		if status != nil {
 			o.Object["status"] = status
 			if err := p.Status().Update(ctx, o); err != nil {
 				return nil, fmt.Errorf("writing the status of %s %s: %w", o.GetKind(), o.GetName(), err)

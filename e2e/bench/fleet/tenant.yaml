@@ -13,15 +13,15 @@ terminationGracePeriodSeconds: 60, containers: [{
 {{- end -}}
 apiVersion: v1
 kind: Namespace
-metadata: {name: {{.Home}}, labels: {metapilot.io/tenant: {{.Name}}, metapilot.io/fleet: {{.Fleet}}, app.kubernetes.io/managed-by: master-operator}}
+metadata: {name: {{.Namespace}}, labels: {metapilot.io/tenant: {{.Name}}, metapilot.io/fleet: {{.Fleet}}, app.kubernetes.io/managed-by: master-operator}}
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: TenantCluster
 metadata: {namespace: {{.Fleet}}, name: {{.Name}}, labels: {team: blue, tier: gold}}
-spec: {version: v1.36.3, expose: {type: NodePort, hostname: "10.0.0.1"}, controlPlaneEndpoint: {host: "{{.Outside.Host}}", port: {{.Outside.Port}}}}
+spec: {version: v1.36.3, expose: {type: NodePort, hostname: "10.0.0.1"}, controlPlaneEndpoint: {host: "{{.Endpoints.Host}}", port: {{.Endpoints.Port}}}}
 status:
   observedGeneration: 1
-  namespace: {{.Home}}
+  namespace: {{.Namespace}}
   version: v1.36.3
   replicas: 1
   readyReplicas: 1
@@ -62,20 +62,20 @@ status:
     size: {requests: {cpu: {{.CPU}}, memory: {{.Memory}}}, limits: {memory: {{.Limit}}}}
     idle: {cpu: {since: "{{$.LastWeek}}", seen: "{{$.Now}}", highest: {{.Uses.cpu}}}, memory: {since: "{{$.LastWeek}}", seen: "{{$.Now}}", highest: {{.Uses.memory}}}}
 {{- end}}
-{{- range $name, $papers := .Secrets}}
+{{- range $name, $tls := .Secrets}}
 ---
 apiVersion: v1
 kind: Secret
-metadata: {namespace: {{$.Home}}, name: {{$name}}, labels: {metapilot.io/tenant: {{$.Name}}, metapilot.io/fleet: {{$.Fleet}}, app.kubernetes.io/managed-by: master-operator}}
+metadata: {namespace: {{$.Namespace}}, name: {{$name}}, labels: {metapilot.io/tenant: {{$.Name}}, metapilot.io/fleet: {{$.Fleet}}, app.kubernetes.io/managed-by: master-operator}}
 type: kubernetes.io/tls
-data: {tls.crt: {{$papers.Cert}}, tls.key: {{$papers.Key}}, ca.crt: {{$papers.Authority}}}
+data: {tls.crt: {{$tls.Cert}}, tls.key: {{$tls.Key}}, ca.crt: {{$tls.CA}}}
 {{- end}}
 {{- range $c := .Components}}
 ---
 apiVersion: apps/v1
 kind: {{$c.Kind}}
 metadata:
-  namespace: {{$.Home}}
+  namespace: {{$.Namespace}}
   name: {{$c.Name}}
   labels: {app.kubernetes.io/name: {{$c.Name}}, app.kubernetes.io/managed-by: master-operator, metapilot.io/tenant: {{$.Name}}, metapilot.io/fleet: {{$.Fleet}}, metapilot.io/component: {{$c.Name}}}
 spec:
@@ -87,7 +87,7 @@ status: {observedGeneration: 1, replicas: 1, readyReplicas: 1, updatedReplicas: 
 apiVersion: v1
 kind: Pod
 metadata:
-  namespace: {{$.Home}}
+  namespace: {{$.Namespace}}
   name: {{$c.Pod}}
   labels:
     app.kubernetes.io/name: {{$c.Name}}
@@ -107,8 +107,8 @@ status:
   phase: Running
   observedGeneration: 1
   hostIP: 10.1.0.1
-  podIP: {{$.Outside.PodIP}}
-  podIPs: [{ip: {{$.Outside.PodIP}}}]
+  podIP: {{$.Endpoints.PodIP}}
+  podIPs: [{ip: {{$.Endpoints.PodIP}}}]
   qosClass: Burstable
   startTime: "{{$.LastWeek}}"
   conditions:
@@ -129,7 +129,7 @@ status:
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: WorkloadProfile
-metadata: {namespace: {{$.Home}}, name: {{$c.Name}}, labels: {metapilot.io/tenant: {{$.Name}}, metapilot.io/fleet: {{$.Fleet}}, metapilot.io/component: {{$c.Name}}}}
+metadata: {namespace: {{$.Namespace}}, name: {{$c.Name}}, labels: {metapilot.io/tenant: {{$.Name}}, metapilot.io/fleet: {{$.Fleet}}, metapilot.io/component: {{$c.Name}}}}
 spec: {targetRef: {apiVersion: apps/v1, kind: {{$c.Kind}}, name: {{$c.Name}}}}
 status:
   observedGeneration: 1

@@ -20,10 +20,10 @@ const (
 	settle            = 30 * time.Second // until the work of starting is over
 )
 
-// measure brings the meta cluster up several times from nothing, with everything built, and weighs the last one.
+// measure times several starts of a new meta cluster with cached binaries, and measures the last one's memory.
 func measure(ctx context.Context, metacluster, folder string, runs int) error {
 	// One run first, so that nothing is left to build or to install.
-	if err := errorsOf(ctx, metacluster, "down", "up"); err != nil {
+	if err := runCommands(ctx, metacluster, "down", "up"); err != nil {
 		return err
 	}
 	var seconds []float64
@@ -35,7 +35,7 @@ func measure(ctx context.Context, metacluster, folder string, runs int) error {
 		seconds = append(seconds, took)
 		fmt.Printf("run %d of %d: up after %.1f s\n", i+1, runs, took)
 	}
-	rows, err := weigh(ctx)
+	rows, err := residentMemory(ctx)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func measure(ctx context.Context, metacluster, folder string, runs int) error {
 	if err != nil {
 		return err
 	}
-	if err := errorsOf(ctx, metacluster, "down"); err != nil {
+	if err := runCommands(ctx, metacluster, "down"); err != nil {
 		return err
 	}
 	up := bench.AtMost("up_warm_seconds", "s", bench.Median(seconds), aimUpSeconds,
@@ -51,7 +51,7 @@ func measure(ctx context.Context, metacluster, folder string, runs int) error {
 	return bench.Write(os.Stdout, folder, "metacluster", append([]bench.Row{up, testenv}, rows...))
 }
 
-// testenvStart is what an integration test waits for. Go's own benchmark measures it, because the helper is one for tests.
+// testenvStart measures the startup of an integration test. It runs a Go benchmark, because testenv needs a testing.TB.
 func testenvStart(ctx context.Context, checkout string, runs int) (bench.Row, error) {
 	cmd := exec.CommandContext(ctx, "go", "test", "./internal/testing/testenv", "-run", "^$", "-bench", "Start", "-benchtime", "1x", "-count", strconv.Itoa(runs))
 	cmd.Dir = checkout
@@ -77,16 +77,16 @@ func testenvStart(ctx context.Context, checkout string, runs int) (bench.Row, er
 }
 
 func upFromNothing(ctx context.Context, metacluster string) (seconds float64, err error) {
-	if err := errorsOf(ctx, metacluster, "down"); err != nil {
+	if err := runCommands(ctx, metacluster, "down"); err != nil {
 		return 0, err
 	}
 	begun := time.Now()
-	err = errorsOf(ctx, metacluster, "up")
+	err = runCommands(ctx, metacluster, "up")
 	return time.Since(begun).Seconds(), err
 }
 
-// weigh sums up resident memory, all and by part.
-func weigh(ctx context.Context) ([]bench.Row, error) {
+// residentMemory returns the RSS in total and by process.
+func residentMemory(ctx context.Context) ([]bench.Row, error) {
 	fmt.Printf("waiting for %s, until the work of starting is over\n", settle)
 	select {
 	case <-ctx.Done():
@@ -115,8 +115,8 @@ func metric(part string) string {
 	return "rss_" + strings.NewReplacer("/", "_", "-", "_").Replace(part) + "_mib"
 }
 
-// errorsOf runs metacluster commands one after the other and shows what failed.
-func errorsOf(ctx context.Context, metacluster string, commands ...string) error {
+// runCommands runs metacluster commands one after the other and shows what failed.
+func runCommands(ctx context.Context, metacluster string, commands ...string) error {
 	for _, command := range commands {
 		if out, err := exec.CommandContext(ctx, metacluster, command).CombinedOutput(); err != nil {
 			return fmt.Errorf("metacluster %s: %w: %s", command, err, out)

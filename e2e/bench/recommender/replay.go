@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// recommender is a contestant: it sees a sample and says what should be requested; 0 if it does not know.
+// recommender is an algorithm under test. It takes a sample and returns a request, or 0 if it has none.
 type recommender interface {
 	see(replica string, r model.Resource, p trace.Point) float64
 	killed(replica string, at time.Time, limit float64) float64

@@ -50,7 +50,7 @@ func atLeast(metric, unit string, ours, bound float64, how string) bench.Row {
 	return row
 }
 
-// killsTo counts kills, each as soon as the new limit is there, until a limit is reached.
+// killsTo counts the consecutive OOM kills that it takes to reach a limit.
 func killsTo(by recommender, gib float64) (kills float64) {
 	limit, at := 237.0*mi, epoch
 	for ; limit < gib*1024*mi && kills < 100; kills++ {
@@ -87,7 +87,7 @@ func remembered(by recommender, replicas int) float64 {
 	return most / 24
 }
 
-// stepUp is how long after a step of CPU it is recommended.
+// stepUp measures how long the recommendation takes to follow a step in CPU usage.
 func stepUp(by recommender) float64 {
 	at := epoch
 	for ; at.Before(epoch.Add(24 * time.Hour)); at = at.Add(time.Minute) {
@@ -101,7 +101,7 @@ func stepUp(by recommender) float64 {
 	return 24 * 3600
 }
 
-// growth tells how many of 200 leaks and ramps are raised in time, and the mean slack, in percent.
+// growth returns how many of 200 leaks and ramps are raised in time, and the mean slack, in percent.
 func growth(seed uint64, build func() recommender) (saved, slack float64) {
 	const series = 200
 	random := rand.New(rand.NewPCG(seed, 11))
@@ -149,8 +149,8 @@ func rhythm(by recommender) (highest float64) {
 	return highest
 }
 
-// scaleRows measure what 100,000 containers cost. They are a tenth of that many, with a day of history for their memory, and with three and in the low of
-// the third for their time, so that all algorithms have to say something.
+// scaleRows extrapolates the cost of 100,000 containers from 10,000. Memory is measured with one day of history. Time is
+// measured in the third day's trough, when every algorithm has a recommendation.
 func scaleRows() []bench.Row {
 	const n, times = 10_000, 10
 	all := make([]*model.Container, n)
@@ -180,7 +180,7 @@ func scaleRows() []bench.Row {
 	}
 }
 
-// live uses more and more all day, and little in its last eight hours.
+// live simulates usage that rises during the day, and is low in its last eight hours.
 func live(c *model.Container, i, from, to int) {
 	for slot := from; slot < to; slot++ {
 		at, cpu := epoch.Add(time.Duration(slot)*model.Slot), float64(i+slot%model.Day)
@@ -193,7 +193,7 @@ func live(c *model.Container, i, from, to int) {
 	}
 }
 
-// restart saves and restores all, and counts the recommendations that are not the same then.
+// restart restores all containers from checkpoints, and counts the recommendations that change.
 func restart(all []*model.Container) (saved, other float64) {
 	for _, c := range all {
 		state := c.Save()

@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// theirs is VPA as a contestant.
+// theirs adapts VPA to the recommender interface.
 type theirs struct{ *vpa.Recommender }
 
 func newVPA() theirs { return theirs{vpa.New(vpa.Default)} }

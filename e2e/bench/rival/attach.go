@@ -8,21 +8,20 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 )
 
-// Mode is how VPA brings a new size to pods that run.
+// Mode is VPA's updateMode.
 type Mode string
 
 // The modes that VPA works in without feature gates.
 const (
-	// InPlaceOrRecreate resizes pods where they are, as we do. The kubelet of Kubernetes 1.36.3 does not raise the memory limit of the whole
-	// pod while the killed container waits for its next start (kubernetes/kubernetes#138760): after a quick OOM kill the pod seems to be
-	// resized, is killed again at the old limit, and VPA asks for more every minute (kubernetes/autoscaler#9829).
+	// InPlaceOrRecreate resizes pods in place. Kubelet 1.36.3 does not raise the pod's memory limit while a killed container
+	// waits to restart (kubernetes/kubernetes#138760). The container is then killed at the old limit again, and VPA raises
+	// its recommendation every minute (kubernetes/autoscaler#9829).
 	InPlaceOrRecreate Mode = "InPlaceOrRecreate"
-	// Recreate evicts pods; the admission controller sizes those that come in their place. VPA takes it where no mode is given.
+	// Recreate, the default, evicts pods. The admission controller sizes their replacements.
 	Recreate Mode = "Recreate"
 )
 
-// Attach has VPA look after a workload of the kind Deployment or StatefulSet, also after one that it looks after already. The
-// VerticalPodAutoscaler has the workload's name.
+// Attach creates or updates a VerticalPodAutoscaler for a Deployment or StatefulSet, with the workload's name.
 func Attach(ctx context.Context, c *cluster.Cluster, mode Mode, namespace, kind, name string) error {
 	return c.Apply(ctx, namespace, autoscaler(mode, kind, name))
 }
@@ -32,8 +31,7 @@ func AttachOwner(ctx context.Context, c *cluster.Cluster, mode Mode, namespace, 
 	return c.Apply(ctx, namespace, strings.Replace(autoscaler(mode, kind, name), "apps/v1", apiVersion, 1))
 }
 
-// autoscaler writes down what VPA would take anyway: CPU and memory, requests and limits, of all containers. minReplicas is the exception: by
-// default VPA's updater leaves workloads of one replica alone, such as the members of a small control plane.
+// autoscaler spells out VPA's defaults, except for minReplicas: by default the updater skips single-replica workloads.
 func autoscaler(mode Mode, kind, name string) string {
 	return fmt.Sprintf(`
 apiVersion: autoscaling.k8s.io/v1

@@ -17,7 +17,7 @@ const module = "k8s.io/autoscaler/vertical-pod-autoscaler"
 
 // The files that VPA's own installation applies, in the module's folder deploy.
 var (
-	kindFiles     = []string{"vpa-v1-crd-gen.yaml"}
+	crdFiles      = []string{"vpa-v1-crd-gen.yaml"}
 	workloadFiles = []string{
 		"vpa-rbac.yaml", "recommender-deployment.yaml", "updater-deployment.yaml", "admission-controller-service.yaml",
 		"admission-controller-deployment.yaml",
@@ -26,7 +26,7 @@ var (
 
 // manifests are VPA's own, as its module has them.
 type manifests struct {
-	kinds     string
+	crds      string
 	workloads string // Deployments, and what they need
 }
 
@@ -36,14 +36,14 @@ func read(ctx context.Context, store component.Store) (m manifests, err error) {
 		return m, err
 	}
 	folder = filepath.Join(folder, "deploy")
-	if m.kinds, err = join(folder, kindFiles); err != nil {
+	if m.crds, err = join(folder, crdFiles); err != nil {
 		return m, err
 	}
 	m.workloads, err = join(folder, workloadFiles)
 	return m, err
 }
 
-// download returns the folder of VPA's module in the module cache. It may be gone from there although what was built of it is stored.
+// download returns the folder of VPA's module. It may be missing from the module cache even if the binaries are cached.
 func download(ctx context.Context, pinned string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", "mod", "download", "-json", module)
 	cmd.Dir = pinned
@@ -71,7 +71,7 @@ func join(folder string, files []string) (string, error) {
 	return strings.Join(all, "\n---\n"), nil
 }
 
-// withImages names the images that we have built instead of those of VPA's registry.
+// withImages replaces VPA's published images with the locally built ones.
 func withImages(workloads string, built map[string]component.Built) (string, error) {
 	for _, b := range built {
 		theirs := "registry.k8s.io/autoscaling/" + b.Name + ":" + strings.TrimPrefix(b.Version, "v")

@@ -1,13 +1,7 @@
-// Package rival brings Kubernetes' Vertical Pod Autoscaler (VPA) into a meta cluster, so that a bench can put its work and ours side by side
-// in one run: its own recommender, updater and admission controller, and objects of its kind.
+// Package rival installs the Vertical Pod Autoscaler (VPA) in the local meta cluster, for comparisons.
 //
-// It owns the installation: what VPA's own manifests leave to whoever installs it, and the way back. Everything else is VPA's default. Three
-// things differ, and nothing runs here without them:
-//   - the images are those that we build from VPA's module, because no registry is reached;
-//   - the admission controller's certificates come from internal/credentials/pki instead of VPA's script, which needs openssl;
-//   - its objects say minReplicas: 1, or its updater would leave workloads of one replica alone.
-//
-// It never measures anything, and never decides what VPA is to look after.
+// It uses VPA's own manifests and defaults, with three differences: images are built locally, the webhook's certificates
+// are generated in Go, and VerticalPodAutoscalers have minReplicas: 1.
 package rival
 
 import (
@@ -28,29 +22,29 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
-// What VPA calls its things; its manifests and programs agree on these names.
+// Names that VPA's manifests and binaries use.
 const (
 	Namespace = "kube-system" // where its programs run
 
 	certificates = "vpa-tls-certs"            // the Secret that the admission controller mounts
 	service      = "vpa-webhook"              // the Service under which it registers itself
-	webhook      = "vpa-webhook-config"       // what it registers
-	lease        = "vpa-admission-controller" // what it renews once it is registered
+	webhook      = "vpa-webhook-config"       // its MutatingWebhookConfiguration
+	lease        = "vpa-admission-controller" // the Lease that it renews once it is registered
 	kind         = "verticalpodautoscalers"   // of its objects
 	checkpoints  = "verticalpodautoscalercheckpoints"
 	group        = ".autoscaling.k8s.io"
 )
 
 const (
-	limit    = 3 * time.Minute
-	validity = 365 * 24 * time.Hour // of certificates: longer than any meta cluster lives
+	installTimeout = 3 * time.Minute
+	validity       = 365 * 24 * time.Hour // of certificates: longer than any meta cluster lives
 )
 
-// programs are what is installed, each a Deployment of its name.
+// programs are the names of VPA's binaries and Deployments.
 var programs = []string{component.VPARecommender, component.VPAUpdater, component.VPAAdmission}
 
-// Install builds VPA's programs if the store has none, brings them into the nodes, and returns when all three work: the admission controller
-// is registered then, without which the updater does nothing. Run again it changes nothing.
+// Install builds and deploys VPA, and returns when its webhook is registered, which the updater requires. It is
+// idempotent.
 func Install(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	store, err := component.NewStore()
 	if err != nil {
@@ -69,7 +63,7 @@ func Install(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) erro
 }
 
 func start(ctx context.Context, c *cluster.Cluster, store component.Store, built map[string]component.Built) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("VPA was not at work after %s", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, installTimeout, fmt.Errorf("VPA was not ready after %s", installTimeout))
 	defer cancel()
 	client, err := c.Client()
 	if err != nil {
@@ -83,7 +77,7 @@ func start(ctx context.Context, c *cluster.Cluster, store component.Store, built
 	if err != nil {
 		return err
 	}
-	if err := applyKinds(ctx, c, m.kinds); err != nil {
+	if err := applyCRDs(ctx, c, m.crds); err != nil {
 		return err
 	}
 	if err := ensureCertificates(ctx, client, time.Now()); err != nil {
@@ -92,17 +86,17 @@ func start(ctx context.Context, c *cluster.Cluster, store component.Store, built
 	if err := c.Apply(ctx, Namespace, workloads); err != nil {
 		return err
 	}
-	return awaitWork(ctx, c, client)
+	return awaitReady(ctx, c, client)
 }
 
-func applyKinds(ctx context.Context, c *cluster.Cluster, kinds string) error {
-	if err := c.Apply(ctx, Namespace, kinds); err != nil {
+func applyCRDs(ctx context.Context, c *cluster.Cluster, crds string) error {
+	if err := c.Apply(ctx, Namespace, crds); err != nil {
 		return err
 	}
 	return kubectl(ctx, c, "wait", "--for=condition=Established", "--timeout=30s", "crd/"+kind+group, "crd/"+checkpoints+group)
 }
 
-// ensureCertificates keeps what is there: the webhook that is registered trusts that authority.
+// ensureCertificates keeps an existing Secret, because the registered webhook trusts its CA.
 func ensureCertificates(ctx context.Context, client kubernetes.Interface, now time.Time) error {
 	files, err := newCertificates(now)
 	if err != nil {
@@ -119,21 +113,21 @@ func ensureCertificates(ctx context.Context, client kubernetes.Interface, now ti
 
 // newCertificates has the file names that the admission controller looks for by default.
 func newCertificates(now time.Time) (map[string][]byte, error) {
-	authority, err := pki.NewAuthority("vpa webhook", now, validity)
+	ca, err := pki.NewAuthority("vpa webhook", now, validity)
 	if err != nil {
 		return nil, err
 	}
 	host := service + "." + Namespace + ".svc"
-	server, err := authority.Issue(pki.Request{CommonName: host, Hosts: []string{host}, Validity: validity}, now)
+	server, err := ca.Issue(pki.Request{CommonName: host, Hosts: []string{host}, Validity: validity}, now)
 	if err != nil {
 		return nil, err
 	}
-	return map[string][]byte{"caCert.pem": authority.Cert, "serverCert.pem": server.Cert, "serverKey.pem": server.Key}, nil
+	return map[string][]byte{"caCert.pem": ca.Cert, "serverCert.pem": server.Cert, "serverKey.pem": server.Key}, nil
 }
 
-// awaitWork waits for the pods, and then for a new renewal of the lease: the admission controller registers itself 10 s after its start, in
-// place of what another one had registered, and renews the lease only after that. The updater too takes that for its sign.
-func awaitWork(ctx context.Context, c *cluster.Cluster, client kubernetes.Interface) error {
+// awaitReady waits for the rollouts, and then for a renewal of the Lease. The admission controller registers its webhook
+// 10 s after it starts, and renews the Lease only after that.
+func awaitReady(ctx context.Context, c *cluster.Cluster, client kubernetes.Interface) error {
 	for _, name := range programs {
 		if err := kubectl(ctx, c, "--namespace", Namespace, "rollout", "status", "deployment/"+name, "--timeout=2m"); err != nil {
 			return err
@@ -146,12 +140,11 @@ func awaitWork(ctx context.Context, c *cluster.Cluster, client kubernetes.Interf
 			return false, err.Error()
 		}
 		renewed := l.Spec.RenewTime
-		return renewed != nil && renewed.After(rolledOut), fmt.Sprintf("the admission controller last said at %s that it is registered", renewed)
+		return renewed != nil && renewed.After(rolledOut), fmt.Sprintf("the admission controller last renewed its Lease at %s", renewed)
 	})
 }
 
-// Remove takes everything of VPA out of the cluster, with all objects of its kinds; what VPA made of pods stays as it is. There may be nothing
-// of it, or half.
+// Remove uninstalls VPA with its CRDs, also after a partial installation. Pods keep their sizes.
 func Remove(ctx context.Context, c *cluster.Cluster) error {
 	store, err := component.NewStore()
 	if err != nil {
@@ -161,7 +154,7 @@ func Remove(ctx context.Context, c *cluster.Cluster) error {
 	if err != nil {
 		return err
 	}
-	// First the programs, to their end: a starting admission controller would register itself again.
+	// The pods must be gone first, or a starting admission controller would register its webhook again.
 	deployments := append([]string{"deployment", "--cascade=foreground"}, programs...)
 	for _, args := range [][]string{
 		deployments,
@@ -173,7 +166,7 @@ func Remove(ctx context.Context, c *cluster.Cluster) error {
 			return err
 		}
 	}
-	return remove(ctx, c, m.workloads+"\n---\n"+m.kinds, "-f", "-")
+	return remove(ctx, c, m.workloads+"\n---\n"+m.crds, "-f", "-")
 }
 
 // remove deletes and waits until it is gone.

@@ -138,7 +138,7 @@ func (k *kamajiBench) createTenant(ctx context.Context) (*tenant, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tenant{b: k.bencher, home: kamajiNamespace, config: config}
+	t := &tenant{b: k.bencher, namespace: kamajiNamespace, config: config}
 	t.selector = client.MatchingLabels{"kamaji.clastix.io/name": kamajiTenant}
 	return t, cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		pods, err := t.listPods(ctx, t.selector)
@@ -152,14 +152,14 @@ func (k *kamajiBench) storm(ctx context.Context, t *tenant, attach func(context.
 	if err := errors.Join(err, attach(ctx)); err != nil {
 		return err
 	}
-	stormy, stop := context.WithTimeout(ctx, k.o.limit)
+	stormCtx, stop := context.WithTimeout(ctx, k.o.limit)
 	defer stop()
-	w, end := t.watch(stormy, "kube-apiserver")
+	w, end := t.watch(stormCtx, "kube-apiserver")
 	time.Sleep(time.Second) // for the watcher to find the container before it is killed
-	if _, err := load.Storm(stormy, t.config, load.APIServer, 2*clients); err != nil {
+	if _, err := load.Storm(stormCtx, t.config, load.APIServer, 2*clients); err != nil {
 		return err
 	}
-	for stormy.Err() == nil && !w.mended(1) {
+	for stormCtx.Err() == nil && !w.hasRecovered(1) {
 		time.Sleep(100 * time.Millisecond)
 	}
 	stop()

@@ -1,5 +1,5 @@
-// Command scaler (bench) measures how fast a tenant that is killed for want of memory runs again with more, beside VPA under the same storm, what
-// growth by utilisation costs its clients, and what a decision costs.
+// Command scaler (bench) measures the recovery from OOM kills compared with VPA, the effect of an in-place resize on
+// clients, and the cost of a decision.
 package main
 
 import (
@@ -15,9 +15,9 @@ import (
 
 // options are the flags.
 type options struct {
-	kills   int           // of each component, that ours is measured by
-	storms  int           // of each side
-	limit   time.Duration // of one storm: who has not survived it by then has not
+	kills   int           // of each component
+	storms  int           // for each autoscaler
+	limit   time.Duration // of one storm
 	vpa     bool
 	vpaMode string
 	peer    string // a checkout of Kamaji

@@ -22,7 +22,7 @@ const (
 	aimP99Seconds        = 4
 )
 
-// What a storm makes of a tenant.
+// The size of a storm.
 const (
 	objects = 1000
 	bytes   = 50_000
@@ -50,7 +50,7 @@ func (b *bencher) decide(context.Context) ([]bench.Row, error) {
 	}, nil
 }
 
-// killed is a component of three pods, one of which was killed.
+// killed returns a component with three pods, one of which was OOM-killed.
 func killed() model.Observed {
 	now := time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 	size := model.Size{Requests: model.Amounts{CPU: 100, Memory: 256 << 20}, Limits: model.Amounts{Memory: 512 << 20}}
@@ -68,7 +68,8 @@ func killed() model.Observed {
 	return o
 }
 
-// reaction counts kills in storms that a small factor makes many of; the way from a kill to the larger limit is the same for every factor.
+// reaction measures the time from an OOM kill to a larger limit. A small growth factor provokes many kills, and does not
+// affect that time.
 func (b *bencher) reaction(ctx context.Context) ([]bench.Row, error) {
 	var rows []bench.Row
 	for _, target := range []load.Target{load.Etcd, load.APIServer} {
@@ -77,7 +78,7 @@ func (b *bencher) reaction(ctx context.Context) ([]bench.Row, error) {
 			return nil, err
 		}
 		name := map[load.Target]string{load.Etcd: "etcd", load.APIServer: "apiserver"}[target]
-		how := fmt.Sprintf("%d kills under a list storm, by the kernel: a process dies -> one runs whose cgroups have a larger limit; factor 110, so that there are many", len(seconds))
+		how := fmt.Sprintf("%d OOM kills at factor 110; from the kill until a process runs with a larger cgroup limit", len(seconds))
 		rows = append(rows,
 			bench.AtMost(name+"_oom_to_running_p50_seconds", "s", bench.Percentile(seconds, 50), aimP50Seconds, how),
 			bench.AtMost(name+"_oom_to_running_p99_seconds", "s", bench.Percentile(seconds, 99), aimP99Seconds, "the same kills; with 20 of them, the slowest"))
@@ -85,10 +86,10 @@ func (b *bencher) reaction(ctx context.Context) ([]bench.Row, error) {
 	return rows, nil
 }
 
-// manyKills: growth by a tenth only, and none by utilisation.
+// manyKills adds only 10% after a kill, and disables scaling by utilization.
 const manyKills = `{defaults: {estimators: {oom: {factorsPercent: [110]}, utilization: {enabled: false}}}}`
 
-// react puts tenants through storms, one after the other, until enough kills of the component were mended.
+// react runs storms against new tenants until it has seen enough recoveries.
 func (b *bencher) react(ctx context.Context, target load.Target) (seconds []float64, err error) {
 	for tried := 1; len(seconds) < b.o.kills; tried++ {
 		t, err := b.newTenant(ctx, fmt.Sprintf("reaction-%d", tried), manyKills)
@@ -103,7 +104,7 @@ func (b *bencher) react(ctx context.Context, target load.Target) (seconds []floa
 			return nil, fmt.Errorf("a storm has not killed %s at all", target)
 		}
 		seconds = append(seconds, some...)
-		fmt.Printf("%s: %d of %d kills mended: %.2f s\n", target, len(seconds), b.o.kills, some)
+		fmt.Printf("%s: %d of %d recoveries: %.2f s\n", target, len(seconds), b.o.kills, some)
 		if err := t.remove(ctx); err != nil {
 			return nil, err
 		}
@@ -111,31 +112,31 @@ func (b *bencher) react(ctx context.Context, target load.Target) (seconds []floa
 	return seconds, nil
 }
 
-// react storms a tenant until so many kills were mended, or it survives.
+// react runs a storm until it has seen enough recoveries, or the kills stop.
 func (t *tenant) react(ctx context.Context, target load.Target, enough int) (seconds []float64, err error) {
 	w, end := t.watch(ctx, string(target))
 	if err := load.Fill(ctx, t.config, target, objects, bytes); err != nil {
 		return nil, err
 	}
-	stormy, over := context.WithTimeout(ctx, t.b.o.limit)
-	defer over()
-	if _, err := load.Storm(stormy, t.config, target, 2*clients); err != nil {
+	stormCtx, cancel := context.WithTimeout(ctx, t.b.o.limit)
+	defer cancel()
+	if _, err := load.Storm(stormCtx, t.config, target, 2*clients); err != nil {
 		return nil, err
 	}
-	for last := time.Now(); stormy.Err() == nil && !w.mended(enough) && time.Since(last) < calm; {
+	for last := time.Now(); stormCtx.Err() == nil && !w.hasRecovered(enough) && time.Since(last) < stablePeriod; {
 		time.Sleep(time.Second)
 		if all := w.seen(); len(all) > 0 {
 			last = all[len(all)-1].at
 		}
 	}
-	over()
+	cancel()
 	return waits(end()), nil
 }
 
 // shortWindows lets growth by utilisation be seen within minutes.
 const shortWindows = `{defaults: {sources: {cpu: {for: 15s}}, cooldown: {up: 15s}}}`
 
-// growth has a tenant use more CPU than it asks for, and a client that never stops asking.
+// growth provokes an in-place CPU resize, and counts restarts and failed requests.
 func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
 	t, err := b.newTenant(ctx, "growth", shortWindows)
 	if err != nil {
@@ -149,14 +150,14 @@ func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
 	if err := load.Fill(ctx, t.config, load.APIServer, 100, 10_000); err != nil {
 		return nil, err
 	}
-	busy, rest := context.WithTimeout(ctx, b.o.limit)
-	defer rest()
+	busy, cancel := context.WithTimeout(ctx, b.o.limit)
+	defer cancel()
 	if _, err := load.Storm(busy, t.config, load.APIServer, 1); err != nil {
 		return nil, err
 	}
 	grown := t.awaitGrowth(busy)
-	rest()
-	failed, asked := p.end()
+	cancel()
+	failed, sent := p.end()
 	after, err := t.pods(ctx)
 	if err != nil {
 		return nil, err
@@ -164,14 +165,14 @@ func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
 	if grown == "" {
 		return nil, fmt.Errorf("the API server's CPU request did not grow within %s", b.o.limit)
 	}
-	how := fmt.Sprintf("CPU request grown to %s; %d requests of a constant prober", grown, asked)
+	how := fmt.Sprintf("CPU request grown to %s; %d requests of a constant prober", grown, sent)
 	return []bench.Row{
 		bench.AtMost("inplace_restarts", "", float64(restarts(before, after)), 0, how),
-		bench.AtMost("inplace_failed_requests", "", float64(failed), 0, "of the prober, none tried again"),
+		bench.AtMost("inplace_failed_requests", "", float64(failed), 0, "of the prober, without retries"),
 	}, t.remove(ctx)
 }
 
-// pods are the restarts of each pod by its uid.
+// pods returns the restart count of each pod.
 func (t *tenant) pods(ctx context.Context) (map[types.UID]int32, error) {
 	pods, err := t.listPods(ctx, nil)
 	if err != nil {
@@ -186,7 +187,7 @@ func (t *tenant) pods(ctx context.Context) (map[types.UID]int32, error) {
 	return all, nil
 }
 
-// restarts counts containers that were started again and pods that are others.
+// restarts counts container restarts and replaced pods.
 func restarts(before, after map[types.UID]int32) (n int32) {
 	for uid, count := range after {
 		if was, there := before[uid]; there {

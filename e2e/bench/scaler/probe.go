@@ -9,17 +9,16 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// prober asks all the time.
+// prober sends small requests continuously.
 type prober struct {
 	stop   context.CancelFunc
 	done   chan struct{}
 	failed int
-	asked  int
+	sent   int
 	down   time.Duration // for how long no request succeeded
 }
 
-// patience is how long a client waits for an answer to a small request.
-const patience = 5 * time.Second
+const probeTimeout = 5 * time.Second
 
 func probe(ctx context.Context, config *rest.Config) *prober {
 	ctx, stop := context.WithCancel(ctx)
@@ -38,13 +37,13 @@ func probe(ctx context.Context, config *rest.Config) *prober {
 func (p *prober) run(ctx context.Context, client *kubernetes.Clientset) {
 	good := time.Now()
 	for ctx.Err() == nil {
-		bounded, cancel := context.WithTimeout(ctx, patience)
+		bounded, cancel := context.WithTimeout(ctx, probeTimeout)
 		_, err := client.CoreV1().Namespaces().Get(bounded, "kube-system", metav1.GetOptions{})
 		cancel()
 		if ctx.Err() != nil {
 			return
 		}
-		p.asked++
+		p.sent++
 		if now := time.Now(); err != nil {
 			p.failed++
 			p.down += now.Sub(good)
@@ -54,9 +53,9 @@ func (p *prober) run(ctx context.Context, client *kubernetes.Clientset) {
 	}
 }
 
-// end stops asking and tells how many requests failed, of how many.
-func (p *prober) end() (failed, asked int) {
+// end stops the prober, and returns the numbers of failed and sent requests.
+func (p *prober) end() (failed, sent int) {
 	p.stop()
 	<-p.done
-	return p.failed, p.asked
+	return p.failed, p.sent
 }

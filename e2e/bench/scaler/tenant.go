@@ -22,24 +22,24 @@ type bencher struct {
 	o options
 }
 
-// tenant is one that is measured.
+// tenant is a control plane under test.
 type tenant struct {
-	b        *bencher
-	name     string
-	home     string // namespace in which it runs
-	config   *rest.Config
-	selector client.MatchingLabels // of its pods, if they lack Metapilot's labels
+	b         *bencher
+	name      string
+	namespace string // of its pods
+	config    *rest.Config
+	selector  client.MatchingLabels // of its pods, if they lack Metapilot's labels
 }
 
 // newTenant creates a tenant, with a ClusterScaler unless the policy is empty.
 func (b *bencher) newTenant(ctx context.Context, name, policy string) (*tenant, error) {
-	config, home, err := b.CreateTenant(ctx, name, policy)
-	return &tenant{b: b, name: name, home: home, config: config}, err
+	config, namespace, err := b.CreateTenant(ctx, name, policy)
+	return &tenant{b: b, name: name, namespace: namespace, config: config}, err
 }
 
 func (t *tenant) listPods(ctx context.Context, labels client.MatchingLabels) ([]corev1.Pod, error) {
 	var list corev1.PodList
-	err := t.b.List(ctx, &list, client.InNamespace(t.home), labels)
+	err := t.b.List(ctx, &list, client.InNamespace(t.namespace), labels)
 	return list.Items, err
 }
 
@@ -47,10 +47,10 @@ func (t *tenant) remove(ctx context.Context) error {
 	return t.b.Remove(ctx, "clusterscaler,tenantcluster", t.name)
 }
 
-// watch starts to watch a component's deaths; what it returns ends that and gives what was seen.
+// watch records a component's kills until end is called, which returns them.
 func (t *tenant) watch(ctx context.Context, component string) (w *watcher, end func() []kill) {
 	ctx, cancel := context.WithCancel(ctx)
-	pods := &living{}
+	pods := &podSet{}
 	var all sync.WaitGroup
 	all.Go(func() { pods.follow(ctx, t, component) })
 	w = &watcher{uids: pods.get}
@@ -62,19 +62,19 @@ func (t *tenant) watch(ctx context.Context, component string) (w *watcher, end f
 	}
 }
 
-// living are the uids of a component's pods that nobody has deleted.
-type living struct {
+// podSet holds the UIDs of a component's pods that are not terminating.
+type podSet struct {
 	mu   sync.Mutex
 	uids []string
 }
 
-func (l *living) get() []string {
+func (l *podSet) get() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Clone(l.uids)
 }
 
-func (l *living) follow(ctx context.Context, t *tenant, component string) {
+func (l *podSet) follow(ctx context.Context, t *tenant, component string) {
 	selector := t.selector
 	if selector == nil {
 		selector = client.MatchingLabels{v1alpha1.ComponentLabel: component}

@@ -11,50 +11,50 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
 )
 
-// glance is how often the kernel is asked: far below what is measured.
-const glance = 5 * time.Millisecond
+// pollInterval is far shorter than the times that are measured.
+const pollInterval = 5 * time.Millisecond
 
-// watcher sees by the kernel alone when the containers of a component die and when they run again, and with which limit.
+// watcher polls cgroups to see when a component's container exits, and when it runs again with which limit.
 type watcher struct {
-	uids func() []string // of the component's pods that nobody has deleted
+	uids func() []string // of the pods that are not terminating
 
-	mu     sync.Mutex
-	kills  []kill
-	last   time.Time // of the deaths
-	mourns bool      // between a death and the next life with a larger limit
+	mu         sync.Mutex
+	kills      []kill
+	last       time.Time // of the latest exit
+	recovering bool      // from an exit until the container runs with a larger limit
 }
 
-// seen is what was seen so far.
+// seen returns the kills so far.
 func (w *watcher) seen() []kill {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.kills)
 }
 
-// mended: so many kills, and nothing waits for a larger limit.
-func (w *watcher) mended(enough int) bool {
+// hasRecovered reports whether there were enough kills, each followed by a larger limit.
+func (w *watcher) hasRecovered(enough int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return !w.mourns && len(w.kills) >= enough
+	return !w.recovering && len(w.kills) >= enough
 }
 
-// calm: nothing has died for a while, and what died has a larger limit.
-func (w *watcher) calm() bool {
+// isStable reports whether the container has recovered, and has not exited for stablePeriod.
+func (w *watcher) isStable() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return !w.mourns && time.Since(w.last) > calm
+	return !w.recovering && time.Since(w.last) > stablePeriod
 }
 
-// kill is one death, and the life that followed it with a larger limit.
+// kill is an OOM kill and the recovery from it.
 type kill struct {
 	at        time.Time
 	limit     int64
-	recovered time.Duration // zero until it did
-	deaths    int           // at the old limit, this one included
+	recovered time.Duration // zero until the container runs with a larger limit
+	exits     int           // at the old limit, this one included
 }
 
-// waits are the seconds from each kill to the larger limit. One that is not there yet counts as far as it was waited for: who never mends anything
-// must not look fast.
+// waits returns the seconds from each kill to its recovery. A kill without one counts until now, so that an autoscaler
+// that never reacts does not seem fast.
 func waits(kills []kill) (seconds []float64) {
 	for _, k := range kills {
 		if k.recovered == 0 {
@@ -65,70 +65,70 @@ func waits(kills []kill) (seconds []float64) {
 	return seconds
 }
 
-// life is a container that runs.
-type life struct {
+// container is a running container's cgroup.
+type container struct {
 	uid    string // of its pod
 	folder string
 	limit  int64
 }
 
-// run looks until the context ends. What dies without having been killed for memory is not counted.
+// run polls until the context ends. Every exit counts as a kill, unless the pod was deleted.
 func (w *watcher) run(ctx context.Context) {
-	var now life
-	ticker := time.NewTicker(glance)
+	var current container
+	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
 		<-ticker.C
-		if now.folder != "" && lives(now.folder) {
+		if current.folder != "" && isRunning(current.folder) {
 			// A cgroup that is being removed reads as unlimited, which is no rescue.
-			if limit := limitOf(now.folder); limit != now.limit && limit != cgroup.Unlimited {
-				now.limit = limit
-				w.lived(now)
+			if limit := limitOf(current.folder); limit != current.limit && limit != cgroup.Unlimited {
+				current.limit = limit
+				w.recordRunning(current)
 			}
 			continue
 		}
-		if now.folder != "" && slices.Contains(w.uids(), now.uid) { // one whose pod was deleted was not killed
-			w.died(now)
+		if current.folder != "" && slices.Contains(w.uids(), current.uid) {
+			w.recordExit(current)
 		}
-		now = w.find()
-		if now.folder != "" {
-			w.lived(now)
+		current = w.find()
+		if current.folder != "" {
+			w.recordRunning(current)
 		}
 	}
 }
 
-func (w *watcher) died(l life) {
+func (w *watcher) recordExit(c container) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.last = time.Now()
-	if w.mourns {
-		w.kills[len(w.kills)-1].deaths++
+	if w.recovering {
+		w.kills[len(w.kills)-1].exits++
 		return
 	}
-	w.kills, w.mourns = append(w.kills, kill{at: time.Now(), limit: l.limit, deaths: 1}), true
+	w.kills, w.recovering = append(w.kills, kill{at: time.Now(), limit: c.limit, exits: 1}), true
 }
 
-func (w *watcher) lived(l life) {
+func (w *watcher) recordRunning(c container) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.mourns {
+	if !w.recovering {
 		return
 	}
-	if last := &w.kills[len(w.kills)-1]; l.limit > last.limit {
-		last.recovered, w.mourns = time.Since(last.at), false
+	if last := &w.kills[len(w.kills)-1]; c.limit > last.limit {
+		last.recovered, w.recovering = time.Since(last.at), false
 	}
 }
 
-// find is the container of one of the pods that runs: not the sandbox's, which has no memory limit of its own.
-func (w *watcher) find() life {
+// find returns a running container with a memory limit, which excludes the sandbox.
+func (w *watcher) find() container {
 	for _, uid := range w.uids() {
 		for _, folder := range containerDirs(uid) {
-			if memoryLimit(folder) != cgroup.Unlimited && lives(folder) {
-				return life{uid, folder, limitOf(folder)}
+			if memoryLimit(folder) != cgroup.Unlimited && isRunning(folder) {
+				return container{uid, folder, limitOf(folder)}
 			}
 		}
 	}
-	return life{}
+	return container{}
 }
 
 // containerDirs lists the cgroups of a pod's containers; none if the pod is being removed.
@@ -148,7 +148,7 @@ func containerDirs(uid string) (dirs []string) {
 	return dirs
 }
 
-func lives(folder string) bool {
+func isRunning(folder string) bool {
 	raw, err := os.ReadFile(filepath.Join(folder, "cgroup.procs"))
 	return err == nil && len(raw) > 0
 }

@@ -76,7 +76,7 @@ func initRegionCommand(ro *repositoryOptions) *cobra.Command {
 	return cmd
 }
 
-// begin a region: its file is written, and taken away again if it cannot be rendered.
+// begin writes the file of a new region, and removes it again if it cannot be rendered.
 func (ro *repositoryOptions) begin(ctx context.Context, n *gitops.NewRegion) (string, error) {
 	tree, err := gitops.Open(ctx, ro.folder, "")
 	if err != nil {

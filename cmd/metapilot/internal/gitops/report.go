@@ -26,7 +26,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
-// snapshotsFolder of a repository, unless a flag names another one.
+// snapshotsFolder is the default folder of snapshots in a repository.
 const snapshotsFolder = "snapshots"
 
 // defaultMaxSnapshotAge is the default of --max-snapshot-age.
@@ -239,7 +239,7 @@ func (f *objectFilter) narrowEffects(r *report.Report, cells []gitops.Cell) {
 	r.Warnings = append(r.Warnings, "only the selected objects are listed; errors and node counts cover the whole repository")
 }
 
-// configOf a forecast by snapshots in a folder, or in the repository if none is named, which may have none.
+// configOf configures a forecast from the snapshots in a folder. The default folder may be missing.
 func configOf(cmd *cobra.Command, tree *gitops.Tree, snapshots string) (*forecast.Config, error) {
 	c := &forecast.Config{
 		At: tree.Time, Folder: snapshots,

@@ -17,19 +17,19 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// program is a running cluster-scaler.
-type program struct {
+// scaler is a running cluster-scaler.
+type scaler struct {
 	*process.Process
 	metrics, pprof string // addresses
 	started        time.Time
 }
 
-func (r *run) startScaler(binary string) (*program, error) {
+func (r *run) startScaler(binary string) (*scaler, error) {
 	kubeconfig, err := r.Kubeconfig("cluster-scaler")
 	if err := errors.Join(err, r.Write("scaler.kubeconfig", string(kubeconfig))); err != nil {
 		return nil, err
 	}
-	s := &program{metrics: process.FreeAddress(), pprof: process.FreeAddress(), started: time.Now()}
+	s := &scaler{metrics: process.FreeAddress(), pprof: process.FreeAddress(), started: time.Now()}
 	// etcd and the API server get the CPU first, because in production they do not share it with the scaler.
 	cmd := exec.Command("nice", "-n", "10", binary, "--metrics-address="+s.metrics, "--pprof-address="+s.pprof,
 		"--health-address="+process.FreeAddress(), "--leader-namespace=metapilot-system")
@@ -48,8 +48,8 @@ func (r *run) startScaler(binary string) (*program, error) {
 
 const mib = 1 << 20
 
-// metric sums up a metric of the program over the series that have the labels.
-func (s *program) metric(ctx context.Context, name string, labels ...string) (float64, error) {
+// metric returns the sum of the series that have the labels.
+func (s *scaler) metric(ctx context.Context, name string, labels ...string) (float64, error) {
 	raw, err := process.Get(ctx, http.DefaultClient, "http://"+s.metrics+"/metrics")
 	if err != nil {
 		return 0, err
@@ -60,8 +60,8 @@ func (s *program) metric(ctx context.Context, name string, labels ...string) (fl
 func sumOf(raw []byte, name string, labels ...string) (sum float64, err error) {
 	for line := range strings.Lines(string(raw)) {
 		series, value, _ := cutLast(strings.TrimSpace(line))
-		of, with, _ := strings.Cut(series, "{")
-		if of != name || !containsAll(with, labels) {
+		family, labelText, _ := strings.Cut(series, "{")
+		if family != name || !containsAll(labelText, labels) {
 			continue
 		}
 		n, err := strconv.ParseFloat(value, 64)
@@ -91,21 +91,21 @@ func containsAll(text string, parts []string) bool {
 	return true
 }
 
-const ofScalers = `controller="clusterscaler"`
+const scalerController = `controller="clusterscaler"`
 
-// reconciles that have ended, and how many ClusterScalers wait for one.
-func (s *program) reconciles(ctx context.Context) (ended, waiting float64, err error) {
+// reconciles returns the number of finished reconciles, and the depth of the workqueue.
+func (s *scaler) reconciles(ctx context.Context) (ended, waiting float64, err error) {
 	raw, err := process.Get(ctx, http.DefaultClient, "http://"+s.metrics+"/metrics")
 	if err != nil {
 		return 0, 0, err
 	}
-	ended, err = sumOf(raw, "controller_runtime_reconcile_total", ofScalers)
-	waiting, problem := sumOf(raw, "workqueue_depth", ofScalers)
-	return ended, waiting, errors.Join(err, problem)
+	ended, err = sumOf(raw, "controller_runtime_reconcile_total", scalerController)
+	waiting, depthErr := sumOf(raw, "workqueue_depth", scalerController)
+	return ended, waiting, errors.Join(err, depthErr)
 }
 
-// keep writes what pprof tells.
-func (s *program) keep(ctx context.Context, folder, name string) error {
+// savePprof saves heap and CPU profiles.
+func (s *scaler) savePprof(ctx context.Context, folder, name string) error {
 	for _, one := range []string{"heap", "allocs", "profile?seconds=30"} {
 		raw, err := process.Get(ctx, http.DefaultClient, "http://"+s.pprof+"/debug/pprof/"+one)
 		if err != nil {

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/credentials/pki"
+)
+
+// tlsData is the base64 data of a TLS Secret.
+type tlsData struct{ Cert, Key, CA string }
+
+func newTLSData(cert, key, ca []byte) tlsData {
+	text := base64.StdEncoding.EncodeToString
+	return tlsData{text(cert), text(key), text(ca)}
+}
+
+// endpoints says where the scaler reaches tenants. All probes go to the benchmark's own API server.
+type endpoints struct {
+	Host    string
+	Port    int
+	PodIP   string  // of all pods
+	Probes  tlsData // credentials for probes
+	Scrapes tlsData // credentials for scraping components
+}
+
+// componentMetrics serves /metrics for all tenants' API servers and etcd members. It replays one scrape of the benchmark's
+// own control plane.
+type componentMetrics struct {
+	ca        *pki.Authority
+	apiServer []byte // response bodies
+	etcd      []byte
+	servers   []*http.Server
+}
+
+// The ports that the master-operator gives the components.
+const (
+	apiServerPort = 6443
+	etcdPort      = 2381
+)
+
+// serveTenants starts to answer the scaler's probes and scrapes.
+func (p *plane) serveTenants(ctx context.Context) (*componentMetrics, endpoints, error) {
+	o := endpoints{PodIP: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))} // random, because the ports are fixed
+	s, err := p.recordMetrics(ctx)
+	if err != nil {
+		return nil, o, err
+	}
+	clientPair, err := s.ca.Issue(pki.Request{CommonName: "cluster-scaler", Client: true, Validity: 24 * time.Hour}, time.Now())
+	if err != nil {
+		return nil, o, err
+	}
+	o.Scrapes = newTLSData(clientPair.Cert, clientPair.Key, s.ca.Cert)
+	return s, o, errors.Join(s.serve(o.PodIP), p.allowProbes(ctx, &o))
+}
+
+// recordMetrics scrapes the benchmark's control plane.
+func (p *plane) recordMetrics(ctx context.Context) (*componentMetrics, error) {
+	ca, err := pki.NewAuthority("tenants", time.Now(), 24*time.Hour)
+	if err != nil {
+		return nil, err
+	}
+	s := &componentMetrics{ca: ca}
+	s.apiServer, s.etcd, err = p.Scrape(ctx)
+	return s, err
+}
+
+func (s *componentMetrics) serve(address string) error {
+	callers := x509.NewCertPool()
+	callers.AppendCertsFromPEM(s.ca.Cert)
+	secure, err := tls.Listen("tcp", net.JoinHostPort(address, strconv.Itoa(apiServerPort)), &tls.Config{
+		MinVersion: tls.VersionTLS12, ClientCAs: callers, ClientAuth: tls.RequireAndVerifyClientCert, GetCertificate: s.certificate,
+	})
+	if err != nil {
+		return err
+	}
+	plain, err := net.Listen("tcp", net.JoinHostPort(address, strconv.Itoa(etcdPort)))
+	if err != nil {
+		return errors.Join(err, secure.Close())
+	}
+	for listener, body := range map[net.Listener][]byte{secure: s.apiServer, plain: s.etcd} {
+		server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = w.Write(body)
+		})}
+		s.servers = append(s.servers, server)
+		go func() {
+			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+				panic(err) // The results would be invalid.
+			}
+		}()
+	}
+	return nil
+}
+
+// certificate issues a serving certificate for the requested name, which differs for each tenant.
+func (s *componentMetrics) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	pair, err := s.ca.Issue(pki.Request{CommonName: "kube-apiserver", Hosts: []string{hello.ServerName}, Validity: time.Hour}, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	one, err := tls.X509KeyPair(pair.Cert, pair.Key)
+	return &one, err
+}
+
+func (s *componentMetrics) stop() (err error) {
+	for _, server := range s.servers {
+		err = errors.Join(err, server.Close())
+	}
+	return err
+}
+
+// allowProbes gives the prober the RBAC that the master-operator gives it in each tenant.
+func (p *plane) allowProbes(ctx context.Context, o *endpoints) error {
+	at, err := url.Parse(p.Env.Config.Host)
+	if err != nil {
+		return err
+	}
+	o.Host = at.Hostname()
+	if o.Port, err = strconv.Atoi(at.Port()); err != nil {
+		return err
+	}
+	prober, err := p.Env.AddUser(envtest.User{Name: v1alpha1.ProbesUser}, nil)
+	if err != nil {
+		return err
+	}
+	c := prober.Config()
+	o.Probes = newTLSData(c.CertData, c.KeyData, c.CAData)
+	metadata := "{namespace: " + v1alpha1.ProbesNamespace + ", name: probes}"
+	return errors.Join(
+		p.create(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+v1alpha1.ProbesNamespace+"}"),
+		p.create(ctx, "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: "+metadata+"\nrules: [{apiGroups: [''], resources: [configmaps], verbs: [create, list, watch]}]"),
+		p.create(ctx, "apiVersion: rbac.authorization.k8s.io/v1\nkind: RoleBinding\nmetadata: "+metadata+"\nroleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: probes}\n"+
+			"subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: '"+v1alpha1.ProbesUser+"'}]"))
+}
