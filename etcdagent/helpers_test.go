@@ -20,16 +20,12 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 var record = flag.Bool("record", false, "record the fixture of the current format, if there is none")
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func wantReason(t *testing.T, err error, reason string) {
 	t.Helper()

@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/simulate"
@@ -223,12 +224,7 @@ func quantity(text string) *resource.Quantity {
 	return &q
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // In which order cells are found, and how many work on them, makes no difference.
 func TestSameBytes(t *testing.T) {

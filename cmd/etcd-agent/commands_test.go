@@ -18,6 +18,7 @@ import (
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
@@ -31,12 +32,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // drill returns the termination message of a drill, and checks that the exit status agrees with it.
 func drill(t *testing.T, storage agentapi.Storage) agentapi.Result {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/render"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/record"
 	"github.com/metapilot/metapilot/scaler/snapshot"
@@ -308,9 +309,4 @@ func connected(t *testing.T, config *rest.Config) client.Client {
 	return c
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError

@@ -29,6 +29,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/charts"
 	"github.com/metapilot/metapilot/e2e/console/fixture"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
@@ -48,12 +49,7 @@ type world struct {
 	etcd  *clientv3.Client
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func newWorld(t *testing.T) *world {
 	w := &world{Env: testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})}

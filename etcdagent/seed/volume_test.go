@@ -7,14 +7,10 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // oldVolume has 100 MiB of old data in a sparse file.
 func oldVolume(t *testing.T) (Options, volume, string) {

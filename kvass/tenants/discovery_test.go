@@ -20,16 +20,12 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // createPods creates a control plane with five targets.
 func createPods(t *testing.T, admin kubernetes.Interface, namespace string) {

@@ -30,6 +30,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
@@ -42,12 +43,7 @@ type fixture struct {
 	backup *v1alpha1.EtcdBackup
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func named(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "default", Name: name} }
 

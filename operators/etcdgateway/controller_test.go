@@ -30,6 +30,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -43,12 +44,7 @@ type fixture struct {
 	cluster    *v1alpha1.EtcdCluster
 }
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func named(namespace, name string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: namespace, Name: name}

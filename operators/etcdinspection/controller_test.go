@@ -30,15 +30,11 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func startController(t *testing.T) client.Client {
 	t.Helper()

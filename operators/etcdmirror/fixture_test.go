@@ -29,17 +29,13 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 
-func must(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // environment is a real API server with the controller.
 type environment struct {

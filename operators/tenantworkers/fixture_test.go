@@ -27,6 +27,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -55,12 +56,7 @@ func (s staticResolver) LookupNetIP(_ context.Context, _, host string) ([]netip.
 	return s[host], nil
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func eventually(t *testing.T, check func() error) {
 	t.Helper()

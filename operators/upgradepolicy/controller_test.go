@@ -15,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
@@ -32,12 +33,7 @@ func (c staleTenants) List(ctx context.Context, list client.ObjectList, options 
 	return c.Client.List(ctx, list, options...)
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func queuedTenant(t *testing.T, c client.Client, name string) *v1alpha1.TenantCluster {
 	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name}}

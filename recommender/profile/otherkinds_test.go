@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
@@ -148,9 +149,4 @@ func withChartRBAC(t *testing.T, config *rest.Config, admin client.Client) clien
 	return restricted
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError

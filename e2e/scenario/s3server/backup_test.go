@@ -18,14 +18,10 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func verify(t *testing.T, storage agentapi.Storage) (restore.Result, error) {
 	b, err := restore.Open(storage)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // fragmented returns a database as etcd leaves it: with free pages, and without a list of them.
@@ -31,12 +33,7 @@ func fragmented(t *testing.T, commits int) string {
 	return path
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func TestWritingDoesNotSearchForFreePagesAndLosesNone(t *testing.T) {
 	t.Parallel()

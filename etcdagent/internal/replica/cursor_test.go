@@ -16,17 +16,13 @@ import (
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 const pods = "/registry/pods/"
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // countingKV counts the requests, and those for which etcd walked over more than maxCountedKeys.
 type countingKV struct {

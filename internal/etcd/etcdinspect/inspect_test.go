@@ -21,14 +21,10 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // imported is an imported cluster, and the reader of its Secret. The controller's test has a real API server.
 type imported struct {

@@ -22,14 +22,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func TestResource(t *testing.T) {
 	for _, c := range []struct{ key, prefix, want string }{

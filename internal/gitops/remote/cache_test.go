@@ -10,14 +10,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func open(t *testing.T, folder string, fetch bool) *Cache {
 	t.Helper()

@@ -33,6 +33,7 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/doctest"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/internal/testing/kubelettest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
@@ -55,12 +56,7 @@ type suite struct {
 	kubelet *kubelettest.Kubelet
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func startSuite(t *testing.T) *suite {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../../charts/metapilot-crds/templates"}, ControllerManager: true})

@@ -14,6 +14,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 func kubeconfigWithCA(t *testing.T, ca []byte, clientFile string) []byte {
@@ -80,9 +81,4 @@ func loadKubeconfig(t *testing.T, path string) *clientcmdapi.Config {
 	return config
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
@@ -102,9 +103,4 @@ func (r report) checkComplete(t *testing.T, deleted, changed []string) {
 	}
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
