@@ -19,7 +19,9 @@ import (
 const (
 	deprecatedMetric = "apiserver_requested_deprecated_apis"
 	callsMetric      = "apiserver_admission_webhook_request_total"
-	rejectionsMetric = "apiserver_admission_webhook_rejection_count"
+	rejectionsMetric = "apiserver_admission_webhook_rejection_total"
+	// legacyRejectionsMetric is the name before Kubernetes 1.38, which has both.
+	legacyRejectionsMetric = "apiserver_admission_webhook_rejection_count"
 	// maxKeptBytes bounds the memory that one tenant's metrics can take.
 	maxKeptBytes = 4 << 20
 )
@@ -64,7 +66,7 @@ func parseMetrics(body io.Reader) (map[string]*dto.MetricFamily, error) {
 	lines := bufio.NewScanner(body)
 	for lines.Scan() {
 		switch name, _, _ := bytes.Cut(lines.Bytes(), []byte("{")); string(name) {
-		case deprecatedMetric, callsMetric, rejectionsMetric:
+		case deprecatedMetric, callsMetric, rejectionsMetric, legacyRejectionsMetric:
 			kept.Write(lines.Bytes())
 			kept.WriteByte('\n')
 		}
@@ -76,7 +78,12 @@ func parseMetrics(body io.Reader) (map[string]*dto.MetricFamily, error) {
 		return nil, err
 	}
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	return parser.TextToMetricFamilies(&kept)
+	families, err := parser.TextToMetricFamilies(&kept)
+	if legacy := families[legacyRejectionsMetric]; legacy != nil && families[rejectionsMetric] == nil {
+		families[rejectionsMetric] = legacy
+	}
+	delete(families, legacyRejectionsMetric)
+	return families, err
 }
 
 func label(m *dto.Metric, name string) string {

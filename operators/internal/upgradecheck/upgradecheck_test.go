@@ -115,3 +115,14 @@ func TestInvalidMetricsAreAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectionsCountOnceUnderEitherName(t *testing.T) {
+	const series = `{name="a",error_type="calling_webhook_error"} 2` + "\n"
+	const legacy, current = legacyRejectionsMetric + series, rejectionsMetric + series
+	for _, text := range []string{legacy, legacy + current, current} {
+		families, err := parseMetrics(strings.NewReader(text))
+		if err != nil || len(families[rejectionsMetric].GetMetric()) != 1 {
+			t.Errorf("%s gives %v (%v), want one series of rejections", text, families, err)
+		}
+	}
+}

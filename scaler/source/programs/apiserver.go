@@ -140,7 +140,11 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 // webhooksOf returns the admission webhooks that were called.
 func webhooksOf(r *exposition.Rates) []model.Webhook {
 	rejected := map[string]float64{}
-	for _, family := range [...]string{webhookRejections, webhookFailOpens} {
+	families := [...]string{webhookRejections, webhookFailOpens}
+	if r.Has(legacyRejections) || r.Has(legacyFailOpens) { // Kubernetes 1.38 counts under both names.
+		families = [...]string{legacyRejections, legacyFailOpens}
+	}
+	for _, family := range families {
 		for labels, rate := range r.Of(family) {
 			rejected[labels[0]] += rate
 		}

@@ -16,8 +16,10 @@ const (
 	watchers          = "apiserver_flowcontrol_watch_count_samples_sum"   // watchers that writes had to notify
 	watchedWrites     = "apiserver_flowcontrol_watch_count_samples_count" // number of those writes
 	webhooks          = "apiserver_admission_webhook_admission_duration_seconds"
-	webhookRejections = "apiserver_admission_webhook_rejection_count"
-	webhookFailOpens  = "apiserver_admission_webhook_fail_open_count"
+	webhookRejections = "apiserver_admission_webhook_rejection_total" // since 1.38
+	webhookFailOpens  = "apiserver_admission_webhook_fail_open_total"
+	legacyRejections  = "apiserver_admission_webhook_rejection_count" // deprecated in 1.38
+	legacyFailOpens   = "apiserver_admission_webhook_fail_open_count"
 	storage           = "etcd_request_duration_seconds"
 	objects           = "apiserver_resource_objects" // since 1.34
 	legacyObjects     = "apiserver_storage_objects"  // before
@@ -36,6 +38,8 @@ var apiServer = exposition.Want(append(append([]exposition.Family{
 	{Name: watchedWrites, Kind: exposition.Counter, By: []string{"priority_level", "flow_schema"}},
 	{Name: webhookRejections, Kind: exposition.Counter, By: []string{"name"}},
 	{Name: webhookFailOpens, Kind: exposition.Counter, By: []string{"name"}},
+	{Name: legacyRejections, Kind: exposition.Counter, By: []string{"name"}},
+	{Name: legacyFailOpens, Kind: exposition.Counter, By: []string{"name"}},
 	{Name: objects, By: []string{"resource", "group"}},
 	{Name: legacyObjects, By: []string{"resource"}},
 }, exposition.Histogram(webhooks, "name")...), exposition.Histogram(storage)...)...)
