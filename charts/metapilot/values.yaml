@@ -62,7 +62,7 @@ priorityClass:
 tenantPolicy:
   # Install it. Existing tenants keep the values that they have.
   enabled: false
-  # Groups whose members are not checked.
+  # Groups whose members are not checked, except on tenants that Cluster API creates from a template.
   exemptGroups: []
   # Allowed PriorityClasses.
   priorityClasses: [metapilot-control-plane]
@@ -180,6 +180,12 @@ masterOperator:
   # Move tenants off nodes that are cordoned, or that cluster-autoscaler or Karpenter is emptying. Single API servers and
   # etcd members then always have a PodDisruptionBudget. See docs/guides/drain-nodes.md.
   followNodeDrains: false
+  # Tenants as control planes of Cluster API; see docs/guides/cluster-api.md.
+  clusterAPI:
+    # Let a ClusterClass create tenants, and MachineSets scale up and remediate while a tenant's upgrade waits.
+    enabled: false
+    # Resources of `infrastructure.cluster.x-k8s.io` that get their tenant's endpoint, such as `[awsclusters]`.
+    infrastructureResources: []
   # Whether to install the MutatingAdmissionPolicy for in-place resizing of tenants: `enabled`, `disabled`, or `auto`
   # (on Kubernetes 1.36 and later).
   sizingPolicy: auto

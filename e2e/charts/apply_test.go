@@ -2,6 +2,7 @@ package charts
 
 import (
 	"os"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -86,9 +87,20 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 			if err := yaml.Unmarshal([]byte(document), &o.Object); err != nil {
 				t.Fatal(err)
 			}
-			if err := c.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(o), client.FieldOwner("helm"), client.ForceOwnership); err != nil {
-				t.Errorf("%s %s: %v", o.GetKind(), o.GetName(), err)
-			}
+			applyManifest(t, c, o)
 		}
+	}
+}
+
+// applyManifest also checks that an admission policy spells out its defaults. They are in atomic fields, where Argo CD
+// can report them as a permanent diff.
+func applyManifest(t *testing.T, c client.Client, o *unstructured.Unstructured) {
+	t.Helper()
+	rendered := o.DeepCopy().Object["spec"]
+	if err := c.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(o), client.FieldOwner("helm"), client.ForceOwnership); err != nil {
+		t.Errorf("%s %s: %v", o.GetKind(), o.GetName(), err)
+	}
+	if stored := o.Object["spec"]; strings.Contains(o.GetKind(), "AdmissionPolicy") && !reflect.DeepEqual(rendered, stored) {
+		t.Errorf("the API server adds defaults to %s %s:\nrendered: %v\nstored: %v", o.GetKind(), o.GetName(), rendered, stored)
 	}
 }

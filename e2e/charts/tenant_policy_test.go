@@ -71,6 +71,7 @@ func TestTenantPolicy(t *testing.T) {
 	f.must(f.admin.Create(f.Context(), f.parse(fmt.Sprintf(etcd, "")), client.DryRunAll))
 	f.namespacesFollowTheTemplate()
 	f.strictPolicyAllowsByList()
+	f.templatesAreNotExempt()
 }
 
 func (f installation) namespacesFollowTheTemplate() {

@@ -15,20 +15,21 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // Names from Cluster API's control plane contract, v1beta2.
 const (
-	clusterAPIGroup            = "cluster.x-k8s.io"
-	clusterAPIPausedAnnotation = "cluster.x-k8s.io/paused"
-	clusterAPINameLabel        = "cluster.x-k8s.io/cluster-name"
+	clusterAPIPausedAnnotation = clusterapi.PausedAnnotation
+	clusterAPINameLabel        = clusterapi.NameLabel
 	clusterAPISecretType       = "cluster.x-k8s.io/secret"
 	clusterAPIPausedCondition  = "Paused"
 )
@@ -37,14 +38,10 @@ const (
 // CRD need not exist.
 const pausedPollPeriod = 15 * time.Second
 
-// owningCluster is the reference that Cluster API sets on the object in a Cluster's controlPlaneRef; nil without one.
-func owningCluster(tc *v1alpha1.TenantCluster) *metav1.OwnerReference {
-	for i, owner := range tc.OwnerReferences {
-		if gvk := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind); gvk.Group == clusterAPIGroup && gvk.Kind == "Cluster" {
-			return &tc.OwnerReferences[i]
-		}
-	}
-	return nil
+// SetupClusterAPI registers the controller for the Clusters that own tenants. Unless manage is set, it only reports.
+func SetupClusterAPI(m ctrl.Manager, workers int, manage bool) error {
+	r := &clusterapi.Reconciler{Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(Owner), Manage: manage}
+	return r.SetupWithManager(m, workers)
 }
 
 // stopIfPaused ends the reconcile of a tenant that Cluster API has paused, and keeps its Paused condition current.
@@ -58,7 +55,7 @@ func (r *Reconciler) stopIfPaused(ctx context.Context, tc *v1alpha1.TenantCluste
 	case cause != "":
 		condition = conditions.Is(clusterAPIPausedCondition, "Paused",
 			"the tenant is not reconciled, and its other conditions are not updated, because "+cause)
-	case owningCluster(tc) == nil && apimeta.FindStatusCondition(tc.Status.Conditions, clusterAPIPausedCondition) == nil:
+	case clusterapi.Owner(tc) == nil && apimeta.FindStatusCondition(tc.Status.Conditions, clusterAPIPausedCondition) == nil:
 		return false, reconcile.Result{}, nil
 	}
 	before := tc.DeepCopy()
@@ -76,7 +73,7 @@ func (r *Reconciler) pauseCause(ctx context.Context, tc *v1alpha1.TenantCluster)
 	if _, paused := tc.Annotations[clusterAPIPausedAnnotation]; paused {
 		return "it has the annotation " + clusterAPIPausedAnnotation, nil
 	}
-	owner := owningCluster(tc)
+	owner := clusterapi.Owner(tc)
 	if owner == nil {
 		return "", nil
 	}
@@ -101,7 +98,7 @@ const withheldKey = "# Metapilot does not publish the key of a tenant's CA.\n"
 // publishClusterSecrets maintains the Secrets that Cluster API looks up by the Cluster's name. The CA Secret has the
 // trust bundle, whose hashes a worker needs to join.
 func (r *Reconciler) publishClusterSecrets(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, _ plan.Plan) (bool, error) {
-	owner := owningCluster(tc)
+	owner := clusterapi.Owner(tc)
 	if owner == nil {
 		return false, nil
 	}

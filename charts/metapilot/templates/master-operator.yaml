@@ -29,6 +29,11 @@
 {{- if dig "requireSecretLabel" false ($.Values.tenantPolicy | default dict) }}
 {{- $args = append $args "--require-secret-label=true" }}
 {{- end }}
+{{- $clusterAPI := .clusterAPI | default dict }}
+{{- if $clusterAPI.enabled }}
+{{- else if $clusterAPI.infrastructureResources }}
+{{- fail "masterOperator.clusterAPI.infrastructureResources needs masterOperator.clusterAPI.enabled" }}
+{{- end }}
 {{- if .followNodeDrains }}
 {{- $args = append $args "--follow-node-drains=true" }}
 {{- end }}
@@ -112,6 +117,13 @@ rules:
 - {apiGroups: [cluster.x-k8s.io], resources: [machines], verbs: [list, patch, delete]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
+{{- if $clusterAPI.enabled }}
+# To skip preflight checks while an upgrade waits, and to give the infrastructure a tenant's endpoint.
+- {apiGroups: [cluster.x-k8s.io], resources: [machinesets], verbs: [list, patch]}
+{{- with $clusterAPI.infrastructureResources }}
+- {apiGroups: [infrastructure.cluster.x-k8s.io], resources: {{ toJson . }}, verbs: [get, patch]}
+{{- end }}
+{{- end }}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 {{- include "metapilot.binding" $program }}
@@ -125,5 +137,10 @@ metadata:
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
+{{- if $clusterAPI.enabled }}
+# A ClusterClass owns its template, and creates tenants from it.
+- {apiGroups: [metapilot.io], resources: [tenantclustertemplates], verbs: [get, list, watch, patch]}
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [create]}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -44,11 +44,15 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups: ["", apps, policy, rbac.authorization.k8s.io, networking.k8s.io, gateway.networking.k8s.io, route.openshift.io]
       apiVersions: ["*"]
       resources: ["*/*"]
       operations: [CREATE, UPDATE, DELETE]
+      scope: "*"
   matchConditions:
   - name: master-operator
     expression: "request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:master-operator'"

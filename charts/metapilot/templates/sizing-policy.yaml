@@ -40,6 +40,8 @@ spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
     objectSelector: {matchExpressions: [{key: metapilot.io/component, operator: Exists}]}
@@ -99,6 +101,8 @@ spec:
   policyName: sizing.metapilot.io
   paramRef: {name: sizing, parameterNotFoundAction: Allow}
   matchResources:
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 {{- end }}
 ---
@@ -111,5 +115,7 @@ metadata:
 spec:
   policyName: sizing.metapilot.io
   matchResources:
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 {{- end }}

@@ -60,13 +60,16 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: {{ toJson .resources }}, operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: {{ toJson .resources }}, operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
   - name: not-exempt
     expression: >-
       !(request.userInfo.username in {{ toJson $controllers }}) &&
-      !request.userInfo.?groups.orValue([]).exists(g, g in {{ toJson .root.Values.tenantPolicy.exemptGroups }})
+      {{ include "metapilot.policy.notExempt" .root.Values.tenantPolicy }}
   variables:
   - {name: new, expression: "dyn(object)"}
   - {name: old, expression: "oldObject == null ? dyn({}) : dyn(oldObject)"}

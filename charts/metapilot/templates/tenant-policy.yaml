@@ -17,6 +17,10 @@ all.map(m, m.?labels.orValue({})) + all.map(m, m.?annotations.orValue({})))[0]
 [{{ . }}.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +
 s.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))
 {{- end }}
+{{- /* CEL for a request that exemptGroups does not cover. Cluster API clones a template for whoever wrote it. */}}
+{{- define "metapilot.policy.notExempt" -}}
+(!request.userInfo.?groups.orValue([]).exists(g, g in {{ toJson .exemptGroups }}) || 'cluster.x-k8s.io/cloned-from-name' in dyn(object).metadata.?annotations.orValue({}))
+{{- end }}
 {{- /* Validations of the variables placement and oldPlacement. The arguments are the policy and the field's path. */}}
 {{- define "metapilot.policy.placement" }}
 {{- $policy := first . }}
@@ -43,7 +47,7 @@ s.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue(
 {{- range list "master-operator" "cluster-scaler" }}
 {{- $controllers = append $controllers (printf "system:serviceaccount:%s:%s" $.Release.Namespace .) }}
 {{- end }}
-{{- $applies := printf "!(request.userInfo.username in %s) && !request.userInfo.?groups.orValue([]).exists(g, g in %s)" (toJson $controllers) (toJson $policy.exemptGroups) }}
+{{- $applies := printf "!(request.userInfo.username in %s) && %s" (toJson $controllers) (include "metapilot.policy.notExempt" $policy) }}
 # The master-operator acts on a TenantCluster with its own permissions. A value that an object already has stays allowed.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -53,8 +57,11 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
   - {name: not-exempt, expression: {{ toJson $applies }}}
   variables:
@@ -117,8 +124,11 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [clusterscalers], operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [clusterscalers], operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
   - {name: not-exempt, expression: {{ toJson $applies }}}
   - {name: of-a-tenant, expression: "size(object.?spec.?workloads.orValue([])) == 0"}
@@ -137,8 +147,11 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [etcdclusters], operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [etcdclusters], operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
   - {name: not-exempt, expression: {{ toJson $applies }}}
   variables:
@@ -158,8 +171,11 @@ spec:
   failurePolicy: Ignore
   paramKind: {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster}
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE], scope: "*"}
   matchConditions:
   - {name: not-exempt, expression: {{ toJson $applies }}}
   variables:

@@ -642,6 +642,9 @@ rules:
 - {apiGroups: [cluster.x-k8s.io], resources: [machines], verbs: [list, patch, delete]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
+# To skip preflight checks while an upgrade waits, and to give the infrastructure a tenant's endpoint.
+- {apiGroups: [cluster.x-k8s.io], resources: [machinesets], verbs: [list, patch]}
+- {apiGroups: [infrastructure.cluster.x-k8s.io], resources: ["awsclusters"], verbs: [get, patch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 # Lets Cluster API use TenantClusters as control planes. Without Cluster API, nothing is bound to it.
@@ -658,6 +661,9 @@ metadata:
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
+# A ClusterClass owns its template, and creates tenants from it.
+- {apiGroups: [metapilot.io], resources: [tenantclustertemplates], verbs: [get, list, watch, patch]}
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -1640,6 +1646,8 @@ spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
     objectSelector: {matchExpressions: [{key: metapilot.io/component, operator: Exists}]}
@@ -1820,6 +1828,8 @@ metadata:
 spec:
   policyName: sizing.metapilot.io
   matchResources:
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -2798,11 +2808,15 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
     - apiGroups: ["", apps, policy, rbac.authorization.k8s.io, networking.k8s.io, gateway.networking.k8s.io, route.openshift.io]
       apiVersions: ["*"]
       resources: ["*/*"]
       operations: [CREATE, UPDATE, DELETE]
+      scope: "*"
   matchConditions:
   - name: master-operator
     expression: "request.userInfo.username == 'system:serviceaccount:metapilot-system:master-operator'"
@@ -2869,10 +2883,13 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
-  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 (!request.userInfo.?groups.orValue([]).exists(g, g in []) || 'cluster.x-k8s.io/cloned-from-name' in dyn(object).metadata.?annotations.orValue({}))"}
   variables:
   - {name: old, expression: "oldObject == null ? dyn({'spec': {}}) : dyn(oldObject)"}
   - {name: placement, expression: "object.spec.?placement.orValue({})"}
@@ -2952,10 +2969,13 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [clusterscalers], operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [clusterscalers], operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
-  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 (!request.userInfo.?groups.orValue([]).exists(g, g in []) || 'cluster.x-k8s.io/cloned-from-name' in dyn(object).metadata.?annotations.orValue({}))"}
   - {name: of-a-tenant, expression: "size(object.?spec.?workloads.orValue([])) == 0"}
   validations:
   - expression: >-
@@ -2977,10 +2997,13 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [etcdclusters], operations: [CREATE, UPDATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [etcdclusters], operations: [CREATE, UPDATE], scope: "*"}
   matchConditions:
-  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 (!request.userInfo.?groups.orValue([]).exists(g, g in []) || 'cluster.x-k8s.io/cloned-from-name' in dyn(object).metadata.?annotations.orValue({}))"}
   variables:
   - {name: placement, expression: "object.spec.?managed.?placement.orValue({})"}
   - {name: oldPlacement, expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec.?managed.?placement.orValue({}))"}
@@ -3017,10 +3040,13 @@ spec:
   failurePolicy: Ignore
   paramKind: {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster}
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
     resourceRules:
-    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE]}
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE], scope: "*"}
   matchConditions:
-  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 (!request.userInfo.?groups.orValue([]).exists(g, g in []) || 'cluster.x-k8s.io/cloned-from-name' in dyn(object).metadata.?annotations.orValue({}))"}
   variables:
   - {name: own, expression: "[object.spec.expose].filter(e, has(e.hostname) \u0026\u0026 e.type in ['LoadBalancer', 'TLSRoute', 'OpenShiftRoute']).map(e, e.hostname) +\n[object.spec.expose].filter(e, e.type in ['TLSRoute', 'OpenShiftRoute']).map(e, e.?route.?tunnelHostname.orValue('konnectivity-' + e.hostname))"}
   - {name: other, expression: "[params.spec.expose].filter(e, has(e.hostname) \u0026\u0026 e.type in ['LoadBalancer', 'TLSRoute', 'OpenShiftRoute']).map(e, e.hostname) +\n[params.spec.expose].filter(e, e.type in ['TLSRoute', 'OpenShiftRoute']).map(e, e.?route.?tunnelHostname.orValue('konnectivity-' + e.hostname))"}

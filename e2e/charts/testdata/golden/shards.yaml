@@ -1772,6 +1772,8 @@ spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
     objectSelector: {matchExpressions: [{key: metapilot.io/component, operator: Exists}]}
@@ -1952,6 +1954,8 @@ metadata:
 spec:
   policyName: sizing.metapilot.io
   matchResources:
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -11,6 +11,7 @@ masterOperator:
   tenantNamespaces: {labels: {team: platform}, quota: {requests.cpu: 64, requests.memory: 256Gi}}
   fleetNamespaces: [eu-1, eu-2]
   followNodeDrains: true
+  clusterAPI: {enabled: true, infrastructureResources: [awsclusters]}
   labeledFleetNamespaces: true
   tenantImages:
     repository: ""

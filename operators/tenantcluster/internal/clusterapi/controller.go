@@ -1,0 +1,125 @@
+// Package clusterapi keeps the workers of a Cluster API Cluster working with its tenant: they must join at the tenant's
+// endpoint, and be added and remediated while the tenant's upgrade waits.
+package clusterapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/tools/events"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/shard"
+)
+
+// Names from Cluster API's contracts.
+const (
+	NameLabel        = "cluster.x-k8s.io/cluster-name"
+	PausedAnnotation = "cluster.x-k8s.io/paused"
+)
+
+// Cluster API's objects are polled, because their CRDs need not exist.
+const (
+	activePeriod = 15 * time.Second
+	restPeriod   = 5 * time.Minute
+)
+
+var groupVersion = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1beta2"}
+
+// Owner is the reference that Cluster API sets on the object in a Cluster's controlPlaneRef; nil without one.
+func Owner(tc *v1alpha1.TenantCluster) *metav1.OwnerReference {
+	for i, owner := range tc.OwnerReferences {
+		if gvk := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind); gvk.Group == groupVersion.Group && gvk.Kind == "Cluster" {
+			return &tc.OwnerReferences[i]
+		}
+	}
+	return nil
+}
+
+// Reconciler writes the condition ClusterEndpointMatches. It sends no request for a tenant without a Cluster.
+type Reconciler struct {
+	Client   client.Client // reads come from the cache
+	Direct   client.Reader
+	Recorder events.EventRecorder
+	// Manage allows it to read and patch MachineSets and infrastructure clusters.
+	Manage bool
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager, workers int) error {
+	changed := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		before, after := e.ObjectOld.(*v1alpha1.TenantCluster), e.ObjectNew.(*v1alpha1.TenantCluster)
+		return before.Generation != after.Generation || upgradeWaits(before) != upgradeWaits(after) ||
+			(Owner(before) == nil) != (Owner(after) == nil)
+	}}
+	gate := &shard.Gate{}
+	return ctrl.NewControllerManagedBy(m).Named("clusterapi").
+		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(changed)).
+		WatchesRawSource(gate).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
+		Complete(gate.Wrap(r))
+}
+
+// Reconcile handles the Cluster of one tenant.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	tc := &v1alpha1.TenantCluster{}
+	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil || !tc.DeletionTimestamp.IsZero() {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	if Owner(tc) == nil {
+		return reconcile.Result{}, r.removeCondition(ctx, tc)
+	}
+	cluster, err := r.activeCluster(ctx, tc)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	if cluster == nil {
+		return reconcile.Result{RequeueAfter: activePeriod}, nil
+	}
+	condition := r.syncEndpoint(ctx, tc, cluster)
+	if err := errors.Join(r.syncMachineSets(ctx, tc, cluster.GetName()), r.setCondition(ctx, tc, condition)); err != nil {
+		return reconcile.Result{}, err
+	}
+	if condition.Status != metav1.ConditionTrue || upgradeWaits(tc) {
+		return reconcile.Result{RequeueAfter: activePeriod}, nil
+	}
+	return reconcile.Result{RequeueAfter: restPeriod}, nil
+}
+
+// activeCluster returns nil if the Cluster is gone or paused, or does not name the tenant as its control plane. The
+// owner reference alone proves nothing, because a tenant's author can write it.
+func (r *Reconciler) activeCluster(ctx context.Context, tc *v1alpha1.TenantCluster) (*unstructured.Unstructured, error) {
+	cluster, name := &unstructured.Unstructured{}, Owner(tc).Name
+	cluster.SetGroupVersionKind(groupVersion.WithKind("Cluster"))
+	err := r.Direct.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: name}, cluster)
+	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("reading Cluster %s: %w", name, err)
+	}
+	ref, _, _ := unstructured.NestedStringMap(cluster.Object, "spec", "controlPlaneRef")
+	if ref["apiGroup"] != v1alpha1.GroupVersion.Group || ref["kind"] != "TenantCluster" || ref["name"] != tc.Name {
+		return nil, nil
+	}
+	paused, _, _ := unstructured.NestedBool(cluster.Object, "spec", "paused")
+	if paused || metav1.HasAnnotation(tc.ObjectMeta, PausedAnnotation) {
+		return nil, nil
+	}
+	return cluster, nil
+}
+
+// patch fails if the object has changed since it was read.
+func (r *Reconciler) patch(ctx context.Context, before, after *unstructured.Unstructured) error {
+	return r.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+}
