@@ -16,8 +16,8 @@ endif
 export SEED
 
 RUN ?= .
-# Thanos is left out so that CI does not download its dependencies; tidy it by hand.
-MODULES := $(filter-out e2e/components/thanos/,$(dir $(shell git ls-files '*go.mod')))
+# Thanos and Karpenter are left out so that CI does not download their dependencies; tidy them by hand.
+MODULES := $(filter-out e2e/components/thanos/ e2e/components/karpenter/,$(dir $(shell git ls-files '*go.mod')))
 # What make demo and make test build; these modules use the same version of every library that they share.
 ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus konnectivity)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
@@ -316,6 +316,14 @@ bin/weed:
 	@command -v micromamba >/dev/null || { echo "install micromamba, or put SeaweedFS's weed binary at bin/weed"; exit 1; }
 	micromamba create -qy -p "$(CURDIR)/bin/seaweedfs" -c conda-forge seaweedfs=4.18
 	ln -sf seaweedfs/bin/weed $@
+
+# Traefik, and the Gateway API CRDs that it is built for.
+bin/traefik:
+	@command -v micromamba >/dev/null || { echo "install micromamba, which downloads Traefik"; exit 1; }
+	micromamba create -qy -p "$(CURDIR)/$@.d" -c conda-forge traefik=3.7.1
+	cd / && go mod download sigs.k8s.io/gateway-api@v1.5.1
+	install -D -m 644 -t $@.d/crds "$$(go env GOMODCACHE)"/sigs.k8s.io/gateway-api@v1.5.1/config/crd/standard/*.yaml
+	rm $@.d/crds/*_vap_* && ln -sf traefik.d/bin/traefik $@
 
 # HAProxy with the libraries that a minimal Debian 12 lacks. The packages are only unpacked, so no service starts.
 bin/haproxy:

@@ -10,7 +10,6 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/e2e/metacluster/part"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
@@ -33,16 +32,8 @@ func (s *Scenario) Build(name, version string) component.Built {
 func (s *Scenario) EnforceNetworkPolicies() {
 	s.Helper()
 	engine := s.Build(component.NetworkPolicies, "").Path(component.NetworkPolicies)
-	kubeconfig, err := os.ReadFile(s.Cluster.Kubeconfig())
-	if err != nil {
-		s.Fatal(err)
-	}
 	for _, node := range s.Cluster.Nodes {
-		lib := filepath.Join(part.Config{State: s.Cluster.State}.NodeFolder(node.Name), "lib")
-		if err := os.WriteFile(filepath.Join(lib, "policies.kubeconfig"), kubeconfig, 0o600); err != nil {
-			s.Fatal(err)
-		}
-		s.StartInNode(node.Name, engine, "--kubeconfig=/var/lib/policies.kubeconfig")
+		s.StartInNode(node.Name, engine, "--kubeconfig="+s.KubeconfigInNode(node.Name))
 		s.Eventually("the policy engine receives packets on "+node.Name, policyEngineTimeout, func(ctx context.Context) (bool, string) {
 			cmd, err := s.Cluster.InNode(ctx, node.Name, "/bin/cat", "/proc/net/netfilter/nfnetlink_queue")
 			if err != nil {

@@ -49,6 +49,7 @@ const (
 	Console             = "console"
 	ClusterAPI          = "cluster-api"
 	KubeadmBootstrap    = "cluster-api-kubeadm"
+	Karpenter           = "karpenter"
 	Kwok                = "kwok"
 	NetworkPolicies     = "network-policies"
 	VPARecommender      = "vpa-recommender"
@@ -130,6 +131,7 @@ func All() []Component {
 		},
 		{Name: ClusterAPI, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/core", Usually: "4 min"},
 		{Name: KubeadmBootstrap, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/bootstrap/kubeadm", Usually: "1 min"},
+		{Name: Karpenter, Version: "v1.14.1", Folder: Karpenter, Package: "sigs.k8s.io/karpenter/kwok", Usually: "4 min"},
 		{Name: Kwok, Version: "v0.8.0", Folder: Kwok, Package: "sigs.k8s.io/kwok/cmd/kwok", Usually: "1 min"},
 		{Name: NetworkPolicies, Version: "v0.7.0", Folder: NetworkPolicies, Package: ".", Usually: "30 s"},
 	}, slices.Concat(workerComponents(), conformanceComponents())...)

@@ -3,7 +3,6 @@
 package capi
 
 import (
-	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -36,10 +35,12 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: capi-agg
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ` + managerUser + `}]
 `
 
-// StartManager installs Cluster API's CRDs and RBAC, and runs its manager as a process. Its admission webhooks are not
-// registered. It watches all namespaces, because with --namespace its MachineSet controller fails on every reconcile.
+// StartManager installs the CRDs and RBAC of Cluster API and the local provider, and runs the manager as a process.
+// Its admission webhooks are not registered.
+// It watches all namespaces, because with --namespace its MachineSet controller fails on every reconcile.
 func StartManager(s *scenario.Scenario) {
 	s.Helper()
+	s.Apply(providerManifests)
 	config := filepath.Join(sourceFolder(s), "core", "config")
 	s.Kubectl("apply", "--server-side", "-f", filepath.Join(config, "crd", "bases"), "-f", filepath.Join(config, "rbac", "role.yaml"))
 	s.Kubectl("label", "--overwrite", "clusterrole", "manager-role", "cluster.x-k8s.io/aggregate-to-manager=true")
@@ -48,10 +49,9 @@ func StartManager(s *scenario.Scenario) {
 	run(s, component.ClusterAPI, managerUser)
 }
 
-// StartWithKubeadm starts the manager and the kubeadm bootstrap provider, and installs the CRDs of local machines.
+// StartWithKubeadm starts the manager and the kubeadm bootstrap provider.
 func StartWithKubeadm(s *scenario.Scenario) {
 	s.Helper()
-	s.Apply(providerManifests)
 	crds := filepath.Join(sourceFolder(s), "bootstrap", "kubeadm", "config", "crd", "bases")
 	s.Kubectl("apply", "--server-side", "-f", crds)
 	s.Kubectl("label", "--overwrite", "-f", crds, "cluster.x-k8s.io/v1beta2=v1beta2")
@@ -71,7 +71,7 @@ func run(s *scenario.Scenario, name, user string) {
 	must(s, err)
 	manager := exec.Command(built.Path(name), "--kubeconfig="+managerKubeconfig(s, folder, user),
 		"--webhook-cert-dir="+folder, fmt.Sprint("--webhook-port=", freePort(s)),
-		"--health-addr=0", "--diagnostics-address=0", "--insecure-diagnostics")
+		"--health-addr=0", "--diagnostics-address=0", "--insecure-diagnostics", "--feature-gates=ClusterTopology=true")
 	manager.Stdout, manager.Stderr, manager.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(s, manager.Start())
 	s.Cleanup(func() {
@@ -85,15 +85,7 @@ func run(s *scenario.Scenario, name, user string) {
 
 func sourceFolder(s *scenario.Scenario) string {
 	s.Helper()
-	store, err := component.NewStore()
-	must(s, err)
-	download := exec.CommandContext(s.Context(), "go", "mod", "download", "-json", "sigs.k8s.io/cluster-api")
-	download.Dir = filepath.Join(store.Source, component.ClusterAPI)
-	out, err := download.Output()
-	must(s, err)
-	var module struct{ Dir string }
-	must(s, json.Unmarshal(out, &module))
-	return module.Dir
+	return s.ModuleFolder(component.ClusterAPI, "sigs.k8s.io/cluster-api")
 }
 
 func managerKubeconfig(s *scenario.Scenario, folder, as string) string {

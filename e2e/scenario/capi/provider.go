@@ -81,7 +81,6 @@ type provider struct {
 // They are removed when the test ends.
 func StartMachines(s *scenario.Scenario, options cluster.NodeOptions) {
 	s.Helper()
-	s.Apply(providerManifests)
 	StartManager(s)
 	config, err := s.Cluster.REST()
 	must(s, err)

@@ -31,6 +31,7 @@ type Tenant struct {
 	API    *kubernetes.Clientset
 
 	kubeconfig []byte
+	gateway    string // where to connect instead of resolving the endpoint
 }
 
 // New creates a tenant and waits until it is Ready. spec has further YAML fields of its spec.
@@ -64,6 +65,30 @@ func In(s *scenario.Scenario, namespace, name string) *Tenant {
 	tc := &Tenant{Scenario: &scoped, Name: name}
 	tc.awaitAndConnect()
 	return tc
+}
+
+// Through connects to an existing tenant at the address of its Gateway, because its hostname does not resolve here.
+func Through(s *scenario.Scenario, name, gateway string) *Tenant {
+	s.Helper()
+	tc := &Tenant{Scenario: s, Name: name, gateway: gateway}
+	tc.addDiagnostics()
+	tc.awaitAndConnect()
+	return tc
+}
+
+func (tc *Tenant) throughGateway(kubeconfig []byte) []byte {
+	tc.Helper()
+	config, err := clientcmd.Load(kubeconfig)
+	if err != nil {
+		tc.Fatal(err)
+	}
+	for _, cluster := range config.Clusters {
+		cluster.Server, cluster.TLSServerName = "https://"+tc.gateway, tc.Get("{.spec.expose.hostname}")
+	}
+	if kubeconfig, err = clientcmd.Write(*config); err != nil {
+		tc.Fatal(err)
+	}
+	return kubeconfig
 }
 
 func (tc *Tenant) awaitAndConnect() {
@@ -140,6 +165,9 @@ func (tc *Tenant) connect() {
 	}
 	if secret.Type != "cluster.x-k8s.io/secret" || secret.Labels["cluster.x-k8s.io/cluster-name"] != tc.Name {
 		tc.Errorf("Secret %s has type %s and labels %v, which Cluster API would not take", secret.Name, secret.Type, secret.Labels)
+	}
+	if tc.gateway != "" {
+		secret.Data["value"] = tc.throughGateway(secret.Data["value"])
 	}
 	config, err := clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
 	if err != nil {

@@ -17,8 +17,9 @@ import (
 func TestMain(m *testing.M) { scenario.Main(m) }
 
 const (
-	cluster = "clusters.cluster.x-k8s.io/shop"
-	tenant  = "tenantcluster/shop-control-plane"
+	cluster  = "clusters.cluster.x-k8s.io/shop"
+	tenant   = "tenantcluster/shop-control-plane"
+	endpoint = "{.spec.controlPlaneEndpoint.host}:{.spec.controlPlaneEndpoint.port}"
 )
 
 func condition(name string) string {
@@ -33,32 +34,53 @@ func await(s *scenario.Scenario, object, jsonpath, want string) {
 	})
 }
 
-func TestTenantIsTheControlPlaneOfACluster(t *testing.T) {
-	s := scenario.NewOwn(t)
-	capi.StartManager(s)
-	s.AlsoAsk("cluster.yaml", false, "get", cluster, "-o", "yaml")
-	// Without the manager, a Cluster that a failure leaves behind would keep the namespace from being deleted.
-	t.Cleanup(func() {
-		out, err := s.TryKubectl(context.WithoutCancel(t.Context()), "delete", cluster, "--ignore-not-found", "--timeout=2m")
-		if err != nil {
-			t.Errorf("deleting the Cluster: %v: %s", err, out)
+// deleteClusterAtEnd lets the manager remove its finalizers before it stops.
+func deleteClusterAtEnd(s *scenario.Scenario) {
+	s.Cleanup(func() {
+		ctx := context.WithoutCancel(s.Context())
+		if s.Failed() {
+			s.Log(s.TryKubectl(ctx, "get", "cluster-api,tenantclusters", "-o", "yaml"))
+		}
+		if out, err := s.TryKubectl(ctx, "delete", cluster, "--ignore-not-found", "--timeout=3m"); err != nil {
+			s.Errorf("deleting the Cluster: %v: %s", err, out)
 		}
 	})
-	tc := hosted.New(s, "shop-control-plane", "")
-	s.Apply(`
+}
+
+// clusterWithLoadBalancer has an infrastructure that is provisioned with an endpoint of its own. Nothing connects to it.
+const clusterWithLoadBalancer = `
+apiVersion: infrastructure.cluster.x-k8s.io/v1
+kind: LocalCluster
+metadata: {name: shop}
+spec: {controlPlaneEndpoint: {host: 192.0.2.1, port: 6443}}
+status: {initialization: {provisioned: true}}
+---
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata: {name: shop}
 spec:
-  controlPlaneRef: {apiGroup: metapilot.io, kind: TenantCluster, name: shop-control-plane}`)
+  infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: LocalCluster, name: shop}
+  controlPlaneRef: {apiGroup: metapilot.io, kind: TenantCluster, name: shop-control-plane}`
+
+func TestTenantIsTheControlPlaneOfACluster(t *testing.T) {
+	s := scenario.NewOwn(t)
+	capi.StartManager(s)
+	deleteClusterAtEnd(s)
+	tc := hosted.New(s, "shop-control-plane", "")
+	s.Apply(clusterWithLoadBalancer)
+	await(s, cluster, endpoint, "192.0.2.1:6443")
+	await(s, tenant, `{.status.conditions[?(@.type=="ClusterEndpointMatches")].reason}`, "EndpointMismatch")
+	for _, object := range []string{infrastructure, cluster} { // Cluster API then copies the tenant's.
+		s.Kubectl("patch", object, "--type=merge", "-p", `{"spec":{"controlPlaneEndpoint":null}}`)
+	}
 
 	// RemoteConnectionProbe shows that the manager reaches the tenant with Secret shop-kubeconfig.
 	for _, name := range []string{"ControlPlaneInitialized", "ControlPlaneAvailable", "RemoteConnectionProbe"} {
 		await(s, cluster, condition(name), "True")
 	}
-	const endpoint = "{.spec.controlPlaneEndpoint.host}:{.spec.controlPlaneEndpoint.port}"
 	await(s, cluster, endpoint, strings.TrimSpace(tc.Get(endpoint)))
 	await(s, cluster, "{.status.controlPlane['replicas','readyReplicas','availableReplicas','upToDateReplicas']}", "1 1 1 1")
+	await(s, tenant, condition("ClusterEndpointMatches"), "True")
 	ca, err := s.Client.CoreV1().Secrets(s.Namespace).Get(t.Context(), "shop-ca", metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package clusterapi
 
 import (
-	"context"
 	"encoding/base64"
 	"fmt"
 	"path"
@@ -54,12 +53,7 @@ spec:
 func TestBootstrapProviderMakesAWorker(t *testing.T) {
 	s := scenario.NewOwn(t)
 	capi.StartWithKubeadm(s)
-	s.AlsoAsk("cluster.yaml", false, "get", cluster, "machines.cluster.x-k8s.io/worker", "kubeadmconfig/worker", "-o", "yaml")
-	t.Cleanup(func() { // The manager has to remove its finalizers before it stops.
-		if out, err := s.TryKubectl(context.WithoutCancel(t.Context()), "delete", cluster, "--ignore-not-found", "--timeout=3m"); err != nil {
-			t.Errorf("deleting the Cluster: %v: %s", err, out)
-		}
-	})
+	deleteClusterAtEnd(s)
 	c := joined.Beside(hosted.New(s, "shop-control-plane", joined.Spec), component.DefaultVersion)
 	s.Apply(clusterWithMachine)
 	await(s, "kubeadmconfig/worker", "{.status.dataSecretName}", "worker")

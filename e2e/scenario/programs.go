@@ -1,0 +1,52 @@
+package scenario
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/part"
+)
+
+// NewWithNeighbor is NewOwn for a test that runs another project's program, which CI must not download or build.
+func NewWithNeighbor(t *testing.T) *Scenario {
+	t.Helper()
+	if os.Getenv("NEIGHBORS") == "" {
+		t.Skip("it needs another project's program; set NEIGHBORS=1")
+	}
+	return NewOwn(t)
+}
+
+// ModuleFolder returns the source of a Go module that a folder of e2e/components requires.
+func (s *Scenario) ModuleFolder(folder, path string) string {
+	s.Helper()
+	store, err := component.NewStore()
+	if err != nil {
+		s.Fatal(err)
+	}
+	download := exec.CommandContext(s.Context(), "go", "mod", "download", "-json", path)
+	download.Dir = filepath.Join(store.Source, folder)
+	out, err := download.Output()
+	var module struct{ Dir string }
+	if err != nil || json.Unmarshal(out, &module) != nil {
+		s.Fatalf("downloading %s: %v: %s", path, err, out)
+	}
+	return module.Dir
+}
+
+// KubeconfigInNode copies the meta cluster's kubeconfig to a node or a worker, and returns its path there.
+func (s *Scenario) KubeconfigInNode(node string) string {
+	s.Helper()
+	const name = "meta.kubeconfig"
+	kubeconfig, err := os.ReadFile(s.Cluster.Kubeconfig())
+	if err == nil {
+		err = os.WriteFile(filepath.Join(part.Config{State: s.Cluster.State}.NodeFolder(node), "lib", name), kubeconfig, 0o600)
+	}
+	if err != nil {
+		s.Fatal(err)
+	}
+	return "/var/lib/" + name
+}
