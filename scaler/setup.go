@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/scaler/fleet"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
@@ -103,6 +104,9 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
 	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
 }
+
+// ShardRules say what a shard caches of other shards' tenants.
+func ShardRules() []shard.CacheRule { return cache.ShardRules() }
 
 // watches lists the objects whose changes trigger a reconcile.
 func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) *builder.Builder {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/twoshards"
+	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/notify"
 )
@@ -37,7 +38,7 @@ func TestTwoShards(t *testing.T) {
 	first.sizeInTemplate = true
 	second := *first
 	second.meter = newMeter(c)
-	first.shard, second.shard = twoshards.New(actuator.Owner, &v1alpha1.TenantCluster{})
+	first.shard, second.shard = twoshards.New(actuator.Owner, &v1alpha1.TenantCluster{}, scaler.ShardRules())
 	w := &shardedWorld{slowWorld: &slowWorld{first, c}, labeled: &slowWorld{&second, c}}
 	w.fleetPolicy(t, "{moves: {count: 1, within: 1h}}")
 	exports, otherExports := withExports(t, first), withExports(t, &second)

@@ -62,7 +62,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 	registerEventFlags(f, &o.events)
 	registerReportFlags(f, &o.report)
 	o.Register(f, "ClusterScalers")
-	o.RegisterShard(f, false)
+	o.RegisterShard(f, false, scaler.ShardRules())
 	return f
 }
 

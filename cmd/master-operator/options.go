@@ -72,7 +72,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 	o.registerIsolation(f)
 	o.template.register(f)
 	o.jitter.Register(f)
-	o.RegisterShard(f, false)
+	o.RegisterShard(f, false, shardRules())
 	o.Register(f, "TenantClusters")
 	return f
 }

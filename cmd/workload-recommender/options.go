@@ -63,7 +63,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Range over which the CPU rate and the memory peak are computed. It must cover at least two kubelet scrapes.")
 	o.prometheus.BindFlags(f)
 	o.Register(f, "workloads")
-	o.RegisterShard(f, true)
+	o.RegisterShard(f, true, profile.ShardRules())
 	return f
 }
 

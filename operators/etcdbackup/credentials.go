@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 // secretData returns the contents of the agent's Secret. What is still good in the stored one is kept.
@@ -53,7 +54,7 @@ func (r *Reconciler) addBundle(ctx context.Context, s *state, data agentrun.File
 	}
 	if t := s.keyOwner(); t != nil {
 		key := client.ObjectKey{Namespace: t.Status.Namespace, Name: v1alpha1.CredentialsBundleSecret}
-		secret, err := agentrun.Find[corev1.Secret](ctx, r.Client, key)
+		secret, err := agentrun.Find[corev1.Secret](ctx, tenantgate.Reader(ctx, t, r.Client, r.Direct), key)
 		if tenants = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]; len(tenants) == 0 {
 			return err // The stored bundle must not be replaced by one without the tenant's keys.
 		}

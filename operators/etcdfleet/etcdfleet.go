@@ -7,6 +7,7 @@ import (
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/operators/etcdbackup"
 	"github.com/metapilot/metapilot/operators/etcdcluster"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
@@ -32,11 +33,13 @@ type Options struct {
 	Workers int
 	// Sizer, if set, is registered too. It finds the pods of backup agents in the shared cache.
 	Sizer *tenantcluster.Sizer
+	// Shard, if set, limits the shared cache to its tenants.
+	Shard *shard.Shard
 }
 
 // SetupWithManager registers the controllers. The name is the source of their events.
 func SetupWithManager(m ctrl.Manager, name string, o Options) error {
-	cache, err := etcdcache.New(m)
+	cache, err := etcdcache.NewForShard(m, o.Shard)
 	if err != nil {
 		return err
 	}

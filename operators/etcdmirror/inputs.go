@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 // Keys in a cluster's section of the agents' Secret, besides its credentials.
@@ -62,10 +63,7 @@ func (r *Reconciler) addCurrentAccess(ctx context.Context, s *state, prefix stri
 	if err != nil {
 		return err
 	}
-	reader := r.Direct
-	if target.Tenant != nil {
-		reader = r.Client
-	}
+	reader := tenantgate.Reader(ctx, target.Tenant, r.Client, r.Direct)
 	if err := s.secretData.AddCluster(ctx, reader, prefix, target, agentrun.Stored(s.secret), s.Now); err != nil {
 		return err
 	}

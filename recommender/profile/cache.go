@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
 // CacheOptions caches only the workloads that match the selector, and only the fields that the recommender reads.
@@ -23,6 +24,16 @@ func CacheOptions(selector labels.Selector) cache.Options {
 			&corev1.Pod{}:               {Transform: trimPod}, &appsv1.Deployment{}: kept, &appsv1.StatefulSet{}: kept, &appsv1.DaemonSet{}: kept,
 		},
 	}
+}
+
+// ShardRules drop the objects of other shards' tenants. The default shard keeps their workloads: it would otherwise take
+// a user's profile or VerticalPodAutoscaler for one of them as its own.
+func ShardRules() []shard.CacheRule {
+	rules := []shard.CacheRule{{Kind: &corev1.Pod{}}, {Kind: &v1alpha1.WorkloadProfile{}}}
+	for _, k := range Kinds {
+		rules = append(rules, shard.CacheRule{Kind: k.empty(), ExceptDefault: true})
+	}
+	return rules
 }
 
 // trimProfile drops the explanatory status fields, about 500 MB for 40,000 profiles. Status writes recompute them.

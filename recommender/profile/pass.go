@@ -31,7 +31,7 @@ func (r *Recommender) pass(ctx context.Context) {
 	}
 	r.profileCount.Store(int64(len(profiles)))
 	vpas, err := r.listVPAs(ctx)
-	all := slices.Concat(profiles, duplicates) // of every shard
+	all := slices.Concat(profiles, duplicates) // including those that this shard has yet to release
 	errs := errors.Join(err, r.createVPAProfiles(ctx, vpas, all))
 	profiles, leave := r.acquire(ctx, profiles)
 	defer leave()

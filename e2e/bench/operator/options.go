@@ -22,6 +22,7 @@ type options struct {
 	settle, rest, stall           time.Duration
 	binaries, profiles, logs, out string
 	snapshots                     string
+	incidents                     bool
 	workDir                       string
 }
 
@@ -30,6 +31,7 @@ func parseOptions() (o options, err error) {
 	flag.DurationVar(&o.settle, "settle", 30*time.Second, "Pause between the set-up and the measurement at rest.")
 	flag.DurationVar(&o.rest, "rest", 5*time.Minute, "Length of the measurement at rest. The default is one inspection interval.")
 	flag.DurationVar(&o.stall, "stall-timeout", 6*time.Minute, "The run fails if the set-up makes no progress for this long.")
+	flag.BoolVar(&o.incidents, "incidents", true, "Measure the reactions to memory pressure, an outage and OOM kills.")
 	flag.StringVar(&o.binaries, "binaries", "",
 		"Folder with master-operator, cluster-scaler and workload-recommender. If empty, they are built from the checkout.")
 	flag.StringVar(&o.profiles, "profiles", "", "Folder for heap, goroutine and CPU profiles of the programs at rest.")

@@ -25,7 +25,7 @@ const startingTenants = 24
 
 // populate returns once every object is Ready. The other two programs start last, so that the set-up has the CPU.
 func (r *rig) populate(ctx context.Context) error {
-	if err := r.startProgram(operatorName, "--etcd-agent-image=example.org/etcd-agent"); err != nil {
+	if err := r.startProgram(operatorName); err != nil {
 		return err
 	}
 	if !r.restored {
@@ -33,14 +33,15 @@ func (r *rig) populate(ctx context.Context) error {
 			return err
 		}
 	}
-	caFile := filepath.Join(r.workDir, "kubelet-ca.crt")
-	err := errors.Join(os.WriteFile(caFile, r.sim.nodeCA.Cert, 0o644),
-		r.startProgram(scalerName, "--kubelet-ca-file="+caFile), r.startProgram(recommenderName))
+	err := errors.Join(os.WriteFile(r.kubeletCAFile(), r.sim.nodeCA.Cert, 0o644),
+		r.startProgram(scalerName), r.startProgram(recommenderName))
 	if err != nil {
 		return err
 	}
 	return r.awaitFleet(ctx)
 }
+
+func (r *rig) kubeletCAFile() string { return filepath.Join(r.workDir, "kubelet-ca.crt") }
 
 func (r *rig) createFleet(ctx context.Context) error {
 	if err := r.plane.createShared(ctx, r.tenants); err != nil {

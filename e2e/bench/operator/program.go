@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,14 +31,15 @@ var programNames = []string{operatorName, scalerName, recommenderName}
 type program struct {
 	name string
 	// host is the loopback address of its metrics and pprof endpoints.
-	host   string
-	cmd    *exec.Cmd
-	exited chan struct{}
+	host    string
+	cmd     *exec.Cmd
+	exited  chan struct{}
+	stopped atomic.Bool
 }
 
-// start runs the program from workDir. If it exits, fail is called with the end of its log.
+// start runs the program from workDir. If it exits by itself, fail is called with the end of its log.
 func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(error), args ...string) error {
-	kubeconfigFile := filepath.Join(workDir, p.name+".kubeconfig")
+	kubeconfigFile := filepath.Join(workDir, p.name+p.host+".kubeconfig")
 	if err := os.WriteFile(kubeconfigFile, kubeconfig, 0o600); err != nil {
 		return err
 	}
@@ -56,6 +58,9 @@ func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(er
 	go func() {
 		defer close(p.exited)
 		err := p.cmd.Wait()
+		if p.stopped.Load() {
+			return
+		}
 		text, _ := os.ReadFile(logFile) // The exit is reported without it too.
 		fail(errors.Join(fmt.Errorf("%s has exited; its log ends with:\n%s", p.name, text[max(0, len(text)-2000):]), err))
 	}()
@@ -63,6 +68,7 @@ func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(er
 }
 
 func (p *program) stop() {
+	p.stopped.Store(true)
 	p.cmd.Process.Kill()
 	<-p.exited
 }
@@ -73,6 +79,7 @@ type sample struct {
 	cpuSeconds, rss, liveHeap float64
 	goroutines, openFiles     float64
 	reconciles                map[string]float64 // by controller
+	shardTenants              int
 }
 
 func (p *program) sample(ctx context.Context) (sample, error) {
@@ -99,6 +106,9 @@ func parseSample(text []byte, at time.Time) (sample, error) {
 			return s, fmt.Errorf("metric %s is missing", name)
 		}
 		*into = series[0].GetGauge().GetValue() + series[0].GetCounter().GetValue()
+	}
+	for _, series := range families["metapilot_shard_tenants"].GetMetric() {
+		s.shardTenants += int(series.GetGauge().GetValue())
 	}
 	for _, series := range families["controller_runtime_reconcile_total"].GetMetric() {
 		for _, label := range series.GetLabel() {

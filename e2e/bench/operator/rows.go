@@ -14,7 +14,7 @@ const mib = 1 << 20
 // rows returns the rows with aims, which are about the largest size, and then the details of each size.
 func rows(results []result) []bench.Row {
 	smallest, largest := results[0], results[len(results)-1]
-	all := append(scalingRows(smallest, largest), aimRows(largest)...)
+	all := slices.Concat(scalingRows(smallest, largest), aimRows(largest), shardRows(smallest, largest))
 	for _, r := range results {
 		for _, row := range detailRows(r) {
 			row.Metric = fmt.Sprint(row.Metric, "_", r.tenants)
@@ -54,6 +54,8 @@ func aimRows(r result) []bench.Row {
 	return []bench.Row{
 		bench.AtMost("idle_reconciles_per_minute", "1/min", r.rest.programs[operatorName].totalReconcilesPerMinute(), 0,
 			"all controllers of the operator; "+fleet),
+		bench.AtMost("scaler_idle_reconciles_per_minute", "1/min", r.rest.programs[scalerName].totalReconcilesPerMinute(), 0,
+			"all controllers of the cluster-scaler; "+fleet),
 		r.oom.row("oom_to_resize_p99_seconds_degraded", 2, fleet+", a third unreachable"),
 		r.outage.row("outage_to_not_ready_p99_seconds", 60, fleet+", a third unreachable at once"),
 		r.pressure.row("pressure_to_decision_p99_seconds", 60, fleet),
@@ -61,6 +63,9 @@ func aimRows(r result) []bench.Row {
 }
 
 func (l latencies) row(metric string, aim float64, how string) bench.Row {
+	if len(l.seconds) == 0 {
+		return bench.Row{Metric: metric, Unit: "s", Aim: fmt.Sprint("<= ", aim), How: "needs -incidents"}
+	}
 	how = fmt.Sprintf("%s; median %.2f s of %d", how, bench.Median(l.seconds), len(l.seconds))
 	if l.missed > 0 {
 		how += fmt.Sprintf("; %d had no reaction, and count with the time waited", l.missed)

@@ -25,6 +25,7 @@ type result struct {
 	restored              bool
 	rest                  restResult
 	pressure, outage, oom latencies
+	shards                shardResult
 }
 
 // run measures each size, and rewrites the results after each one. It runs inside the namespaces.
@@ -63,6 +64,7 @@ type rig struct {
 	cache    cache.Cache
 	sim      *simulator
 	programs []*program // the measured ones
+	started  int        // how many programs have been started
 	// fail ends the run with an error.
 	fail     context.CancelCauseFunc
 	cleanups []func()
@@ -95,13 +97,25 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 		}
 	}
 	measured.setup, measured.restored = time.Since(began), r.restored
+	return r.measureFleet(ctx, measured)
+}
+
+func (r *rig) measureFleet(ctx context.Context, measured result) (_ result, err error) {
 	if measured.rest, err = r.measureRest(ctx); err != nil {
 		return measured, err
 	}
-	if measured.pressure, err = r.measurePressure(ctx); err != nil {
+	if measured.shards.unsharded, err = liveHeaps(ctx, r.programs); err != nil {
 		return measured, err
 	}
-	measured.outage, measured.oom, err = r.measureDegraded(ctx)
+	if r.incidents {
+		if measured.pressure, err = r.measurePressure(ctx); err != nil {
+			return measured, err
+		}
+		if measured.outage, measured.oom, err = r.measureDegraded(ctx); err != nil {
+			return measured, err
+		}
+	}
+	measured.shards.defaultShard, measured.shards.labeledShard, err = r.measureShards(ctx)
 	return measured, err
 }
 
@@ -144,7 +158,14 @@ func (r *rig) startProgram(name string, args ...string) error {
 	if err != nil {
 		return err
 	}
-	p := &program{name: name, host: fmt.Sprint("127.0.1.", 1+len(r.programs))}
+	switch name {
+	case operatorName:
+		args = append(args, "--etcd-agent-image=example.org/etcd-agent")
+	case scalerName:
+		args = append(args, "--kubelet-ca-file="+r.kubeletCAFile())
+	}
+	r.started++
+	p := &program{name: name, host: fmt.Sprint("127.0.1.", r.started)}
 	r.programs = append(r.programs, p)
 	return r.start(p, kubeconfig, append(args, "--leader-election-namespace="+systemNamespace, "--health-probe-bind-address=0",
 		"--leader-election-lease-duration=70s", "--leader-election-renew-deadline=60s",
@@ -152,7 +173,7 @@ func (r *rig) startProgram(name string, args ...string) error {
 }
 
 func (r *rig) start(p *program, kubeconfig []byte, args ...string) error {
-	logFile := filepath.Join(cmp.Or(r.logs, r.workDir), fmt.Sprintf("%s-%d.log", p.name, r.tenants))
+	logFile := filepath.Join(cmp.Or(r.logs, r.workDir), fmt.Sprintf("%s-%d-%d.log", p.name, r.tenants, r.started))
 	if err := p.start(r.workDir, logFile, kubeconfig, r.fail, args...); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -38,7 +39,7 @@ func TestAliasesSetTheSameOptions(t *testing.T) {
 	names := parse(t, "--metrics-bind-address=:1 --health-probe-bind-address=:2 --pprof-bind-address=:3 --concurrent=4 "+
 		"--enable-leader-election=false --leader-election-namespace=ns")
 	aliases.flags, names.flags = nil, nil
-	if aliases != names || names.election.Enable || names.Workers != 4 {
+	if !reflect.DeepEqual(aliases, names) || names.election.Enable || names.Workers != 4 {
 		t.Errorf("aliases give %+v, names give %+v", aliases, names)
 	}
 	if !parse(t, "--enable-leader-election=false --leader-elect").election.Enable {

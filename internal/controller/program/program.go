@@ -71,7 +71,7 @@ func (o *Options) Manager(name string, cacheOptions cache.Options, add ...func(*
 	m, err := ctrl.NewManager(config, ctrl.Options{
 		BaseContext: func() context.Context { return shard.Into(context.Background(), o.Shard()) },
 
-		Scheme: scheme, Cache: cacheOptions, NewCache: jsonwatch.NewCache,
+		Scheme: scheme, Cache: o.Shard().FilterCache(cacheOptions), NewCache: jsonwatch.NewCache,
 		Metrics: o.metricsOptions(), HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
 		LeaderElection: o.election.Enable, LeaderElectionID: lease, LeaderElectionNamespace: o.namespace,
 		LeaderElectionReleaseOnCancel: o.election.ReleaseOnCancel, LeaseDuration: &o.election.LeaseDuration,

@@ -18,15 +18,17 @@ import (
 type sharding struct {
 	text   string
 	tenant client.Object
+	rules  []shard.CacheRule
 	shard  *shard.Shard
 }
 
 // RegisterShard adds --watch-label-selector. A program that does not cache whole TenantClusters sets metadataOnly.
-func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool) {
+func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool, rules []shard.CacheRule) {
 	f.StringVar(&o.sharding.text, "watch-label-selector", "",
 		"Label selector for the TenantClusters of this shard, such as metapilot.io/shard=a. Each selector has a leader of "+
 			"its own. The one that matches a tenant without labels also does the work for the whole fleet. "+
 			"If empty, there are no shards.")
+	o.sharding.rules = rules
 	o.sharding.tenant = &v1alpha1.TenantCluster{}
 	if metadataOnly {
 		o.sharding.tenant = &metav1.PartialObjectMetadata{
@@ -67,7 +69,7 @@ func (o *Options) setShard(name string, config *rest.Config) (leaseName string, 
 		return name, err
 	}
 	o.sharding.shard = shard.New(shard.Config{
-		Program: name, Selector: selector, Tenant: o.sharding.tenant,
+		Program: name, Selector: selector, Tenant: o.sharding.tenant, CacheRules: o.sharding.rules,
 		Namespace: o.Lease(name).Namespace, LeaseDuration: o.election.LeaseDuration,
 	})
 	return o.Shard().LeaseName(), nil

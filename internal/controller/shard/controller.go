@@ -24,7 +24,12 @@ const (
 // SetupWithManager registers the controller that takes and hands over claims.
 func (s *Shard) SetupWithManager(m ctrl.Manager) error {
 	s.client, s.direct = m.GetClient(), m.GetAPIReader()
-	if _, err := m.GetCache().GetInformer(context.Background(), s.config.Tenant); err != nil { // It syncs before any gate opens.
+	tenants, err := m.GetCache().GetInformer(context.Background(), s.config.Tenant) // It syncs before any gate opens.
+	if err != nil {
+		return err
+	}
+	s.tenantsSynced = tenants.HasSynced
+	if _, err := tenants.AddEventHandler(s.refilterOnChange()); err != nil {
 		return err
 	}
 	return ctrl.NewControllerManagedBy(m).Named("shard").
@@ -48,6 +53,7 @@ func (s *Shard) start(ctx context.Context, queue workqueue.TypedRateLimitingInte
 		s.stateOf(tenant).held = holder == s.LeaseName()
 		queue.Add(reconcile.Request{NamespacedName: tenant}) // The tenant may be gone.
 	}
+	s.queue = queue
 	close(s.claimsAreKnown)
 	return nil
 }
@@ -112,16 +118,17 @@ func (s *Shard) move(ctx context.Context, tenant client.ObjectKey, state *tenant
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	return s.record(ctx, state, held, selected), nil
+	return s.record(ctx, tenant, state, held, selected), nil
 }
 
 // record notes the outcome of a move, and schedules the next attempt to get a claim.
-func (s *Shard) record(ctx context.Context, state *tenantState, held, selected bool) reconcile.Result {
+func (s *Shard) record(ctx context.Context, tenant client.ObjectKey, state *tenantState, held, selected bool) reconcile.Result {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state.held, state.releasing = held, false
 	if held == selected {
 		state.holder = holderSighting{}
+		s.refilter(tenant)
 		ctrl.LoggerFrom(ctx).Info(map[bool]string{true: "Tenant joined this shard", false: "Tenant left this shard"}[held])
 		return reconcile.Result{}
 	}

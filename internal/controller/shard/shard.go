@@ -6,6 +6,8 @@
 //
 // The default shard is the one whose selector matches an object without labels. It leads under the program's plain
 // name, holds every tenant that has no claim, and runs whatever belongs to no tenant or to the whole fleet.
+//
+// The caches leave out the objects of other shards' tenants, and load a tenant's before its gates open (cache.go).
 package shard
 
 import (
@@ -15,7 +17,9 @@ import (
 
 	"github.com/fluxcd/pkg/runtime/leaderelection"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // Config describes one shard.
@@ -27,6 +31,8 @@ type Config struct {
 	LeaseDuration time.Duration
 	// Tenant is an empty TenantCluster in the form that the program caches: whole, or only its metadata.
 	Tenant client.Object
+	// CacheRules apply to the caches whose options come from FilterCache.
+	CacheRules []CacheRule
 }
 
 // Shard knows which tenants this process may act for. The nil Shard, of a program without a selector, has all.
@@ -35,9 +41,12 @@ type Shard struct {
 	client         client.Client
 	direct         client.Reader
 	claimsAreKnown chan struct{} // closed when this process leads and has read the claims
+	tenantsSynced  func() bool
 
 	mu      sync.Mutex
 	tenants map[client.ObjectKey]*tenantState
+	filters []*filter
+	queue   workqueue.TypedInterface[reconcile.Request] // of the shard's controller; nil on a standby
 }
 
 type tenantState struct {
@@ -145,7 +154,7 @@ func (s *Shard) owns(ctx context.Context, tenant client.ObjectKey) bool {
 		return false
 	}
 	selected, _ := s.selects(ctx, tenant)
-	return selected
+	return selected && s.isCached(tenant)
 }
 
 // stateOf needs s.mu.
@@ -162,5 +171,9 @@ func (s *Shard) selects(ctx context.Context, tenant client.ObjectKey) (selected,
 	if err := s.client.Get(ctx, tenant, object, client.UnsafeDisableDeepCopy); err != nil {
 		return s.IsDefault(), false
 	}
-	return s.config.Selector.Matches(labels.Set(object.GetLabels())), true
+	return s.matches(object), true
+}
+
+func (s *Shard) matches(tenant client.Object) bool {
+	return s.config.Selector.Matches(labels.Set(tenant.GetLabels()))
 }

@@ -19,7 +19,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/internal/controller/shard"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 const leaseDuration = 5 * time.Second
@@ -99,12 +98,7 @@ func (f *fleet) mustHaveClaims(want bool) {
 }
 
 func TestATenantNeverHasTwoWriters(t *testing.T) {
-	f := &fleet{T: t, config: testenv.Start(t, testenv.Options{}).Config, tenant: &corev1.ConfigMap{}}
-	var err error
-	f.client, err = client.New(f.config, client.Options{})
-	f.must(err)
-	f.tenant.Namespace, f.tenant.Name = "default", "tenant"
-	f.must(f.client.Create(t.Context(), f.tenant))
+	f := newFleet(t)
 	killDefault := f.start("!shard")
 	killA := f.start("shard=a")
 	f.awaitWriter("!shard")

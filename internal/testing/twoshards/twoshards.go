@@ -32,14 +32,14 @@ type Shard struct {
 
 // New returns the default shard and the labeled one. tenant is an empty TenantCluster as the program caches it. There
 // is no leader election and claims outlast the test, so a tenant moves only when it is handed over.
-func New(program string, tenant client.Object) (unlabeled, labeled *Shard) {
+func New(program string, tenant client.Object, rules []shard.CacheRule) (unlabeled, labeled *Shard) {
 	with := func(operator selection.Operator) *Shard {
 		requirement, err := labels.NewRequirement(Label, operator, nil)
 		if err != nil {
 			panic(err) // the label is a constant
 		}
 		return &Shard{config: shard.Config{
-			Program: program, Selector: labels.NewSelector().Add(*requirement), Tenant: tenant,
+			Program: program, Selector: labels.NewSelector().Add(*requirement), Tenant: tenant, CacheRules: rules,
 			Namespace: "default", LeaseDuration: time.Hour,
 		}}
 	}
@@ -54,6 +54,7 @@ func (s *Shard) NewManager(config *rest.Config, options ctrl.Options) (ctrl.Mana
 	config = rest.CopyConfig(config)
 	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return recorder{next, s} })
 	own := shard.New(s.config)
+	options.Cache = own.FilterCache(options.Cache)
 	options.BaseContext = func() context.Context { return shard.Into(context.Background(), own) }
 	m, err := ctrl.NewManager(config, options)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/dedupe"
 	"github.com/metapilot/metapilot/internal/controller/secretscope"
+	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
 // Cache is a client whose reads come from a cache of the objects with v1alpha1.EtcdClusterLabel. An object without the
@@ -30,14 +31,17 @@ type Cache struct {
 }
 
 // New creates the cache and adds it to the manager, which starts it before the controllers. Create one per manager.
-func New(m ctrl.Manager) (*Cache, error) {
+func New(m ctrl.Manager) (*Cache, error) { return NewForShard(m, nil) }
+
+// NewForShard is New without the objects of other shards' tenants.
+func NewForShard(m ctrl.Manager, s *shard.Shard) (*Cache, error) {
 	labeled, err := labels.Parse(v1alpha1.EtcdClusterLabel)
 	if err != nil {
 		return nil, err
 	}
 	c, err := cluster.New(m.GetConfig(), func(o *cluster.Options) {
 		o.Scheme, o.HTTPClient = m.GetScheme(), m.GetHTTPClient()
-		o.Cache = cache.Options{DefaultLabelSelector: labeled, DefaultTransform: dedupe.Transform}
+		o.Cache = s.FilterCache(cache.Options{DefaultLabelSelector: labeled, DefaultTransform: dedupe.Transform})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("creating the cache of etcd objects: %w", err)

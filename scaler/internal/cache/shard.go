@@ -1,0 +1,48 @@
+package cache
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/dedupe"
+	"github.com/metapilot/metapilot/internal/controller/shard"
+)
+
+// ShardRules reduce the objects of other shards' tenants. None is dropped: their pods take up nodes, their
+// ClusterScalers and ScalingRecords count against budgets, and their WorkloadProfiles train the size model.
+func ShardRules() []shard.CacheRule {
+	return []shard.CacheRule{
+		{Kind: &corev1.Pod{}, Summarize: summarizePod},
+		// The default shard exports the gauges and CloudEvents of all ClusterScalers.
+		{Kind: &v1alpha1.ClusterScaler{}, Summarize: summarizeScaler, ExceptDefault: true},
+	}
+}
+
+// summarizePod keeps what a pod takes from its node and its quota. The status stays if it shows a termination, an
+// eviction or a resize, which are evidence about the node.
+func summarizePod(o client.Object) {
+	pod := trimPod(o.(*corev1.Pod))
+	terminated := func(s corev1.ContainerStatus) bool {
+		return s.State.Terminated != nil || s.LastTerminationState.Terminated != nil
+	}
+	notable := func(c corev1.PodCondition) bool { return c.Type != corev1.PodReady }
+	if s := &pod.Status; !slices.ContainsFunc(s.Conditions, notable) &&
+		!slices.ContainsFunc(slices.Concat(s.ContainerStatuses, s.InitContainerStatuses), terminated) {
+		pod.Status = corev1.PodStatus{Phase: s.Phase}
+	}
+	shared, _ := dedupe.Transform(pod) // It never fails. Most of what is left are equal maps of resources.
+	*o.(*corev1.Pod) = *shared.(*corev1.Pod)
+}
+
+// summarizeScaler keeps what the scale-down queue and the size model read.
+func summarizeScaler(o client.Object) {
+	cs := o.(*v1alpha1.ClusterScaler)
+	delete(cs.Annotations, corev1.LastAppliedConfigAnnotation)
+	cs.Status = v1alpha1.ClusterScalerStatus{
+		Scale:      cs.Status.Scale,
+		Components: filter(cs.Status.Components, func(c v1alpha1.ScaledComponent) bool { return c.Turn != nil }),
+	}
+}
