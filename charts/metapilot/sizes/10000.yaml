@@ -1,7 +1,7 @@
 # Up to 10,000 tenants. See docs/operations/capacity.md for the figures behind the sizes.
 #
 # Label the tenants so that no shard, including the default one, has more than 3,000, and set monitoring.queryURL.
-# Every pod caches the whole fleet, so more shards need no less memory each.
+# The memory suffices for the whole fleet, which the default shard has until then. Afterwards, lower it by usage.
 shards: [a, b, c]
 apiPriority:
   enabled: true
