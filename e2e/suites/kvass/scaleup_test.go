@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -43,16 +44,18 @@ func TestScaleUpThroughShardsAndThanos(t *testing.T) {
 	s.Eventually("the cluster-scaler queries the API server's metrics", 3*scraped, func(ctx context.Context) (bool, string) {
 		return isQueried(ctx, s)
 	})
-	for i := range 12 {
+	// The first row ends at 10 nodes. A count may be taken during this loop, and only a much larger one replaces it.
+	aboveFirstRow := regexp.MustCompile(`with (1[1-9]|20) nodes`)
+	for i := range 20 {
 		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("node-", i)}}
 		if _, err := tc.API.CoreV1().Nodes().Create(s.Context(), node, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	s.Eventually("the API server is scaled up for 12 nodes", 4*scraped, func(ctx context.Context) (bool, string) {
+	s.Eventually("the API server is scaled up for its nodes", 4*scraped, func(ctx context.Context) (bool, string) {
 		records, err := s.TryKubectl(ctx, "get", "scalingrecords", "-l", "metapilot.io/component=kube-apiserver", "-o",
 			`jsonpath={.items[?(@.spec.decision=="Up")].spec}`)
-		return strings.Contains(records, "12 nodes"), fmt.Sprint(records, err)
+		return aboveFirstRow.MatchString(records), fmt.Sprint(records, err)
 	})
 	if ok, metrics := isQueried(s.Context(), s); !ok {
 		t.Errorf("the cluster-scaler has fallen back to direct scrapes:\n%s", metrics)
