@@ -29,6 +29,7 @@ type options struct {
 	pullSecrets  []types.NamespacedName
 	fixedUserIDs bool
 	followDrains bool
+	clusterAPI   bool
 	jitter       program.Jitter
 
 	scope              secretscope.Scope
@@ -69,6 +70,9 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.BoolVar(&o.followDrains, "follow-node-drains", false,
 		"Move tenants off nodes that are cordoned, or that cluster-autoscaler or Karpenter is emptying. "+
 			"Single API servers and etcd members then always have a PodDisruptionBudget.")
+	f.BoolVar(&o.clusterAPI, "cluster-api", false,
+		"Give a tenant's endpoint to the infrastructure of its Cluster API Cluster, "+
+			"and let its MachineSets scale up and remediate while its upgrade waits.")
 	o.registerIsolation(f)
 	o.template.register(f)
 	o.jitter.Register(f)

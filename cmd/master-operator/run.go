@@ -85,5 +85,5 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	} {
 		err = errors.Join(err, controller.SetupWithManager(m))
 	}
-	return errors.Join(err, tenantcluster.SetupSafeguards(m, o.Workers))
+	return errors.Join(err, tenantcluster.SetupSafeguards(m, o.Workers), tenantcluster.SetupClusterAPI(m, o.Workers, o.clusterAPI))
 }

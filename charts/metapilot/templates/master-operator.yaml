@@ -31,6 +31,7 @@
 {{- end }}
 {{- $clusterAPI := .clusterAPI | default dict }}
 {{- if $clusterAPI.enabled }}
+{{- $args = append $args "--cluster-api=true" }}
 {{- else if $clusterAPI.infrastructureResources }}
 {{- fail "masterOperator.clusterAPI.infrastructureResources needs masterOperator.clusterAPI.enabled" }}
 {{- end }}

@@ -1478,6 +1478,7 @@ spec:
           - --tenant-namespace-label=team=platform
           - --tenant-namespace-quota=requests.cpu=64
           - --tenant-namespace-quota=requests.memory=256Gi
+          - --cluster-api=true
           - --follow-node-drains=true
           - --metrics-secure=true
           - --metrics-cert-dir=/etc/metapilot/metrics
