@@ -10,13 +10,13 @@ import (
 	"github.com/metapilot/metapilot/kvass/assign"
 )
 
-// components of a hosted control plane that are scraped, and how many series each has beside the others: kube-apiserver, kube-state-metrics, etcd,
-// kube-controller-manager, kube-scheduler.
+// components are the relative series counts of kube-apiserver, kube-state-metrics, etcd, kube-controller-manager and
+// kube-scheduler.
 var components = [...]float64{15, 10, 3, 2, 1.3}
 
 func controlPlanes(seed uint64) []assign.Target { return targets(seed, tenants, allSeries) }
 
-// targets of so many tenants, with so many series in all. Sizes of tenants are log-normal, and those of their components somewhat, too.
+// targets distributes a total of series over tenants and their components, with log-normal sizes.
 func targets(seed uint64, tenants int, series float64) []assign.Target {
 	r := rand.New(rand.NewPCG(seed, 0))
 	var all []assign.Target
@@ -37,11 +37,12 @@ func targets(seed uint64, tenants int, series float64) []assign.Target {
 	return all
 }
 
-// fleetOf targets on equal shards; before is where they were, and nil if they are new.
+// fleetOf returns the planner's input for equal shards. before is the previous assignment, or nil.
 func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
 	f := &assign.Fleet{Now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), Targets: append([]assign.Target(nil), targets...)}
 	for i := range f.Targets {
-		if f.Targets[i].On = assign.None; before != nil {
+		f.Targets[i].On = assign.None
+		if before != nil {
 			f.Targets[i].On = before[i]
 		}
 	}
@@ -51,14 +52,14 @@ func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
 	return f
 }
 
-// cpu time that this process spends on something, garbage collection included, in milliseconds. Others on the machine do not count.
-func cpu(do func()) float64 {
-	before := spent()
+// cpuMilliseconds returns the CPU time that a call takes, including garbage collection.
+func cpuMilliseconds(do func()) float64 {
+	before := cpuTime()
 	do()
-	return float64(spent()-before) / 1e6
+	return float64(cpuTime()-before) / 1e6
 }
 
-func spent() time.Duration {
+func cpuTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		panic(err) // only for an unknown first argument

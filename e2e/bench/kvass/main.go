@@ -1,5 +1,5 @@
-// Command kvass (bench) measures how Prometheus is sharded: what a plan costs, how evenly shards are loaded and how much moves, beside the ways in which others
-// place targets. Each part has a file of its own, and returns its rows.
+// Command kvass (bench) measures the cost of monitoring tenants, and compares the planner's balance and churn with other
+// sharding strategies.
 package main
 
 import (
@@ -14,7 +14,7 @@ import (
 
 func main() {
 	out := flag.String("out", "bench", "folder for kvass.json and the picture")
-	seed := flag.Uint64("seed", 1, "of the fleets")
+	seed := flag.Uint64("seed", 1, "seed of the generated fleets")
 	bin := flag.String("bin", "../bin", "folder with kvass and assets")
 	parts := flag.String("parts", "placement,series,tenants", "what to measure")
 	flag.Parse()

@@ -10,14 +10,14 @@ import (
 )
 
 // drawLoads plots the load of every shard, fullest first, with one line for each placement strategy.
-func drawLoads(folder string, loads [len(entrants)][]float64) error {
+func drawLoads(folder string, loads [len(strategies)][]float64) error {
 	panel := chart.Panel{
 		Title: fmt.Sprintf("%d targets on %d shards", tenants*len(components), compared),
 		X:     chart.Axis{Label: "shards, fullest first"},
 		Y:     chart.Axis{Label: "series / capacity"},
 	}
-	colors := [len(entrants)]chart.Color{chart.Green, chart.Red, chart.Blue, chart.Orange}
-	for i, entrant := range entrants {
+	colors := [len(strategies)]chart.Color{chart.Green, chart.Red, chart.Blue, chart.Orange}
+	for i, strategy := range strategies {
 		series, overloaded := chart.Series{Color: colors[i]}, 0
 		for rank, load := range slices.Backward(slices.Sorted(slices.Values(loads[i]))) {
 			series.Points = append(series.Points, chart.Point{X: float64(len(loads[i]) - rank), Y: load})
@@ -25,7 +25,7 @@ func drawLoads(folder string, loads [len(entrants)][]float64) error {
 				overloaded++
 			}
 		}
-		series.Name = fmt.Sprintf("%s: %d over", entrant.name, overloaded)
+		series.Name = fmt.Sprintf("%s: %d over", strategy.name, overloaded)
 		panel.Series = append(panel.Series, series)
 	}
 	panel.Series = append(panel.Series, chart.Series{

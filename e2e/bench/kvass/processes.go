@@ -3,90 +3,34 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"syscall"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
-// processes run in one directory, which also has their logs.
-type processes struct {
-	dir     string
-	running map[string]*exec.Cmd
-}
-
-func newProcesses() (*processes, error) {
-	dir, err := os.MkdirTemp("", "bench-kvass-")
-	return &processes{dir: dir, running: map[string]*exec.Cmd{}}, err
-}
-
-func (p *processes) write(name, text string) error {
-	return os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o600)
-}
-
-func (p *processes) start(name, path string, args ...string) error {
-	log, err := os.Create(filepath.Join(p.dir, name+".log"))
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.Command(path, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = p.dir, log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	p.running[name] = cmd
-	return nil
-}
-
-// stop ends the processes. After an error, it keeps their logs.
-func (p *processes) stop(err *error) {
-	for _, cmd := range p.running {
-		cmd.Process.Kill()
-		_ = cmd.Wait() // It was killed.
-	}
-	if *err != nil {
-		*err = fmt.Errorf("%w; the logs are in %s", *err, p.dir)
+// stopGroup ends the processes. After an error, it keeps their logs.
+func stopGroup(g *process.Group, err *error) {
+	if *err == nil {
+		*err = g.Close()
 		return
 	}
-	*err = os.RemoveAll(p.dir)
+	g.Kill()
+	*err = fmt.Errorf("%w; the logs are in %s", *err, g.Dir)
 }
 
-// usage is the CPU time of a process so far, and its peak resident memory.
-type usage struct{ seconds, mib float64 }
-
-func (p *processes) usage() (map[string]usage, error) {
-	all := map[string]usage{}
-	for name, cmd := range p.running {
-		proc, err := procfs.NewProc(cmd.Process.Pid)
-		if err != nil {
-			return nil, err
+func (in *installation) usage() (all map[string]process.Usage, err error) {
+	all = map[string]process.Usage{}
+	for name, p := range in.Running {
+		if all[name], err = p.Usage(); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		stat, statErr := proc.Stat()
-		status, err := proc.NewStatus()
-		if err := errors.Join(statErr, err); err != nil {
-			return nil, err
-		}
-		all[name] = usage{stat.CPUTime(), float64(status.VmHWM >> 20)}
 	}
 	return all, nil
-}
-
-// freeAddress returns an unused port on the loopback interface.
-func freeAddress() string {
-	s := httptest.NewUnstartedServer(nil)
-	defer s.Close()
-	return s.Listener.Addr().String()
 }
 
 // awaitBody polls a URL until its body contains the text.

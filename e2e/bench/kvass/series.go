@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 	"github.com/metapilot/metapilot/kvass/config"
 	jobs "github.com/metapilot/metapilot/kvass/tenants"
 )
@@ -47,11 +48,11 @@ func tenantSeries(assets string) (_ []bench.Row, err error) {
 
 // scrapeControlPlane adds a controller manager and a scheduler, and returns the metrics of each component.
 func scrapeControlPlane(env *envtest.Environment) (_ map[string][]byte, err error) {
-	p, err := newProcesses()
+	p, err := process.NewGroup()
 	if err != nil {
 		return nil, err
 	}
-	defer p.stop(&err)
+	defer stopGroup(&p, &err)
 	urls := map[string]string{"kube-apiserver": strings.TrimSuffix(env.Config.Host, "/"), "etcd": env.ControlPlane.Etcd.URL.String()}
 	for name, args := range map[string][]string{
 		"kube-scheduler": nil, "kube-controller-manager": {"--use-service-account-credentials", "--flex-volume-plugin-dir=plugins"},
@@ -61,12 +62,12 @@ func scrapeControlPlane(env *envtest.Environment) (_ map[string][]byte, err erro
 			return nil, err
 		}
 		kubeconfig, err := user.KubeConfig()
-		address := freeAddress()
+		address := process.FreeAddress()
 		host, port, _ := strings.Cut(address, ":")
 		urls[name] = "https://" + address
 		args = append(args, "--kubeconfig="+name, "--authentication-kubeconfig="+name, "--authorization-kubeconfig="+name,
 			"--bind-address="+host, "--secure-port="+port)
-		if err := errors.Join(err, p.write(name, string(kubeconfig)), p.start(name, filepath.Join(env.BinaryAssetsDirectory, name), args...)); err != nil {
+		if err := errors.Join(err, p.Write(name, string(kubeconfig)), p.Run(name, filepath.Join(env.BinaryAssetsDirectory, name), args...)); err != nil {
 			return nil, err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
@@ -29,7 +30,7 @@ const (
 
 // installation is kvass tenants, a coordinator and one real shard. The other shards are simulated.
 type installation struct {
-	*processes
+	process.Group
 	meta        *metaCluster
 	coordinator string
 	othersFull  atomic.Bool
@@ -37,12 +38,14 @@ type installation struct {
 
 // fleetCost is what one size of fleet costs.
 type fleetCost struct {
-	started, final        map[string]usage
+	started, final        map[string]process.Usage
 	files, watches        float64
 	idleCores, addSeconds float64
 }
 
-func (c fleetCost) shardMiB() float64 { return c.started["sidecar"].mib + c.started["prometheus"].mib }
+func (c fleetCost) shardMiB() float64 {
+	return c.started["sidecar"].PeakMiB + c.started["prometheus"].PeakMiB
+}
 
 // tenantCosts measures the generated jobs of 1,000 and 10,000 tenants.
 func tenantCosts(kvass string) ([]bench.Row, error) {
@@ -68,21 +71,21 @@ func tenantCosts(kvass string) ([]bench.Row, error) {
 		bench.AtMost("add_tenant_cpu_seconds_10k", "s", large.addSeconds, 1,
 			"kvass tenants, coordinator, sidecar and Prometheus: a minute with 5 new tenants minus one with none, divided by 5"),
 		bench.AtMost("shard_overhead_ratio_10x", "", large.shardMiB()/small.shardMiB(), 1.2, "shard_mib_10k over its baseline"),
-		bench.AtMost("coordinator_mib_10k", "MiB", large.final["coordinator"].mib, 1024,
-			"peak RSS, with the soft limit that the chart's default of 1Gi gives").Beside(base, small.final["coordinator"].mib),
+		bench.AtMost("coordinator_mib_10k", "MiB", large.final["coordinator"].PeakMiB, 1024,
+			"peak RSS, with the soft limit that the chart's default of 1Gi gives").Beside(base, small.final["coordinator"].PeakMiB),
 		bench.Plain("shard_mib_10k", "MiB", large.shardMiB(),
 			"peak RSS of sidecar and Prometheus with the targets of 250 tenants, one series each").Beside(base, small.shardMiB()),
 		bench.Plain("shard_tenant_files_10k", "", large.files, "tenants whose credentials that shard holds").Beside(base, small.files),
-		bench.Plain("generator_mib_10k", "MiB", large.final["tenants"].mib, "peak RSS of kvass tenants").Beside(base, small.final["tenants"].mib),
-		bench.Plain("coordinator_start_cpu_seconds_10k", "s", large.started["coordinator"].seconds,
-			"until all targets are scraped").Beside(base, small.started["coordinator"].seconds),
+		bench.Plain("generator_mib_10k", "MiB", large.final["tenants"].PeakMiB, "peak RSS of kvass tenants").Beside(base, small.final["tenants"].PeakMiB),
+		bench.Plain("coordinator_start_cpu_seconds_10k", "s", large.started["coordinator"].CPUSeconds,
+			"until all targets are scraped").Beside(base, small.started["coordinator"].CPUSeconds),
 		bench.Plain("coordinator_idle_cores_10k", "", large.idleCores, "mean of a minute without changes"),
 		bench.Plain("pod_watches_10k", "", large.watches, "open at the API server").Beside(base, small.watches),
 	}, nil
 }
 
 func measureFleet(kvass, prometheus string, n int64, grow bool) (cost fleetCost, err error) {
-	in := &installation{coordinator: freeAddress()}
+	in := &installation{coordinator: process.FreeAddress()}
 	if in.meta, err = newMetaCluster(); err != nil {
 		return cost, err
 	}
@@ -94,10 +97,10 @@ func measureFleet(kvass, prometheus string, n int64, grow bool) (cost fleetCost,
 		defer s.Close()
 		fmt.Fprintf(&simulated, "- {name: simulated-%d, replicas: [%q]}\n", i, s.URL)
 	}
-	if in.processes, err = newProcesses(); err != nil {
+	if in.Group, err = process.NewGroup(); err != nil {
 		return cost, err
 	}
-	defer in.stop(&err)
+	defer stopGroup(&in.Group, &err)
 	if err := in.install(kvass, prometheus, simulated.String()); err != nil {
 		return cost, err
 	}
@@ -114,23 +117,23 @@ func measureFleet(kvass, prometheus string, n int64, grow bool) (cost fleetCost,
 // install starts the processes with the charts' flags, and waits until all targets are scraped.
 func (in *installation) install(kvass, prometheus, simulated string) error {
 	const config = "global: {scrape_interval: 30s}\nscrape_config_files: [%s/*.yml]\n"
-	sidecar, server := freeAddress(), freeAddress()
+	sidecar, server := process.FreeAddress(), process.FreeAddress()
 	generate := []string{"tenants", "--kubeconfig=kubeconfig", "--metrics={set: Minimal}"}
 	if err := errors.Join(
-		in.write("prometheus.yml", fmt.Sprintf(config, "tenants")), in.write("shard.yml", fmt.Sprintf(config, "not-mounted")),
-		in.write("shards.yml", fmt.Sprintf("shards:\n- {name: real, replicas: ['http://%s']}\n%s", sidecar, simulated)),
-		in.write("kubeconfig", fmt.Sprintf("current-context: a\ncontexts: [{name: a, context: {cluster: a}}]\n"+
+		in.Write("prometheus.yml", fmt.Sprintf(config, "tenants")), in.Write("shard.yml", fmt.Sprintf(config, "not-mounted")),
+		in.Write("shards.yml", fmt.Sprintf("shards:\n- {name: real, replicas: ['http://%s']}\n%s", sidecar, simulated)),
+		in.Write("kubeconfig", fmt.Sprintf("current-context: a\ncontexts: [{name: a, context: {cluster: a}}]\n"+
 			"clusters: [{name: a, cluster: {server: %q}}]\n", in.meta.plain.URL)),
-		in.start("sidecar", kvass, "sidecar", "--config.file=shard.yml", "--web.listen-address="+sidecar, "--prometheus.url=http://"+server),
-		in.start("tenants", kvass, append(generate, "--once")...),
+		in.Run("sidecar", kvass, "sidecar", "--config.file=shard.yml", "--web.listen-address="+sidecar, "--prometheus.url=http://"+server),
+		in.Run("tenants", kvass, append(generate, "--once")...),
 	); err != nil {
 		return err
 	}
 	_, err := awaitBody(http.DefaultClient, "http://"+sidecar+"/v1/state", "shard")
 	if err := errors.Join(err,
-		in.start("prometheus", prometheus, "--config.file=shard/prometheus.yml", "--web.enable-lifecycle", "--web.listen-address="+server),
-		in.running["tenants"].Wait(), in.start("tenants", kvass, generate...),
-		in.start("coordinator", "env", "GOMEMLIMIT=921MiB", kvass, "coordinator", "--kubeconfig=kubeconfig", "--shards.file=shards.yml",
+		in.Run("prometheus", prometheus, "--config.file=shard/prometheus.yml", "--web.enable-lifecycle", "--web.listen-address="+server),
+		in.Running["tenants"].Wait(), in.Run("tenants", kvass, generate...),
+		in.Run("coordinator", "env", "GOMEMLIMIT=921MiB", kvass, "coordinator", "--kubeconfig=kubeconfig", "--shards.file=shards.yml",
 			"--label.tenant=tenant", "--web.listen-address="+in.coordinator, fmt.Sprint("--cap.series=", shardCapacity), "--probe.default-series=6"),
 	); err != nil {
 		return err
@@ -148,7 +151,7 @@ func (in *installation) awaitScraped() error {
 }
 
 func (in *installation) shardFiles() float64 {
-	files, _ := filepath.Glob(filepath.Join(in.dir, "shard", "jobs-*.yml")) // The pattern is valid.
+	files, _ := filepath.Glob(filepath.Join(in.Dir, "shard", "jobs-*.yml")) // The pattern is valid.
 	return float64(len(files))
 }
 
@@ -168,12 +171,12 @@ func (in *installation) measureGrowth(cost *fleetCost) error {
 		return err
 	}
 	for name, after := range cost.final {
-		atRest := idle[name].seconds - cost.started[name].seconds
-		each := (after.seconds - idle[name].seconds - atRest) / addedTenants
-		fmt.Printf("%s: %.2f CPU s a minute at rest, %.2f for a new tenant, peak %.0f MiB\n", name, atRest, each, after.mib)
+		atRest := idle[name].CPUSeconds - cost.started[name].CPUSeconds
+		each := (after.CPUSeconds - idle[name].CPUSeconds - atRest) / addedTenants
+		fmt.Printf("%s: %.2f CPU s a minute at rest, %.2f for a new tenant, peak %.0f MiB\n", name, atRest, each, after.PeakMiB)
 		cost.addSeconds += each
 	}
-	cost.idleCores = (idle["coordinator"].seconds - cost.started["coordinator"].seconds) / window.Seconds()
+	cost.idleCores = (idle["coordinator"].CPUSeconds - cost.started["coordinator"].CPUSeconds) / window.Seconds()
 	if added := in.shardFiles() - files; added != addedTenants {
 		return fmt.Errorf("the real shard loaded %v of %d new tenants in time", added, addedTenants)
 	}

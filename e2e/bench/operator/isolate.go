@@ -11,6 +11,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
@@ -40,11 +41,11 @@ func runIsolated(ctx context.Context, o options) (err error) {
 
 // providePrograms links the programs into workDir, or builds them there if binaries is empty.
 func providePrograms(ctx context.Context, binaries, workDir string) error {
-	args := []string{"build", "-o", workDir + "/"}
+	if binaries == "" {
+		progress("building the programs")
+		return process.Build(ctx, workDir, programNames...)
+	}
 	for _, name := range programNames {
-		if args = append(args, "./cmd/"+name); binaries == "" {
-			continue
-		}
 		path, err := filepath.Abs(filepath.Join(binaries, name))
 		if err == nil {
 			_, err = os.Stat(path)
@@ -52,16 +53,6 @@ func providePrograms(ctx context.Context, binaries, workDir string) error {
 		if err = errors.Join(err, os.Symlink(path, filepath.Join(workDir, name))); err != nil {
 			return fmt.Errorf("invalid -binaries: %w", err)
 		}
-	}
-	checkout, err := component.Checkout()
-	if err != nil || binaries != "" {
-		return err
-	}
-	progress("building the programs")
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir, cmd.Env = checkout, append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the programs: %w: %s", err, out)
 	}
 	return nil
 }

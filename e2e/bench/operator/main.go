@@ -4,30 +4,24 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"go.uber.org/zap/zapcore"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 func main() {
 	ctrl.SetLogger(zap.New(zap.Level(zapcore.ErrorLevel)))
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	o, err := parseOptions()
-	switch {
-	case err != nil:
-	case o.workDir == "":
-		err = runIsolated(ctx, o)
-	default:
-		err = run(ctx, o)
-	}
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench-operator:", err)
-		os.Exit(1)
-	}
+	bench.Main("operator", func(ctx context.Context) error {
+		o, err := parseOptions()
+		if err != nil {
+			return err
+		}
+		if o.workDir == "" {
+			return runIsolated(ctx, o)
+		}
+		return run(ctx, o)
+	})
 }

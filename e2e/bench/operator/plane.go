@@ -4,58 +4,39 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
 	"github.com/metapilot/metapilot/e2e/charts"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
-const (
-	systemNamespace = "metapilot-system"
-	startTimeout    = 2 * time.Minute
-)
+const systemNamespace = v1alpha1.SystemNamespace
 
-// plane is the meta cluster's etcd and kube-apiserver. Its client has no cache.
-type plane struct {
-	client.Client
-	env *envtest.Environment
-}
+// plane is the meta cluster's etcd and kube-apiserver.
+type plane struct{ *controlplane.Plane }
 
 func startPlane(dataDir string) (*plane, error) {
-	checkout, err := component.Checkout()
+	p, err := controlplane.New()
 	if err != nil {
 		return nil, err
 	}
-	env := &envtest.Environment{
-		BinaryAssetsDirectory: filepath.Join(checkout, "bin", "assets"), ErrorIfCRDPathMissing: true, UseExistingCluster: new(false),
-		CRDDirectoryPaths:        []string{filepath.Join(checkout, "charts", "metapilot-crds", "templates")},
-		ControlPlaneStartTimeout: startTimeout, ControlPlaneStopTimeout: startTimeout,
-	}
-	env.CRDInstallOptions.MaxTime = startTimeout
 	if err := os.MkdirAll(dataDir, 0o700); err != nil {
 		return nil, err
 	}
-	env.ControlPlane.Etcd = &envtest.Etcd{DataDir: dataDir}
-	env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
+	p.Env.ControlPlane.Etcd.DataDir = dataDir
+	p.Env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
 	// No node lifecycle controller runs that would remove the taint of a new node.
-	env.ControlPlane.GetAPIServer().Configure().Append("disable-admission-plugins", "TaintNodesByCondition").
+	p.Env.ControlPlane.GetAPIServer().Configure().Append("disable-admission-plugins", "TaintNodesByCondition").
 		// The defaults suit a larger machine, and would let requests compete for the CPU instead of waiting by priority.
 		Set("max-requests-inflight", "80").Set("max-mutating-requests-inflight", "40").
 		Set("service-cluster-ip-range", "10.96.0.0/12").
@@ -64,19 +45,10 @@ func startPlane(dataDir string) (*plane, error) {
 	if err := errors.Join(os.Setenv("GOGC", "200"), os.Setenv("GOMEMLIMIT", "12GiB")); err != nil {
 		return nil, err
 	}
-	config, err := env.Start()
-	if err != nil {
-		return nil, fmt.Errorf("starting etcd and kube-apiserver; run make assets: %w", errors.Join(err, env.Stop()))
+	if err := p.Start(); err != nil {
+		return nil, errors.Join(err, p.Stop())
 	}
-	config.QPS, config.DisableCompression = -1, true
-	p, scheme := &plane{env: env}, runtime.NewScheme()
-	if err = errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err == nil {
-		p.Client, err = client.New(config, client.Options{Scheme: scheme})
-	}
-	if err != nil {
-		return nil, errors.Join(err, env.Stop())
-	}
-	return p, nil
+	return &plane{p}, nil
 }
 
 // install creates the chart's RBAC, priority classes and admission policies.
@@ -118,46 +90,11 @@ func (p *plane) createAll(ctx context.Context, manifests string, skippedKinds ..
 	return nil
 }
 
-// kubeconfig returns the credentials of a program's ServiceAccount.
-func (p *plane) kubeconfig(program string) ([]byte, error) {
-	user, err := p.env.AddUser(envtest.User{
-		Name:   "system:serviceaccount:" + systemNamespace + ":" + program,
-		Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + systemNamespace},
-	}, nil)
-	if err != nil {
-		return nil, err
-	}
-	return user.KubeConfig()
-}
-
 // sizeSeries describe the meta cluster's contents. After a restore, they would make every tenant look that large.
 var sizeSeries = regexp.MustCompile(`(?m)^(apiserver_(storage|resource)_(objects|size)|etcd_mvcc_db_total_size).*\n`)
 
 // scrape returns the metrics of kube-apiserver and etcd.
-func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
-	c, err := rest.HTTPClientFor(p.env.Config)
-	if err != nil {
-		return nil, nil, err
-	}
-	if apiServer, err = get(ctx, c, strings.TrimSuffix(p.env.Config.Host, "/")+"/metrics"); err != nil {
-		return nil, nil, err
-	}
-	etcd, err = get(ctx, http.DefaultClient, p.env.ControlPlane.Etcd.URL.String()+"/metrics")
+func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, err error) {
+	apiServer, etcd, err = p.Scrape(ctx)
 	return sizeSeries.ReplaceAll(apiServer, nil), sizeSeries.ReplaceAll(etcd, nil), err
-}
-
-func get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return nil, err
-	}
-	response, err := c.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("GET %s: %s", url, response.Status)
-	}
-	return io.ReadAll(response.Body)
 }

@@ -10,11 +10,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
 const (
@@ -31,46 +32,35 @@ var programNames = []string{operatorName, scalerName, recommenderName}
 type program struct {
 	name string
 	// host is the loopback address of its metrics and pprof endpoints.
-	host    string
-	cmd     *exec.Cmd
-	exited  chan struct{}
+	host string
+	*process.Process
 	stopped atomic.Bool
 }
 
 // start runs the program from workDir. If it exits by itself, fail is called with the end of its log.
-func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(error), args ...string) error {
+func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(error), args ...string) (err error) {
 	kubeconfigFile := filepath.Join(workDir, p.name+p.host+".kubeconfig")
 	if err := os.WriteFile(kubeconfigFile, kubeconfig, 0o600); err != nil {
 		return err
 	}
-	log, err := os.Create(logFile)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	p.cmd, p.exited = exec.Command(filepath.Join(workDir, p.name), args...), make(chan struct{})
-	p.cmd.Env = []string{"KUBECONFIG=" + kubeconfigFile, "HOME=" + workDir}
-	p.cmd.Stdout, p.cmd.Stderr = log, log
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := p.cmd.Start(); err != nil {
+	cmd := exec.Command(filepath.Join(workDir, p.name), args...)
+	cmd.Env = []string{"KUBECONFIG=" + kubeconfigFile, "HOME=" + workDir}
+	if p.Process, err = process.Start(cmd, logFile); err != nil {
 		return err
 	}
 	go func() {
-		defer close(p.exited)
-		err := p.cmd.Wait()
+		err := p.Wait()
 		if p.stopped.Load() {
 			return
 		}
-		text, _ := os.ReadFile(logFile) // The exit is reported without it too.
-		fail(errors.Join(fmt.Errorf("%s has exited; its log ends with:\n%s", p.name, text[max(0, len(text)-2000):]), err))
+		fail(errors.Join(fmt.Errorf("%s has exited; its log ends with:\n%s", p.name, p.LogTail()), err))
 	}()
 	return nil
 }
 
 func (p *program) stop() {
 	p.stopped.Store(true)
-	p.cmd.Process.Kill()
-	<-p.exited
+	p.Kill()
 }
 
 // sample is the state of a program, from its own metrics.
@@ -83,7 +73,7 @@ type sample struct {
 }
 
 func (p *program) sample(ctx context.Context) (sample, error) {
-	text, err := get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/metrics", p.host, metricsPort))
+	text, err := process.Get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/metrics", p.host, metricsPort))
 	if err != nil {
 		return sample{}, fmt.Errorf("scraping %s: %w", p.name, err)
 	}
@@ -120,21 +110,9 @@ func parseSample(text []byte, at time.Time) (sample, error) {
 	return s, nil
 }
 
-// peakRSS returns the highest RSS since the start, in bytes.
-func (p *program) peakRSS() (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	var kib float64
-	_, value, _ := bytes.Cut(status, []byte("VmHWM:"))
-	_, err = fmt.Sscan(string(value), &kib)
-	return kib * 1024, err
-}
-
 func (p *program) writeProfiles(ctx context.Context, folder string, tenants int) error {
 	for kind, path := range map[string]string{"cpu": "profile?seconds=30", "heap": "heap", "goroutine": "goroutine"} {
-		profile, err := get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/debug/pprof/%s", p.host, pprofPort, path))
+		profile, err := process.Get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/debug/pprof/%s", p.host, pprofPort, path))
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ type restResult struct {
 
 // footprint is what a program uses at rest. Memory is in bytes.
 type footprint struct {
-	rss, peakRSS, liveHeap, millicores float64
+	rss, peakMiB, liveHeap, millicores float64
 	goroutines, openFiles              float64
 	reconcilesPerMinute                map[string]float64 // by controller
 }
@@ -77,7 +77,7 @@ func observe(ctx context.Context, p *program, window time.Duration) (footprint, 
 	}
 	f := footprintOf(samples)
 	var err error
-	f.peakRSS, err = p.peakRSS()
+	f.peakMiB, err = p.PeakMiB()
 	return f, err
 }
 

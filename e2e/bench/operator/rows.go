@@ -90,7 +90,7 @@ func detailRows(r result) []bench.Row {
 		f := r.rest.programs[name]
 		all = append(all,
 			bench.Plain(metricName(name, "rss_mib"), "MiB", f.rss/mib, "median at rest"),
-			bench.Plain(metricName(name, "peak_rss_mib"), "MiB", f.peakRSS/mib, "during the set-up and at rest"),
+			bench.Plain(metricName(name, "peak_rss_mib"), "MiB", f.peakMiB, "during the set-up and at rest"),
 			bench.Plain(metricName(name, "live_heap_mib"), "MiB", f.liveHeap/mib,
 				fmt.Sprintf("median at rest; %.0f goroutines, %.0f open files", f.goroutines, f.openFiles)),
 			bench.Plain(metricName(name, "millicores"), "m", f.millicores, "mean at rest"))

@@ -87,7 +87,7 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 		for _, cleanup := range slices.Backward(r.cleanups) {
 			cleanup()
 		}
-		if stopErr := r.plane.env.Stop(); stopErr != nil {
+		if stopErr := r.plane.Stop(); stopErr != nil {
 			progress("warning: stopping the meta cluster: %v", stopErr)
 		}
 	}()
@@ -120,7 +120,7 @@ func (r *rig) measureFleet(ctx context.Context, measured result) (_ result, err 
 }
 
 func (r *rig) startSimulation(ctx context.Context) error {
-	m, err := ctrl.NewManager(r.plane.env.Config, ctrl.Options{
+	m, err := ctrl.NewManager(r.plane.Env.Config, ctrl.Options{
 		Scheme: r.plane.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"},
 		Cache:      cache.Options{DefaultTransform: cache.TransformStripManagedFields()},
 		Controller: config.Controller{MaxConcurrentReconciles: 8, SkipNameValidation: new(true)},
@@ -147,14 +147,14 @@ func (r *rig) startKwok(context.Context) error {
 	if err := os.WriteFile(stages, []byte(kwokStages), 0o644); err != nil {
 		return err
 	}
-	return r.start(&program{name: "kwok"}, r.plane.env.KubeConfig,
+	return r.start(&program{name: "kwok"}, r.plane.Env.KubeConfig,
 		"--manage-all-nodes", "--node-lease-duration-seconds=0", "--config="+stages)
 }
 
 // startProgram adds the flags that replace what a pod would provide. Its Lease is long, because the API server shares
 // the cores with everything else and can stall for longer than the default allows.
 func (r *rig) startProgram(name string, args ...string) error {
-	kubeconfig, err := r.plane.kubeconfig(name)
+	kubeconfig, err := r.plane.Kubeconfig(name)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/process"
 )
 
 const (
@@ -34,7 +35,7 @@ func liveHeaps(ctx context.Context, programs []*program) (heaps, error) {
 	measured := heaps{}
 	for _, p := range programs {
 		for range 2 {
-			if _, err := get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/debug/pprof/heap?gc=1", p.host, pprofPort)); err != nil {
+			if _, err := process.Get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/debug/pprof/heap?gc=1", p.host, pprofPort)); err != nil {
 				return nil, err
 			}
 		}

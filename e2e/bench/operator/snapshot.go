@@ -36,7 +36,7 @@ func (r *rig) saveSnapshot(ctx context.Context) error {
 		return nil
 	}
 	progress("saving %s", r.snapshotFile())
-	config := clientv3.Config{Endpoints: []string{r.plane.env.ControlPlane.Etcd.URL.String()}, Logger: zap.NewNop()}
+	config := clientv3.Config{Endpoints: []string{r.plane.Env.ControlPlane.Etcd.URL.String()}, Logger: zap.NewNop()}
 	_, err := clientsnapshot.SaveWithVersion(ctx, zap.NewNop(), config, r.snapshotFile())
 	return err
 }

@@ -12,31 +12,31 @@ import (
 	"github.com/metapilot/metapilot/kvass/assign"
 )
 
-// entrant is a rule by which targets get shards.
-type entrant struct {
+// strategy assigns targets to shards.
+type strategy struct {
 	name string
-	// place targets on so many shards; before is where they were, and nil if they are new. Only we look at it.
+	// place returns the shard of each target. before is the previous assignment, or nil.
 	place func(fleet []assign.Target, before []int, shards int) []int
 }
 
-var entrants = [...]entrant{
+var strategies = [...]strategy{
 	{"ours", planned},
 	{"hash_mod", hashMod},
 	{"hash_ring", hashRing},
 	{"least_count", leastCount},
 }
 
-// plenty is where the search for enough shards ends: four times as many as bear the sum.
-const plenty = 4 * bound
+// maxShards ends the search for enough shards.
+const maxShards = 4 * minShards
 
-// needs is how many shards the rule needs so that none is over its cap, or plenty. Ours finds out by itself.
-func (e *entrant) needs(fleet []assign.Target) int {
+// shardsNeeded returns the fewest shards with which none is over capacity, up to maxShards.
+func (e *strategy) shardsNeeded(fleet []assign.Target) int {
 	if e.name == "ours" {
-		_, n := steer(fleet, nil, 1, assign.Defaults())
+		_, n := converge(fleet, nil, 1, assign.Defaults())
 		return n
 	}
-	n := bound
-	for n < plenty && slices.Max(loadsOf(fleet, e.place(fleet, nil, n), n)) > 1 {
+	n := minShards
+	for n < maxShards && slices.Max(loadsOf(fleet, e.place(fleet, nil, n), n)) > 1 {
 		n++
 	}
 	return n
@@ -45,12 +45,12 @@ func (e *entrant) needs(fleet []assign.Target) int {
 func planned(fleet []assign.Target, before []int, shards int) []int {
 	p := assign.Defaults()
 	p.Min, p.Max = shards, shards
-	on, _ := steer(fleet, before, shards, p)
+	on, _ := converge(fleet, before, shards, p)
 	return on
 }
 
-// steer a fleet as the coordinator does, with a look every ten seconds, until nothing has changed for five minutes.
-func steer(fleet []assign.Target, before []int, shards int, p assign.Policy) (on []int, n int) {
+// converge plans every ten virtual seconds, as the coordinator does, until nothing has changed for five minutes.
+func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) (on []int, n int) {
 	f := fleetOf(fleet, before, shards)
 	for quiet := 0; quiet < 30; quiet++ {
 		plan := assign.Decide(f, &p)
@@ -70,7 +70,7 @@ func steer(fleet []assign.Target, before []int, shards int, p assign.Policy) (on
 	return on, len(f.Shards)
 }
 
-// address of a target, by which the others place it.
+// address is what the other strategies hash.
 func address(t *assign.Target) string { return "10.0." + strconv.FormatUint(t.Key, 10) + ":443" }
 
 func hash(text string) uint64 {
@@ -87,7 +87,7 @@ func hashMod(fleet []assign.Target, _ []int, shards int) []int {
 	return on
 }
 
-// tokens of a shard on the ring, as many as Grafana Alloy has for each member of a cluster.
+// tokens is the number of each shard's tokens on the ring, as in Grafana Alloy.
 const tokens = 512
 
 type token struct {
@@ -95,10 +95,10 @@ type token struct {
 	shard int
 }
 
-// ring has the tokens of all shards that there may be, in their order.
+// ring returns the sorted tokens of all possible shards.
 var ring = sync.OnceValue(func() []token {
 	var all []token
-	for n := range plenty {
+	for n := range maxShards {
 		for i := range tokens {
 			all = append(all, token{hash("prometheus-" + strconv.Itoa(n) + "/" + strconv.Itoa(i)), n})
 		}
@@ -122,19 +122,19 @@ func hashRing(fleet []assign.Target, _ []int, shards int) []int {
 	return on
 }
 
-// leastCount gives each new target to the shard with the fewest, as OpenTelemetry's target allocator does with least-weighted, and leaves the others where they are.
-// Targets come in no order that has to do with what they are.
+// leastCount gives each new target to the shard with the fewest, and moves none, like the least-weighted strategy of
+// OpenTelemetry's target allocator. Targets arrive in random order.
 func leastCount(fleet []assign.Target, before []int, shards int) []int {
 	if before != nil {
 		return before
 	}
-	come := make([]int, len(fleet))
-	for i := range come {
-		come[i] = i
+	order := make([]int, len(fleet))
+	for i := range order {
+		order[i] = i
 	}
-	slices.SortFunc(come, func(a, b int) int { return cmp.Compare(hash(address(&fleet[a])), hash(address(&fleet[b]))) })
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(hash(address(&fleet[a])), hash(address(&fleet[b]))) })
 	on := make([]int, len(fleet))
-	for n, i := range come {
+	for n, i := range order {
 		on[i] = n % shards
 	}
 	return on
