@@ -243,11 +243,14 @@ func testTenant(f *fixture) {
 	f.get(credentials)
 	api := &corev1.Pod{ObjectMeta: named(home, "api"), Spec: *d.Spec.Template.Spec.DeepCopy()}
 	api.Labels, api.Spec.Containers[0].Args = map[string]string{v1alpha1.ComponentLabel: "kube-apiserver"}, []string{"--etcd-servers=" + status.Endpoint}
+	api.Spec.Containers[0].Name = "kube-apiserver"
+	proxy := corev1.Container{Name: "mesh-proxy", Image: "proxy", SecurityContext: api.Spec.Containers[0].SecurityContext}
+	api.Spec.Containers = append([]corev1.Container{proxy}, api.Spec.Containers...)
 	must(t, ca.Check(credentials.Data["tls.crt"], time.Now()), f.Create(ctx, api)) // Admission checks the pod's security.
 	if *d.Spec.Replicas != 3 || api.Spec.NodeSelector["pool"] != "tenants" || len(api.Spec.TopologySpreadConstraints) != 2 {
 		t.Errorf("got %+v", d.Spec)
 	}
-	if env := api.Spec.Containers[0].Env; len(env) != 1 || env[0].ValueFrom.ConfigMapKeyRef.Key != "etcd.gomaxprocs" {
+	if env := api.Spec.Containers[1].Env; len(env) != 1 || env[0].ValueFrom.ConfigMapKeyRef.Key != "etcd.gomaxprocs" {
 		t.Errorf("the gateway does not get etcd's GOMAXPROCS: %+v", env)
 	}
 

@@ -128,8 +128,11 @@ func (r *Reconciler) observeClients(ctx context.Context, g *gateway) (err error)
 	return err
 }
 
+// hasArg finds the API server by name, because a service mesh may put its proxy first.
 func hasArg(pod corev1.PodSpec, text string) bool {
-	return slices.ContainsFunc(pod.Containers[0].Args, func(arg string) bool { return strings.Contains(arg, text) })
+	return slices.ContainsFunc(pod.Containers, func(c corev1.Container) bool {
+		return c.Name == tenantplan.APIServer && slices.ContainsFunc(c.Args, func(arg string) bool { return strings.Contains(arg, text) })
+	})
 }
 
 // anyAPIServer reports whether a tenant has an API server that matches, or may yet create one.

@@ -49,8 +49,7 @@ func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed
 
 func etcdGatewayUse(url string, template corev1.PodSpec, pods []corev1.Pod) plan.ObservedEtcdGateway {
 	uses := func(pod corev1.PodSpec) bool {
-		return len(pod.Containers) > 0 &&
-			slices.ContainsFunc(pod.Containers[0].Args, func(arg string) bool { return strings.Contains(arg, url) })
+		return slices.ContainsFunc(namedContainer(&pod, plan.APIServer).Args, func(arg string) bool { return strings.Contains(arg, url) })
 	}
 	seen := plan.ObservedEtcdGateway{InTemplate: uses(template)}
 	for i := range pods {

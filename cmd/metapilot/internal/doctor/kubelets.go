@@ -82,7 +82,11 @@ func (c *cluster) metricsToken(ctx context.Context) string {
 
 // podMetrics returns the metrics of a controller's pod, or "" if they cannot be read. With a token it uses TLS.
 func (c *cluster) podMetrics(ctx context.Context, pod *corev1.Pod, token string) string {
-	for _, port := range pod.Spec.Containers[0].Ports {
+	var ports []corev1.ContainerPort
+	for _, container := range pod.Spec.Containers { // A service mesh may put its proxy first.
+		ports = append(ports, container.Ports...)
+	}
+	for _, port := range ports {
 		if port.Name == "metrics" {
 			request := c.discovery.RESTClient().Get().SetHeader("Accept", "text/plain, */*")
 			target := fmt.Sprintf("%s:%d", pod.Name, port.ContainerPort)
