@@ -30,6 +30,7 @@ require (
 	k8s.io/autoscaler/vertical-pod-autoscaler v1.7.3
 	k8s.io/client-go v0.36.5
 	k8s.io/component-helpers v0.36.5
+	k8s.io/kms v0.36.5
 	k8s.io/metrics v0.36.5
 	sigs.k8s.io/controller-runtime v0.24.1
 	sigs.k8s.io/kustomize/api v0.21.1

@@ -7,6 +7,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -38,6 +39,20 @@ func fileRefs(value any) (refs []fileRef) {
 	return refs
 }
 
+// fileRefsByWorkload takes a tenant and its spec as it was written.
+func fileRefsByWorkload(t *v1alpha1.TenantCluster, spec map[string]any) map[string][]fileRef {
+	refs := map[string][]fileRef{}
+	for field, component := range componentsByField {
+		refs[component] = append(refs[component], fileRefs(spec[field])...)
+	}
+	extras, _ := spec["extraComponents"].([]any)
+	for i := range min(len(extras), len(t.Spec.ExtraComponents)) {
+		workload := auxiliary.Extra(t.Spec.ExtraComponents[i]).Deployment
+		refs[workload] = append(refs[workload], fileRefs(extras[i])...)
+	}
+	return refs
+}
+
 // content returns the file in a revision, or nil if that does not render it.
 func (r fileRef) content(cells []gitops.Cell, namespace string) any {
 	for i := range cells {
@@ -56,8 +71,8 @@ func (r fileRef) content(cells []gitops.Cell, namespace string) any {
 // addFileChanges reports the pods that are replaced because the content of a file that they mount changes.
 func (f *comparison) addFileChanges(key objectKey, t *v1alpha1.TenantCluster) {
 	spec := specOf(f.after.objects[tenantKind+" "+key.String()])
-	for field, component := range componentsByField {
-		for _, ref := range fileRefs(spec[field]) {
+	for component, refs := range fileRefsByWorkload(t, spec) {
+		for _, ref := range refs {
 			old, next := ref.content(f.cells[0], key.namespace), ref.content(f.cells[1], key.namespace)
 			if old == nil || reflect.DeepEqual(old, next) {
 				continue

@@ -74,6 +74,8 @@ tenantPolicy:
   metadataKeys: [elbv2.k8s.aws/pod-readiness-gate-inject]
   # Registries, with an optional path, of images that run in the meta cluster, besides `tenantImages.repository`.
   registries: []
+  # Images of `spec.extraComponents`, with their registry. One without a tag or digest allows all its versions.
+  componentImages: []
   # Allowed values of `spec.expose.type`.
   exposeTypes: [ClusterIP, NodePort, LoadBalancer, TLSRoute, OpenShiftRoute]
   # Gateways that routes may attach to, as `<namespace>/<name>`.

@@ -39,7 +39,7 @@ func rootCommand() *cobra.Command {
 		Use: "etcd-agent", Short: "Back up, restore and move etcd data", SilenceUsage: true, SilenceErrors: true,
 		Version: version.String(),
 	}
-	root.AddCommand(backupCommand(), prepareCommand(), seedCommand())
+	root.AddCommand(backupCommand(), prepareCommand(), seedCommand(), checkKMSCommand())
 	root.AddCommand(mirrorCommand(), learnerCommand())
 	root.AddCommand(migrateCommand(), cleanupCommand())
 	return root
@@ -95,7 +95,7 @@ func report(cmd *cobra.Command, path string, result agentapi.Result, cause error
 	if cause != nil && cmd.Context().Err() != nil {
 		return errors.New("interrupted")
 	}
-	result.Done, result.Progress = true, ""
+	result.Done, result.Progress, result.KMSSamples = true, "", ""
 	if refusal := agentapi.AsRefusal(cause); refusal != nil {
 		message := strings.ToValidUTF8(refusal.Message[:min(len(refusal.Message), maxMessageBytes)], "")
 		result.Refusal = &agentapi.Refusal{Reason: refusal.Reason, Message: message}

@@ -21,11 +21,13 @@ func route(hostname, more string) string {
 func TestTenantPolicy(t *testing.T) {
 	f := newInstallation(t)
 	const before = `placement: {priorityClassName: high, tolerations: [{operator: Exists}]}, imageRepository: old.example.org,
+  extraComponents: [{name: old, image: old, memoryLimit: 1Ti}],
   preset: M, network: {podCIDRs: [10.128.0.0/11]}, etcd: {storage: {size: 1Ti}}, sizing: {etcd: {resources: {limits: {memory: 1Ti}}}}`
 	f.createTenant("listed", "old", before)
 	f.createTenant("listed", "routed", route("a.example.org", ""))
 	f.createTenant("other", "routed", route("b.example.org", ""))
 	f.install(`{fleetNamespaces: [listed]}, tenantPolicy: {enabled: true, registries: [mirror.example.org/k8s],
+  componentImages: [example.org/ccm, 'example.org/kms:1'],
   gateways: [edge/public], presets: [S], exposeTypes: [ClusterIP, NodePort, TLSRoute], max: {cpu: 2.5}}`)
 	for spec, want := range map[string]string{
 		"placement: {priorityClassName: system-node-critical}":                        "tenantPolicy.priorityClasses",
@@ -36,6 +38,10 @@ func TestTenantPolicy(t *testing.T) {
 		"imageRepository: registry.k8s.io.example.org":                                "allowed registry",
 		"etcd: {image: 'mirror.example.org/k8s-other/etcd:1'}":                        "allowed registry",
 		"workers: {konnectivity: {serverImage: own}}":                                 "allowed registry",
+		"extraComponents: [{name: a, image: mirror.example.org/k8s/a}]":               "tenantPolicy.componentImages",
+		"extraComponents: [{name: a, image: example.org/ccm-other}]":                  "tenantPolicy.componentImages",
+		"extraComponents: [{name: a, image: 'example.org/kms:1@sha256:0'}]":           "tenantPolicy.componentImages",
+		"extraComponents: [{name: a, image: example.org/ccm, memoryLimit: 1Ti}]":      "tenantPolicy.max.memory",
 		"expose: {type: LoadBalancer}":                                                "tenantPolicy.exposeTypes",
 		"expose: {type: TLSRoute, hostname: c.org, route: {gateway: {name: public}}}": "tenantPolicy.gateways",
 		"preset: XL, network: {podCIDRs: [10.128.0.0/11]}":                            "tenantPolicy.presets",
@@ -52,6 +58,7 @@ func TestTenantPolicy(t *testing.T) {
 	}
 	for _, spec := range []string{
 		"namespaceMetadata: {labels: {elbv2.k8s.aws/pod-readiness-gate-inject: enabled}}",
+		"extraComponents: [{name: a, image: 'example.org/ccm:2', memoryLimit: 1Gi}, {name: b, image: 'example.org/kms:1'}]",
 		"", route("c.example.org", ""), "expose: {type: NodePort, hostname: a.example.org}",
 		`placement: {priorityClassName: metapilot-control-plane, tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists}]},
   imageRepository: mirror.example.org/k8s, apiServer: {image: 'registry.k8s.io/kube-apiserver:v1.36.3'},

@@ -132,6 +132,7 @@ func finish(ctx context.Context, request Request, path string, summary database.
 	result.Revision, result.HighestRevision = summary.Revision, max(result.HighestRevision, summary.Revision)
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
 	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
+	result.KMSPlugins, result.KMSSamples = summary.KMSPlugins, summary.KMSSamples
 	if summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
 		request.report("removing the history")
 		if result.SizeBytes, err = database.Compact(ctx, path); err != nil {

@@ -21,7 +21,7 @@ var purePackages = []string{
 	"kvass/assign", "gitops/report", "internal/format/render", "internal/format/timeutil",
 	"internal/contract/auxiliary", "internal/controller/disruption", "internal/format/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
 	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan", "internal/node/nodeusage",
-	"internal/node/nodepack", "internal/sizing/savings",
+	"internal/contract/kmsplugin", "internal/node/nodepack", "internal/sizing/savings",
 	"internal/format/cronspec", "operators/tenantcluster/internal/hibernation",
 	"e2e/metacluster/supervisor/plan",
 }

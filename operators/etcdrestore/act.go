@@ -44,6 +44,8 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 		plan.DeletePrepare:      func() error { return agentrun.DeletePod(ctx, r.Client, s.preparePod, s.Prepare.Overdue) },
 		plan.CreateSeed:         func() error { return r.createSeed(ctx, s, ordinal) },
 		plan.DeleteSeed:         func() error { return agentrun.DeletePod(ctx, r.Client, s.seedPod, false) },
+		plan.CreateKMSCheck:     func() error { return r.create(ctx, s.newKMSCheck) },
+		plan.DeleteKMSCheck:     func() error { return agentrun.DeletePod(ctx, r.Client, s.kmsCheckPod, false) },
 		plan.DeleteSecrets:      func() error { return r.deleteSecrets(ctx, s) },
 		plan.RestoreCredentials: func() error { return r.restoreCredentials(ctx, s) },
 		plan.GenerateCAs:        func() error { return r.generateCAs(ctx, s) },

@@ -47,13 +47,16 @@ type state struct {
 	preparePod       *corev1.Pod
 	prepare          *agentapi.Client
 	seedPod          *corev1.Pod
+
+	// newKMSCheck is the check pod as it would be created.
+	kmsCheckPod, newKMSCheck *corev1.Pod
 }
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	for _, step := range []func(context.Context, *state) error{
 		r.observeCluster, r.observeTenant, r.observeOthers, r.observeOperations, r.observeWorkload, r.observeSource,
-		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission,
+		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck,
 	} {
 		if err := step(ctx, s); err != nil {
 			return nil, err

@@ -49,7 +49,7 @@ func resultOf(r agentapi.Result) *plan.Result {
 	return &plan.Result{
 		Revision: r.Revision, Time: r.DataTime, Hash: r.Hash, OwnerID: r.Owner, OwnerName: r.Cluster,
 		LatestRevision: r.HighestRevision, HasCredentials: r.HasBundle, ClusterID: r.ClusterID, NewRevision: r.NewRevision,
-		Data: agentrun.RestoredData(r),
+		Data: agentrun.RestoredData(r), KMSSamples: r.KMSSamples,
 	}
 }
 

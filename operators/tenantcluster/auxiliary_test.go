@@ -107,6 +107,12 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 	h.patch(h.tc, `{"spec":{"apiGateway":{"memoryLimit":"1Gi"}}}`)
 	h.patch(&v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}, `{"spec":{"memoryLimit":"2Gi"}}`)
 	h.awaitReportedLimits("api-gateway=1Gi/1Gi konnectivity-server=640Mi/256Mi etcd-gateway=640Mi/128Mi nightly-backup=2Gi/2Gi")
+
+	// An extra sidecar gets its size from the policy, and no GOMEMLIMIT.
+	plugin := auxiliary.ExtraSidecar("kms")
+	h.decideAuxiliary([]auxiliary.Component{plugin}, "384Mi")
+	h.patch(h.tc, `{"spec":{"extraComponents":[{"name":"kms","sidecar":true,"image":"kms"}]}}`)
+	h.awaitPodWith(plugin, "requests.cpu=30m, requests.memory=32Mi, limits.memory=384Mi")
 }
 
 func (h *hosted) addNodeGatewayAndBackup() {

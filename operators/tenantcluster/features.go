@@ -11,6 +11,7 @@ import (
 // observeFeatures observes the optional parts of a tenant, after everything else.
 func (r *Reconciler) observeFeatures(ctx context.Context, obs *plan.Observed, v *vault) error {
 	for _, observe := range []func(context.Context, *plan.Observed, *vault) error{
+		r.observeExtraComponents,
 		r.observeDedicatedEtcds, r.observeSplits, r.observeConfiguration, r.observeRotation, r.observeWorkers, r.observeEtcdGateways,
 		r.observeAPIGateways, r.observeNetworkPolicies, r.observeUpgrade, r.observeLastReadyTemplates, r.observeFindings, r.observeStartQueue,
 	} {

@@ -46,12 +46,12 @@ type tenant struct {
 }
 
 // dial returns the tenant's API at its Service. The name that outside clients use may not be reachable from a pod.
-func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request) (*tenant, error) {
+func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request, options ...tenantaccess.Option) (*tenant, error) {
 	trust, err := r.clientTLS(v, plan.CA, who)
 	if err != nil {
 		return nil, err
 	}
-	t := &tenant{Connection: tenantaccess.Open(tc, trust)}
+	t := &tenant{Connection: tenantaccess.Open(tc, trust, options...)}
 	t.Clientset, err = kubernetes.NewForConfigAndClient(t.Config, t.HTTPClient)
 	return t, err
 }

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -122,7 +123,7 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 		}
 		if component := list.Items[i].Labels[v1alpha1.ComponentLabel]; component != "" {
 			pod := podOf(&list.Items[i], component)
-			if !r.Config.SizeInTemplate {
+			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // The sizer reports those.
 				pod.Unsized = sizer.Unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
 			if component == plan.Etcd {

@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -120,9 +121,9 @@ func (r *Reconciler) writeKeyring(ctx context.Context, tc *v1alpha1.TenantCluste
 	if err := r.Client.Update(ctx, s, client.FieldOwner(Owner)); err != nil {
 		return true, status.IgnoreConflict(fmt.Errorf("updating Secret %s: %w", client.ObjectKeyFromObject(s), err))
 	}
-	for name, rotation := range next.Rotations {
-		if rotation.Step() != v.keyring().Rotation(name).Step() {
-			ctrl.LoggerFrom(ctx).Info("Rotation entered a phase", "credential", name, "phase", rotation.Phase)
+	for name, entered := range next.Rotations {
+		if entered.Step() != v.keyring().Rotation(name).Step() {
+			ctrl.LoggerFrom(ctx).Info("Rotation entered a phase", "credential", name, "phase", entered.Phase)
 		}
 	}
 	return true, nil
@@ -130,7 +131,10 @@ func (r *Reconciler) writeKeyring(ctx context.Context, tc *v1alpha1.TenantCluste
 
 func (r *Reconciler) addGeneration(tc *v1alpha1.TenantCluster, v *vault, k *keyring.Keyring, name v1alpha1.Credential) error {
 	if name == v1alpha1.CredentialEncryptionKey {
-		key := keyring.Key{Name: "key-" + randomID(), Secret: make([]byte, keyring.KeySize)}
+		key := keyring.Key{Name: "key-" + randomID(), Plugin: rotation.WantedPlugin(tc)}
+		if key.Plugin == "" {
+			key.Secret = make([]byte, keyring.KeySize)
+		}
 		_, err := rand.Read(key.Secret)
 		k.Encryption = k.Encryption.WithNextKey(key)
 		return err

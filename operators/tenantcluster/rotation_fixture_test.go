@@ -144,7 +144,8 @@ func (f *rotationFixture) reconcile(ctx context.Context) error {
 			obs.Function.Members = append(obs.Function.Members, plan.Member{Pod: pod.Name, Healthy: true})
 		}
 	}
-	f.must(r.observeRotation(ctx, &obs, v))
+	f.must(errors.Join(r.observeExtraComponents(ctx, &obs, v), r.observeConfiguration(ctx, &obs, v), r.observeRotation(ctx, &obs, v),
+		r.observeNetworkPolicies(ctx, &obs, v)))
 	p := plan.Decide(obs, r.Config)
 	if _, err := r.act(ctx, f.tc, v, p); err != nil {
 		return err

@@ -46,6 +46,8 @@ func TestRotation(t *testing.T) {
 		"rebuilt from the middle of a rotation": resumesFromBackup,
 		"a foreign backup brings only its keys": takesOnlyForeignEncryptionKeys,
 		"clone":                                 givesClonesOwnCredentials,
+		"extra components":                      runsExtraComponents,
+		"KMS plugins":                           rotatesThroughKMSPlugins,
 		"invalid requests":                      refusesInvalidRotations,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -32,6 +32,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -56,6 +57,7 @@ type fixture struct {
 	ca      *pki.Authority
 	signing pki.Pair
 	k       *keyring.Keyring
+	secrets int // in the namespace default
 }
 
 func (f *fixture) must(err error) {
@@ -83,7 +85,7 @@ func (f *fixture) create(objects ...client.Object) {
 }
 
 func start(t *testing.T) *fixture {
-	f := &fixture{t: t, dir: t.TempDir(), k: keyring.New("test")}
+	f := &fixture{t: t, dir: t.TempDir(), k: keyring.New("test"), secrets: manySecrets}
 	var err error
 	f.ca, err = pki.NewAuthority("ca", time.Now(), time.Hour)
 	f.must(err)
@@ -145,6 +147,7 @@ func (f *fixture) restart(phase v1alpha1.RotationPhase) {
 	server := f.env.ControlPlane.GetAPIServer()
 	server.Configure().Disable("encryption-provider-config")
 	if config := f.k.EncryptionConfiguration(); config != nil {
+		config = bytes.ReplaceAll(config, []byte(kmsplugin.SocketDir), []byte(f.dir))
 		server.Configure().Set("encryption-provider-config", f.file("encryption.json", config))
 	}
 	f.must(server.Stop())
@@ -182,14 +185,20 @@ func (f *fixture) work(name v1alpha1.Credential, until string) keyring.Progress 
 	return progress
 }
 
-// expectStored checks how etcd holds the test's Secrets, and that the API server returns them.
-func (f *fixture) expectStored(prefix string, inClear bool) {
+func (f *fixture) stored() *clientv3.GetResponse {
 	f.t.Helper()
 	etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{f.env.ControlPlane.Etcd.URL.String()}, Logger: zap.NewNop()})
 	f.must(err)
 	defer etcd.Close()
 	stored, err := etcd.Get(f.t.Context(), "/registry/secrets/default/", clientv3.WithPrefix())
 	f.must(err)
+	return stored
+}
+
+// expectStored checks how etcd holds the test's Secrets, and that the API server returns them.
+func (f *fixture) expectStored(prefix string, inClear bool) {
+	f.t.Helper()
+	stored := f.stored()
 	for _, kv := range stored.Kvs {
 		if !bytes.HasPrefix(kv.Value, []byte(prefix)) || bytes.Contains(kv.Value, []byte(marker)) != inClear {
 			f.t.Fatalf("%s is stored as %.60q, want the prefix %q", kv.Key, kv.Value, prefix)
@@ -197,7 +206,7 @@ func (f *fixture) expectStored(prefix string, inClear bool) {
 	}
 	var list corev1.SecretList
 	f.must(f.c.List(f.t.Context(), &list, client.InNamespace("default")))
-	if len(stored.Kvs) != manySecrets || len(list.Items) != manySecrets || string(list.Items[0].Data["text"]) != marker {
+	if len(stored.Kvs) != f.secrets || len(list.Items) != f.secrets || string(list.Items[0].Data["text"]) != marker {
 		f.t.Fatalf("etcd has %d Secrets, and the API server returns %d", len(stored.Kvs), len(list.Items))
 	}
 }
@@ -234,6 +243,7 @@ func (f *fixture) eventually(try func() error) {
 }
 
 func TestOnAPIServer(t *testing.T) {
+	t.Parallel()
 	f := start(t)
 	for i := range manySecrets {
 		f.create(&corev1.Secret{

@@ -63,7 +63,7 @@ spec:
   mutations:
   # The component's own container and the sidecars of kube-apiserver each have a size under their name.
   {{- range $list, $sized := dict "containers" "c.name == variables.component || c.name == 'api-gateway'" "initContainers" "c.name == 'konnectivity-server'" }}
-  {{- $containers := printf "(has(object.spec.%s) ? object.spec.%s : []).filter(c, %s)" $list $list $sized }}
+  {{- $containers := printf "(has(object.spec.%s) ? object.spec.%s : []).filter(c, %s || c.name.startsWith('sidecar-'))" $list $list $sized }}
   {{- $key := "variables.prefix + c.name + " }}
   - patchType: ApplyConfiguration
     # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when

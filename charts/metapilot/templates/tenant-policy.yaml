@@ -70,6 +70,8 @@ spec:
   - {name: oldPlacement, expression: "variables.old.spec.?placement.orValue({})"}
   - {name: images, expression: {{ include "metapilot.policy.images" "object" | toJson }}}
   - {name: oldImages, expression: {{ include "metapilot.policy.images" "variables.old" | toJson }}}
+  - {name: extras, expression: "object.spec.?extraComponents.orValue([])"}
+  - {name: oldExtras, expression: "variables.old.spec.?extraComponents.orValue([])"}
   - {name: sizes, expression: {{ include "metapilot.policy.sizes" "object" | toJson }}}
   - {name: oldSizes, expression: {{ include "metapilot.policy.sizes" "variables.old" | toJson }}}
   - {name: metadata, expression: {{ include "metapilot.policy.metadata" "object" | toJson }}}
@@ -82,6 +84,17 @@ spec:
       variables.images.all(i, i == '' || i in variables.oldImages ||
       {{ toJson $registries }}.exists(r, i == r || i.startsWith(r + '/')))
     message: {{ printf "an image or spec.imageRepository is not from an allowed registry; the chart's tenantPolicy.registries allows %v" $registries | toJson }}
+    reason: Forbidden
+  - expression: >-
+      variables.extras.all(c, variables.oldExtras.exists(old, old.image == c.image) ||
+      {{ toJson ($policy.componentImages | default list) }}.exists(i, c.image == i ||
+      !string(i).matches(':[^/]*$') && [':', '@'].exists(s, c.image.startsWith(string(i) + s))))
+    message: {{ printf "spec.extraComponents has an image that is not allowed; the chart's tenantPolicy.componentImages has %v" ($policy.componentImages | default list) | toJson }}
+    reason: Forbidden
+  - expression: >-
+      variables.extras.all(c, variables.oldExtras.exists(old, old.name == c.name && old.?memoryLimit == c.?memoryLimit) ||
+      !quantity(string(c.?memoryLimit.orValue('0'))).isGreaterThan(quantity({{ toJson $max.memory }})))
+    message: {{ printf "a memoryLimit in spec.extraComponents exceeds the chart's tenantPolicy.max.memory of %s" $max.memory | toJson }}
     reason: Forbidden
   - expression: >-
       variables.metadata.all(m, m.all(key,

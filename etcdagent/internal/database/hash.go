@@ -1,15 +1,19 @@
 package database
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"hash/crc32"
 
 	"github.com/cespare/xxhash/v2"
 	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
+	"github.com/metapilot/metapilot/internal/etcd/kmscheck"
 )
 
 // Summary describes the content of a database.
@@ -21,14 +25,23 @@ type Summary struct {
 	Hash string
 	// VerifiedRevision is that of the checkpoint that matched, or 0 if none could be compared.
 	VerifiedRevision int64
+	// KMSPlugins and KMSSamples describe the current values that are encrypted with KMS. Only Summarize sets them.
+	KMSPlugins, KMSSamples string
 }
 
 // Summarize hashes the database, and compares it with the newest checkpoint that applies to it.
 func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, err error) {
+	var kms kmscheck.Collector
+	collect := func(_ int64, _, encoded []byte) {
+		var kv mvccpb.KeyValue
+		if bytes.Contains(encoded, []byte(kmsplugin.StoredPrefix)) && kv.Unmarshal(encoded) == nil { // Unmarshal copies.
+			kms.Add(kv.Value)
+		}
+	}
 	err = transact(path, false, func(tx *bolt.Tx) error {
 		recorded := newestApplicable(checkpoints, currentRevision(tx), compactRevision(tx))
 		var found format.Checkpoint
-		switch summary, found = summarize(tx, recorded, func(int64, []byte, []byte) {}); {
+		switch summary, found = summarize(tx, recorded, collect); {
 		case found.Revision == 0:
 		case found != recorded:
 			return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the restored data has the hash %d, but the "+
@@ -38,6 +51,7 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 		}
 		return nil
 	})
+	summary.KMSPlugins, summary.KMSSamples = kms.Result()
 	return summary, err
 }
 

@@ -70,6 +70,7 @@ const (
 	ReasonAccessDenied       = "AccessDenied"
 	ReasonOutOfRange         = "OutOfRange"
 	ReasonNewerFormat        = "NewerFormat"
+	ReasonKMSDecryptFailed   = "KMSDecryptFailed"
 	ReasonNoSpace            = "NoSpace"
 	ReasonInvalidConfig      = "InvalidConfiguration"
 	// ReasonEtcdUnreachable means that no member with a quorum answers.
@@ -194,6 +195,10 @@ type Result struct {
 	// KubernetesVersion and ServiceCIDRs are those of the tenant, if its credentials bundle records them.
 	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
 	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`
+	// KMSPlugins have encrypted the restored objects; the names are separated by spaces. KMSSamples is the input of
+	// check-kms. It is too large for a termination message, so only a running agent reports it.
+	KMSPlugins string `json:"kmsPlugins,omitempty"`
+	KMSSamples string `json:"kmsSamples,omitempty"`
 	// Moved is set if the backup records a migration of all its data.
 	Moved Move `json:"moved,omitzero"`
 	// KeepRevision tells seed to start the cluster at Revision, with its history. A migrate agent sets it.

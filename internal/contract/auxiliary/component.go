@@ -1,6 +1,6 @@
 // Package auxiliary describes the containers that run for a tenant besides etcd and Kubernetes: its gateways, its tunnel
-// server and its backup agents. Their names say where they run, so the master-operator and the cluster-scaler agree on
-// them without I/O.
+// server, its backup agents and its extra components. Their names say where they run, so the master-operator and the
+// cluster-scaler agree on them without I/O.
 package auxiliary
 
 import (
@@ -32,6 +32,8 @@ type Component struct {
 	Name, Deployment, Container string
 	// Sidecar is true if it runs in the pods of kube-apiserver. The others have a Deployment of their own.
 	Sidecar bool
+	// Extra is true for one of spec.extraComponents.
+	Extra bool
 	// Backup is the name of the EtcdBackup of a backup agent.
 	Backup string
 
@@ -69,7 +71,7 @@ func Parse(name string) (Component, bool) {
 	if resource, isEtcd := v1alpha1.EtcdComponent(etcd); found && isEtcd {
 		return EtcdGateway(resource), true
 	}
-	return Component{}, false
+	return parseExtra(name)
 }
 
 // WorkloadOf returns the name of the workload that runs any component of a tenant.
@@ -91,8 +93,8 @@ func (c Component) Namespace(fleet, tenant string) string {
 // Selector selects the pods in their namespace.
 func (c Component) Selector(tenant string) labels.Set {
 	switch {
-	case c.Sidecar:
-		return labels.Set{v1alpha1.ComponentLabel: apiServer}
+	case c.Sidecar, c.Extra:
+		return labels.Set{v1alpha1.ComponentLabel: c.Deployment}
 	case c.Backup != "":
 		return labels.Set{nameLabel: "etcd-agent", roleLabel: "backup", instanceLabel: c.Backup}
 	}

@@ -21,12 +21,12 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 	switch {
 	case c.Sidecar:
 		cpu, request = "10m", "32Mi"
-	case c.Backup != "":
+	case c.Backup != "", c.Extra:
 		cpu = "20m"
 	default:
 		limit.Set(etcdGatewayLimit)
 	}
-	if memoryLimit != nil {
+	if memoryLimit != nil && (!c.Extra || memoryLimit.Value() >= MinExtraMemory) { // The tenant reports a lower one.
 		limit = memoryLimit
 	}
 	return capRequests(corev1.ResourceRequirements{

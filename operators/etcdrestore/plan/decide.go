@@ -94,6 +94,9 @@ func (d *decision) cleanUp() {
 	if d.Seed.Exists && !d.Seed.Foreign {
 		d.do(DeleteSeed)
 	}
+	if d.KMSCheck.Exists {
+		d.do(DeleteKMSCheck)
+	}
 	d.do(DeleteSecrets)
 	if d.holdsLock() && !d.status.KeepLock {
 		d.do(Unlock)

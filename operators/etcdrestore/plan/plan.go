@@ -93,6 +93,8 @@ type Observed struct {
 	BackedUpRevision int64 `json:"backedUpRevision"`
 	Prepare          Task  `json:"prepare"`
 	Seed             Task  `json:"seed"`
+
+	KMSCheck KMSCheck `json:"kmsCheck"`
 }
 
 // Workload is the members' StatefulSet.
@@ -149,6 +151,7 @@ type Result struct {
 	OwnerName       string `json:"ownerName"` // NAMESPACE/NAME
 	LatestRevision  int64  `json:"latestRevision"`
 	HasCredentials  bool   `json:"hasCredentials"`
+	KMSSamples      string `json:"kmsSamples"`
 	restorefit.Data `json:",inline"`
 
 	// Of seed only.
@@ -169,6 +172,9 @@ const (
 	DeletePrepare Verb = "DeletePrepare"
 	CreateSeed    Verb = "CreateSeed"
 	DeleteSeed    Verb = "DeleteSeed"
+
+	CreateKMSCheck Verb = "CreateKMSCheck"
+	DeleteKMSCheck Verb = "DeleteKMSCheck"
 	// DeleteSecrets removes the Secrets that were made for the pods.
 	DeleteSecrets Verb = "DeleteSecrets"
 

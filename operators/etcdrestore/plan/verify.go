@@ -13,8 +13,8 @@ import (
 
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
-	return phase.First(d.checkRequest, d.checkDryRunAdmission, d.verifySource, d.reportDryRun, d.restoreCredentials,
-		d.awaitWorkload, d.commit)
+	return phase.First(d.checkRequest, d.checkDryRunAdmission, d.verifySource, d.reportDryRun, d.checkKMS,
+		d.restoreCredentials, d.awaitWorkload, d.commit)
 }
 
 func (d *decision) verifySource() phase.Outcome {

@@ -117,5 +117,6 @@ func DeletePod(ctx context.Context, c client.Client, pod *corev1.Pod, force bool
 func RestoredData(r agentapi.Result) restorefit.Data {
 	return restorefit.Data{
 		EtcdVersion: r.EtcdVersion, SizeBytes: r.SizeBytes, KubernetesVersion: r.KubernetesVersion, ServiceCIDRs: r.ServiceCIDRs,
+		KMSPlugins: r.KMSPlugins,
 	}
 }

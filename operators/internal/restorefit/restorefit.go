@@ -3,6 +3,7 @@ package restorefit
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -22,6 +24,9 @@ const (
 	mebibyte              = 1 << 20
 )
 
+// KMSPluginMissingReason means that the tenant lacks a plugin that has encrypted objects of the backup.
+const KMSPluginMissingReason = "KMSPluginMissing"
+
 // Data describes a restored database.
 type Data struct {
 	EtcdVersion string `json:"etcdVersion"`
@@ -29,6 +34,8 @@ type Data struct {
 	// KubernetesVersion and ServiceCIDRs are empty unless the backup has a tenant's credentials.
 	KubernetesVersion string `json:"kubernetesVersion"`
 	ServiceCIDRs      string `json:"serviceCIDRs"`
+	// KMSPlugins have encrypted its objects. Their names are separated by spaces, which keeps the type comparable.
+	KMSPlugins string `json:"kmsPlugins"`
 }
 
 // Limits are what a cluster can start with. A zero field is unknown, and is not checked.
@@ -39,11 +46,14 @@ type Limits struct {
 	// KubernetesVersion and ServiceCIDRs are the tenant's, also before it has a StatefulSet.
 	KubernetesVersion string `json:"kubernetesVersion"`
 	ServiceCIDRs      string `json:"serviceCIDRs"`
+	// Sidecars are those of the tenant that can be KMS plugins, separated by spaces.
+	Sidecars string `json:"sidecars"`
 }
 
 // ReadTenant sets the limits of the API servers.
 func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
 	l.KubernetesVersion, l.ServiceCIDRs = t.Spec.Version, v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs)
+	l.Sidecars = strings.Join(auxiliary.PossiblePlugins(t), " ")
 }
 
 // ReadMembers sets the limits of etcd. The StatefulSet may be nil.
@@ -81,6 +91,17 @@ func (l Limits) Check(d Data) agentpod.Problem {
 	case d.ServiceCIDRs != "" && l.ServiceCIDRs != "" && d.ServiceCIDRs != l.ServiceCIDRs:
 		return problem(otherNetworkReason, "the backup's Services are in %s, and the tenant's in %s, so pods could not verify "+
 			"their API server; create the tenant with the backup's spec.network.serviceCIDRs", d.ServiceCIDRs, l.ServiceCIDRs)
+	}
+	return l.checkPlugins(d)
+}
+
+func (l Limits) checkPlugins(d Data) agentpod.Problem {
+	isTenant := l.KubernetesVersion != ""
+	for name := range strings.FieldsSeq(d.KMSPlugins) {
+		if isTenant && !slices.Contains(strings.Fields(l.Sidecars), name) {
+			return problem(KMSPluginMissingReason, "the backup has objects that the KMS plugin %s has encrypted; add a sidecar "+
+				"with that name and its key to the tenant's spec.extraComponents", name)
+		}
 	}
 	return agentpod.Problem{}
 }

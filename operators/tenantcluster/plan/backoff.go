@@ -14,7 +14,7 @@ const longBackOffRestarts = 3
 // backedOffPods are those that crashed for want of etcd or the API server, which is back. The kubelet would leave them
 // stopped for up to five minutes. A pod that lacks memory stays, because the sizer resizes it in place.
 func backedOffPods(o Observed) (pods []metav1.Object) {
-	for _, component := range []string{APIServer, ControllerManager, Scheduler} {
+	for _, component := range append([]string{APIServer}, apiClients(o)...) {
 		for _, pod := range activePods(o, component) {
 			waitsLong := pod.Waiting == "CrashLoopBackOff" && pod.Restarts >= longBackOffRestarts && !pod.LastExit.StartedAt.IsZero()
 			killed := pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == podstate.ExitKilled

@@ -35,7 +35,7 @@ func ours(o Observed, component string) config.Flags {
 // completePod edits a pod template before it is hashed. The component's own container is the first, and stays so. The
 // order of the volumes and containers is part of the hash.
 func completePod(o Observed, c Config, component string, r revision, t *corev1.PodTemplateSpec) error {
-	config.MountFiles(configOf(o, component), &t.Spec)
+	config.MountFiles(configOf(o, component), config.FilesVolume, &t.Spec, &t.Spec.Containers[0])
 	rotation.AddToPod(credentialsOf(o), component, r >= revisionIntegrity, t)
 	if component == APIServer {
 		if err := completeAPIServer(o, c, r, t); err != nil {
@@ -57,6 +57,7 @@ func completeAPIServer(o Observed, c Config, r revision, t *corev1.PodTemplateSp
 	if err := workersPod(o, c, r, t); err != nil {
 		return err
 	}
+	addExtraSidecars(o, c, &t.Spec)
 	return addAPIGateway(o, c, t)
 }
 
@@ -79,6 +80,7 @@ func supportingObjects(o Observed, c Config) (wanted, unwanted []metav1.Object) 
 	add(rotation.Objects(rotationsOf(o)))
 	add(tunnelObjects(o))
 	add(apiGatewayObjects(o))
+	add(extraObjects(o))
 	add(netpol.Objects(policiesOf(o)))
 	add(quotaObjects(o, c))
 	return wanted, unwanted

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -33,7 +34,7 @@ func configurationFault(o Observed, component string) tenant.Fault {
 	case Etcd:
 		return cmp.Or(wrong, quotaFault(o))
 	case APIServer:
-		return cmp.Or(wrong, config.IssuerFault(c))
+		return cmp.Or(wrong, config.IssuerFault(c), sidecarsFault(o))
 	}
 	return wrong
 }
@@ -88,14 +89,24 @@ func filesObjects(o Observed) (wanted, unwanted []metav1.Object) {
 			wanted = append(wanted, secret)
 		}
 	}
+	for _, spec := range o.Tenant.Spec.ExtraComponents {
+		if secret := config.FilesCopy(extraFiles(o, spec)); secret != nil && extraFault(o, spec) == (tenant.Fault{}) {
+			wanted = append(wanted, secret)
+		}
+	}
+	return wanted, obsoleteFileCopies(o, wanted)
+}
+
+func obsoleteFileCopies(o Observed, wanted []metav1.Object) (unwanted []metav1.Object) {
 	for _, old := range o.Configuration.Copies {
 		current := slices.ContainsFunc(wanted, func(w metav1.Object) bool { return w.GetName() == old.Name })
-		settled := old.Component == Etcd || o.Deployments[old.Component].rolled() // No old ReplicaSet creates pods.
+		d, deployed := o.Deployments[auxiliary.WorkloadOf(old.Component)]
+		settled := old.Component == Etcd || d.rolled() || !deployed && auxiliary.IsExtra(old.Component) // No old ReplicaSet creates pods.
 		if !current && !old.InUse && settled {
 			unwanted = append(unwanted, config.NamedFilesCopy(o.Tenant, old.Component, old.Name))
 		}
 	}
-	return wanted, unwanted
+	return unwanted
 }
 
 // planHeldReplicas scales the Deployments whose pod template is held, and which the plan therefore does not apply. A

@@ -47,7 +47,8 @@ func Decide(o Observed, c Config) Plan {
 	p.Status = status(o, p, cmp.Or(
 		finalBackupFault(o), credential.Fault(keys), dataLoss(o), namespaceConflict(o), invalid, dedicated, split,
 		firstConfigurationFault(o), routes, rules, blocked, preflightFault(o, p.Preflight), etcdClusterFault(o),
-		blockedLeasesFirst(startFault(o), findingFault(o)), sizing.Fault(o.Sizing), findingFault(o), o.schedule.fault))
+		kmsFault(o), extraStartFault(o, true), blockedLeasesFirst(startFault(o), findingFault(o)), sizing.Fault(o.Sizing),
+		findingFault(o), firstExtraFault(o), extraStartFault(o, false), o.schedule.fault))
 	p.Recheck = scheduleRecheck(o, cmp.Or(hibernatedRecheck(o, p), recheck(o, p)))
 	return p
 }
@@ -71,6 +72,7 @@ func planWorkloads(o Observed, c Config, p *Plan) (invalid tenant.Fault) {
 	wanted, unwanted := supportingObjects(o, c)
 	p.Objects, invalid = render(o, c, p.Preflight, wanted)
 	p.Unwanted = slices.Concat(unwanted, unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), backedOffPods(o))
+	planExtraWorkloads(o, c, p)
 	switch p.Hibernation.planned = true; {
 	case shouldSleep(o):
 		planSleep(o, p)

@@ -36,8 +36,8 @@ func heldForHibernation(o Observed, component string) bool {
 	if component == Etcd {
 		deployed = o.Etcd.Spec != nil
 	}
-	// An API server without the keys of restored data would run, but never become ready.
-	needsKeys := component == APIServer && rotation.EncryptionOf(credentialsOf(o)).Restored
+	// An API server without the keys of restored data, or with a failing KMS plugin, would run, but never become ready.
+	needsKeys := component == APIServer && (rotation.EncryptionOf(credentialsOf(o)).Restored || o.Extra.KMSFailure != nil)
 	return deployed && (shouldSleep(o) || isWaking(o) && !needsKeys && len(problems(o, component)) == 0)
 }
 
@@ -51,12 +51,20 @@ func planSleep(o Observed, p *Plan) {
 	if revertRollouts(o, p) {
 		return
 	}
-	p.Hibernation.scale(o, ControllerManager, 0)
-	p.Hibernation.scale(o, Scheduler, 0)
-	if isStopped(o, ControllerManager) && isStopped(o, Scheduler) {
+	stopped := true
+	for _, component := range apiClients(o) {
+		p.Hibernation.scale(o, component, 0)
+		stopped = stopped && isStopped(o, component)
+	}
+	if stopped {
 		p.Hibernation.scale(o, APIServer, 0)
 		p.Hibernation.ReleaseLeases = o.Deployments[APIServer].Replicas > 0 && o.Deployments[APIServer].Ready > 0
 	}
+}
+
+// apiClients are the Deployments that start after the API servers, and stop before them.
+func apiClients(o Observed) []string {
+	return append([]string{ControllerManager, Scheduler}, extraWorkloads(o.Tenant)...)
 }
 
 // revertRollouts gives Deployments the template of their ready pods back, and reports whether any needs that. After the

@@ -86,7 +86,7 @@ func inProgress(desired []metav1.Condition, reason, message string) []metav1.Con
 
 // pendingStop describes what has to stop next; "" if nothing runs.
 func pendingStop(o Observed) string {
-	for _, component := range []string{ControllerManager, Scheduler, APIServer} {
+	for _, component := range append(apiClients(o), APIServer) {
 		if !isStopped(o, component) {
 			return stopping(component, remainingPods(o, component))
 		}

@@ -45,8 +45,9 @@ func credentialsOf(o Observed) credential.Input {
 	if o.Address != "" {
 		in.APIHosts = expose.APIHosts(exposureOf(o))
 	}
+	in.Further = extraCertificates(o.Tenant)
 	if HasTunnel(o.Tenant) {
-		in.Further = []Request{tunnelCertificate(o)}
+		in.Further = append(in.Further, tunnelCertificate(o))
 	}
 	return in
 }

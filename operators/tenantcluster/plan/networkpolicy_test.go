@@ -64,7 +64,14 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 	w.o.Tenant.Spec.NetworkPolicy = &v1alpha1.TenantNetworkPolicy{
 		APISources:     []v1alpha1.NetworkPeer{{CIDR: "198.51.100.0/24", Except: []v1alpha1.CIDR{"198.51.100.128/25"}}},
 		MetricsSources: []v1alpha1.NetworkPeer{{NamespaceName: "monitoring", PodLabels: map[string]string{"app": "a"}}},
-		Egress:         []v1alpha1.NetworkEgress{{To: v1alpha1.NetworkPeer{CIDR: "192.0.2.7/24"}, Ports: []int32{443}}},
+		Egress: []v1alpha1.NetworkEgress{
+			{To: v1alpha1.NetworkPeer{CIDR: "192.0.2.7/24"}, Ports: []int32{443}},
+			{To: v1alpha1.NetworkPeer{CIDR: "203.0.113.1/32"}, Component: "ccm"},
+			{To: v1alpha1.NetworkPeer{CIDR: "203.0.113.2/32"}, Component: "kms"},
+		},
+	}
+	w.o.Tenant.Spec.ExtraComponents = []v1alpha1.ExtraComponent{
+		{Name: "ccm", Kubeconfig: true}, {Name: "hook", Ports: []int32{8443}}, {Name: "kms", Sidecar: true},
 	}
 	policies, _ := netpol.Objects(policiesOf(w.o))
 	home := Namespace(w.o.Tenant)
@@ -76,9 +83,11 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 		"monitor":  {"monitoring", "", map[string]string{"app": "a"}}, "grafana": {"monitoring", "", nil},
 		"coredns": {"kube-system", "", nil}, "openshift": {"openshift-dns", "", nil}, "cache": {ip: "169.254.20.10"},
 		"worker": {ip: "198.51.100.1"}, "excepted": {ip: "198.51.100.200"}, "issuer": {ip: "192.0.2.1"},
+		"cloud": {ip: "203.0.113.1"}, "kms": {ip: "203.0.113.2"},
 	}
 	for name, component := range map[string]string{
 		"api": APIServer, "etcd": Etcd, "events": "etcd-events", "manager": ControllerManager, "scheduler": Scheduler,
+		"ccm": "extra-ccm", "hook": "extra-hook",
 	} {
 		ends[name] = flowEnd{home, "", tenant.ComponentLabels(w.o.Tenant, component)}
 	}
@@ -94,6 +103,7 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 			{"system", "manager", 10257}, {"system", "gateway", 2381}, {"agent", "etcd", 2379}, {"seed", "agent", 8443},
 			{"monitor", "etcd", 2381}, {"monitor", "scheduler", 10259}, {"api", "issuer", 443},
 			{"api", "coredns", 53}, {"etcd", "cache", 53}, {"manager", "openshift", 5353},
+			{"ccm", "api", 6443}, {"ccm", "cloud", 443}, {"api", "hook", 8443}, {"api", "kms", 443}, {"seed", "kms", 443},
 		},
 		false: {
 			{"system", "etcd", 2380}, {"api", "etcd", 2381}, {"api", "system", 9090}, {"api", "neighbor", 6443}, {"api", "worker", 10250},
@@ -101,6 +111,8 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 			{"neighbor", "etcd", 2379}, {"neighbor", "api", 6443}, {"excepted", "api", 6443}, {"worker", "etcd", 2379},
 			{"grafana", "etcd", 2381}, {"monitor", "etcd", 2379}, {"fleet-pod", "etcd", 2379}, {"manager", "etcd", 2379},
 			{"manager", "issuer", 443}, {"stray", "api", 6443}, {"stray", "coredns", 53},
+			{"ccm", "etcd", 2379}, {"ccm", "kms", 443}, {"ccm", "issuer", 443}, {"api", "cloud", 443}, {"api", "ccm", 10258},
+			{"hook", "api", 6443}, {"worker", "hook", 8443}, {"monitor", "api", 8080},
 		},
 	} {
 		for _, f := range flows {

@@ -138,6 +138,10 @@ func etcdSet(t *v1alpha1.TenantCluster, name string) etcdset.Set {
 
 // kubeconfig names files, not their content: a client reloads the files when they change.
 func kubeconfig(t *v1alpha1.TenantCluster, component, identity string) *corev1.ConfigMap {
+	return kubeconfigFor(t, component, identity, tenant.APIURL(t))
+}
+
+func kubeconfigFor(t *v1alpha1.TenantCluster, component, identity, server string) *corev1.ConfigMap {
 	text := fmt.Sprintf(`apiVersion: v1
 kind: Config
 clusters:
@@ -150,7 +154,7 @@ contexts:
 - name: tenant
   context: {cluster: tenant, user: self}
 current-context: tenant
-`, tenant.APIURL(t), tenant.CAFile(identity), tenant.CertFile(identity), tenant.KeyFile(identity))
+`, server, tenant.CAFile(identity), tenant.CertFile(identity), tenant.KeyFile(identity))
 	return &corev1.ConfigMap{
 		TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, kubeconfigMap(component), component),
 		Data: map[string]string{"kubeconfig": text},

@@ -85,6 +85,7 @@ type Observed struct {
 	APIGateway    APIGatewayState
 	NetworkPolicy NetworkPolicyState
 	Upgrade       UpgradeState
+	Extra         ExtraState
 
 	schedule        scheduleState
 	hibernationWait string // why spec.hibernate does not apply yet

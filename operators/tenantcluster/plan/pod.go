@@ -114,10 +114,15 @@ func templateAt(o Observed, c Config, component string, r revision) (corev1.PodT
 	if err != nil {
 		return t, err
 	}
-	raw, _ := json.Marshal(hashed) // A pod template always encodes.
-	sum := sha256.Sum256(append(raw, credential.StartupDigests(credentialsOf(o), programOf(o, component).secrets)...))
-	t.Annotations[HashAnnotation] = hex.EncodeToString(sum[:8])
+	t.Annotations[HashAnnotation] = hashTemplate(o, hashed, programOf(o, component).secrets)
 	return t, nil
+}
+
+// hashTemplate also covers the CAs and keys behind the given Secrets.
+func hashTemplate(o Observed, t corev1.PodTemplateSpec, secrets []string) string {
+	raw, _ := json.Marshal(t) // A pod template always encodes.
+	sum := sha256.Sum256(append(raw, credential.StartupDigests(credentialsOf(o), secrets)...))
+	return hex.EncodeToString(sum[:8])
 }
 
 func unhashedTemplate(o Observed, c Config, component string, r revision) (corev1.PodTemplateSpec, error) {
@@ -178,9 +183,7 @@ func volumes(p program) []corev1.Volume {
 		all = append(all, podspec.SecretVolume(s, s))
 	}
 	if p.config != "" {
-		all = append(all, corev1.Volume{Name: "conf", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: kubeconfigMap(p.component)}, DefaultMode: new(int32(0o440)),
-		}}})
+		all = append(all, kubeconfigVolume("conf", p.component))
 	}
 	return all
 }
@@ -272,3 +275,9 @@ func (p probes) get(path string, period, giveUp int32) *corev1.Probe {
 }
 
 func kubeconfigMap(component string) string { return component + "-kubeconfig" }
+
+func kubeconfigVolume(name, component string) corev1.Volume {
+	return corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
+		LocalObjectReference: corev1.LocalObjectReference{Name: kubeconfigMap(component)}, DefaultMode: new(int32(0o440)),
+	}}}
+}

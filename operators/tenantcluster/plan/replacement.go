@@ -98,5 +98,8 @@ func podChanges(before, after *v1alpha1.TenantCluster, component string) (parts 
 	if component == APIServer && !reflect.DeepEqual(before.Spec.Expose.Rollout, after.Spec.Expose.Rollout) {
 		parts = append(parts, "readiness gates changed")
 	}
+	if component == APIServer && !reflect.DeepEqual(extraSidecars(before), extraSidecars(after)) {
+		parts = append(parts, "sidecars changed")
+	}
 	return parts
 }

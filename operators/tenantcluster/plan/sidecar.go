@@ -9,18 +9,24 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 )
 
-// sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template. As for the API server
-// itself, that is the initial size unless no admission policy sizes pods.
+// sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template.
 func sizeSidecar(o Observed, c Config, container *corev1.Container, memoryLimit *resource.Quantity) {
 	sidecar := auxiliary.Sidecar(container.Name)
-	size := sidecar.InitialSize(memoryLimit)
-	if stored, found := o.Sizing.Stored[sidecar.Name]; c.SizeInTemplate && found {
-		size = stored.Size.Requirements()
-	} else if c.SizeInTemplate {
-		size = sidecar.Size(o.Tenant, size)
-	}
+	size := auxiliarySize(o, c, sidecar, memoryLimit)
 	softLimit := corev1.EnvVar{Name: sizing.GoMemLimit, Value: sidecar.GoMemLimit(size.Limits.Memory().Value())}
 	container.Resources, container.Env = size, append([]corev1.EnvVar{softLimit}, container.Env...)
+}
+
+// auxiliarySize is the size in a pod template: the initial one, unless no admission policy sizes pods.
+func auxiliarySize(o Observed, c Config, component auxiliary.Component, memoryLimit *resource.Quantity) corev1.ResourceRequirements {
+	initial := component.InitialSize(memoryLimit)
+	if !c.SizeInTemplate {
+		return initial
+	}
+	if stored, found := o.Sizing.Stored[component.Name]; found {
+		return stored.Size.Requirements()
+	}
+	return component.Size(o.Tenant, initial)
 }
 
 // Sizing is the ConfigMap with the decided size of each component's pods.

@@ -91,7 +91,7 @@ func conditionsOf(o Observed, p Plan, wrong tenant.Fault) []metav1.Condition {
 		certificates(o, p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
 		sizeApplied(o), rollingOut(o, p),
 	}
-	parts = slices.Concat(parts, proberAdmitted(o), findingConditions(o), etcdFeaturesHealthy(o))
+	parts = slices.Concat(parts, proberAdmitted(o), findingConditions(o), etcdFeaturesHealthy(o), extraConditions(o))
 	return append(parts, summarize(o, parts, wrong)...)
 }
 
@@ -251,7 +251,7 @@ func rollingOut(o Observed, p Plan) metav1.Condition {
 	if outdated || scaling(o) || p.Preflight != nil || templatePending(o, p, Etcd) {
 		rolling = append(rolling, Etcd)
 	}
-	for _, component := range Components[1:] {
+	for _, component := range append([]string{APIServer}, apiClients(o)...) {
 		if !o.Deployments[component].rolled() || templatePending(o, p, component) {
 			rolling = append(rolling, component)
 		}

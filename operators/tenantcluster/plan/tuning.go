@@ -88,7 +88,11 @@ func applyUserTuning(t *v1alpha1.TenantCluster, component string, c *corev1.Cont
 		APIServer: t.Spec.APIServer, ControllerManager: t.Spec.ControllerManager, Scheduler: t.Spec.Scheduler,
 	}[component]
 	podspec.OverrideProbes(c, spec.Probes)
-	for _, variable := range spec.Env {
+	setUserEnv(c, spec.Env)
+}
+
+func setUserEnv(c *corev1.Container, env []v1alpha1.EnvVar) {
+	for _, variable := range env {
 		c.Env = slices.DeleteFunc(c.Env, func(e corev1.EnvVar) bool { return e.Name == variable.Name })
 		c.Env = append(c.Env, corev1.EnvVar{Name: variable.Name, Value: strings.ReplaceAll(variable.Value, "$", "$$")})
 	}

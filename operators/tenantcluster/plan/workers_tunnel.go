@@ -55,7 +55,8 @@ var controlPlaneEgressFlags = []string{
 // tunnelsURLWebhooks reports whether admission and conversion webhooks with a URL are dialed from the tenant's nodes.
 // That is so for a tenant whose NetworkPolicy allows no direct connection: any other may rely on one.
 func tunnelsURLWebhooks(t *v1alpha1.TenantCluster) bool {
-	if policy := t.Spec.NetworkPolicy; policy == nil || len(policy.Egress) > 0 {
+	forAPIServers := func(rule v1alpha1.NetworkEgress) bool { return rule.Component == "" }
+	if policy := t.Spec.NetworkPolicy; policy == nil || slices.ContainsFunc(policy.Egress, forAPIServers) {
 		return false
 	}
 	user := config.UserFlags(t, APIServer)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -56,7 +57,11 @@ func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) 
 		return nil, fmt.Errorf("listing the pods of tenant %s: %w", tc.Name, err)
 	}
 	usage := readUsage(ctx, c, tc.Status.Namespace)
-	for _, component := range plan.ComponentsOf(tc) {
+	components := plan.ComponentsOf(tc)
+	for _, spec := range tc.Spec.ExtraComponents {
+		components = append(components, auxiliary.Extra(spec).Name)
+	}
+	for _, component := range components {
 		for i := range list.Items {
 			if p := &list.Items[i]; p.Labels[v1alpha1.ComponentLabel] == component {
 				pods = append(pods, summarizePod(p, usage[p.Name]))

@@ -1668,7 +1668,7 @@ spec:
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway').filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
+        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
           Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
             requests: {
               "cpu": variables.sizes[variables.prefix + c.name + ".requests.cpu"],
@@ -1683,7 +1683,7 @@ spec:
     # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway').filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
+        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
           Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
         )}}
   - patchType: ApplyConfiguration
@@ -1691,7 +1691,7 @@ spec:
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server').filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
+        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
           Object.spec.initContainers{name: c.name, resources: Object.spec.initContainers.resources{
             requests: {
               "cpu": variables.sizes[variables.prefix + c.name + ".requests.cpu"],
@@ -1706,7 +1706,7 @@ spec:
     # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server').filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
+        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
           Object.spec.initContainers{name: c.name, env: [Object.spec.initContainers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
         )}}
 ---
@@ -2897,6 +2897,8 @@ spec:
   - {name: oldPlacement, expression: "variables.old.spec.?placement.orValue({})"}
   - {name: images, expression: "[object.spec.?imageRepository, object.spec.?etcd.?image, object.spec.?apiServer.?image, object.spec.?scheduler.?image,\nobject.spec.?controllerManager.?image, object.spec.?workers.?konnectivity.?serverImage].map(i, i.orValue(''))"}
   - {name: oldImages, expression: "[variables.old.spec.?imageRepository, variables.old.spec.?etcd.?image, variables.old.spec.?apiServer.?image, variables.old.spec.?scheduler.?image,\nvariables.old.spec.?controllerManager.?image, variables.old.spec.?workers.?konnectivity.?serverImage].map(i, i.orValue(''))"}
+  - {name: extras, expression: "object.spec.?extraComponents.orValue([])"}
+  - {name: oldExtras, expression: "variables.old.spec.?extraComponents.orValue([])"}
   - {name: sizes, expression: "[object.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +\ns.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))"}
   - {name: oldSizes, expression: "[variables.old.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +\ns.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))"}
   - {name: metadata, expression: "[object.spec.?podMetadata.orValue([]) + [object.spec.?namespaceMetadata.orValue({})]].map(all,\nall.map(m, m.?labels.orValue({})) + all.map(m, m.?annotations.orValue({})))[0]"}
@@ -2923,6 +2925,17 @@ spec:
       variables.images.all(i, i == '' || i in variables.oldImages ||
       [].exists(r, i == r || i.startsWith(r + '/')))
     message: "an image or spec.imageRepository is not from an allowed registry; the chart's tenantPolicy.registries allows []"
+    reason: Forbidden
+  - expression: >-
+      variables.extras.all(c, variables.oldExtras.exists(old, old.image == c.image) ||
+      [].exists(i, c.image == i ||
+      !string(i).matches(':[^/]*$') && [':', '@'].exists(s, c.image.startsWith(string(i) + s))))
+    message: "spec.extraComponents has an image that is not allowed; the chart's tenantPolicy.componentImages has []"
+    reason: Forbidden
+  - expression: >-
+      variables.extras.all(c, variables.oldExtras.exists(old, old.name == c.name && old.?memoryLimit == c.?memoryLimit) ||
+      !quantity(string(c.?memoryLimit.orValue('0'))).isGreaterThan(quantity("64Gi")))
+    message: "a memoryLimit in spec.extraComponents exceeds the chart's tenantPolicy.max.memory of 64Gi"
     reason: Forbidden
   - expression: >-
       variables.metadata.all(m, m.all(key,

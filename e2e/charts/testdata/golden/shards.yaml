@@ -1793,7 +1793,7 @@ spec:
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway').filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
+        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
           Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
             requests: {
               "cpu": variables.sizes[variables.prefix + c.name + ".requests.cpu"],
@@ -1808,7 +1808,7 @@ spec:
     # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway').filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
+        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
           Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
         )}}
   - patchType: ApplyConfiguration
@@ -1816,7 +1816,7 @@ spec:
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server').filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
+        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
           Object.spec.initContainers{name: c.name, resources: Object.spec.initContainers.resources{
             requests: {
               "cpu": variables.sizes[variables.prefix + c.name + ".requests.cpu"],
@@ -1831,7 +1831,7 @@ spec:
     # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server').filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
+        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server' || c.name.startsWith('sidecar-')).filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
           Object.spec.initContainers{name: c.name, env: [Object.spec.initContainers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
         )}}
 ---

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/cmdline"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -105,13 +106,21 @@ func MountedFiles(t *v1alpha1.TenantCluster, component string) (all []MountedFil
 	}[component] {
 		all = append(all, newMountedFile(f.Path, f.FileSource, "spec."+tenant.SpecField[component]+".files", ""))
 	}
+	extra, _ := tenant.ExtraComponent(t, component)
+	for _, f := range extra.Files {
+		all = append(all, newMountedFile(f.Path, f.FileSource, "spec.extraComponents["+extra.Name+"].files", ""))
+	}
 	slices.SortFunc(all, func(a, b MountedFile) int { return strings.Compare(a.path, b.path) })
 	return all
 }
 
 // FileObjects lists the objects that a tenant's files come from, each once.
 func FileObjects(t *v1alpha1.TenantCluster) (all []FileObject) {
-	for _, component := range tenant.Components {
+	components := slices.Clone(tenant.Components)
+	for _, spec := range t.Spec.ExtraComponents {
+		components = append(components, auxiliary.Extra(spec).Name)
+	}
+	for _, component := range components {
 		for _, f := range MountedFiles(t, component) {
 			if !slices.Contains(all, f.object) {
 				all = append(all, f.object)
@@ -151,15 +160,15 @@ func NamedFilesCopy(t *v1alpha1.TenantCluster, component, name string) *corev1.S
 }
 
 // MountFiles mounts the copy of a component's files.
-func MountFiles(in Component, pod *corev1.PodSpec) {
+func MountFiles(in Component, volume string, pod *corev1.PodSpec, container *corev1.Container) {
 	secret := FilesCopy(in)
 	if secret == nil {
 		return
 	}
-	pod.Volumes = append(pod.Volumes, podspec.SecretVolume(FilesVolume, secret.Name))
+	pod.Volumes = append(pod.Volumes, podspec.SecretVolume(volume, secret.Name))
 	for i, f := range MountedFiles(in.Tenant, in.Name) {
-		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts,
-			corev1.VolumeMount{Name: FilesVolume, MountPath: f.path, SubPath: copyKey(i), ReadOnly: true})
+		container.VolumeMounts = append(container.VolumeMounts,
+			corev1.VolumeMount{Name: volume, MountPath: f.path, SubPath: copyKey(i), ReadOnly: true})
 	}
 }
 

@@ -44,6 +44,12 @@ const (
 	KubeletUser = "metapilot:kube-apiserver"
 )
 
+// The identity of an extra component is ExtraUserPrefix and its name. The operator binds it to no role.
+const (
+	ExtraUserPrefix = "metapilot:component:"
+	ExtraGroup      = "metapilot:components"
+)
+
 // monitoringGroup may read metrics and health in every cluster, and nothing else, by a role that API servers make
 // (k8s.io/kubernetes/plugin/pkg/auth/authorizer/rbac/bootstrappolicy).
 const monitoringGroup = "system:monitoring"

@@ -19,6 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 )
 
@@ -123,6 +124,8 @@ func ownRequests() *flowcontrolapply.FlowSchemaApplyConfiguration {
 	for _, user := range ownUsers {
 		own.WithSubjects(flowcontrolapply.Subject().WithKind(flowcontrolv1.SubjectKindUser).WithUser(flowcontrolapply.UserSubject().WithName(user)))
 	}
+	own.WithSubjects(flowcontrolapply.Subject().WithKind(flowcontrolv1.SubjectKindGroup).
+		WithGroup(flowcontrolapply.GroupSubject().WithName(credential.ExtraGroup)))
 	monitoring := flowcontrolapply.PolicyRulesWithSubjects().
 		WithNonResourceRules(nonResource("/metrics", "/metrics/*", "/healthz/*", "/livez/*", "/readyz/*")).
 		WithSubjects(flowcontrolapply.Subject().WithKind(flowcontrolv1.SubjectKindGroup).WithGroup(flowcontrolapply.GroupSubject().WithName("*")))

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -72,15 +73,15 @@ func Objects(in Input) (wanted, unwanted []metav1.Object) {
 				unwanted = append(unwanted, denyAll(in, name))
 			}
 		}
-		return nil, unwanted
+		return nil, append(unwanted, obsoleteExtraPolicies(in, nil)...)
 	}
 	if Check(spec) != (tenant.Fault{}) {
 		return nil, nil
 	}
-	return []metav1.Object{
+	wanted = append(extraPolicies(in),
 		apiServerNetworkPolicy(in), etcdNetworkPolicy(in), controllersNetworkPolicy(in), etcdGatewayNetworkPolicy(in),
-		etcdAgentNetworkPolicy(in), denyAll(in, DenyPolicy),
-	}, nil
+		etcdAgentNetworkPolicy(in), denyAll(in, DenyPolicy))
+	return wanted, obsoleteExtraPolicies(in, wanted)
 }
 
 func apiServerNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
@@ -91,10 +92,18 @@ func apiServerNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
 	allowFrom(p, localPeers(componentPods(tenant.ControllerManager, tenant.Scheduler)), tenant.APIPort, policyGatewayPort)
 	allowFrom(p, userPeers(spec.MetricsSources), tenant.APIPort, policyGatewayPort)
 	allowTo(p, localPeers(allEtcdPods(), namedPods(etcdGatewayPolicy)), tenant.ClientPort)
-	for _, rule := range spec.Egress {
-		allowTo(p, userPeers([]v1alpha1.NetworkPeer{rule.To}), rule.Ports...)
-	}
+	allowUserEgress(in, p, "")
+	allowExtras(in, p)
 	return p
+}
+
+// allowUserEgress adds the spec's rules for the named extra components. "" stands for the API servers.
+func allowUserEgress(in Input, p *networkingv1.NetworkPolicy, components ...string) {
+	for _, rule := range in.Tenant.Spec.NetworkPolicy.Egress {
+		if slices.Contains(components, rule.Component) {
+			allowTo(p, userPeers([]v1alpha1.NetworkPeer{rule.To}), rule.Ports...)
+		}
+	}
 }
 
 // etcdNetworkPolicy denies the peer port even to the master-operator, which tests there whether policies are enforced.
@@ -122,10 +131,13 @@ func etcdGatewayNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
 	return p
 }
 
-// etcdAgentNetworkPolicy lets the seed pod of a restore download from the prepare pod.
+// etcdAgentNetworkPolicy lets the seed pod of a restore download from the prepare pod, and its check pod reach the KMS.
 func etcdAgentNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
 	p := allowBasics(in, etcdAgentPolicy, namedPods(etcdAgentPolicy))
 	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(in)}, policyAgentPort)
+	if plugins := auxiliary.PossiblePlugins(in.Tenant); len(plugins) > 0 {
+		allowUserEgress(in, p, append(plugins, "")...)
+	}
 	return p
 }
 

@@ -25,6 +25,14 @@ func encryptedResources(t *v1alpha1.TenantCluster) []string {
 	return slices.Compact(all)
 }
 
+// WantedPlugin is the KMS plugin that the spec selects; "" if there is none.
+func WantedPlugin(t *v1alpha1.TenantCluster) string {
+	if e := t.Spec.Encryption; e != nil && e.KMS != nil {
+		return e.KMS.Component
+	}
+	return ""
+}
+
 // EncryptionOf returns the keyring's state of encryption at rest.
 func EncryptionOf(in credential.Input) keyring.Encryption {
 	if k := credential.KeyringOf(in); k != nil {
@@ -89,11 +97,22 @@ func (s *Steps) advanceEncryption(in Input) {
 		if r.Phase != v1alpha1.RotationPreparing {
 			s.Keyring.Rotations[name] = r.Enter(v1alpha1.RotationSwitching, in.Now)
 		}
+	case pluginWithdrawn(in, r):
+		r.ID = "" // The key has not changed, so a request is still open.
+		s.Keyring.Encryption.Next, s.Keyring.Rotations[name] = e.Current, r.Enter(v1alpha1.RotationSwitching, in.Now)
 	case r.Running() && waitsFor(in, name) == "":
 		s.nextEncryptionPhase(in, r)
 	case !r.Running() && encryptionChanges(in) && (!in.HasAPIServer || cannotStartEncryption(in) == ""):
 		s.startEncryption(in, r)
 	}
+}
+
+// pluginWithdrawn reports whether the spec has given up a new plugin before anything was written with it. A rotation
+// to a plugin that never works would otherwise never end.
+func pluginWithdrawn(in Input, r keyring.Rotation) bool {
+	e := EncryptionOf(in.Keys)
+	next := e.PluginOf(e.Next)
+	return r.Phase == v1alpha1.RotationPreparing && !slices.Contains([]string{"", e.PluginOf(e.Current), WantedPlugin(in.Tenant)}, next)
 }
 
 // cannotStartEncryption waits for the end of a user's own encryption. API servers with our configuration could not read
@@ -120,8 +139,8 @@ func MayHaveEncryptedData(t *v1alpha1.TenantCluster) bool {
 
 // encryptionChanges reports whether the spec calls for another key or other resources than the next ones.
 func encryptionChanges(in Input) bool {
-	wanted := encryptedResources(in.Tenant)
-	return !slices.Equal(wanted, EncryptionOf(in.Keys).Next.Resources) ||
+	e, wanted := EncryptionOf(in.Keys), encryptedResources(in.Tenant)
+	return !slices.Equal(wanted, e.Next.Resources) || WantedPlugin(in.Tenant) != e.PluginOf(e.Next) ||
 		wanted != nil && isRequested(in, v1alpha1.CredentialEncryptionKey)
 }
 
@@ -134,7 +153,7 @@ func (s *Steps) startEncryption(in Input, r keyring.Rotation) {
 	case isRequested(in, name):
 		r.ID = in.Tenant.RotationRequest(name).ID
 		fallthrough
-	case e.Current.Key == "":
+	case e.Current.Key == "", WantedPlugin(in.Tenant) != e.PluginOf(e.Current):
 		s.Generate = append(s.Generate, name)
 	}
 	phase := v1alpha1.RotationPreparing

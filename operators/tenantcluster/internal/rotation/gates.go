@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -112,8 +113,9 @@ func AwaitedPods(in Input) string {
 		pending[component] = true
 	}
 	for _, pod := range in.State.Pods {
+		ready := pod.Ready || auxiliary.IsExtra(pod.Component) // A cloud's outage must not hold up a rotation.
 		if slices.ContainsFunc(credentialsOfComponent(pod.Component), func(name string) bool {
-			return !pod.Ready || pod.Annotations[RotationAnnotationPrefix+name] != marks[name]
+			return !ready || pod.Annotations[RotationAnnotationPrefix+name] != marks[name]
 		}) {
 			pending[pod.Component] = true
 		}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
@@ -39,7 +40,7 @@ func credentialsOfComponent(component string) []string {
 		return []string{credential.CA, credential.FrontProxyCA, credential.EtcdClientCA, credential.ServiceAccount, string(v1alpha1.CredentialEncryptionKey)}
 	case component == tenant.ControllerManager:
 		return []string{credential.CA, credential.ServiceAccount}
-	case component == tenant.Scheduler:
+	case component == tenant.Scheduler, auxiliary.IsExtra(component):
 		return []string{credential.CA}
 	}
 	return nil
@@ -123,7 +124,7 @@ func mountedSecrets(in credential.Input, always bool) map[string]*corev1.Secret 
 		data[PublicKeysFile] = r.Trust(data[PublicKeysFile])
 		add(credential.ServiceAccount, data[PublicKeysFile], data)
 	}
-	if config := credential.KeyringOf(in).EncryptionConfiguration(); config != nil {
+	if config := credential.KeyringOf(in).ForPlugins(auxiliary.PossiblePlugins(in.Tenant)).EncryptionConfiguration(); config != nil {
 		add(encryptionVolume, config, map[string][]byte{encryptionFile: config})
 	}
 	return all

@@ -2,6 +2,7 @@ package sizer
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -18,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// auxiliaryComponent is a gateway, tunnel server or backup agent that a tenant has.
+// auxiliaryComponent is a gateway, tunnel server, backup agent or extra component that a tenant has.
 type auxiliaryComponent struct {
 	auxiliary.Component
 	namespace        string
@@ -49,7 +50,7 @@ func (i AgentIndex) of(tenant string) client.ListOption {
 	return client.MatchingFields{string(i): tenant}
 }
 
-// auxiliaryComponents returns the sidecars that the tenant's spec asks for, and its etcd gateways and backup agents
+// auxiliaryComponents returns the components that the tenant's spec asks for, and its etcd gateways and backup agents
 // that have a Deployment.
 func auxiliaryComponents(
 	ctx context.Context, c client.Reader, index AgentIndex, tc *v1alpha1.TenantCluster,
@@ -67,11 +68,14 @@ func auxiliaryComponents(
 	if plan.HasTunnel(tc) {
 		add(auxiliary.Sidecar(auxiliary.TunnelServer), tc.APIServers(), nil)
 	}
-	var own, agents appsv1.DeploymentList
-	if err := c.List(ctx, &own, client.InNamespace(plan.Namespace(tc)), client.UnsafeDisableDeepCopy); err != nil {
-		return nil, err
+	for _, spec := range tc.Spec.ExtraComponents {
+		component := auxiliary.Extra(spec)
+		add(component, plan.PodCount(tc, component.Deployment), spec.MemoryLimit)
 	}
-	if err := c.List(ctx, &agents, client.InNamespace(tc.Namespace), index.of(tc.Name), client.UnsafeDisableDeepCopy); err != nil {
+	var own, agents appsv1.DeploymentList
+	err = errors.Join(c.List(ctx, &own, client.InNamespace(plan.Namespace(tc)), client.UnsafeDisableDeepCopy),
+		c.List(ctx, &agents, client.InNamespace(tc.Namespace), index.of(tc.Name), client.UnsafeDisableDeepCopy))
+	if err != nil {
 		return nil, err
 	}
 	deployments := slices.Concat(own.Items, agents.Items)
@@ -79,7 +83,7 @@ func auxiliaryComponents(
 	for i := range deployments {
 		d := &deployments[i]
 		component, found := auxiliary.Parse(d.Name)
-		if !found || component.Sidecar || d.Namespace != component.Namespace(tc.Namespace, plan.Namespace(tc)) {
+		if !found || component.SizedByAdmission() || d.Namespace != component.Namespace(tc.Namespace, plan.Namespace(tc)) {
 			continue
 		}
 		memoryLimit, err := configuredMemoryLimit(ctx, c, tc, component)

@@ -113,7 +113,7 @@ func (s *Sizer) loadAuxiliary(ctx context.Context, tc *v1alpha1.TenantCluster) (
 	for i := range components {
 		a := &components[i]
 		c := &sizedComponent{
-			name: a.Name, container: a.Container, replicas: int(a.replicas), ownTemplate: !a.Sidecar,
+			name: a.Name, container: a.Container, replicas: int(a.replicas), ownTemplate: !a.SizedByAdmission(),
 			preset: sizeOf(a.initial), decided: sizeOf(a.decided),
 		}
 		var reader client.Reader = s.Client

@@ -36,7 +36,7 @@ func (s StoredSizes) data() map[string]string {
 	data := map[string]string{}
 	for component, stored := range s {
 		aux, isAuxiliary := auxiliary.Parse(component)
-		if isAuxiliary && !aux.Sidecar { // The policy does not size its pods.
+		if isAuxiliary && !aux.SizedByAdmission() {
 			continue
 		}
 		for name, quantity := range stored.Size.fields() {
@@ -46,7 +46,7 @@ func (s StoredSizes) data() map[string]string {
 		}
 		if component == tenant.APIServer {
 			data[component+".gomemlimit"] = SoftLimit(stored.Size)
-		} else if aux.Sidecar {
+		} else if aux.Sidecar && !aux.Extra {
 			data[component+".gomemlimit"] = aux.GoMemLimit(stored.Size.Limits.Memory.Value())
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 )
 
 // Folders inside the containers.
@@ -212,7 +213,8 @@ func Replicas(t *v1alpha1.TenantCluster, component string) int32 {
 	if component == APIServer {
 		return t.APIServers()
 	}
-	replicas := int32(1)
+	extra, _ := ExtraComponent(t, component)
+	replicas := max(1, extra.Replicas)
 	if s := DecidedSizing(t, component); s != nil && s.Replicas != nil {
 		replicas = *s.Replicas
 	}
@@ -220,6 +222,16 @@ func Replicas(t *v1alpha1.TenantCluster, component string) int32 {
 		return max(replicas, 2)
 	}
 	return replicas
+}
+
+// ExtraComponent returns the entry of spec.extraComponents for a component such as extra-NAME or sidecar-NAME.
+func ExtraComponent(t *v1alpha1.TenantCluster, component string) (v1alpha1.ExtraComponent, bool) {
+	for _, spec := range t.Spec.ExtraComponents {
+		if auxiliary.Extra(spec).Name == component {
+			return spec, true
+		}
+	}
+	return v1alpha1.ExtraComponent{}, false
 }
 
 // RestoreCommand is the quoted command that restores one of the tenant's EtcdClusters from its EtcdBackup.

@@ -16,6 +16,8 @@ type Key struct {
 	// Name is stored with every value. It is random, so that keys of different tenants can be combined.
 	Name   string `json:"name"`
 	Secret []byte `json:"secret"`
+	// Plugin is the KMS plugin that has the key. There is no Secret then.
+	Plugin string `json:"plugin,omitempty"`
 }
 
 // Layout is how objects are written. The zero value writes everything in clear.
@@ -47,7 +49,7 @@ type Encryption struct {
 
 func (e Encryption) check() error {
 	for _, key := range e.Keys {
-		if key.Name == "" || len(key.Secret) != KeySize {
+		if key.Name == "" || key.Plugin == "" && len(key.Secret) != KeySize {
 			return fmt.Errorf("encryption key %q must have a name and %d bytes", key.Name, KeySize)
 		}
 	}
@@ -110,7 +112,6 @@ func (k *Keyring) EncryptionConfiguration() []byte {
 	if k == nil || len(k.Encryption.Affected()) == 0 {
 		return nil
 	}
-	type object = map[string]any
 	e, write := k.Encryption, k.Encryption.Next
 	if k.Rotation(v1alpha1.CredentialEncryptionKey).Phase == v1alpha1.RotationPreparing {
 		write = e.Current
@@ -118,10 +119,11 @@ func (k *Keyring) EncryptionConfiguration() []byte {
 	var entries []object
 	for _, resource := range e.Affected() {
 		// The first provider writes, and all of them read.
-		providers := []object{{"identity": object{}}, {"secretbox": object{"keys": e.readKeys(resource, write.Key)}}}
+		providers, identityAt := providersFor(resource, e.readKeys(resource, write.Key)), 0
 		if slices.Contains(write.Resources, resource) {
-			slices.Reverse(providers)
+			identityAt = len(providers)
 		}
+		providers = slices.Insert(providers, identityAt, object{"identity": object{}})
 		entries = append(entries, object{"resources": []string{resource}, "providers": providers})
 	}
 	file, err := json.Marshal(object{

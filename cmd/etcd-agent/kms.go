@@ -1,0 +1,32 @@
+package main
+
+import (
+	"context"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
+	"github.com/metapilot/metapilot/internal/etcd/kmscheck"
+)
+
+// kmsTimeout includes the start of the plugins.
+const kmsTimeout = time.Minute
+
+func checkKMSCommand() *cobra.Command {
+	var samples string
+	register := func(flags *pflag.FlagSet) {
+		flags.StringVar(&samples, "samples", "", "The kmsSamples in the result of prepare.")
+	}
+	return command("check-kms", "Check that KMS plugins can decrypt a backup", register, func(cmd *cobra.Command) error {
+		ctx, cancel := context.WithTimeout(cmd.Context(), kmsTimeout)
+		defer cancel()
+		err := kmscheck.Decrypt(ctx, kmsplugin.SocketDir, samples)
+		if err != nil {
+			err = agentapi.Refuse(agentapi.ReasonKMSDecryptFailed, "%v; give the plugin access to that key, and restore again", err)
+		}
+		return report(cmd, "", agentapi.Result{}, err)
+	})
+}

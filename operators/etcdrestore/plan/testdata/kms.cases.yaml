@@ -1,0 +1,32 @@
+base:
+  restore: {spec: {backup: {name: b}, replaceClusterID: a1}}
+  workload: {kubernetesVersion: v1.36.3, sidecars: old new}
+  kmsCheck: {needed: true}
+  prepare:
+    exists: true
+    running: true
+    result: {revision: 90, hash: h, ownerID: prod-ns, ownerName: fleet/prod, kmsPlugins: old}
+cases:
+- name: the tenant no longer has the plugin
+  given: {workload: {sidecars: new}}
+  want: Failed Stalled/KMSPluginMissing []
+  message: the KMS plugin old
+- name: the API servers do not have it yet
+  given: {kmsCheck: {undeployed: old}}
+  want: Verifying Reconciling/KMSPluginMissing []
+- name: the check comes before the backup's keys are installed
+  given: {prepare: {result: {hasCredentials: true}}}
+  want: Verifying Reconciling/Verifying [CreateKMSCheck]
+- name: nothing stops while it runs
+  given: {kmsCheck: {exists: true, running: true}}
+  want: Verifying Reconciling/Verifying []
+- name: a killed check is repeated
+  given: {kmsCheck: {exists: true, finished: true}}
+  want: Verifying Reconciling/Verifying [DeleteKMSCheck]
+- name: the plugin cannot decrypt
+  given: {kmsCheck: {exists: true, finished: true, refusal: {reason: KMSDecryptFailed, message: access denied}}}
+  want: Failed Stalled/KMSDecryptFailed []
+  message: access denied. The cluster was not changed
+- name: the plugin can decrypt
+  given: {kmsCheck: {exists: true, finished: true, result: {}}}
+  want: Stopping Reconciling/Stopping []

@@ -1,0 +1,71 @@
+package plan
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+func TestExtraComponentStopsBeforeTheAPIServerAndStartsAfterIt(t *testing.T) {
+	const name = "extra-ccm"
+	w := encryptingWorld("key")
+	w.o.Tenant.Spec.ExtraComponents, w.o.Tenant.Spec.Hibernate = []v1alpha1.ExtraComponent{{Name: "ccm", Image: "ccm:1"}}, true
+	stopped, running := Deployment{Current: true}, w.o.Deployments[APIServer]
+	w.o.Pods = append(activePods(w.o, Etcd), activePods(w.o, APIServer)...)
+	w.o.Deployments[ControllerManager], w.o.Deployments[Scheduler], w.o.Deployments[name] = stopped, stopped, running
+	for _, next := range []string{name, APIServer} {
+		p := Decide(w.o, w.c)
+		if replicas, found := p.Hibernation.Scale[next]; !found || replicas != 0 || len(p.Hibernation.Scale) != 1 || appliesDeployment(p, name) {
+			t.Fatalf("want only %s stopped: %v", next, p.Hibernation.Scale)
+		}
+		w.o.Deployments[next] = stopped
+	}
+	w.o.Tenant.Spec.Hibernate, w.o.Tenant.Status.Hibernation = false, &v1alpha1.HibernationStatus{Phase: v1alpha1.PhaseWaking}
+	for _, server := range []Deployment{stopped, running} {
+		w.o.Deployments[APIServer] = server
+		if started := appliesDeployment(Decide(w.o, w.c), name); started != (server.Ready > 0) {
+			t.Errorf("started: %t, with %d ready API servers", started, server.Ready)
+		}
+	}
+}
+
+func TestFailingExtraComponentsAreReported(t *testing.T) {
+	for name, c := range map[string]struct{ component, condition, stalled string }{
+		"plugin's image":     {"sidecar-kms", v1alpha1.KMSReadyCondition, kmsPluginFailedReason},
+		"plugin's health":    {APIServer, v1alpha1.KMSReadyCondition, kmsPluginFailedReason},
+		"controller's image": {"extra-ccm", v1alpha1.ExtraComponentsReadyCondition, v1alpha1.ImagePullFailedReason},
+	} {
+		w := encryptingWorld("key")
+		w.o.Rotation.Keyring.Encryption.Keys[0].Plugin, w.o.Tenant.Spec.Encryption.KMS = "kms", &v1alpha1.KMS{Component: "kms"}
+		w.o.Tenant.Spec.ExtraComponents = []v1alpha1.ExtraComponent{{Name: "kms", Sidecar: true}, {Name: "ccm"}}
+		pod := Pod{Name: "pod", Component: c.component, Waiting: "ErrImagePull", Why: "the cause", Since: w.o.Now.Add(-time.Minute)}
+		switch c.component {
+		case "sidecar-kms":
+			w.o.Extra.Sidecars = []Pod{pod}
+		case APIServer:
+			w.o.Extra.KMSFailure = &pod
+		default:
+			w.o.Pods = append(w.o.Pods, pod)
+		}
+		conditions := Decide(w.o, w.c).Status.Conditions
+		stalled := tenant.FindCondition(conditions, v1alpha1.StalledCondition)
+		if !tenant.IsFalse(conditions, c.condition) || stalled == nil || stalled.Reason != c.stalled || !strings.Contains(stalled.Message, pod.Why) {
+			t.Errorf("%s: %+v", name, conditions)
+		}
+	}
+}
+
+func TestRestoredDataGetsOnlyThePluginsThatTheTenantHas(t *testing.T) {
+	k := encryptingWorld("gone", "kept", "current").o.Rotation.Keyring
+	for i := range k.Encryption.Keys {
+		k.Encryption.Keys[i].Plugin = k.Encryption.Keys[i].Name
+	}
+	k.Encryption.Restored = true
+	config := string(k.ForPlugins([]string{"kept"}).EncryptionConfiguration())
+	if _, readers, _ := strings.Cut(config, "current.sock"); strings.Contains(config, "gone") || !strings.Contains(readers, "kept.sock") {
+		t.Errorf("want current to write and kept to read: %s", config)
+	}
+}
