@@ -19,7 +19,7 @@ RUN ?= .
 # Thanos and Karpenter are left out so that CI does not download their dependencies; tidy them by hand.
 MODULES := $(filter-out e2e/components/thanos/ e2e/components/karpenter/,$(dir $(shell git ls-files '*go.mod')))
 # What make demo and make test build; these modules use the same version of every library that they share.
-ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus konnectivity)
+ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus konnectivity cloud-controller)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
 LINTED := . e2e hack/codegen $(addprefix e2e/components/,etcd network-policies pause volume-provisioner workload)
 # What make test runs: the suites need a meta cluster, and e2e/kvass, e2e/migration and hack/compat have targets of their own.

@@ -51,6 +51,8 @@ const (
 	KubeadmBootstrap    = "cluster-api-kubeadm"
 	Karpenter           = "karpenter"
 	Kwok                = "kwok"
+	CloudController     = "cloud-controller"
+	KMSPlugin           = "kms-plugin"
 	NetworkPolicies     = "network-policies"
 	VPARecommender      = "vpa-recommender"
 	VPAUpdater          = "vpa-updater"
@@ -133,6 +135,11 @@ func All() []Component {
 		{Name: KubeadmBootstrap, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/bootstrap/kubeadm", Usually: "1 min"},
 		{Name: Karpenter, Version: "v1.14.1", Folder: Karpenter, Package: "sigs.k8s.io/karpenter/kwok", Usually: "4 min"},
 		{Name: Kwok, Version: "v0.8.0", Folder: Kwok, Package: "sigs.k8s.io/kwok/cmd/kwok", Usually: "1 min"},
+		{Name: CloudController, Version: "v1", Folder: CloudController, Package: ".", Usually: "10 s"},
+		{
+			Name: KMSPlugin, Version: "v1", Folder: "../..", Package: "./internal/testing/kmstest/plugin", Usually: "5 s",
+			Sources: []string{"go.mod", "go.sum", "internal/testing/kmstest"},
+		},
 		{Name: NetworkPolicies, Version: "v0.7.0", Folder: NetworkPolicies, Package: ".", Usually: "30 s"},
 	}, slices.Concat(workerComponents(), conformanceComponents())...)
 }
