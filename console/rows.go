@@ -81,7 +81,8 @@ func (r *region) explanation(key, recordIndex string, now time.Time) *explain.Ex
 		}
 	}
 	for _, tc := range lookup[*v1alpha1.TenantCluster](r.tenants, byName, key) {
-		if e.Tenant = tc; e.Scaler != nil && len(e.Scaler.Spec.Workloads) > 0 {
+		e.Tenant = tc
+		if e.Scaler != nil && len(e.Scaler.Spec.Workloads) > 0 {
 			e.Scaler = nil // It only has the tenant's name.
 		}
 	}

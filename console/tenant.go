@@ -182,7 +182,8 @@ func scalingRecord(r *request) (any, error) {
 	trimMetadata(record)
 	view := recordView{record, record.Spec.Scaler}
 	key, cs := r.key, &v1alpha1.ClusterScaler{}
-	if key.Name = record.Spec.Scaler; r.client().Get(r.ctx, key, cs) == nil { // Only the link back needs it.
+	key.Name = record.Spec.Scaler
+	if r.client().Get(r.ctx, key, cs) == nil { // Only the link back needs it.
 		view.Tenant = explain.TargetName(cs)
 	}
 	return view, nil

@@ -175,15 +175,15 @@ func withoutBase(drafts []*draft) {
 		if d.Region == "" || !slices.ContainsFunc(d.written, func(o build.Object) bool { return build.IsRelease(&o) || isLayer(&o) }) {
 			continue
 		}
-		if !d.bare() && d.Err == nil {
+		if !d.hasOnlyLayers() && d.Err == nil {
 			d.fail(errNoBase)
 		}
 		d.written = nil
 	}
 }
 
-// bare reports whether the draft has only layers of values, which make no cell.
-func (d *draft) bare() bool {
+// hasOnlyLayers reports whether the draft has only layers of values, which make no cell.
+func (d *draft) hasOnlyLayers() bool {
 	return d.Err == nil && !slices.ContainsFunc(d.written, func(o build.Object) bool { return !isLayer(&o) })
 }
 

@@ -2,7 +2,7 @@ package gitops
 
 import (
 	"bytes"
-	_ "embed" // the file of a new region
+	_ "embed" // for the template of a new region
 	"errors"
 	"fmt"
 	"io/fs"

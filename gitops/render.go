@@ -104,7 +104,7 @@ func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
 		rest, pruned := r.unappliedParts(clusters)
 		unapplied := r.draftsOf(rest)
 		for _, d := range unapplied {
-			if pruned && !d.bare() {
+			if pruned && !d.hasOnlyLayers() {
 				d.fail(r.prunedError(d))
 			}
 		}

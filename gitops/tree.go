@@ -54,7 +54,7 @@ func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 	}
 	t := &Tree{}
 	if revision == "" {
-		t.FS, err = rooted(top)
+		t.FS, err = openRootFS(top)
 	} else {
 		err = t.readCommit(ctx, top, revision)
 	}
@@ -79,7 +79,7 @@ func Unborn(ctx context.Context, folder string) bool {
 	return err != nil
 }
 
-func rooted(folder string) (fs.FS, error) {
+func openRootFS(folder string) (fs.FS, error) {
 	root, err := os.OpenRoot(folder)
 	if err != nil {
 		return nil, err

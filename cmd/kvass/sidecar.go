@@ -43,7 +43,7 @@ func sidecarCommand() *cobra.Command {
 	return c
 }
 
-// serveShard listens once the configuration is written, so that a probe of the port says when Prometheus can start.
+// serveShard starts listening only after the configuration is written, so an open port means that Prometheus can start.
 func serveShard(ctx context.Context, o sidecar.Options, access wire.Access, listen string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	s, err := sidecar.New(o, log)

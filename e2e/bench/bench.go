@@ -36,23 +36,23 @@ type Row struct {
 	Ours   *float64            `json:"ours"` // nil if it could not be measured; How says why
 	Rivals map[string]*float64 `json:"rivals"`
 	Aim    string              `json:"aim"`
-	Holds  *bool               `json:"holds"` // nil if there is no aim, or nothing was measured
+	Holds  *bool               `json:"holds"` // whether the target in Aim is met; nil without a target or a measurement
 	How    string              `json:"how"`
 }
 
-// AtMost is a row whose aim is an upper bound.
+// AtMost returns a row that passes if our result is at most bound.
 func AtMost(metric, unit string, ours, bound float64, how string) Row {
 	holds := ours <= bound
 	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: fmt.Sprintf("<= %g", bound), Holds: &holds, How: how}
 }
 
-// Less is a row whose aim is to stay below a rival.
+// Less returns a row that passes if our result is below the competitor's.
 func Less(metric, unit string, ours float64, rival string, theirs float64, how string) Row {
 	holds := ours < theirs
 	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "< " + rival, Holds: &holds, How: how}.Beside(rival, theirs)
 }
 
-// Plain is a row without an aim.
+// Plain returns an informational row, which has no target.
 func Plain(metric, unit string, ours float64, how string) Row {
 	return Row{Metric: metric, Unit: unit, Ours: &ours, Aim: "-", How: how}
 }

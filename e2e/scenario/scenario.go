@@ -21,7 +21,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
-	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
+	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // needed to load images into nodes
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 

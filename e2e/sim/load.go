@@ -13,7 +13,7 @@ type load struct {
 	settle time.Time
 }
 
-// shape is a factor over time. The age is that of the container.
+// shape returns the load multiplier for a time and a container age.
 type shape func(at time.Time, age time.Duration) float64
 
 // newLoad returns a load with a random shape.

@@ -18,7 +18,7 @@ type queue struct {
 	raisedRequests []time.Time // times of recorded memory request increases
 }
 
-// newQueue has budgets so small that they matter in a small fleet.
+// newQueue returns a queue with budgets low enough for a small fleet to exhaust.
 func newQueue() queue {
 	p := downs.Defaults()
 	p.GroupBy = "half"

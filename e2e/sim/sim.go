@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Config is one run.
+// Config configures one simulation run.
 type Config struct {
 	Seed    uint64
 	Tenants int

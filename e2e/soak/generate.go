@@ -58,7 +58,8 @@ func (g *generator) deal(round Round, major bool, spreadSeconds int) Round {
 		if i == len(g.decks[major]) {
 			g.decks[major] = append(g.decks[major], g.shuffled(major)...)
 		}
-		if o.Kind = g.decks[major][i]; !fits(o.Kind) {
+		o.Kind = g.decks[major][i]
+		if !fits(o.Kind) {
 			continue
 		}
 		g.decks[major] = slices.Delete(g.decks[major], i, i+1)

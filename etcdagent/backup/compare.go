@@ -26,7 +26,8 @@ func (s *session) inspect(ctx context.Context, file *os.File, m *format.Manifest
 	summary, checkpoint, err := database.Fingerprint(pathOf(file), func(revision int64, key, encoded []byte) {
 		keys.add(digestOf(revision, key, encoded))
 	})
-	if m.Checkpoint = checkpoint; err != nil || m.Timeline == m.ID {
+	m.Checkpoint = checkpoint
+	if err != nil || m.Timeline == m.ID {
 		return err
 	}
 	equal, err := s.compare(ctx, latest, summary, keys.sum)

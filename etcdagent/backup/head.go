@@ -75,7 +75,8 @@ func (s *session) claim(ctx context.Context, diverged bool) error {
 }
 
 func (s *session) putHead(ctx context.Context, head format.Head) (err error) {
-	if head.Writer, head.Written, head.Next = s.writerID, time.Now().UTC(), (time.Time{}); s.options.IdleInterval > 0 {
+	head.Writer, head.Written, head.Next = s.writerID, time.Now().UTC(), (time.Time{})
+	if s.options.IdleInterval > 0 {
 		head.Next = head.Written.Add(s.options.IdleInterval)
 	}
 	if s.headSequence == 0 && head.Snapshot != "" {
@@ -142,7 +143,8 @@ func (s *session) updateHead(ctx context.Context, change func(*format.Head)) err
 func (s *session) advanceHead(position format.Position) {
 	s.headMu.Lock()
 	defer s.headMu.Unlock()
-	if s.streamed = position; s.head.Timeline == position.Timeline && s.latest.ID != "" {
+	s.streamed = position
+	if s.head.Timeline == position.Timeline && s.latest.ID != "" {
 		s.head.Position = position
 		s.reportHead(s.head, s.latest)
 	}

@@ -140,7 +140,8 @@ func (s *session) connect(ctx context.Context) (mark replica.Mark, err error) {
 	etcd := replica.Cluster{Next: s.nextEndpoint}
 	etcd.Endpoints, etcd.CredentialsDir = s.options.Endpoints, s.options.EtcdCredentialsDir
 	s.member, err = etcd.Connect(ctx)
-	if s.nextEndpoint = etcd.Next + 1; err != nil {
+	s.nextEndpoint = etcd.Next + 1
+	if err != nil {
 		return mark, err
 	}
 	s.origin = format.Origin{Owner: s.options.Owner, Cluster: s.options.Cluster, ClusterID: s.member.Initial.ClusterID}

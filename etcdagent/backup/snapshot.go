@@ -27,7 +27,8 @@ func (s *session) snapshotWithBackoff(ctx context.Context, startTimeline func(fo
 	s.snapshotting.Store(false)
 	if err != nil {
 		s.snapshotDelay = min(max(2*s.snapshotDelay, time.Second), maxSnapshotDelay)
-		if s.snapshotAfter = time.Now().Add(s.snapshotDelay); agentapi.AsRefusal(err).Reason == agentapi.ReasonHashMismatch {
+		s.snapshotAfter = time.Now().Add(s.snapshotDelay)
+		if agentapi.AsRefusal(err).Reason == agentapi.ReasonHashMismatch {
 			s.snapshotAfter = time.Now().Add(mismatchDelay)
 		}
 		if ctx.Err() == nil && !errors.Is(err, errRestart) {
@@ -54,7 +55,8 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 		return err
 	}
 	head, latest := s.state()
-	if manifest.Timeline = head.Timeline; startTimeline != nil {
+	manifest.Timeline = head.Timeline
+	if startTimeline != nil {
 		manifest.Timeline, manifest.Previous = manifest.ID, head.Position
 		startTimeline(manifest.Position)
 	}

@@ -53,7 +53,8 @@ func (r *streamer) cut() (err error) {
 		return nil
 	}
 	c := cut{position: r.position, held: r.mayHold()}
-	if r.lastCut, r.cutUntil = time.Now(), r.position.Until; !c.held {
+	r.lastCut, r.cutUntil = time.Now(), r.position.Until
+	if !c.held {
 		if c, err = r.finishCut(); err != nil {
 			return err
 		}

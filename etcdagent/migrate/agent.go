@@ -122,7 +122,8 @@ func (a *agent) enter(phase agentapi.MigratePhase) {
 		if s.Phase != phase {
 			a.log.Info("entering a phase", "phase", phase)
 		}
-		if s.Phase = phase; phase != agentapi.MigrateCopying && phase != agentapi.MigrateVerifying {
+		s.Phase = phase
+		if phase != agentapi.MigrateCopying && phase != agentapi.MigrateVerifying {
 			s.Refusal = nil
 		}
 	})
@@ -154,7 +155,8 @@ func (a *agent) run(ctx context.Context) error {
 func (a *agent) recordEnd(err error, running bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.sealer = nil; errors.Is(err, errAwaitingSeed) || !running {
+	a.sealer = nil
+	if errors.Is(err, errAwaitingSeed) || !running {
 		return
 	}
 	if a.status.Seal == nil {

@@ -72,7 +72,8 @@ func (a *agent) buildSeed(ctx context.Context) (agentapi.Result, error) {
 		}
 		e.Snapshot = a.snapshotPath()
 	}
-	if e.Value = s.encode(); !s.Exact {
+	e.Value = s.encode()
+	if !s.Exact {
 		e.Revision += revisionBump
 	}
 	if err := database.Extract(ctx, a.seedPath(), e); err != nil {

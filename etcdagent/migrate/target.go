@@ -87,7 +87,8 @@ func (t *target) load(ctx context.Context, prefix string) error {
 	if err != nil {
 		return err
 	}
-	if t.lastRevision = response.Header.Revision; len(response.Kvs) == 0 {
+	t.lastRevision = response.Header.Revision
+	if len(response.Kvs) == 0 {
 		return nil
 	}
 	t.value, t.stateRevision = response.Kvs[0].Value, response.Kvs[0].ModRevision

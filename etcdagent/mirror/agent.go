@@ -62,7 +62,8 @@ func New(o agentapi.MirrorOptions, log *slog.Logger) (*Agent, error) {
 		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig,
 			"--id, --source-endpoints and --target-endpoints are required, and --workers must not be negative")
 	}
-	if o.Prefixes = slices.Sorted(slices.Values(o.Prefixes)); len(o.Prefixes) == 0 {
+	o.Prefixes = slices.Sorted(slices.Values(o.Prefixes))
+	if len(o.Prefixes) == 0 {
 		o.Prefixes = []string{""}
 	}
 	for i, prefix := range o.Prefixes[1:] {
@@ -117,7 +118,8 @@ func setRefusal(s *agentapi.MirrorStatus, err error, log *slog.Logger) {
 	if refusal != nil && (s.Refusal == nil || s.Refusal.Reason != refusal.Reason) {
 		log.Error("the mirror is not advancing", "reason", refusal.Reason, "error", refusal.Message)
 	}
-	if s.Refusal = refusal; refusal != nil && refusal.Reason == agentapi.ReasonSourceUnreachable {
+	s.Refusal = refusal
+	if refusal != nil && refusal.Reason == agentapi.ReasonSourceUnreachable {
 		s.SourceReachable = false
 	}
 }
@@ -135,7 +137,8 @@ func (a *Agent) Status() agentapi.MirrorStatus {
 func (a *Agent) Promote(force bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.requests.force = force; a.status.Started && (a.status.Complete || force) && !a.requests.promote {
+	a.requests.force = force
+	if a.status.Started && (a.status.Complete || force) && !a.requests.promote {
 		a.requests.promote = true
 		a.interrupt()
 	}

@@ -131,7 +131,8 @@ func (p *preparer) restoreData(
 		return restore.Result{}, err
 	}
 	result, err := backup.Restore(ctx, request, p.path)
-	if result.Moved = moved; err == nil && p.options.Drill && !p.options.CompareSince.IsZero() {
+	result.Moved = moved
+	if err == nil && p.options.Drill && !p.options.CompareSince.IsZero() {
 		err = p.compareSnapshots(ctx)
 	}
 	return result, err

@@ -49,7 +49,8 @@ func (u *upload) storeBundle(in io.Reader) error {
 	if len(bundle) > maxBundleBytes {
 		err = errors.New("the credentials bundle exceeds 1 MiB")
 	}
-	if u.bundle = nil; err == nil && len(bundle) > 0 {
+	u.bundle = nil
+	if err == nil && len(bundle) > 0 {
 		u.bundle = bundle
 	}
 	return err

@@ -28,7 +28,8 @@ func (b *Backup) VerifyChecksums(ctx context.Context, request Request) (Result, 
 		return Result{}, err
 	}
 	var names []string
-	if result.HasBundle = head.Credentials; result.HasBundle {
+	result.HasBundle = head.Credentials
+	if result.HasBundle {
 		names = append(names, cmp.Or(head.Bundle, store.V1BundleName))
 	}
 	names = append(names, store.SnapshotName(p.snapshot.ID))

@@ -134,7 +134,8 @@ func (r *replayer) readDelta(in io.Reader, delta store.Delta, keys format.Keys, 
 }
 
 func (r *replayer) startRevision(revision format.Revision) {
-	if r.applying = false; r.omitted != nil || revision.Number <= r.revision {
+	r.applying = false
+	if r.omitted != nil || revision.Number <= r.revision {
 		return
 	}
 	if r.revision == r.request.Revision || !r.request.Time.IsZero() && revision.Seen.After(r.request.Time) {

@@ -59,7 +59,7 @@ type listQueue struct {
 	inFlight int64
 	waiting  []*claim
 	served   time.Time
-	// patience is after how long a client gave up, and impatient when that last mattered.
+	// patience is the observed client timeout, and impatient is when that timeout last mattered.
 	patience  time.Duration
 	impatient time.Time
 	// slow is when the last list ended that was read slowly.
@@ -176,7 +176,8 @@ func (b *budgets) shed(c *claim, left bool) {
 
 func (b *budgets) dequeue(c *claim, admitted bool) {
 	q := c.queue
-	if q.waiting = slices.DeleteFunc(q.waiting, func(w *claim) bool { return w == c }); len(q.waiting) == 0 {
+	q.waiting = slices.DeleteFunc(q.waiting, func(w *claim) bool { return w == c })
+	if len(q.waiting) == 0 {
 		delete(b.waiting, q)
 	}
 	b.waiters--

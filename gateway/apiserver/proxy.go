@@ -135,7 +135,8 @@ func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (x *exchange) modifyResponse(response *http.Response) error {
-	if x.status = response.StatusCode; x.watch != nil {
+	x.status = response.StatusCode
+	if x.watch != nil {
 		x.observeWatch(response)
 	}
 	switch code := response.StatusCode; {

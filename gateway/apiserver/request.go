@@ -51,7 +51,8 @@ func classify(r *http.Request) (requestKind, collection) {
 	case c.resource == "":
 		return otherRequest, c
 	case r.Method != http.MethodGet:
-		if c.writeVerb = writeVerbs[r.Method]; c.writeVerb == "" || isUpgrade(r) || slices.Contains(connections, subresource) {
+		c.writeVerb = writeVerbs[r.Method]
+		if c.writeVerb == "" || isUpgrade(r) || slices.Contains(connections, subresource) {
 			return otherRequest, c
 		}
 		return writeRequest, c

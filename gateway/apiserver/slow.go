@@ -22,7 +22,8 @@ func (b *budgets) readsSlowly(c *claim) {
 	if !c.running {
 		return
 	}
-	if c.slowSince = time.Now(); !c.lane.slow {
+	c.slowSince = time.Now()
+	if !c.lane.slow {
 		b.stalled = append(b.stalled, c)
 	}
 	b.dispatch()
@@ -76,7 +77,8 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	}
 	b.left -= time.Since(b.since)
 	n, err := b.ReadCloser.Read(p)
-	if b.since = time.Now(); err == nil {
+	b.since = time.Now()
+	if err == nil {
 		b.timer.Reset(b.left)
 	} else {
 		b.timer = nil

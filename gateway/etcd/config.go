@@ -131,7 +131,8 @@ func (g *gateway) offer(data []byte, err error) error {
 	case g.clusters == nil || !reflect.DeepEqual(c, g.config):
 		err = g.apply(state{Config: c, Outcomes: g.outcomes})
 	}
-	if g.configError = err; err != nil && g.clusters != nil {
+	g.configError = err
+	if err != nil && g.clusters != nil {
 		slog.Error("Keeping the previous configuration", "error", err)
 	}
 	return err

@@ -39,7 +39,7 @@ func (k Kind) String() string { return kindNames[k] }
 // MarshalText implements encoding.TextMarshaler.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Amounts are requests over all pods.
+// Amounts are resource requests, summed over all pods.
 type Amounts struct {
 	MilliCPU int64 `json:"milliCPU"`
 	Bytes    int64 `json:"bytes"`

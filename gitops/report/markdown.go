@@ -14,7 +14,7 @@ const Marker = "<!-- metapilot gitops report -->"
 // Limits bound the size of the output. They do not apply to JSON and YAML.
 type Limits struct {
 	Top   int // rows of a table
-	Bytes int // of the Markdown; a comment on GitHub has 65,536 characters at most
+	Bytes int // maximum size; GitHub limits a comment to 65,536 characters
 }
 
 // MinBytes is the smallest usable Limits.Bytes.

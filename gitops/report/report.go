@@ -37,7 +37,7 @@ type Revision struct {
 
 // Fleet has the totals of all snapshots.
 type Fleet struct {
-	Scalers   int     `json:"clusterScalers"` // that are in a snapshot
+	Scalers   int     `json:"clusterScalers"` // ClusterScalers found in a snapshot
 	Pods      int     `json:"pods"`
 	Requested Amounts `json:"requested"` // now
 	Node      Amounts `json:"node"`      // the allocatable resources of one node

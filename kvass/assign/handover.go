@@ -29,7 +29,7 @@ func Handover(plan *Plan, h *Holdings, mode StorageMode) Orders {
 			h.keepInPlace(orders, i)
 			continue
 		}
-		old = h.elsewhere(i, on, old[:0])
+		old = h.otherHolders(i, on, old[:0])
 		if mode == Single && len(old) > 0 && h.newestHolder(i).shard != on {
 			continue // The old shard stops first, even if the new one still has the target from before an outage.
 		}
@@ -64,8 +64,8 @@ func (h *Holdings) handOver(orders Orders, i, on int, old []*holding, mode Stora
 	}
 }
 
-// elsewhere appends the replicas of other shards that still scrape a target.
-func (h *Holdings) elsewhere(i, on int, all []*holding) []*holding {
+// otherHolders appends the replicas of other shards that still scrape a target.
+func (h *Holdings) otherHolders(i, on int, all []*holding) []*holding {
 	for n := h.first[i]; n != None; n = h.all[n].next {
 		if holder := &h.all[n]; holder.shard != on && !h.inactive(holder) {
 			all = append(all, holder)

@@ -107,7 +107,7 @@ func (d *planner) shedLoad(n int, goal float64) {
 	need := s.lastingUtilization() - d.High
 	for at, it := range ready {
 		if at+1 < len(ready) && ready[at+1].weight >= need {
-			continue // a lighter one is enough
+			continue // A smaller target is enough.
 		}
 		if d.tryMove(int(it.target), ShardFull) && (s.lastingUtilization() <= d.High || d.plan.On[it.target] == n) {
 			return

@@ -94,7 +94,7 @@ type Stage string
 const (
 	Uncovered Stage = "uncovered" // there is no shard for it
 	Planned   Stage = "planned"   // its shard has not accepted it yet
-	Ordered   Stage = "ordered"   // its shard has it, and has not scraped it yet
+	Ordered   Stage = "ordered"   // assigned to a shard, but not scraped yet
 	Confirmed Stage = "confirmed"
 )
 

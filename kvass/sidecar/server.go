@@ -148,7 +148,7 @@ func stateFromMetrics(families map[string]*dto.MetricFamily) wire.Server {
 	switch {
 	case families["vm_app_version"] != nil:
 		state.Kind, state.Version = "vmagent", label(families["vm_app_version"], "short_version")
-		state.Pending = int64(sum(families["vmagent_remotewrite_pending_data_bytes"])) // it counts bytes
+		state.Pending = int64(sum(families["vmagent_remotewrite_pending_data_bytes"])) // vmagent reports bytes
 	case families["prometheus_agent_active_series"] != nil:
 		state.Kind, state.Head = "agent", int64(sum(families["prometheus_agent_active_series"]))
 	case families["prometheus_tsdb_head_series"] != nil:

@@ -8,7 +8,7 @@ type Order struct {
 	Epoch int64 `json:"epoch"`
 	// Leader distinguishes two leaders with the same epoch. A shard follows the first.
 	Leader string `json:"leader,omitempty"`
-	// Generation counts the orders of an epoch for this shard, from 1.
+	// Generation numbers the assignments sent to this shard within an epoch, starting at 1.
 	Generation int64 `json:"generation"`
 	// Base is the generation that the delta applies to, or 0 for a full assignment. A mismatch is rejected with OtherBase.
 	Base int64 `json:"base,omitempty"`

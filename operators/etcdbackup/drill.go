@@ -48,7 +48,8 @@ func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
 
 func (r *Reconciler) renderDrill(ctx context.Context, s *state) error {
 	node, problem, err := s.inputs.ShareVolume(ctx, r.Direct, drillName(s.Backup))
-	if s.Drill.Blocked = problem; err != nil || s.Drill.Blocked.Reason != "" {
+	s.Drill.Blocked = problem
+	if err != nil || s.Drill.Blocked.Reason != "" {
 		return err
 	}
 	s.newDrill = drillPod(s, r.Config, node)
@@ -62,7 +63,8 @@ func (s *state) observeDrillSchedule() {
 		return
 	}
 	schedule, problem := parseSchedule("drillSchedule", b.Spec.DrillSchedule)
-	if s.Drill.InvalidSchedule = problem; problem.Reason != "" {
+	s.Drill.InvalidSchedule = problem
+	if problem.Reason != "" {
 		return
 	}
 	last := b.CreationTimestamp

@@ -63,7 +63,8 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	_, invalid := parseSchedule("schedule", b.Spec.Schedule)
-	if s.SetupProblem = cmp.Or(invalid, s.SetupProblem, s.inputs.Problem); s.SetupProblem.Reason != "" {
+	s.SetupProblem = cmp.Or(invalid, s.SetupProblem, s.inputs.Problem)
+	if s.SetupProblem.Reason != "" {
 		return nil
 	}
 	var data agentrun.Files

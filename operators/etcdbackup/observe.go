@@ -115,7 +115,8 @@ func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
 
 func (r *Reconciler) poll(ctx context.Context, s *state, pod *corev1.Pod) {
 	agent, status, ok := agentrun.Poll(ctx, r.Locate, pod, agentrun.Stored(s.secret).Section(agentrun.BackupAPIPrefix), (*agentapi.Client).Status)
-	if s.agent = agent; !ok {
+	s.agent = agent
+	if !ok {
 		return
 	}
 	status.CredentialsDigest = cmp.Or(s.tenantDigests[status.CredentialsDigest], status.CredentialsDigest)

@@ -94,14 +94,16 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 	case plan.Defragment:
 		h.Defragmented[action.MemberID] = now
 	case plan.Compact:
-		if h.Compacted, h.CompactedRevision = now, action.Number; err != nil {
+		h.Compacted, h.CompactedRevision = now, action.Number
+		if err != nil {
 			h.CompactedRevision = 0
 		}
 	case plan.Disarm: // The next alarm is handled without delay.
 		h.Compacted, h.Defragmented = time.Time{}, map[uint64]time.Time{}
 	default:
 	}
-	if h.LastError = ""; err != nil {
+	h.LastError = ""
+	if err != nil {
 		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, member.DescribeError(err))
 	}
 }

@@ -57,7 +57,8 @@ func (s *session) withRelations(ctx context.Context) (_ *v1alpha1.EtcdCluster, e
 	}
 	var tenants v1alpha1.TenantClusterList
 	err = s.Client.List(ctx, &tenants, client.InNamespace(ec.Namespace), client.MatchingFields{clusterIndex: ec.Name})
-	if ec.Status.Serves = ""; len(tenants.Items) > 0 {
+	ec.Status.Serves = ""
+	if len(tenants.Items) > 0 {
 		ec.Status.Serves = tenants.Items[0].Name
 	}
 	return &ec, err

@@ -98,7 +98,8 @@ func (g *gateway) newDeployment(
 	c Config, size corev1.ResourceRequirements, pullSecrets []corev1.LocalObjectReference,
 ) *appsv1.Deployment {
 	replicas, pod := g.replicas(), g.podSpec(c, size)
-	if pod.ImagePullSecrets = pullSecrets; g.Cluster.Status.Hibernated {
+	pod.ImagePullSecrets = pullSecrets
+	if g.Cluster.Status.Hibernated {
 		replicas = 0
 	}
 	return &appsv1.Deployment{ObjectMeta: g.meta(""), Spec: appsv1.DeploymentSpec{

@@ -33,7 +33,8 @@ func (r *Reconciler) secrets(ctx context.Context, g *gateway) ([]client.Object, 
 	if err != nil {
 		return nil, err
 	}
-	if g.admin = admin; g.target.Imported {
+	g.admin = admin
+	if g.target.Imported {
 		return []client.Object{admin}, r.checkImportedSecrets(ctx, g)
 	}
 	credentials, err := r.credentialsSecret(ctx, g)

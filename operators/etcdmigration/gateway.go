@@ -22,7 +22,8 @@ func (r *Reconciler) observeOwner(ctx context.Context, s *state) error {
 		return nil
 	}
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Direct, s.key(m.Status.Gateway))
-	if s.Gateway.Cluster = ec; ec == nil {
+	s.Gateway.Cluster = ec
+	if ec == nil {
 		return err
 	}
 	if name := ec.TenantName(); name != "" {
@@ -157,7 +158,8 @@ func (s *state) removeOrigin(routing *etcdgatewayapi.Routing) {
 }
 
 func (s *state) setFence(routing *etcdgatewayapi.Routing, f plan.Fence) {
-	if routing.Fences = slices.DeleteFunc(routing.Fences, s.ownsFence); f.ID == "" {
+	routing.Fences = slices.DeleteFunc(routing.Fences, s.ownsFence)
+	if f.ID == "" {
 		return
 	}
 	fence := etcdgatewayapi.Fence{

@@ -80,7 +80,8 @@ func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
 	if options.Seed {
 		options.ScratchDir = pod.RequestScratch(s.scratch, agentrun.SeedScratchNeed(s.Source.Object))
 	}
-	if options.Preflight = role == plan.PreflightRole; !options.Preflight {
+	options.Preflight = role == plan.PreflightRole
+	if !options.Preflight {
 		pod.RestartPolicy, options.Server = corev1.RestartPolicyAlways, pod.Serve(secretName(m), "")
 	}
 	return options.Args()

@@ -160,7 +160,8 @@ func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 
 func (r *Reconciler) pollAgent(ctx context.Context, s *state, pod *corev1.Pod) {
 	agent, status, ok := agentrun.Poll(ctx, r.Locate, pod, s.secret.Data, (*agentapi.Client).MigrateStatus)
-	if s.agent = agent; !ok {
+	s.agent = agent
+	if !ok {
 		return
 	}
 	s.Agent = &plan.Report{

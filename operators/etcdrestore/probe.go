@@ -31,7 +31,8 @@ func (r *Reconciler) probeMembers(ctx context.Context, s *state) {
 		probes.Go(func() {
 			// A member that starts without quorum serves only its metrics, and these need no credentials either.
 			metrics := access.Metrics(ctx, s.Names.MetricsURL(i), revisionMetric, learnerMetric)
-			if m.Revision, m.Learner = int64(metrics[revisionMetric]), metrics[learnerMetric] == 1; err == nil {
+			m.Revision, m.Learner = int64(metrics[revisionMetric]), metrics[learnerMetric] == 1
+			if err == nil {
 				readStatus(ctx, access, s.Names.ClientURL(i), m)
 			}
 		})

@@ -30,7 +30,7 @@ const (
 	notUpToDateReason = "NotUpToDate"
 )
 
-// markValue tells our deleteMachineAnnotation from that of others. Cluster API ignores the value.
+// markValue distinguishes our deleteMachineAnnotation from one set by others. Cluster API ignores the value.
 const markValue = "metapilot"
 
 var clusterAPI = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1beta2"}

@@ -94,7 +94,8 @@ func (r *Reconciler) observe(ctx context.Context, groups []v1alpha1.NodeGroup) (
 		g.Retry = requested != g.Status.LastHandledReconcileAt
 		if name := plan.DeploymentName(g.NodeGroup); name.Name != "" && g.Namespace == r.Namespace {
 			if g.Deployment, err = readDeployment(ctx, r.Direct, name); err != nil {
-				if g.DeploymentError = explainUnreadable(err); g.DeploymentError == "" {
+				g.DeploymentError = explainUnreadable(err)
+				if g.DeploymentError == "" {
 					return obs, fmt.Errorf("reading MachineDeployment %s: %w", name, err)
 				}
 			}

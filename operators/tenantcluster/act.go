@@ -25,8 +25,8 @@ import (
 // settle is how long a write takes to reach the cache.
 const settle = 100 * time.Millisecond
 
-// keep adds the finalizer. It must run before anything is created.
-func (r *Reconciler) keep(ctx context.Context, tc *v1alpha1.TenantCluster) error {
+// addFinalizer adds the finalizer. It must run before anything is created.
+func (r *Reconciler) addFinalizer(ctx context.Context, tc *v1alpha1.TenantCluster) error {
 	before := tc.DeepCopy()
 	if !controllerutil.AddFinalizer(tc, Finalizer) {
 		return nil
@@ -37,7 +37,7 @@ func (r *Reconciler) keep(ctx context.Context, tc *v1alpha1.TenantCluster) error
 // act executes the plan, and reports whether it changed anything.
 func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (changed bool, err error) {
 	if p.Release {
-		return false, r.release(ctx, v)
+		return false, r.deleteProtectedSecrets(ctx, v)
 	}
 	if err := r.record(ctx, tc, p.Record); err != nil {
 		return true, status.IgnoreConflict(err)
@@ -127,7 +127,8 @@ func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v 
 	restart := member.Restart{Pod: pod}
 	access, err := r.etcdAccess(v)
 	if p.Restart.MoveLeader {
-		if restart.Leader = member.EndpointOf(pod); err != nil {
+		restart.Leader = member.EndpointOf(pod)
+		if err != nil {
 			return err
 		}
 	}

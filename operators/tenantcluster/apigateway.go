@@ -38,7 +38,8 @@ func (r *Reconciler) observeAPIGateways(ctx context.Context, obs *plan.Observed,
 	for i := range pods {
 		pod, state := &pods[i], &obs.APIGateway.Pods[i]
 		state.Name, state.Rules = pod.Name, pod.Annotations[plan.APIGatewayRulesAnnotation]
-		if state.Running = gatewayapi.Running(pod) && pod.DeletionTimestamp.IsZero(); state.Running {
+		state.Running = gatewayapi.Running(pod) && pod.DeletionTimestamp.IsZero()
+		if state.Running {
 			reads.Go(func() { readAPIGateway(ctx, obs.Tenant, v.secrets[plan.APIGatewayReader], pod, state) })
 		}
 	}

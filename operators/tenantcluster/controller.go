@@ -27,16 +27,16 @@ import (
 // Owner is the controller's name: in field management, events and metrics.
 const Owner = "master-operator"
 
-// Finalizer keeps a TenantCluster until nothing of its tenant is left.
+// Finalizer blocks the deletion of a TenantCluster until its tenant has been cleaned up.
 const Finalizer = "metapilot.io/tenantcluster"
 
 // Sizer is the controller that applies spec.sizing to a tenant's pods.
 type Sizer = sizer.Sizer
 
-// Reconciler keeps tenants running.
+// Reconciler reconciles TenantClusters.
 type Reconciler struct {
 	Client   client.Client // reads come from the cache
-	Direct   client.Reader // reads of what is not worth a cache
+	Direct   client.Reader // uncached reads
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
 	Config   plan.Config

@@ -36,7 +36,8 @@ func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed
 			return err
 		}
 		seen := etcdGatewayUse(plan.EtcdGatewayURL(names), api.Spec.Template.Spec, pods.Items)
-		if seen.Deployed = gateway.Name != ""; !seen.Deployed && !seen.InTemplate && len(seen.Pods) == 0 {
+		seen.Deployed = gateway.Name != ""
+		if !seen.Deployed && !seen.InTemplate && len(seen.Pods) == 0 {
 			continue
 		}
 		if seen.CADigest, err = r.etcdCADigest(ctx, obs); err != nil {

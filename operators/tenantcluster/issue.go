@@ -110,7 +110,7 @@ func (r *Reconciler) write(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 			return fmt.Errorf("updating Secret %s: %w", client.ObjectKeyFromObject(s), err)
 		}
 	} else if err := r.Client.Create(ctx, s, client.FieldOwner(Owner)); apierrors.IsAlreadyExists(err) {
-		return r.adopt(ctx, v, s, request)
+		return r.adoptSecret(ctx, v, s, request)
 	} else if err != nil {
 		return fmt.Errorf("creating Secret %s: %w", client.ObjectKeyFromObject(s), err)
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// adopt repairs a Secret that the cache misses because it has lost its labels. A CA or signing key keeps its content.
-func (r *Reconciler) adopt(ctx context.Context, v *vault, wanted *corev1.Secret, request plan.Request) error {
+// adoptSecret repairs a Secret that the cache misses because it has lost its labels. A CA or signing key keeps its content.
+func (r *Reconciler) adoptSecret(ctx context.Context, v *vault, wanted *corev1.Secret, request plan.Request) error {
 	have := &corev1.Secret{}
 	if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(wanted), have); err != nil {
 		return err
@@ -101,7 +101,7 @@ func (r *Reconciler) recreateDeleted(ctx context.Context, _ *v1alpha1.TenantClus
 			continue
 		case s.DeletionTimestamp.IsZero() && kept == nil:
 			continue
-		case s.DeletionTimestamp.IsZero(): // it is back
+		case s.DeletionTimestamp.IsZero(): // The Secret has been recreated.
 			err = client.IgnoreNotFound(r.Client.Delete(ctx, kept))
 		case kept == nil:
 			err = client.IgnoreAlreadyExists(r.Client.Create(ctx, copyOf(s)))
@@ -116,8 +116,8 @@ func (r *Reconciler) recreateDeleted(ctx context.Context, _ *v1alpha1.TenantClus
 	return changed, nil
 }
 
-// release deletes all Secrets that have keepFinalizer.
-func (r *Reconciler) release(ctx context.Context, v *vault) error {
+// deleteProtectedSecrets deletes all Secrets that have keepFinalizer.
+func (r *Reconciler) deleteProtectedSecrets(ctx context.Context, v *vault) error {
 	for _, s := range v.secrets {
 		if controllerutil.ContainsFinalizer(s, keepFinalizer) {
 			if err := r.drop(ctx, s); err != nil {
@@ -129,7 +129,7 @@ func (r *Reconciler) release(ctx context.Context, v *vault) error {
 }
 
 func copyOf(s *corev1.Secret) *corev1.Secret {
-	kept := &corev1.Secret{Type: s.Type, Data: maps.Clone(s.Data), Immutable: s.Immutable} // s is the cache's
+	kept := &corev1.Secret{Type: s.Type, Data: maps.Clone(s.Data), Immutable: s.Immutable} // s is shared with the cache
 	kept.Name, kept.Namespace, kept.Labels = s.Name+keptSuffix, s.Namespace, maps.Clone(s.Labels)
 	kept.Annotations = plan.KeepAnnotations()
 	return kept

@@ -53,7 +53,7 @@ func (r *Reconciler) locate(ctx context.Context, obs *plan.Observed) (plan.Locat
 			return location, err
 		}
 	}
-	return location, r.keep(ctx, tc)
+	return location, r.addFinalizer(ctx, tc)
 }
 
 func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, obs *plan.Observed) (plan.Evidence, error) {
@@ -73,7 +73,8 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 		return e, nil
 	}
 	kubeconfig, err := r.ownKubeconfig(ctx, tc)
-	if e.Kubeconfig = kubeconfig != nil; e.Kubeconfig {
+	e.Kubeconfig = kubeconfig != nil
+	if e.Kubeconfig {
 		if _, ca, err := leafOf(kubeconfig); err == nil && len(ca) > 0 {
 			if bundle := pki.Split(ca); len(bundle) > 1 { // During a rotation the signing CA is the first.
 				ca = bundle[0]

@@ -95,7 +95,7 @@ func largest(members []plan.Member) (size int64) {
 	return size
 }
 
-// forget takes a tenant that is gone out of the metrics.
+// forget removes the metrics of a deleted tenant.
 func forget(key client.ObjectKey) {
 	exported.Forget(key)
 	probed.Forget(key)

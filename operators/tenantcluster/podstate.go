@@ -113,7 +113,7 @@ func readContainer(pod *plan.Pod, status *corev1.ContainerStatus) string {
 	return ""
 }
 
-// whyNotReady says in words what a pod waits for.
+// whyNotReady returns a message that explains why a pod is not ready.
 func whyNotReady(pod plan.Pod, detail string) string {
 	exited := pod.LastExit.Reason != ""
 	switch {

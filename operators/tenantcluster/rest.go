@@ -58,7 +58,8 @@ func (r *Reconciler) observeUnwatched(ctx context.Context, key client.ObjectKey,
 	if err != nil || !serving {
 		return obs, err
 	}
-	if obs.Function = r.probeAPI(ctx, tc, v); obs.Function.Fault != "" {
+	obs.Function = r.probeAPI(ctx, tc, v)
+	if obs.Function.Fault != "" {
 		return obs, nil
 	}
 	obs.Function.Members = r.reportedSizes(ctx, tc)

@@ -22,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-// Keys of the tenant's Secrets, as Kubernetes' type kubernetes.io/tls has them.
+// Data keys of the tenant's Secrets. Certificates use the keys of the type kubernetes.io/tls.
 const (
 	certKey       = corev1.TLSCertKey
 	keyKey        = corev1.TLSPrivateKeyKey
@@ -41,7 +41,7 @@ const (
 	keptSuffix = "-kept"
 )
 
-// vault holds a tenant's Secrets as they were read.
+// vault holds a tenant's Secrets and parsed CAs during one reconcile.
 type vault struct {
 	secrets     map[string]*corev1.Secret
 	authorities map[string]*pki.Authority

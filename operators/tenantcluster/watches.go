@@ -75,9 +75,9 @@ func Watched() []client.Object {
 	}
 }
 
-// Cached narrows the cache to what belongs to tenants: the meta cluster may hold far more.
+// Cached restricts the cache to tenants' objects, because the meta cluster may hold many others.
 func Cached() map[client.Object]cache.ByObject {
-	ours, err := labels.Parse(v1alpha1.TenantLabel) // it exists
+	ours, err := labels.Parse(v1alpha1.TenantLabel) // selects objects that have the label
 	utilruntime.Must(err)
 	narrowed := map[client.Object]cache.ByObject{}
 	for _, object := range Watched() {

@@ -143,7 +143,8 @@ func (o *pendingObjects) add(name string) {
 }
 
 func (o *pendingObjects) report(p *keyring.Progress, what, remedy string) {
-	if p.Done, p.Message = o.count == 0, ""; p.Done {
+	p.Done, p.Message = o.count == 0, ""
+	if p.Done {
 		return
 	}
 	listed := strings.Join(o.names, ", ")

@@ -22,7 +22,8 @@ import (
 // object if it was not stored with the first key of the first provider.
 func rewritePage(ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, p *keyring.Progress) error {
 	resources := k.Encryption.Affected()
-	if p.Done = p.Resources >= len(resources); p.Done {
+	p.Done = p.Resources >= len(resources)
+	if p.Done {
 		p.Message = ""
 		return nil
 	}

@@ -106,7 +106,7 @@ func (s *syncer) list(ctx context.Context, resource schema.GroupVersionResource)
 	return count, err
 }
 
-// appliedByUs tells our objects from those that a controller or a user has copied the label to.
+// appliedByUs distinguishes our objects from those to which a controller or a user has copied our label.
 func appliedByUs(object metav1.Object) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager == fieldManager

@@ -48,12 +48,12 @@ func Auto(c *model.Container, r model.Resource) Recommendation {
 
 // Loss is the cost that auto minimizes: idle capacity, plus penalties for shortage and for resizes.
 func Loss(r model.Resource, s model.Score) float64 {
-	return float64(s.Over + underCost[r]*s.Under + changeCost*s.Changes)
+	return float64(s.Over + shortageCost[r]*s.Under + changeCost*s.Changes)
 }
 
-// underCost is the cost of one slot with usage above the request, in the unit of changeCost. For CPU, VPA trades 10 to 20
+// shortageCost is the cost of one slot with usage above the request, in the unit of changeCost. For CPU, VPA trades 10 to 20
 // points of slack for one point of exceedance on service traces. For memory, a shortage is an OOM kill.
-var underCost = [model.Resources]float32{13, 200}
+var shortageCost = [model.Resources]float32{13, 200}
 
 // Learn is Settings.Learn with the default settings.
 func Learn(c *model.Container) {

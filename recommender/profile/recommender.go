@@ -54,7 +54,7 @@ type cachedEvents struct {
 	ok         bool
 }
 
-// Options are the settings of the loop.
+// Options configures the recommender.
 type Options struct {
 	Algorithm string        // default algorithm
 	Period    time.Duration // interval between passes

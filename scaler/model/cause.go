@@ -9,8 +9,8 @@ type Cause struct {
 	Says       string   // the finding, without measured values
 	Helps      string   // the remedy
 	Evidence   []string // the measured values
-	CPU        Effect   // of more CPU
-	Memory     Effect   // of more memory
+	CPU        Effect   // expected effect of adding CPU
+	Memory     Effect   // expected effect of adding memory
 	Replicas   Effect   // of another replica; defaults to that of more CPU
 }
 

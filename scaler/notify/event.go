@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Event is a CloudEvent, version 1.0, in the structured mode of JSON.
+// Event is a CloudEvents 1.0 event in structured JSON mode.
 type Event struct {
 	SpecVersion     string    `json:"specversion"`
 	ID              string    `json:"id"`

@@ -126,14 +126,14 @@ func (h deliveryHeap) Swap(i, j int) {
 	h[i].index, h[j].index = i, j
 }
 
-// Push is for heap.Push.
+// Push implements heap.Interface.
 func (h *deliveryHeap) Push(x any) {
 	item := x.(*delivery)
 	item.index = len(*h)
 	*h = append(*h, item)
 }
 
-// Pop is for heap.Remove.
+// Pop implements heap.Interface.
 func (h *deliveryHeap) Pop() any {
 	last := len(*h) - 1
 	item := (*h)[last]

@@ -54,7 +54,7 @@ type Demand struct {
 	Memory  int64 // bytes, the highest working set
 }
 
-// Step is what happened in one step.
+// Step is the result of one replay interval.
 type Step struct {
 	At       time.Time  // when it ended
 	Size     model.Size // at the end

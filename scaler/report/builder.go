@@ -316,7 +316,7 @@ func (b *Builder) Report() *v1alpha1.FleetReport {
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "FleetReport"},
 		Spec:     v1alpha1.FleetReportSpec{Namespace: o.Namespace, From: metav1.NewTime(o.From), To: metav1.NewTime(o.To), By: o.By, Top: int32(o.Top)},
 		Status: v1alpha1.FleetReportStatus{
-			Total: b.total.api(), Holds: b.topGuards(), Reactions: b.latencySummaries(), Causes: b.topCauses(), Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.caveats(),
+			Total: b.total.toAPI(), Holds: b.topGuards(), Reactions: b.latencySummaries(), Causes: b.topCauses(), Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.caveats(),
 			Hibernation: b.hibernation(),
 		},
 	}
@@ -324,7 +324,7 @@ func (b *Builder) Report() *v1alpha1.FleetReport {
 		lines := slices.SortedFunc(maps.Values(b.lines[i]), byMagnitude)
 		s := v1alpha1.ReportSummary{By: by, More: int32(max(0, len(lines)-o.Top)), Lines: []v1alpha1.ReportLine{}}
 		for _, l := range lines[:min(len(lines), o.Top)] {
-			s.Lines = append(s.Lines, l.api())
+			s.Lines = append(s.Lines, l.toAPI())
 		}
 		r.Status.Summaries = append(r.Status.Summaries, s)
 	}

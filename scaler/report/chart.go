@@ -15,7 +15,7 @@ import (
 
 // Chart is an SVG chart of one component's memory, CPU and decisions over time. Positions are in view box units.
 type Chart struct {
-	ID                               string // of its title in the page
+	ID                               string // HTML ID of the chart's title
 	Namespace, Tenant, Scaler, Title string
 	Says                             string // alternative text
 	Width, Height                    float64
@@ -60,13 +60,13 @@ type mark struct {
 
 // Dimensions of a chart.
 const (
-	width       = 960.0
-	left        = 72.0
-	right       = 838.0
-	panelHeight = 110.0
-	panelGap    = 34.0
-	top         = 30.0
-	lane        = 26.0 // of decisions, below the panels
+	width         = 960.0
+	left          = 72.0
+	right         = 838.0
+	panelHeight   = 110.0
+	panelGap      = 34.0
+	top           = 30.0
+	markRowHeight = 26.0 // height of the row of decision marks below the panels
 )
 
 // More points in a line, or marks in a chart, could not be told apart.
@@ -79,7 +79,7 @@ const (
 func ChartOf(h *History, from, to time.Time) Chart {
 	c := Chart{
 		Namespace: h.Namespace, Tenant: h.Tenant, Scaler: h.Scaler, Title: h.Component, Width: width, Left: left, Right: right, Top: top,
-		Height: top + 2*panelHeight + panelGap + lane + 24,
+		Height: top + 2*panelHeight + panelGap + markRowHeight + 24,
 	}
 	toX := func(t time.Time) float64 {
 		return roundToTenth(left + (right-left)*float64(t.Sub(from))/float64(max(to.Sub(from), 1)))
@@ -89,7 +89,7 @@ func ChartOf(h *History, from, to time.Time) Chart {
 		c.Panels = append(c.Panels, panelOf(h, r, y, from, to, toX))
 		y += panelHeight + panelGap
 	}
-	c.Bottom = y - panelGap + lane
+	c.Bottom = y - panelGap + markRowHeight
 	c.Times = timeTicks(from, to, toX)
 	c.Marks = marksOf(h, from, to, toX)
 	c.Says = c.altText(h)
@@ -103,7 +103,7 @@ type plot struct {
 	class  string
 	name   string
 	points []Point
-	steps  bool // the amount stays until the next point
+	steps  bool // draw a step line
 	dots   bool // the points must not be joined
 }
 
@@ -292,4 +292,4 @@ func (c *Chart) altText(h *History) string {
 }
 
 // Lane returns the vertical position of the marks.
-func (c Chart) Lane() float64 { return c.Bottom - lane/2 }
+func (c Chart) Lane() float64 { return c.Bottom - markRowHeight/2 }

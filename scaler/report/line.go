@@ -29,10 +29,10 @@ func (l *line) count(p *component) {
 	}
 }
 
-func (l *line) api() v1alpha1.ReportLine {
+func (l *line) toAPI() v1alpha1.ReportLine {
 	return v1alpha1.ReportLine{
 		Name: truncate(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.InAPI(l.requested),
-		Done: l.applied.api(), Would: l.pending.api(), Held: l.blocked.api(),
+		Done: l.applied.toAPI(), Would: l.pending.toAPI(), Held: l.blocked.toAPI(),
 		Regrets: int32(l.rollbacks), Escalated: int32(l.escalated), Degraded: int32(l.degraded), Failed: int32(l.failed), OOMKills: int32(l.kills),
 		DryRunRescues: int32(l.dryRunRescues),
 	}
@@ -61,7 +61,7 @@ func coreEquivalent(s model.Size) float64 {
 	return inCores(s.Requests) + inCores(s.Limits)/1e6
 }
 
-// change sums up changes.
+// change counts resizes and restarts, and sums the resources that they add and save.
 type change struct {
 	up, down, restarts int
 	added, saved       model.Size
@@ -96,7 +96,7 @@ func (c *change) addReplicaChange(from, to model.Size) {
 	c.saved = addPods(c.saved, from, max(from.Replicas-to.Replicas, 0))
 }
 
-func (c *change) api() v1alpha1.ReportChange {
+func (c *change) toAPI() v1alpha1.ReportChange {
 	return v1alpha1.ReportChange{
 		Changes: int32(c.up + c.down + c.restarts), Up: int32(c.up), Down: int32(c.down), Restarts: int32(c.restarts), Added: plan.InAPI(c.added), Saved: plan.InAPI(c.saved),
 	}
@@ -139,7 +139,7 @@ func truncate(text string) string {
 		return text
 	}
 	end := maxTextBytes
-	for end > 0 && text[end]&0xC0 == 0x80 { // within a character
+	for end > 0 && text[end]&0xC0 == 0x80 { // UTF-8 continuation byte
 		end--
 	}
 	return text[:end] + "..."

@@ -156,12 +156,12 @@ func (b *Builder) topTenants(score func(*tenant) float64) (found v1alpha1.Report
 	})
 	found.More = int32(max(0, len(all)-b.options.Top))
 	for _, t := range all[:min(len(all), b.options.Top)] {
-		found.Tenants = append(found.Tenants, t.api())
+		found.Tenants = append(found.Tenants, t.toAPI())
 	}
 	return found
 }
 
-func (t *tenant) api() v1alpha1.ReportTenant {
+func (t *tenant) toAPI() v1alpha1.ReportTenant {
 	result := v1alpha1.ReportTenant{
 		Namespace: t.namespace, Name: t.name.name, Scaler: t.scaler, Risk: t.risk(), Risks: t.topReasons(),
 		Added: plan.InAPI(t.pending.added), Saved: plan.InAPI(t.pending.saved),

@@ -114,7 +114,7 @@ func validateRow(row *Row, last bool) error {
 	return nil
 }
 
-// Floors beyond these are typing mistakes.
+// Floors outside this range are rejected as probable typos.
 var (
 	minFloor = Amount{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")}
 	maxFloor = Amount{CPU: resource.MustParse("1k"), Memory: resource.MustParse("4Ti")}

@@ -13,7 +13,7 @@ const Version = 1
 // kind identifies a snapshot file.
 const kind = "metapilot-snapshot"
 
-// Header is the first line.
+// Header is the first line of a snapshot file.
 type Header struct {
 	Kind    string `json:"kind"`
 	Version int    `json:"version"`
@@ -107,8 +107,8 @@ type Advice struct {
 type AdviceSeries struct {
 	Target   []int32 `json:"target"`
 	Upper    []int32 `json:"upper"`
-	Uncapped []int32 `json:"uncapped,omitempty"` // left out if it is the target
-	Peak     []int32 `json:"peak"`               // of a week
+	Uncapped []int32 `json:"uncapped,omitempty"` // omitted if equal to Target
+	Peak     []int32 `json:"peak"`               // weekly peak
 	Gaps     []int32 `json:"gaps,omitempty"`     // percent of the last day; left out if there are none
 	// Older snapshots lack these three.
 	Mean   []int32 `json:"mean,omitempty"`   // of CPU

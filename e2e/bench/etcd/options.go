@@ -39,7 +39,8 @@ func parseFlags() (options, error) {
 		}
 		o.sizes = append(o.sizes, size)
 	}
-	if o.phase = time.Duration(*seconds) * time.Second; o.phase <= 0 || o.rounds < 1 {
+	o.phase = time.Duration(*seconds) * time.Second
+	if o.phase <= 0 || o.rounds < 1 {
 		return o, errors.New("-seconds and -rounds must be positive")
 	}
 	return o, nil

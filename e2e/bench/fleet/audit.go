@@ -42,10 +42,10 @@ func (p *plane) requests() (all []request, err error) {
 	return all, lines.Err()
 }
 
-// what returns the verb and resource, such as "list pods".
-func (r *request) what() string {
+// verbAndResource returns the verb and resource, such as "list pods".
+func (r *request) verbAndResource() string {
 	what := r.Verb + " " + r.ObjectRef.Resource
-	if r.ObjectRef.APIGroup == usageGroup { // or they would be taken for pods themselves
+	if r.ObjectRef.APIGroup == usageGroup { // The metrics API also has a resource named "pods".
 		what += "." + r.ObjectRef.APIGroup
 	}
 	if r.ObjectRef.Subresource != "" {
@@ -54,20 +54,20 @@ func (r *request) what() string {
 	return what
 }
 
-// between counts the requests of a period by verb and resource.
-func between(all []request, from, until time.Time) map[string]int {
+// countRequests counts the requests of a period by verb and resource.
+func countRequests(all []request, from, until time.Time) map[string]int {
 	n := map[string]int{}
 	for i := range all {
 		if r := &all[i]; r.Stage == "ResponseComplete" && r.Verb != "watch" && !r.RequestReceivedTimestamp.Before(from) && r.RequestReceivedTimestamp.Before(until) {
-			n[r.what()]++
+			n[r.verbAndResource()]++
 		}
 	}
 	return n
 }
 
-// unlimited counts unpaginated lists by resource. It skips relists from a resource version, which client-go's reflector
+// countUnpaginatedLists counts unpaginated lists by resource. It skips relists from a resource version, which client-go's reflector
 // sends without a limit so that the watch cache serves them. The metrics API has no pagination, and is counted separately.
-func unlimited(all []request) (lists map[string]int, usage int) {
+func countUnpaginatedLists(all []request) (lists map[string]int, usage int) {
 	lists = map[string]int{}
 	for i := range all {
 		r := &all[i]
@@ -80,11 +80,11 @@ func unlimited(all []request) (lists map[string]int, usage int) {
 		}
 		uri, err := url.ParseRequestURI(r.RequestURI)
 		if err != nil {
-			lists[r.what()]++
+			lists[r.verbAndResource()]++
 			continue
 		}
 		if version := uri.Query().Get("resourceVersion"); uri.Query().Get("limit") == "" && (version == "" || version == "0") {
-			lists[r.what()]++
+			lists[r.verbAndResource()]++
 		}
 	}
 	return lists, usage

@@ -32,14 +32,14 @@ func TestAuditLogCountsRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, usage := unlimited(all); !maps.Equal(got, map[string]int{"list pods": 1}) || usage != 1 {
+	if got, usage := countUnpaginatedLists(all); !maps.Equal(got, map[string]int{"list pods": 1}) || usage != 1 {
 		t.Errorf("lists without limit are %v and %d of usage, want one of pods and one of usage", got, usage)
 	}
 	from := time.Date(2026, 11, 24, 4, 0, 2, 0, time.UTC)
-	if got, want := between(all, from, from.Add(2*time.Second)), map[string]int{"list pods": 1, "list pods.metrics.k8s.io": 1}; !maps.Equal(got, want) {
+	if got, want := countRequests(all, from, from.Add(2*time.Second)), map[string]int{"list pods": 1, "list pods.metrics.k8s.io": 1}; !maps.Equal(got, want) {
 		t.Errorf("in two seconds came %v, want %v", got, want)
 	}
-	if got, want := between(all, from.Add(2*time.Second), from.Add(time.Hour)), map[string]int{"patch clusterscalers/status": 1}; !maps.Equal(got, want) {
+	if got, want := countRequests(all, from.Add(2*time.Second), from.Add(time.Hour)), map[string]int{"patch clusterscalers/status": 1}; !maps.Equal(got, want) {
 		t.Errorf("after that came %v, want %v", got, want)
 	}
 }
@@ -102,7 +102,7 @@ func TestManifestOfATenant(t *testing.T) {
 }
 
 func TestReadingIsOfItsPod(t *testing.T) {
-	got := string(reading(nil, 3, &components[0]))
+	got := string(appendPodMetrics(nil, 3, &components[0]))
 	for _, part := range []string{`"name":"etcd-0","namespace":"tc-tenant-00003"`, `"name":"etcd","usage":{"cpu":"`} {
 		if !strings.Contains(got, part) {
 			t.Errorf("%s lacks %s", got, part)
@@ -133,7 +133,7 @@ func TestTargetsApplyToOneSize(t *testing.T) {
 func TestLimitsAreExtrapolated(t *testing.T) {
 	some := figures{tenants: 1000, rss: 136, cores: 0.1, sweeps: []float64{1}, waits: []float64{0.5}}
 	more := figures{tenants: 2000, rss: 236, cores: 0.1, sweeps: []float64{2}, waits: []float64{0.4}}
-	for _, row := range limits(sizesOf(append(some.rows(), more.rows()...))) {
+	for _, row := range extrapolateLimits(sizesOf(append(some.rows(), more.rows()...))) {
 		switch {
 		case row.Metric == "tenants_until_rss" && (row.Ours == nil || *row.Ours != 15_000),
 			row.Metric == "tenants_until_sweep" && (row.Ours == nil || *row.Ours != 30_000),
@@ -146,7 +146,7 @@ func TestLimitsAreExtrapolated(t *testing.T) {
 
 func TestPictureHasEveryFigure(t *testing.T) {
 	few, many := figures{tenants: 100, rss: 88, sweeps: []float64{1}, waits: []float64{0.5}}, figures{tenants: 1000, rss: 123, sweeps: []float64{2}, waits: []float64{0.75}}
-	all := sizesOf(append(others(append(few.rows(), many.rows()...), []int{1000}), many.rows()...)) // the larger one is measured again
+	all := sizesOf(append(rowsOfSkippedSizes(append(few.rows(), many.rows()...), []int{1000}), many.rows()...)) // the larger one is measured again
 	got := picture(all)
 	for _, part := range []string{">88<", ">123<", ">0.75<", "aim 1536", ">1000<", "s from kill to size"} {
 		if !strings.Contains(got, part) {

@@ -140,7 +140,7 @@ func (p *plane) awaitLoaded(ctx context.Context, tenants int) error {
 	} {
 		for {
 			n, err := p.count(ctx, one.list)
-			if err != nil && !apierrors.IsTimeout(err) { // its cache is behind what was written
+			if err != nil && !apierrors.IsTimeout(err) { // A timeout means that the watch cache is still catching up.
 				return err
 			}
 			if n == one.want {

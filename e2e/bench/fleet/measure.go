@@ -38,7 +38,7 @@ func measure(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	rows := others(before, o.sizes)
+	rows := rowsOfSkippedSizes(before, o.sizes)
 	for _, tenants := range o.sizes {
 		f, err := measureOne(ctx, o, filepath.Join(folder, "cluster-scaler"), tenants)
 		if err != nil {
@@ -47,7 +47,7 @@ func measure(ctx context.Context, o options) error {
 		rows = append(rows, f.rows()...)
 	}
 	all := sizesOf(rows)
-	rows = append(rows, limits(all)...)
+	rows = append(rows, extrapolateLimits(all)...)
 	if err := os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(picture(all)), 0o644); err != nil {
 		return err
 	}
@@ -62,8 +62,8 @@ func label(tenants int) string {
 	return fmt.Sprint(tenants)
 }
 
-// others returns the earlier rows of the sizes that this run skips, so that each size can be measured alone.
-func others(before []bench.Row, now []int) (kept []bench.Row) {
+// rowsOfSkippedSizes returns the earlier rows of the sizes that this run skips, so that each size can be measured alone.
+func rowsOfSkippedSizes(before []bench.Row, now []int) (kept []bench.Row) {
 	for _, r := range before {
 		if n := tenantsOf(r.Metric); n > 0 && !slices.Contains(now, n) {
 			kept = append(kept, r)
@@ -143,8 +143,8 @@ func (f *figures) rows() []bench.Row {
 	}
 }
 
-// limits extrapolates linearly, from the two largest sizes, at how many tenants each target would be missed.
-func limits(all []size) (rows []bench.Row) {
+// extrapolateLimits extrapolates linearly, from the two largest sizes, at how many tenants each target would be missed.
+func extrapolateLimits(all []size) (rows []bench.Row) {
 	if len(all) < 2 {
 		return nil
 	}

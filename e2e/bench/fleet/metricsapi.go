@@ -92,7 +92,7 @@ func (m *metricsAPI) listPods(w http.ResponseWriter, compress bool) {
 			if i+j > 0 {
 				chunk = append(chunk, ',')
 			}
-			chunk = reading(chunk, i, &components[j])
+			chunk = appendPodMetrics(chunk, i, &components[j])
 		}
 		if _, err := into.Write(chunk); err != nil {
 			return
@@ -101,8 +101,8 @@ func (m *metricsAPI) listPods(w http.ResponseWriter, compress bool) {
 	_, _ = io.WriteString(into, "]}\n")
 }
 
-// reading appends a pod's PodMetrics, with 10% noise and a timestamp that differs between nodes.
-func reading(into []byte, i int, c *part) []byte {
+// appendPodMetrics appends a pod's PodMetrics, with 10% noise and a timestamp that differs between nodes.
+func appendPodMetrics(into []byte, i int, c *part) []byte {
 	at := time.Now().Add(-time.Duration(i/tenantsPerNode%15) * time.Second).Truncate(resolution).Add(time.Duration(i/tenantsPerNode%15) * time.Second)
 	noise := 0.9 + 0.2*rand.Float64()
 	return fmt.Appendf(into, `{"metadata":{"name":"%s","namespace":"%s","creationTimestamp":"%s","labels":{"app.kubernetes.io/component":"control-plane",`+

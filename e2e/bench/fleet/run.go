@@ -235,7 +235,7 @@ func (r *run) measureIdle(ctx context.Context) error {
 		return err
 	}
 	r.figures.rest = map[string]float64{}
-	for what, n := range between(all[known:], before.At, now.At) {
+	for what, n := range countRequests(all[known:], before.At, now.At) {
 		r.figures.rest[what] = float64(n) / lasted.Seconds()
 	}
 	fmt.Printf("%d tenants: idle at %.0f MiB (peak %.0f), %.3f cores, %.0f scrapes, requests per second: %v\n",
@@ -272,6 +272,6 @@ func (r *run) countLists(context.Context) error {
 	if len(all) == 0 {
 		return errors.New("the audit log has no request of the cluster-scaler")
 	}
-	r.figures.unlimited, r.figures.usageLists = unlimited(all)
+	r.figures.unlimited, r.figures.usageLists = countUnpaginatedLists(all)
 	return nil
 }

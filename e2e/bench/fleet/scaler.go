@@ -73,7 +73,7 @@ func sumOf(raw []byte, name string, labels ...string) (sum float64, err error) {
 	return sum, nil
 }
 
-// cutLast cuts at the last space: values of labels may have some.
+// cutLast splits at the last space, because label values may contain spaces.
 func cutLast(line string) (before, after string, found bool) {
 	i := strings.LastIndexByte(line, ' ')
 	if i < 0 {

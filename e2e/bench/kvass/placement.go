@@ -15,7 +15,7 @@ const (
 	allSeries = 94e6
 	limit     = 750_000
 	minShards = 126 // total series divided by the capacity
-	compared  = 140 // shards, of which a tenth is free on average
+	compared  = 140 // number of shards; leaves 10% headroom on average
 )
 
 // placement compares the planner with the other strategies.

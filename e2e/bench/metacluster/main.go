@@ -1,4 +1,4 @@
-// Command metacluster (bench) measures how long a warm up of the meta cluster takes, and what its parts use at rest.
+// Command metacluster measures the meta cluster's startup time with warm caches, and its idle resource usage.
 package main
 
 import (

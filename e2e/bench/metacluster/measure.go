@@ -17,12 +17,12 @@ import (
 const (
 	aimUpSeconds      = 60
 	aimTestenvSeconds = 6
-	settle            = 30 * time.Second // until the work of starting is over
+	settle            = 30 * time.Second // wait for the startup load to end
 )
 
 // measure times several starts of a new meta cluster with cached binaries, and measures the last one's memory.
 func measure(ctx context.Context, metacluster, folder string, runs int) error {
-	// One run first, so that nothing is left to build or to install.
+	// A warm-up run keeps build and installation time out of the measurement.
 	if err := runCommands(ctx, metacluster, "down", "up"); err != nil {
 		return err
 	}

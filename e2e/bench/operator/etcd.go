@@ -64,7 +64,8 @@ func (e *etcdServer) Range(ctx context.Context, r *etcdserverpb.RangeRequest) (*
 			continue
 		}
 		response.Count++
-		if response.More = r.Limit > 0 && response.Count > r.Limit; !response.More && !r.CountOnly {
+		response.More = r.Limit > 0 && response.Count > r.Limit
+		if !response.More && !r.CountOnly {
 			response.Kvs = append(response.Kvs, kv)
 		}
 	}

@@ -27,7 +27,7 @@ func (d *dataset) replay(build func() recommender) trace.Results {
 	for i, s := range d.series {
 		by := build()
 		all[i] = trace.Score(s, warmUp, trace.Follow(func(sample int) float64 {
-			return by.see(only, model.CPU, s.Points[sample])
+			return by.addSample(singleReplica, model.CPU, s.Points[sample])
 		}))
 	}
 	return all

@@ -1,5 +1,5 @@
-// Command recommender (bench) replays usage traces and seeded synthetic series through every algorithm of ours and through VPA's own packages, under
-// one rule: a change is applied when it is above 10 %.
+// Command recommender replays usage traces and seeded synthetic series through Metapilot's algorithms and through VPA.
+// For both, a recommendation is applied when it differs from the current size by more than 10%.
 package main
 
 import (

@@ -10,11 +10,11 @@ import (
 
 // recommender is an algorithm under test. It takes a sample and returns a request, or 0 if it has none.
 type recommender interface {
-	see(replica string, r model.Resource, p trace.Point) float64
-	killed(replica string, at time.Time, limit float64) float64
+	addSample(replica string, r model.Resource, p trace.Point) float64
+	addOOMKill(replica string, at time.Time, limit float64) float64
 }
 
-// ours is one of our algorithms.
+// ours adapts one of Metapilot's algorithms to the recommender interface.
 type ours struct {
 	c        *model.Container
 	a        estimator.Algorithm
@@ -34,13 +34,13 @@ func newAuto(settings estimator.Settings) *ours {
 	return &ours{c: model.NewContainer(), a: a, settings: settings}
 }
 
-func (o *ours) see(replica string, r model.Resource, p trace.Point) float64 {
+func (o *ours) addSample(replica string, r model.Resource, p trace.Point) float64 {
 	o.c.Add(p.At, r, model.Sample{Replica: replica, At: p.At, Amount: p.Amount})
 	o.settings.Learn(o.c)
 	return o.limit(r, p.At)
 }
 
-func (o *ours) killed(replica string, at time.Time, limit float64) float64 {
+func (o *ours) addOOMKill(replica string, at time.Time, limit float64) float64 {
 	o.c.OOM(at, model.Kill{Replica: replica, At: at, Limit: int64(limit)})
 	return o.limit(model.Memory, at)
 }
@@ -52,5 +52,5 @@ func (o *ours) limit(r model.Resource, now time.Time) float64 {
 	return l.Target
 }
 
-// only is the replica of a workload that has one.
-const only = "pod-0"
+// singleReplica is the replica of a workload that has one.
+const singleReplica = "pod-0"

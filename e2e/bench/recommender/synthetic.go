@@ -20,55 +20,55 @@ var epoch = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 
 func auto() recommender { return newOurs("auto") }
 
-func itself() recommender { return newVPA() }
+func upstreamVPA() recommender { return newVPA() }
 
 func syntheticRows(seed uint64) []bench.Row {
 	var rows []bench.Row
 	for _, to := range []struct{ gib, bound float64 }{{1, 2}, {4, 3}, {16, 4}} {
-		rows = append(rows, bench.AtMost(fmt.Sprintf("oom_kills_to_%ggib", to.gib), "", killsTo(auto(), to.gib), to.bound,
-			"kills from 237 MiB on").Beside(vpaItself, killsTo(itself(), to.gib)))
+		rows = append(rows, bench.AtMost(fmt.Sprintf("oom_kills_to_%ggib", to.gib), "", oomKillsToReach(auto(), to.gib), to.bound,
+			"kills from 237 MiB on").Beside(vpaItself, oomKillsToReach(upstreamVPA(), to.gib)))
 	}
 	for _, replicas := range []int{3, 12} {
-		rows = append(rows, atLeast(fmt.Sprintf("replica_oom_remembered_days_1_of_%d", replicas), "d", remembered(auto(), replicas), 7,
-			"one replica killed at 2 GiB, all use 800 MiB; until less than 2 GiB is recommended, 30 at most").Beside(vpaItself, remembered(itself(), replicas)))
+		rows = append(rows, atLeast(fmt.Sprintf("replica_oom_remembered_days_1_of_%d", replicas), "d", oomRetentionDays(auto(), replicas), 7,
+			"one replica killed at 2 GiB, all use 800 MiB; until less than 2 GiB is recommended, 30 at most").Beside(vpaItself, oomRetentionDays(upstreamVPA(), replicas)))
 	}
-	rows = append(rows, bench.AtMost("cpu_step_up_seconds", "s", stepUp(auto()), 120,
-		"0.2 to 2 cores after a day; samples every minute, until 2 are recommended").Beside(vpaItself, stepUp(itself())))
+	rows = append(rows, bench.AtMost("cpu_step_up_seconds", "s", cpuStepDelay(auto()), 120,
+		"0.2 to 2 cores after a day; samples every minute, until 2 are recommended").Beside(vpaItself, cpuStepDelay(upstreamVPA())))
 	saved, slack := growth(seed, auto)
-	theirSaved, theirSlack := growth(seed, itself)
+	theirSaved, theirSlack := growth(seed, upstreamVPA)
 	rows = append(rows, atLeast("growth_saved_percent", "%", saved, 95, "leaks and ramps that never exceed what is recommended").Beside(vpaItself, theirSaved),
 		bench.Plain("growth_slack_percent", "%", slack, "the same series").Beside(vpaItself, theirSlack))
-	rows = append(rows, bench.AtMost("memory_rhythm_over_peak", "", rhythm(auto()), 1.35,
-		"highest recommendation over the peak, from the third day of memory that triples every day").Beside(vpaItself, rhythm(itself())))
+	rows = append(rows, bench.AtMost("memory_rhythm_over_peak", "", dailyCycleOvershoot(auto()), 1.35,
+		"highest recommendation over the peak, from the third day of memory that triples every day").Beside(vpaItself, dailyCycleOvershoot(upstreamVPA())))
 	return append(rows, scaleRows()...)
 }
 
-// atLeast is a row whose aim is a lower bound.
+// atLeast returns a row that passes if our result is at least bound.
 func atLeast(metric, unit string, ours, bound float64, how string) bench.Row {
 	row, holds := bench.Plain(metric, unit, ours, how), ours >= bound
 	row.Aim, row.Holds = fmt.Sprintf(">= %g", bound), &holds
 	return row
 }
 
-// killsTo counts the consecutive OOM kills that it takes to reach a limit.
-func killsTo(by recommender, gib float64) (kills float64) {
+// oomKillsToReach counts the consecutive OOM kills that it takes to reach a limit.
+func oomKillsToReach(by recommender, gib float64) (kills float64) {
 	limit, at := 237.0*mi, epoch
 	for ; limit < gib*1024*mi && kills < 100; kills++ {
-		by.see(only, model.Memory, trace.Point{At: at, Amount: limit * 0.99})
-		limit = max(limit, by.killed(only, at.Add(time.Minute), limit))
+		by.addSample(singleReplica, model.Memory, trace.Point{At: at, Amount: limit * 0.99})
+		limit = max(limit, by.addOOMKill(singleReplica, at.Add(time.Minute), limit))
 		at = at.Add(2 * time.Minute)
 	}
 	return kills
 }
 
-// remembered is for how many days a kill of one replica keeps the target up; 0 if it does not raise it.
-func remembered(by recommender, replicas int) float64 {
+// oomRetentionDays returns how many days one replica's OOM kill keeps the target raised, or 0 if it never raises it.
+func oomRetentionDays(by recommender, replicas int) float64 {
 	const limit, use, most = 2048 * mi, 800 * mi, 30 * 24
 	at, target := epoch, 0.0
 	hour := func() {
 		for minute := 0; minute < 60; minute += 5 {
 			for i := range replicas {
-				target = by.see(fmt.Sprint("pod-", i), model.Memory, trace.Point{At: at, Amount: use})
+				target = by.addSample(fmt.Sprint("pod-", i), model.Memory, trace.Point{At: at, Amount: use})
 			}
 			at = at.Add(5 * time.Minute)
 		}
@@ -76,7 +76,7 @@ func remembered(by recommender, replicas int) float64 {
 	for range 25 {
 		hour()
 	}
-	if by.killed(only, at, limit) < limit {
+	if by.addOOMKill(singleReplica, at, limit) < limit {
 		return 0
 	}
 	for hours := range most {
@@ -87,15 +87,15 @@ func remembered(by recommender, replicas int) float64 {
 	return most / 24
 }
 
-// stepUp measures how long the recommendation takes to follow a step in CPU usage.
-func stepUp(by recommender) float64 {
+// cpuStepDelay measures how long the recommendation takes to follow a step in CPU usage.
+func cpuStepDelay(by recommender) float64 {
 	at := epoch
 	for ; at.Before(epoch.Add(24 * time.Hour)); at = at.Add(time.Minute) {
-		by.see(only, model.CPU, trace.Point{At: at, Amount: 200})
+		by.addSample(singleReplica, model.CPU, trace.Point{At: at, Amount: 200})
 	}
 	for step := at; at.Before(step.Add(24 * time.Hour)); at = at.Add(time.Minute) {
-		if by.see(only, model.CPU, trace.Point{At: at, Amount: 2000}) >= 2000 {
-			return at.Sub(step).Seconds() + 60 // a sample is there a minute after what it tells began
+		if by.addSample(singleReplica, model.CPU, trace.Point{At: at, Amount: 2000}) >= 2000 {
+			return at.Sub(step).Seconds() + 60 // A sample arrives at the end of the minute that it covers.
 		}
 	}
 	return 24 * 3600
@@ -106,7 +106,7 @@ func growth(seed uint64, build func() recommender) (saved, slack float64) {
 	const series = 200
 	random := rand.New(rand.NewPCG(seed, 11))
 	for range series {
-		kept, left := grow(random, build())
+		kept, left := simulateGrowth(random, build())
 		if kept {
 			saved++
 		}
@@ -115,9 +115,9 @@ func growth(seed uint64, build func() recommender) (saved, slack float64) {
 	return 100 * saved / series, 100 * slack / series
 }
 
-// grow is six quiet hours, and then twelve in which memory grows by 1 to 600 % of its start an hour; noise is 2 %. What is recommended holds a
-// minute later.
-func grow(random *rand.Rand, by recommender) (kept bool, slack float64) {
+// simulateGrowth simulates six flat hours, then twelve in which memory grows by 1% to 600% of its initial value per
+// hour, with 2% noise. Recommendations take effect a minute late. kept is true if usage never exceeded the limit.
+func simulateGrowth(random *rand.Rand, by recommender) (kept bool, slack float64) {
 	base, rate := (100+1900*random.Float64())*mi, 0.01*math.Pow(600, random.Float64())
 	limit, next := 0.0, 0.0
 	kept = true
@@ -128,7 +128,7 @@ func grow(random *rand.Rand, by recommender) (kept bool, slack float64) {
 			slack += max(0, 1-use/limit) / (17 * 60)
 		}
 		limit = next
-		target := by.see(only, model.Memory, trace.Point{At: epoch.Add(time.Duration(minute) * time.Minute), Amount: use})
+		target := by.addSample(singleReplica, model.Memory, trace.Point{At: epoch.Add(time.Duration(minute) * time.Minute), Amount: use})
 		if minute < 60 || math.Abs(target-limit) > trace.ChangeThreshold*limit {
 			next = target
 		}
@@ -136,12 +136,12 @@ func grow(random *rand.Rand, by recommender) (kept bool, slack float64) {
 	return kept, slack
 }
 
-// rhythm returns the highest recommendation for memory with a daily cycle, as a multiple of the daily peak.
-func rhythm(by recommender) (highest float64) {
+// dailyCycleOvershoot returns the highest recommendation for memory with a daily cycle, as a multiple of the daily peak.
+func dailyCycleOvershoot(by recommender) (highest float64) {
 	const peak = 3000 * mi
 	for slot := range 7 * model.Day {
 		use := peak * (2 - math.Cos(2*math.Pi*float64(slot)/model.Day)) / 3
-		target := by.see(only, model.Memory, trace.Point{At: epoch.Add(time.Duration(slot) * model.Slot), Amount: use})
+		target := by.addSample(singleReplica, model.Memory, trace.Point{At: epoch.Add(time.Duration(slot) * model.Slot), Amount: use})
 		if slot >= 2*model.Day {
 			highest = max(highest, target/peak)
 		}
@@ -157,11 +157,11 @@ func scaleRows() []bench.Row {
 	before := heap()
 	for i := range all {
 		all[i] = model.NewContainer()
-		live(all[i], i, 0, model.Day)
+		simulateUsage(all[i], i, 0, model.Day)
 	}
 	used := float64(heap()-before) / mi * times
 	for i, c := range all {
-		live(c, i, model.Day, 3*model.Day)
+		simulateUsage(c, i, model.Day, 3*model.Day)
 	}
 	began := cpuSeconds()
 	for _, c := range all {
@@ -171,7 +171,7 @@ func scaleRows() []bench.Row {
 		}
 	}
 	pass := (cpuSeconds() - began) * times
-	saved, other := restart(all)
+	saved, other := restoreCheckpoints(all)
 	return []bench.Row{
 		bench.AtMost("heap_mib_100k", "MiB", used, 400, "ten times 10,000 with a day of history"),
 		bench.AtMost("pass_seconds_100k", "s", pass, 5, "CPU time, ten times 10,000, all algorithms scored on three days, at night"),
@@ -180,21 +180,21 @@ func scaleRows() []bench.Row {
 	}
 }
 
-// live simulates usage that rises during the day, and is low in its last eight hours.
-func live(c *model.Container, i, from, to int) {
+// simulateUsage simulates usage that rises during the day, and is low in its last eight hours.
+func simulateUsage(c *model.Container, i, from, to int) {
 	for slot := from; slot < to; slot++ {
 		at, cpu := epoch.Add(time.Duration(slot)*model.Slot), float64(i+slot%model.Day)
 		if slot%model.Day >= model.Day*2/3 {
 			cpu /= 8
 		}
 		for r, amount := range []float64{cpu, mi * float64(100+slot%model.Day)} {
-			c.Add(at, model.Resource(r), model.Sample{Replica: only, At: at, Amount: amount})
+			c.Add(at, model.Resource(r), model.Sample{Replica: singleReplica, At: at, Amount: amount})
 		}
 	}
 }
 
-// restart restores all containers from checkpoints, and counts the recommendations that change.
-func restart(all []*model.Container) (saved, other float64) {
+// restoreCheckpoints restores all containers from checkpoints, and counts the recommendations that change.
+func restoreCheckpoints(all []*model.Container) (saved, other float64) {
 	for _, c := range all {
 		state := c.Save()
 		saved += float64(len(state))

@@ -13,12 +13,12 @@ type theirs struct{ *vpa.Recommender }
 
 func newVPA() theirs { return theirs{vpa.New(vpa.Default)} }
 
-func (v theirs) see(replica string, r model.Resource, p trace.Point) float64 {
+func (v theirs) addSample(replica string, r model.Resource, p trace.Point) float64 {
 	v.See(replica, r, p.At, p.Amount)
 	return v.Recommended()[r].Target
 }
 
-func (v theirs) killed(replica string, at time.Time, limit float64) float64 {
+func (v theirs) addOOMKill(replica string, at time.Time, limit float64) float64 {
 	v.Killed(replica, at, limit)
 	return v.Recommended()[model.Memory].Target
 }

@@ -26,13 +26,13 @@ func TestVPAIsEqualToVPAsOwnPackages(t *testing.T) {
 			for _, pod := range pods {
 				amounts := [model.Resources]float64{float64(random.IntN(3000)), float64(100<<20 + random.Int64N(4<<30))}
 				for r, amount := range amounts {
-					theirs.see(pod, model.Resource(r), trace.Point{At: at, Amount: amount})
+					theirs.addSample(pod, model.Resource(r), trace.Point{At: at, Amount: amount})
 					c.Add(at, model.Resource(r), model.Sample{Replica: pod, At: at, Amount: amount})
 				}
 			}
 			if random.IntN(1500) == 0 {
 				limit := 6<<30 + random.Int64N(2<<30)
-				theirs.killed(pods[0], at, float64(limit))
+				theirs.addOOMKill(pods[0], at, float64(limit))
 				c.OOM(at, model.Kill{Replica: pods[0], At: at, Limit: limit})
 			}
 			compareWithVPA(t, seed, at, theirs, c)

@@ -15,7 +15,7 @@ import (
 // module is where VPA's manifests are read from; e2e/components/vpa pins its version.
 const module = "k8s.io/autoscaler/vertical-pod-autoscaler"
 
-// The files that VPA's own installation applies, in the module's folder deploy.
+// The files in the module's deploy directory that VPA's installer applies.
 var (
 	crdFiles      = []string{"vpa-v1-crd-gen.yaml"}
 	workloadFiles = []string{
@@ -24,22 +24,22 @@ var (
 	}
 )
 
-// manifests are VPA's own, as its module has them.
+// manifests holds VPA's unmodified upstream manifests.
 type manifests struct {
 	crds      string
 	workloads string // Deployments, and what they need
 }
 
-func read(ctx context.Context, store component.Store) (m manifests, err error) {
+func readManifests(ctx context.Context, store component.Store) (m manifests, err error) {
 	folder, err := download(ctx, filepath.Join(store.Source, component.VPA))
 	if err != nil {
 		return m, err
 	}
 	folder = filepath.Join(folder, "deploy")
-	if m.crds, err = join(folder, crdFiles); err != nil {
+	if m.crds, err = concatManifests(folder, crdFiles); err != nil {
 		return m, err
 	}
-	m.workloads, err = join(folder, workloadFiles)
+	m.workloads, err = concatManifests(folder, workloadFiles)
 	return m, err
 }
 
@@ -59,7 +59,7 @@ func download(ctx context.Context, pinned string) (string, error) {
 	return found.Dir, nil
 }
 
-func join(folder string, files []string) (string, error) {
+func concatManifests(folder string, files []string) (string, error) {
 	var all []string
 	for _, file := range files {
 		raw, err := os.ReadFile(filepath.Join(folder, file))

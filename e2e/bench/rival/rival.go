@@ -18,19 +18,19 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
-	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
+	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // needed to load images into nodes
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // Names that VPA's manifests and binaries use.
 const (
-	Namespace = "kube-system" // where its programs run
+	Namespace = "kube-system" // where VPA's controllers run
 
 	certificates = "vpa-tls-certs"            // the Secret that the admission controller mounts
 	service      = "vpa-webhook"              // the Service under which it registers itself
 	webhook      = "vpa-webhook-config"       // its MutatingWebhookConfiguration
 	lease        = "vpa-admission-controller" // the Lease that it renews once it is registered
-	kind         = "verticalpodautoscalers"   // of its objects
+	kind         = "verticalpodautoscalers"   // the resource name of VPA objects
 	checkpoints  = "verticalpodautoscalercheckpoints"
 	group        = ".autoscaling.k8s.io"
 )
@@ -40,8 +40,8 @@ const (
 	validity       = 365 * 24 * time.Hour // of certificates: longer than any meta cluster lives
 )
 
-// programs are the names of VPA's binaries and Deployments.
-var programs = []string{component.VPARecommender, component.VPAUpdater, component.VPAAdmission}
+// controllers are the names of VPA's binaries and Deployments.
+var controllers = []string{component.VPARecommender, component.VPAUpdater, component.VPAAdmission}
 
 // Install builds and deploys VPA, and returns when its webhook is registered, which the updater requires. It is
 // idempotent.
@@ -50,11 +50,11 @@ func Install(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) erro
 	if err != nil {
 		return err
 	}
-	built, err := cluster.Build(ctx, store, r, programs...)
+	built, err := cluster.Build(ctx, store, r, controllers...)
 	if err != nil {
 		return err
 	}
-	for _, name := range programs {
+	for _, name := range controllers {
 		if err := c.Load(ctx, r, built[name]); err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func start(ctx context.Context, c *cluster.Cluster, store component.Store, built
 	if err != nil {
 		return err
 	}
-	m, err := read(ctx, store)
+	m, err := readManifests(ctx, store)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func ensureCertificates(ctx context.Context, client kubernetes.Interface, now ti
 	return nil
 }
 
-// newCertificates has the file names that the admission controller looks for by default.
+// newCertificates generates the webhook's certificates, keyed by the admission controller's default file names.
 func newCertificates(now time.Time) (map[string][]byte, error) {
 	ca, err := pki.NewAuthority("vpa webhook", now, validity)
 	if err != nil {
@@ -128,7 +128,7 @@ func newCertificates(now time.Time) (map[string][]byte, error) {
 // awaitReady waits for the rollouts, and then for a renewal of the Lease. The admission controller registers its webhook
 // 10 s after it starts, and renews the Lease only after that.
 func awaitReady(ctx context.Context, c *cluster.Cluster, client kubernetes.Interface) error {
-	for _, name := range programs {
+	for _, name := range controllers {
 		if err := kubectl(ctx, c, "--namespace", Namespace, "rollout", "status", "deployment/"+name, "--timeout=2m"); err != nil {
 			return err
 		}
@@ -150,12 +150,12 @@ func Remove(ctx context.Context, c *cluster.Cluster) error {
 	if err != nil {
 		return err
 	}
-	m, err := read(ctx, store)
+	m, err := readManifests(ctx, store)
 	if err != nil {
 		return err
 	}
 	// The pods must be gone first, or a starting admission controller would register its webhook again.
-	deployments := append([]string{"deployment", "--cascade=foreground"}, programs...)
+	deployments := append([]string{"deployment", "--cascade=foreground"}, controllers...)
 	for _, args := range [][]string{
 		deployments,
 		{"mutatingwebhookconfiguration", webhook},
@@ -169,7 +169,7 @@ func Remove(ctx context.Context, c *cluster.Cluster) error {
 	return remove(ctx, c, m.workloads+"\n---\n"+m.crds, "-f", "-")
 }
 
-// remove deletes and waits until it is gone.
+// remove runs kubectl delete, and waits until the objects are gone.
 func remove(ctx context.Context, c *cluster.Cluster, manifests string, what ...string) error {
 	cmd := c.Kubectl(ctx, append([]string{"--namespace", Namespace, "delete", "--ignore-not-found", "--timeout=2m"}, what...)...)
 	cmd.Stdin = strings.NewReader(manifests)

@@ -1,4 +1,4 @@
-// Command pause holds a pod's namespaces: it waits until it is told to end, and reaps orphans if it is the pod's first process.
+// Command pause holds a pod's namespaces open until it is terminated. As PID 1, it also reaps orphaned processes.
 package main
 
 import (

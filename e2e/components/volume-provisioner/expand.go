@@ -18,7 +18,7 @@ import (
 const expandRetry = 10 * time.Second
 
 // watchExpansions grants the size that a claim on this node requests. A folder has no size, so only the objects change.
-func (f folders) watchExpansions(ctx context.Context, client kubernetes.Interface) error {
+func (f localProvisioner) watchExpansions(ctx context.Context, client kubernetes.Interface) error {
 	factory := informers.NewSharedInformerFactory(client, expandRetry)
 	handle := func(o any) {
 		claim := o.(*corev1.PersistentVolumeClaim)
@@ -33,7 +33,7 @@ func (f folders) watchExpansions(ctx context.Context, client kubernetes.Interfac
 	return err
 }
 
-func (f folders) expand(ctx context.Context, client kubernetes.Interface, claim *corev1.PersistentVolumeClaim) error {
+func (f localProvisioner) expand(ctx context.Context, client kubernetes.Interface, claim *corev1.PersistentVolumeClaim) error {
 	size := claim.Spec.Resources.Requests.Storage()
 	if claim.Status.Phase != corev1.ClaimBound || size.Cmp(*claim.Status.Capacity.Storage()) <= 0 {
 		return nil

@@ -1,5 +1,5 @@
-// Command volume-provisioner gives out local volumes: a folder on the node where the first pod of a claim is scheduled, removed when
-// the claim is deleted. One instance runs on every node and cares only for its own node's volumes. The work with claims and volumes
+// Command volume-provisioner creates a directory for each claim on the node of its first pod, and removes it when
+// the claim is deleted. Each node runs one instance, which manages only that node's volumes. Reconciliation
 // is done by the sig-storage provisioner library. It does not enforce a volume's size, and grants every expansion.
 package main
 
@@ -42,7 +42,7 @@ func run(ctx context.Context, root, node string) error {
 	if err != nil {
 		return err
 	}
-	provisioner := folders{root: root, node: node}
+	provisioner := localProvisioner{root: root, node: node}
 	if err := provisioner.watchExpansions(ctx, client); err != nil {
 		return err
 	}

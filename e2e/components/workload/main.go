@@ -1,5 +1,5 @@
-// Command workload is what runs in the pods of demos and scenarios: a small web server, a client for it, hogs of memory and CPU, and reading
-// and writing of files, in one static binary without a shell.
+// Command workload runs in the pods of demos and scenarios. It is one static binary that can serve and fetch HTTP,
+// consume memory and CPU, and read and write files.
 package main
 
 import (

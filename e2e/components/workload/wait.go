@@ -16,7 +16,7 @@ func wait() error {
 	return nil
 }
 
-// hog touches every page, so that the kernel really has to find the memory.
+// hog allocates memory, and writes to every page to make it resident.
 func hog(mib string) error {
 	n, err := strconv.Atoi(mib)
 	if err != nil {
@@ -34,11 +34,11 @@ func hog(mib string) error {
 	return wait()
 }
 
-// spin never rests.
+// spin keeps one CPU busy until the process is terminated.
 func spin() error {
 	var end atomic.Bool
 	go func() {
-		for !end.Load() { //nolint:revive // that is what it is for
+		for !end.Load() { //nolint:revive // The busy loop is intentional.
 		}
 	}()
 	err := wait()

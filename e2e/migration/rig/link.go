@@ -54,7 +54,8 @@ func (l *Link) Heal() { l.set(false, false) }
 func (l *Link) set(cut, stalled bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.cut, l.stalled = cut, stalled; cut {
+	l.cut, l.stalled = cut, stalled
+	if cut {
 		for conn := range l.conns {
 			conn.Close()
 		}

@@ -148,7 +148,7 @@ func (m *Migration) awaitReady() {
 	m.rig.t.Helper()
 	m.Await(func(s agentapi.MigrateStatus) bool {
 		if s.Seal != nil {
-			_ = m.Client.Unseal(m.rig.t.Context(), s.Seal.Fence) // The next status tells.
+			_ = m.Client.Unseal(m.rig.t.Context(), s.Seal.Fence) // A failure shows in the next status.
 		}
 		return s.Phase == agentapi.MigrateReady && s.Lag() <= maxLag
 	})

@@ -12,15 +12,15 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
 
-// Metapilot runs the command-line program that make e2e has built.
+// Metapilot runs the CLI binary built by make e2e.
 func Metapilot(ctx context.Context, s *scenario.Scenario, args ...string) (string, error) {
 	s.Helper()
 	checkout, err := component.Checkout()
 	if err != nil {
 		s.Fatal(err)
 	}
-	program := filepath.Join(checkout, "bin", "metapilot")
-	out, err := exec.CommandContext(ctx, program, append([]string{"--kubeconfig", s.Cluster.Kubeconfig(), "-n", s.Namespace}, args...)...).CombinedOutput()
+	controller := filepath.Join(checkout, "bin", "metapilot")
+	out, err := exec.CommandContext(ctx, controller, append([]string{"--kubeconfig", s.Cluster.Kubeconfig(), "-n", s.Namespace}, args...)...).CombinedOutput()
 	return string(out), err
 }
 
@@ -37,34 +37,34 @@ const (
 var Programs = []string{MasterOperator, WorkloadRecommender, ClusterScaler}
 
 // Without kills the controllers, runs do, and starts them again.
-func Without(s *scenario.Scenario, programs []string, do func()) {
+func Without(s *scenario.Scenario, controllers []string, do func()) {
 	s.Helper()
-	scale(s, programs, 0)
-	defer scale(s, programs, 1)
+	scale(s, controllers, 0)
+	defer scale(s, controllers, 1)
 	do()
 }
 
 // Kill force-deletes a controller's pods. Its Deployment replaces them.
-func Kill(s *scenario.Scenario, program string) {
+func Kill(s *scenario.Scenario, controller string) {
 	s.Helper()
-	s.Kubectl("--namespace", system, "delete", "pods", "-l", "app.kubernetes.io/name="+program, "--grace-period=0", "--force", "--ignore-not-found")
+	s.Kubectl("--namespace", system, "delete", "pods", "-l", "app.kubernetes.io/name="+controller, "--grace-period=0", "--force", "--ignore-not-found")
 }
 
-func scale(s *scenario.Scenario, programs []string, n int) {
+func scale(s *scenario.Scenario, controllers []string, n int) {
 	s.Helper()
-	for _, program := range programs {
-		s.Kubectl("--namespace", system, "scale", "deployment/"+program, fmt.Sprintf("--replicas=%d", n))
+	for _, controller := range controllers {
+		s.Kubectl("--namespace", system, "scale", "deployment/"+controller, fmt.Sprintf("--replicas=%d", n))
 		if n == 0 {
-			Kill(s, program)
+			Kill(s, controller)
 		}
 	}
-	for _, program := range programs {
-		s.Eventually(fmt.Sprintf("%d of %s run", n, program), Usable, func(ctx context.Context) (bool, string) { return running(ctx, s, program, n) })
+	for _, controller := range controllers {
+		s.Eventually(fmt.Sprintf("%d of %s run", n, controller), Usable, func(ctx context.Context) (bool, string) { return running(ctx, s, controller, n) })
 	}
 }
 
-func running(ctx context.Context, s *scenario.Scenario, program string, n int) (bool, string) {
-	pods, err := s.Client.CoreV1().Pods(system).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=" + program, Limit: 10})
+func running(ctx context.Context, s *scenario.Scenario, controller string, n int) (bool, string) {
+	pods, err := s.Client.CoreV1().Pods(system).List(ctx, metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=" + controller, Limit: 10})
 	if err != nil {
 		return false, err.Error()
 	}

@@ -40,7 +40,7 @@ func New(s *scenario.Scenario, name, spec string) *Tenant {
 	return NewOf(s, name, component.SelectedVersion(), spec)
 }
 
-// NewOf is New for a version of Kubernetes.
+// NewOf is like New, with the given Kubernetes version.
 func NewOf(s *scenario.Scenario, name, version, spec string) *Tenant {
 	s.Helper()
 	tc := &Tenant{Scenario: s, Name: name}
@@ -104,8 +104,8 @@ func (tc *Tenant) addDiagnostics() {
 	tc.AlsoAsk("tenant-"+tc.Name+"-pods.txt", true, append([]string{"get", "pods", "-o", "wide"}, selector...)...)
 	tc.AlsoAsk("tenant-"+tc.Name+"-pods.yaml", false, append([]string{"get", "pods", "-o", "yaml"}, selector...)...)
 	tc.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
-	for _, program := range Programs {
-		tc.AlsoAsk(program+".log", false, "--namespace", system, "logs", "deployment/"+program, "--tail=20000")
+	for _, controller := range Programs {
+		tc.AlsoAsk(controller+".log", false, "--namespace", system, "logs", "deployment/"+controller, "--tail=20000")
 	}
 }
 
@@ -156,7 +156,7 @@ func (tc *Tenant) KubeconfigFile() string {
 	return path
 }
 
-// connect makes a client of the kubeconfig that the operator has written.
+// connect builds a client from the kubeconfig that the operator wrote.
 func (tc *Tenant) connect() {
 	tc.Helper()
 	secret, err := tc.Client.CoreV1().Secrets(tc.Namespace).Get(tc.Context(), tc.Name+"-kubeconfig", metav1.GetOptions{})

@@ -110,7 +110,8 @@ func (p *Proxy) nextTreatment() (next int) {
 	if len(p.pending) == 0 {
 		p.pending = p.random.Perm(len(treatments))
 	}
-	if next, p.pending = p.pending[0], p.pending[1:]; len(p.pending) == 0 {
+	next, p.pending = p.pending[0], p.pending[1:]
+	if len(p.pending) == 0 {
 		p.rounds++
 	}
 	return next

@@ -47,7 +47,8 @@ func indexKeys(tx *bolt.Tx, checkpoint int64) keyIndex {
 	for e := range entries(tx) {
 		id := e.id()
 		latest := index[id]
-		if latest.atEnd = e.number; isTombstone(e.key) {
+		latest.atEnd = e.number
+		if isTombstone(e.key) {
 			latest.atEnd = 0
 		}
 		if mainRevision(e.key) <= checkpoint {

@@ -56,7 +56,8 @@ func (b *Batch) Add(ctx context.Context, ops ...*pb.RequestOp) error {
 // Flush writes the current transaction, unless it is empty.
 func (b *Batch) Flush(ctx context.Context) error {
 	ops := b.ops
-	if b.ops, b.index, b.bytes = nil, nil, 0; len(ops) == 0 {
+	b.ops, b.index, b.bytes = nil, nil, 0
+	if len(ops) == 0 {
 		return nil
 	}
 	return b.Write(ctx, ops)

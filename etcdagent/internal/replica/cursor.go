@@ -134,7 +134,8 @@ func (c *cursor) advance(response *pb.RangeResponse) {
 		c.request.Key, c.folder = c.request.RangeEnd, c.folder[:max(0, len(c.folder)-1)]
 		c.done = bytes.Equal(c.request.RangeEnd, c.end)
 	}
-	if _, c.request.RangeEnd = Span(string(c.folder)); !isBefore(c.request.RangeEnd, c.end) {
+	_, c.request.RangeEnd = Span(string(c.folder))
+	if !isBefore(c.request.RangeEnd, c.end) {
 		c.request.RangeEnd = c.end
 	}
 }

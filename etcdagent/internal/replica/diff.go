@@ -136,7 +136,8 @@ func (d Diff) comparePage(ctx context.Context, from *cursor, visit visitFunc, ha
 		return err
 	}
 	to := d.Target.newCursor(d.Scope, d.TargetRevision).within(key, from.request.Key)
-	if to.request.Limit = max(1, int64(len(wanted))); !from.done {
+	to.request.Limit = max(1, int64(len(wanted)))
+	if !from.done {
 		handOver()
 	}
 	for !to.done {

@@ -151,7 +151,8 @@ func (a *assembler) addEvent(event *mvccpb.Event) (err error) {
 
 func (a *assembler) complete() error {
 	r := a.open
-	if a.open = (Revision{}); r.Number <= a.After {
+	a.open = (Revision{})
+	if r.Number <= a.After {
 		return nil
 	}
 	a.After = r.Number

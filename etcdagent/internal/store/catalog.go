@@ -35,7 +35,8 @@ type Catalog struct {
 // Catalog reads the head before the manifests, so that it never refers to something that is not listed yet.
 func (s *Store) Catalog(ctx context.Context) (*Catalog, error) {
 	c := &Catalog{}
-	if c.Head, c.HeadSequence, c.HeadDamage = s.Head(ctx); c.HeadDamage != nil && !IsDamage(c.HeadDamage) {
+	c.Head, c.HeadSequence, c.HeadDamage = s.Head(ctx)
+	if c.HeadDamage != nil && !IsDamage(c.HeadDamage) {
 		return nil, c.HeadDamage
 	}
 	ids, sizes, err := s.listSnapshots(ctx)

@@ -98,11 +98,13 @@ func (s *Store) Head(ctx context.Context) (head format.Head, sequence int64, err
 
 // advance gives a head the values that it would have if it had been written after the delta.
 func advance(head *format.Head, delta Delta) {
-	if head.Revision, head.Digest = delta.Last, delta.Digest; delta.Until.After(head.Until) {
+	head.Revision, head.Digest = delta.Last, delta.Digest
+	if delta.Until.After(head.Until) {
 		head.Until = delta.Until
 	}
 	if elapsed := delta.Until.Sub(head.Written); elapsed > 0 {
-		if head.Written = delta.Until; !head.Next.IsZero() {
+		head.Written = delta.Until
+		if !head.Next.IsZero() {
 			head.Next = head.Next.Add(elapsed)
 		}
 	}

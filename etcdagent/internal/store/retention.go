@@ -162,7 +162,8 @@ func (s *Store) olderNames(ctx context.Context, folder string, pattern *regexp.R
 func (p *pruner) deleteOldestFirst(ctx context.Context, names []string) error {
 	for batch := range slices.Chunk(names, deleteBatch) {
 		refused, err := p.Delete(ctx, batch)
-		if p.refused = p.refused || len(refused) > 0; err != nil || len(refused) == len(batch) {
+		p.refused = p.refused || len(refused) > 0
+		if err != nil || len(refused) == len(batch) {
 			return err
 		}
 	}

@@ -137,7 +137,7 @@ func (b *Result) TolerateTemplates(r *Repository) {
 
 // SplitErrors returns the errors that have been joined.
 func SplitErrors(err error) (all []error) {
-	many, joined := err.(interface{ Unwrap() []error }) // only what is joined at the top
+	many, joined := err.(interface{ Unwrap() []error }) // Not errors.As: only a top-level errors.Join is split.
 	switch {
 	case err == nil:
 		return nil

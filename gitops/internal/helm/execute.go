@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
-// output is what the templates of a chart give for some values.
+// output is the cached result of rendering a chart with one set of values.
 type output struct {
 	objects         []build.Object
 	tenantTemplates []string

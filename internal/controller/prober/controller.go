@@ -88,7 +88,8 @@ func (f *feed) begin(request reconcile.Request) (*object, Step) {
 		step = nil
 	}
 	o.stop()
-	if o.reconciling = true; step == nil {
+	o.reconciling = true
+	if step == nil {
 		o.urgent, o.changed, o.fresh = o.urgent || o.fresh, false, false
 	}
 	return o, step

@@ -161,7 +161,8 @@ func (o *object) runCheck(ctx context.Context, check func(context.Context) bool)
 func (o *object) finishCheck(unchanged bool) {
 	o.feed.mu.Lock()
 	defer o.feed.mu.Unlock()
-	if o.probing = false; unchanged && !o.changed {
+	o.probing = false
+	if unchanged && !o.changed {
 		o.scheduleCheck(jitter.JitteredIntervalDuration(o.period))
 		return
 	}

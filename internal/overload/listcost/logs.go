@@ -40,7 +40,8 @@ func ReadAuditLog(r io.Reader, seen Seen) (Log, error) {
 	a := &auditLog{tally: newTally(seen), unfinished: map[string]struct{}{}}
 	log, err := a.read(r, a)
 	log.Unfinished = len(a.unfinished)
-	if log.StreamingLists = a.streamingLists; a.startedWatches == 0 {
+	log.StreamingLists = a.streamingLists
+	if a.startedWatches == 0 {
 		log.UntimedWatches = a.endedWatches
 	}
 	switch {

@@ -204,7 +204,8 @@ func (u *unwrapper) followsLogKey(literal []byte) bool {
 
 // join puts the pieces of a line together.
 func (u *unwrapper) join(text []byte, mayBeSplit bool) {
-	if u.partial = append(u.partial, text...); mayBeSplit && len(text) >= dockerChunk && len(u.partial) < maxEntryBytes &&
+	u.partial = append(u.partial, text...)
+	if mayBeSplit && len(text) >= dockerChunk && len(u.partial) < maxEntryBytes &&
 		!bytes.HasSuffix(text, []byte("\n")) {
 		return
 	}
@@ -213,7 +214,8 @@ func (u *unwrapper) join(text []byte, mayBeSplit bool) {
 }
 
 func (u *unwrapper) nested(text []byte) {
-	if u.explained = true; u.nesting >= maxNesting {
+	u.explained = true
+	if u.nesting >= maxNesting {
 		u.damaged()
 		return
 	}
@@ -228,7 +230,8 @@ func (u *unwrapper) nested(text []byte) {
 
 func (u *unwrapper) closeObject(end int) {
 	o := u.open[len(u.open)-1]
-	if u.open = u.open[:len(u.open)-1]; !o.isEvent {
+	u.open = u.open[:len(u.open)-1]
+	if !o.isEvent {
 		return
 	}
 	if u.events--; o.at < 0 {

@@ -61,7 +61,7 @@ func helps(admitted corev1.ResourceRequirements, pod *corev1.Pod, r Replacement)
 		return true
 	}
 	old := Container(pod, r.Container)
-	return memory >= r.Size.Limits.Memory().Value() && (old == nil || !same(admitted, old.Resources))
+	return memory >= r.Size.Limits.Memory().Value() && (old == nil || !equalRequirements(admitted, old.Resources))
 }
 
 // check creates one pod as a dry run. Quota admission counts it on top of the old pods, but it runs last: if only

@@ -43,7 +43,7 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 		return Done, ""
 	}
 	want = Complete(want, pod, container)
-	differs := !same(c.Resources, want)
+	differs := !equalRequirements(c.Resources, want)
 	if why := mustRecreate(pod, container, killBelow(pod, container, want), differs); why != "" {
 		return Recreate, why
 	}
@@ -104,7 +104,7 @@ func killedInBackOff(pod *corev1.Pod, container string, want corev1.ResourceRequ
 
 // runsWithSize reports whether a container runs with a size. The resources in the status of a stopped one are unreliable.
 func runsWithSize(status *corev1.ContainerStatus, want corev1.ResourceRequirements) bool {
-	return status != nil && status.State.Running != nil && status.Resources != nil && same(*status.Resources, want)
+	return status != nil && status.State.Running != nil && status.Resources != nil && equalRequirements(*status.Resources, want)
 }
 
 // killBelow returns the last kill if it happened below the wanted memory limit.
@@ -186,7 +186,7 @@ func bestEffort(r corev1.ResourceRequirements) bool {
 	return equal(r.Requests, nil) && equal(r.Limits, nil)
 }
 
-func same(a, b corev1.ResourceRequirements) bool {
+func equalRequirements(a, b corev1.ResourceRequirements) bool {
 	return equal(a.Requests, b.Requests) && equal(a.Limits, b.Limits)
 }
 

@@ -51,7 +51,7 @@ func Kills(pod *corev1.Pod, container string) (kills []Kill) {
 	return kills
 }
 
-// LimitAt is the memory limit that a container had when it ended.
+// LimitAt returns the memory limit that a container had when it terminated.
 //
 // A resize counts only once a running container was seen with it. Nothing else is evidence: for a container that does
 // not run, the kubelet reports the allocated resources and ends the resize (convertToAPIContainerStatuses,
@@ -134,7 +134,7 @@ func resizableContainers(pod *corev1.Pod) (names []string) {
 func ResizesOthers(pod *corev1.Pod, container string) bool {
 	behind := func(name string) bool {
 		c, status := Container(pod, name), Status(pod, name)
-		return c != nil && status != nil && status.Resources != nil && !same(*status.Resources, c.Resources)
+		return c != nil && status != nil && status.Resources != nil && !equalRequirements(*status.Resources, c.Resources)
 	}
 	return !behind(container) && slices.ContainsFunc(resizableContainers(pod), behind)
 }

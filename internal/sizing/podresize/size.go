@@ -23,7 +23,7 @@ func Complete(size corev1.ResourceRequirements, pod *corev1.Pod, container strin
 
 // Matches reports whether have agrees with every CPU and memory amount that size sets.
 func Matches(have, size corev1.ResourceRequirements) bool {
-	return same(have, overlay(have, size))
+	return equalRequirements(have, overlay(have, size))
 }
 
 // overlay returns the CPU and memory of size, and those of base where size has none.

@@ -30,7 +30,7 @@ const timeout = 3 * time.Minute
 // or controllers of parallel tests race with the end of that test. SetLogger is not safe for concurrent use either.
 var setLogger = sync.OnceFunc(func() { ctrllog.SetLogger(zap.New(zap.WriteTo(os.Stderr), zap.UseDevMode(true))) })
 
-// Options say what to start.
+// Options configures the test environment.
 type Options struct {
 	CRDs              []string // folders of CRDs to install
 	ControllerManager bool
@@ -40,7 +40,7 @@ type Options struct {
 // Env is a running API server.
 type Env struct {
 	envtest.Environment
-	Config *rest.Config // of an administrator
+	Config *rest.Config // has admin credentials
 }
 
 // Start runs the environment until the test ends. It fails the test if the binaries are missing or do not start.

@@ -26,7 +26,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 )
 
-// jitter spreads probes: those of a new job would all start in the same moment.
+// jitter staggers probes, which would otherwise all start at once for a new job.
 const jitter = 100 * time.Millisecond
 
 // maxClients bounds the cache of HTTP clients, which would otherwise keep the jobs of deleted tenants.

@@ -19,7 +19,7 @@ var _ Candidate = File{}
 
 const lockRetryPeriod = time.Second
 
-// Run waits for the lock and leads.
+// Run acquires the lock, and then runs as the leader.
 func (f File) Run(ctx context.Context, lead Lead) error {
 	file, err := os.OpenFile(f.Path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// Term is the time for which a coordinator leads.
+// Term is one coordinator's period as the leader.
 type Term struct {
 	ID    string // unique, even between misconfigured coordinators that use different locks
 	epoch atomic.Int64

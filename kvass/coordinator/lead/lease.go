@@ -29,7 +29,7 @@ const (
 	renewDeadline = 10 * time.Second
 )
 
-// Run waits for the Lease and leads.
+// Run acquires the Lease, and then runs as the leader.
 func (l Lease) Run(ctx context.Context, lead Lead) error {
 	lock := &resourcelock.LeaseLock{
 		LeaseMeta: metav1.ObjectMeta{Namespace: l.Namespace, Name: l.Name}, Client: l.Client.CoordinationV1(),

@@ -17,7 +17,7 @@ type targetsResponse struct {
 	Status string `json:"status"`
 	Data   struct {
 		Active  []targetJSON   `json:"activeTargets"`
-		Dropped []struct{}     `json:"droppedTargets"` // only their number is known
+		Dropped []struct{}     `json:"droppedTargets"` // always empty; see Counts
 		Counts  map[string]int `json:"droppedTargetCounts"`
 	} `json:"data"`
 }

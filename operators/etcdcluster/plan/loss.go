@@ -42,7 +42,8 @@ func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
 	found := v1alpha1.EtcdIdentity{ClusterID: hex(c.source.ClusterID), Revision: c.revision()}
 	switch {
 	case c.identity == nil:
-		if found.ID = c.newIdentityID(); found.ID == "" {
+		found.ID = c.newIdentityID()
+		if found.ID == "" {
 			return
 		}
 	case c.identity.ClusterID == "" || c.Cluster.Annotations[v1alpha1.AcceptDataLossAnnotation] == c.lossToken():

@@ -20,7 +20,7 @@ const (
 	startGrace = time.Minute
 )
 
-// Observed is all that a decision rests on.
+// Observed is the cluster state from which the plan is computed.
 type Observed struct {
 	Now     time.Time
 	Cluster *v1alpha1.EtcdCluster
@@ -87,7 +87,8 @@ func Status(o Observed) (*v1alpha1.EtcdGatewayStatus, time.Duration) {
 		recheck = min(recheck, recheckOf(o, r, applied))
 	}
 	slices.SortFunc(s.Replicas, func(a, b v1alpha1.EtcdGatewayReplica) int { return cmp.Compare(a.Name, b.Name) })
-	if s.Phase, s.Message = phase(o, s.Replicas); s.Phase != v1alpha1.EtcdGatewayReady && !o.Cluster.Status.Hibernated {
+	s.Phase, s.Message = phase(o, s.Replicas)
+	if s.Phase != v1alpha1.EtcdGatewayReady && !o.Cluster.Status.Hibernated {
 		recheck = min(recheck, problemPeriod)
 	}
 	return s, recheck

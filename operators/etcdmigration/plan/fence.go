@@ -206,7 +206,8 @@ func (d *decision) commitFence() phase.Outcome {
 	seal := d.Agent.Seal
 	fence := Fence{PauseReads: true, Committed: true, FromRevision: seal.FromRevision, MinRevision: seal.MinRevision}
 	if d.Gateway.Fence.Committed {
-		if fence.Switch = d.allReplicas(func(r Replica) bool { return r.Committed }); !fence.Switch {
+		fence.Switch = d.allReplicas(func(r Replica) bool { return r.Committed })
+		if !fence.Switch {
 			return d.wait(pausedMessage)
 		}
 	}
@@ -228,7 +229,8 @@ func (d *decision) awaitOutcome() phase.Outcome {
 			FromRevision: fence.FromRevision, ToRevision: max(fence.MinRevision, fence.FromRevision+1), MinRevision: fence.MinRevision,
 		})
 	}
-	if d.plan.Urgent = d.Now.Before(fence.Deadline); d.plan.Urgent {
+	d.plan.Urgent = d.Now.Before(fence.Deadline)
+	if d.plan.Urgent {
 		return d.wait(pausedMessage)
 	}
 	_, to := Ends(d.Migration)

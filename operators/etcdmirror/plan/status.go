@@ -29,7 +29,8 @@ func (d *decision) record() {
 	if s.Phase == v1alpha1.MirrorPromoting && s.PhaseStartTime != nil {
 		now = s.PhaseStartTime.Time
 	}
-	if s.Lag = nil; s.SyncedUntil != nil {
+	s.Lag = nil
+	if s.SyncedUntil != nil {
 		s.Lag = &metav1.Duration{Duration: max(0, now.Sub(s.SyncedUntil.Time)).Truncate(time.Second)}
 	}
 	if r != nil && r.Started {

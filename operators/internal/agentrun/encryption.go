@@ -33,7 +33,8 @@ func (in *Inputs) readEncryptionSecret(ctx context.Context, r client.Reader, key
 	}
 	public, private := Stored(secret)[recipientKey], Stored(secret)[encryptionKey]
 	in.KeyIDs = identityIDs(private)
-	if in.HasRecipient = len(public) > 0; !in.HasRecipient {
+	in.HasRecipient = len(public) > 0
+	if !in.HasRecipient {
 		in.checkSecret(secret, key, encryptionKey)
 		return nil
 	}

@@ -54,7 +54,7 @@ func NearestName(name string, candidates []string) (best string) {
 	return best
 }
 
-// distance is Levenshtein's: how many letters have to be changed, added or removed.
+// distance returns the Levenshtein edit distance between two strings.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

@@ -77,7 +77,8 @@ func ReadPod(p *corev1.Pod) Pod {
 }
 
 func (p *Pod) readContainer(status corev1.ContainerStatus) {
-	if p.Running = status.State.Running != nil; p.Running {
+	p.Running = status.State.Running != nil
+	if p.Running {
 		p.Problem = "running, but its readiness probe fails"
 	}
 	waiting := cmp.Or(status.State.Waiting, &corev1.ContainerStateWaiting{})

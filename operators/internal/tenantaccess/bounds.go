@@ -13,7 +13,8 @@ import (
 
 // A tenant's admin decides what its API returns, so every connection is bounded.
 const (
-	// maxResponseBytes is above the size of any stored object. Responses up to smallResponseBytes need no slot.
+	// maxResponseBytes exceeds the size of any stored object. A response above smallResponseBytes must first acquire
+	// a slot of the largeResponses semaphore.
 	maxResponseBytes, smallResponseBytes = 4 << 20, 256 << 10
 	maxHeaderBytes                       = 256 << 10
 	// A connection may make maxRequests, and read maxTotalBytes. Bulk multiplies both by bulkFactor.
@@ -23,15 +24,15 @@ const (
 	slotTimeout, decodeTime = 10 * time.Second, time.Second
 )
 
-// ErrExceeded means that a tenant has returned more than is read from any tenant. Use errors.Is.
+// ErrExceeded means that a connection to a tenant exceeded a size or request limit. Use errors.Is.
 var ErrExceeded = errors.New("the tenant exceeds a limit of the master-operator")
 
 var errResponseTooLarge = fmt.Errorf("%w: a response is larger than %d MiB", ErrExceeded, maxResponseBytes>>20)
 
-// largeResponses has a slot for each large response that the process holds in memory, from whichever tenant.
+// largeResponses is a semaphore that limits how many large responses are in memory, across all tenants.
 var largeResponses = make(chan struct{}, 2)
 
-// bounded is the transport of one connection.
+// bounded is an http.RoundTripper that enforces the limits for one connection.
 type bounded struct {
 	next            *http.Transport
 	factor          int64
@@ -43,7 +44,7 @@ type bounded struct {
 }
 
 func (b *bounded) RoundTrip(r *http.Request) (*http.Response, error) {
-	b.releaseSlots() // The caller has gone on.
+	b.releaseSlots() // A new request means that the caller has decoded the earlier responses.
 	if limit := maxRequests * b.factor; b.requests.Add(1) > limit {
 		if r.Body != nil {
 			r.Body.Close()

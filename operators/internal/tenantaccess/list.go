@@ -51,7 +51,8 @@ func Each[L List, Item runtime.Object](
 			}
 			return visit(item)
 		})
-		if options.Continue = page.GetContinue(); err != nil || options.Continue == "" {
+		options.Continue = page.GetContinue()
+		if err != nil || options.Continue == "" {
 			return err
 		}
 		options.ResourceVersion, options.ResourceVersionMatch = "", ""

@@ -117,7 +117,8 @@ func (p *placement) placeOnFuture(w *demand, denied bool) bool {
 	w.denied, p.cluster.UseWithheld = denied, w.kind != hotPod
 	if len(p.future) > 0 {
 		if node, _ := p.cluster.Place(w.pod, w.volumes...); node != "" {
-			if w.group = p.future[node]; w.group == nil {
+			w.group = p.future[node]
+			if w.group == nil {
 				w.node = node // A further zone or host can satisfy a spread constraint on an existing node.
 			}
 			return true
@@ -135,7 +136,8 @@ func (p *placement) placeOnNewNode(w *demand, g *group) bool {
 		return false
 	}
 	p.cluster.Add(w.pod, name)
-	if w.group = g; w.denied {
+	w.group = g
+	if w.denied {
 		g.denied++
 	} else {
 		g.granted++

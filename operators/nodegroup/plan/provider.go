@@ -61,7 +61,8 @@ func (g *group) linkProvider() {
 	if g.Deployment != nil {
 		problem = cmp.Or(g.linkMachines(), g.Deployment.Conflict)
 	}
-	if g.usable = problem == ""; !g.usable {
+	g.usable = problem == ""
+	if !g.usable {
 		g.stall(ReasonProviderUnusable, fmt.Sprintf("MachineDeployment %s: %s", DeploymentName(g.NodeGroup), problem))
 	}
 }
@@ -99,7 +100,7 @@ func (d *Deployment) settled(except *Machine) bool {
 	})
 }
 
-// providerHint tells where to look when no node arrives.
+// providerHint returns troubleshooting advice for a requested node that never joins.
 func (g *group) providerHint() string {
 	if g.Deployment == nil {
 		return "add a node, or check the limits and the log of cluster-autoscaler or Karpenter"

@@ -27,7 +27,7 @@ func (g *group) templateResources() corev1.ResourceList {
 	return resources
 }
 
-// sample returns the node that the next one will resemble most, or nil.
+// sample returns the newest usable, replaceable node as a model for future nodes, or nil.
 func (g *group) sample() (newest *corev1.Node) {
 	for _, node := range g.nodes {
 		if isUsable(node) && g.replaceable(node) && (newest == nil || node.CreationTimestamp.After(newest.CreationTimestamp.Time)) {
@@ -61,7 +61,8 @@ func (g *group) futureNode(name string) *corev1.Node {
 	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
 }
 
-// joinLabels are those that all nodes of the group have joined with, such as their zone, and those that the spec implies.
+// joinLabels predicts the labels that a new node registers with: those common to the group's nodes, such as the
+// zone, and those implied by the spec.
 func (g *group) joinLabels() map[string]string {
 	common := map[string]string{}
 	for i, node := range g.nodes {

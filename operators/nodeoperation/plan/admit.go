@@ -31,7 +31,8 @@ func (r *run) admit(moves []nodeplan.Move) {
 			continue
 		}
 		start := v1alpha1.MoveStart{Time: metav1.NewTime(r.Now.Truncate(time.Second)), Zone: m.Zone, Tenant: m.Tenant}
-		if m.Message = r.whyWait(*m, start); m.Message == "" {
+		m.Message = r.whyWait(*m, start)
+		if m.Message == "" {
 			r.start(*m, start)
 			m.Message = "it is being moved"
 		}

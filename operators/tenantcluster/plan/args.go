@@ -71,7 +71,7 @@ func apiServerIdentity(o Observed) config.Flags {
 	})
 }
 
-// apiServerTrust: towards etcd, clients and kubelets.
+// apiServerTrust returns the TLS flags for connections with etcd, clients and kubelets.
 func apiServerTrust() config.Flags {
 	return config.Flags{
 		"etcd-cafile": tenant.CAFile(credential.APIServerEtcd), "etcd-certfile": tenant.CertFile(credential.APIServerEtcd), "etcd-keyfile": tenant.KeyFile(credential.APIServerEtcd),
@@ -116,7 +116,7 @@ func controllerFlags(t *v1alpha1.TenantCluster) config.Flags {
 	})
 }
 
-// schedulerFlags: the queries per second of preset S.
+// schedulerFlags returns the scheduler's flags, with the QPS limit of preset S.
 func schedulerFlags() config.Flags {
 	return kubeconfigFlags().Add(config.Flags{
 		"secure-port": fmt.Sprint(tenant.SchedulerPort), "kube-api-qps": "100", "kube-api-burst": "100", "profiling": "false",

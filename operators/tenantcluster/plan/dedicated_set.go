@@ -103,7 +103,7 @@ func requestedResources(t *v1alpha1.TenantCluster) (all []v1alpha1.DedicatedReso
 	return all
 }
 
-// dedicatedResourcesOf are the tenant's dedicated etcds, as far as the TenantCluster alone tells.
+// dedicatedResourcesOf returns the resources that have a dedicated etcd, judging by the TenantCluster alone.
 func dedicatedResourcesOf(t *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
 	return slices.DeleteFunc(v1alpha1.DedicatedResources(), func(resource v1alpha1.DedicatedResource) bool {
 		_, has := dedicatedRecord(Observed{Tenant: t}, resource)

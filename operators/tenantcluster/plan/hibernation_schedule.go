@@ -26,7 +26,8 @@ type scheduleState struct {
 func withScheduledHibernation(o Observed) Observed {
 	t := *o.Tenant
 	o.schedule.status, o.schedule.fault = hibernation.Evaluate(t.Spec.HibernationSchedule, o.Now)
-	if o.schedule.idle = t.Status.Idle.Hibernates(t.Spec.HibernationSchedule) && o.schedule.fault.Reason == ""; o.schedule.idle {
+	o.schedule.idle = t.Status.Idle.Hibernates(t.Spec.HibernationSchedule) && o.schedule.fault.Reason == ""
+	if o.schedule.idle {
 		o.schedule.status = cmp.Or(o.schedule.status, &v1alpha1.HibernationScheduleStatus{})
 		o.schedule.status.Active = true
 	}

@@ -19,7 +19,7 @@ const DefaultEtcdVersion = "v3.6.8"
 // testedEtcdVersion is the default for new tenants.
 const testedEtcdVersion = etcdnames.Release36
 
-// Images finds the image of a component. A name with its version that is listed in Exact wins; anything else comes from the repository.
+// Images resolves a component's image. An entry in Exact for its name and version overrides the repository.
 type Images struct {
 	Repository string // such as registry.k8s.io; empty if only exact images may be used
 	// Exact maps "<component>@<version>" or "kubernetes@<version>" (all components but etcd) to an image.
@@ -39,7 +39,7 @@ func imageOf(t *v1alpha1.TenantCluster, images Images, p program) (string, error
 	return images.find(p.component, p.version)
 }
 
-// find returns the image of a program in a version.
+// find returns the image for a version of a component.
 func (i Images) find(program, version string) (string, error) {
 	source := "kubernetes"
 	if program == Etcd {

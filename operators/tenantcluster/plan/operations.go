@@ -18,7 +18,7 @@ func running(o Observed) disruption.Running {
 		clusters = append(clusters, ownEtcdCluster(view))
 	}
 	r := disruption.Of(o.Tenant, clusters...)
-	for _, m := range o.Split.Migrations { // It may not have its claims yet.
+	for _, m := range o.Split.Migrations { // A new migration may not have claimed its EtcdClusters yet.
 		if isActive(m) {
 			r = r.With(disruption.Split, "EtcdMigration "+m.Name)
 		}
@@ -40,7 +40,8 @@ func planOperations(o Observed, c Config, p *Plan) (blocked, split tenant.Fault)
 	return blocked, planSplits(o, r, p)
 }
 
-// withRotations reads a keyring, which may be nil, because it is ahead of the status.
+// withRotations adds the running rotations to r. It reads them from the keyring, because the status lags behind.
+// The keyring may be nil.
 func withRotations(r disruption.Running, k *keyring.Keyring) disruption.Running {
 	for _, name := range v1alpha1.Credentials() {
 		if k.Rotation(name).Running() {

@@ -117,7 +117,8 @@ func planSplits(o Observed, r disruption.Running, p *Plan) (first tenant.Fault) 
 		if m := o.Split.Migrations[view.DedicatedEtcd.viewed]; m != nil {
 			first = cmp.Or(first, followSplit(o.Tenant, m, p))
 		} else if p.Split.Create == nil && mayStartSplit(o, view) {
-			if p.Split.wait = r.Wait(disruption.Split); p.Split.wait == "" {
+			p.Split.wait = r.Wait(disruption.Split)
+			if p.Split.wait == "" {
 				p.Split.Create = newSplit(o, view.DedicatedEtcd.viewed)
 			}
 		}

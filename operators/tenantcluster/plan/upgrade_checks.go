@@ -229,7 +229,8 @@ func dryRunResult(o Observed, c Config, r disruption.Running) *v1alpha1.UpgradeC
 		return o.Tenant.Status.UpgradeCheck
 	}
 	s := &v1alpha1.UpgradeCheckStatus{Request: request, CheckedAt: tenant.TimeOf(o.Now)}
-	if _, s.Error = dryRunVersion(o); s.Error != "" {
+	_, s.Error = dryRunVersion(o)
+	if s.Error != "" {
 		return s
 	}
 	result := runUpgradeChecks(o, c, r)

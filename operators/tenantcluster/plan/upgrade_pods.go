@@ -36,7 +36,7 @@ type UpgradeRequirements struct {
 	SurgePod *corev1.Pod
 }
 
-// UpgradeNeeds tells the caller what to observe next. For a tenant at rest that is nothing.
+// UpgradeNeeds returns what the caller must observe next, which is nothing for a tenant in steady state.
 func UpgradeNeeds(o Observed, c Config) (needs UpgradeRequirements) {
 	u := o.Tenant.Status.Upgrade
 	if dryRunRequest(o) == "" && !awaitsChecks(o) {

@@ -18,7 +18,7 @@ const (
 	CoreDNS      = "coredns"
 )
 
-// Observed is all that a decision rests on.
+// Observed is the cluster state from which the plan is computed.
 type Observed struct {
 	Tenant   *v1alpha1.TenantCluster
 	Images   tenantplan.Images

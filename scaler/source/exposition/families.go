@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Kind is how samples of a family change.
+// Kind is the metric type of a family.
 type Kind int
 
 // Kinds of families.
@@ -50,7 +50,7 @@ func Want(families ...Family) Wanted {
 	return w
 }
 
-// Histogram is the three families of a histogram.
+// Histogram returns the _bucket, _sum and _count families of a histogram.
 func Histogram(name string, by ...string) []Family {
 	return []Family{
 		{Name: name + "_bucket", Kind: Counter, By: append(slices.Clone(by), "le")},

@@ -64,7 +64,7 @@ type Source struct {
 	queried map[feed.Target]*podMetrics // from Prometheus, which knows pods by name
 }
 
-// target is a program in a pod.
+// target is a component's pod to scrape.
 type target struct {
 	pod                  types.UID
 	component, namespace string

@@ -123,7 +123,7 @@ func (s *Source) prune(since time.Time) {
 	maps.DeleteFunc(s.histories, func(_ key, h *history) bool { return int64(h.last()) < since.Unix() })
 }
 
-// Look adds the samples of the containers that run now, or why there are none.
+// Look adds the usage samples of the running containers, or the reason why there are none.
 func (s *Source) Look(c source.Component, o *model.Observed) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

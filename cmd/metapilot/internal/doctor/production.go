@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// etcdFeatures tells what an EtcdCluster has. What is suspended does not count.
+// etcdFeatures describes the features enabled for an EtcdCluster. Suspended ones do not count.
 type etcdFeatures struct{ backup, encryptedBackup, workingBackup, drill, inspection bool }
 
 // checkProduction lists the tenants that lack a part of what the region chart's production value turns on. A backup

@@ -104,7 +104,8 @@ func (e *exportOptions) open(
 	if err != nil {
 		return nil, err
 	}
-	if request.Cluster = ec.Namespace + "/" + ec.Name; ec.Status.Identity != nil {
+	request.Cluster = ec.Namespace + "/" + ec.Name
+	if ec.Status.Identity != nil {
 		request.Owner = ec.Status.Identity.ID
 	}
 	storage, err := etcdops.Storage(cmd.Context(), c, eb, e.storage, secrets)

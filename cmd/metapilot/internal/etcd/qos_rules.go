@@ -53,7 +53,8 @@ func addQoSRuleCommand(o *cli.Options) *cobra.Command {
 	size := f.String("response-size-above", "", "Match only requests with a larger response than this, such as 10Mi.")
 	f.Int32Var(&rule.QuotaUsedAbovePercent, "quota-used-above-percent", 0, "Match only while more of etcd's quota is in use.")
 	return runQoSEdit(o, cmd, "rule", func(q *v1alpha1.EtcdQoS, name string) error {
-		if rule.Name, rule.Operations = name, qosOperations(*operations); rule.Class == "" {
+		rule.Name, rule.Operations = name, qosOperations(*operations)
+		if rule.Class == "" {
 			return errors.New("a rule needs a class; set --class")
 		}
 		if *size != "" {

@@ -123,7 +123,8 @@ func (r *restoreOptions) spec(flags *pflag.FlagSet) (*v1alpha1.EtcdRestoreSpec, 
 		return &v1alpha1.EtcdRestoreSpec{DryRun: r.dryRun, Empty: true}, nil
 	}
 	t, err := r.point.parse(flags)
-	if r.backup.Revision = r.point.revision; !t.IsZero() {
+	r.backup.Revision = r.point.revision
+	if !t.IsZero() {
 		r.backup.Time = &metav1.Time{Time: t}
 	}
 	return &v1alpha1.EtcdRestoreSpec{DryRun: r.dryRun, Backup: &r.backup}, err

@@ -39,7 +39,8 @@ it has moved. If Git sets that field, change it there instead.`,
 	}
 	s.register(cmd.Flags(), "Validate the change of the TenantCluster, without making it.")
 	return cli.RunWithOutput(cmd, func(cmd *cobra.Command, args []string) (cli.Result, error) {
-		if s.resource = v1alpha1.DedicatedResource(args[1]); !s.resource.IsValid() {
+		s.resource = v1alpha1.DedicatedResource(args[1])
+		if !s.resource.IsValid() {
 			return cli.Result{}, fmt.Errorf("resource %q cannot be split: kube-apiserver stores all custom resources in its "+
 				"main etcd, and the built-in ones that can move are %v", args[1], v1alpha1.DedicatedResources())
 		}

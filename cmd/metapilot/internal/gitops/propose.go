@@ -157,7 +157,7 @@ func tenantErrors(fleet *gitops.Fleet) error {
 	return relevant.Err()
 }
 
-// propose a change of one cell.
+// propose proposes a change to one cell.
 func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound) error {
 	until := tree.Time.Add(po.lasts)
 	files, err := proposalFiles(tree, fleet, c, bounds, until)

@@ -153,7 +153,7 @@ func writeReport(stdout io.Writer, output string, r *report.Report, l report.Lim
 	return cli.WriteOutput(stdout, file, func(out io.Writer) error { return report.Renderers[format](out, r, l) })
 }
 
-// compare two revisions.
+// compare compares two revisions of the repository.
 func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Report, error) {
 	ctx := cmd.Context()
 	old, next, warnings, err := co.repository.renderBoth(cmd, args)

@@ -37,7 +37,8 @@ func ParseTKE(text []byte, action v1alpha1.APIGatewayAction) ([]v1alpha1.APIGate
 	}
 	for i := range document.Rules {
 		r := &document.Rules[i]
-		if r.Action = cmp.Or(r.Action, action); r.Action != action {
+		r.Action = cmp.Or(r.Action, action)
+		if r.Action != action {
 			return nil, fmt.Errorf("rules[%d]: action must be %s here; remove it", i, action)
 		}
 		r.Name = cmp.Or(r.Name, fmt.Sprint("rule-", i))

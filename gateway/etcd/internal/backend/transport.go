@@ -50,7 +50,8 @@ func newTransport(secure bool, c *certs.Credentials) (*transport, error) {
 		http: &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: trust.Clone(), IdleConnTimeout: idleTimeout},
 	}
 	dial := dialer.DialContext
-	if trust.NextProtos = []string{http2.NextProtoTLS}; secure {
+	trust.NextProtos = []string{http2.NextProtoTLS}
+	if secure {
 		dial = (&tls.Dialer{NetDialer: dialer, Config: trust}).DialContext
 	}
 	// Only a net/http transport has a setting for the window.

@@ -94,7 +94,8 @@ func parse(contents [][]byte) (*Credentials, error) {
 		Username: line(contents[3]), Password: line(contents[4]), Digest: etcdgatewayapi.CredentialsDigest(ca, cert),
 	}
 	if len(ca) > 0 {
-		if c.Pool = x509.NewCertPool(); !c.Pool.AppendCertsFromPEM(ca) {
+		c.Pool = x509.NewCertPool()
+		if !c.Pool.AppendCertsFromPEM(ca) {
 			return nil, errors.New("ca.crt holds no PEM certificate")
 		}
 	}

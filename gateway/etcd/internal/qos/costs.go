@@ -54,7 +54,8 @@ type costs struct {
 
 func (c *costs) lookup(s shape) (Cost, bool) {
 	if age := time.Since(c.started); age > generationAge || len(c.current) >= generationSize {
-		if c.previous = c.current; age > 2*generationAge {
+		c.previous = c.current
+		if age > 2*generationAge {
 			c.previous = nil
 		}
 		c.current, c.started = map[uint64]Cost{}, time.Now()

@@ -97,7 +97,8 @@ func (r *Router) Configure(
 	}
 	// A new table also ends the watches, which then wait at the fence.
 	pauseBegins := slices.ContainsFunc(fences, r.beginsToPauseReads)
-	if r.fences = fences; pauseBegins {
+	r.fences = fences
+	if pauseBegins {
 		r.pausesReads.Store(true)
 	}
 	if old, next := r.table.Load(), newTable(routing.Routes, clusters); old == nil || !old.equal(next) || pauseBegins {

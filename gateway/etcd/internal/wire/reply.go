@@ -92,7 +92,8 @@ func (k *KeyCounter) next(value uint64) {
 	case nested[field] != otherReply:
 		k.stack = append(k.stack, frame{nested[field], k.offset + value})
 	default:
-		if k.skip = value; field == (replyField{rangeReply, 2}) {
+		k.skip = value
+		if field == (replyField{rangeReply, 2}) {
 			k.Returned++
 		}
 	}

@@ -40,7 +40,8 @@ func Decide(o Observed, c Config) Plan {
 	if !isNew {
 		p.endBootstrap(o)
 	}
-	if p.Issue = missingCAs(o); isNew && o.StatefulSet == nil && len(p.Issue) > 0 {
+	p.Issue = missingCAs(o)
+	if isNew && o.StatefulSet == nil && len(p.Issue) > 0 {
 		return p.reporting(problem{ProgressingReason, "creating the CAs"})
 	}
 	p.Issue = dueCertificates(o, !isNew && !o.Bootstrap)

@@ -29,8 +29,9 @@ func (f Flags) Add(more Flags) Flags {
 	return f
 }
 
-// APIServerDefaults are the flags of preset S (docs/reference/presets.md): 400/200 in flight as Kubernetes' own default, 15 s for the
-// Service to stop sending clients to a pod that ends, the rest bounds what one client can hold.
+// APIServerDefaults returns the flags of preset S (docs/reference/presets.md). The in-flight limits are Kubernetes'
+// defaults. The shutdown delay lets the Service stop routing to a terminating pod. The other flags limit the
+// resources that one client can hold.
 func APIServerDefaults() Flags {
 	return Flags{
 		"max-requests-inflight":                   "400",

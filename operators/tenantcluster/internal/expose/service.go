@@ -111,7 +111,8 @@ func tunnelAnnotations(lb *v1alpha1.ExposeLoadBalancerOptions) map[string]string
 	return annotations
 }
 
-// nodePort is the one that kubeconfigs name already, so that a Service that comes back is found; 0 leaves the choice to the API server.
+// nodePort returns the port in existing kubeconfigs, so that they still work if the Service is recreated.
+// Zero lets the API server allocate one.
 func nodePort(t *v1alpha1.TenantCluster) int32 {
 	if e := t.Spec.ControlPlaneEndpoint; e != nil && t.Spec.Expose.Type == v1alpha1.ExposeNodePort {
 		return e.Port
@@ -177,7 +178,7 @@ func APIHosts(in Input) []string {
 	return slices.Compact(hosts)
 }
 
-// firstAddress is the address that the tenant's own Service "kubernetes" gets.
+// firstAddress returns the ClusterIP of the tenant's "kubernetes" Service.
 func firstAddress(cidr string) (string, error) {
 	prefix, err := netip.ParsePrefix(cidr)
 	if err != nil {

@@ -19,8 +19,8 @@ type Pod struct {
 	Running         bool   // its container runs now
 	Ready           bool
 	Terminating     bool
-	Why             string // why it is not ready, if it says so
-	Unsized         string // why it has not got its size; empty if it has
+	Why             string // why the pod is not ready, if its status has a reason
+	Unsized         string // why the pod does not have the desired size; empty if it does
 
 	Since     time.Time // when it last became ready or unready, or else was created
 	Waiting   string    // the kubelet's or the scheduler's reason why its container does not run

@@ -49,7 +49,8 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 	case failure == nil:
 		return c.reportAnswer(ctx)
 	case c.handshake(ctx, tenant.ServiceEndpoint(c.tenant), roots) == nil: // Otherwise the endpoint is not the cause.
-		if c.endpointFailures = failures + 1; c.endpointFailures >= confirmations {
+		c.endpointFailures = failures + 1
+		if c.endpointFailures >= confirmations {
 			c.set(c.unreachable(failure))
 		}
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// atOnce is the grace period of a pod in a crash loop, which has no requests to finish.
-const atOnce = client.GracePeriodSeconds(1)
+// crashLoopGracePeriod is the grace period of a pod in a crash loop, which has no requests to finish.
+const crashLoopGracePeriod = client.GracePeriodSeconds(1)
 
 // replace deletes the pods that cannot get the decided size in place, once new pods are known to get it. Of the
 // components that share pods, only the first with such a pod may delete one that still runs.
@@ -43,7 +43,7 @@ func (s *Sizer) replace(
 			continue
 		}
 		problem = errors.Join(problem, s.restart(ctx, c, pod, func() error {
-			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, atOnce)
+			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, crashLoopGracePeriod)
 			if deleted {
 				ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
 			}

@@ -112,7 +112,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 	var ns corev1.Namespace
 	err := s.Client.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns)
 	if err != nil || !tc.DeletionTimestamp.IsZero() || !ns.DeletionTimestamp.IsZero() {
-		return reconcile.Result{}, client.IgnoreNotFound(err) // the namespace's coming wakes us
+		return reconcile.Result{}, client.IgnoreNotFound(err) // Creating the namespace triggers another reconcile.
 	}
 	if !plan.OwnsNamespace(tc, ns.Name, ns.Labels) {
 		return reconcile.Result{}, nil
@@ -129,7 +129,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 		problem = errors.Join(problem, s.admit(ctx, tc, c), s.checkOverride(ctx, c))
 	}
 	if err := s.store(ctx, tc, &ns, components); err != nil {
-		return reconcile.Result{}, errors.Join(problem, status.IgnoreConflict(err)) // the newer namespace wakes us
+		return reconcile.Result{}, errors.Join(problem, status.IgnoreConflict(err)) // After a conflict, the namespace watch requeues.
 	}
 	var result reconcile.Result
 	disrupted := map[types.UID]bool{} // workloads of which a pod is being replaced

@@ -31,7 +31,8 @@ func State(ctx context.Context, c client.Reader, index AgentIndex, tc *v1alpha1.
 	others, err := auxiliaryComponents(ctx, c, index, tc)
 	for i := range others {
 		a := &others[i]
-		if state.Auxiliary = append(state.Auxiliary, a.status()); a.Backup != "" {
+		state.Auxiliary = append(state.Auxiliary, a.status())
+		if a.Backup != "" {
 			continue // The control plane does not depend on it. The ClusterScaler reports its resizes.
 		}
 		pods, err := a.pods(ctx, c, tc.Name)
