@@ -59,7 +59,7 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	return held(pod, container)
 }
 
-// held is Held if the kubelet defers a resize that is not that of another container, and otherwise Done.
+// held returns Held if the kubelet has a pending resize, unless that is for another container. Otherwise it returns Done.
 func held(pod *corev1.Pod, container string) (Step, string) {
 	if step, why := pending(pod); step == Held && !ResizesOthers(pod, container) {
 		return step, why

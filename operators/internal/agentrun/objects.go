@@ -57,7 +57,7 @@ func Create[T any, P Object[T]](ctx context.Context, c client.Client, objects ..
 	return err
 }
 
-// Delete deletes objects, but no successor of one that has a UID. It skips those that are nil.
+// Delete deletes the non-nil objects. An object's UID, if set, is a precondition, so a recreated object is kept.
 func Delete[T any, P Object[T]](ctx context.Context, c client.Client, objects ...P) (err error) {
 	for _, object := range objects {
 		if object == nil {

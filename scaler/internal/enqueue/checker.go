@@ -17,7 +17,7 @@ import (
 const (
 	// CheckPeriod is the longest interval between two checks of a ClusterScaler, as far as maxCheckRate allows.
 	CheckPeriod = 2 * time.Minute
-	// maxCheckRate is per second. New targets are exempt.
+	// maxCheckRate limits the checks per second. New targets are exempt.
 	maxCheckRate = 50
 )
 
