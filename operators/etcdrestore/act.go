@@ -97,7 +97,7 @@ func (r *Reconciler) create(ctx context.Context, object client.Object) error {
 
 func (r *Reconciler) createPrepare(ctx context.Context, s *state) error {
 	secrets, _ := s.pullSecrets()
-	if s.tls == nil && !s.Restore.Spec.DryRun {
+	if s.tls == nil && s.prepareServes() {
 		data, err := agentrun.NewTLS(s.Now)
 		if err != nil {
 			return err

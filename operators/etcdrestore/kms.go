@@ -48,6 +48,13 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state) (err error) 
 	return tenanttrust.CheckNamespace(tenant, servers)
 }
 
+// prepareServes reports whether the prepare pod keeps running with its result. A dry run needs that only for the KMS
+// samples, which do not fit in a termination message. Once its TLS Secret exists, the tenant's spec no longer matters.
+func (s *state) prepareServes() bool {
+	tenant := s.servedTenant()
+	return !s.Restore.Spec.DryRun || s.tls != nil || tenant != nil && len(auxiliary.PossiblePlugins(tenant)) > 0
+}
+
 // servedTenant is the tenant whose objects the cluster holds, also after a migration; nil if there is none.
 func (s *state) servedTenant() *v1alpha1.TenantCluster {
 	if s.target == nil {

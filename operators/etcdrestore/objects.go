@@ -60,7 +60,7 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	options := agentapi.PrepareOptions{
 		AwaitUpload: from.Upload, ScratchDir: pod.RequestScratch(scratch, agentrun.ScratchNeed(s.Cluster, s.backup)),
 		Owner: plan.ExpectedOwner(s.Observed), Cluster: s.clusterKey().String(), AllowForeign: from.AllowForeign,
-		Drill: spec.DryRun, CredentialsOnly: from.CredentialsOnly,
+		Drill: !s.prepareServes(), CredentialsOnly: from.CredentialsOnly,
 		// A pod that replaces another must restore what that one has verified, also if the backup has grown.
 		Revision: cmp.Or(s.Restore.Status.Revision, from.Revision),
 	}
@@ -70,7 +70,7 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	if from.Time != nil && options.Revision == 0 {
 		options.Time = from.Time.UTC()
 	}
-	if !spec.DryRun {
+	if s.prepareServes() {
 		options.Server = pod.Serve(secretName(s.Restore), "")
 	}
 	pod.SetArgs(options.Args())

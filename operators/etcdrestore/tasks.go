@@ -69,7 +69,7 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 	}
 	s.Prepare = s.taskOf(s.preparePod)
 	s.ExpectedRevision, _ = strconv.ParseInt(s.preparePod.Annotations[expectedAnnotation], 10, 64) // It is optional.
-	if s.Restore.Spec.DryRun {
+	if !s.prepareServes() {
 		return nil
 	}
 	s.Prepare.Result = nil // Only a running agent serves the data.

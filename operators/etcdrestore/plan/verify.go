@@ -13,7 +13,7 @@ import (
 
 // verify checks the request and its source while the cluster keeps running.
 func (d *decision) verify() phase.Outcome {
-	return phase.First(d.checkRequest, d.checkDryRunAdmission, d.verifySource, d.reportDryRun, d.checkKMS,
+	return phase.First(d.checkRequest, d.checkDryRunAdmission, d.verifySource, d.checkKMS, d.reportDryRun,
 		d.restoreCredentials, d.awaitWorkload, d.commit)
 }
 

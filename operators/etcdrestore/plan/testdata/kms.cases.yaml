@@ -30,3 +30,14 @@ cases:
 - name: the plugin can decrypt
   given: {kmsCheck: {exists: true, finished: true, result: {}}}
   want: Stopping Reconciling/Stopping []
+- name: a dry run starts the check too
+  given: {restore: {spec: {dryRun: true}}}
+  want: Verifying Reconciling/Verifying [CreateKMSCheck]
+- name: a dry run fails if the plugin cannot decrypt
+  given:
+    restore: {spec: {dryRun: true}}
+    kmsCheck: {exists: true, finished: true, refusal: {reason: KMSDecryptFailed, message: access denied}}
+  want: Failed Stalled/KMSDecryptFailed []
+- name: a dry run succeeds after the check
+  given: {restore: {spec: {dryRun: true}}, kmsCheck: {exists: true, finished: true, result: {}}}
+  want: Succeeded Ready/DryRunSucceeded []
