@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
@@ -33,11 +34,11 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	s := scenario.NewOwn(t)
 	tc := newCloudTenant(s)
 	e := etcdOf(tc.Tenant)
-	tc.ApplyInside("{apiVersion: v1, kind: Secret, metadata: {name: token, namespace: default}, stringData: {token: hunter2}}")
 	newKey(s, "backup-key")
 	storage := strings.Replace(newVolume(s), "{", "{encryptionSecretRef: {name: backup-key}, ", 1)
 	e.backUpTo(storage, "")
 	tc.awaitRotated("")
+	tc.ApplyInside("{apiVersion: v1, kind: Secret, metadata: {name: token, namespace: default}, stringData: {token: hunter2}}")
 	tc.mustWork("created")
 	tc.Remember("first-key")
 	beforeKeyChange := revisionOf(tc.Tenant, "first-key")
@@ -52,18 +53,7 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"encryption":{"kms":{"component":"b"}},"extraComponents":%s,
 		"rotation":{"requests":[{"name":"encryption-key","id":"to-b"}]}}}`, tc.components("a=first", "b=second")))
 	tc.awaitRotated("to-b")
-
-	// The first key is destroyed, so a restore of what it has encrypted is refused.
-	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"extraComponents":%s}}`, tc.components("a=wrong", "b=second")))
-	await(s, cloudObject, "is rolled out", func(o v1alpha1.TenantCluster) bool { return o.Status.ObservedGeneration == o.Generation })
-	member := e.pod(0).UID
-	e.startRestore("too-old", fmt.Sprintf("replaceClusterID: %q\n  backup: {name: cloudy, revision: %d}",
-		e.awaitHealthy(1).Identity.ClusterID, beforeKeyChange))
-	mustContain(t, "the refusal", awaitStalled(s, "etcdrestore/too-old", ""), "KMS plugin a cannot decrypt", "unknown key")
-	if pod := e.pod(0); pod == nil || pod.UID != member {
-		t.Fatal("the refused restore has stopped etcd")
-	}
-	s.Kubectl("delete", "etcdrestore", "too-old", "--timeout=1m")
+	tc.mustRefuseRestoreWithoutKey(beforeKeyChange)
 
 	e.patch(cloudObject, `{"spec":{"hibernate":true,
 		"sizing":{"auxiliary":{"extra-cloud-controller":{"resources":{"limits":{"memory":"300Mi"}}},
@@ -78,7 +68,10 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	}
 	e.patch(cloudObject, `{"spec":{"hibernate":false}}`)
 	tc.mustWork("woken")
-	mustContain(t, "the memory limits", limits(), "300Mi", "310Mi")
+	s.Eventually("the extra components have their memory limits", limit, func(context.Context) (bool, string) {
+		running := limits()
+		return strings.Contains(running, "300Mi") && strings.Contains(running, "310Mi"), running
+	})
 
 	endpoint := tc.Get("{.spec.controlPlaneEndpoint}")
 	s.Kubectl("delete", cloudObject, "--timeout=5m")
@@ -87,6 +80,25 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	e.startRestore("rebuild", fmt.Sprintf("backup: {storage: %s}", storage))
 	e.awaitRestored("rebuild")
 	tc.mustWork("rebuilt")
+}
+
+// mustRefuseRestoreWithoutKey destroys the first key, and then tries to restore a revision that it has encrypted.
+func (tc cloudTenant) mustRefuseRestoreWithoutKey(revision int64) {
+	s, e := tc.Scenario, etcdOf(tc.Tenant)
+	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"extraComponents":%s}}`, tc.components("a=wrong", "b=second")))
+	await(s, cloudObject, "is rolled out", func(o v1alpha1.TenantCluster) bool {
+		return o.Status.ObservedGeneration == o.Generation && apimeta.IsStatusConditionFalse(o.Status.Conditions, v1alpha1.RollingOutCondition)
+	})
+	member := e.pod(0).UID
+	for _, name := range []string{"dry-run", "too-old"} {
+		e.startRestore(name, fmt.Sprintf("dryRun: %t\n  replaceClusterID: %q\n  backup: {name: cloudy, revision: %d}",
+			name == "dry-run", e.awaitHealthy(1).Identity.ClusterID, revision))
+		mustContain(s, "the refusal of "+name, awaitStalled(s, "etcdrestore/"+name, ""), "KMS plugin a cannot decrypt", "unknown key")
+		s.Kubectl("delete", "etcdrestore", name, "--timeout=1m")
+	}
+	if pod := e.pod(0); pod == nil || pod.UID != member {
+		s.Fatal("the refused restore has stopped etcd")
+	}
 }
 
 func newCloudTenant(s *scenario.Scenario) (tc cloudTenant) {
@@ -149,6 +161,12 @@ func (tc cloudTenant) components(plugins ...string) string {
 
 func (tc cloudTenant) awaitRotated(id string) {
 	tc.Helper()
+	// This has its own timeout, because the kubelet takes a minute or two to pass the keyring to the backup agent.
+	await(tc.Scenario, cloudObject, "has backed up its keyring", func(o v1alpha1.TenantCluster) bool {
+		return slices.ContainsFunc(o.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
+			return r.ID == id && r.Phase != v1alpha1.RotationPreparing
+		})
+	})
 	await(tc.Scenario, cloudObject, "has rewritten its Secrets", func(o v1alpha1.TenantCluster) bool {
 		return slices.ContainsFunc(o.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
 			return r.ID == id && r.Phase == v1alpha1.RotationCompleted
