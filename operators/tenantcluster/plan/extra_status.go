@@ -105,9 +105,24 @@ func requiredPlugins(o Observed) []string {
 	return rotation.EncryptionOf(credentialsOf(o)).RequiredPlugins()
 }
 
+// restoredPlugins are those that restored objects may need until they are rewritten, and that API servers still run.
+// A failing one is left out: it blocks the rewrite, so it must remain removable.
+func restoredPlugins(o Observed) (names []string) {
+	if o.Rotation.Keyring == nil || !o.Rotation.Keyring.Encryption.Restored || o.Extra.KMSFailure != nil {
+		return nil
+	}
+	for _, key := range o.Rotation.Keyring.Encryption.Keys {
+		sidecar := auxiliary.Extra(v1alpha1.ExtraComponent{Name: key.Plugin, Sidecar: true}).Name
+		if slices.ContainsFunc(sidecarsNamed(o, sidecar), func(p Pod) bool { return p.Ready }) {
+			names = append(names, key.Plugin)
+		}
+	}
+	return names
+}
+
 // missingPluginFault keeps the API servers' template, and with it a plugin that was removed too early.
 func missingPluginFault(o Observed) tenant.Fault {
-	for _, name := range requiredPlugins(o) {
+	for _, name := range slices.Concat(requiredPlugins(o), restoredPlugins(o)) {
 		if !slices.Contains(auxiliary.PossiblePlugins(o.Tenant), name) {
 			return tenant.Stall(kmsPluginMissingReason, fmt.Sprintf("stored objects need the KMS plugin %s; keep it in "+
 				"spec.extraComponents, as a sidecar without a kubeconfig, until the rotation of encryption-key has completed", name))

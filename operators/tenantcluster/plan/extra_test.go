@@ -69,3 +69,18 @@ func TestRestoredDataGetsOnlyThePluginsThatTheTenantHas(t *testing.T) {
 		t.Errorf("want current to write and kept to read: %s", config)
 	}
 }
+
+func TestRetiredPluginStaysUntilRestoredDataIsRewritten(t *testing.T) {
+	for _, c := range []struct{ restored, works bool }{{true, true}, {true, false}, {false, true}} {
+		w := encryptingWorld("retired", "current")
+		e := &w.o.Rotation.Keyring.Encryption
+		e.Keys[0].Plugin, e.Restored = "kms", c.restored
+		w.o.Extra.Sidecars = []Pod{{Component: "sidecar-kms", Ready: c.works}}
+		p := Decide(w.o, w.c)
+		stalled := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition)
+		held := stalled != nil && stalled.Reason == kmsPluginMissingReason
+		if held != (c.restored && c.works) || held && appliesDeployment(p, APIServer) {
+			t.Errorf("%+v: stalled by %+v; applies the template: %t", c, stalled, appliesDeployment(p, APIServer))
+		}
+	}
+}
