@@ -100,8 +100,22 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 
 var looksLikeError = regexp.MustCompile(`(?i)\b(error|fatal|panic|invalid|failed|not defined)\b`)
 
+var (
+	panicLine  = regexp.MustCompile(`(?m)^(panic|fatal error): .*`)
+	stackFrame = regexp.MustCompile(`(?m)^.*\n\t+\S+\.(go|s):\d+( \+0x.*)?$`) // a function, then its file
+)
+
 // ErrorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
 func ErrorLine(message string) string {
+	if line := panicLine.FindString(message); line != "" {
+		return agentpod.Truncate(line)
+	}
+	if frames := stackFrame.FindAllStringIndex(message, -1); frames != nil {
+		message = message[frames[len(frames)-1][1]:]
+		if !looksLikeError.MatchString(message) { // The kubelet keeps only 2 KiB of the log.
+			return "the log ends with a stack trace; kubectl logs --previous shows the error above it"
+		}
+	}
 	lines := strings.Split(strings.TrimSpace(message), "\n")
 	for _, line := range slices.Backward(lines) {
 		if looksLikeError.MatchString(line) {

@@ -29,3 +29,15 @@ func TestPodInBackOffIsReplacedOnceItsDependencyIsBack(t *testing.T) {
 		}
 	}
 }
+
+func TestRolloutReportsAPodThatAProbeMayHaveKilled(t *testing.T) {
+	w := encryptingWorld("key")
+	w.o.Pods = append(w.o.Pods, Pod{
+		Name: "new", Component: APIServer, Waiting: "CrashLoopBackOff", Restarts: 5, Since: w.o.Now.Add(-time.Minute),
+		LastExit: Exit{Reason: "Error", Code: 137, StartedAt: w.o.Now},
+	})
+	surging := w.o.Deployments[APIServer]
+	surging.Total++
+	w.o.Deployments[APIServer] = surging
+	wantCondition(t, Decide(w.o, w.c), "RollingOut", "True", "spec.apiServer.probes")
+}

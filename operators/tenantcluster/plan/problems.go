@@ -65,6 +65,18 @@ func problems(o Observed, component string) (all []podstate.Problem) {
 	return all
 }
 
+// pendingCrashLoop describes a crash loop that does not stall the tenant yet, as the end of a message.
+func pendingCrashLoop(o Observed, components []string) string {
+	for _, component := range components {
+		for _, p := range problems(o, component) {
+			if p.Reason == v1alpha1.CrashLoopReason && !p.NeedsUser(o.Now) && slices.Contains(Components, component) {
+				return "; " + p.Cause + "; " + p.Remedy
+			}
+		}
+	}
+	return ""
+}
+
 // readinessProblem recognizes an updated pod that runs but is not ready, while a pod of another template is. It may
 // only be slow, so it gets as much time as a pod that lacks capacity.
 func readinessProblem(o Observed, pod Pod) (podstate.Problem, bool) {

@@ -259,7 +259,8 @@ func rollingOut(o Observed, p Plan) metav1.Condition {
 	if len(rolling) == 0 {
 		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
 	}
-	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", ")+etcdWait(o, disruption.Rollout))
+	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut",
+		"rolling out "+strings.Join(rolling, ", ")+etcdWait(o, disruption.Rollout)+pendingCrashLoop(o, rolling))
 }
 
 // etcdWait names what keeps an operation from restarting members that need it, as the end of a message.

@@ -48,6 +48,9 @@ const (
 // ExitKilled is the exit code after SIGKILL: an OOM kill, or a hung container that failed its liveness probe.
 const ExitKilled = 137
 
+// exitTerminated is the exit code after an unhandled SIGTERM.
+const exitTerminated = 143
+
 // Exit is how a container last terminated. The zero value means that it never has.
 type Exit struct {
 	Reason    string
@@ -117,6 +120,13 @@ func crashProblem(pod Pod, component string, p Problem) (Problem, bool) {
 	if pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == ExitKilled {
 		p.Capacity = true
 		p.Remedy = "it probably needs more memory: see metapilot explain, or add a ClusterScaler if the tenant has none"
+	}
+	// A pod's status does not record that the kubelet stopped a container for a probe. These exits are consistent with it.
+	stopped := pod.LastExit.Reason == "Completed" ||
+		pod.LastExit.Reason == "Error" && (pod.LastExit.Code == ExitKilled || pod.LastExit.Code == exitTerminated)
+	if field := tenant.SpecField[component]; stopped && field != "" {
+		p.Remedy = fmt.Sprintf("if the pod's events show a failed startup or liveness probe, check spec.%s.probes; otherwise %s",
+			field, p.Remedy)
 	}
 	return p, true
 }
