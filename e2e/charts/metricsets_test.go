@@ -18,6 +18,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/kvass/config"
@@ -145,6 +146,20 @@ func mustFindScrapedSeries(t *testing.T, client *promclient.Client) {
 	for _, s := range selectors(t, chartQueries(t, "tenants")) {
 		if found, err := client.Query(t.Context(), s.String()); len(found) == 0 && !absentAtRest.MatchString(s.String()) {
 			t.Errorf("%s matches no scraped series: %v", s, err)
+		}
+	}
+}
+
+func TestInvalidTenantMetricsFailInTheChart(t *testing.T) {
+	for given, want := range map[string]string{
+		`{keep: ["a("]}`:                   `"a(" in keep or drop`,
+		`{overrides: {a: {drop: ["*"]}}}`:  `"*" in keep or drop`,
+		`{overrides: {a/b/c: {set: All}}}`: `invalid key "a/b/c"`,
+	} {
+		_, err := Render(Metapilot, "metapilot-system", component.DefaultVersion, values(t, "{images: {repository: a}, kvass: "+
+			"{enabled: true, configMap: a, tokenSecret: a, statefulSets: [a], tenants: true, tenantMetrics: "+given+"}}"))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", given, err, want)
 		}
 	}
 }

@@ -143,6 +143,7 @@ coordinator starts, which would otherwise treat missing tenants as deleted.
 {{- define "metapilot.tenants" }}
 {{- range $name, $args := dict "first-tenants" (list "tenants" "--folder=/tenants" "--once") "tenants" (list "tenants" "--folder=/tenants") }}
 {{- with $.values.tenantMetrics }}
+{{- include "metapilot.checkTenantMetrics" . }}
 {{- /* Kubernetes expands $(NAME) in args and turns $$ into $. */}}
 {{- $args = append $args (printf "--metrics=%s" (toRawJson . | replace "$" "$$")) }}
 {{- end }}
