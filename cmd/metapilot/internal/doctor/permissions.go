@@ -2,9 +2,12 @@ package doctor
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 // checkInstallPermissions samples the cluster-scoped objects that the charts create.
@@ -47,10 +50,41 @@ func (c *cluster) workloadNamespaces() ([]string, error) {
 	return slices.Compact(namespaces), err
 }
 
+// mayResize is false if the modes keep a ClusterScaler from changing anything. Scale-downs also need mode.up.
+func mayResize(cs *v1alpha1.ClusterScaler) bool {
+	for _, v := range cs.Status.Policy {
+		if v.Field == "mode.up" && v.Value == string(v1alpha1.ModeAuto) { // of one component
+			return true
+		}
+	}
+	return cs.Status.Mode.Up == "" || cs.Status.Mode.Up == v1alpha1.ModeAuto || len(cs.Spec.Overrides) > 0
+}
+
+// neededRoles returns the ClusterRole, without its prefix, that the cluster-scaler needs in each namespace.
+func neededRoles(scalers []v1alpha1.ClusterScaler) map[string]string {
+	roles := map[string]string{}
+	for i := range scalers {
+		cs := &scalers[i]
+		for _, w := range cs.Spec.WorkloadComponents() {
+			hasOwner := func(c v1alpha1.ScaledComponent) bool { return c.Name == w.Name && c.Declared != nil }
+			switch {
+			case !mayResize(cs):
+			case !w.PodsOnly && !slices.ContainsFunc(cs.Status.Components, hasOwner):
+				roles[cs.Namespace] = "cluster-scaler-workloads"
+			case roles[cs.Namespace] == "":
+				roles[cs.Namespace] = "cluster-scaler-pods"
+			}
+		}
+	}
+	return roles
+}
+
 func (c *cluster) checkWorkloadPermissions(ctx context.Context) (Result, error) {
-	namespaces, err := c.workloadNamespaces()
+	scalers, err := c.scalers()
+	roles := neededRoles(scalers)
+	namespaces := slices.Sorted(maps.Keys(roles))
 	if len(namespaces) == 0 {
-		return skip("no ClusterScaler names plain workloads"), err
+		return skip("no ClusterScaler resizes plain workloads"), err
 	}
 	var denied []string
 	for _, namespace := range namespaces {
@@ -70,8 +104,8 @@ func (c *cluster) checkWorkloadPermissions(ctx context.Context) (Result, error) 
 	}
 	if len(denied) > 0 {
 		return warn("the cluster-scaler is not allowed to resize workloads in "+summarize(denied, ", "),
-			"in each, run kubectl --namespace "+denied[0]+" create rolebinding cluster-scaler "+
-				"--clusterrole=metapilot:cluster-scaler-workloads --serviceaccount="+c.namespace+":"+clusterScaler), nil
+			"for the first, run kubectl --namespace "+denied[0]+" create rolebinding "+roles[denied[0]]+
+				" --clusterrole=metapilot:"+roles[denied[0]]+" --serviceaccount="+c.namespace+":"+clusterScaler), nil
 	}
 	return pass("the cluster-scaler can resize workloads in %d namespace(s)", len(namespaces)), nil
 }
