@@ -75,6 +75,9 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full by heldField.
 		status = ""
 	}
+	if c.Waits != "" {
+		status = strings.Replace(status, "no resize is needed", "no further resize is needed", 1)
+	}
 	var template string
 	if c.Declared != nil {
 		template = FormatSize(*c.Declared) + " (set by the workload's owner; only pods are resized)"
@@ -93,7 +96,11 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 		heldField(c),
 	}
 	for i := range c.Causes {
-		fields = append(fields, e.causeFields(&c.Causes[i])...)
+		name := "Root cause"
+		if e.besideKill(c, &c.Causes[i]) {
+			name = "Also found"
+		}
+		fields = append(fields, e.causeFields(name, &c.Causes[i])...)
 	}
 	fields = append(fields,
 		field("Usage unknown", c.UsageUnknown),
@@ -199,8 +206,12 @@ func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 	if r == nil {
 		return "none recorded"
 	}
-	return fmt.Sprintf("%s (%s ago; %s: %s; record %s)",
-		r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Status.Phase, r.Status.Message, r.Name)
+	outcome := fmt.Sprintf("%s: %s", r.Status.Phase, r.Status.Message)
+	since := SizeChanges(r.Spec.To, c.Size)
+	if r.Status.Phase == v1alpha1.PhaseEffective && r.Spec.To != (v1alpha1.Size{}) && len(since) > 0 {
+		outcome = "the size has changed since: " + strings.Join(since, ", ")
+	}
+	return fmt.Sprintf("%s (%s ago; %s; record %s)", r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), outcome, r.Name)
 }
 
 // formatDryRun describes the scale-down that the modes leave out.
@@ -229,13 +240,13 @@ func heldField(c *v1alpha1.ScaledComponent) render.Field {
 	return field(name, fmt.Sprintf("%s (guard %s%s): %s", change, c.Held.Guard, formatUntil(c.Held.Until), reason))
 }
 
-func (e *Explanation) causeFields(c *v1alpha1.Cause) []render.Field {
+func (e *Explanation) causeFields(name string, c *v1alpha1.Cause) []render.Field {
 	evidence := strings.Join(c.Evidence, "; ")
 	if c.MeasuredTime != nil {
 		evidence += "; measured " + FormatAge(c.MeasuredTime.Time, e.Now) + " ago"
 	}
 	return []render.Field{
-		field("Root cause", fmt.Sprintf("%s (%d%% confidence): %s", c.Type, c.ConfidencePercent, c.Says)),
+		field(name, fmt.Sprintf("%s (%d%% confidence): %s", c.Type, c.ConfidencePercent, c.Says)),
 		field("Evidence", evidence),
 		field("Remedy", c.Helps),
 	}

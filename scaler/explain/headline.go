@@ -73,7 +73,7 @@ func (e *Explanation) checks() []check {
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
 		{Warning, e.tenantWarning(lastingWarnings)}, e.recentKill(InProgress),
 		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)}, {Warning, e.tenantWarning(passingWarnings)},
-		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(needsManualFix)},
+		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(e.needsManualFix)},
 		{Warning, e.eachComponent(e.rescueLimited)}, e.recentKill(Warning), e.recentKill(Info),
 		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
 	}
@@ -231,10 +231,15 @@ func (e *Explanation) degraded() *Headline {
 	return conditionHeadline(fmt.Sprintf("Degraded: %s is %s", abnormal[0].Type, abnormal[0].Status), &abnormal[0])
 }
 
+// besideKill reports whether a cause coincides with a recent OOM kill that it does not explain.
+func (e *Explanation) besideKill(c *v1alpha1.ScaledComponent, cause *v1alpha1.Cause) bool {
+	return cause.Type == "SlowDisk" && e.lastKill(c) != nil
+}
+
 // needsManualFix finds a root cause that scaling does not address.
-func needsManualFix(c *v1alpha1.ScaledComponent) *Headline {
+func (e *Explanation) needsManualFix(c *v1alpha1.ScaledComponent) *Headline {
 	for _, cause := range c.Causes {
-		if !cause.Mends {
+		if !cause.Mends && !e.besideKill(c, &cause) {
 			reason := cause.Says
 			if len(cause.Evidence) > 0 {
 				reason += "; " + cause.Evidence[0]

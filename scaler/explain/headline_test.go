@@ -171,3 +171,31 @@ status:
 		t.Errorf("once a sample is overdue: got %q", got)
 	}
 }
+
+func TestDetailsDoNotContradictEachOther(t *testing.T) {
+	e := &Explanation{Now: monday}
+	if err := yaml.Unmarshal([]byte(`
+records: [{spec: {component: etcd, decision: Up, to: {limits: {memory: 64Mi}}}, status: {phase: Effective}}]
+scaler:
+  status:
+    conditions: [{type: Ready, status: "True"}]
+    components: [{name: etcd, size: {limits: {memory: 96Mi}}, says: no resize is needed, causes: [{type: SlowDisk}]}]
+`), e); err != nil {
+		t.Fatal(err)
+	}
+	c := &e.Scaler.Status.Components[0]
+	c.Kills = []v1alpha1.OOMKill{{Time: metav1.NewTime(monday.Add(-time.Minute)), Limit: 32 << 20}}
+	if got := e.Headline().Summary; !strings.Contains(got, "OOM") {
+		t.Errorf("the headline is %q", got)
+	}
+	c.Waits = "etcd-0 is not running"
+	got := map[string]string{}
+	for _, f := range e.ComponentFields(c) {
+		got[f.Name] = f.Value
+	}
+	for name, want := range map[string]string{"Also found": "SlowDisk", "Last change": "64Mi -> 96Mi", "Status": "no further"} {
+		if !strings.Contains(got[name], want) {
+			t.Errorf("%s is %q, want %q", name, got[name], want)
+		}
+	}
+}

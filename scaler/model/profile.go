@@ -69,6 +69,8 @@ func (p *Profile) Problem(now time.Time) string {
 	switch {
 	case p.Unknown != "":
 		return p.Unknown
+	case p.Frozen != "" && p.LastSample.IsZero():
+		return fmt.Sprintf("WorkloadProfile %s is still empty (%s)", p.Name, p.Frozen)
 	case p.Frozen != "":
 		return fmt.Sprintf("WorkloadProfile %s is out of date: %s", p.Name, p.Frozen)
 	case p.LastSample.Sub(now) > maxProfileAge:

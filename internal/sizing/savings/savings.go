@@ -124,7 +124,7 @@ func (f *Fleet) Report() *v1alpha1.ReportUnusedSavings {
 		r.Message, r.Remedy = "scale-down is off for "+render.Count(u.components, "component"), workloadsRemedy
 	}
 	if u.measured == 0 {
-		r.Message += "; the cost is not known yet, because none has enough usage history"
+		r.Message += "; how much CPU and memory that wastes is not known yet, because none has enough usage history"
 		return r
 	}
 	r.Requests = v1alpha1.Quantities{
