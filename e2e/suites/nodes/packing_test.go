@@ -167,7 +167,8 @@ func relieve(s *scenario.Scenario) (hot string) {
 		s.Apply(fmt.Sprintf(spinner, name))
 		awaitOnlyPod(s, name, 16)
 	}
-	patchGroup(s, `{"packing": {"targetPercent": 40, "hotPercent": 45}}`)
+	// A starting node takes CPU from the spinners, so an immediate scale-in could remove it before theirs is hot again.
+	patchGroup(s, `{"scaleIn": {"mode": "Off"}, "packing": {"targetPercent": 30, "hotPercent": 35}}`)
 	s.Eventually("the spinners run on different nodes", drainTimeout, func(ctx context.Context) (bool, string) {
 		on, _ := s.TryKubectl(ctx, "get", "pods", "-l", "app in (spin-a,spin-b)", "-o", "jsonpath={.items[*].spec.nodeName}")
 		out, err := s.TryKubectl(ctx, "-n", install.Namespace, "get", "nodegroups,nodeoperations", "-o", "wide")
@@ -179,7 +180,7 @@ func relieve(s *scenario.Scenario) (hot string) {
 		s.Errorf("the NodeGroup did not move a spinner:\n%s", out)
 	}
 	s.Kubectl("delete", "deployments,clusterscalers", "spin-a", "spin-b")
-	patchGroup(s, `{"scaleIn": {"mode": "Off"}, "packing": {"targetPercent": 20, "hotPercent": 100}}`)
+	patchGroup(s, `{"packing": {"targetPercent": 20, "hotPercent": 100}}`)
 	return hot
 }
 
