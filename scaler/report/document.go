@@ -56,7 +56,7 @@ func totals(t *v1alpha1.ReportLine) []render.Field {
 	return []render.Field{
 		{Name: "Fleet", Value: fmt.Sprintf("%s with %s, requesting %s",
 			render.Count(t.Tenants, "tenant"), render.Count(t.Components, "component"), formatSize(t.Requested))},
-		{Name: "Note", Value: "requests leave out CPU boosts; a hibernated tenant counts only its components with ScalingRecords"},
+		{Name: "Note", Value: "CPU boosts are left out, as are hibernated components without ScalingRecords"},
 		{Name: "Applied", Value: changeSummary(&t.Done)},
 		{Name: "Pending", Value: changeSummary(&t.Would)},
 		{Name: "Blocked", Value: changeSummary(&t.Held)},
