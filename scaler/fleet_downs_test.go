@@ -55,7 +55,10 @@ func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	f.awaitHeld(t, "t02", "scale-down is suspended for group even: 1 rollback in the last 6h, over the budget of 0")
 	s.awaitStopTold(t, 1)
 
-	// A word of people ends it.
+	// The queue is computed in real time, so the last two scale-downs may still count against the burst limit.
+	f.pass(t, 6*time.Minute)
+
+	// A larger budget ends the suspension.
 	s.fleetPolicy(t, "{groupBy: example.com/stage, downs: {count: 3, within: 1h}, perGroup: {regrets: {count: 1, within: 6h}}}")
 	f.awaitLowered(t, "t00", "t01", "t02", "t03", "t05")
 	checkWithinBudget(t, f.downs(t))
