@@ -133,8 +133,8 @@ func (t *tenant) react(ctx context.Context, target load.Target, enough int) (sec
 	return waits(end()), nil
 }
 
-// shortWindows lets growth by utilisation be seen within minutes.
-const shortWindows = `{defaults: {sources: {cpu: {for: 15s}}, cooldown: {up: 15s}}}`
+// shortWindows boosts a busy API server within a minute. Without a threshold, that would also need a busy node.
+const shortWindows = `{defaults: {sources: {cpu: {abovePercent: 80, for: 15s}}, cooldown: {up: 15s}}}`
 
 // growth provokes an in-place CPU resize, and counts restarts and failed requests.
 func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
