@@ -121,14 +121,18 @@ func crashProblem(pod Pod, component string, p Problem) (Problem, bool) {
 		p.Capacity = true
 		p.Remedy = "it probably needs more memory: see metapilot explain, or add a ClusterScaler if the tenant has none"
 	}
-	// A pod's status does not record that the kubelet stopped a container for a probe. These exits are consistent with it.
-	stopped := pod.LastExit.Reason == "Completed" ||
-		pod.LastExit.Reason == "Error" && (pod.LastExit.Code == ExitKilled || pod.LastExit.Code == exitTerminated)
-	if field := tenant.SpecField[component]; stopped && field != "" {
+	if field := tenant.SpecField[component]; mayHaveFailedProbe(pod) && field != "" {
 		p.Remedy = fmt.Sprintf("if the pod's events show a failed startup or liveness probe, check spec.%s.probes; otherwise %s",
 			field, p.Remedy)
 	}
 	return p, true
+}
+
+// mayHaveFailedProbe judges by the last exit, because a pod's status does not record that the kubelet stopped a
+// container for a probe.
+func mayHaveFailedProbe(pod Pod) bool {
+	exit := pod.LastExit
+	return exit.Reason == "Completed" || exit.Reason == "Error" && (exit.Code == ExitKilled || exit.Code == exitTerminated)
 }
 
 // AdmissionRemedy recognizes the refusals of ResourceQuota, LimitRange, OpenShift's SCCs and Pod Security.
