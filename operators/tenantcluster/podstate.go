@@ -34,6 +34,7 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 	own := podresize.Status(p, component)
 	if own != nil {
 		pod.Running = own.State.Running != nil
+		pod.Started = own.Started != nil && *own.Started
 		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
 	}
 	if status == nil || own == nil || status.Name == own.Name {

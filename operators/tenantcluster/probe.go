@@ -57,11 +57,20 @@ func (r *Reconciler) probeTenant(ctx context.Context, obs plan.Observed, v *vaul
 	return f
 }
 
-// etcdIsForming is true until a new tenant has a ready member. A probe would hold up the next reconcile until it times
-// out, and could make DNS cache that a member's name does not exist.
+// etcdIsForming is true until a new tenant has a ready member, or all its members have started. An earlier probe would
+// hold up the next reconcile until it times out, and could make DNS cache that a member's name does not exist. From then
+// on, a probe returns as soon as a leader is elected.
 func etcdIsForming(obs plan.Observed) bool {
-	return !plan.HasHadData(obs.Tenant) &&
-		!slices.ContainsFunc(obs.Pods, func(p plan.Pod) bool { return p.Component == plan.Etcd && p.Ready })
+	var started int32
+	for _, pod := range obs.Pods {
+		if pod.Component == plan.Etcd && pod.Ready {
+			return false
+		}
+		if pod.Component == plan.Etcd && pod.Started {
+			started++
+		}
+	}
+	return !plan.HasHadData(obs.Tenant) && started < obs.Tenant.Spec.Etcd.Members
 }
 
 // controllersAreNext is true when the API server of a new or waking tenant has just become ready. The first probe creates

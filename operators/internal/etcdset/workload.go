@@ -68,6 +68,12 @@ func (w Workload) active() int32 { return w.count(func(p Pod) bool { return !p.T
 // Ready is the number of ready pods.
 func (w Workload) Ready() int32 { return w.count(func(p Pod) bool { return p.Ready }) }
 
+// Serving is the number of members that serve clients. A probe of a member shows that up to a readiness period before the
+// kubelet does, so that clients can start meanwhile.
+func (w Workload) Serving() int32 {
+	return w.count(func(p Pod) bool { return p.Ready || p.Healthy && p.Running && !p.Terminating })
+}
+
 // DeployedReplicas is 0 without a StatefulSet.
 func (w Workload) DeployedReplicas() int32 {
 	if w.Deployed == nil || w.Deployed.Replicas == nil {
@@ -113,7 +119,7 @@ func (w Workload) Formed() bool {
 	settled := w.count(func(p Pod) bool {
 		return p.Ready && !p.Terminating && (!w.Bootstrapping || w.Now.Sub(p.Since) >= FormationGrace)
 	})
-	return w.Ready() > 0 && (w.Ready() >= w.Replicas() || settled > w.Voters()/2)
+	return w.Serving() > 0 && (w.Serving() >= w.Replicas() || settled > w.Voters()/2)
 }
 
 // MissingData describes a cluster that cannot start for lack of data; "" for any other.

@@ -37,7 +37,7 @@ func servedBy(o Observed) string {
 // hasQuorum reports whether clients can use an etcd, or the target that serves in its place.
 func hasQuorum(o Observed) bool {
 	if movedTo(o) == "" {
-		return readyPods(o, Etcd) >= quorum(o)
+		return etcdOf(o).Serving() >= quorum(o)
 	}
 	s := servingStatus(o)
 	healthy := slices.DeleteFunc(slices.Clone(s.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })

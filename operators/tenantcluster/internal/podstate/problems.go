@@ -17,6 +17,7 @@ type Pod struct {
 	UID             string
 	Hash            string // of the template that it was made from
 	Running         bool   // its container runs now
+	Started         bool   // that container has passed its startup probe
 	Ready           bool
 	Terminating     bool
 	Why             string // why the pod is not ready, if its status has a reason
