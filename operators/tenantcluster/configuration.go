@@ -4,22 +4,20 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/prober"
-	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/tenantfiles"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -154,40 +152,9 @@ func (r *Reconciler) fileSource(ctx context.Context, tc *v1alpha1.TenantCluster,
 	if cached, ok := r.pullSecrets().Get(key); ok {
 		return cached.(plan.FileData), nil
 	}
-	read := r.configMapData
-	if object.Secret {
-		read = r.secretData
-	}
-	data, err := read(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: object.Name})
-	switch {
-	case apierrors.IsNotFound(err):
-		return plan.FileData{Unusable: "does not exist in namespace " + tc.Namespace + "; create it, or remove the reference"}, nil
-	case apierrors.IsForbidden(err):
-		return plan.FileData{Unusable: "cannot be read; allow the master-operator to get it in namespace " + tc.Namespace}, nil
-	case err == nil:
+	data, err := tenantfiles.Read(ctx, prober.Shared(r.Direct), tc.Namespace, object, r.RequireSecretLabel)
+	if err == nil && data.Unusable == "" {
 		r.pullSecrets().Set(key, data, fileSourceTTL)
 	}
 	return data, err
-}
-
-func (r *Reconciler) secretData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
-	var secret corev1.Secret
-	if err := prober.Shared(r.Direct).Get(ctx, key, &secret); err != nil {
-		return plan.FileData{}, err
-	}
-	if refusal := tenanttrust.CheckSecret(&secret, r.RequireSecretLabel); refusal != nil {
-		return plan.FileData{Unusable: "is not copied, because " + refusal.Error()}, nil
-	}
-	return plan.FileData{Data: secret.Data}, nil
-}
-
-func (r *Reconciler) configMapData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
-	var configMap corev1.ConfigMap
-	err := prober.Shared(r.Direct).Get(ctx, key, &configMap)
-	data := map[string][]byte{}
-	maps.Copy(data, configMap.BinaryData)
-	for name, text := range configMap.Data {
-		data[name] = []byte(text)
-	}
-	return plan.FileData{Data: data}, err
 }
