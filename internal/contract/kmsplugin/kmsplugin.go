@@ -16,6 +16,10 @@ const (
 // StoredPrefix starts every value that an API server has encrypted with KMS v2. The provider's name follows.
 const StoredPrefix = "k8s:enc:kms:v2:"
 
+// RestoredAnnotation on an EtcdCluster has the cluster ID that a restore has given it, and then the plugins that have
+// encrypted the restored objects, all separated by spaces.
+const RestoredAnnotation = "metapilot.io/restored-kms-plugins"
+
 // Endpoint returns the URL of a plugin's socket in a directory.
 func Endpoint(dir, plugin string) string { return "unix://" + path.Join(dir, plugin+".sock") }
 

@@ -105,9 +105,9 @@ func requiredPlugins(o Observed) []string {
 	return rotation.EncryptionOf(credentialsOf(o)).RequiredPlugins()
 }
 
-// restoredPlugins are those that restored objects may need until they are rewritten, and that API servers still run.
-// A failing one is left out: it blocks the rewrite, so it must remain removable.
-func restoredPlugins(o Observed) (names []string) {
+// workingRetiredPlugins covers older data that no restore has inspected, such as a snapshot of the volumes. A failing
+// plugin is left out: it blocks the rewrite, so it must remain removable unless objects are known to need it.
+func workingRetiredPlugins(o Observed) (names []string) {
 	if o.Rotation.Keyring == nil || !o.Rotation.Keyring.Encryption.Restored || o.Extra.KMSFailure != nil {
 		return nil
 	}
@@ -122,7 +122,7 @@ func restoredPlugins(o Observed) (names []string) {
 
 // missingPluginFault keeps the API servers' template, and with it a plugin that was removed too early.
 func missingPluginFault(o Observed) tenant.Fault {
-	for _, name := range slices.Concat(requiredPlugins(o), restoredPlugins(o)) {
+	for _, name := range slices.Concat(requiredPlugins(o), workingRetiredPlugins(o)) {
 		if !slices.Contains(auxiliary.PossiblePlugins(o.Tenant), name) {
 			return tenant.Stall(kmsPluginMissingReason, fmt.Sprintf("stored objects need the KMS plugin %s; keep it in "+
 				"spec.extraComponents, as a sidecar without a kubeconfig, until the rotation of encryption-key has completed", name))

@@ -1,11 +1,13 @@
 package plan
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -83,4 +85,36 @@ func TestRetiredPluginStaysUntilRestoredDataIsRewritten(t *testing.T) {
 			t.Errorf("%+v: stalled by %+v; applies the template: %t", c, stalled, appliesDeployment(p, APIServer))
 		}
 	}
+}
+
+func TestFailingPluginStaysOnlyWhileRestoredObjectsNeedIt(t *testing.T) {
+	w := encryptingWorld("retired", "current")
+	w.o.Rotation.Keyring.Encryption.Keys[0].Plugin = "kms"
+	w.o.Extra.Sidecars = []Pod{{Component: "sidecar-kms", Waiting: "CrashLoopBackOff"}}
+	w.advance()
+	expect := func(step string, want bool) {
+		t.Helper()
+		w.advance()
+		p := w.advance()
+		stalled := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition)
+		if held := stalled != nil && stalled.Reason == kmsPluginMissingReason; held != want || appliesDeployment(p, APIServer) == want {
+			t.Errorf("%s: stalled by %+v; applies the template: %t", step, stalled, appliesDeployment(p, APIServer))
+		}
+	}
+	restore := func(clusterID uint64, annotation string) {
+		w.o.EtcdCluster.Status.Identity.ClusterID, w.o.Function.Members[0].ClusterID = fmt.Sprintf("%x", clusterID), clusterID
+		w.o.EtcdCluster.Annotations[kmsplugin.RestoredAnnotation] = annotation
+	}
+	restore(0xb2, "b2 kms")
+	expect("the restored objects need it", true)
+	restore(0xb3, "b2 kms")
+	expect("those of the next restore do not", false)
+	restore(0xb4, "b4 kms")
+	expect("those of a third one do", true)
+
+	k := w.o.Rotation.Keyring
+	k.Encryption = k.Encryption.Rewritten(nil)
+	expect("they are rewritten", false)
+	w.o.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation] = "b4-500"
+	expect("a later loss does not bring the need back", false)
 }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
@@ -95,14 +96,21 @@ func addEtcdHistory(o Observed, in *rotation.Input) {
 	for _, dedicated := range o.Tenant.Status.DedicatedEtcds {
 		in.Identities[dedicated.Name] = dedicated.Identity
 	}
+	in.RestoredPlugins = map[string][]string{}
+	addAnnotations := func(key string, annotations map[string]string) {
+		in.AcceptedLosses[key] = annotations[v1alpha1.AcceptDataLossAnnotation]
+		clusterID, plugins, _ := strings.Cut(annotations[kmsplugin.RestoredAnnotation], " ")
+		in.RestoredPlugins[clusterID] = strings.Fields(plugins)
+	}
 	for _, view := range allEtcds(o) {
 		if ownsEtcdCluster(view) {
-			in.AcceptedLosses[EtcdNames(view).Name] = view.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation]
+			addAnnotations(EtcdNames(view).Name, view.EtcdCluster.Annotations)
 		}
 	}
 	for name, target := range o.Split.Targets {
 		key := "EtcdCluster/" + name
-		in.Identities[key], in.AcceptedLosses[key] = target.Status.Identity, target.Annotations[v1alpha1.AcceptDataLossAnnotation]
+		in.Identities[key] = target.Status.Identity
+		addAnnotations(key, target.Annotations)
 	}
 }
 

@@ -68,6 +68,9 @@ func withClusterIDs(in Input, e keyring.Encryption) (_ keyring.Encryption, resto
 		ids := map[string]string{}
 		maps.Copy(ids, e.ClusterIDs)
 		ids[component], e.ClusterIDs = identity.ClusterID, ids
+		if restored || e.Restored {
+			e = e.WithRestoredPlugins(component, in.RestoredPlugins[identity.ClusterID])
+		}
 	}
 	return e, restored
 }
@@ -169,8 +172,8 @@ func (s *Steps) nextEncryptionPhase(in Input, r keyring.Rotation) {
 		v1alpha1.RotationPreparing: v1alpha1.RotationSwitching, v1alpha1.RotationSwitching: v1alpha1.RotationRewriting,
 		v1alpha1.RotationRewriting: v1alpha1.RotationRetiring, v1alpha1.RotationRetiring: v1alpha1.RotationCompleted,
 	}[r.Phase]
-	if e := &s.Keyring.Encryption; phase == v1alpha1.RotationRetiring {
-		e.Current, e.Restored, e.Unserved = e.Next, false, progressOf(in, name).Unserved
+	if phase == v1alpha1.RotationRetiring {
+		s.Keyring.Encryption = s.Keyring.Encryption.Rewritten(progressOf(in, name).Unserved)
 	}
 	s.Keyring.Rotations[name] = r.Enter(phase, in.Now)
 }

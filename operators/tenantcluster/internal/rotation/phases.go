@@ -75,6 +75,8 @@ type Input struct {
 	// Identities and AcceptedLosses show which etcds have been restored. Their keys are stored in the keyring.
 	Identities     map[string]*v1alpha1.EtcdIdentity
 	AcceptedLosses map[string]string
+	// RestoredPlugins are the KMS plugins that a restore has found in its data, by the cluster ID that it has given that.
+	RestoredPlugins map[string][]string
 }
 
 // isRequested reports whether the spec has a request that has not been started.

@@ -37,6 +37,8 @@ type Encryption struct {
 	Next    Layout `json:"next,omitzero"`
 	// Restored is true while etcd may hold data from a backup, which can have any earlier layout.
 	Restored bool `json:"restored,omitempty"`
+	// RestoredPlugins are the KMS plugins that have encrypted that data, by component, as far as a restore has found them.
+	RestoredPlugins map[string][]string `json:"restoredPlugins,omitempty"`
 	// ClusterIDs are the IDs of the tenant's etcd clusters, by component. Every restore changes one.
 	ClusterIDs map[string]string `json:"clusterIDs,omitempty"`
 	// AcceptedLosses are the last values of v1alpha1.AcceptDataLossAnnotation, by component. Volumes that were rolled
@@ -74,6 +76,12 @@ func (e Encryption) WithNextKey(key Key) Encryption {
 // WithResources returns the state with the resources that are to be encrypted next.
 func (e Encryption) WithResources(resources []string) Encryption {
 	e.Next.Resources, e.Resources = resources, union(e.Resources, resources)
+	return e
+}
+
+// Rewritten returns the state after all objects have been stored with the next layout, except the unserved resources.
+func (e Encryption) Rewritten(unserved []string) Encryption {
+	e.Current, e.Restored, e.RestoredPlugins, e.Unserved = e.Next, false, nil, unserved
 	return e
 }
 

@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
@@ -14,10 +15,24 @@ func (e Encryption) PluginOf(layout Layout) string {
 	return ""
 }
 
-// RequiredPlugins are those of the current and the next key.
+// RequiredPlugins are those of the current and the next key, and of restored objects that are not rewritten yet.
 func (e Encryption) RequiredPlugins() []string {
-	both := []string{e.PluginOf(e.Current), e.PluginOf(e.Next)}
-	return slices.DeleteFunc(slices.Compact(both), func(name string) bool { return name == "" })
+	all := union(nil, []string{e.PluginOf(e.Current), e.PluginOf(e.Next)})
+	for _, plugins := range e.RestoredPlugins {
+		all = union(all, plugins)
+	}
+	return slices.DeleteFunc(all, func(name string) bool { return name == "" })
+}
+
+// WithRestoredPlugins returns the state with the plugins that the new data of one etcd needs, instead of the old data's.
+func (e Encryption) WithRestoredPlugins(component string, plugins []string) Encryption {
+	all := map[string][]string{}
+	maps.Copy(all, e.RestoredPlugins)
+	if all[component] = plugins; len(plugins) == 0 {
+		delete(all, component)
+	}
+	e.RestoredPlugins = all
+	return e
 }
 
 // ForPlugins returns a view without the retired keys of plugins that the tenant no longer has, which would keep API
