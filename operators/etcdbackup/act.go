@@ -36,7 +36,7 @@ func (r *Reconciler) changeAgent(ctx context.Context, s *state, change plan.Chan
 		if s.deployment != nil && s.deployment.DeletionTimestamp == nil {
 			return client.IgnoreNotFound(r.Client.Delete(ctx, s.deployment))
 		}
-	case plan.Keep:
+	case plan.Keep, plan.CheckKMS:
 	}
 	return nil
 }
@@ -45,6 +45,8 @@ func (r *Reconciler) changeDrill(ctx context.Context, s *state, change plan.Chan
 	switch change {
 	case plan.Run:
 		return client.IgnoreAlreadyExists(r.Client.Create(ctx, s.newDrill))
+	case plan.CheckKMS:
+		return agentrun.Create(ctx, r.Client, dryRun(s))
 	case plan.Remove:
 		return agentrun.DeletePod(ctx, r.Client, s.drillPod, s.Drill.Overdue)
 	default:

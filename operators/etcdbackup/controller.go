@@ -67,7 +67,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(
 			func(ctx context.Context, cluster client.Object) []reconcile.Request {
 				return r.backupsOf(ctx, client.ObjectKeyFromObject(cluster))
-			}), builder.WithPredicates(clusterChanged))
+			}), builder.WithPredicates(clusterChanged)).
+		Watches(&v1alpha1.EtcdRestore{}, agentrun.EnqueueOwner(drillRole))
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Secret{}, &appsv1.Deployment{}} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(backupRole, drillRole)))
 	}

@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -35,6 +36,9 @@ func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
 		result := agentrun.ExitResult(pod)
 		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result, b.Status.LastDrill)
 		if err := r.checkFit(ctx, s, result); err != nil {
+			return err
+		}
+		if err := r.observeKMSCheck(ctx, s, result); err != nil {
 			return err
 		}
 		s.Drill.StartTime, _ = time.Parse(time.RFC3339, pod.Annotations[startAnnotation]) // Without it the drill times out.
@@ -125,6 +129,40 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 			restorefit.Credentials{TenantExists: true}, restorefit.Credentials{Stored: result.HasBundle})
 	}
 	return nil
+}
+
+// observeKMSCheck leaves it to a dry run to show that the tenant's plugins can decrypt what a drill has restored. A
+// cluster whose data was migrated cannot be restored; the drills of its successor make the check.
+func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agentapi.Result) error {
+	if result.KMSPlugins == "" || s.Drill.Result == nil || !s.Drill.Result.Succeeded || s.keyOwner() == nil ||
+		s.target.Imported || s.Cluster.RoutedTo("") != "" {
+		return nil
+	}
+	restore, err := agentrun.Find[v1alpha1.EtcdRestore](ctx, r.Direct, client.ObjectKeyFromObject(dryRun(s)))
+	s.Drill.KMSCheck = &plan.KMSCheck{Exists: restore != nil}
+	if restore == nil {
+		return err
+	}
+	s.Drill.KMSCheck.Succeeded = restore.Status.Phase == v1alpha1.RestoreSucceeded
+	if c := apimeta.FindStatusCondition(restore.Status.Conditions, v1alpha1.StalledCondition); c != nil && c.Status == metav1.ConditionTrue {
+		s.Drill.KMSCheck.Problem = agentpod.Problem{Reason: c.Reason, Message: c.Message}
+	}
+	return nil
+}
+
+// dryRun belongs to the drill's pod, so it is garbage-collected however the drill ends.
+func dryRun(s *state) *v1alpha1.EtcdRestore {
+	b, pod := s.Backup, s.drillPod
+	return &v1alpha1.EtcdRestore{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: b.Namespace, Name: drillRole + "-" + agentrun.Digest(pod.UID), Labels: labels(b, drillRole),
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: pod.Name, UID: pod.UID}},
+		},
+		Spec: v1alpha1.EtcdRestoreSpec{
+			ClusterRef: b.Spec.ClusterRef, DryRun: true, MemoryLimit: b.Spec.MemoryLimit,
+			Backup: &v1alpha1.RestoreFromBackup{Name: b.Name, Revision: s.Drill.Result.Revision},
+		},
+	}
 }
 
 // comparedUntil is the time of the snapshots that drills have found to match their chains. After a failure all are

@@ -35,7 +35,9 @@ func (p *Plan) planDrill(o Observed) {
 }
 
 func (p *Plan) followDrill(drill Drill, now time.Time) {
-	switch {
+	switch check := drill.KMSCheck; {
+	case check != nil && !check.Succeeded:
+		p.followKMSCheck(*check, drill.StartTime, now)
 	case drill.Result != nil:
 		p.recordDrill(drill.StartTime, *drill.Result)
 	case drill.Problem.Reason != "" && !drill.Problem.Transient:
@@ -44,6 +46,17 @@ func (p *Plan) followDrill(drill Drill, now time.Time) {
 		p.Drill = Remove
 	case now.Sub(drill.StartTime) > drillTimeout:
 		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: "the drill did not finish within two hours"})
+	}
+}
+
+func (p *Plan) followKMSCheck(check KMSCheck, start, now time.Time) {
+	switch problem := check.Problem; {
+	case problem.Reason != "":
+		p.recordDrill(start, v1alpha1.RestoreDrill{Reason: problem.Reason, Message: problem.Reason + ": " + problem.Message})
+	case now.Sub(start) > drillTimeout:
+		p.recordDrill(start, v1alpha1.RestoreDrill{Message: "the check of the KMS plugins did not finish within two hours of the drill's start"})
+	case !check.Exists:
+		p.Drill = CheckKMS
 	}
 }
 

@@ -94,6 +94,16 @@ type Drill struct {
 	StartTime time.Time `json:"startTime"`
 	// Result is nil until the agent has exited with one. Its time is not set.
 	Result *v1alpha1.RestoreDrill `json:"result"`
+	// KMSCheck is nil unless the Result is a success that KMS plugins have yet to confirm.
+	KMSCheck *KMSCheck `json:"kmsCheck"`
+}
+
+// KMSCheck is the dry run of an EtcdRestore, in which the tenant's KMS plugins decrypt samples of the backup.
+type KMSCheck struct {
+	Exists    bool `json:"exists"`
+	Succeeded bool `json:"succeeded"`
+	// Problem is why it has failed or stalls.
+	Problem agentpod.Problem `json:"problem"`
 }
 
 // Change is what happens to the agent or to the drill pod.
@@ -107,6 +117,8 @@ const (
 	Run Change = "Run"
 	// Remove deletes it.
 	Remove Change = "Remove"
+	// CheckKMS creates the dry run of a drill.
+	CheckKMS Change = "CheckKMS"
 )
 
 // Plan is the output of Decide.

@@ -139,3 +139,16 @@ cases:
   given: {drill: {exists: true, running: true, startTime: "2026-01-01T09:00:00Z"}}
   want: Ready/BackedUp agent=Run drill=
   status: did not finish
+- name: a drill of objects that a KMS has encrypted goes on with a dry run
+  given: {drill: {exists: true, finished: true, startTime: "2026-01-01T11:59:00Z", result: {succeeded: true}, kmsCheck: {}}}
+  want: Ready/BackedUp agent=Run drill=CheckKMS
+- name: it fails with that dry run
+  given:
+    drill:
+      {exists: true, startTime: "2026-01-01T11:59:00Z", result: {succeeded: true}, kmsCheck: {exists: true, problem: {reason: KMSDecryptFailed}}}
+  want: Ready/BackedUp agent=Run drill=
+  status: '"succeeded":false,"reason":"KMSDecryptFailed"'
+- name: and if the dry run hangs
+  given: {drill: {exists: true, startTime: "2026-01-01T09:00:00Z", result: {succeeded: true}, kmsCheck: {exists: true}}}
+  want: Ready/BackedUp agent=Run drill=
+  status: KMS plugins did not finish
