@@ -16,17 +16,19 @@ import (
 const kmsTimeout = time.Minute
 
 func checkKMSCommand() *cobra.Command {
-	var samples string
+	var samples, socketDir, resultFile string
 	register := func(flags *pflag.FlagSet) {
 		flags.StringVar(&samples, "samples", "", "The kmsSamples in the result of prepare.")
+		flags.StringVar(&socketDir, "socket-dir", kmsplugin.SocketDir, "The directory of the plugins' sockets.")
+		flags.StringVar(&resultFile, "result-file", "", "The file for the result. Defaults to "+terminationLog+", if that exists.")
 	}
 	return command("check-kms", "Check that KMS plugins can decrypt a backup", register, func(cmd *cobra.Command) error {
 		ctx, cancel := context.WithTimeout(cmd.Context(), kmsTimeout)
 		defer cancel()
-		err := kmscheck.Decrypt(ctx, kmsplugin.SocketDir, samples)
+		err := kmscheck.Decrypt(ctx, socketDir, samples)
 		if err != nil {
 			err = agentapi.Refuse(agentapi.ReasonKMSDecryptFailed, "%v; give the plugin access to that key, and restore again", err)
 		}
-		return report(cmd, "", agentapi.Result{}, err)
+		return report(cmd, resultFile, agentapi.Result{}, err)
 	})
 }

@@ -44,7 +44,8 @@ func run(ctx context.Context, o options) error {
 			Images: o.images, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs, GuardSinglePods: o.followDrains,
 		},
 		AgentImage: o.agentImage, GatewayImage: o.etcdGatewayImage, Workers: o.Workers, Shard: o.Shard(),
-		Sizer: &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: !o.policy},
+		RequireSecretLabel: o.requireSecretLabel,
+		Sizer:              &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: !o.policy},
 	}))
 	if err == nil && o.Shard().IsDefault() {
 		err = setupFleetControllers(m, o)

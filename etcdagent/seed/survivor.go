@@ -64,6 +64,7 @@ func rebuildDatabase(ctx context.Context, dataDir, path string) (Result, error) 
 	return Result{
 		Done: true, RaftTerm: log.last.Term, RaftIndex: log.last.Index,
 		Revision: summary.Revision, Hash: summary.Hash, Keys: summary.Keys, SizeBytes: summary.SizeBytes,
+		KMSPlugins: summary.KMSPlugins,
 	}, err
 }
 

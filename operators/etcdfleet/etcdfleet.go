@@ -35,6 +35,8 @@ type Options struct {
 	Sizer *tenantcluster.Sizer
 	// Shard, if set, limits the shared cache to its tenants.
 	Shard *shard.Shard
+	// RequireSecretLabel gives the KMS plugins of a restore only Secrets with v1alpha1.TenantReadableLabel.
+	RequireSecretLabel bool
 }
 
 // SetupWithManager registers the controllers. The name is the source of their events.
@@ -66,6 +68,7 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 		},
 		&etcdrestore.Reconciler{
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+			RequireSecretLabel: o.RequireSecretLabel,
 		},
 		routers,
 		&etcdmigration.Reconciler{

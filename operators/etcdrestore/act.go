@@ -44,8 +44,9 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 		plan.DeletePrepare:      func() error { return agentrun.DeletePod(ctx, r.Client, s.preparePod, s.Prepare.Overdue) },
 		plan.CreateSeed:         func() error { return r.createSeed(ctx, s, ordinal) },
 		plan.DeleteSeed:         func() error { return agentrun.DeletePod(ctx, r.Client, s.seedPod, false) },
-		plan.CreateKMSCheck:     func() error { return r.create(ctx, s.newKMSCheck) },
+		plan.CreateKMSCheck:     func() error { return r.createKMSCheck(ctx, s) },
 		plan.DeleteKMSCheck:     func() error { return agentrun.DeletePod(ctx, r.Client, s.kmsCheckPod, false) },
+		plan.RecordKMSPlugins:   func() error { return r.recordKMSPlugins(ctx, s) },
 		plan.DeleteSecrets:      func() error { return r.deleteSecrets(ctx, s) },
 		plan.RestoreCredentials: func() error { return r.restoreCredentials(ctx, s) },
 		plan.GenerateCAs:        func() error { return r.generateCAs(ctx, s) },
@@ -150,6 +151,9 @@ func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
 		if namespace != "" {
 			secrets = append(secrets, &corev1.Secret{ObjectMeta: s.meta(namespace, secretName(s.Restore), seedRole)})
 		}
+	}
+	if s.servedTenant() != nil {
+		secrets = append(secrets, &corev1.Secret{ObjectMeta: s.kmsCheckMeta()})
 	}
 	return agentrun.Delete(ctx, r.Client, secrets...)
 }

@@ -36,6 +36,8 @@ type Reconciler struct {
 	Clock    clock.PassiveClock
 	Config   Config
 	Workers  int
+	// RequireSecretLabel gives KMS plugins only Secrets with v1alpha1.TenantReadableLabel.
+	RequireSecretLabel bool
 	// Dial and Locate replace the addresses of members and of agent pods in tests.
 	Dial   etcdaccess.Dialer
 	Locate agentrun.Locator

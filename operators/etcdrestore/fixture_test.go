@@ -88,10 +88,10 @@ func newFixture(t *testing.T, binary string, names etcdnames.Cluster) *fixture {
 	return f
 }
 
-func buildAgent(t *testing.T) string {
-	binary := filepath.Join(t.TempDir(), "etcd-agent")
-	if out, err := exec.Command("go", "build", "-ldflags=-s", "-o", binary, "../../cmd/etcd-agent").CombinedOutput(); err != nil {
-		t.Fatalf("building etcd-agent: %v\n%s", err, out)
+func build(t *testing.T, folder string) string {
+	binary := filepath.Join(t.TempDir(), filepath.Base(folder))
+	if out, err := exec.Command("go", "build", "-ldflags=-s", "-o", binary, "../../"+folder).CombinedOutput(); err != nil {
+		t.Fatalf("building %s: %v\n%s", folder, err, out)
 	}
 	return binary
 }

@@ -3,49 +3,61 @@ package etcdrestore
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
+	"github.com/metapilot/metapilot/operators/internal/tenantfiles"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-const kmsCheckRole = "kms-check"
+const (
+	kmsCheckRole = "kms-check"
+	// inputAnnotation on a check pod is a digest of its plugins, their files and the samples.
+	inputAnnotation = "metapilot.io/input-digest"
+)
 
-func (s *state) kmsCheckName() string { return kmsCheckRole + "-" + agentrun.Digest(s.Restore.UID)[:8] }
+// kmsCheckMeta is that of the check pod, and of the Secret with its plugins' files. The plugins are the author's images,
+// so they run in the tenant's namespace, under its NetworkPolicies.
+func (s *state) kmsCheckMeta() metav1.ObjectMeta {
+	return s.meta(tenantplan.Namespace(s.servedTenant()), kmsCheckRole+"-"+agentrun.Digest(s.Restore.UID)[:8], kmsCheckRole)
+}
 
-// observeKMSCheck finds the check pod, and the API servers' sidecars from which it is made.
+// observeKMSCheck finds the check pod, and renders it as the tenant's spec calls for now.
 func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state) (err error) {
-	tenant := s.servedTenant()
-	if tenant == nil || s.Restore.Spec.Backup == nil {
+	if s.Restore.Spec.Backup == nil {
 		return nil
 	}
-	key := client.ObjectKey{Namespace: tenantplan.Namespace(tenant), Name: s.kmsCheckName()}
-	if s.kmsCheckPod, err = r.findAgent(ctx, key, kmsCheckRole); err != nil {
+	tenant, current := s.servedTenant(), s.Restore.Status.Phase
+	s.KMSCheck.Needed = cmp.Or(tenant, s.tenant) != nil && s.Prepare.Result != nil && s.Prepare.Result.KMSPlugins != "" &&
+		(current == v1alpha1.RestoreVerifying || current == v1alpha1.RestoreStopping)
+	if tenant == nil {
+		return nil
+	}
+	meta := s.kmsCheckMeta()
+	if s.kmsCheckPod, err = r.findAgent(ctx, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, kmsCheckRole); err != nil {
 		return err
 	}
 	if s.kmsCheckPod != nil {
 		s.KMSCheck.Task = s.taskOf(s.kmsCheckPod)
 	}
-	if s.Restore.Status.Phase != v1alpha1.RestoreVerifying || s.Prepare.Result == nil || s.Prepare.Result.KMSPlugins == "" {
+	if !s.KMSCheck.Needed {
 		return nil
 	}
-	key.Name = tenantplan.APIServer
-	servers, err := agentrun.Find[appsv1.Deployment](ctx, r.Direct, key)
-	if servers == nil {
-		return err
-	}
-	s.KMSCheck.Needed = true
-	s.newKMSCheck, s.KMSCheck.Undeployed = r.newKMSCheckPod(s, key.Namespace, servers.Spec.Template.Spec)
-	return tenanttrust.CheckNamespace(tenant, servers)
+	return r.renderKMSCheck(ctx, s, tenant)
 }
 
 // prepareServes reports whether the prepare pod keeps running with its result. A dry run needs that only for the KMS
@@ -63,24 +75,67 @@ func (s *state) servedTenant() *v1alpha1.TenantCluster {
 	return cmp.Or(s.target.Tenant, s.target.Serves)
 }
 
-// newKMSCheckPod runs the plugins that the backup needs as an API server does, and in its namespace: they are the
-// author's images, and must not leave the tenant's NetworkPolicies. It returns the name of one that the server lacks.
-func (r *Reconciler) newKMSCheckPod(s *state, namespace string, server corev1.PodSpec) (_ *corev1.Pod, undeployed string) {
-	pod := agentrun.NewPod(r.Config, s.Restore.Spec.MemoryLimit)
-	placeLike(pod, server)
-	pod.SetArgs([]string{"check-kms", "--samples=" + s.Prepare.Result.KMSSamples})
-	pod.Container().VolumeMounts = []corev1.VolumeMount{{Name: kmsplugin.SocketVolume, MountPath: kmsplugin.SocketDir}}
-	var mounts []corev1.VolumeMount
-	for name := range strings.FieldsSeq(s.Prepare.Result.KMSPlugins) {
-		i := slices.IndexFunc(server.InitContainers, func(c corev1.Container) bool { return c.Name == auxiliary.ExtraSidecar(name).Name })
-		if i < 0 {
-			return nil, name
-		}
-		pod.InitContainers = append(pod.InitContainers, server.InitContainers[i])
-		mounts = append(mounts, server.InitContainers[i].VolumeMounts...)
+// renderKMSCheck takes the plugins from the spec and their files from the sources. A restore rolls both out, so what is
+// deployed may be older, as it is during a hibernation.
+func (r *Reconciler) renderKMSCheck(ctx context.Context, s *state, tenant *v1alpha1.TenantCluster) error {
+	var limits restorefit.Limits
+	limits.ReadTenant(tenant)
+	names := s.Prepare.Result.KMSPlugins
+	if s.KMSCheck.Invalid = limits.Check(restorefit.Data{KMSPlugins: names}); s.KMSCheck.Invalid.Reason != "" {
+		return nil
 	}
-	pod.Volumes = slices.DeleteFunc(slices.Clone(server.Volumes), func(v corev1.Volume) bool {
-		return !slices.ContainsFunc(mounts, func(m corev1.VolumeMount) bool { return m.Name == v.Name })
+	var namespace corev1.Namespace
+	err := r.Direct.Get(ctx, client.ObjectKey{Name: tenantplan.Namespace(tenant)}, &namespace)
+	if err = cmp.Or(err, tenanttrust.CheckNamespace(tenant, &namespace)); err != nil {
+		return err
+	}
+	sources := map[string]tenantplan.FileData{}
+	for _, object := range tenantplan.FileObjects(tenant) {
+		if sources[object.String()], err = tenantfiles.Read(ctx, r.Direct, tenant.Namespace, object, r.RequireSecretLabel); err != nil {
+			return fmt.Errorf("reading %s: %w", object, err)
+		}
+	}
+	plugins := tenantplan.RenderKMSPlugins(tenant, r.Config.PullSecrets, sources, strings.Fields(names))
+	s.KMSCheck.Invalid = agentpod.Problem{Reason: plugins.Reason, Message: plugins.Message}
+	s.newKMSCheck, s.newKMSFiles = r.newKMSCheckObjects(s, plugins)
+	s.KMSCheck.Stale = s.kmsCheckPod != nil && s.kmsCheckPod.Annotations[inputAnnotation] != s.newKMSCheck.Annotations[inputAnnotation]
+	return nil
+}
+
+// newKMSCheckObjects gives the pod a Secret of its own: the controller of a hibernated tenant does not copy changed files.
+func (r *Reconciler) newKMSCheckObjects(s *state, plugins tenantplan.KMSPlugins) (*corev1.Pod, *corev1.Secret) {
+	pod := agentrun.NewPod(r.Config, s.Restore.Spec.MemoryLimit)
+	podspec.Place(s.servedTenant().Spec.Placement, &pod.PodSpec)
+	pod.InitContainers, pod.Volumes, pod.ImagePullSecrets = plugins.Pod.InitContainers, plugins.Pod.Volumes, plugins.Pod.ImagePullSecrets
+	pod.Container().VolumeMounts = []corev1.VolumeMount{{Name: kmsplugin.SocketVolume, MountPath: kmsplugin.SocketDir}}
+	pod.SetArgs([]string{"check-kms", "--socket-dir=" + kmsplugin.SocketDir, "--samples=" + s.Prepare.Result.KMSSamples})
+	files := &corev1.Secret{ObjectMeta: s.kmsCheckMeta(), Data: map[string][]byte{}}
+	for _, volume := range pod.Volumes {
+		if volume.Secret == nil {
+			continue
+		}
+		data := plugins.Files[volume.Secret.SecretName]
+		volume.Secret.SecretName = files.Name
+		for _, file := range slices.Sorted(maps.Keys(data)) {
+			key := volume.Name + "." + file
+			files.Data[key], volume.Secret.Items = data[file], append(volume.Secret.Items, corev1.KeyToPath{Key: key, Path: file})
+		}
+	}
+	meta := s.kmsCheckMeta()
+	meta.Annotations[inputAnnotation] = agentrun.Digest(pod.PodSpec, files.Data)
+	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}, files
+}
+
+func (r *Reconciler) createKMSCheck(ctx context.Context, s *state) error {
+	if err := r.put(ctx, s.newKMSFiles); err != nil {
+		return err
+	}
+	return r.create(ctx, s.newKMSCheck)
+}
+
+// recordKMSPlugins lets the tenant controller keep the plugins that the seeded data needs, until it is rewritten.
+func (r *Reconciler) recordKMSPlugins(ctx context.Context, s *state) error {
+	return r.patch(ctx, s.Cluster, func() {
+		metav1.SetMetaDataAnnotation(&s.Cluster.ObjectMeta, kmsplugin.RestoredAnnotation, s.Seed.Result.ClusterID+" "+s.Seed.Result.KMSPlugins)
 	})
-	return &corev1.Pod{ObjectMeta: s.meta(namespace, s.kmsCheckName(), kmsCheckRole), Spec: pod.PodSpec}, ""
 }

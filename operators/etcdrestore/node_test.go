@@ -29,6 +29,8 @@ type node struct {
 	t      *testing.T
 	client client.Client
 	binary string
+	// pluginBinary runs for each init container.
+	pluginBinary string
 	// volumes maps the name of a claim to its directory. endpoint is where etcd listens.
 	volumes  map[string]string
 	endpoint string
@@ -122,24 +124,41 @@ func (n *node) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	return n.client.Status().Update(ctx, pod)
 }
 
-func (n *node) start(ctx context.Context, pod *corev1.Pod) error {
-	p := &process{address: etcdtest.Address(n.t), result: filepath.Join(n.t.TempDir(), "result"), exited: make(chan struct{})}
-	container := pod.Spec.Containers[0]
-	paths := []string{"=:8443", "=" + p.address, "=:8080", "=" + etcdtest.Address(n.t), "$$", "$"}
-	for i, mount := range container.VolumeMounts {
-		dir, err := n.mount(ctx, pod, pod.Spec.Volumes[i])
-		if err != nil {
-			return err
-		}
-		paths = append(paths, "="+mount.MountPath, "="+dir)
+func kill(cmd *exec.Cmd) {
+	cmd.Process.Kill()
+	cmd.Wait()
+}
+
+// translate returns a container's arguments, given the directories of the pod's volumes.
+func (n *node) translate(container corev1.Container, dirs map[string]string, replacements ...string) (args []string) {
+	for _, mount := range container.VolumeMounts {
+		replacements = append(replacements, "="+mount.MountPath, "="+filepath.Join(dirs[mount.Name], mount.SubPath))
 	}
-	var args []string
 	for _, arg := range container.Args {
 		if strings.HasPrefix(arg, "--endpoints=") {
 			arg = "--endpoints=" + n.endpoint
 		}
-		args = append(args, strings.NewReplacer(paths...).Replace(arg))
+		args = append(args, strings.NewReplacer(replacements...).Replace(arg))
 	}
+	return args
+}
+
+func (n *node) start(ctx context.Context, pod *corev1.Pod) (err error) {
+	p := &process{address: etcdtest.Address(n.t), result: filepath.Join(n.t.TempDir(), "result"), exited: make(chan struct{})}
+	dirs := map[string]string{}
+	for _, volume := range pod.Spec.Volumes {
+		if dirs[volume.Name], err = n.mount(ctx, pod, volume); err != nil {
+			return err
+		}
+	}
+	for _, sidecar := range pod.Spec.InitContainers {
+		plugin := exec.Command(n.pluginBinary, n.translate(sidecar, dirs)...)
+		if err := plugin.Start(); err != nil {
+			return err
+		}
+		n.t.Cleanup(func() { kill(plugin) })
+	}
+	args := n.translate(pod.Spec.Containers[0], dirs, "=:8443", "="+p.address, "=:8080", "="+etcdtest.Address(n.t), "$$", "$")
 	if args[0] != "backup" {
 		args = append(args, "--result-file="+p.result)
 	}

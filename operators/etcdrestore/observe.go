@@ -48,8 +48,9 @@ type state struct {
 	prepare          *agentapi.Client
 	seedPod          *corev1.Pod
 
-	// newKMSCheck is the check pod as it would be created.
+	// newKMSCheck and newKMSFiles are the check pod and its Secret as they would be created.
 	kmsCheckPod, newKMSCheck *corev1.Pod
+	newKMSFiles              *corev1.Secret
 }
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {

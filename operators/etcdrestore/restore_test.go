@@ -112,7 +112,7 @@ func (f *fixture) secret(namespace, name string) *corev1.Secret {
 }
 
 func TestBackUpAndRestore(t *testing.T) {
-	binary := buildAgent(t)
+	binary := build(t, "cmd/etcd-agent")
 	t.Run("tenant", func(t *testing.T) {
 		t.Parallel()
 		f := newFixture(t, binary, etcdnames.ForTenant("prod-data"))
@@ -121,6 +121,15 @@ func TestBackUpAndRestore(t *testing.T) {
 		f.checkRefusals(backup)
 		f.checkPointInTime(backup)
 		f.checkCancel()
+	})
+	t.Run("kms", func(t *testing.T) {
+		t.Parallel()
+		f := newFixture(t, binary, etcdnames.ForTenant("prod-data"))
+		plugin := build(t, "internal/testing/kmstest/plugin")
+		f.mu.Lock()
+		f.node.pluginBinary = plugin
+		f.mu.Unlock()
+		f.checkKMS(f.startTenant())
 	})
 	t.Run("standalone", func(t *testing.T) {
 		t.Parallel()
@@ -159,10 +168,7 @@ func (f *fixture) startTenant() *v1alpha1.EtcdBackup {
 func (f *fixture) checkDrill(backup *v1alpha1.EtcdBackup) {
 	revision := f.put("drilled")
 	f.snapshot(backup, revision)
-	f.patch(backup, `{"spec": {"drillSchedule": "@every 1s"}}`)
-	f.until(backup, func(metav1.Condition) bool { return backup.Status.LastDrill != nil })
-	drill := *backup.Status.LastDrill
-	f.patch(backup, `{"spec": {"drillSchedule": null}}`)
+	drill := f.runDrill(backup)
 	if !drill.Succeeded || drill.Revision != revision || drill.Hash == "" || drill.RPO == nil || drill.Duration == nil {
 		f.t.Errorf("the drill is %+v, want one that restored revision %d", drill, revision)
 	}

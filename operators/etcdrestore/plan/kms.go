@@ -6,31 +6,47 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
-// KMSCheck is the pod in which a tenant's KMS plugins decrypt samples of the backup.
+// KMSCheck is the pod in which the KMS plugins of a tenant's spec decrypt samples of the backup.
 type KMSCheck struct {
 	Task `json:",inline"`
-	// Needed is true if the backup is encrypted with KMS, and the tenant has API servers. A rebuild stops nothing.
+	// Needed is true if the cluster holds a tenant's objects, and the backup is encrypted with KMS.
 	Needed bool `json:"needed"`
-	// Undeployed is a plugin that the backup needs, and the API servers' pod template lacks.
-	Undeployed string `json:"undeployed"`
+	// Invalid is why the plugins cannot run as the spec has them.
+	Invalid agentpod.Problem `json:"invalid"`
 }
 
 // checkKMS proceeds once the plugins have shown that the API servers will be able to read the restored objects.
 func (d *decision) checkKMS() phase.Outcome {
-	switch check := d.KMSCheck; {
-	case !check.Needed || check.Result != nil:
+	switch invalid := d.KMSCheck.Invalid; {
+	case !d.KMSCheck.Needed:
 		return phase.Proceed()
-	case check.Refusal.Reason != "":
-		return d.fail(check.Refusal.Reason, "%s. The cluster was not changed", check.Refusal.Message)
-	case check.Finished:
-		return d.replaceFinished(check.Task, DeleteKMSCheck)
-	case check.Problem.Reason != "":
-		return agentpod.Block(check.Problem)
-	case check.Exists:
-	case check.Undeployed != "":
-		return d.awaitOthers(restorefit.KMSPluginMissingReason, "waiting for the API servers to get the KMS plugin "+
-			check.Undeployed+", which needs a tenant that is awake and has it in spec.extraComponents")
-	default:
+	case invalid.Reason == restorefit.KMSPluginMissingReason:
+		return d.fail(invalid.Reason, "%s. The cluster was not changed", invalid.Message)
+	case invalid.Reason != "":
+		return agentpod.Block(invalid)
+	case d.Workload.Exists: // So do the tenant's namespace and its NetworkPolicies.
+		return d.runKMSCheck()
+	case d.spec.DryRun:
+		return d.fail(KMSNotCheckedReason, "the backup is intact, but the tenant has no namespace with etcd yet, in which its KMS "+
+			"plugins could show that they can decrypt it; start the restore, which checks that before it writes any data, or "+
+			"restore with credentialsOnly and repeat the dry run")
+	}
+	return phase.Proceed() // A rebuild installs the credentials, waits for the StatefulSet, and then gets here again.
+}
+
+func (d *decision) runKMSCheck() phase.Outcome {
+	switch task := d.KMSCheck.Task; {
+	case task.Stale:
+		d.do(DeleteKMSCheck)
+	case task.Result != nil:
+		return phase.Proceed()
+	case task.Refusal.Reason != "":
+		return d.fail(task.Refusal.Reason, "%s. The cluster was not changed", task.Refusal.Message)
+	case task.Finished:
+		return d.replaceFinished(task, DeleteKMSCheck)
+	case task.Problem.Reason != "":
+		return agentpod.Block(task.Problem)
+	case !task.Exists:
 		d.do(CreateKMSCheck)
 	}
 	return d.wait("checking that the tenant's KMS plugins can decrypt the backup")

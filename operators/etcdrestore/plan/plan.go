@@ -43,6 +43,7 @@ const (
 	CredentialsRestoredReason  = "CredentialsRestored"
 	DryRunSucceededReason      = "DryRunSucceeded"
 	ForeignBackupReason        = "ForeignBackup"
+	KMSNotCheckedReason        = "KMSNotChecked"
 	NoSurvivorReason           = "NoSurvivor"
 	OperationInProgressReason  = "OperationInProgress"
 	PodStuckReason             = "PodStuck"
@@ -132,7 +133,7 @@ type Task struct {
 	agentpod.State `json:",inline"`
 	// Foreign is true if the pod belongs to another EtcdRestore.
 	Foreign bool `json:"foreign"`
-	// Stale is true for a seed pod without a result whose prepare pod is gone.
+	// Stale is true for a seed pod without a result whose prepare pod is gone, and for a check pod whose input has changed.
 	Stale bool `json:"stale"`
 	// Refusal is why the agent has rejected its input.
 	Refusal agentpod.Problem `json:"refusal"`
@@ -175,6 +176,8 @@ const (
 
 	CreateKMSCheck Verb = "CreateKMSCheck"
 	DeleteKMSCheck Verb = "DeleteKMSCheck"
+	// RecordKMSPlugins annotates the EtcdCluster with the plugins in the seed pod's result.
+	RecordKMSPlugins Verb = "RecordKMSPlugins"
 	// DeleteSecrets removes the Secrets that were made for the pods.
 	DeleteSecrets Verb = "DeleteSecrets"
 

@@ -16,7 +16,7 @@ func (d *decision) stop() phase.Outcome {
 	if d.holdsLock() {
 		return phase.First(d.checkCanceled, d.awaitStopped)
 	}
-	return phase.First(d.checkRequest, d.checkPrepared, d.takeLock)
+	return phase.First(d.checkRequest, d.checkPrepared, d.checkKMS, d.takeLock)
 }
 
 // checkPrepared keeps the cluster running while the verified data is not at hand.
@@ -127,6 +127,9 @@ func (d *decision) seedVolume() phase.Outcome {
 
 func (d *decision) recordSeed(result *Result) phase.Outcome {
 	d.doFor(MarkClaim, d.ordinal())
+	if result.KMSPlugins != "" {
+		d.do(RecordKMSPlugins)
+	}
 	d.status.ClusterID, d.status.NewRevision = result.ClusterID, result.NewRevision
 	if d.spec.Survivor != nil {
 		d.status.Revision = result.Revision

@@ -143,6 +143,12 @@ func startProblem(pod *corev1.Pod, status corev1.ContainerStatus, age time.Durat
 				"add node capacity, or make the pod's volume available", capacityGrace)
 		}
 	}
+	for _, sidecar := range pod.Status.InitContainerStatuses {
+		if waiting := sidecar.State.Waiting; waiting != nil && waiting.Reason != "PodInitializing" {
+			return problem(PodNotStartingReason, "cannot start "+sidecar.Name+" with the image "+sidecar.Image,
+				"check the pod's events, and that container's logs", capacityGrace)
+		}
+	}
 	switch waiting := cmp.Or(status.State.Waiting, &corev1.ContainerStateWaiting{}); waiting.Reason {
 	case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "RegistryUnavailable",
 		"SignatureValidationFailed", "ImageInspectError":

@@ -27,6 +27,7 @@ func TestProblemsOfAPod(t *testing.T) {
 		{`phase: Pending`, time.Hour, "PodNotStarting", "volume", false},
 		{pull, time.Second, "ImagePullFailed", "x/y", true},
 		{pull, time.Minute, "ImagePullFailed", "--etcd-agent-image", false},
+		{`initContainerStatuses: [{name: a, image: p/q, state: {waiting: {reason: ErrImagePull}}}]`, time.Hour, "PodNotStarting", "p/q", false},
 		{`conditions: [{type: PodScheduled, status: "False", message: full}]`, time.Hour, "Unschedulable", "full", false},
 		{exited(`exitCode: 137, reason: OOMKilled`), 0, "AgentFailed", "spec.memoryLimit", false},
 		{exited(`exitCode: 2, message: "a\nunknown flag"`), 0, "AgentFailed", "code 2: unknown flag", false},

@@ -3,9 +3,11 @@ package plan
 import (
 	"cmp"
 	"path"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
@@ -62,6 +64,38 @@ func addExtraSidecars(o Observed, c Config, pod *corev1.PodSpec) {
 		sidecar.RestartPolicy = new(corev1.ContainerRestartPolicyAlways)
 		pod.InitContainers = append(pod.InitContainers, sidecar)
 	}
+}
+
+// KMSPlugins are sidecars as the API servers get them with their next rollout.
+type KMSPlugins struct {
+	// Pod has their init containers, volumes and image pull secrets.
+	Pod corev1.PodSpec
+	// Files is the data of the Secrets that the volumes refer to, by name. Those Secrets may not exist yet.
+	Files map[string]map[string][]byte
+	// Reason and Message are why the plugins cannot be rolled out; both are empty if they can.
+	Reason, Message string
+}
+
+// RenderKMSPlugins returns the named plugins of a tenant's spec. pullSecrets are the operator's, and sources has an entry
+// for each of FileObjects, by its String.
+func RenderKMSPlugins(t *v1alpha1.TenantCluster, pullSecrets []types.NamespacedName, sources map[string]FileData, names []string) KMSPlugins {
+	o := Observed{Tenant: t.DeepCopy(), Configuration: ConfigurationState{Sources: sources}}
+	o.Tenant.Spec.ExtraComponents = slices.DeleteFunc(o.Tenant.Spec.ExtraComponents, func(spec v1alpha1.ExtraComponent) bool {
+		return !slices.Contains(names, spec.Name)
+	})
+	c := Config{PullSecrets: pullSecrets, SizeInTemplate: true} // No admission policy sizes another controller's pod.
+	plugins := KMSPlugins{Files: map[string]map[string][]byte{}}
+	plugins.Pod.Containers, plugins.Pod.ImagePullSecrets = []corev1.Container{{Name: APIServer}}, pullSecretRefs(t, c)
+	addExtraSidecars(o, c, &plugins.Pod)
+	for _, spec := range o.Tenant.Spec.ExtraComponents {
+		if fault := extraFault(o, spec); fault.Reason != "" {
+			plugins.Reason, plugins.Message = fault.Reason, fault.Message
+		}
+		if secret := config.FilesCopy(extraFiles(o, spec)); secret != nil {
+			plugins.Files[secret.Name] = secret.Data
+		}
+	}
+	return plugins
 }
 
 // extraContainer returns the container, and adds its volumes to the pod.

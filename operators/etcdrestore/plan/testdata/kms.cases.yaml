@@ -11,9 +11,20 @@ cases:
   given: {workload: {sidecars: new}}
   want: Failed Stalled/KMSPluginMissing []
   message: the KMS plugin old
-- name: the API servers do not have it yet
-  given: {kmsCheck: {undeployed: old}}
-  want: Verifying Reconciling/KMSPluginMissing []
+- name: nor does the tenant that a migration's target serves
+  given: {workload: {kubernetesVersion: ""}, kmsCheck: {invalid: {reason: KMSPluginMissing}}}
+  want: Failed Stalled/KMSPluginMissing []
+- name: a file of the plugin is missing
+  given: {kmsCheck: {exists: true, finished: true, result: {}, invalid: {reason: FileMissing}}}
+  want: Verifying Stalled/FileMissing []
+- name: a plugin that has changed since the check is checked again
+  given: {kmsCheck: {exists: true, finished: true, result: {}, stale: true}}
+  want: Verifying Reconciling/Verifying [DeleteKMSCheck]
+- name: also just before the members stop
+  given:
+    restore: {status: {phase: Stopping, hash: h, previous: {clusterID: a1}}}
+    kmsCheck: {exists: true, finished: true, result: {}, stale: true}
+  want: Stopping Reconciling/Stopping [DeleteKMSCheck]
 - name: the check comes before the backup's keys are installed
   given: {prepare: {result: {hasCredentials: true}}}
   want: Verifying Reconciling/Verifying [CreateKMSCheck]

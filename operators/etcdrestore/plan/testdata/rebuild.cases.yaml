@@ -17,6 +17,16 @@ cases:
 - name: the restore goes on once the StatefulSet exists
   given: {restore: {status: {credentialsRestored: true}}, workload: {exists: true}, names: {Namespace: prod-ns, Name: etcd}}
   want: Stopping Reconciling/Stopping []
+- name: KMS plugins cannot run before the credentials have brought the tenant's namespace
+  given: {kmsCheck: {needed: true}}
+  want: Verifying Reconciling/Verifying [RestoreCredentials]
+- name: then they are checked before any data is written
+  given:
+    {kmsCheck: {needed: true}, restore: {status: {credentialsRestored: true}}, workload: {exists: true}, names: {Namespace: prod-ns, Name: etcd}}
+  want: Verifying Reconciling/Verifying [CreateKMSCheck]
+- name: a dry run that cannot run them does not succeed
+  given: {kmsCheck: {needed: true}, restore: {spec: {dryRun: true}}}
+  want: Failed Stalled/KMSNotChecked []
 - name: the backup of another name
   given: {prepare: {result: {ownerName: fleet/staging}}}
   want: Failed Stalled/ForeignBackup []

@@ -46,6 +46,9 @@ cases:
   given: {seed: {exists: true, finished: true, result: {clusterID: b2, newRevision: 999}}}
   want: Seeding Reconciling/Seeding [MarkClaim]
   status: '"clusterID":"b2"'
+- name: so are the KMS plugins that the data needs
+  given: {seed: {exists: true, finished: true, result: {clusterID: b2, kmsPlugins: old}}}
+  want: Seeding Reconciling/Seeding [MarkClaim RecordKMSPlugins]
 - name: then the old cluster is removed
   given:
     restore: {status: {clusterID: b2}}
