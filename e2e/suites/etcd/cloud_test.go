@@ -53,7 +53,8 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"encryption":{"kms":{"component":"b"}},"extraComponents":%s,
 		"rotation":{"requests":[{"name":"encryption-key","id":"to-b"}]}}}`, tc.components("a=first", "b=second")))
 	tc.awaitRotated("to-b")
-	tc.mustRefuseRestoreWithoutKey(beforeKeyChange)
+	clusterID := e.awaitHealthy(1).Identity.ClusterID
+	tc.mustRefuseRestoreWithoutKey(clusterID, beforeKeyChange)
 
 	e.patch(cloudObject, `{"spec":{"hibernate":true,
 		"sizing":{"auxiliary":{"extra-cloud-controller":{"resources":{"limits":{"memory":"300Mi"}}},
@@ -66,7 +67,10 @@ func TestCloudTenantWithKMS(t *testing.T) {
 	if running := limits(); running != "" {
 		t.Errorf("the hibernated tenant has containers with the limits %s", running)
 	}
-	e.patch(cloudObject, `{"spec":{"hibernate":false}}`)
+	// The stopped API servers still have the right key, but would wake from a restore with that of the spec.
+	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"extraComponents":%s}}`, tc.components("a=wrong", "b=wrong")))
+	tc.mustRefuseRestore("asleep", "b", fmt.Sprintf("replaceClusterID: %q\n  backup: {name: cloudy}", clusterID))
+	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"hibernate":false,"extraComponents":%s}}`, tc.components("a=wrong", "b=second")))
 	tc.mustWork("woken")
 	s.Eventually("the extra components have their memory limits", limit, func(context.Context) (bool, string) {
 		running := limits()
@@ -83,7 +87,7 @@ func TestCloudTenantWithKMS(t *testing.T) {
 }
 
 // mustRefuseRestoreWithoutKey destroys the first key, and then tries to restore a revision that it has encrypted.
-func (tc cloudTenant) mustRefuseRestoreWithoutKey(revision int64) {
+func (tc cloudTenant) mustRefuseRestoreWithoutKey(clusterID string, revision int64) {
 	s, e := tc.Scenario, etcdOf(tc.Tenant)
 	e.patch(cloudObject, fmt.Sprintf(`{"spec":{"extraComponents":%s}}`, tc.components("a=wrong", "b=second")))
 	await(s, cloudObject, "is rolled out", func(o v1alpha1.TenantCluster) bool {
@@ -91,14 +95,19 @@ func (tc cloudTenant) mustRefuseRestoreWithoutKey(revision int64) {
 	})
 	member := e.pod(0).UID
 	for _, name := range []string{"dry-run", "too-old"} {
-		e.startRestore(name, fmt.Sprintf("dryRun: %t\n  replaceClusterID: %q\n  backup: {name: cloudy, revision: %d}",
-			name == "dry-run", e.awaitHealthy(1).Identity.ClusterID, revision))
-		mustContain(s, "the refusal of "+name, awaitStalled(s, "etcdrestore/"+name, ""), "KMS plugin a cannot decrypt", "unknown key")
-		s.Kubectl("delete", "etcdrestore", name, "--timeout=1m")
+		tc.mustRefuseRestore(name, "a", fmt.Sprintf("dryRun: %t\n  replaceClusterID: %q\n  backup: {name: cloudy, revision: %d}",
+			name == "dry-run", clusterID, revision))
 	}
 	if pod := e.pod(0); pod == nil || pod.UID != member {
 		s.Fatal("the refused restore has stopped etcd")
 	}
+}
+
+func (tc cloudTenant) mustRefuseRestore(name, plugin, spec string) {
+	s := tc.Scenario
+	etcdOf(tc.Tenant).startRestore(name, spec)
+	mustContain(s, "the refusal of "+name, awaitStalled(s, "etcdrestore/"+name, ""), "KMS plugin "+plugin+" cannot decrypt", "unknown key")
+	s.Kubectl("delete", "etcdrestore", name, "--timeout=1m")
 }
 
 func newCloudTenant(s *scenario.Scenario) (tc cloudTenant) {
