@@ -20,10 +20,13 @@ const (
 	walBytes = 160 << 20
 )
 
-// volume has the directories of a seed. A directory is complete once it has the marker of this restore.
+// volume names the directories on an etcd member's volume that a restore works with. The restore builds the new data in
+// staging, writes a marker file into it, and renames it to data. A directory counts as complete only if it has the marker
+// of this restore, so an interrupted restore can be run again.
 type volume struct {
 	restoreID string
-	// data is in use, staging is the next, old is the previous, and discarded is being removed to make space.
+	// data is etcd's data directory, and staging its replacement. old is the previous data, which is kept if it fits.
+	// discarded is previous data that is being deleted to make space.
 	data, staging, old, discarded string
 }
 
@@ -70,6 +73,7 @@ func isLocked(path string) bool {
 	return errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
 }
 
+// swap makes the staging directory the data directory, and keeps the previous one as old.
 func (v volume) swap() error {
 	if exists(v.data) {
 		if err := os.RemoveAll(v.old); err != nil {
@@ -82,7 +86,7 @@ func (v volume) swap() error {
 	return os.Rename(v.staging, v.data)
 }
 
-// finish keeps the old data only if etcd is left with the space to defragment.
+// finish cleans up after swap. It keeps the old data only if etcd still has the space to defragment.
 func (v volume) finish(result Result) (Result, error) {
 	if err := errors.Join(blob.Sync(filepath.Dir(v.data)), os.RemoveAll(v.discarded)); err != nil {
 		return Result{}, err
@@ -96,7 +100,8 @@ func (v volume) finish(result Result) (Result, error) {
 	return result, nil
 }
 
-// makeSpace removes earlier data until a database of the given size fits, but only if that is enough.
+// makeSpace frees space for a database of the given size. It deletes the old directory first, and the current data only
+// if the database then fits. Otherwise it fails with NoSpace, and leaves the current data alone.
 func (v volume) makeSpace(databaseBytes int64) error {
 	need := databaseBytes + walBytes
 	if err := v.removeOldIfShort(need); err != nil || v.free() >= need {
@@ -110,14 +115,15 @@ func (v volume) makeSpace(databaseBytes int64) error {
 			return err
 		}
 	}
-	// The empty directory remains as evidence for changed.
+	// The directory itself remains, so that changed can tell that the data was deleted.
 	return errors.Join(os.RemoveAll(datadir.ToMemberDir(v.discarded)), blob.Sync(filepath.Dir(v.data)))
 }
 
 // copyBytes is the space for a new data directory with a copy of the member's database.
 func (v volume) copyBytes() int64 { return size(datadir.ToSnapDir(v.data)) + walBytes }
 
-// checkSpaceForCopy counts what earlier restores have left as free.
+// checkSpaceForCopy fails if a copy of the member's database does not fit. Leftovers of earlier restores count as free
+// space, because they can be deleted.
 func (v volume) checkSpaceForCopy() error {
 	if available := v.free() + size(v.old) + size(v.staging); available < v.copyBytes() {
 		return v.noSpace(v.copyBytes(), available)
@@ -137,7 +143,7 @@ func (v volume) noSpace(need, available int64) error {
 		"expand the volume", need>>20, v.data, available>>20)
 }
 
-// changed reports whether the previous data has left its place.
+// changed reports whether this restore has already moved or deleted the member's previous data.
 func (v volume) changed() bool {
 	_, swapped := v.readMarker(v.data)
 	_, staged := v.readMarker(v.staging)

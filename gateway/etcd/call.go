@@ -20,13 +20,13 @@ import (
 
 const (
 	copyBufferSize = 32 << 10
-	// Each response that its client does not read holds about 100 KiB. Beyond maxStalled of them, a client has
-	// stallTimeout to read the next piece.
+	// A response that its client does not read holds about 100 KiB. To bound that memory, writes get a deadline of
+	// stallTimeout while more than maxStalled of them are blocked.
 	maxStalled, stallTimeout = 512, 2 * time.Second
 )
 
 var (
-	// errNotSent has the one text for which etcd's Go client also retries a write.
+	// errNotSent must keep this exact text: it is the only error after which etcd's Go client retries a write.
 	errNotSent = status.Error(codes.Unavailable, "there is no connection available")
 	// errReconnect makes clients resume their watches and keep-alives on a new stream.
 	errReconnect = status.Error(codes.Unavailable, "etcd gateway: the routes have changed or the replica is stopping")
@@ -46,12 +46,12 @@ type call struct {
 	counters *methodMetrics
 	// json is the request that this call was translated from, or nil.
 	json *http.Request
-	// endless is true if the response has no end, so that each message is flushed.
+	// endless is true for watches and keep-alives. Their response never ends, so each message must be flushed.
 	endless bool
 
 	// responding is held while a message is written to the client, and guards the other fields.
 	responding sync.Mutex
-	// started is true once the response has begun, and torn while a message has been sent in part.
+	// started is true once the response has begun. torn is true while only a part of a message has been sent.
 	started, torn bool
 }
 

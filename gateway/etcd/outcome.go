@@ -14,11 +14,14 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
-// A committed fence ends in the same way on all replicas, also if the operator is gone. Each replica proposes an outcome
-// by creating one key in the route's backend, and follows whatever that key then holds. Clocks only decide when.
+// A fence holds clients' requests during a migration's cutover. Once it is committed, all gateway replicas must agree on
+// its outcome, even if the operator is gone: clients either switch to the new backend, or stay. Each replica proposes an
+// outcome by trying to create the same key in the new backend. The first write wins, and every replica follows it. Clocks
+// decide only when a replica proposes, so clock skew cannot make replicas disagree.
 
 const (
-	// outcomeKeyPrefix is below the keys that agents neither copy nor compare. They skip its values, which are not JSON.
+	// outcomeKeyPrefix lies in the key range that migration agents neither copy nor compare. They also ignore its values,
+	// which are not JSON.
 	outcomeKeyPrefix = "/metapilot.io/migrations/fences/"
 	txnMethod        = "/etcdserverpb.KV/Txn"
 	proposalTimeout  = 2 * time.Second
@@ -28,7 +31,7 @@ const (
 // outcomes has the fences that have ended, by ID.
 type outcomes map[string]etcdgatewayapi.Outcome
 
-// of returns a copy with only the fences of a routing.
+// of returns the outcomes of the fences that are still in the routing, and drops the rest.
 func (o outcomes) of(routing etcdgatewayapi.Routing) outcomes {
 	kept := outcomes{}
 	for _, f := range routing.Fences {
@@ -116,7 +119,7 @@ func (g *gateway) endFence(ctx context.Context, f openFence) error {
 	return g.apply(state{Config: g.config, Outcomes: ended})
 }
 
-// propose returns the first proposal of any replica.
+// propose writes this replica's proposal unless another replica's is there already, and returns the one that won.
 func (f openFence) propose(ctx context.Context) (etcdgatewayapi.Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, proposalTimeout)
 	defer cancel()

@@ -47,7 +47,8 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
 		return false
 	}
-	wakingOrWaiting := tc.HibernationRequested() == (tc.Status.Hibernation == nil) // Changes are held during a wake.
+	// True if a requested hibernation has not begun, or if the tenant is still waking, which holds back other changes.
+	wakingOrWaiting := tc.HibernationRequested() == (tc.Status.Hibernation == nil)
 	return actErr != nil || wakingOrWaiting || tc.Status.Upgrade.Pending() ||
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }

@@ -32,17 +32,18 @@ type Etcd struct {
 	AgentURL, GatewayURL string
 }
 
-// Gateway is one replica.
+// Gateway is one replica of the etcd gateway.
 type Gateway struct {
 	*Process
 	URL          string
 	adminAddress string
 }
 
-// Rig has clusters, and gateways before the first of them.
+// Rig runs the processes of a migration test: etcd clusters, and etcd gateways in front of the source cluster.
 type Rig struct {
 	Gateways []*Gateway
-	// AgentLinks and GatewayLinks lead to each cluster, if the rig has links.
+	// AgentLinks and GatewayLinks are the TCP proxies through which agents and gateways reach each cluster, so that a test
+	// can cut the connection. They are empty unless New was asked for links.
 	AgentLinks, GatewayLinks []*Link
 
 	t      testing.TB
@@ -86,7 +87,7 @@ func (r *Rig) newName(kind string) string {
 	return fmt.Sprint(kind, "-", r.count)
 }
 
-// StartGateways starts two replicas before a cluster.
+// StartGateways starts two gateway replicas in front of a cluster.
 func (r *Rig) StartGateways(home *Etcd) {
 	r.t.Helper()
 	home.Backend = etcdgatewayapi.DefaultBackend
@@ -108,7 +109,7 @@ func (r *Rig) GatewayURLs() (urls []string) {
 	return urls
 }
 
-// Client returns a client that takes turns between some gateways, by default all.
+// Client returns an etcd client that balances its requests over the given gateways, by default all.
 func (r *Rig) Client(urls ...string) *clientv3.Client {
 	r.t.Helper()
 	if len(urls) == 0 {

@@ -9,14 +9,14 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Cluster is what one meta cluster gets.
+// Cluster holds the rendered objects that a repository deploys to one meta cluster.
 type Cluster struct {
 	Result
 	Name      string
 	Placement Placement
 	Configs   map[string]Object // ConfigMaps, Secrets and Flux sources, by kind, namespace and name.
-	Fallback  *Cluster          // Has the configs of the parts of a repository whose cluster is unknown.
-	Settled   bool              // No further configs are expected.
+	Fallback  *Cluster          // Searched after Configs. It indexes the parts of the repository whose cluster is unknown.
+	Settled   bool              // Configs is complete, so a missing one is an error and no longer a reason to retry.
 
 	Bootstrapped bool // Flux applies its root folder.
 }
@@ -39,7 +39,7 @@ func (c *Cluster) Index(objects []Object) {
 	}
 }
 
-// AddResult adds what has been built.
+// AddResult adds the objects and failures of a build to the cluster, and indexes the objects.
 func (c *Cluster) AddResult(built Result) {
 	c.Index(built.Objects)
 	c.Objects, c.Failures = append(c.Objects, built.Objects...), append(c.Failures, built.Failures...)
@@ -54,7 +54,8 @@ func (c *Cluster) Config(kind, namespace, name string) (Object, bool) {
 	return o, found
 }
 
-// Alternatives lists the objects that a wrong name may mean: those with the same first word, or else all.
+// Alternatives returns the hint for an error about a missing config. It lists the configs of that kind and namespace whose
+// name starts with the same word, or else all of them.
 func (c *Cluster) Alternatives(kind, namespace, name string) string {
 	word, _, _ := strings.Cut(name, "-")
 	var all, similar []string
@@ -72,7 +73,8 @@ func (c *Cluster) Alternatives(kind, namespace, name string) string {
 	return "available: " + cmp.Or(strings.Join(similar, ", "), strings.Join(all, ", "))
 }
 
-// Describe returns an object of the cluster with what is known about it. The namespace is for an object that has none.
+// Describe converts an object to its form for reports, with its origin, its cluster and the tools that may deploy it.
+// namespace is the default for an object that has none.
 func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
 	described := &rendered.Object{
 		Unstructured: o.Unstructured, Origin: o.Origin, Key: Identity(o.Unstructured, namespace), File: o.File,
@@ -92,7 +94,7 @@ func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
 	return described
 }
 
-// Adopt records that an owner in the cluster applies what has been built.
+// Adopt records owner, such as a Flux Kustomization in this cluster, as what applies the objects.
 func (c *Cluster) Adopt(owner *Object, objects []Object) {
 	described := c.Describe(owner, DefaultNamespace)
 	for i := range objects {
@@ -100,7 +102,7 @@ func (c *Cluster) Adopt(owner *Object, objects []Object) {
 	}
 }
 
-// Placement is what a repository shows about the meta cluster of a region.
+// Placement says how precisely a repository identifies the meta cluster that a region is deployed to.
 type Placement int
 
 // The values of Placement.
@@ -113,7 +115,8 @@ const (
 // ExternalArtifact is the kind of source that an ArtifactGenerator produces.
 const ExternalArtifact = "ExternalArtifact"
 
-// SecretProducer is the kind under which a cluster has the object that a controller creates a Secret from.
+// SecretProducer is the pseudo-kind under which Configs lists a SealedSecret or ExternalSecret, by the name of the Secret
+// that it produces.
 const SecretProducer = "SecretProducer"
 
 // ArtifactNames returns the ExternalArtifacts that an object generates.

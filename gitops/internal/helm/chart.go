@@ -33,8 +33,8 @@ type Chart struct {
 	defaults  build.Layer
 	schema    *jsonschema.Schema // nil if it has none
 	rawSchema any                // the decoded values.schema.json
-	digest    []byte             // Of all files.
-	outputs   *sync.Map          // Shared with other charts and revisions.
+	digest    []byte             // of all files
+	outputs   *sync.Map          // cache of rendered releases, shared with other charts and revisions
 }
 
 // Load loads a chart's folder or archive once for all releases that see the same files.
@@ -78,7 +78,8 @@ func chartFiles(r *build.Repository, s *source.Files, folder string, parents []s
 
 var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values\.(yaml|schema\.json)|(templates|charts|crds)/.*)$`)
 
-// useChartFiles leaves out the files that Helm loads but that have no effect, such as the values of an environment.
+// useChartFiles marks the files that affect the chart's output as used. Helm also loads others, such as values-prod.yaml,
+// which stay unmarked. If the chart reads .Files, any file except values files may affect it.
 func useChartFiles(r *build.Repository, folder string, files []*archive.BufferedFile) {
 	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })
 	for _, f := range files {
@@ -112,7 +113,8 @@ func readChartFolder(s *source.Files, folder string) (files []*archive.BufferedF
 	return files, errors.Join(err, walkErr)
 }
 
-// addDependencies adds the missing ones, as helm dependency build does. A remote one may stay missing.
+// addDependencies adds the files of the dependencies that are not in charts/, as helm dependency build does. A remote
+// dependency that is not available is skipped.
 func addDependencies(
 	r *build.Repository, s *source.Files, files []*archive.BufferedFile, folder string, parents []string,
 ) ([]*archive.BufferedFile, error) {
