@@ -21,6 +21,9 @@ const (
 	CheckpointSavedCondition = "CheckpointSaved"
 )
 
+// NothingSeenReason is the reason of Ready=False for a WorkloadProfile that still lacks the first samples of a container.
+const NothingSeenReason = "NothingSeen"
+
 // WorkloadProfileStatus is the observed usage of a workload and the resulting recommendations.
 type WorkloadProfileStatus struct {
 	// ObservedGeneration is the metadata.generation that this status describes.

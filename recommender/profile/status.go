@@ -159,10 +159,10 @@ func readiness(t target, advice []containerAdvice) metav1.Condition {
 	}
 	switch {
 	case len(advice) == 0:
-		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples for its pods yet")
+		return conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NothingSeenReason, "no usage samples for its pods yet")
 	case len(missing) > 0:
-		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples yet for "+strings.Join(missing, ", ")+
-			"; CPU usage in the first minutes after a start may not count")
+		return conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NothingSeenReason, "no usage samples yet for "+
+			strings.Join(missing, ", ")+"; CPU usage in the first minutes after a start may not count")
 	}
 	return conditions.Is(v1alpha1.ReadyCondition, "Recommends", "every container has a recommendation")
 }

@@ -10,6 +10,7 @@ type Profile struct {
 	Unknown     string // why there is no profile
 	Name        string
 	Frozen      string // why the profile is no longer being updated, or ""
+	Collecting  string // which first samples are still missing, or ""
 	Algorithm   string
 	LastSample  time.Time
 	CPU, Memory Recommendation
@@ -64,13 +65,13 @@ const (
 	maxGapsPercent = 20               // a history with more gaps justifies no scale-down
 )
 
-// Problem returns why the profile is missing or stale, or "".
+// Problem returns why the profile is missing, incomplete or stale, or "".
 func (p *Profile) Problem(now time.Time) string {
 	switch {
 	case p.Unknown != "":
 		return p.Unknown
-	case p.Frozen != "" && p.LastSample.IsZero():
-		return fmt.Sprintf("WorkloadProfile %s is still empty (%s)", p.Name, p.Frozen)
+	case p.Collecting != "":
+		return fmt.Sprintf("WorkloadProfile %s is waiting for its first samples: %s", p.Name, p.Collecting)
 	case p.Frozen != "":
 		return fmt.Sprintf("WorkloadProfile %s is out of date: %s", p.Name, p.Frozen)
 	case p.LastSample.Sub(now) > maxProfileAge:

@@ -22,9 +22,11 @@ func ProfileFromAPI(p *v1alpha1.WorkloadProfile, container string) model.Profile
 			"container %s yet", p.Name, container)}
 	}
 	c := &p.Status.Containers[i]
+	frozen, collecting := whyNotReady(p)
 	return model.Profile{
 		Name:       p.Name,
-		Frozen:     frozenReason(p),
+		Frozen:     frozen,
+		Collecting: collecting,
 		Algorithm:  p.Status.Algorithm,
 		LastSample: TimeFromAPI(p.Status.LastSample),
 		CPU:        recommendation(model.CPU, &c.CPU, 1),
@@ -32,7 +34,7 @@ func ProfileFromAPI(p *v1alpha1.WorkloadProfile, container string) model.Profile
 	}
 }
 
-// FreezesProfile reports whether a condition means that its WorkloadProfile is no longer being updated.
+// FreezesProfile reports whether a condition means that its WorkloadProfile is incomplete or no longer being updated.
 func FreezesProfile(c metav1.Condition) bool {
 	switch c.Type {
 	case v1alpha1.StalledCondition:
@@ -43,12 +45,18 @@ func FreezesProfile(c metav1.Condition) bool {
 	return false
 }
 
-// frozenReason returns why a profile is no longer being updated, or "".
-func frozenReason(p *v1alpha1.WorkloadProfile) string {
-	if i := slices.IndexFunc(p.Status.Conditions, FreezesProfile); i >= 0 {
-		return p.Status.Conditions[i].Reason + ": " + p.Status.Conditions[i].Message
+// whyNotReady returns why a profile is no longer being updated, or else which first samples it lacks.
+func whyNotReady(p *v1alpha1.WorkloadProfile) (frozen, collecting string) {
+	for _, c := range p.Status.Conditions {
+		switch {
+		case !FreezesProfile(c):
+		case c.Reason == v1alpha1.NothingSeenReason:
+			collecting = c.Message
+		default:
+			return c.Reason + ": " + c.Message, ""
+		}
 	}
-	return ""
+	return "", collecting
 }
 
 // recommendation converts one resource. Its recent peaks are stored as multiples of recentUnit.

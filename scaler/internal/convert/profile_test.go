@@ -78,6 +78,18 @@ func TestFrozenProfile(t *testing.T) {
 	}
 }
 
+// In a container's first minutes there are samples of memory, but none of CPU.
+func TestNewProfileIsNotOutOfDate(t *testing.T) {
+	p := etcdProfile(metav1.Condition{
+		Type: v1alpha1.ReadyCondition, Status: metav1.ConditionFalse, Reason: v1alpha1.NothingSeenReason, Message: "none for etcd cpu",
+	})
+	p.Status.LastSample = new(metav1.Now())
+	profile, want := ProfileFromAPI(p, "etcd"), "WorkloadProfile "+p.Name+" is waiting for its first samples: none for etcd cpu"
+	if got := profile.Problem(p.Status.LastSample.Time); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestWeeklyPeakIsMaxForMemoryAndP95ForCPU(t *testing.T) {
 	windows := func(p95, highest string) []v1alpha1.UsageWindow {
 		return []v1alpha1.UsageWindow{
