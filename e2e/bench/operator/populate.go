@@ -126,10 +126,14 @@ func (r *rig) checkTenant(ctx context.Context, i int) error {
 	if err := r.cache.List(ctx, &profiles, client.InNamespace(tc.Status.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return err
 	}
-	// Profiles need hours of samples to become Ready.
-	reported := slices.DeleteFunc(profiles.Items, func(p v1alpha1.WorkloadProfile) bool { return len(p.Status.Conditions) == 0 })
-	if len(reported) < len(components) {
-		return fmt.Errorf("only %d WorkloadProfiles have a status", len(reported))
+	if len(profiles.Items) < len(components) {
+		return fmt.Errorf("only %d WorkloadProfiles exist", len(profiles.Items))
+	}
+	// A profile becomes Ready about three minutes after its containers have started, with the first CPU sample that counts.
+	for i := range profiles.Items {
+		if problem := notReady(&profiles.Items[i]); problem != "" {
+			return fmt.Errorf("WorkloadProfile %s is not Ready: %s", profiles.Items[i].Name, problem)
+		}
 	}
 	return nil
 }
