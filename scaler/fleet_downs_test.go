@@ -34,6 +34,7 @@ func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	f.awaitLowered(t, "t00", "t01")
 	f.pass(t, 4*time.Minute)
 	f.awaitLowered(t, "t00", "t01")
+	f.awaitHeld(t, "t02", "1st of 10") // the queue is computed in real time
 	s.tellsItsTurn(t)
 
 	s.stop()
