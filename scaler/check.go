@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/enqueue"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/plan"
@@ -25,21 +26,35 @@ const (
 var errNotAtRest = errors.New("a component needs a reconcile")
 
 // check is an enqueue.CheckFunc. It reads only from memory, and leaves errors for the reconcile to report.
-func (r *Reconciler) check(ctx context.Context, key client.ObjectKey) (atRest bool, age time.Duration) {
+func (r *Reconciler) check(ctx context.Context, key client.ObjectKey) (atRest, active bool) {
 	cs := &v1alpha1.ClusterScaler{}
 	if err := r.Client.Get(ctx, key, cs, client.UnsafeDisableDeepCopy); err != nil || target.TenantOf(cs) == "" {
-		return false, 0
+		return false, false
 	}
 	leave, ok := target.Enter(ctx, cs)
 	if !ok {
-		return false, 0
+		return false, false
 	}
 	defer leave()
 	e, err := r.evaluate(ctx, cs, forCheck)
 	if err != nil || e.target.CacheStale {
-		return false, 0
+		return false, false
 	}
-	return r.nothingToWrite(cs, e), e.target.Age(r.Clock.Now())
+	return r.nothingToWrite(cs, e), e.active(r.Clock.Now())
+}
+
+// active reports whether the target may need a reaction soon: it is new, or a component is boosted, is being or was
+// recently resized, was recently killed, or fails its probe.
+func (e *evaluation) active(now time.Time) bool {
+	recent := func(t time.Time) bool { return now.Sub(t) < enqueue.RecentWindow }
+	for i := range e.decisions {
+		d := &e.decisions[i]
+		o := &d.input
+		if o.Probe.Failing || len(d.boosts) > 0 || d.plan.Acts() || recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk) {
+			return true
+		}
+	}
+	return e.target.Age(now) < enqueue.RecentWindow
 }
 
 // needsAction is always true for a plain workload, whose pods the reconcile itself keeps at their size.

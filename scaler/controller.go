@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/status"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/internal/telemetry"
+	"github.com/metapilot/metapilot/scaler/internal/uptime"
 	"github.com/metapilot/metapilot/scaler/sizetable"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -41,6 +42,9 @@ type Reconciler struct {
 	Records  int             // approximate limit on ScalingRecords in the fleet; it overrides spec.records.keep
 	// SizeInTemplate is true if the master-operator replaces the pods of tenants to resize them.
 	SizeInTemplate bool
+	// LeaseNamespace is where the Lease with the scaler's uptime is kept. If it is empty, there is none, and the status of
+	// each oversized target is written several times an hour instead.
+	LeaseNamespace string
 
 	checkPeriod time.Duration // set only by tests
 
@@ -55,6 +59,7 @@ type Reconciler struct {
 	history  *history.Store
 	status   *status.Writer
 	reporter *telemetry.Reporter
+	uptime   *uptime.Tracker
 }
 
 // Budget is the fleet's disruption budget where no ScalingPolicy sets one: at most Moves disruptions in Within.
@@ -67,6 +72,7 @@ type Budget struct {
 type evaluation struct {
 	target    *target.Target
 	records   []*v1alpha1.ScalingRecord
+	uptime    uptime.History
 	decisions []decision // one for each component of the target
 }
 
@@ -92,10 +98,10 @@ func (r *Reconciler) scale(
 ) (reconcile.Result, error) {
 	e, err := r.evaluate(ctx, cs, forReconcile)
 	if err != nil {
-		r.checker.Schedule(request, r.Clock.Since(cs.CreationTimestamp.Time)) // bounds the backoff
+		r.checker.Schedule(request, r.Clock.Since(cs.CreationTimestamp.Time) < enqueue.RecentWindow) // bounds the backoff
 		return reconcile.Result{}, err
 	}
-	r.checker.Schedule(request, e.target.Age(r.Clock.Now()))
+	r.checker.Schedule(request, e.active(r.Clock.Now()))
 	if e.target.CacheStale {
 		return reconcile.Result{RequeueAfter: cacheSyncDelay}, nil
 	}
@@ -115,7 +121,6 @@ func (r *Reconciler) scale(
 	for i := range results {
 		requeue.Within(e.decisions[i].plan.Recheck)
 		requeue.Within(results[i].recheck)
-		requeue.IfActive(&results[i].state)
 	}
 	return requeue.Result(), nil
 }
@@ -138,7 +143,8 @@ func (r *Reconciler) evaluate(ctx context.Context, cs *v1alpha1.ClusterScaler, p
 	if err != nil {
 		return nil, fmt.Errorf("listing ScalingRecords: %w", err)
 	}
-	observations, err := r.observer.Observe(ctx, cs, t, records)
+	up := r.uptime.Observe(r.Clock.Now())
+	observations, err := r.observer.Observe(ctx, cs, t, records, &up)
 	if err != nil {
 		return nil, fmt.Errorf("observing the target: %w", err)
 	}
@@ -146,7 +152,7 @@ func (r *Reconciler) evaluate(ctx context.Context, cs *v1alpha1.ClusterScaler, p
 	if err != nil {
 		return nil, fmt.Errorf("reading quotas and nodes: %w", err)
 	}
-	return &evaluation{target: t, records: records, decisions: decisions}, nil
+	return &evaluation{target: t, records: records, uptime: up, decisions: decisions}, nil
 }
 
 // followRecords updates earlier ScalingRecords with what has come of their decisions.
@@ -187,7 +193,7 @@ func (r *Reconciler) report(
 func (r *Reconciler) buildStatus(
 	cs *v1alpha1.ClusterScaler, e *evaluation, results []result, actErr error,
 ) v1alpha1.ClusterScalerStatus {
-	in := status.Input{Scaler: cs, Target: e.target, ActErr: actErr, Now: r.Clock.Now()}
+	in := status.Input{Scaler: cs, Target: e.target, ActErr: actErr, Uptime: e.uptime, Now: r.Clock.Now()}
 	for i := range e.decisions {
 		d := &e.decisions[i]
 		in.Components = append(in.Components, status.Component{

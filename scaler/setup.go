@@ -36,6 +36,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/status"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/internal/telemetry"
+	"github.com/metapilot/metapilot/scaler/internal/uptime"
 	"github.com/metapilot/metapilot/scaler/internal/vpa"
 )
 
@@ -60,11 +61,12 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		return err
 	}
 	mapper := enqueue.NewMapper(r.Client, index, r.Clock)
-	alarms := enqueue.NewAlarms(mapper, r.Sources)
 	profiles := observe.NewProfiles(r.Client, installed.WorkloadProfile)
 	sizes := sizemodel.New(r.Sizes, r.Client, index, profiles, r.Clock)
 	r.cpu = enqueue.NewCPULimiter(runtime.GOMAXPROCS(0))
 	r.checker = enqueue.NewChecker(r.check, cmp.Or(r.checkPeriod, enqueue.CheckPeriod), r.cpu)
+	alarms := enqueue.NewAlarms(mapper, r.checker, r.Sources)
+	r.uptime = uptime.NewTracker(r.Client, r.Live, r.LeaseNamespace)
 	r.writes = target.NewWrites(r.Clock)
 	r.targets = target.NewResolver(r.Client, index, r.writes, vpas, r.Clock, installed.ScalingPolicy)
 	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
@@ -98,8 +100,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 			"apply; install it and restart the cluster-scaler to use policies")
 	}
 	gate := target.NewGate(r.Client)
-	b := watches(m, mapper, installed).
-		WatchesRawSource(alarms.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).
+	b := watches(m, mapper, r.checker, installed).
+		WatchesRawSource(alarms.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).WatchesRawSource(r.uptime).
 		WatchesRawSource(r.checker.Source()).WatchesRawSource(vpas.Source(mapper.ForWorkload)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
 	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
@@ -108,8 +110,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 // ShardRules say what a shard caches of other shards' tenants.
 func ShardRules() []shard.CacheRule { return cache.ShardRules() }
 
-// watches lists the objects whose changes trigger a reconcile.
-func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) *builder.Builder {
+// watches lists the objects whose changes trigger a reconcile or a check.
+func watches(m ctrl.Manager, mapper *enqueue.Mapper, checker *enqueue.Checker, installed cache.Installed) *builder.Builder {
 	mapTo, when := handler.EnqueueRequestsFromMapFunc, builder.WithPredicates
 	specChanged := predicate.GenerationChangedPredicate{}
 	hpaChanged := predicate.Funcs{UpdateFunc: hpa.Changed}
@@ -127,7 +129,7 @@ func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) 
 		Watches(&autoscalingv2.HorizontalPodAutoscaler{}, mapTo(mapper.ForWorkload), when(hpaChanged)).
 		WithEventFilter(predicate.ResourceVersionChangedPredicate{}) // otherwise a relist reconciles every tenant
 	if installed.WorkloadProfile {
-		b.Watches(&v1alpha1.WorkloadProfile{}, mapTo(mapper.ForLabels), when(enqueue.ProfileChanged))
+		b.Watches(&v1alpha1.WorkloadProfile{}, checker.OnUpdate(mapper.ForLabels), when(enqueue.ProfileChanged))
 	}
 	if installed.ScalingPolicy {
 		b.Watches(&v1alpha1.ScalingPolicy{}, mapper.Policies(), when(specChanged))

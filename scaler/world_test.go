@@ -161,7 +161,7 @@ func (w *world) start() {
 	r := &scaler.Reconciler{
 		Client: w.lag, Live: m.GetAPIReader(), Recorder: recorder, Clock: w.clock,
 		Sources: []source.Source{oom.Source{}, w.meter}, Budget: scaler.Budget{Moves: 5, Within: 10 * time.Minute}, Workers: 4, Records: 100_000,
-		SizeInTemplate: w.sizeInTemplate,
+		SizeInTemplate: w.sizeInTemplate, LeaseNamespace: "default",
 	}
 	// Tests count the calls of the meter to wait for reconciles, so no check may run unless they ask for it.
 	r.SetCheckPeriod(cmp.Or(w.checkPeriod, 24*time.Hour))
@@ -245,13 +245,16 @@ type meter struct {
 	probe map[string]model.Probe    // by tenant
 	says  map[string]model.Reading  // the same
 
+	tenantOf  map[string]types.NamespacedName // by namespace and pod; empty for a plain workload
+	podAlarms atomic.Bool                     // see Pressing
+
 	starved sync.Map // pods that wait for CPU, by namespace and name
 }
 
 func newMeter(clock clock.PassiveClock) *meter {
 	return &meter{
 		clock: clock, looks: map[string]int{}, usage: map[string][]model.Sample{}, probe: map[string]model.Probe{},
-		says: map[string]model.Reading{},
+		says: map[string]model.Reading{}, tenantOf: map[string]types.NamespacedName{},
 	}
 }
 
@@ -269,6 +272,7 @@ func (m *meter) Look(c source.Component, o *model.Observed) {
 	o.Probe = m.probe[c.Tenant.Name]
 	for i, pod := range c.Pods {
 		m.looks[pod.Namespace+"/"+pod.Name]++
+		m.tenantOf[pod.Namespace+"/"+pod.Name] = c.Tenant
 		o.Pods[i].Usage = m.usage[pod.Namespace+"/"+pod.Name]
 		if _, starved := m.starved.Load(pod.Namespace + "/" + pod.Name); starved {
 			o.Pods[i].CPUWait, o.Pods[i].Started = 20, time.Time{} // and is past its start
@@ -280,16 +284,22 @@ func (m *meter) Look(c source.Component, o *model.Observed) {
 	}
 }
 
-// Pressing are all pods that were looked at, so that tests need not wait for turns.
+// Pressing raises an alarm for every observed pod. Unless podAlarms is set, it names the pod's tenant instead, which
+// starts a reconcile without a check, so that tests can count the calls of Look to wait for reconciles.
 func (m *meter) Pressing() (pods, tenants []types.NamespacedName) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, pod := range slices.Sorted(maps.Keys(m.looks)) { // so that the first one is the same again
-		if namespace, name, _ := strings.Cut(pod, "/"); !m.calm {
+		namespace, name, _ := strings.Cut(pod, "/")
+		switch tenant := m.tenantOf[pod]; {
+		case m.calm:
+		case tenant.Name == "" || m.podAlarms.Load():
 			pods = append(pods, types.NamespacedName{Namespace: namespace, Name: name})
+		default:
+			tenants = append(tenants, tenant)
 		}
 	}
-	return pods, nil
+	return pods, tenants
 }
 
 // tells: the pod's program says so of itself from now on.

@@ -312,7 +312,7 @@ type Idle struct {
 type IdleResource struct {
 	// Since is the start of the period.
 	Since metav1.Time `json:"since"`
-	// Seen is the time of the last observation, accurate to a few minutes.
+	// Seen is the time of the last observation, as of the last status write.
 	Seen metav1.Time `json:"seen"`
 	// Unknown is when usage data became unavailable or the tenant's probe began to fail. Unset otherwise.
 	//

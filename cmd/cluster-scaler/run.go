@@ -104,7 +104,7 @@ func run(ctx context.Context, o options) error {
 	r := &scaler.Reconciler{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Recorder: recorder, Clock: clock.RealClock{},
 		Sources: all, Budget: o.budget, Workers: o.Workers, Sizes: sizes, Records: o.records,
-		SizeInTemplate: !o.inPlace,
+		SizeInTemplate: !o.inPlace, LeaseNamespace: o.Lease(actuator.Owner).Namespace,
 	}
 	if err := r.SetupWithManager(m); err != nil {
 		return err

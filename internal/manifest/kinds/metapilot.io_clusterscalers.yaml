@@ -1835,7 +1835,7 @@ spec:
                               x-kubernetes-int-or-string: true
                             seen:
                               description: Seen is the time of the last observation,
-                                accurate to a few minutes.
+                                as of the last status write.
                               format: date-time
                               type: string
                             since:
@@ -1865,7 +1865,7 @@ spec:
                               x-kubernetes-int-or-string: true
                             seen:
                               description: Seen is the time of the last observation,
-                                accurate to a few minutes.
+                                as of the last status write.
                               format: date-time
                               type: string
                             since:
@@ -1895,7 +1895,7 @@ spec:
                               x-kubernetes-int-or-string: true
                             seen:
                               description: Seen is the time of the last observation,
-                                accurate to a few minutes.
+                                as of the last status write.
                               format: date-time
                               type: string
                             since:
@@ -1927,7 +1927,7 @@ spec:
                               x-kubernetes-int-or-string: true
                             seen:
                               description: Seen is the time of the last observation,
-                                accurate to a few minutes.
+                                as of the last status write.
                               format: date-time
                               type: string
                             since:

@@ -15,9 +15,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Alarms enqueues the ClusterScalers for which a source raises an alarm.
+// Alarms passes on the alarms of sources. A changed probe result starts a reconcile. High usage starts a check, because
+// it is often harmless and lasts, as for a pod above its CPU request on an idle node.
 type Alarms struct {
 	mapper  *Mapper
+	checker *Checker
 	sources []source.Source
 	trigger chan event.GenericEvent
 
@@ -25,8 +27,8 @@ type Alarms struct {
 }
 
 // NewAlarms returns the Alarms of the given sources.
-func NewAlarms(mapper *Mapper, sources []source.Source) *Alarms {
-	return &Alarms{mapper: mapper, sources: sources, trigger: make(chan event.GenericEvent, 1)}
+func NewAlarms(mapper *Mapper, checker *Checker, sources []source.Source) *Alarms {
+	return &Alarms{mapper: mapper, checker: checker, sources: sources, trigger: make(chan event.GenericEvent, 1)}
 }
 
 // Trigger announces that a source has new data. It never blocks: one pending request is enough.
@@ -50,23 +52,22 @@ func (a *Alarms) ScalerCount() int { return int(a.scalerCount.Load()) }
 func (a *Alarms) run(ctx context.Context, queue requestQueue) {
 	for _, s := range a.sources {
 		if alarm, ok := s.(source.Alarm); ok {
-			add(queue, alarmPriority, 0, a.alarmed(ctx, alarm))
+			pods, tenants := alarm.Pressing()
+			a.checker.checkNow(a.forPods(ctx, pods))
+			for _, name := range tenants {
+				add(queue, alarmPriority, 0, requestsFor(a.mapper.index.ForTenant(name)))
+			}
 		}
 	}
 	a.scalerCount.Store(int64(a.mapper.index.Len()))
 }
 
-// alarmed returns the ClusterScalers of pods with high usage and of tenants that fail their probe.
-func (a *Alarms) alarmed(ctx context.Context, alarm source.Alarm) (requests []reconcile.Request) {
-	pods, tenants := alarm.Pressing()
+func (a *Alarms) forPods(ctx context.Context, pods []client.ObjectKey) (requests []reconcile.Request) {
 	for _, name := range pods {
 		var pod corev1.Pod
 		if err := a.mapper.cache.Get(ctx, name, &pod, client.UnsafeDisableDeepCopy); err == nil { // else it is gone
 			requests = append(requests, a.mapper.ForLabels(ctx, &pod)...)
 		}
-	}
-	for _, name := range tenants {
-		requests = append(requests, requestsFor(a.mapper.index.ForTenant(name))...)
 	}
 	return requests
 }

@@ -2,6 +2,7 @@ package enqueue
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -9,6 +10,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	ctrlsource "sigs.k8s.io/controller-runtime/pkg/source"
@@ -17,15 +19,17 @@ import (
 const (
 	// CheckPeriod is the longest interval between two checks of a ClusterScaler, as far as maxCheckRate allows.
 	CheckPeriod = 2 * time.Minute
-	// maxCheckRate limits the checks per second. New targets are exempt.
+	// maxCheckRate limits the checks per second. Active targets and requested checks are exempt.
 	maxCheckRate = 50
 )
 
-// CheckFunc reports whether reconciling a ClusterScaler would change nothing, and if so, the age of its target.
-type CheckFunc func(ctx context.Context, key client.ObjectKey) (atRest bool, age time.Duration)
+// CheckFunc reports whether reconciling a ClusterScaler would change nothing, and if so, whether its target
+// may need a reaction soon.
+type CheckFunc func(ctx context.Context, key client.ObjectKey) (atRest, active bool)
 
-// Checker finds the changes that neither a watch nor an alarm reports, such as the end of a stabilization window. It
-// checks each ClusterScaler periodically, outside the controller's workers, and enqueues those that are not at rest.
+// Checker evaluates ClusterScalers in memory, outside the controller's workers, and enqueues those that are not at rest.
+// It does so periodically, for what nothing reports, such as the end of a stabilization window. It also does so after
+// the events that a tenant at rest keeps causing: new recommendations, and usage above a request.
 type Checker struct {
 	check  CheckFunc
 	period time.Duration
@@ -38,34 +42,54 @@ func NewChecker(check CheckFunc, period time.Duration, cpu *CPULimiter) *Checker
 	return &Checker{check: check, period: period, cpu: cpu, due: priorityqueue.New[reconcile.Request]("clusterscaler-check")}
 }
 
-// Schedule sets the time of the next check, which is sooner for a new target. Every reconcile must call it, because
+// Schedule sets the time of the next check, which is sooner for an active target. Every reconcile must call it, because
 // checks stop once they have enqueued a ClusterScaler.
-func (c *Checker) Schedule(request reconcile.Request, age time.Duration) {
-	if age < recentWindow {
+func (c *Checker) Schedule(request reconcile.Request, active bool) {
+	if active {
 		add(c.due, alarmPriority, c.period/(CheckPeriod/activePeriod), []reconcile.Request{request})
 		return
 	}
 	add(c.due, handler.LowPriority, wait.Jitter(c.period*4/5, 0.25), []reconcile.Request{request})
 }
 
+// checkNow requests checks ahead of the periodic ones.
+func (c *Checker) checkNow(requests []reconcile.Request) { add(c.due, alarmPriority, 0, requests) }
+
+// OnUpdate returns an event handler that requests a check after an update, and a reconcile after any other event.
+func (c *Checker) OnUpdate(mapTo handler.MapFunc) handler.EventHandler {
+	return checkOnUpdate{handler.EnqueueRequestsFromMapFunc(mapTo), c, mapTo}
+}
+
+type checkOnUpdate struct {
+	handler.EventHandler
+	checker *Checker
+	mapTo   handler.MapFunc
+}
+
+func (h checkOnUpdate) Update(ctx context.Context, e event.UpdateEvent, _ requestQueue) {
+	h.checker.checkNow(slices.Concat(h.mapTo(ctx, e.ObjectOld), h.mapTo(ctx, e.ObjectNew)))
+}
+
 // Source returns the source to register with the controller.
 func (c *Checker) Source() ctrlsource.Source {
 	return ctrlsource.Func(func(ctx context.Context, reconciles requestQueue) error {
 		context.AfterFunc(ctx, c.due.ShutDown)
-		go c.run(ctx, reconciles)
+		limiter := rate.NewLimiter(maxCheckRate, 1)
+		for range cap(c.cpu.low) {
+			go c.run(ctx, limiter, reconciles)
+		}
 		return nil
 	})
 }
 
-func (c *Checker) run(ctx context.Context, reconciles requestQueue) {
-	limiter := rate.NewLimiter(maxCheckRate, 1)
+func (c *Checker) run(ctx context.Context, limiter *rate.Limiter, reconciles requestQueue) {
 	for {
 		request, priority, shutdown := c.due.GetWithPriority()
 		if shutdown || priority == handler.LowPriority && limiter.Wait(ctx) != nil {
 			return
 		}
-		if atRest, age := c.checkOne(ctx, request); atRest {
-			c.Schedule(request, age)
+		if atRest, active := c.checkOne(ctx, request); atRest {
+			c.Schedule(request, active)
 		} else {
 			add(reconciles, priority, 0, []reconcile.Request{request})
 		}
@@ -73,7 +97,7 @@ func (c *Checker) run(ctx context.Context, reconciles requestQueue) {
 	}
 }
 
-func (c *Checker) checkOne(ctx context.Context, request reconcile.Request) (atRest bool, age time.Duration) {
+func (c *Checker) checkOne(ctx context.Context, request reconcile.Request) (atRest, active bool) {
 	c.cpu.low <- struct{}{}
 	defer func() {
 		<-c.cpu.low

@@ -115,7 +115,7 @@ func TestAlarmOvertakesResync(t *testing.T) {
 	queue := newQueue(t)
 	sources := []source.Source{alarmSource{tenant: request("alarmed").NamespacedName}}
 	addInBatches(queue, []reconcile.Request{request("quiet")})
-	NewAlarms(mapperOf(t, clock.RealClock{}, "alarmed"), sources).run(t.Context(), queue)
+	NewAlarms(mapperOf(t, clock.RealClock{}, "alarmed"), NewChecker(nil, CheckPeriod, nil), sources).run(t.Context(), queue)
 	length := queue.Len()
 	if first, _ := queue.Get(); first.Name != "alarmed" {
 		t.Errorf("the first of %d is %s", length, first)
@@ -189,20 +189,20 @@ func TestOnlyRelevantProfileUpdatesTriggerAReconcile(t *testing.T) {
 
 func TestOnlyWhatIsNotAtRestIsReconciled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ages := map[string]time.Duration{"resting": time.Hour, "new": time.Minute, "changed": time.Hour, "broken": time.Hour}
+		active := map[string]bool{"resting": false, "new": true, "changed": false, "broken": false}
 		checks, queue := map[string]int{}, newQueue(t)
-		checker := NewChecker(func(_ context.Context, key types.NamespacedName) (bool, time.Duration) {
+		checker := NewChecker(func(_ context.Context, key types.NamespacedName) (bool, bool) {
 			checks[key.Name]++
 			if key.Name == "broken" {
 				panic("a bug")
 			}
-			return key.Name != "changed", ages[key.Name]
+			return key.Name != "changed", active[key.Name]
 		}, CheckPeriod, NewCPULimiter(2))
 		if err := checker.Source().Start(t.Context(), queue); err != nil {
 			t.Fatal(err)
 		}
-		for name, age := range ages {
-			checker.Schedule(request(name), age)
+		for name := range active {
+			checker.Schedule(request(name), active[name])
 		}
 		time.Sleep(2*CheckPeriod + time.Second)
 		synctest.Wait()

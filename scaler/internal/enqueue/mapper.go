@@ -110,7 +110,7 @@ func (h oomKillsFirst) Create(ctx context.Context, e event.CreateEvent, queue re
 	pod := e.Object.(*corev1.Pod)
 	for _, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
 		for _, kill := range podresize.Kills(pod, c.Name) {
-			if h.clock.Since(kill.At) < recentWindow && kill.Limit >= c.Resources.Limits.Memory().Value() {
+			if h.clock.Since(kill.At) < RecentWindow && kill.Limit >= c.Resources.Limits.Memory().Value() {
 				e.IsInInitialList = false
 			}
 		}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
-	"github.com/metapilot/metapilot/scaler/model"
 )
 
 const (
@@ -24,10 +23,10 @@ const (
 	batchSize     = 20
 	batchInterval = 50 * time.Millisecond
 
-	// activePeriod is the reconcile interval of a component that may need a reaction. Usage is read as often.
+	// activePeriod is the check interval of a component that may need a reaction. Usage is read as often.
 	activePeriod = 15 * time.Second
-	// recentWindow is for how long a creation, a size change or an OOM kill makes a component active.
-	recentWindow = 30 * time.Minute
+	// RecentWindow is for how long a creation, a size change or an OOM kill makes a component active.
+	RecentWindow = 30 * time.Minute
 )
 
 type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
@@ -37,14 +36,6 @@ type Requeue struct{ after time.Duration }
 
 // Within requests a reconcile after d at the latest. It ignores zero.
 func (r *Requeue) Within(d time.Duration) { r.after = podresize.Sooner(r.after, d) }
-
-// IfActive requests an early reconcile if a component is boosted, was resized or killed recently, or fails its probe.
-func (r *Requeue) IfActive(o *model.Observed) {
-	recent := func(t time.Time) bool { return o.Now.Sub(t) < recentWindow }
-	if o.Probe.Failing || len(o.Boosts) > 0 || recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk) {
-		r.Within(activePeriod)
-	}
-}
 
 // Result returns the earliest requested time. A distant one gets low priority; otherwise the request would keep the
 // priority of its last event, long after that event.

@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/internal/uptime"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -66,7 +67,7 @@ func New(
 
 // Observe returns one observation for each component of a target. The records are the ClusterScaler's, newest first.
 func (r *Observer) Observe(
-	ctx context.Context, cs *v1alpha1.ClusterScaler, t *target.Target, records []*v1alpha1.ScalingRecord,
+	ctx context.Context, cs *v1alpha1.ClusterScaler, t *target.Target, records []*v1alpha1.ScalingRecord, up *uptime.History,
 ) ([]Observation, error) {
 	if len(t.Components) == 0 {
 		return nil, nil
@@ -80,6 +81,7 @@ func (r *Observer) Observe(
 	for i := range all {
 		c, obs := &t.Components[i], &all[i]
 		*obs = newObservation(cs, t, c, now)
+		obs.addIdlePeriods(up)
 		obs.Observed.Replaced = c.SizedInTemplate() || c.Workload == nil && r.SizeInTemplate
 		candidates := profiles
 		if c.Namespace != t.Namespace { // a backup agent, or a migration's target
@@ -119,10 +121,6 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 			previous = *s
 		}
 	}
-	idle := convert.IdleFromAPI(previous.Idle)
-	if previous.Hibernated {
-		idle.Resume(now)
-	}
 	policy, override := t.Layers.Of(c.Name).Policy, convert.OverrideFromAPI(cs, c.Name, now)
 	if c.DryRunReason != "" {
 		override = model.Override{}
@@ -143,10 +141,24 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 			Kills:    mergeKills(nil, previous.Kills),
 			Grown:    convert.TimeFromAPI(previous.Grown),
 			Shrunk:   convert.TimeFromAPI(previous.Shrunk),
-			Idle:     idle,
 			Boosts:   convert.BoostsFromAPI(previous.Boosts),
 			Causes:   convert.CauseStartTimes(previous.Causes),
 		},
+	}
+}
+
+// addIdlePeriods continues the periods in the status, which is not written for as long as the uptime covers them.
+func (obs *Observation) addIdlePeriods(up *uptime.History) {
+	idle := &obs.Observed.Idle
+	*idle = convert.IdleFromAPI(obs.Previous.Idle)
+	if obs.Previous.Hibernated {
+		idle.Resume(obs.Observed.Now)
+		return
+	}
+	for _, period := range [...]*model.Idle{&idle.CPU, &idle.Memory, &idle.MemoryRequest, &idle.Replicas} {
+		if !period.Since.IsZero() {
+			period.Seen = up.ObservedUntil(period.Seen)
+		}
 	}
 }
 

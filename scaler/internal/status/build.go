@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
 	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/internal/uptime"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -22,6 +23,7 @@ type Input struct {
 	Target     *target.Target
 	Components []Component
 	ActErr     error // why a plan could not be executed
+	Uptime     uptime.History
 	Now        time.Time
 }
 
@@ -63,9 +65,9 @@ func Build(in *Input) v1alpha1.ClusterScalerStatus {
 		s.Probe = withOutage(old.Probe, convert.ProbeToAPI(&first.Probe))
 	}
 	if probesWarmingUp(first, old.Probe, s.Probe) {
-		return keepDuringWarmUp(old, &s)
+		s = keepDuringWarmUp(old, &s)
 	}
-	return s
+	return unlessOnlyIdleContinues(in, &s)
 }
 
 func buildComponents(in *Input) []v1alpha1.ScaledComponent {
@@ -75,7 +77,7 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 	}
 	t := in.Target
 	if t.Hibernated {
-		return hibernatedComponents(in.Scaler.Status.Components)
+		return hibernatedComponents(in)
 	}
 	tenantMissing := t.Tenant != nil && t.Tenant.Name == ""
 	if t.Fault.Reason == "" || tenantMissing {
@@ -85,6 +87,7 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 	for _, old := range in.Scaler.Status.Components {
 		if !slices.ContainsFunc(components, func(c v1alpha1.ScaledComponent) bool { return c.Name == old.Name }) {
 			old.Turn, old.Boosts, old.BoostedFrom = nil, nil, nil // nothing would follow them up
+			old.Idle = editIdle(old.Idle, func(p *v1alpha1.IdleResource) { p.Unknown = cmp.Or(p.Unknown, convert.TimeToAPI(in.Now)) })
 			components = append(components, old)
 		}
 	}
@@ -93,10 +96,15 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 
 // hibernatedComponents keep their sizes, cooldowns, idle periods and OOM kills. What was pending, boosted or
 // diagnosed ends with the pods.
-func hibernatedComponents(old []v1alpha1.ScaledComponent) []v1alpha1.ScaledComponent {
-	components := slices.Clone(old)
+func hibernatedComponents(in *Input) []v1alpha1.ScaledComponent {
+	components := slices.Clone(in.Scaler.Status.Components)
 	for i := range components {
 		c := &components[i]
+		if !c.Hibernated { // the time asleep counts from Seen
+			c.Idle = editIdle(c.Idle, func(p *v1alpha1.IdleResource) {
+				p.Seen = *convert.TimeToAPI(in.Uptime.ObservedUntil(p.Seen.Time))
+			})
+		}
 		c.Hibernated, c.Says, c.WhyNotSmaller = true, "the tenant hibernates", ""
 		c.Held, c.Would, c.Turn, c.Boosts, c.BoostedFrom, c.Causes = nil, nil, nil, nil, nil, nil
 	}
