@@ -196,7 +196,8 @@ func componentOf(t *testing.T, h *snapshot.Header, name string, fields []string)
 			c.Unknown = "nothing was measured of it in that time"
 		}
 	}
-	if c.Began = c.Size; c.Unknown != "" {
+	c.Began = c.Size
+	if c.Unknown != "" {
 		return c
 	}
 	for i := range h.Steps() {

@@ -168,7 +168,8 @@ func (w *world) start() {
 	if w.extraSource != nil {
 		r.Sources = append(r.Sources, w.extraSource(m))
 	}
-	if r.Sizes, err = sizetable.Default(); err != nil {
+	r.Sizes, err = sizetable.Default()
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := r.SetupWithManager(m); err != nil {
@@ -215,7 +216,8 @@ func newWorldWithoutScaler(t *testing.T, config *rest.Config, clock clock.Passiv
 		}
 	}
 	var err error
-	if w.Client, err = client.New(config, client.Options{Scheme: w.scheme}); err != nil {
+	w.Client, err = client.New(config, client.Options{Scheme: w.scheme})
+	if err != nil {
 		t.Fatal(err)
 	}
 	w.node(t)

@@ -41,7 +41,8 @@ func BenchmarkChurn(b *testing.B) {
 	plan := Decide(f, p)
 	for n := 0; b.Loop(); n++ {
 		for i := range f.Targets {
-			if f.Targets[i].On = plan.On[i]; i%100 == n%100 {
+			f.Targets[i].On = plan.On[i]
+			if i%100 == n%100 {
 				f.Targets[i].On = None
 			}
 		}

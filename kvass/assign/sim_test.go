@@ -182,7 +182,8 @@ func (s *sim) look() {
 		if follows {
 			s.order(m, r, f, orders[n][0])
 		}
-		if r.mute = follows && troubled && s.r.IntN(20) == 0; r.mute { // until after the next look
+		r.mute = follows && troubled && s.r.IntN(20) == 0
+		if r.mute { // until after the next look
 			r.said = Join(had, r.holds)
 		}
 	}
@@ -299,7 +300,8 @@ func (s *sim) atRest() {
 		if s.look(); s.sum.moves != moves || len(s.shards) != shards {
 			quiet = 0
 		}
-		if s.step++; s.Failed() || s.step > 100*s.fleet.steps {
+		s.step++
+		if s.Failed() || s.step > 100*s.fleet.steps {
 			s.Fatalf("seed %d, %s view: no rest after %d steps", s.seed, s.view, s.step)
 		}
 	}

@@ -40,7 +40,8 @@ func (w *world) read(t *testing.T, refused bool, names ...string) {
 		t.Fatal(err)
 	}
 	w.now(func(n *node) {
-		if n.state.Config.Refused = refused; refused {
+		n.state.Config.Refused = refused
+		if refused {
 			n.state.Config.Problem = "rules.yml is broken"
 		} else {
 			n.state.Config = wire.Config{Hash: f.Hash, Jobs: f.Names}

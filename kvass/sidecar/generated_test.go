@@ -48,7 +48,8 @@ func (s *testShard) write(name, text string) {
 
 func (s *testShard) restart() {
 	var err error
-	if s.sidecar, err = New(s.Options, slog.New(slog.DiscardHandler)); err != nil {
+	s.sidecar, err = New(s.Options, slog.New(slog.DiscardHandler))
+	if err != nil {
 		s.Fatal(err)
 	}
 	s.sidecar.server.http.Transport, s.sidecar.snapshot.server.Ready = s, true

@@ -282,7 +282,8 @@ func written(t *testing.T, folder string) map[string]os.FileInfo {
 			t.Fatal(err)
 		}
 		_, rest, _ := strings.Cut(string(raw), "password: of-")
-		if all[rest[:1]], err = os.Stat(path); err != nil {
+		all[rest[:1]], err = os.Stat(path)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -63,7 +63,8 @@ func newWorld(t *testing.T, config *rest.Config) *world {
 		}
 	}
 	var err error
-	if w.Client, err = client.New(config, client.Options{Scheme: w.scheme}); err != nil {
+	w.Client, err = client.New(config, client.Options{Scheme: w.scheme})
+	if err != nil {
 		t.Fatal(err)
 	}
 	w.clock = clocktesting.NewFakeClock(time.Now().Truncate(time.Second))
@@ -165,7 +166,8 @@ func (m *meter) History(_ context.Context, namespace string, from, to time.Time)
 		return source.Result{Fault: m.fault}
 	}
 	begin := to.Add(-m.past)
-	if m.half--; m.half >= 0 {
+	m.half--
+	if m.half >= 0 {
 		a.Fault, a.Partial, to = "half of it is missing", true, to.Add(-m.past/2)
 	}
 	for at := begin.Truncate(model.Slot).Add(model.Slot); at.Before(to); at = at.Add(model.Slot) {

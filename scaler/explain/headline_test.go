@@ -113,7 +113,8 @@ func TestExplainNamesTheClientUntilTheRuleExpires(t *testing.T) {
 	if h := e.listStorm(); h == nil || !strings.Contains(h.Summary, "proposed") || !strings.Contains(out.String(), "user app") {
 		t.Errorf("got %v and\n%s", h, &out)
 	}
-	if e.Now = now.Add(time.Minute); e.listStorm() != nil {
+	e.Now = now.Add(time.Minute)
+	if e.listStorm() != nil {
 		t.Error("an expired rule is still reported")
 	}
 }

@@ -68,7 +68,8 @@ func (w *Writer) Start(ctx context.Context) (err error) {
 	if !shard.From(ctx).IsDefault() {
 		return nil
 	}
-	if w.schedule, err = w.Options.parse(); err != nil {
+	w.schedule, err = w.Options.parse()
+	if err != nil {
 		return err
 	}
 	w.retry = retryBackoff

@@ -11,7 +11,8 @@ import (
 
 // readings are what programs may say of themselves, also in pieces and long ago.
 func (d dice) readings(o *model.Observed, p *model.Policy) {
-	if p.Causes = !d.one(10); d.one(3) {
+	p.Causes = !d.one(10)
+	if d.one(3) {
 		return
 	}
 	o.Born = start.Add(-d.span(4 * time.Hour))

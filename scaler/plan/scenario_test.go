@@ -143,7 +143,8 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		if err := yaml.UnmarshalStrict([]byte(d.Input), r); err != nil {
 			d.Fatalf(t, "%v", err)
 		}
-		if w.says[podOf(t, w, d).Name] = r; d.Input == "" {
+		w.says[podOf(t, w, d).Name] = r
+		if d.Input == "" {
 			delete(w.says, d.CmdArgs[0].Key)
 		}
 		return ""
@@ -204,7 +205,8 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		if err != nil {
 			d.Fatalf(t, "%v", err)
 		}
-		if w.o.Asked = n; int64(n) > w.o.Size.Replicas {
+		w.o.Asked = n
+		if int64(n) > w.o.Size.Replicas {
 			next := w.o.Size
 			next.Replicas = int64(n)
 			resize(&w.o, next)
@@ -342,7 +344,8 @@ func profile(t *testing.T, w *world, d *datadriven.TestData) string {
 	age, gaps := "72h", int64(0)
 	d.MaybeScanArgs(t, "age", &age)
 	d.MaybeScanArgs(t, "gaps", &gaps)
-	if w.silent = 0; d.HasArg("silent") {
+	w.silent = 0
+	if d.HasArg("silent") {
 		w.silent = duration(t, d, value(d, "silent"))
 	}
 	if d.HasArg("frozen") {

@@ -43,7 +43,8 @@ func third(ago time.Duration, before, now float64, changes ...func(*model.Observ
 	o, _ = crowd(now)
 	o.Size.Replicas = 3
 	o.Pods = append(o.Pods, server(o, "c", 0))
-	if o.Now = noon.Add(ago); now >= 0 {
+	o.Now = noon.Add(ago)
+	if now >= 0 {
 		for i := range o.Pods {
 			o.Pods[i].Reading.At = o.Now
 		}
@@ -164,14 +165,16 @@ func TestAddedServerIsAwaitedWhateverPodsGetSince(t *testing.T) {
 		{true, 15 * time.Minute, v1alpha1.PhaseDegraded, "the added API server did not help: 8.0 requests"},
 	} {
 		c := &o.Pods[2]
-		if c.Placed, c.Running, c.Pending, c.Says = step.placed, step.placed, "Unschedulable", "0/2 nodes"; step.placed {
+		c.Placed, c.Running, c.Pending, c.Says = step.placed, step.placed, "Unschedulable", "0/2 nodes"
+		if step.placed {
 			c.Pending, c.Says = "", ""
 		}
 		o.Now = o.Now.Add(step.after)
 		for i := range o.Pods {
 			o.Pods[i].Reading.At = o.Now
 		}
-		if r.Status, _ = NextStatus(r, o, &policy); r.Status.Phase != step.phase || !strings.HasPrefix(r.Status.Message, step.says) {
+		r.Status, _ = NextStatus(r, o, &policy)
+		if r.Status.Phase != step.phase || !strings.HasPrefix(r.Status.Message, step.says) {
 			t.Errorf("%s: %s", r.Status.Phase, r.Status.Message)
 		}
 	}

@@ -55,7 +55,8 @@ func dropped(t *testing.T, k Retention, newestFirst string) (got []string) {
 	for _, one := range fields(newestFirst) {
 		words, killed := strings.CutSuffix(one, " oom")
 		r := aged(t, words)
-		if r.Name, r.Status.Phase = one, v1alpha1.PhaseEscalated; killed {
+		r.Name, r.Status.Phase = one, v1alpha1.PhaseEscalated
+		if killed {
 			r.Spec.Source = "oom"
 		}
 		all = append(all, r)

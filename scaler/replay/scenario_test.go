@@ -95,7 +95,8 @@ func component(t *testing.T, w *world, d *datadriven.TestData) string {
 	w.config.From, w.config.Policy = start, func(time.Time) *model.Policy {
 		return &policy.For(plan.Defaults(), &v1alpha1.ClusterScaler{Spec: w.spec}, nil).Of(c.Name).Policy
 	}
-	if w.config.Profile = nil; d.HasArg("profile") {
+	w.config.Profile = nil
+	if d.HasArg("profile") {
 		w.config.Profile = &dayPeak{}
 	}
 	w.config.Tell = func(now time.Time, p *model.Plan) {

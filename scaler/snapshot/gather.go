@@ -56,7 +56,8 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	if g.Usage != nil {
 		h.Usage = "prometheus"
 	}
-	if h.NodeGroups, err = g.nodeGroups(ctx); err != nil {
+	h.NodeGroups, err = g.nodeGroups(ctx)
+	if err != nil {
 		return s, err
 	}
 	w, err := NewWriter(out, h)

@@ -55,7 +55,8 @@ func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profil
 			return
 		}
 		var err error
-		if c.CPU, c.Memory, err = g.Recommender.Remembered(h, state); err != nil {
+		c.CPU, c.Memory, err = g.Recommender.Remembered(h, state)
+		if err != nil {
 			c.Unknown = "the checkpoint of its WorkloadProfile is unreadable"
 			return
 		}

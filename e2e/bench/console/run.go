@@ -26,7 +26,8 @@ func run(ctx context.Context, o options) (err error) {
 		return errors.New("-tenants must be between 100 and 99,999")
 	}
 	m := measurement{options: o}
-	if m.Plane, err = controlplane.New(); err != nil {
+	m.Plane, err = controlplane.New()
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.Stop()) }()

@@ -43,7 +43,8 @@ func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w.backupDir, err = os.MkdirTemp(o.backupDir, "bench-etcd-"); err != nil {
+	w.backupDir, err = os.MkdirTemp(o.backupDir, "bench-etcd-")
+	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(w.backupDir)
@@ -70,7 +71,8 @@ func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
 func (t *trial) run(ctx context.Context) (err error) {
 	dataDir := filepath.Join(t.dir, "source")
 	defer os.RemoveAll(dataDir)
-	if t.source, err = t.startEtcd(ctx, dataDir); err != nil {
+	t.source, err = t.startEtcd(ctx, dataDir)
+	if err != nil {
 		return err
 	}
 	defer t.source.stop()
@@ -99,10 +101,12 @@ func (t *trial) startBackup(ctx context.Context) (err error) {
 		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.backupDir, Chains: 1,
 		DeltaInterval: deltaInterval, IdleInterval: idleInterval, Schedule: t.schedule,
 	}
-	if o.Server, t.api, err = t.newServer(); err != nil {
+	o.Server, t.api, err = t.newServer()
+	if err != nil {
 		return err
 	}
-	if t.backup, err = t.start(t.agent, o.Args()...); err != nil {
+	t.backup, err = t.start(t.agent, o.Args()...)
+	if err != nil {
 		return err
 	}
 	return t.catchUp(ctx)

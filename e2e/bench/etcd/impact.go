@@ -34,7 +34,8 @@ const (
 func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error) {
 	dataDir := filepath.Join(t.dir, "source")
 	defer os.RemoveAll(dataDir)
-	if t.source, err = t.startEtcd(ctx, dataDir); err != nil {
+	t.source, err = t.startEtcd(ctx, dataDir)
+	if err != nil {
 		return nil, err
 	}
 	defer t.source.stop()

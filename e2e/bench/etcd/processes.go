@@ -49,7 +49,8 @@ func (w *workspace) writeCredentials() error {
 		return err
 	}
 	request := pki.Request{CommonName: "bench", Hosts: []string{agentapi.ServerName}, Client: true, Validity: 12 * time.Hour}
-	if w.pair, err = ca.Issue(request, time.Now()); err != nil {
+	w.pair, err = ca.Issue(request, time.Now())
+	if err != nil {
 		return err
 	}
 	key, err := age.GenerateX25519Identity()
@@ -108,7 +109,8 @@ func (w *workspace) startEtcd(ctx context.Context, dataDir string) (*member, err
 	if err != nil {
 		return nil, err
 	}
-	if m.client, err = clientv3.New(clientv3.Config{Endpoints: []string{m.url}, Logger: zap.NewNop()}); err != nil {
+	m.client, err = clientv3.New(clientv3.Config{Endpoints: []string{m.url}, Logger: zap.NewNop()})
+	if err != nil {
 		m.Kill()
 		return nil, err
 	}

@@ -129,7 +129,8 @@ func (p *plane) allowProbes(ctx context.Context, o *endpoints) error {
 		return err
 	}
 	o.Host = at.Hostname()
-	if o.Port, err = strconv.Atoi(at.Port()); err != nil {
+	o.Port, err = strconv.Atoi(at.Port())
+	if err != nil {
 		return err
 	}
 	prober, err := p.Env.AddUser(envtest.User{Name: v1alpha1.ProbesUser}, nil)

@@ -50,7 +50,8 @@ const sweepCount = 5
 // measureOne measures one size on an API server of its own.
 func measureOne(ctx context.Context, o options, binary string, tenants int) (f figures, err error) {
 	p := &plane{}
-	if p.Plane, err = controlplane.New(); err != nil {
+	p.Plane, err = controlplane.New()
+	if err != nil {
 		return f, err
 	}
 	r := &run{plane: p, o: o, tenants: tenants, figures: figures{tenants: tenants}}
@@ -63,16 +64,19 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f f
 		return f, err
 	}
 	var addresses endpoints
-	if r.components, addresses, err = p.serveTenants(ctx); err != nil {
+	r.components, addresses, err = p.serveTenants(ctx)
+	if err != nil {
 		return f, err
 	}
 	if err := errors.Join(p.install(ctx), p.load(ctx, tenants, o.records, addresses)); err != nil {
 		return f, err
 	}
-	if r.metrics, err = p.serveMetrics(ctx, tenants); err != nil {
+	r.metrics, err = p.serveMetrics(ctx, tenants)
+	if err != nil {
 		return f, err
 	}
-	if r.scaler, err = r.startScaler(binary); err != nil {
+	r.scaler, err = r.startScaler(binary)
+	if err != nil {
 		return f, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -223,7 +227,8 @@ func (r *run) measureIdle(ctx context.Context) error {
 		}
 		r.figures.rss = max(r.figures.rss, now.RSSMiB)
 		if last.Sub(before.At)/scrapeInterval != now.At.Sub(before.At)/scrapeInterval {
-			if r.figures.scrapes, err = r.scaler.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`); err != nil {
+			r.figures.scrapes, err = r.scaler.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`)
+			if err != nil {
 				return err
 			}
 		}

@@ -26,7 +26,8 @@ func stopGroup(g *process.Group, err *error) {
 func (in *installation) usage() (all map[string]process.Usage, err error) {
 	all = map[string]process.Usage{}
 	for name, p := range in.Running {
-		if all[name], err = p.Usage(); err != nil {
+		all[name], err = p.Usage()
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}

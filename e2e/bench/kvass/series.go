@@ -37,7 +37,8 @@ func tenantSeries(assets string) (_ []bench.Row, err error) {
 	}}
 	series := map[jobs.MetricSet]float64{}
 	for _, set := range []jobs.MetricSet{jobs.Minimal, jobs.Standard, jobs.All} {
-		if series[set], err = countSeries(secret, set, bodies); err != nil {
+		series[set], err = countSeries(secret, set, bodies)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -80,7 +81,8 @@ func scrapeControlPlane(env *envtest.Environment) (_ map[string][]byte, err erro
 	}
 	bodies := map[string][]byte{}
 	for name, url := range urls {
-		if bodies[name], err = awaitBody(client, url+"/metrics", "process_start_time_seconds"); err != nil {
+		bodies[name], err = awaitBody(client, url+"/metrics", "process_start_time_seconds")
+		if err != nil {
 			return nil, err
 		}
 	}

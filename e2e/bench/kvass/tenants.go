@@ -86,7 +86,8 @@ func tenantCosts(kvass string) ([]bench.Row, error) {
 
 func measureFleet(kvass, prometheus string, n int64, grow bool) (cost fleetCost, err error) {
 	in := &installation{coordinator: process.FreeAddress()}
-	if in.meta, err = newMetaCluster(); err != nil {
+	in.meta, err = newMetaCluster()
+	if err != nil {
 		return cost, err
 	}
 	defer in.meta.close()
@@ -97,14 +98,16 @@ func measureFleet(kvass, prometheus string, n int64, grow bool) (cost fleetCost,
 		defer s.Close()
 		fmt.Fprintf(&simulated, "- {name: simulated-%d, replicas: [%q]}\n", i, s.URL)
 	}
-	if in.Group, err = process.NewGroup(); err != nil {
+	in.Group, err = process.NewGroup()
+	if err != nil {
 		return cost, err
 	}
 	defer stopGroup(&in.Group, &err)
 	if err := in.install(kvass, prometheus, simulated.String()); err != nil {
 		return cost, err
 	}
-	if cost.started, err = in.usage(); err != nil {
+	cost.started, err = in.usage()
+	if err != nil {
 		return cost, err
 	}
 	cost.final, cost.files, cost.watches = cost.started, in.shardFiles(), float64(in.meta.podWatches.Load())
@@ -167,7 +170,8 @@ func (in *installation) measureGrowth(cost *fleetCost) error {
 		in.meta.tenants.Add(1)
 		time.Sleep(window / addedTenants)
 	}
-	if cost.final, err = in.usage(); err != nil {
+	cost.final, err = in.usage()
+	if err != nil {
 		return err
 	}
 	for name, after := range cost.final {

@@ -153,7 +153,10 @@ func (c *tenant) listAfterWrite(id, n int) {
 	defer c.mu.Unlock()
 	if err != nil {
 		c.retries++
-	} else if c.lists++; !listed {
+		return
+	}
+	c.lists++
+	if !listed {
 		c.staleLists++
 	}
 }
@@ -218,7 +221,8 @@ func (c *tenant) finish() (lost, stale int) {
 		podVersions[pod.Name] = versionOf(&pods.Items[i])
 	}
 	for i, node := range nodes.Items {
-		if nodeVersions[node.Name] = versionOf(&nodes.Items[i]); node.Labels["count"] != c.patched[node.Name] {
+		nodeVersions[node.Name] = versionOf(&nodes.Items[i])
+		if node.Labels["count"] != c.patched[node.Name] {
 			lost++
 		}
 	}

@@ -116,7 +116,8 @@ func countViolations(violations *atomic.Int64) toolscache.ResourceEventHandler {
 				key, delta = pod.Namespace+"/"+pod.Labels[v1alpha1.ComponentLabel], delta+sign
 			}
 		}
-		if ready[key] += delta; delta < 0 && ready[key] < minAvailable {
+		ready[key] += delta
+		if delta < 0 && ready[key] < minAvailable {
 			violations.Add(1)
 		}
 	}

@@ -16,7 +16,8 @@ func run(ctx context.Context, out string, nodes int) (err error) {
 		return fmt.Errorf("invalid -nodes %d: use a multiple of 100", nodes)
 	}
 	p := &plane{}
-	if p.Plane, err = controlplane.New(); err != nil {
+	p.Plane, err = controlplane.New()
+	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, p.Stop()) }()

@@ -45,7 +45,8 @@ func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(er
 	}
 	cmd := exec.Command(filepath.Join(workDir, p.name), args...)
 	cmd.Env = []string{"KUBECONFIG=" + kubeconfigFile, "HOME=" + workDir}
-	if p.Process, err = process.Start(cmd, logFile); err != nil {
+	p.Process, err = process.Start(cmd, logFile)
+	if err != nil {
 		return err
 	}
 	go func() {

@@ -74,10 +74,12 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 	began, measured := time.Now(), result{tenants: r.tenants}
 	dataDir := filepath.Join(r.workDir, "etcd")
 	defer os.RemoveAll(dataDir)
-	if r.restored, err = r.restoreSnapshot(dataDir); err != nil {
+	r.restored, err = r.restoreSnapshot(dataDir)
+	if err != nil {
 		return measured, err
 	}
-	if r.plane, err = startPlane(dataDir); err != nil {
+	r.plane, err = startPlane(dataDir)
+	if err != nil {
 		return measured, err
 	}
 	ctx, r.fail = context.WithCancelCause(ctx)
@@ -101,17 +103,21 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 }
 
 func (r *rig) measureFleet(ctx context.Context, measured result) (_ result, err error) {
-	if measured.rest, err = r.measureRest(ctx); err != nil {
+	measured.rest, err = r.measureRest(ctx)
+	if err != nil {
 		return measured, err
 	}
-	if measured.shards.unsharded, err = liveHeaps(ctx, r.programs); err != nil {
+	measured.shards.unsharded, err = liveHeaps(ctx, r.programs)
+	if err != nil {
 		return measured, err
 	}
 	if r.incidents {
-		if measured.pressure, err = r.measurePressure(ctx); err != nil {
+		measured.pressure, err = r.measurePressure(ctx)
+		if err != nil {
 			return measured, err
 		}
-		if measured.outage, measured.oom, err = r.measureDegraded(ctx); err != nil {
+		measured.outage, measured.oom, err = r.measureDegraded(ctx)
+		if err != nil {
 			return measured, err
 		}
 	}
@@ -130,7 +136,8 @@ func (r *rig) startSimulation(ctx context.Context) error {
 	}
 	r.cache = m.GetCache()
 	r.sim = &simulator{direct: r.plane, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
-	if r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.plane.scrape(ctx); err != nil {
+	r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.plane.scrape(ctx)
+	if err != nil {
 		return err
 	}
 	r.cleanups = append(r.cleanups, r.sim.stop)

@@ -110,7 +110,8 @@ func (s *simulator) serve(port int, config *tls.Config, handler http.Handler) er
 
 func (s *simulator) nodeTLS() (_ *tls.Config, err error) {
 	const validity = 7 * 24 * time.Hour
-	if s.nodeCA, err = pki.NewAuthority("nodes", s.started, validity); err != nil {
+	s.nodeCA, err = pki.NewAuthority("nodes", s.started, validity)
+	if err != nil {
 		return nil, err
 	}
 	request := pki.Request{CommonName: "kubelet", Validity: validity}

@@ -29,7 +29,8 @@ type controlPlane struct {
 }
 
 func (c *controlPlane) start(ctx context.Context, with programs) (err error) {
-	if c.Group, err = process.NewGroup(); err != nil {
+	c.Group, err = process.NewGroup()
+	if err != nil {
 		return err
 	}
 	if err := errors.Join(c.writeCredentials(), c.Write("rules.json", "{}")); err != nil {
@@ -60,7 +61,8 @@ func (c *controlPlane) start(ctx context.Context, with programs) (err error) {
 func (c *controlPlane) writeCredentials() (err error) {
 	now := time.Now()
 	proxyCA, proxyErr := pki.NewAuthority("front-proxy", now, time.Hour)
-	if c.ca, err = pki.NewAuthority("ca", now, time.Hour); err != nil || proxyErr != nil {
+	c.ca, err = pki.NewAuthority("ca", now, time.Hour)
+	if err != nil || proxyErr != nil {
 		return errors.Join(err, proxyErr)
 	}
 	serving, servingErr := c.ca.Issue(pki.Request{CommonName: "server", Hosts: []string{"127.0.0.1"}, Validity: time.Hour}, now)

@@ -178,7 +178,8 @@ func (b *etcdBench) memoryPerClient(ctx context.Context) (bench.Row, error) {
 			}
 		}
 		var err error
-		if peaks[half], err = b.Running["gateway"].PeakMiB(); err != nil {
+		peaks[half], err = b.Running["gateway"].PeakMiB()
+		if err != nil {
 			return bench.Row{}, err
 		}
 	}

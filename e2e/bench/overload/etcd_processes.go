@@ -41,7 +41,8 @@ func (b *etcdBench) close() {
 }
 
 func (b *etcdBench) start(ctx context.Context, assets, gatewayBinary string) (err error) {
-	if b.Group, err = process.NewGroup(); err != nil {
+	b.Group, err = process.NewGroup()
+	if err != nil {
 		return err
 	}
 	if err := b.writeFiles(); err != nil {

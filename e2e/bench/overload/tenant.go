@@ -76,10 +76,12 @@ func (t *stormTenant) create(ctx context.Context, spec string) error {
 		return err
 	}
 	t.admin.config, t.killed = config, map[string]bool{}
-	if t.admin.client, err = rest.HTTPClientFor(config); err != nil {
+	t.admin.client, err = rest.HTTPClientFor(config)
+	if err != nil {
 		return err
 	}
-	if t.home, err = t.kubectl(ctx, "get", "tenantcluster", t.name, "-o", "jsonpath={.status.namespace}"); err != nil {
+	t.home, err = t.kubectl(ctx, "get", "tenantcluster", t.name, "-o", "jsonpath={.status.namespace}")
+	if err != nil {
 		return err
 	}
 	return errors.Join(t.createUsers(ctx), load.Fill(ctx, config, load.Etcd, 1000, 50_000), load.Fill(ctx, config, load.APIServer, 500, 20_000))

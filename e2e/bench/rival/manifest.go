@@ -36,7 +36,8 @@ func readManifests(ctx context.Context, store component.Store) (m manifests, err
 		return m, err
 	}
 	folder = filepath.Join(folder, "deploy")
-	if m.crds, err = concatManifests(folder, crdFiles); err != nil {
+	m.crds, err = concatManifests(folder, crdFiles)
+	if err != nil {
 		return m, err
 	}
 	m.workloads, err = concatManifests(folder, workloadFiles)

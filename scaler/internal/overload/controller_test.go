@@ -94,7 +94,8 @@ func (w *world) limited() string {
 func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
 	w.Helper()
 	for range reconciles {
-		if w.cpuSeconds += 4; len(w.tenant().Spec.APIGateway.AutomaticRules) > 0 {
+		w.cpuSeconds += 4
+		if len(w.tenant().Spec.APIGateway.AutomaticRules) > 0 {
 			w.cpuSeconds -= 3.5
 		}
 		w.clock.SetTime(w.clock.Now().Add(4 * time.Second))

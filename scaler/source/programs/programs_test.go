@@ -368,7 +368,8 @@ func withUsage(cpu ...int64) model.Observed {
 func TestUsingUpARequestThatFollowsIsNoTrouble(t *testing.T) {
 	for used, want := range map[int64]bool{90: false, 101: true} {
 		o := withUsage(used)
-		if o.Now = time.Now(); exposition.IsUrgent(&source.Component{Follows: true}, &o) != want {
+		o.Now = time.Now()
+		if exposition.IsUrgent(&source.Component{Follows: true}, &o) != want {
 			t.Errorf("with %d%% of its request in use: want %t", used, want)
 		}
 	}

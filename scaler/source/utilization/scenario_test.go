@@ -97,7 +97,8 @@ func look(t *testing.T, st *stage, d *datadriven.TestData) string {
 			continue
 		}
 		p := pod(a.Key, st.clock.Now().Add(-started))
-		if p.Namespace = namespace; d.MaybeScanArgs(t, "created", &created) {
+		p.Namespace = namespace
+		if d.MaybeScanArgs(t, "created", &created) {
 			p.CreationTimestamp, p.Status.ContainerStatuses = metav1.NewTime(st.clock.Now().Add(-created)), nil
 		}
 		c.Pods = append(c.Pods, p)

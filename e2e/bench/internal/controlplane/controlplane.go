@@ -62,7 +62,8 @@ func (p *Plane) Start() error {
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		return err
 	}
-	if p.Client, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
+	p.Client, err = client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
 		return err
 	}
 	return p.Write("kubeconfig", string(p.Env.KubeConfig))

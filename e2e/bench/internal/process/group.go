@@ -30,7 +30,8 @@ func (g *Group) Write(name, text string) error {
 func (g *Group) Run(name, program string, args ...string) (err error) {
 	cmd := exec.Command(program, args...)
 	cmd.Dir = g.Dir
-	if cmd.Path, err = filepath.Abs(cmd.Path); err != nil {
+	cmd.Path, err = filepath.Abs(cmd.Path)
+	if err != nil {
 		return err
 	}
 	p, err := Start(cmd, g.Path(name+".log"))

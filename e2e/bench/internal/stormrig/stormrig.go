@@ -45,7 +45,8 @@ func Open(ctx context.Context, namespace string) (*Rig, error) {
 	}
 	config.QPS = -1
 	r := &Rig{Cluster: c, Namespace: namespace}
-	if r.Client, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
+	r.Client, err = client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
 		return nil, err
 	}
 	r.NodeAddress, err = r.Kubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
