@@ -53,14 +53,16 @@ func (b *etcdBench) start(ctx context.Context, assets, gatewayBinary string) (er
 	b.statusURL = "http://" + metrics + "/status"
 	etcd, ca, cert, key := filepath.Join(assets, "etcd"), b.Path("ca.crt"), b.Path("tls.crt"), b.Path("tls.key")
 	serving := []string{"--trusted-ca-file=" + ca, "--cert-file=" + cert, "--key-file=" + key}
-	if b.direct, err = b.serve(ctx, "etcd", member, etcd, append(serving, "--client-cert-auth", "--data-dir="+b.Path("data"),
+	b.direct, err = b.serve(ctx, "etcd", member, etcd, append(serving, "--client-cert-auth", "--data-dir="+b.Path("data"),
 		"--listen-client-urls=https://"+member, "--advertise-client-urls=https://"+member, "--listen-peer-urls=http://"+peer,
-		"--initial-advertise-peer-urls=http://"+peer, "--initial-cluster=default=http://"+peer)...); err != nil {
+		"--initial-advertise-peer-urls=http://"+peer, "--initial-cluster=default=http://"+peer)...)
+	if err != nil {
 		return err
 	}
-	if b.gateway, err = b.serve(ctx, "gateway", gateway, gatewayBinary, "--listen="+gateway, "--endpoints=https://"+member,
+	b.gateway, err = b.serve(ctx, "gateway", gateway, gatewayBinary, "--listen="+gateway, "--endpoints=https://"+member,
 		"--metrics-listen="+metrics, "--config="+b.Path("rules.yaml"), "--tls-dir="+b.Dir,
-		"--etcd-credentials-dir="+b.Dir); err != nil {
+		"--etcd-credentials-dir="+b.Dir)
+	if err != nil {
 		return err
 	}
 	b.proxy, err = b.serve(ctx, "proxy", proxy, etcd, append([]string{"grpc-proxy", "start", "--listen-addr=" + proxy,
