@@ -24,7 +24,7 @@ func (d *planner) noteTargets() {
 	if waiting > 0 {
 		d.note(Note{Why: Waiting, Shard: None, Target: None, Says: fmt.Sprintf(
 			"%d targets are not scraped: no reachable shard has free capacity; "+
-				"they will be assigned when more shards start", waiting)})
+				"they wait for more shards; if none starts, raise the maximum number of shards", waiting)})
 	}
 }
 

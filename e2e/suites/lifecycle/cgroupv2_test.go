@@ -174,7 +174,8 @@ func scalerRescuesWorkload(t *testing.T) {
 	})
 	// The scaler may still take another step, so the spec and the cgroups are compared until they agree.
 	awaitPod(s, "memory.max of container and pod is the new limit", func(pod *corev1.Pod) bool { return limitApplied(t, pod) })
-	t.Logf("pod %s runs; records:\n%s", pod.Name, s.Kubectl("get", "scalingrecords"))
+	t.Logf("pod %s runs", pod.Name)
+	t.Log(s.TryKubectl(t.Context(), "get", "scalingrecords")) // Under emulation, a request can time out.
 }
 
 func oomKilled(state corev1.ContainerState) bool {

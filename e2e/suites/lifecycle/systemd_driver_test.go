@@ -45,7 +45,7 @@ func TestSystemdCgroupDriver(t *testing.T) {
 		limit, err := cgroup.MemoryLimit(scopes[0])
 		return err == nil && limit > 70<<20 && limit != cgroup.Unlimited
 	})
-	t.Logf("records:\n%s", s.Kubectl("get", "scalingrecords"))
+	t.Log(s.TryKubectl(t.Context(), "get", "scalingrecords")) // Under emulation, a request can time out.
 }
 
 const guestContainerd = `version = 2
