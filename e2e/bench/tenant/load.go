@@ -41,6 +41,8 @@ func (b *bencher) compareLatency(ctx context.Context) error {
 	b.add(
 		bench.AtMost("loaded_p99_ratio", "x", ours/theirs, 1.1, "200 updates, reads and lists a second"),
 		bench.Plain("loaded_p99_ms", "ms", ours, fmt.Sprintf("of %d requests", len(milliseconds[0]))).Beside(b.release.name, theirs),
+		bench.Plain("loaded_p50_ms", "ms", bench.Median(milliseconds[0]), "of the same").
+			Beside(b.release.name, bench.Median(milliseconds[1])),
 	)
 	return nil
 }
