@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/access"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/enqueue"
 	"github.com/metapilot/metapilot/scaler/internal/history"
@@ -48,6 +49,7 @@ type Reconciler struct {
 
 	checkPeriod time.Duration // set only by tests
 
+	access   *access.Reviewer
 	checker  *enqueue.Checker
 	cpu      *enqueue.CPULimiter
 	targets  *target.Resolver
@@ -182,6 +184,7 @@ func (r *Reconciler) report(
 	if slices.ContainsFunc(results, func(res result) bool { return res.deferred }) {
 		return nil // the status would describe a change that was not made
 	}
+	r.access.SetFault(cs, e.target)
 	next := r.buildStatus(cs, e, results, actErr)
 	written, err := r.status.Write(ctx, cs, &next)
 	if written {

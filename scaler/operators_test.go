@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -37,6 +38,7 @@ func TestUnderOtherOperators(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) { run(t, w) })
 	}
+	t.Run("a missing RoleBinding", func(t *testing.T) { reportsMissingBinding(t, w) })
 	w.stop()
 	t.Run("admission without a scaler", func(t *testing.T) { admitsWithoutScaler(t, w) })
 }
@@ -230,6 +232,29 @@ func survivesBadDiscovery(t *testing.T, w *world) {
 	if !strings.Contains(fmt.Sprint(err), "requires a spec.selector") {
 		t.Errorf("a policy without a selector: %v", err)
 	}
+}
+
+// reportsMissingBinding removes the chart's ClusterRoleBinding, so it must be the last test that needs the scaler.
+func reportsMissingBinding(t *testing.T, w *world) {
+	w.remove(t, &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "metapilot:cluster-scaler-pods"}})
+	cp := w.discoveredKamaji(t, "unbound", declared())
+	ready := func() *metav1.Condition {
+		return cmp.Or(apimeta.FindStatusCondition(cp.scaler().Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
+	}
+	cp.await("the reason of Ready", "PermissionMissing", func() any { return ready().Reason })
+	if message := ready().Message; !strings.Contains(message, "--namespace unbound create rolebinding cluster-scaler-pods") {
+		t.Errorf("the message has no remedy: %s", message)
+	}
+
+	cp.discover("up: DryRun", "up: DryRun")
+	cp.await("the reason of Ready in a dry run", "Watching", func() any { return ready().Reason })
+	cp.discover()
+	cp.await("the reason of Ready", "PermissionMissing", func() any { return ready().Reason })
+
+	w.apply(t, `{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: pods, namespace: unbound},
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "metapilot:cluster-scaler-pods"},
+  subjects: [{kind: ServiceAccount, name: cluster-scaler, namespace: metapilot-system}]}`)
+	cp.await("the reason of Ready with the binding", "Watching", func() any { return ready().Reason })
 }
 
 func changesOnlyOwnMetadata(t *testing.T, w *world) {

@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/internal/access"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
@@ -67,6 +68,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.checker = enqueue.NewChecker(r.check, cmp.Or(r.checkPeriod, enqueue.CheckPeriod), r.cpu)
 	alarms := enqueue.NewAlarms(mapper, r.checker, r.Sources)
 	r.uptime = uptime.NewTracker(r.Client, r.Live, r.LeaseNamespace)
+	r.access = access.NewReviewer(m.GetConfig(), index)
 	r.writes = target.NewWrites(r.Clock)
 	r.targets = target.NewResolver(r.Client, index, r.writes, vpas, r.Clock, installed.ScalingPolicy)
 	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
@@ -102,7 +104,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	gate := target.NewGate(r.Client)
 	b := watches(m, mapper, r.checker, installed).
 		WatchesRawSource(alarms.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).WatchesRawSource(r.uptime).
-		WatchesRawSource(r.checker.Source()).WatchesRawSource(vpas.Source(mapper.ForWorkload)).
+		WatchesRawSource(r.checker.Source()).WatchesRawSource(vpas.Source(mapper.ForWorkload)).WatchesRawSource(r.access.Source()).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
 	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
 }

@@ -49,6 +49,7 @@ const (
 	ReasonDuplicateComponent = "DuplicateComponent"
 	ReasonPolicyNotFound     = "PolicyNotFound"
 	ReasonUnknownComponent   = "UnknownComponent"
+	ReasonPermissionMissing  = "PermissionMissing"
 )
 
 // ComponentNames returns the names of the components that were found.
