@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -22,7 +23,12 @@ func Validate(p *v1alpha1.ScalingPolicy) (reason, message string) {
 	if _, err := metav1.LabelSelectorAsSelector(p.Spec.Selector); err != nil {
 		return "BadSelector", fmt.Sprintf("spec.selector is invalid, so the policy matches nothing: %v", err)
 	}
-	for i, w := range cmp.Or(p.Spec.Discovery, &v1alpha1.Discovery{}).Workloads {
+	discovery := cmp.Or(p.Spec.Discovery, &v1alpha1.Discovery{})
+	if problems := validation.IsQualifiedName(discovery.GroupByLabel); discovery.GroupByLabel != "" && len(problems) > 0 {
+		return "BadSelector", fmt.Sprintf("spec.discovery.groupByLabel %q is not a valid label key, so discovery is suspended: %s",
+			discovery.GroupByLabel, problems[0])
+	}
+	for i, w := range discovery.Workloads {
 		if _, err := metav1.LabelSelectorAsSelector(&w.Selector); err != nil {
 			return "BadSelector", fmt.Sprintf("spec.discovery.workloads[%d].selector is invalid, so discovery is suspended: %v", i, err)
 		}
