@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/record"
 )
 
 // Write prints the headline, then the details of the ClusterScaler and of each component.
@@ -52,7 +54,11 @@ func (e *Explanation) scalerFields() []render.Field {
 		fields = append(fields, field("Policy", fmt.Sprintf("customized; see metapilot -n %s explain policy %s", cs.Namespace, cs.Name)))
 	}
 	if e.Tenant != nil {
-		fields = append(fields, field("Tenant", TenantMessage(e.Tenant)))
+		message := TenantMessage(e.Tenant)
+		if message == TenantNotReconciled {
+			message = NotReconciledMessage(e.Tenant, e.Now)
+		}
+		fields = append(fields, field("Tenant", message))
 	}
 	for _, c := range AbnormalConditions(cs.Status.Conditions) {
 		fields = append(fields, field("Condition", fmt.Sprintf("%s=%s, %s", c.Type, c.Status, FormatCondition(&c))))
@@ -68,15 +74,9 @@ func (e *Explanation) scalerFields() []render.Field {
 
 // ComponentFields describes one component. Fields that do not apply have no value.
 func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Field {
-	mode, status := "", c.Says
+	mode := ""
 	if own := e.Mode(c.Name); own != e.Scaler.Status.Mode {
 		mode = formatMode(own)
-	}
-	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full by heldField.
-		status = ""
-	}
-	if c.Waits != "" {
-		status = strings.Replace(status, "no resize is needed", "no further resize is needed", 1)
 	}
 	var template string
 	if c.Declared != nil {
@@ -88,11 +88,11 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 		field("Boost", e.formatBoosts(c)),
 		field("Mode", mode),
 		field("Report only", c.DryRunReason),
-		field("Override", FormatOverride(FindOverride(e.Scaler, c.Name), e.Now)),
+		field("Override", FormatOverrideOf(e.Scaler, FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
-		field("Resizing", c.Waits),
+		e.waitsField(c),
 		field("Last change", e.formatLastChange(c)),
-		field("Status", status),
+		field("Status", e.formatStatus(c)),
 		heldField(c),
 	}
 	for i := range c.Causes {
@@ -113,6 +113,27 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 		fields = append(fields, e.killField(&c.Kills[i]))
 	}
 	return fields
+}
+
+// waitsField speaks of a resize only if there was one. Otherwise the pods are merely missing or starting.
+func (e *Explanation) waitsField(c *v1alpha1.ScaledComponent) render.Field {
+	if e.lastChange(c) == nil {
+		return field("Pods", c.Waits)
+	}
+	return field("Resizing", c.Waits)
+}
+
+func (e *Explanation) formatStatus(c *v1alpha1.ScaledComponent) string {
+	const noResize = "no resize is needed"
+	switch {
+	case c.Held != nil && strings.HasSuffix(c.Says, c.Held.Reason): // Shown in full by heldField.
+		return ""
+	case record.AwaitsReplacement(c.Waits):
+		return strings.Replace(c.Says, noResize, "waiting for the pod to be replaced", 1)
+	case c.Waits != "" && e.lastChange(c) != nil:
+		return strings.Replace(c.Says, noResize, "no further resize is needed", 1)
+	}
+	return c.Says
 }
 
 func (e *Explanation) formatBoosts(c *v1alpha1.ScaledComponent) string {
@@ -207,6 +228,9 @@ func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 		return "none recorded"
 	}
 	outcome := fmt.Sprintf("%s: %s", r.Status.Phase, r.Status.Message)
+	if r.Status.Phase == v1alpha1.PhaseApplied && record.AwaitsReplacement(r.Status.Message) {
+		outcome = "applies to new pods only"
+	}
 	since := SizeChanges(r.Spec.To, c.Size)
 	if r.Status.Phase == v1alpha1.PhaseEffective && r.Spec.To != (v1alpha1.Size{}) && len(since) > 0 {
 		outcome = "the size has changed since: " + strings.Join(since, ", ")
@@ -252,26 +276,25 @@ func (e *Explanation) causeFields(name string, c *v1alpha1.Cause) []render.Field
 	}
 }
 
+// minOversized is the shortest period that says anything about a component's needs.
+const minOversized = 15 * time.Minute
+
 // formatIdle describes for how long each resource has been larger than needed.
 func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
-	if c.Idle == nil {
+	if c.Idle == nil || c.Hibernated { // The time asleep is deducted from the periods only when the tenant wakes.
 		return ""
 	}
 	var parts []string
 	add := func(name string, resource model.Resource, r *v1alpha1.IdleResource) {
-		if r != nil {
+		if r != nil && e.Now.Sub(r.Since.Time) >= minOversized {
 			needed := model.Short(resource, convert.QuantityFromAPI(resource, &r.Highest))
 			parts = append(parts, fmt.Sprintf("%s: at most %s needed in the last %s", name, needed, FormatAge(r.Since.Time, e.Now)))
 		}
 	}
-	memory := "memory limit"
-	if c.Size.Limits.Memory == nil {
-		memory = "memory request"
-	}
 	add("CPU request", model.CPU, c.Idle.CPU)
 	add("memory request", model.Memory, c.Idle.MemoryRequest)
 	if e.lastKill(c) == nil { // Samples miss the peak that has just killed the container.
-		add(memory, model.Memory, c.Idle.Memory)
+		add(scaledMemory(c), model.Memory, c.Idle.Memory)
 	}
 	add("replicas", model.Replicas, c.Idle.Replicas)
 	return strings.Join(parts, "; ")

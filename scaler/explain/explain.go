@@ -7,6 +7,7 @@ import (
 	"context"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -22,6 +23,7 @@ type Explanation struct {
 	Downtime time.Duration            // Of the tenant's shard of the cluster-scaler; zero if it is running.
 	Warnings []string                 // About optional inputs that could not be read.
 	Now      time.Time
+	Pods     []corev1.Pod // Of plain workloads; empty if they were not read.
 }
 
 // TargetName is the name that users pass for a ClusterScaler: its tenant's, or its own if it manages plain workloads.

@@ -20,6 +20,17 @@ import (
 // TenantNotReconciled describes a TenantCluster without conditions.
 const TenantNotReconciled = "not reconciled yet; check that the master-operator is running (metapilot doctor)"
 
+// firstReconcileDelay is how long a running master-operator may take to write the status of a new tenant.
+const firstReconcileDelay = time.Minute
+
+// NotReconciledMessage describes a TenantCluster without conditions. It suggests a fault only once they are overdue.
+func NotReconciledMessage(tc *v1alpha1.TenantCluster, now time.Time) string {
+	if now.Sub(tc.CreationTimestamp.Time) < firstReconcileDelay {
+		return "just created; waiting for its first status"
+	}
+	return TenantNotReconciled
+}
+
 func field(name, value string) render.Field { return render.Field{Name: name, Value: value} }
 
 // FormatAge returns the time since an event, or a dash if that is unknown.
@@ -145,14 +156,37 @@ func FindOverride(cs *v1alpha1.ClusterScaler, component string) *v1alpha1.SizeOv
 	return &cs.Spec.Overrides[i]
 }
 
-// FormatOverride describes an override, which may be nil.
+// FormatOverrideOf describes an override of a ClusterScaler, which may be nil. Its memory is the request of a container
+// that has no limit.
+func FormatOverrideOf(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride, now time.Time) string {
+	for i := range cs.Status.Components {
+		if c := &cs.Status.Components[i]; o != nil && c.Name == o.Name {
+			return formatOverride(o, scaledMemory(c), now)
+		}
+	}
+	return FormatOverride(o, now)
+}
+
+// scaledMemory names the amount of memory that is scaled.
+func scaledMemory(c *v1alpha1.ScaledComponent) string {
+	if c.Size.Limits.Memory == nil {
+		return "memory request"
+	}
+	return "memory limit"
+}
+
+// FormatOverride describes an override, which may be nil, of a container that has a memory limit.
 func FormatOverride(o *v1alpha1.SizeOverride, now time.Time) string {
+	return formatOverride(o, "memory limit", now)
+}
+
+func formatOverride(o *v1alpha1.SizeOverride, memory string, now time.Time) string {
 	if o == nil {
 		return ""
 	}
 	var floors []string
 	if o.Memory != nil {
-		floors = append(floors, "memory limit "+o.Memory.String())
+		floors = append(floors, memory+" "+o.Memory.String())
 	}
 	if o.CPU != nil {
 		floors = append(floors, "CPU request "+o.CPU.String())

@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/record"
 )
 
 // Reasons of a ClusterScaler's Reconciling condition.
@@ -55,6 +57,9 @@ func (e *Explanation) Headline() *Headline {
 			return h
 		}
 	}
+	if e.Scaler != nil && target.TenantOf(e.Scaler) == "" && len(e.Pods) == 0 {
+		return &Headline{Summary: "No autoscaling problems found; pod health was not checked."}
+	}
 	return &Headline{Summary: "Nothing needs attention."}
 }
 
@@ -72,10 +77,12 @@ func (e *Explanation) checks() []check {
 		{Critical, e.tenantNotReady}, {Critical, e.probeFailing},
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
 		{Warning, e.tenantWarning(lastingWarnings)}, e.recentKill(InProgress),
-		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)}, {Warning, e.tenantWarning(passingWarnings)},
+		{Warning, e.eachPod(e.podNotReady)}, {Warning, e.eachComponent(replacementPending)},
+		{InProgress, e.inProgress}, {InProgress, e.eachComponent(podsPending)}, {InProgress, e.eachPod(e.podStarting)},
+		{Warning, e.tenantWarning(passingWarnings)},
 		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(e.needsManualFix)},
 		{Warning, e.eachComponent(e.rescueLimited)}, e.recentKill(Warning), e.recentKill(Info),
-		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
+		{Warning, e.eachPod(e.podRestarted)}, {Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
 	}
 }
 
@@ -211,11 +218,23 @@ func (e *Explanation) inProgress() *Headline {
 	return nil
 }
 
-func resizePending(c *v1alpha1.ScaledComponent) *Headline {
+// replacementPending finds a size that waits for a new pod, which nothing creates by itself.
+func replacementPending(c *v1alpha1.ScaledComponent) *Headline {
+	if !record.AwaitsReplacement(c.Waits) {
+		return nil
+	}
+	return &Headline{
+		Summary: "Resize pending: " + c.Name + " needs a new pod", Reason: c.Waits,
+		Remedy: "to apply the size now, delete the pod, which restarts all of its containers",
+	}
+}
+
+// podsPending does not speak of a resize, because inProgress reports those that the cluster-scaler made.
+func podsPending(c *v1alpha1.ScaledComponent) *Headline {
 	if c.Waits == "" {
 		return nil
 	}
-	return &Headline{Summary: "In progress: resizing " + c.Name, Reason: c.Waits}
+	return &Headline{Summary: "In progress: waiting for the pods of " + c.Name, Reason: c.Waits}
 }
 
 // firstSampleDelay is how long metrics-server may take to report a container that has started.
@@ -256,7 +275,7 @@ func (e *Explanation) overrideActive(c *v1alpha1.ScaledComponent) *Headline {
 		return nil
 	}
 	return &Headline{
-		Summary: fmt.Sprintf("Override active: %s, %s", c.Name, FormatOverride(o, e.Now)),
+		Summary: fmt.Sprintf("Override active: %s, %s", c.Name, FormatOverrideOf(e.Scaler, o, e.Now)),
 		Remedy:  fmt.Sprintf("to end it, run metapilot -n %s override %s %s --clear", e.Scaler.Namespace, TargetName(e.Scaler), c.Name),
 	}
 }

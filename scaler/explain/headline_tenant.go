@@ -54,7 +54,7 @@ func (e *Explanation) tenantNotReconciled() *Headline {
 	if e.Tenant == nil || len(e.Tenant.Status.Conditions) > 0 {
 		return nil
 	}
-	return &Headline{Summary: "In progress: the TenantCluster is new", Reason: TenantNotReconciled}
+	return &Headline{Summary: "In progress: the TenantCluster is new", Reason: NotReconciledMessage(e.Tenant, e.Now)}
 }
 
 func (e *Explanation) tenantInProgress() *Headline {

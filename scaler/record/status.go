@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -175,6 +176,9 @@ func PendingReason(o *model.Observed) string {
 		if pod.Terminating {
 			continue
 		}
+		if needsReplacement(o, pod) {
+			return pod.Name + replacementReason
+		}
 		if why := podPendingReason(pod, desired); why != "" {
 			return why
 		}
@@ -189,6 +193,29 @@ func PendingReason(o *model.Observed) string {
 		return fmt.Sprintf("%d pods exist; waiting for the scale-down to %d", live, n)
 	}
 	return ""
+}
+
+const replacementReason = " cannot be resized in place, because its first request would change its QoS class; " +
+	"its replacement gets the new size"
+
+// AwaitsReplacement reports whether a result of PendingReason means that only a new pod can get the size.
+func AwaitsReplacement(reason string) bool { return strings.HasSuffix(reason, replacementReason) }
+
+// needsReplacement reports whether another operator's pod is BestEffort, judging by its scaled containers, and should
+// get requests.
+func needsReplacement(o *model.Observed, pod *model.Pod) bool {
+	var none model.Size
+	if !o.PodsOnly || !pod.Placed || pod.Size != none || o.Size.Pod() == none {
+		return false
+	}
+	for _, pods := range o.Beside {
+		for i := range pods {
+			if pods[i].Name == pod.Name && pods[i].Size != none {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 func podPendingReason(pod *model.Pod, desired model.Size) string {

@@ -72,13 +72,15 @@ func (c *change) add(o change) {
 	c.added, c.saved = addPods(c.added, o.added, 1), addPods(c.saved, o.saved, 1)
 }
 
-// setResize records a resize of all pods. An amount that is unset on either side is ignored.
+// setResize records a resize of all pods. A first request counts in full. Otherwise an amount that is unset on either
+// side is ignored: a first limit adds nothing.
 func (c *change) setResize(from, to model.Size, pods int64) {
 	before, after := amounts(&from), amounts(&to)
 	added, saved := amounts(&c.added), amounts(&c.saved)
 	for i := range before {
+		isLimit := before[i] == &from.Limits.CPU || before[i] == &from.Limits.Memory
 		switch {
-		case *before[i] == 0 || *after[i] == 0:
+		case *before[i] == 0 && isLimit || *after[i] == 0:
 		case *after[i] > *before[i]:
 			*added[i] = saturatingMul(*after[i]-*before[i], pods)
 		default:

@@ -106,6 +106,7 @@ func hibernatedComponents(in *Input) []v1alpha1.ScaledComponent {
 			})
 		}
 		c.Hibernated, c.Says, c.WhyNotSmaller = true, "the tenant hibernates", ""
+		c.Waits, c.UsageUnknown = "", ""
 		c.Held, c.Would, c.Turn, c.Boosts, c.BoostedFrom, c.Causes = nil, nil, nil, nil, nil, nil
 	}
 	return components

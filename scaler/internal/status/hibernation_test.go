@@ -18,6 +18,7 @@ func TestHibernationKeepsHistoryAndEndsPendingChanges(t *testing.T) {
 	cs.Status.Probe = &v1alpha1.ProbeStatus{State: v1alpha1.ProbeFailing}
 	cs.Status.Components = []v1alpha1.ScaledComponent{{
 		Name: "etcd-events", Replicas: 3, Held: &v1alpha1.HeldChange{Guard: "bounds"}, Causes: []v1alpha1.Cause{{}},
+		Waits: "the component has no pods", UsageUnknown: "no samples",
 	}}
 	tenant := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
 	s := Build(&Input{Scaler: cs, Now: time.Now(), Target: &target.Target{
@@ -27,7 +28,7 @@ func TestHibernationKeepsHistoryAndEndsPendingChanges(t *testing.T) {
 	if ready.Status != metav1.ConditionTrue || ready.Reason != v1alpha1.HibernatedReason || s.Probe != nil {
 		t.Errorf("Ready is %+v, the probe %+v", ready, s.Probe)
 	}
-	if c := s.Components[0]; c.Replicas != 3 || c.Held != nil || c.Causes != nil {
+	if c := s.Components[0]; c.Replicas != 3 || c.Held != nil || c.Causes != nil || c.Waits != "" || c.UsageUnknown != "" {
 		t.Errorf("the component is %+v", c)
 	}
 }

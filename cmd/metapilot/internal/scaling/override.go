@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ a scale-down lowers it.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, o, output, args[0], args[1]) },
 	}
 	cmd.Flags().StringVarP(&output, "output", "o", "", "Print the changed ClusterScaler as json or yaml, and messages to stderr.")
-	cmd.Flags().StringVar(&f.memory, "memory", "", "Minimum memory limit, such as 4Gi.")
+	cmd.Flags().StringVar(&f.memory, "memory", "", "Minimum memory limit, such as 4Gi. Without a limit, it is the request.")
 	cmd.Flags().StringVar(&f.cpu, "cpu", "", "Minimum CPU request, such as 500m.")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "Reason for the override, shown by explain and in records. Required.")
 	cli.DurationVar(cmd.Flags(), &f.duration, "duration", 0, "Time until the override expires, such as 12h. By default it does not.")
@@ -152,7 +153,7 @@ func (f overrideFlags) set(
 	if _, err := replaceOverride(ctx, c, cs, o.Name, o); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s/%s %s: %s\n", cs.Namespace, explain.TargetName(cs), o.Name, explain.FormatOverride(&o, time.Now()))
+	fmt.Fprintf(out, "%s/%s %s: %s\n", cs.Namespace, explain.TargetName(cs), o.Name, explain.FormatOverrideOf(cs, &o, time.Now()))
 	fmt.Fprint(out, overrideNotes(cs, &o))
 	if f.direct {
 		return writeDirectly(ctx, out, c, cs, &o)
@@ -234,7 +235,8 @@ func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes 
 		if c.Name == o.Name && c.DryRunReason != "" {
 			notes += "Note: the override is not applied: " + c.DryRunReason + "\n"
 		}
-		if c.Name == o.Name && (exceeds(c.Size.Limits.Memory, o.Memory) || exceeds(c.Size.Requests.CPU, o.CPU)) {
+		memory := cmp.Or(c.Size.Limits.Memory, c.Size.Requests.Memory)
+		if c.Name == o.Name && (exceeds(memory, o.Memory) || exceeds(c.Size.Requests.CPU, o.CPU)) {
 			notes += fmt.Sprintf("Note: an override never lowers a size; the current size is %s\n", explain.FormatSize(c.Size))
 		}
 	}

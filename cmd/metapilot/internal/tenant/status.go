@@ -99,7 +99,7 @@ func tenantsResult(
 			ready = condition.Status
 		}
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
-			requests.String(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(verdicts.of(tc)))
+			requests.formatRequests(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(verdicts.of(tc)))
 	}
 	others := verdicts.workloadsTable(o)
 	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { writeTables(out, &table, others) }}, nil
@@ -115,10 +115,10 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.
 		{Name: "Age"}, cli.WideColumn("Node"),
 	}}
 	for _, p := range pods {
-		podTable.Add(p.name, strconv.FormatBool(p.ready), fmt.Sprint(p.restarts), p.requests.String(), p.memoryLimit.String(),
+		podTable.Add(p.name, strconv.FormatBool(p.ready), fmt.Sprint(p.restarts), p.requests.formatRequests(), p.memoryLimit.String(),
 			p.usage.String(), explain.FormatAge(p.created, now), p.node)
 	}
-	conditionTable := render.Table{Empty: "No conditions: " + explain.TenantNotReconciled, Columns: []render.Column{
+	conditionTable := render.Table{Empty: "No conditions: " + explain.NotReconciledMessage(tc, now), Columns: []render.Column{
 		{Name: "Condition"}, {Name: "Status"}, {Name: "Age"}, {Name: "Reason"}, cli.WrappedColumn("Message"),
 	}}
 	for _, cond := range tc.Status.Conditions {

@@ -47,6 +47,19 @@ func (r *resources) String() string {
 	return fmt.Sprintf("%dm %dMi", r.millicores, r.bytes>>20)
 }
 
+// formatRequests is like String, but shows a dash for a resource that is not requested.
+func (r *resources) formatRequests() string {
+	switch {
+	case r.millicores == 0 && r.bytes == 0:
+		return "-"
+	case r.millicores == 0:
+		return fmt.Sprintf("- %dMi", r.bytes>>20)
+	case r.bytes == 0:
+		return fmt.Sprintf("%dm -", r.millicores)
+	}
+	return r.String()
+}
+
 // readPods returns a tenant's pods, ordered by component.
 func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) (pods []podSummary, err error) {
 	if tc.Status.Namespace == "" {

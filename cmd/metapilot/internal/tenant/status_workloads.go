@@ -37,7 +37,7 @@ func (v *verdicts) workloadsTable(o *cli.Options) *render.Table {
 			requests.add(resources{millicores: pods * each.CPU, bytes: pods * each.Memory, known: true})
 		}
 		table.Add(cs.Namespace+"/"+cs.Name, string(cs.Status.Mode.Up), string(cs.Status.Mode.Down), fmt.Sprint(len(cs.Status.Components)),
-			requests.String(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(v.ofWorkloads(cs)))
+			requests.formatRequests(), explain.FormatAge(cs.CreationTimestamp.Time, time.Now()), statusLine(v.ofWorkloads(cs)))
 	}
 	return table
 }
