@@ -108,8 +108,8 @@ func TestServersComeAndGoWithoutSawTooth(t *testing.T) {
 	t.Parallel()
 	config, seeds := settings(t)
 	config.Days, config.Step = 24, time.Minute
-	const removalBeforeAPeak = 832676116
-	seeds = append(seeds, removalBeforeAPeak)
+	const removalBeforeAPeak, seatsFullAtTheRequest = 832676116, 830037165
+	seeds = append(seeds, removalBeforeAPeak, seatsFullAtTheRequest)
 	ups, downs := 0, 0
 	for _, config.Seed = range seeds {
 		report := RunServers(config)
@@ -118,7 +118,7 @@ func TestServersComeAndGoWithoutSawTooth(t *testing.T) {
 		}
 		ups, downs = ups+report.Ups, downs+report.Downs
 	}
-	if t.Logf("%d came and %d went", ups, downs); len(seeds) > 2 && (ups == 0 || downs == 0) {
+	if t.Logf("%d came and %d went", ups, downs); len(seeds) > 3 && (ups == 0 || downs == 0) {
 		t.Error("nothing was tried")
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -20,7 +22,7 @@ func seatsFull(d *detector) model.Cause {
 	c := model.Cause{CPU: model.CannotHelp, Memory: model.CannotHelp, Replicas: model.Helps}
 	var full []string
 	d.eachAPIServer(func(pod *model.Pod, r *model.Reading) {
-		if d.mayLackCPU(pod) {
+		if d.wouldGetMoreCPU(pod) {
 			c.CPU = "" // this server may hold its seats longer because it lacks CPU
 			return
 		}
@@ -44,6 +46,16 @@ func seatsFull(d *detector) model.Cause {
 		c.Says, c.Helps = c.Says+"; CPU is not the bottleneck", c.Helps+"; more CPU will not help"
 	}
 	return c
+}
+
+// wouldGetMoreCPU reports whether a pod's usage is a reason to give it more CPU. Using up its request is none while its
+// node has idle CPU, so full seats would otherwise lead to neither a boost nor a replica.
+func (d *detector) wouldGetMoreCPU(pod *model.Pod) bool {
+	if pod.Throttled >= throttledPercent || !d.p.CPU.Enabled || estimator.Follows(d.o, d.p) {
+		return d.mayLackCPU(pod)
+	}
+	trigger, _ := boost.Trigger(d.o, d.p, pod)
+	return d.mayLackCPU(pod) && trigger.Enabled && d.cpuUsage(pod).high > trigger.Above
 }
 
 // seatsConfidence is highest if requests are rejected and CPU is known not to be the reason.

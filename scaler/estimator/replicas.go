@@ -45,10 +45,11 @@ func addReplica(o *model.Observed, source string, signal time.Time, message stri
 	return model.Proposal{Resource: model.Replicas, Value: o.Size.Replicas + 1, Source: source, Signal: signal, Says: message}
 }
 
-// seatsExhausted reports whether the diagnosis is that another API server would help and more CPU would not.
+// seatsExhausted reports whether the diagnosis is that another API server would help and more CPU would not. It
+// need not be the likeliest cause, because CPUBound stays for a while after usage has stopped calling for more CPU.
 func seatsExhausted(causes []model.Cause) bool {
-	i := slices.IndexFunc(causes, func(c model.Cause) bool { return c.CPU != "" })
-	return i >= 0 && causes[i].CPU == model.CannotHelp && causes[i].Replicas == model.Helps && !bottleneckElsewhere(causes)
+	needsServer := func(c model.Cause) bool { return c.CPU == model.CannotHelp && c.Replicas == model.Helps }
+	return slices.ContainsFunc(causes, needsServer) && !bottleneckElsewhere(causes)
 }
 
 // bottleneckElsewhere reports whether a cause, such as a slow etcd disk, makes another API server pointless.
