@@ -26,7 +26,7 @@ const firstReconcileDelay = time.Minute
 // NotReconciledMessage describes a TenantCluster without conditions. It suggests a fault only once they are overdue.
 func NotReconciledMessage(tc *v1alpha1.TenantCluster, now time.Time) string {
 	if now.Sub(tc.CreationTimestamp.Time) < firstReconcileDelay {
-		return "just created; waiting for its first status"
+		return "just created; it has no status yet"
 	}
 	return TenantNotReconciled
 }
