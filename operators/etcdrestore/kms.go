@@ -48,7 +48,8 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state) (err error) 
 		return nil
 	}
 	meta := s.kmsCheckMeta()
-	if s.kmsCheckPod, err = r.findAgent(ctx, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, kmsCheckRole); err != nil {
+	s.kmsCheckPod, err = r.findAgent(ctx, client.ObjectKey{Namespace: meta.Namespace, Name: meta.Name}, kmsCheckRole)
+	if err != nil {
 		return err
 	}
 	if s.kmsCheckPod != nil {
@@ -81,7 +82,8 @@ func (r *Reconciler) renderKMSCheck(ctx context.Context, s *state, tenant *v1alp
 	var limits restorefit.Limits
 	limits.ReadTenant(tenant)
 	names := s.Prepare.Result.KMSPlugins
-	if s.KMSCheck.Invalid = limits.Check(restorefit.Data{KMSPlugins: names}); s.KMSCheck.Invalid.Reason != "" {
+	s.KMSCheck.Invalid = limits.Check(restorefit.Data{KMSPlugins: names})
+	if s.KMSCheck.Invalid.Reason != "" {
 		return nil
 	}
 	var namespace corev1.Namespace

@@ -89,7 +89,8 @@ func readExplanation(ctx context.Context, c client.Client, namespace, name, syst
 			e.Tenant, e.Warnings = nil, append(e.Warnings, "cannot read the TenantCluster: "+err.Error())
 		}
 	}
-	if e.Pods, err = readWorkloadPods(ctx, c, cs); err != nil {
+	e.Pods, err = readWorkloadPods(ctx, c, cs)
+	if err != nil {
 		e.Warnings = append(e.Warnings, "cannot check the pods: "+err.Error())
 	}
 	if e.Downtime, err = shardlease.ScalerDowntime(ctx, c, systemNamespace, shardlease.ShardOf(e.Tenant)); err != nil {
