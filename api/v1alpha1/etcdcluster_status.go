@@ -23,6 +23,10 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Identity *EtcdIdentity `json:"identity,omitempty"`
+	// Bootstrapped is true once no member can form a new cluster without data. Clients are admitted only then.
+	//
+	// +optional
+	Bootstrapped bool `json:"bootstrapped,omitempty"`
 	// DataLoss is set once the cluster has served a revision below the recorded one. It stays until the identity
 	// changes, because new writes would otherwise hide the loss.
 	//
@@ -74,7 +78,7 @@ type EtcdClusterStatus struct {
 	// +kubebuilder:validation:Enum=ScalingUp;ScalingDown;ReplacingMember;Defragmenting
 	// +optional
 	Disruption string `json:"disruption,omitempty"`
-	// RollingOut is true while members of a standalone cluster have an outdated pod template.
+	// RollingOut is true while members have an outdated pod template.
 	//
 	// +optional
 	RollingOut bool `json:"rollingOut,omitempty"`
@@ -230,7 +234,7 @@ const (
 	QuorumSpreadCondition = "QuorumSpread"
 	// VolumesSizedCondition is true if every member's volume has at least the desired size.
 	VolumesSizedCondition = "VolumesSized"
-	// WorkloadReadyCondition is true if the pods of a standalone cluster run its spec.
+	// WorkloadReadyCondition is true if the pods run the spec. An imported cluster does not have it.
 	WorkloadReadyCondition = "WorkloadReady"
 )
 

@@ -90,6 +90,12 @@ type TenantEtcd struct {
 	//
 	// +optional
 	Resource DedicatedResource `json:"resource,omitempty"`
+	// WorkloadDigest is set by the master-operator. It identifies the pod template and the settings that it has derived
+	// from the TenantCluster, and has stored in a ConfigMap in the tenant's namespace.
+	//
+	// +kubebuilder:validation:MaxLength=64
+	// +optional
+	WorkloadDigest string `json:"workloadDigest,omitempty"`
 }
 
 // ImportedEtcd is the connection to an etcd cluster, version 3.4 or later.

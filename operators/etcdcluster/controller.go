@@ -1,5 +1,5 @@
 // Package etcdcluster is the controller of EtcdClusters. It reports their state, changes their members, and keeps their
-// databases and volumes in order. Pods and certificates are the job of the tenant controller or of package workload.
+// databases and volumes in order. The StatefulSet is the job of package workload.
 package etcdcluster
 
 import (

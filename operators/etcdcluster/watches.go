@@ -4,17 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -30,8 +26,8 @@ const clusterIndex = "etcdcluster.clusterRef"
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdcluster").
 		For(&v1alpha1.EtcdCluster{}, onChange(clusterInputs)).
-		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant), onChange(tenantInputs)).
-		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(clusterOfTenantPod)).
+		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), onChange(tenantInputs)).
+		Watches(&corev1.Pod{}, etcdcache.EnqueueTenantCluster()).
 		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster()))
 	for _, kind := range []client.Object{&v1alpha1.EtcdBackup{}, &v1alpha1.EtcdInspection{}} {
 		index := func(o client.Object) []string { return []string{featureOf(o).cluster} }
@@ -41,7 +37,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		b = b.Watches(kind, handler.EnqueueRequestsFromMapFunc(clusterOfFeature),
 			onChange(func(o client.Object) any { return []string{featureOf(o).cluster, featureOf(o).state} }))
 	}
-	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, clusterIndex, targetsOf); err != nil {
+	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, clusterIndex, etcdcache.TargetsOf); err != nil {
 		return fmt.Errorf("indexing TenantClusters: %w", err)
 	}
 	return prober.Complete(b, r, prober.Options{
@@ -51,11 +47,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 
 // onChange passes an update only if it changes the inputs, so that status writes cause no probes.
 func onChange[T client.Object](inputs func(T) any) builder.Predicates {
-	return builder.WithPredicates(predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		before, isBefore := e.ObjectOld.(T)
-		after, isAfter := e.ObjectNew.(T)
-		return !isBefore || !isAfter || !equality.Semantic.DeepEqual(inputs(before), inputs(after))
-	}})
+	return builder.WithPredicates(etcdcache.Changes(inputs))
 }
 
 func clusterInputs(ec *v1alpha1.EtcdCluster) any {
@@ -64,43 +56,11 @@ func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 }
 
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
-	inputs := []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse, tc.Status.Etcd.RollingOut, stopsEtcd(tc), targetsOf(tc)}
+	inputs := []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse, tc.Status.Etcd.RollingOut, stopsEtcd(tc), etcdcache.TargetsOf(tc)}
 	for _, dedicated := range tc.Status.DedicatedEtcds {
 		inputs = append(inputs, dedicated.DedicatedEtcd, dedicated.MembersInUse, dedicated.RollingOut)
 	}
 	return inputs
-}
-
-// targetsOf names the EtcdClusters to which whole etcds of a tenant were migrated.
-func targetsOf(o client.Object) []string {
-	s := &o.(*v1alpha1.TenantCluster).Status
-	names := []string{s.Etcd.ServedBy}
-	for _, dedicated := range s.DedicatedEtcds {
-		names = append(names, dedicated.ServedBy)
-	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
-}
-
-func clustersOfTenant(_ context.Context, o client.Object) (requests []reconcile.Request) {
-	names := append(targetsOf(o), o.GetName())
-	for _, dedicated := range o.(*v1alpha1.TenantCluster).Status.DedicatedEtcds {
-		names = append(names, dedicated.Resource.ClusterName(o.GetName()))
-	}
-	for _, name := range names {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
-	}
-	return requests
-}
-
-func clusterOfTenantPod(_ context.Context, pod client.Object) []reconcile.Request {
-	labels := pod.GetLabels()
-	key := client.ObjectKey{Namespace: labels[v1alpha1.FleetLabel], Name: labels[v1alpha1.TenantLabel]}
-	resource, isEtcd := v1alpha1.EtcdComponent(labels[v1alpha1.ComponentLabel])
-	if !isEtcd || key.Namespace == "" || key.Name == "" {
-		return nil
-	}
-	key.Name = resource.ClusterName(key.Name)
-	return []reconcile.Request{{NamespacedName: key}}
 }
 
 func clusterOfFeature(_ context.Context, o client.Object) []reconcile.Request {

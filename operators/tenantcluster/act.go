@@ -6,19 +6,15 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/status"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -50,11 +46,8 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 	if changed, err = r.ensureNamespace(ctx, tc, p); err != nil { // everything else lies in it
 		return changed, err
 	}
-	if err := r.setBootstrap(ctx, tc, p); err != nil {
-		return true, status.IgnoreConflict(err)
-	}
 	more, err := r.converge(ctx, tc, v, p)
-	return changed || more || p.EndBootstrap, err
+	return changed || more, err
 }
 
 // converge takes the steps of a plan that do not depend on each other's success.
@@ -63,11 +56,11 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v
 	if problem == nil {
 		problem = r.storeBundle(ctx, tc, v, p)
 	}
-	problem = errors.Join(problem, r.publish(ctx, tc, p.Endpoint), r.createEtcdCluster(ctx, p.EtcdCluster))
+	problem = errors.Join(problem, r.publish(ctx, tc, p.Endpoint))
 	acted, featureErr := r.actOnFeatures(ctx, tc, v, p)
 	applied, applyErr := r.apply(ctx, p.Objects[1:])
 	removed, removeErr := r.prune(ctx, p.Unwanted)
-	problem = errors.Join(problem, featureErr, applyErr, removeErr, r.startPreflight(ctx, p.Preflight), r.restart(ctx, tc, v, p))
+	problem = errors.Join(problem, featureErr, applyErr, removeErr, r.writeEtcdClusters(ctx, p.EtcdClusters...))
 	return acted || applied || removed || len(p.Issue) > 0, problem
 }
 
@@ -113,24 +106,4 @@ func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, at
 	}
 	tc.Spec.ControlPlaneEndpoint, tc.ResourceVersion = at, u.GetResourceVersion()
 	return nil
-}
-
-// restart replaces one etcd pod; its StatefulSet makes the new one.
-func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) error {
-	if p.Restart == nil {
-		return nil
-	}
-	if admitted, err := sizer.ReplacementAdmitted(ctx, r.Client, tc, p.Restart.Pod, r.Clock.Now()); !admitted {
-		return err
-	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod, UID: types.UID(p.Restart.UID)}}
-	restart := member.Restart{Pod: pod}
-	access, err := r.etcdAccess(v)
-	if p.Restart.MoveLeader {
-		restart.Leader = member.EndpointOf(pod)
-		if err != nil {
-			return err
-		}
-	}
-	return access.Restart(ctx, r.Client, r.Direct, restart)
 }

@@ -87,7 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	if location.Stalled() {
 		p := plan.Unplaced(obs, location)
-		return r.finish(ctx, obs, p, false, r.createEtcdCluster(ctx, p.EtcdCluster))
+		return r.finish(ctx, obs, p, false, r.writeEtcdClusters(ctx, p.EtcdCluster))
 	}
 	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
 		obs.Now = r.Clock.Now()
@@ -96,9 +96,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
 		}
 		return func(ctx context.Context) (reconcile.Result, error) {
-			p, checkErr := r.decide(ctx, obs)
+			p := plan.DecideTenant(obs, r.Config)
 			changed, actErr := r.act(ctx, tc, vault, p)
-			return r.finish(ctx, obs, p, changed, errors.Join(checkErr, actErr))
+			return r.finish(ctx, obs, p, changed, actErr)
 		}
 	})
 }

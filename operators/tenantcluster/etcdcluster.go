@@ -4,32 +4,102 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// createEtcdCluster never updates: the rest of the spec is the user's.
-func (r *Reconciler) createEtcdCluster(ctx context.Context, cluster *v1alpha1.EtcdCluster) error {
-	if cluster == nil {
+// observeEtcds reads the EtcdClusters, and the pod templates that they have deployed. Templates of an earlier release are
+// kept, so the next one depends on them.
+func (r *Reconciler) observeEtcds(ctx context.Context, obs *plan.Observed) error {
+	main, err := r.readEtcd(ctx, obs.Tenant, "")
+	obs.Etcd, obs.EtcdHash = main.StatefulSet, main.Hash
+	if s := obs.Tenant.Status; err != nil || s.Initialization.ControlPlaneInitialized && len(s.DedicatedEtcds) == 0 {
+		return err
+	}
+	obs.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]plan.ObservedEtcd{}
+	for _, resource := range v1alpha1.DedicatedResources() {
+		if obs.DedicatedEtcd.Clusters[resource], err = r.readEtcd(ctx, obs.Tenant, resource); err != nil {
+			return err
+		}
+	}
+	return r.findDedicatedVolumes(ctx, obs)
+}
+
+func (r *Reconciler) readEtcd(ctx context.Context, tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) (plan.ObservedEtcd, error) {
+	names := etcdnames.ForTenantComponent(plan.Namespace(tc), resource.Component())
+	c, clusterErr := related.EtcdCluster(ctx, r.Client, tc, resource)
+	set, setErr := agentrun.Find[appsv1.StatefulSet](ctx, r.Client, client.ObjectKey{Namespace: names.Namespace, Name: names.Name})
+	seen := plan.ObservedEtcd{
+		Cluster: c, Found: set != nil || c != nil && c.Status.Identity != nil && c.Status.Identity.ID == names.ClusterToken(),
+	}
+	if d := etcdset.ReadDeployed(set); set != nil {
+		seen.Hash, seen.StatefulSet = d.Hash, plan.StatefulSet{
+			Version: set.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: d.StartDigest, Spec: d.Spec, History: d.History,
+		}
+	}
+	if !seen.Found && tc.DedicatedEtcdStatus(resource).Removing { // Its volumes may be left.
+		err := r.Client.Get(ctx, client.ObjectKey{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}, &corev1.ConfigMap{})
+		seen.Found, setErr = err == nil, errors.Join(setErr, client.IgnoreNotFound(err))
+	}
+	return seen, errors.Join(clusterErr, setErr)
+}
+
+// findDedicatedVolumes looks into an adopted namespace, which may have come back without its workloads.
+func (r *Reconciler) findDedicatedVolumes(ctx context.Context, obs *plan.Observed) error {
+	if _, deployed := obs.Deployments[plan.APIServer]; deployed || !plan.IsAdopted(obs.Tenant) {
 		return nil
 	}
-	if err := r.Client.Create(ctx, cluster, client.FieldOwner(Owner)); client.IgnoreAlreadyExists(err) != nil {
-		return fmt.Errorf("creating EtcdCluster %s: %w", client.ObjectKeyFromObject(cluster), err)
+	var claims corev1.PersistentVolumeClaimList
+	if err := r.Direct.List(ctx, &claims, client.InNamespace(plan.Namespace(obs.Tenant))); err != nil {
+		return err
+	}
+	for _, claim := range claims.Items {
+		names := etcdnames.ForTenantPod(claim.Namespace, strings.TrimPrefix(claim.Name, etcdnames.DataVolume+"-"))
+		if resource, _ := v1alpha1.EtcdComponent(names.Name); resource != "" {
+			seen := obs.DedicatedEtcd.Clusters[resource]
+			seen.Found = true
+			obs.DedicatedEtcd.Clusters[resource] = seen
+		}
 	}
 	return nil
+}
+
+var errOldCRD = errors.New("the API server has dropped spec.tenant.workloadDigest; upgrade the chart metapilot-crds")
+
+// writeEtcdClusters changes only the digest of an existing EtcdCluster: the rest of the spec is the user's.
+func (r *Reconciler) writeEtcdClusters(ctx context.Context, clusters ...*v1alpha1.EtcdCluster) (problem error) {
+	for _, c := range clusters {
+		if c == nil {
+			continue
+		}
+		var err error
+		digest := c.Spec.Tenant.WorkloadDigest
+		if c.UID == "" {
+			err = client.IgnoreAlreadyExists(r.Client.Create(ctx, c, client.FieldOwner(Owner)))
+		} else {
+			patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"tenant":{"workloadDigest":%q}}}`, c.UID, digest)
+			err = client.IgnoreNotFound(r.Client.Patch(ctx, c, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(Owner)))
+		}
+		if err == nil && c.Spec.Tenant.WorkloadDigest != digest {
+			err = errOldCRD
+		}
+		if err != nil {
+			problem = errors.Join(problem, fmt.Errorf("writing EtcdCluster %s: %w", c.Name, err))
+		}
+	}
+	return problem
 }
 
 // removeEtcdClusters deletes the tenant's EtcdClusters, and names one that is still there.
@@ -40,91 +110,27 @@ func (r *Reconciler) removeEtcdClusters(ctx context.Context, tc *v1alpha1.Tenant
 			if len(cluster.Finalizers) > 0 {
 				left = "EtcdCluster " + cluster.Name
 			}
-			err = client.IgnoreNotFound(r.Client.Delete(ctx, cluster, client.Preconditions{UID: &cluster.UID}))
+			err = agentrun.Delete(ctx, r.Client, cluster)
 		}
 		problem = errors.Join(problem, err)
 	}
 	return left, problem
 }
 
-func bootstrapKey(names etcdnames.Cluster) client.ObjectKey {
-	return client.ObjectKey{Namespace: names.Namespace, Name: names.BootstrapConfigMap()}
-}
-
-// observeBootstrap bypasses the cache while the ConfigMap's absence would let etcd or its first client be created.
-func (r *Reconciler) observeBootstrap(ctx context.Context, obs *plan.Observed) error {
-	var reader client.Reader = r.Client
-	if _, hasClients := obs.Deployments[plan.APIServer]; !hasClients || obs.Etcd.Spec == nil {
-		reader = r.Direct
-	}
-	err := reader.Get(ctx, bootstrapKey(plan.EtcdNames(*obs)), &corev1.ConfigMap{})
-	obs.BootstrapExists = err == nil
-	return client.IgnoreNotFound(err)
-}
-
-// setBootstrap writes or deletes the bootstrap ConfigMap.
-func (r *Reconciler) setBootstrap(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan) error {
-	return r.setEtcdBootstrap(ctx, tc, plan.EtcdSteps{Bootstrap: p.Bootstrap, EndBootstrap: p.EndBootstrap})
-}
-
-func (r *Reconciler) setEtcdBootstrap(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.EtcdSteps) error {
-	if key := bootstrapKey(etcdnames.ForTenantComponent(plan.Namespace(tc), p.Resource.Component())); p.EndBootstrap {
-		configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
-		return client.IgnoreNotFound(r.Client.Delete(ctx, configMap))
-	}
-	if p.Bootstrap == nil {
-		return nil
-	}
-	// The identity is stored before the ConfigMap is deleted, but the cache may show only the deletion so far.
-	current := &v1alpha1.TenantCluster{}
-	if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(tc), current); err != nil {
+// removeDedicatedEtcd deletes what is left once the EtcdCluster has deleted its members and volumes.
+func (r *Reconciler) removeDedicatedEtcd(ctx context.Context, tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) error {
+	names := etcdnames.ForTenantComponent(plan.Namespace(tc), resource.Component())
+	cluster, clusterErr := related.EtcdCluster(ctx, r.Direct, tc, resource)
+	m, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, r.Direct, client.ObjectKey{Namespace: tc.Namespace, Name: resource.ClusterName(tc.Name)})
+	stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}}
+	if err = errors.Join(err, clusterErr, agentrun.Delete(ctx, r.Client, stored)); err != nil {
 		return err
 	}
-	if current.UID != tc.UID || !plan.MayBootstrap(current, p.Resource) {
-		resource := v1alpha1.GroupVersion.WithResource("tenantclusters").GroupResource()
-		return apierrors.NewConflict(resource, tc.Name, errStaleTenant)
+	if m != nil && m.Spec.Resource == string(resource) {
+		err = agentrun.Delete(ctx, r.Client, m)
 	}
-	_, err := r.apply(ctx, []metav1.Object{p.Bootstrap})
+	if cluster != nil && cluster.TenantName() == tc.Name {
+		err = errors.Join(err, agentrun.Delete(ctx, r.Client, cluster))
+	}
 	return err
-}
-
-var errStaleTenant = errors.New("it has been initialized meanwhile")
-
-// observeClaims reads etcd's claims, which are not cached, while a member is down or the tenant is being adopted. It
-// also protects them against pruning, which the immutable claim template of an older StatefulSet does not.
-func (r *Reconciler) observeClaims(ctx context.Context, obs *plan.Observed) error {
-	tc := obs.Tenant
-	allReady := len(obs.EtcdPods) > 0 && !slices.ContainsFunc(obs.EtcdPods, func(p etcdset.Pod) bool { return !p.Ready })
-	if !plan.HasHadData(tc) || allReady && obs.Etcd.Spec != nil && tc.Status.Identity != nil {
-		return nil
-	}
-	names := plan.EtcdNames(*obs)
-	var list corev1.PersistentVolumeClaimList
-	if err := r.Direct.List(ctx, &list, client.InNamespace(names.Namespace)); err != nil {
-		return err
-	}
-	obs.Claims = &plan.Claims{}
-	for i := range list.Items {
-		claim := &list.Items[i]
-		ordinal, ours := names.Ordinal(strings.TrimPrefix(claim.Name, etcdnames.DataVolume+"-"))
-		if ours && ordinal < etcdnames.MaxMembers {
-			obs.Claims.Add(ordinal, claim.CreationTimestamp.Time)
-			r.protectClaim(ctx, claim)
-		}
-	}
-	return nil
-}
-
-func (r *Reconciler) protectClaim(ctx context.Context, claim *corev1.PersistentVolumeClaim) {
-	before := claim.DeepCopy()
-	for key, value := range plan.KeepAnnotations() {
-		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, key, value)
-	}
-	if maps.Equal(before.Annotations, claim.Annotations) {
-		return
-	}
-	err := r.Client.Patch(ctx, claim, client.MergeFrom(before), client.FieldOwner(Owner))
-	if client.IgnoreNotFound(err) != nil { // It must not hold up repairs.
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to annotate a claim against pruning", "claim", client.ObjectKeyFromObject(claim))
-	}
 }

@@ -12,7 +12,7 @@ import (
 func (r *Reconciler) observeFeatures(ctx context.Context, obs *plan.Observed, v *vault) error {
 	for _, observe := range []func(context.Context, *plan.Observed, *vault) error{
 		r.observeExtraComponents,
-		r.observeDedicatedEtcds, r.observeSplits, r.observeConfiguration, r.observeRotation, r.observeWorkers, r.observeEtcdGateways,
+		r.observeSplits, r.observeConfiguration, r.observeRotation, r.observeWorkers, r.observeEtcdGateways,
 		r.observeAPIGateways, r.observeNetworkPolicies, r.observeUpgrade, r.observeLastReadyTemplates, r.observeFindings, r.observeStartQueue,
 	} {
 		if err := observe(ctx, obs, v); err != nil {
@@ -25,7 +25,7 @@ func (r *Reconciler) observeFeatures(ctx context.Context, obs *plan.Observed, v 
 // actOnFeatures runs after credentials have been issued and before objects are applied.
 func (r *Reconciler) actOnFeatures(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (changed bool, failed error) {
 	for _, act := range []func(context.Context, *v1alpha1.TenantCluster, *vault, plan.Plan) (bool, error){
-		r.actOnDedicatedEtcds, r.actOnSplits, r.scaleHeldDeployments, r.writeKeyring, r.applyRoutes, r.deliverAPIGatewayRules,
+		r.actOnSplits, r.scaleHeldDeployments, r.writeKeyring, r.applyRoutes, r.deliverAPIGatewayRules,
 		r.actOnUpgrade, r.actOnHibernation, r.publishClusterSecrets, r.restartAPIServers,
 	} {
 		did, err := act(ctx, tc, v, p)

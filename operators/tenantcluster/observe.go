@@ -26,8 +26,8 @@ func (r *Reconciler) observe(ctx context.Context, obs *plan.Observed) (*vault, e
 	}
 	obs.Credentials = v.credentials(obs.Tenant, obs.Now)
 	for _, look := range []func(context.Context, *plan.Observed) error{
-		r.observeNamespace, r.observeSizing, r.observeService, r.observeDeployments, r.observePods, r.observeEtcd,
-		r.observeBootstrap, r.observeClaims, r.observePullSecrets,
+		r.observeNamespace, r.observeSizing, r.observeService, r.observeDeployments, r.observePods, r.observeEtcds,
+		r.observePullSecrets,
 	} {
 		if err := look(ctx, obs); err != nil {
 			return nil, err
@@ -99,19 +99,6 @@ func deploymentOf(d appsv1.Deployment) plan.Deployment {
 	}
 }
 
-func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error {
-	var s appsv1.StatefulSet
-	if err := r.get(ctx, obs, plan.EtcdNames(*obs).Name, &s); err != nil || s.Name == "" {
-		return err
-	}
-	obs.EtcdHash = s.Spec.Template.Annotations[plan.HashAnnotation]
-	obs.Etcd = plan.StatefulSet{
-		Version: s.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: plan.StartDigest(s.Spec.Template.Spec),
-		CreateFailure: r.etcdCreateFailure(ctx, obs, &s), Spec: &s.Spec, History: etcdset.ReadHistory(s.Annotations),
-	}
-	return nil
-}
-
 func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error {
 	var list corev1.PodList
 	if err := r.Client.List(ctx, &list, client.InNamespace(plan.Namespace(obs.Tenant)), client.UnsafeDisableDeepCopy); err != nil {
@@ -126,10 +113,7 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // The sizer reports those.
 				pod.Unsized = sizer.Unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
-			if component == plan.Etcd {
-				member := etcdset.ReadPod(&list.Items[i])
-				pod.Empty, obs.EtcdPods = member.Empty, append(obs.EtcdPods, member)
-			}
+			pod.Empty = plan.IsEtcd(component) && etcdset.ReadPod(&list.Items[i]).Empty
 			obs.Pods = append(obs.Pods, pod)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	authorizationv1 "k8s.io/api/authorization/v1"
@@ -39,38 +38,12 @@ var (
 	errCanaryChanged  = errors.New("admission has changed its data")
 )
 
-// probeTenant probes the API through its Service, and etcd's members in parallel, so that an unresponsive member does not
-// use up the canary's timeout. Failures are part of the result.
+// probeTenant probes the API through its Service. Failures are part of the result.
 func (r *Reconciler) probeTenant(ctx context.Context, obs plan.Observed, v *vault) plan.Function {
-	var members []plan.Member
-	var work sync.WaitGroup
-	access, err := r.etcdAccess(v)
-	if !etcdIsForming(obs) {
-		work.Go(func() { members = probeMembers(ctx, obs, access, err) })
+	if obs.Deployments[plan.APIServer].Ready == 0 || obs.Tenant.Spec.ControlPlaneEndpoint == nil || controllersAreNext(obs) {
+		return plan.Function{}
 	}
-	var f plan.Function
-	if obs.Deployments[plan.APIServer].Ready > 0 && obs.Tenant.Spec.ControlPlaneEndpoint != nil && !controllersAreNext(obs) {
-		f = r.probeAPI(ctx, obs.Tenant, v)
-	}
-	work.Wait()
-	f.Members = members
-	return f
-}
-
-// etcdIsForming is true until a new tenant has a ready member, or all its members have started. An earlier probe would
-// hold up the next reconcile until it times out, and could make DNS cache that a member's name does not exist. From then
-// on, a probe returns as soon as a leader is elected.
-func etcdIsForming(obs plan.Observed) bool {
-	var started int32
-	for _, pod := range obs.Pods {
-		if pod.Component == plan.Etcd && pod.Ready {
-			return false
-		}
-		if pod.Component == plan.Etcd && pod.Started {
-			started++
-		}
-	}
-	return !plan.HasHadData(obs.Tenant) && started < obs.Tenant.Spec.Etcd.Members
+	return r.probeAPI(ctx, obs.Tenant, v)
 }
 
 // controllersAreNext is true when the API server of a new or waking tenant has just become ready. The first probe creates

@@ -74,22 +74,3 @@ func TestFirstProbeOverlapsTheControllersStart(t *testing.T) {
 		}
 	}
 }
-
-func TestNewMembersAreProbedOnceAllHaveStarted(t *testing.T) {
-	running, started := plan.Pod{Component: plan.Etcd, Running: true}, plan.Pod{Component: plan.Etcd, Running: true, Started: true}
-	for name, test := range map[string]struct {
-		pods    []plan.Pod
-		forming bool
-	}{
-		"one has no pod":      {[]plan.Pod{started, started}, true},
-		"one has not started": {[]plan.Pod{started, started, running}, true},
-		"all have started":    {[]plan.Pod{started, started, started}, false},
-		"one is ready":        {[]plan.Pod{running, {Component: plan.Etcd, Ready: true}}, false},
-	} {
-		obs := plan.Observed{Tenant: &v1alpha1.TenantCluster{}, Pods: test.pods}
-		obs.Tenant.Spec.Etcd.Members = 3
-		if got := etcdIsForming(obs); got != test.forming {
-			t.Errorf("%s: forming is %t", name, got)
-		}
-	}
-}

@@ -6,11 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
@@ -18,9 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/agentrun"
-	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -98,32 +91,4 @@ func (r *Reconciler) actOnSplits(ctx context.Context, tc *v1alpha1.TenantCluster
 		problem = errors.Join(problem, r.removeDedicatedEtcd(ctx, tc, resource))
 	}
 	return len(p.Split.Update) > 0, problem
-}
-
-// removeDedicatedEtcd deletes an etcd that no API server has a route to.
-func (r *Reconciler) removeDedicatedEtcd(ctx context.Context, tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) error {
-	names := etcdnames.ForTenantComponent(plan.Namespace(tc), resource.Component())
-	named := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: names.Namespace, Name: name} }
-	objects := []client.Object{
-		&corev1.ConfigMap{ObjectMeta: named(names.BootstrapConfigMap())}, &corev1.ConfigMap{ObjectMeta: named(names.JoinConfigMap())},
-		&corev1.Service{ObjectMeta: named(names.Name)}, &policyv1.PodDisruptionBudget{ObjectMeta: named(names.Name)},
-		&appsv1.StatefulSet{ObjectMeta: named(names.Name)},
-	}
-	for i := range int32(etcdnames.MaxMembers) {
-		objects = append(objects, &corev1.PersistentVolumeClaim{ObjectMeta: named(names.ClaimName(i))})
-	}
-	cluster, err := related.EtcdCluster(ctx, r.Direct, tc, resource)
-	if cluster != nil && cluster.TenantName() == tc.Name {
-		objects = append(objects, cluster)
-	}
-	m := &v1alpha1.EtcdMigration{}
-	readErr := r.Direct.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: resource.ClusterName(tc.Name)}, m)
-	if readErr == nil && m.Spec.Resource == string(resource) {
-		objects = append(objects, m)
-	}
-	set, setErr := agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, client.ObjectKey{Namespace: names.Namespace, Name: names.Name})
-	if err = errors.Join(err, client.IgnoreNotFound(readErr), setErr); err == nil {
-		_, err = member.DeleteCluster(ctx, r.Client, set, objects) // The plan repeats the removal while anything is left.
-	}
-	return err
 }

@@ -28,17 +28,19 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
 	tenantinfo "github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// SetupWithManager registers the controller.
+// SetupWithManager registers the controller, and the one that runs the pods of its EtcdClusters.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	if r.agentIndex, err = sizer.NewAgentIndex(m, "tenantcluster"); err != nil {
 		return err
 	}
-	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m)); err != nil {
+	etcds := &workload.Reconciler{Client: r.Client, Direct: r.Direct, Recorder: r.Recorder, Clock: r.Clock, Workers: r.Workers, Dialer: r.Dialer}
+	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m), etcds.SetupForTenants(m)); err != nil {
 		return err
 	}
 	r.routeWatches.cache = m.GetCache()

@@ -82,7 +82,7 @@ EtcdCluster:
   - managed.placement.{nodeSpread,zoneSpread,tolerations[].{operator,value,effect,tolerationSeconds}}
   - gateway.{replicas,observeOnly,presets,quota,tlsSecretRef.name,classes[].{name,qps,burst,maxInFlight,maxWait,observeOnly}}
   - gateway.rules[].{name,class,priority,operations,prefixes,keysScannedAbove,quotaUsedAbovePercent,responseSizeAbove}
-  - "{monitoring,tenant.resource,imported.{allowMaintenance,secretRef.name},maintenance.{defragmentAbovePercent,paused,replaceAfter}}"
+  - "{monitoring,tenant.{resource,workloadDigest},imported.{allowMaintenance,secretRef.name},maintenance.{defragmentAbovePercent,paused,replaceAfter}}"
 
 EtcdBackup:
   strict:

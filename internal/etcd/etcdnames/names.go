@@ -130,8 +130,11 @@ func (c Cluster) ClusterToken() string {
 	return c.Namespace + "." + c.Name
 }
 
-// PreflightPod returns the name of the pod that tries a standalone cluster's new template.
+// PreflightPod returns the name of the pod that tries a new template.
 func (c Cluster) PreflightPod() string { return c.Name + "-preflight" }
+
+// WorkloadConfigMap returns the name of the ConfigMap with the pod template and the settings of a tenant's etcd.
+func (c Cluster) WorkloadConfigMap() string { return c.Name + "-workload" }
 
 // BootstrapConfigMap returns the name of the ConfigMap that lets empty members form a new cluster.
 func (c Cluster) BootstrapConfigMap() string { return c.Name + "-bootstrap" }

@@ -659,6 +659,12 @@ spec:
                     - statefulsets
                     maxLength: 22
                     type: string
+                  workloadDigest:
+                    description: |-
+                      WorkloadDigest is set by the master-operator. It identifies the pod template and the settings that it has derived
+                      from the TenantCluster, and has stored in a ConfigMap in the tenant's namespace.
+                    maxLength: 64
+                    type: string
                 type: object
                 x-kubernetes-validations:
                 - message: tenant.resource is immutable; create a new EtcdCluster
@@ -675,6 +681,10 @@ spec:
           status:
             description: Status is the observed state.
             properties:
+              bootstrapped:
+                description: Bootstrapped is true once no member can form a new cluster
+                  without data. Clients are admitted only then.
+                type: boolean
               conditions:
                 description: Conditions report the health of the cluster. Ready is
                   true while it accepts writes and has its data.
@@ -1078,8 +1088,8 @@ spec:
                 format: int32
                 type: integer
               rollingOut:
-                description: RollingOut is true while members of a standalone cluster
-                  have an outdated pod template.
+                description: RollingOut is true while members have an outdated pod
+                  template.
                 type: boolean
               serves:
                 description: |-

@@ -33,7 +33,7 @@ type Observed struct {
 	RollingOut bool
 	// Hibernate is true if the tenant has stopped its API servers, and wants to stop the members.
 	Hibernate bool
-	// IdentityCopy is the TenantCluster's copy of the identity, which applies if the EtcdCluster has none.
+	// IdentityCopy is the TenantCluster's copy of the identity, which applies if the EtcdCluster has none or an older one.
 	IdentityCopy *v1alpha1.EtcdIdentity
 	// NewIdentityID is the ID to record for a cluster that Metapilot runs and that has none.
 	NewIdentityID string

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 const (
@@ -45,7 +46,7 @@ type member struct {
 }
 
 func newCluster(o Observed) *cluster {
-	c := &cluster{Observed: o, identity: cmp.Or(o.Cluster.Status.Identity, o.IdentityCopy).DeepCopy()}
+	c := &cluster{Observed: o, identity: etcdset.KnownIdentity(o.Cluster, o.IdentityCopy).DeepCopy()}
 	c.source = c.chooseSource()
 	for _, listed := range c.memberList() {
 		c.members = append(c.members, c.describe(listed))

@@ -3,53 +3,33 @@ package workload
 import (
 	"context"
 	"errors"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/controller/disruption"
-	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
-// refusalRetry replaces the work queue's back-off, which would delay recovery by minutes after a refusal ends.
-const refusalRetry = 10 * time.Second
-
-func (r *Reconciler) act(ctx context.Context, s *snapshot, p plan.Plan) (failed error) {
-	for _, name := range p.MarkInitialized {
-		failed = errors.Join(failed, r.markInitialized(ctx, s.secrets[name]))
-	}
-	for _, o := range p.Remove {
+func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (failed error) {
+	for _, o := range objects {
 		failed = errors.Join(failed, client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object))))
 	}
-	if failed != nil { // No client may get a certificate while a member could still start empty.
-		return failed
-	}
-	for _, request := range p.Issue {
-		failed = errors.Join(failed, r.issue(ctx, s, request))
-	}
-	applier := apply.Applier{Client: observedSet{r.Cache, s.StatefulSet}, Owner: fieldManager, History: &r.writes}
-	for _, o := range p.Apply {
-		var err error
-		if pod, isPreflight := o.(*corev1.Pod); isPreflight {
-			err = r.startPreflight(ctx, s, pod)
-		} else {
-			_, err = applier.Apply(ctx, o.(client.Object))
-		}
-		failed = errors.Join(failed, err)
-	}
-	if failed != nil || p.Restart.Restart == "" {
-		return failed
-	}
-	return r.restart(ctx, s, p.Restart)
+	return failed
 }
 
-// observedSet compares with the StatefulSet that the plan has seen, so that a newer size from the cluster-scaler is not
-// taken for drift.
+// applier compares with a cache, and with the StatefulSet that the plan has seen.
+func (r *Reconciler) applier(cache client.Client, l *liveSet) apply.Applier {
+	history, _ := r.writes.LoadOrStore(client.ObjectKeyFromObject(l.cluster), &apply.History{})
+	return apply.Applier{Client: observedSet{cache, l.set}, Owner: fieldManager, History: history.(*apply.History)}
+}
+
+// observedSet keeps a newer size from the cluster-scaler from being taken for drift.
 type observedSet struct {
 	client.Client
 	set *appsv1.StatefulSet
@@ -63,23 +43,36 @@ func (c observedSet) Get(ctx context.Context, key client.ObjectKey, o client.Obj
 	return c.Client.Get(ctx, key, o, opts...)
 }
 
-// startPreflight returns the error of a pod that admission refuses at any size.
-func (r *Reconciler) startPreflight(ctx context.Context, s *snapshot, pod *corev1.Pod) error {
-	if _, err := member.AdmitPreflight(ctx, r.Client, pod, s.StatefulSet.Spec.Template.Spec.Containers[0].Resources); err != nil {
-		return err
+// converge applies the objects, and restarts a member only if all of them are in place.
+func (r *Reconciler) converge(ctx context.Context, cache client.Client, l *liveSet, objects []metav1.Object, step disruption.Step) (failed error) {
+	for _, o := range objects {
+		var err error
+		if pod, isPreflight := o.(*corev1.Pod); isPreflight {
+			err = r.startPreflight(ctx, l, pod)
+		} else {
+			_, err = r.applier(cache, l).Apply(ctx, o.(client.Object))
+		}
+		failed = errors.Join(failed, err)
 	}
-	return agentrun.Create(ctx, r.Client, pod)
-}
-
-func (r *Reconciler) restart(ctx context.Context, s *snapshot, step disruption.Step) error {
-	restart := member.Restart{Pod: s.pods[step.Restart]}
+	if failed != nil || step.Restart == "" {
+		return failed
+	}
+	restart := member.Restart{Pod: l.pods[step.Restart]}
 	if step.MoveLeader {
 		restart.Leader = member.EndpointOf(restart.Pod)
 	}
-	if err := s.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
+	if err := l.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
 		return err
 	}
-	r.Recorder.Eventf(s.Cluster, nil, corev1.EventTypeNormal, plan.RollingOutReason, "Restart",
+	r.Recorder.Eventf(l.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
 		"Restarting %s, because its pod template changed", step.Restart)
 	return nil
+}
+
+// startPreflight returns the error of a pod that admission refuses at any size.
+func (r *Reconciler) startPreflight(ctx context.Context, l *liveSet, pod *corev1.Pod) error {
+	if _, err := member.AdmitPreflight(ctx, r.Client, pod, l.replacement.Size); err != nil {
+		return err
+	}
+	return agentrun.Create(ctx, r.Client, pod)
 }

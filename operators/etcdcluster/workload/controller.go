@@ -1,44 +1,30 @@
-// Package workload runs the certificates, Services and StatefulSet of standalone EtcdClusters, and rolls out changes to
-// their pods. The member list is the job of package etcdcluster, which folds the WorkloadReady condition into Ready.
+// Package workload runs the StatefulSet and the other objects of every EtcdCluster that is not imported, as package
+// etcdset decides. A standalone cluster also gets its certificates here, and a tenant's etcd gets them from its tenant.
+// The member list is the job of package etcdcluster.
 package workload
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
-	fluxmeta "github.com/fluxcd/pkg/apis/meta"
-	"github.com/fluxcd/pkg/runtime/jitter"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/drainapi"
-	"github.com/metapilot/metapilot/internal/controller/prober"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
-	"github.com/metapilot/metapilot/operators/internal/agentrun"
-	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
-	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 const fieldManager = "master-operator"
 
-// Reconciler runs the workload of standalone EtcdClusters.
+// Reconciler runs the workload of EtcdClusters.
 type Reconciler struct {
 	// Client reads Metapilot's kinds from the manager's cache.
 	Client client.Client
@@ -52,42 +38,16 @@ type Reconciler struct {
 	// Dialer, if set, opens the connections to members.
 	Dialer etcdaccess.Dialer
 
-	writes apply.History
+	writes sync.Map // key of an EtcdCluster -> *apply.History
 }
 
-// SetupWithManager registers the controller.
-func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	standalone := predicate.NewPredicateFuncs(func(o client.Object) bool {
-		return o.(*v1alpha1.EtcdCluster).Spec.Managed != nil
-	})
-	b := ctrl.NewControllerManagedBy(m).Named("etcdworkload").
-		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(standalone, predicate.Funcs{UpdateFunc: affectsWorkload}))
-	for _, kind := range []client.Object{
-		&corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{},
-		&appsv1.StatefulSet{}, &policyv1.PodDisruptionBudget{},
-	} {
-		b = b.WatchesRawSource(r.Cache.Source(kind, etcdcache.EnqueueCluster()))
-	}
-	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client)})
-}
+func (r *Reconciler) forget(key client.ObjectKey) { r.writes.Delete(key) }
 
-// affectsWorkload ignores the frequent status updates about members.
-func affectsWorkload(e event.UpdateEvent) bool {
-	inputs := func(o client.Object) []any {
-		ec := o.(*v1alpha1.EtcdCluster)
-		return []any{
-			ec.UID, ec.Generation, ec.Annotations[fluxmeta.ReconcileRequestAnnotation], drainapi.IsGuarded(ec),
-			ec.Status.Replicas, ec.Status.Lock, ec.Status.Hibernated, ec.Status.Identity != nil,
-			apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition) != nil,
-		}
-	}
-	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))
-}
-
-// Reconcile observes, decides, acts and reports for one cluster.
+// Reconcile observes, decides, acts and reports for one standalone cluster.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	ec, err := r.standaloneCluster(ctx, request.NamespacedName)
 	if ec == nil {
+		r.forget(request.NamespacedName)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if !ec.DeletionTimestamp.IsZero() {
@@ -101,16 +61,27 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
 	p := plan.Decide(s.Observed, r.Config)
-	actErr := r.act(ctx, s, p)
-	if agentrun.IsRefused(actErr) {
-		p.Condition.Status, p.Condition.Reason = metav1.ConditionFalse, v1alpha1.ObjectRefusedReason
-		p.Condition.Message = actErr.Error() + "; change the EtcdCluster, or the quota or policy that rejects it"
-		p.Recheck, actErr = refusalRetry, nil
+	o := outcome{condition: p.Condition, rollingOut: s.rollingOut}
+	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
+		o.bootstrapped, err = p.Bootstrapped, r.issueAndConverge(ctx, s, p)
 	}
-	if err := errors.Join(actErr, r.report(ctx, ec, p.Condition, len(s.outdated) > 0)); err != nil {
-		return reconcile.Result{}, err
+	return r.finish(ctx, ec, o, podresize.Sooner(s.resizeRecheck, p.Recheck), err)
+}
+
+func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (failed error) {
+	for _, name := range p.MarkInitialized {
+		failed = errors.Join(failed, r.markInitialized(ctx, s.secrets[name]))
 	}
-	return reconcile.Result{RequeueAfter: podresize.Sooner(s.resizeRecheck, jitter.JitteredIntervalDuration(p.Recheck))}, nil
+	return errors.Join(failed, r.remove(ctx, p.Remove))
+}
+
+func (r *Reconciler) issueAndConverge(ctx context.Context, s *snapshot, p plan.Plan) (failed error) {
+	for _, request := range p.Issue {
+		if err := r.issue(ctx, s, request); err != nil {
+			failed, p.Restart = errors.Join(failed, err), disruption.Step{}
+		}
+	}
+	return errors.Join(failed, r.converge(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
 }
 
 // standaloneCluster returns nil for other clusters. It reads past the cache, which may not have the latest lock.

@@ -6,9 +6,6 @@ import (
 	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -16,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
@@ -63,10 +61,8 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
 	if stopped, err := member.DeleteCluster(ctx, r.Client, s.StatefulSet, s.objects); stopped || err != nil {
 		return err
 	}
-	return r.report(ctx, s.Cluster, metav1.Condition{
-		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: plan.ProgressingReason,
-		Message: "waiting for StatefulSet " + s.StatefulSet.Name + " to scale to 0 before its volumes are deleted",
-	}, false)
+	return r.reportProblem(ctx, s.Cluster, plan.ProgressingReason,
+		"waiting for StatefulSet "+s.StatefulSet.Name+" to scale to 0 before its volumes are deleted")
 }
 
 // gatewayUsing names an EtcdCluster whose gateway a migration has connected to ec, which may have the only current data.
@@ -86,14 +82,12 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 }
 
 func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, user string) error {
-	c := metav1.Condition{
-		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: InUseReason,
-		Message: fmt.Sprintf("deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
+	return r.reportProblem(ctx, ec, InUseReason, fmt.Sprintf(
+		"deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
 			"set deletionPolicy to Retain and create this EtcdCluster again, or roll back a migration whose soak has not ended. "+
-			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", user),
-	}
-	if old := apimeta.FindStatusCondition(ec.Status.Conditions, c.Type); old == nil || old.Reason != c.Reason {
-		r.Recorder.Eventf(ec, nil, corev1.EventTypeWarning, c.Reason, "Delete", "%s", c.Message)
-	}
-	return r.report(ctx, ec, c, false)
+			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", user))
+}
+
+func (r *Reconciler) reportProblem(ctx context.Context, ec *v1alpha1.EtcdCluster, reason, message string) error {
+	return r.report(ctx, ec, outcome{condition: etcdset.Problem{Reason: reason, Message: message}.Condition()})
 }

@@ -15,30 +15,27 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
-	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
-// snapshot is the input of the plan, with the objects that it was made from.
+// snapshot is the input of a standalone cluster's plan, with the objects that it was made from.
 type snapshot struct {
 	plan.Observed
+	liveSet
 
 	objects []client.Object // all that belong to the cluster
 	secrets map[string]*corev1.Secret
-	pods    map[string]*corev1.Pod
 
-	outdated      []*corev1.Pod // members that have to be replaced
-	access        member.Access // set if there are any
+	rollingOut    bool
 	resizeRecheck time.Duration
 }
 
 // readObjects reads, from the API server, every object that has one of the cluster's names.
 func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) (*snapshot, error) {
-	s := &snapshot{secrets: map[string]*corev1.Secret{}, pods: map[string]*corev1.Pod{}}
+	s := &snapshot{secrets: map[string]*corev1.Secret{}, liveSet: liveSet{cluster: ec, pods: map[string]*corev1.Pod{}}}
 	s.Cluster, s.Now, s.RetryToken = ec, r.Clock.Now(), ec.Annotations[fluxmeta.ReconcileRequestAnnotation]
 	var failed error
 	read := func(name string, into client.Object) bool {
@@ -48,7 +45,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	}
 	names := plan.Names(ec)
 	if set := new(appsv1.StatefulSet); read(ec.Name, set) {
-		s.StatefulSet = set
+		s.StatefulSet, s.set = set, set
 	}
 	s.Bootstrap = read(names.BootstrapConfigMap(), &corev1.ConfigMap{})
 	s.Budget = read(ec.Name, &policyv1.PodDisruptionBudget{})
@@ -138,65 +135,20 @@ func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 	return nil
 }
 
-// observeRollout probes the members and tries a new pod against admission, if a pod is outdated or missing.
+// observeRollout leaves resizing in place to the cluster-scaler, and finds the pods that need a restart for their size.
 func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error) {
-	set := s.StatefulSet
-	if set == nil || len(set.Spec.Template.Spec.Containers) == 0 {
+	if s.set == nil || len(s.set.Spec.Template.Spec.Containers) == 0 {
 		return nil
 	}
-	etcd := set.Spec.Template.Spec.Containers[0]
+	etcd := s.set.Spec.Template.Spec.Containers[0]
+	s.replacement = podresize.Replacement{Owner: s.set, Container: etcd.Name, Size: etcd.Resources}
 	for i := range s.Pods {
-		pod := &s.Pods[i]
-		if etcdset.IsScaled(set) { // The cluster-scaler resizes in place, and leaves the restarts to this controller.
+		if pod := &s.Pods[i]; etcdset.IsScaled(s.set) {
 			progress := podresize.Assess(s.pods[pod.Name], etcd.Name, etcd.Resources, s.Now)
 			pod.NeedsResize, s.resizeRecheck = progress.Step == podresize.Recreate, podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
 		}
-		if pod.NeedsResize || pod.Hash != set.Spec.Template.Annotations[etcdset.HashAnnotation] {
-			s.outdated = append(s.outdated, s.pods[pod.Name])
-		}
 	}
-	if len(s.outdated) > 0 {
-		r.probeMembers(ctx, s)
-	} else if len(s.Pods) >= int(*set.Spec.Replicas) {
-		return nil
-	}
-	s.Refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, s.outdated[:min(1, len(s.outdated))], 1,
-		podresize.Replacement{Owner: set, Container: etcd.Name, Size: etcd.Resources})
+	s.rollingOut = len(etcdset.Workload{Deployed: etcdset.ReadDeployed(s.set), Pods: s.Pods}.Outdated()) > 0
+	s.Refusal, err = r.examine(ctx, &s.liveSet, s.Pods)
 	return err
-}
-
-// probeMembers gets the state of the ready members. One that cannot be probed is not healthy.
-func (r *Reconciler) probeMembers(ctx context.Context, s *snapshot) {
-	target, err := etcdaccess.Resolve(ctx, r.Direct, s.Cluster)
-	if err == nil {
-		s.access, err = member.AccessTo(ctx, r.Direct, target, r.Dialer)
-	}
-	if err != nil {
-		return // The condition reports the CA.
-	}
-	var names, endpoints []string
-	for _, pod := range s.Pods {
-		if ordinal, _ := target.Ordinal(pod.Name); pod.Ready {
-			names, endpoints = append(names, pod.Name), append(endpoints, target.ClientURL(ordinal))
-		}
-	}
-	s.Members = map[string]plan.Member{}
-	for i, state := range s.access.Probe(ctx, endpoints) {
-		s.Members[names[i]] = plan.Member{Healthy: state.Linearized, Leader: state.Leads()}
-	}
-}
-
-// uncached is a client that reads from the API server. The manager's cache has only the pods of tenants.
-type uncached struct {
-	client.Client
-
-	direct client.Reader
-}
-
-func (u uncached) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
-	return u.direct.Get(ctx, key, o, opts...)
-}
-
-func (u uncached) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
-	return u.direct.List(ctx, list, opts...)
 }

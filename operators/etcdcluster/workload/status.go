@@ -2,27 +2,59 @@ package workload
 
 import (
 	"context"
+	"errors"
+	"time"
 
+	"github.com/fluxcd/pkg/runtime/jitter"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
-// report writes WorkloadReady and status.rollingOut. It does not use conditions.Set, which would remove the Stalled and
-// Reconciling conditions of the membership controller.
-func (r *Reconciler) report(ctx context.Context, observed *v1alpha1.EtcdCluster, c metav1.Condition, rollingOut bool) error {
-	c.ObservedGeneration, c.LastTransitionTime = observed.Generation, metav1.NewTime(r.Clock.Now())
+// outcome is this controller's part of the status.
+type outcome struct {
+	condition                metav1.Condition
+	rollingOut, bootstrapped bool
+}
+
+// store does not use conditions.Set, which would remove Stalled and Reconciling of the membership controller.
+func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time.Time) {
+	o.condition.ObservedGeneration, o.condition.LastTransitionTime = generation, metav1.NewTime(now)
+	apimeta.SetStatusCondition(&s.Conditions, o.condition)
+	s.RollingOut, s.Bootstrapped = o.rollingOut, s.Bootstrapped || o.bootstrapped
+}
+
+// finish reports a refusal in the condition. The work queue's back-off would delay recovery by minutes after it ends.
+func (r *Reconciler) finish(
+	ctx context.Context, ec *v1alpha1.EtcdCluster, o outcome, recheck time.Duration, actErr error,
+) (reconcile.Result, error) {
+	if agentrun.IsRefused(actErr) {
+		refused := etcdset.Problem{
+			Reason: v1alpha1.ObjectRefusedReason, Message: actErr.Error() + "; change the spec, or the quota or policy that rejects it",
+		}
+		o.condition, recheck, actErr = refused.Condition(), refused.Recheck(), nil
+	}
+	if err := errors.Join(actErr, r.report(ctx, ec, o)); err != nil {
+		return reconcile.Result{}, err
+	}
+	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(recheck)}, nil
+}
+
+func (r *Reconciler) report(ctx context.Context, observed *v1alpha1.EtcdCluster, o outcome) error {
 	err := status.Merge(ctx, r.Client, r.Direct, observed, func(ec *v1alpha1.EtcdCluster) {
-		apimeta.SetStatusCondition(&ec.Status.Conditions, c)
-		ec.Status.RollingOut = rollingOut
+		o.store(&ec.Status, observed.Generation, r.Clock.Now())
 	})
+	c := o.condition
 	old := apimeta.FindStatusCondition(observed.Status.Conditions, c.Type)
-	if err == nil && c.Reason == plan.RolledBackReason && (old == nil || old.Reason != c.Reason) {
-		r.Recorder.Eventf(observed, nil, corev1.EventTypeWarning, c.Reason, "Rollback", "%.1000s", c.Message)
+	warns := c.Reason == v1alpha1.EtcdRolledBackReason || c.Reason == InUseReason
+	if err == nil && warns && (old == nil || old.Reason != c.Reason) {
+		r.Recorder.Eventf(observed, nil, corev1.EventTypeWarning, c.Reason, c.Type, "%.1000s", c.Message)
 	}
 	return err
 }

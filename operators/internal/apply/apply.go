@@ -27,25 +27,37 @@ type Applier struct {
 
 // Apply applies the object if needed, and reports whether it did. It does not modify wanted.
 func (a Applier) Apply(ctx context.Context, wanted client.Object) (changed bool, err error) {
-	want, err := a.convert(wanted)
-	if err != nil {
+	live, want, err := a.compare(ctx, wanted)
+	if want == nil {
 		return false, err
 	}
-	live, err := a.live(ctx, wanted)
-	if err != nil {
-		return false, err
-	}
-	last := a.History.last(want)
-	if live != nil && (includes(live, want.Object) || last.accepted != nil && includes(live, last.accepted)) {
-		return false, nil
-	}
-	if err = a.History.backOff(last); err == nil {
+	if err = a.History.backOff(a.History.last(want)); err == nil {
 		err = a.write(ctx, live, want)
 	}
 	if err != nil {
 		return false, fmt.Errorf("applying %s %s: %w", want.GetKind(), client.ObjectKeyFromObject(wanted), err)
 	}
 	return true, nil
+}
+
+// IsApplied reports whether Apply would do nothing.
+func (a Applier) IsApplied(ctx context.Context, wanted client.Object) bool {
+	_, want, err := a.compare(ctx, wanted)
+	return want == nil && err == nil
+}
+
+// compare returns the cached object and the apply configuration, or neither if nothing has to be written.
+func (a Applier) compare(ctx context.Context, wanted client.Object) (map[string]any, *unstructured.Unstructured, error) {
+	want, err := a.convert(wanted)
+	if err != nil {
+		return nil, nil, err
+	}
+	live, err := a.live(ctx, wanted)
+	accepted := a.History.last(want).accepted
+	if err != nil || live != nil && (includes(live, want.Object) || accepted != nil && includes(live, accepted)) {
+		return nil, nil, err
+	}
+	return live, want, nil
 }
 
 // write applies the object and records the result. Only what survives an overwrite is accepted as the work of admission:

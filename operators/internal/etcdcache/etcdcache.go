@@ -13,7 +13,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -63,15 +62,4 @@ func PodsOf(cluster string) client.ListOption {
 // Source returns the events of one kind, for a controller builder's WatchesRawSource.
 func (c *Cache) Source(kind client.Object, h handler.EventHandler) source.Source {
 	return source.Kind(c.informers, kind, h)
-}
-
-// EnqueueCluster enqueues the EtcdCluster that an object's label names, in the object's namespace.
-func EnqueueCluster() handler.EventHandler {
-	return handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
-		name := o.GetLabels()[v1alpha1.EtcdClusterLabel]
-		if name == "" {
-			return nil
-		}
-		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}}}
-	})
 }

@@ -1,19 +1,17 @@
-// Package etcdset renders the objects of every etcd that Metapilot runs: a tenant's main and dedicated ones, standalone
-// clusters and learners. It also has the rules of their life cycle, from bootstrap to rollback. It does no I/O.
+// Package etcdset is the life cycle of every etcd that Metapilot runs. Decide takes a Spec from a tenant or from a
+// standalone cluster, and returns the objects and the next step, from bootstrap to rollback. It does no I/O.
 package etcdset
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
-
-// InitialClusterKey is the variable that the kubelet expands in --initial-cluster.
-const InitialClusterKey = etcdnames.InitialClusterKey
 
 // Cluster locates the members of an etcd cluster.
 type Cluster etcdnames.Cluster
@@ -33,15 +31,34 @@ func (c Cluster) EnvFrom() []corev1.EnvFromSource {
 	return sources
 }
 
-// BootstrapConfigMap lets empty members form a new cluster. The caller creates it only for a cluster that has never
-// been initialized, and deletes it before any client can write.
-func (c Cluster) BootstrapConfigMap(members int32, labels map[string]string) *corev1.ConfigMap {
-	names := etcdnames.Cluster(c)
-	return &corev1.ConfigMap{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: c.Namespace, Name: names.BootstrapConfigMap(), Labels: labels},
-		Data:       map[string]string{InitialClusterKey: names.InitialCluster(members), etcdnames.InitialClusterStateKey: "new"},
+// ForbidEmptyStart makes a member without data start only while the bootstrap or the join ConfigMap permits it. The
+// templates of the first release had a fixed member list instead.
+func (c Cluster) ForbidEmptyStart(pod *corev1.PodSpec) {
+	etcd := etcdContainer(pod)
+	if etcd == nil {
+		return
 	}
+	etcd.Args = slices.DeleteFunc(etcd.Args, func(arg string) bool { return strings.HasPrefix(arg, "--initial-cluster-state=") })
+	for i, arg := range etcd.Args {
+		if strings.HasPrefix(arg, "--initial-cluster=") {
+			etcd.Args[i] = "--initial-cluster=$(" + etcdnames.InitialClusterKey + ")"
+		}
+	}
+	etcd.EnvFrom = c.EnvFrom()
+	etcd.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError // The log shows that data is missing.
+}
+
+// KnownIdentity is the identity in a cluster's status, unless its tenant's copy has a later revision of the same
+// cluster and no user has accepted the loss. Either may be nil.
+func KnownIdentity(ec *v1alpha1.EtcdCluster, copied *v1alpha1.EtcdIdentity) *v1alpha1.EtcdIdentity {
+	if ec == nil || ec.Status.Identity == nil {
+		return copied
+	}
+	own, accepted := ec.Status.Identity, ec.Annotations[v1alpha1.AcceptDataLossAnnotation] != ""
+	if !accepted && copied != nil && copied.ClusterID == own.ClusterID && copied.Revision > own.Revision {
+		return copied
+	}
+	return own
 }
 
 // RefusedEmptyStart reports whether a termination message is that of a member that has no data, and was permitted

@@ -63,12 +63,12 @@ func (s Set) Service(headless bool, ports ...string) *corev1.Service {
 	return service
 }
 
-// Budget keeps a quorum. It is a count, because a percentage would be computed from the pods that are left.
-func (s Set) Budget(voters int32) *policyv1.PodDisruptionBudget {
+// Budget has a count, because a percentage would be computed from the pods that are left.
+func (s Set) Budget(minAvailable int32) *policyv1.PodDisruptionBudget {
 	return &policyv1.PodDisruptionBudget{
 		TypeMeta: metav1.TypeMeta{APIVersion: "policy/v1", Kind: "PodDisruptionBudget"}, ObjectMeta: *s.Meta.DeepCopy(),
 		Spec: policyv1.PodDisruptionBudgetSpec{
-			MinAvailable: new(intstr.FromInt32(voters/2 + 1)), Selector: &metav1.LabelSelector{MatchLabels: s.Selector},
+			MinAvailable: new(intstr.FromInt32(minAvailable)), Selector: &metav1.LabelSelector{MatchLabels: s.Selector},
 			UnhealthyPodEvictionPolicy: new(policyv1.IfHealthyBudget),
 		},
 	}
@@ -99,7 +99,8 @@ func Container(image string, args []string, r v1alpha1.Resources, ports ...strin
 	}
 	set := func(name corev1.ResourceName, request, limit *resource.Quantity, fallback resource.Quantity) {
 		if limit != nil {
-			if c.Resources.Limits[name] = *limit; limit.Cmp(fallback) < 0 {
+			c.Resources.Limits[name] = *limit
+			if limit.Cmp(fallback) < 0 {
 				fallback = *limit
 			}
 		}
@@ -137,16 +138,8 @@ func KeepScaledResources(set, deployed *appsv1.StatefulSet, specified v1alpha1.R
 }
 
 func etcdContainer(pod *corev1.PodSpec) *corev1.Container {
-	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == etcdnames.Container }); i >= 0 {
+	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return etcdnames.IsContainer(c.Name) }); i >= 0 {
 		return &pod.Containers[i]
 	}
 	return nil
-}
-
-// Roll returns the StatefulSet with the template that ChooseTemplate picks, and the history that it stores.
-func (s Set) Roll(r Rollout, claim corev1.PersistentVolumeClaim) (*appsv1.StatefulSet, History) {
-	template, history := ChooseTemplate(r)
-	set := s.StatefulSet(r.Replicas, template, claim)
-	metav1.SetMetaDataAnnotation(&set.ObjectMeta, HistoryAnnotation, history.Annotation())
-	return set, history
 }

@@ -36,18 +36,19 @@ type Pod struct {
 	NeedsResize bool
 	// Healthy and Leader are what a probe of the member has found.
 	Healthy, Leader bool
-	// Untrusted is true if the member has loaded a CA that was replaced since, so that a rollout cannot wait for its health.
-	Untrusted bool
 }
 
 // slowMemberGrace is how long a running member may be unready before it counts as broken. Until then it may only be
 // slow, and still vote.
 const slowMemberGrace = 5 * time.Minute
 
-func (p Pod) member(hash string, now time.Time) disruption.Member {
+// member counts a pod as broken that has been ready since before the CAs were created. etcd reads them only at startup,
+// so it rejects the operator or every restarted peer, and a rollout cannot wait for its health.
+func (p Pod) member(hash string, now, casCreated time.Time) disruption.Member {
+	untrusted := p.Ready && !p.Since.IsZero() && p.Since.Before(casCreated)
 	return disruption.Member{
 		Name: p.Name, Outdated: p.Hash != hash || p.NeedsResize, Ending: p.Terminating, Healthy: p.Ready && p.Healthy, Leader: p.Leader,
-		Broken: p.Untrusted || !p.Terminating && !p.Ready && (!p.Running || now.Sub(p.Since) >= slowMemberGrace),
+		Broken: untrusted || !p.Terminating && !p.Ready && (!p.Running || now.Sub(p.Since) >= slowMemberGrace),
 	}
 }
 

@@ -8,11 +8,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
@@ -51,9 +53,83 @@ func StartDigest(spec corev1.PodSpec) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// NeedsPreflight reports whether a template must pass a preflight before it replaces the one with this hash and digest.
-func NeedsPreflight(desired corev1.PodTemplateSpec, hash, startDigest string, h History) bool {
-	return desired.Annotations[HashAnnotation] != hash && StartDigest(desired.Spec) != startDigest && !h.Rejects(desired)
+// PreflightLabel marks the preflight pod of a tenant. It has no component label, so that no Service or sizer selects it.
+const PreflightLabel = "metapilot.io/preflight"
+
+// startDigestAnnotation on the preflight pod identifies what it tries.
+const startDigestAnnotation = "metapilot.io/start-digest"
+
+// Preflight is the state of a preflight pod.
+type Preflight struct {
+	Pod
+	// Tries is the StartDigest of the template that it was made from.
+	Tries   string
+	Created time.Time
+	// Rejected is true if etcd has exited with an error, and Evicted if the node has ended the pod.
+	Succeeded, Rejected, Evicted, Unschedulable bool
+}
+
+// ReadPreflight returns nil for nil.
+func ReadPreflight(pod *corev1.Pod) *Preflight {
+	if pod == nil {
+		return nil
+	}
+	state, containers := ReadPod(pod), pod.Status.ContainerStatuses
+	return &Preflight{
+		Pod: state, Tries: pod.Annotations[startDigestAnnotation], Created: pod.CreationTimestamp.Time,
+		Succeeded: pod.Status.Phase == corev1.PodSucceeded, Evicted: pod.Status.Phase == corev1.PodFailed,
+		Rejected:      len(containers) > 0 && containers[0].RestartCount > 0 && !state.Running,
+		Unschedulable: pod.Spec.NodeName == "" && len(pod.Status.Conditions) > 0,
+	}
+}
+
+func (w Workload) needsPreflight(desired corev1.PodTemplateSpec) bool {
+	d := w.Deployed
+	return w.Spec.Preflight != nil && d.StartDigest != "" && w.Initialized() &&
+		desired.Annotations[HashAnnotation] != d.Hash && StartDigest(desired.Spec) != d.StartDigest && !d.History.Rejects(desired)
+}
+
+// preflight returns why the deployed template has to stay, until a pod has shown that the desired one can start.
+func (p *Plan) preflight(w Workload) Problem {
+	desired, pod := w.Spec.Template, w.Preflight
+	required := desired != nil && w.needsPreflight(*desired)
+	obsolete := pod != nil &&
+		(!required || pod.Tries != StartDigest(desired.Spec) || pod.Evicted && w.Now.Sub(pod.Created) >= failureGrace)
+	if obsolete && !pod.Terminating {
+		p.Remove = append(p.Remove, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: w.Spec.Meta.Namespace, Name: pod.Name}})
+	}
+	switch {
+	case !required:
+		return Problem{}
+	case w.PreflightRefusal != "":
+		return Problem{v1alpha1.PreflightRefusedReason, keptPrefix + "admission rejects the preflight pod: " + w.PreflightRefusal}
+	case pod == nil:
+		meta := *w.Spec.Preflight.DeepCopy()
+		metav1.SetMetaDataAnnotation(&meta, startDigestAnnotation, StartDigest(desired.Spec))
+		p.Preflight = PreflightPod(meta, desired.Spec, w.Spec.Selector)
+	case !obsolete:
+		return w.preflightResult()
+	}
+	return trying
+}
+
+const keptPrefix = "the members keep their image, flags and placement, because "
+
+var trying = Problem{ProgressingReason, "trying the new image, flags and placement in a preflight pod"}
+
+func (w Workload) preflightResult() Problem {
+	pod := w.Preflight
+	switch age := w.Now.Sub(pod.Created); {
+	case pod.Succeeded:
+		return Problem{}
+	case pod.Evicted:
+	case pod.Rejected, pod.Failing && age >= failureGrace, age >= startTimeout:
+		return Problem{v1alpha1.PreflightFailedReason,
+			keptPrefix + "pod " + pod.Name + " does not run with the new ones: " + pod.Problem + "; correct " + w.Spec.Field}
+	case pod.Unschedulable:
+		return Problem{trying.Reason, trying.Message + ", which has no node: " + pod.Problem}
+	}
+	return trying
 }
 
 // requiredNodeLabels are those that the pod's required spread constraints need.

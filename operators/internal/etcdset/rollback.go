@@ -20,6 +20,8 @@ const (
 	failureGrace = 30 * time.Second
 	// readyTimeout is how long a member may take to become ready without any sign of failure.
 	readyTimeout = 10 * time.Minute
+	// startTimeout is how long a pod may wait for a node or an image.
+	startTimeout = 5 * time.Minute
 )
 
 // History is what a rollback needs to know about earlier pod templates. The zero value knows none.

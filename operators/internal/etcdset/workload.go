@@ -9,7 +9,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 const (
@@ -20,23 +19,58 @@ const (
 	claimSettle = 10 * time.Second
 )
 
-// Workload is the observed state of one etcd cluster of any kind. Its methods are the rules of the life cycle.
+// Workload is the input of Decide. Before acting on it, the caller reads it from the API server: a stale view could
+// bootstrap a cluster twice, or restart two members at once.
 type Workload struct {
-	Now   time.Time
-	Names etcdnames.Cluster
-	// Desired is the number of members in the spec.
-	Desired int32
-	// Status is that of the EtcdCluster, or empty if there is none.
-	Status v1alpha1.EtcdClusterStatus
-	// HadData is true if the cluster must never start empty.
+	Now     time.Time
+	Spec    Spec
+	Cluster *v1alpha1.EtcdCluster
+	// Tenant is nil for a standalone cluster.
+	Tenant *v1alpha1.TenantCluster
+	// HadData is true if the owner has evidence that the cluster must never start empty.
 	HadData bool
-	// Bootstrapping is true while the bootstrap ConfigMap exists.
-	Bootstrapping bool
-	// Deployed is the spec of the StatefulSet, or nil.
-	Deployed *appsv1.StatefulSetSpec
-	Pods     []Pod
-	// Claims is nil if they were not read.
+	// Bootstrapping and HasBudget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.
+	Bootstrapping, HasBudget bool
+	Deployed                 Deployed
+	Pods                     []Pod
+	// Claims is nil if they were not read, because all members are ready.
 	Claims *Claims
+	// DeletedClaims are the pods whose claim is being deleted. Its data is lost when the pod ends.
+	DeletedClaims []string
+	Preflight     *Preflight
+	// Refusal is why a missing pod is not created, or else why admission would reject the replacement of an outdated one.
+	Refusal string
+	// PreflightRefusal is why admission rejects Plan.Preflight. The caller finds it by a dry run, and decides again.
+	PreflightRefusal string
+}
+
+// Deployed is the state of the StatefulSet, and the zero value if there is none.
+type Deployed struct {
+	Spec *appsv1.StatefulSetSpec
+	// Hash and StartDigest are those of its template.
+	Hash, StartDigest string
+	History           History
+	// Unobserved is true until its controller has seen its spec.
+	Unobserved bool
+}
+
+// ReadDeployed accepts nil.
+func ReadDeployed(set *appsv1.StatefulSet) Deployed {
+	if set == nil {
+		return Deployed{}
+	}
+	return Deployed{
+		Spec: &set.Spec, Hash: set.Spec.Template.Annotations[HashAnnotation], StartDigest: StartDigest(set.Spec.Template.Spec),
+		History: ReadHistory(set.Annotations), Unobserved: set.Status.ObservedGeneration < set.Generation,
+	}
+}
+
+// Replicas is 0 without a StatefulSet.
+func (d Deployed) Replicas() int32 {
+	if d.Spec == nil || d.Spec.Replicas == nil {
+		return 0
+	}
+	return *d.Spec.Replicas
 }
 
 // Claims summarizes the members' PersistentVolumeClaims.
@@ -68,28 +102,30 @@ func (w Workload) active() int32 { return w.count(func(p Pod) bool { return !p.T
 // Ready is the number of ready pods.
 func (w Workload) Ready() int32 { return w.count(func(p Pod) bool { return p.Ready }) }
 
-// Serving is the number of members that serve clients. A probe of a member shows that up to a readiness period before the
-// kubelet does, so that clients can start meanwhile.
-func (w Workload) Serving() int32 {
-	return w.count(func(p Pod) bool { return p.Ready || p.Healthy && p.Running && !p.Terminating })
+// Initialized reports whether clients may have written to the cluster, or are about to. It never starts empty then.
+func (w Workload) Initialized() bool { return w.hadData() || w.formed() }
+
+func (w Workload) hadData() bool {
+	s := w.Cluster.Status
+	return w.HadData || s.Bootstrapped || s.Identity != nil || s.Lock != nil
 }
 
-// DeployedReplicas is 0 without a StatefulSet.
-func (w Workload) DeployedReplicas() int32 {
-	if w.Deployed == nil || w.Deployed.Replicas == nil {
-		return 0
-	}
-	return *w.Deployed.Replicas
+// formed reports whether the members have formed a cluster, so that none of them has to bootstrap any more.
+func (w Workload) formed() bool {
+	settled := w.count(func(p Pod) bool {
+		return p.Ready && !p.Terminating && (!w.Bootstrapping || w.Now.Sub(p.Since) >= FormationGrace)
+	})
+	return w.Ready() > 0 && (w.Ready() >= w.Replicas() || settled > w.voters()/2)
 }
 
-// Replicas is the number of pods that the cluster needs unless it hibernates. The membership controller sets the pace.
+// Replicas is the number of pods that the cluster needs unless it is stopped. The membership controller sets the pace.
 func (w Workload) Replicas() int32 {
-	deployed := w.DeployedReplicas()
-	wanted := cmp.Or(deployed, max(w.Desired, cmp.Or(w.Claims, &Claims{}).Span))
+	deployed, status := w.Deployed.Replicas(), w.Cluster.Status
+	wanted := cmp.Or(deployed, max(w.Spec.Members, cmp.Or(w.Claims, &Claims{}).Span))
 	switch {
-	case w.Status.Replicas != nil:
-		wanted = *w.Status.Replicas
-	case w.Status.Lock != nil:
+	case status.Replicas != nil:
+		wanted = *status.Replicas
+	case status.Lock != nil:
 		wanted = deployed
 	}
 	if deployed == 0 && w.awaitsClaims(wanted) {
@@ -101,46 +137,64 @@ func (w Workload) Replicas() int32 {
 // awaitsClaims reports whether starting pods now would create empty claims where a restore may yet bring the real ones.
 func (w Workload) awaitsClaims(replicas int32) bool {
 	c := w.Claims
-	return c != nil && w.HadData && w.active() == 0 && (c.Count == 0 || c.Count < replicas && w.Now.Sub(c.Newest) < claimSettle)
+	return c != nil && w.hadData() && w.active() == 0 && (c.Count == 0 || c.Count < replicas && w.Now.Sub(c.Newest) < claimSettle)
 }
 
-// Voters is the number of voting members, as far as it is known.
-func (w Workload) Voters() (n int32) {
-	for _, m := range w.Status.Members {
+// isStopped waits for the membership controller, which must not take stopped members for failed ones, and knows whether
+// a pod is all that keeps a deleted volume.
+func (w Workload) isStopped() bool {
+	return w.Spec.Stop && (w.Cluster.Status.Hibernated || w.Deployed.Replicas() == 0)
+}
+
+func (w Workload) voters() int32 {
+	return cmp.Or(Voters(w.Cluster.Status), w.Replicas(), w.Spec.Members)
+}
+
+// Voters is the number of voting members, or 0 if none has been seen.
+func Voters(status v1alpha1.EtcdClusterStatus) (n int32) {
+	for _, m := range status.Members {
 		if m.ID != "" && m.Role != "Learner" {
 			n++
 		}
 	}
-	return cmp.Or(n, w.Replicas(), w.Desired)
+	return n
 }
 
-// Formed reports whether the members have formed a cluster, so that none of them has to bootstrap any more.
-func (w Workload) Formed() bool {
-	settled := w.count(func(p Pod) bool {
-		return p.Ready && !p.Terminating && (!w.Bootstrapping || w.Now.Sub(p.Since) >= FormationGrace)
-	})
-	return w.Serving() > 0 && (w.Serving() >= w.Replicas() || settled > w.Voters()/2)
-}
-
-// MissingData describes a cluster that cannot start for lack of data; "" for any other.
-func (w Workload) MissingData() string {
+// missingData describes a cluster that cannot start for lack of data; "" for any other.
+func (w Workload) missingData() string {
 	empty := w.count(func(p Pod) bool { return p.Empty && !p.Terminating })
 	switch {
-	case w.Ready() > 0:
+	case w.Ready() > 0 || !w.hadData():
 	case w.Claims != nil && w.Claims.Count == 0:
-		return "etcd has no PersistentVolumeClaim in namespace " + w.Names.Namespace
+		return "etcd has no PersistentVolumeClaim in namespace " + w.Spec.Meta.Namespace
 	case empty >= max(1, w.active(), w.Replicas()):
 		return "the volumes of all etcd members are empty"
 	}
 	return ""
 }
 
-// Members describes the first ordinals to package disruption, for a rollout of the template with this hash.
-func (w Workload) Members(count int32, hash string) (all []disruption.Member) {
-	for ordinal := range count {
-		m := disruption.Member{Name: w.Names.PodName(ordinal), Ending: true}
+// Outdated are the pods that have to be replaced.
+func (w Workload) Outdated() []Pod {
+	return slices.DeleteFunc(slices.Clone(w.Pods), func(p Pod) bool { return p.Hash == w.Deployed.Hash && !p.NeedsResize })
+}
+
+// MissingPods names the pods that the StatefulSet should have created.
+func (w Workload) MissingPods() (names []string) {
+	for ordinal := range w.Deployed.Replicas() {
+		name := w.Spec.names().PodName(ordinal)
+		if !slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Name == name }) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// members describes the pods to package disruption. A missing one counts as being replaced.
+func (w Workload) members() (all []disruption.Member) {
+	for ordinal := range max(w.Replicas(), w.Deployed.Replicas()) {
+		m := disruption.Member{Name: w.Spec.names().PodName(ordinal), Ending: true}
 		if i := slices.IndexFunc(w.Pods, func(p Pod) bool { return p.Name == m.Name }); i >= 0 {
-			m = w.Pods[i].member(hash, w.Now)
+			m = w.Pods[i].member(w.Deployed.Hash, w.Now, w.Spec.CAsCreated)
 		}
 		all = append(all, m)
 	}

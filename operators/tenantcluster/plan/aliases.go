@@ -4,9 +4,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdflags"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
@@ -20,6 +23,7 @@ import (
 // Released names that have moved to the packages of ../internal, where they are documented.
 
 const (
+	PreflightLabel           = etcdset.PreflightLabel
 	FilesLabel               = config.FilesLabel
 	FilesVolume              = config.FilesVolume
 	CA                       = credential.CA
@@ -62,38 +66,39 @@ const (
 var Components = tenant.Components
 
 type (
-	ConfigurationState = config.ConfigurationState
-	ConfiguredPod      = config.ConfiguredPod
-	FileObject         = config.FileObject
-	FileData           = config.FileData
-	FileCopy           = config.FileCopy
-	Kind               = credential.Kind
-	Request            = credential.Request
-	ServiceState       = expose.ServiceState
-	Route              = expose.Route
-	RouteState         = expose.RouteState
-	CredentialCopy     = credential.Copy
-	Record             = credential.Record
-	Evidence           = locate.Evidence
-	NamespaceState     = locate.NamespaceState
-	Location           = locate.Location
-	MetaNetwork        = netpol.MetaNetwork
-	NetworkPolicyState = netpol.NetworkPolicyState
-	Credential         = credential.Credential
-	Pod                = podstate.Pod
-	Exit               = podstate.Exit
-	RotationState      = rotation.State
-	RotationPod        = rotation.Pod
-	RotationSteps      = rotation.Steps
-	Size               = sizing.Size
-	Amounts            = sizing.Amounts
-	StoredSizes        = sizing.StoredSizes
-	StoredSize         = sizing.StoredSize
-	SizeProblem        = sizing.SizeProblem
-	SizingState        = sizing.State
-	VersionedPod       = upgrade.VersionedPod
-	WorkersState       = expose.WorkersState
-	WorkersSteps       = expose.WorkersSteps
+	ConfigurationState  = config.ConfigurationState
+	ConfiguredPod       = config.ConfiguredPod
+	ObservedEtcdGateway = datastore.Gateway
+	FileObject          = config.FileObject
+	FileData            = config.FileData
+	FileCopy            = config.FileCopy
+	Kind                = credential.Kind
+	Request             = credential.Request
+	ServiceState        = expose.ServiceState
+	Route               = expose.Route
+	RouteState          = expose.RouteState
+	CredentialCopy      = credential.Copy
+	Record              = credential.Record
+	Evidence            = locate.Evidence
+	NamespaceState      = locate.NamespaceState
+	Location            = locate.Location
+	MetaNetwork         = netpol.MetaNetwork
+	NetworkPolicyState  = netpol.NetworkPolicyState
+	Credential          = credential.Credential
+	Pod                 = podstate.Pod
+	Exit                = podstate.Exit
+	RotationState       = rotation.State
+	RotationPod         = rotation.Pod
+	RotationSteps       = rotation.Steps
+	Size                = sizing.Size
+	Amounts             = sizing.Amounts
+	StoredSizes         = sizing.StoredSizes
+	StoredSize          = sizing.StoredSize
+	SizeProblem         = sizing.SizeProblem
+	SizingState         = sizing.State
+	VersionedPod        = upgrade.VersionedPod
+	WorkersState        = expose.WorkersState
+	WorkersSteps        = expose.WorkersSteps
 )
 
 func FileObjects(t *v1alpha1.TenantCluster) (all []FileObject) { return config.FileObjects(t) }
@@ -143,4 +148,11 @@ func SupportedVersion(version string) bool     { return config.SupportedVersion(
 func HasTunnel(t *v1alpha1.TenantCluster) bool { return expose.HasTunnel(t) }
 func TunnelEndpoint(t *v1alpha1.TenantCluster, service ServiceState) *v1alpha1.Endpoint {
 	return expose.TunnelEndpoint(t, service)
+}
+func StartDigest(spec corev1.PodSpec) string     { return etcdset.StartDigest(spec) }
+func EtcdGatewayName(c etcdnames.Cluster) string { return datastore.GatewayName(c) }
+func EtcdGatewayHost(c etcdnames.Cluster) string { return datastore.GatewayHost(c) }
+func EtcdGatewayURL(c etcdnames.Cluster) string  { return datastore.GatewayURL(c) }
+func MayBootstrap(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
+	return datastore.MayBootstrap(t, resource)
 }

@@ -3,9 +3,9 @@ package plan
 import (
 	"fmt"
 	"path"
-	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
@@ -26,35 +26,15 @@ func baseFlags(o Observed, component string) config.Flags {
 // POD_NAME is expanded by the kubelet from the container's environment.
 const podName = "$(POD_NAME)"
 
-// etcdFlags has the member list that the first release's templates were hashed with. forbidEmptyStart replaces it.
-func etcdFlags(o Observed, r revision) etcdflags.Member {
-	names, spec := EtcdNames(o), o.Tenant.Spec.Etcd
+// etcdFlags has the member list that the first release's templates were hashed with. ForbidEmptyStart replaces it.
+func etcdFlags(o Observed, name string, r revision) etcdflags.Member {
+	names, spec := etcdnames.ForTenantComponent(Namespace(o.Tenant), name), o.Tenant.Spec.Etcd
 	overrides := config.Flags{"initial-cluster": names.InitialCluster(spec.Members), "initial-cluster-state": "new"}
 	addPresetFlags(o, Etcd, overrides)
 	return etcdflags.Member{
 		Names: names, Version: spec.Version, Overrides: overrides, Extra: spec.ExtraArgs,
 		ServerDir: path.Join(tenant.PKIFolder, credential.EtcdServer), PeerDir: path.Join(tenant.PKIFolder, credential.EtcdPeer),
 		Without: etcdflags.Without{Merging: r < revisionWorkers, HashChecks: r < revisionIntegrity, SlowProgress: r < revisionIdle},
-	}
-}
-
-// addEtcdServers points the API servers at the members or the gateway of each etcd that they use.
-func addEtcdServers(o Observed, f config.Flags) {
-	servers := func(view Observed) []string {
-		if usesEtcdGateway(view) {
-			return []string{EtcdGatewayURL(EtcdNames(view))}
-		}
-		return EtcdNames(view).ClientURLs(etcdServers(view))
-	}
-	f["etcd-servers"] = strings.Join(servers(o), ",")
-	var overrides []string
-	for _, view := range dedicatedViews(o) {
-		if isRouted(view) {
-			overrides = append(overrides, overrideKey(view.DedicatedEtcd.viewed)+"#"+strings.Join(servers(view), ";"))
-		}
-	}
-	if len(overrides) > 0 {
-		f[overridesFlag] = strings.Join(overrides, ",")
 	}
 }
 
@@ -137,8 +117,8 @@ func componentArgs(o Observed, component string) []string {
 }
 
 func argsAt(o Observed, component string, r revision) []string {
-	if component == Etcd {
-		return etcdFlags(o, r).Args()
+	if IsEtcd(component) {
+		return etcdFlags(o, component, r).Args()
 	}
 	own := ours(o, component)
 	if (component == ControllerManager || component == Scheduler) && r >= revisionIdle {
@@ -158,7 +138,7 @@ func checkArgs(o Observed, component string) string {
 	if _, err := config.KnownFlags(Etcd, o.Tenant.Spec.Etcd.Version); err != nil {
 		return err.Error()
 	}
-	if wrong := etcdFlags(o, latestRevision).Check(); wrong != "" {
+	if wrong := etcdFlags(o, Etcd, latestRevision).Check(); wrong != "" {
 		return "spec.etcd.extraArgs: " + wrong
 	}
 	return ""

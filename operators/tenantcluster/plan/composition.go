@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
@@ -22,7 +23,7 @@ func ours(o Observed, component string) config.Flags {
 	f := baseFlags(o, component)
 	addPresetFlags(o, component, f)
 	if component == APIServer {
-		addEtcdServers(o, f)
+		f.Add(datastore.ServerFlags(allEtcds(o)))
 		rotation.EncryptionFlags(credentialsOf(o), f)
 		tunnelFlags(o, f)
 		if o.Tenant.Spec.APIGateway != nil { // The gateway passes on the UID of a client certificate.
@@ -74,7 +75,6 @@ func supportingObjects(o Observed, c Config) (wanted, unwanted []metav1.Object) 
 	add := func(more, fewer []metav1.Object) {
 		wanted, unwanted = slices.Concat(wanted, more), slices.Concat(unwanted, fewer)
 	}
-	add(dedicatedBudgets(o))
 	add(netpol.BackendObjects(policiesOf(o)))
 	add(filesObjects(o))
 	add(rotation.Objects(rotationsOf(o)))

@@ -5,8 +5,12 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
@@ -21,8 +25,9 @@ const (
 	diagnosePeriod = 10 * time.Second // it has no running component to probe
 )
 
-// Decide returns what to do for a tenant that Locate has placed in its namespace.
-func Decide(o Observed, c Config) Plan {
+// DecideTenant returns what to do for a tenant that Locate has placed in its namespace.
+func DecideTenant(o Observed, c Config) Plan {
+	o.source = etcdset.SourceDigest(o.Tenant)
 	o = effective(o, c)
 	o.Credentials = credential.WithoutChanged(credentialsOf(o))
 	keys := credentialsOf(o)
@@ -32,22 +37,21 @@ func Decide(o Observed, c Config) Plan {
 		p.Status, p.Recheck = status(o, p, terminatingFault(o)), repairPeriod
 		return p
 	}
-	p.EtcdCluster, p.Bootstrap, p.EndBootstrap = missingEtcdCluster(o), bootstrap(o), o.BootstrapExists && keys.Initialized
 	if !rotation.HasUnmergedKeys(keys, o.Rotation.Copies) { // Otherwise a bundle may have the only copy of a key.
 		p.WriteBundle, p.DiscardRestored = keys.Initialized && credential.Complete(keys), credential.RestoredIsSpent(keys)
 	}
 	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, restartForRoles(o)
 	invalid := planWorkloads(o, c, &p)
-	dedicated := planDedicatedEtcds(o, &p)
+	lost, refused, stalled := etcdFaults(o, p)
 	var routes tenant.Fault
 	p.Workers, routes = expose.PlanRoutes(exposureOf(o))
 	rules := deliverAPIGatewayRules(o, &p)
 	blocked, split := planOperations(o, c, &p)
 	// The first fault is reported, so causes come before their effects.
 	p.Status = status(o, p, cmp.Or(
-		finalBackupFault(o), credential.Fault(keys), dataLoss(o), namespaceConflict(o), invalid, dedicated, split,
-		firstConfigurationFault(o), routes, rules, blocked, preflightFault(o, p.Preflight), etcdClusterFault(o),
-		kmsFault(o), extraStartFault(o, true), blockedLeasesFirst(startFault(o), findingFault(o)), sizing.Fault(o.Sizing),
+		finalBackupFault(o), credential.Fault(keys), lost, namespaceConflict(o), invalid, datastore.SetFault(o.Tenant), split,
+		firstConfigurationFault(o), routes, rules, blocked, refused, stalled,
+		kmsFault(o), extraStartFault(o, true), blockedLeasesFirst(controlPlaneStartFault(o), findingFault(o)), sizing.Fault(o.Sizing),
 		findingFault(o), firstExtraFault(o), extraStartFault(o, false), o.schedule.fault))
 	p.Recheck = scheduleRecheck(o, cmp.Or(hibernatedRecheck(o, p), recheck(o, p)))
 	return p
@@ -57,37 +61,40 @@ func Decide(o Observed, c Config) Plan {
 // copies the tenant, and the comments name what it needs from earlier ones.
 func effective(o Observed, c Config) Observed {
 	o = WithDedicatedEtcds(withEtcdVersion(withScheduledHibernation(o), c))
-	o = adjustForSplits(o)       // the set of dedicated etcds
-	o = adjustForEtcdGateways(o) // that set, without those that are being removed
-	o = withPermittedHibernation(o)
+	o = adjustForSplits(o)          // the set of dedicated etcds
+	o = withPermittedHibernation(o) // that set, without those that are being removed
 	return withPermittedVersions(o) // the spec before any version is held back
 }
 
-// planWorkloads adds the objects, their replicas and the next restart of the main etcd. It returns what is invalid.
+// planWorkloads adds the objects and their replicas. It skips components whose spec is invalid, and returns the first fault.
 func planWorkloads(o Observed, c Config, p *Plan) (invalid tenant.Fault) {
-	check := requiredPreflight(o, c)
-	if p.Preflight = pendingPreflight(o, check); p.Preflight == nil { // no restart into a template that is about to change
-		p.Restart = restart(o)
-	}
+	p.Objects = []metav1.Object{namespace(o.Tenant, c), withNodePortAllocation(o.Tenant, expose.APIService(o.Tenant))}
+	p.etcds = map[v1alpha1.DedicatedResource]etcdset.Spec{}
 	wanted, unwanted := supportingObjects(o, c)
-	p.Objects, invalid = render(o, c, p.Preflight, wanted)
-	p.Unwanted = slices.Concat(unwanted, unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), backedOffPods(o))
+	p.Unwanted = slices.Concat(unwanted, unwantedPullSecrets(o, c), backedOffPods(o))
+	if canRender(o, c) {
+		var shared []metav1.Object
+		shared, invalid = sharedObjects(o, c)
+		p.Objects = slices.Concat(p.Objects, shared, wanted)
+	}
+	invalid = cmp.Or(invalid, planEtcds(o, c, p), planDeployments(o, c, p))
 	planExtraWorkloads(o, c, p)
-	switch p.Hibernation.planned = true; {
+	p.Hibernation.planned = true
+	switch {
 	case shouldSleep(o):
 		planSleep(o, p)
 	case isWaking(o):
 		planWake(o, p)
 	default:
 		planHeldReplicas(o, p)
-		protectFromDrains(o, c, p)
+		protectAPIServer(o, c, p)
 	}
 	return invalid
 }
 
 func terminatingFault(o Observed) tenant.Fault {
 	next := "the tenant will be recreated once it is gone"
-	if initialized(o) {
+	if mainEtcd(o).Initialized() {
 		next = "the tenant's data and CAs are deleted with it, and have to be restored from a backup"
 	}
 	return tenant.Stall("NamespaceTerminating", "namespace "+Namespace(o.Tenant)+" is being deleted; "+next)
@@ -108,7 +115,7 @@ func recheck(o Observed, p Plan) time.Duration {
 		credential.NextRenewal(credentialsOf(o)), rotation.Recheck(credentialsOf(o)), apiGatewayRecheck(o), upgradeRecheck(o, p),
 		wakeRecheck(o, p), findingsRecheck(o, p),
 	}
-	if next := nextProbe(p.Status); (o.Function.Asked || len(o.Function.Members) > 0) && (next < probePeriod || !atRest(o, p)) {
+	if next := nextProbe(p.Status); (o.Function.Asked || readyPods(o, Etcd) > 0) && (next < probePeriod || !atRest(o, p)) {
 		waits = append(waits, next)
 	}
 	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {

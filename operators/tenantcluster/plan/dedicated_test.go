@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -86,7 +87,7 @@ func TestDedicatedEtcdRefersToNothingOfTheMainOne(t *testing.T) {
 	if found := regexp.MustCompile(`.{40}(:"etcd"|\.etcd\.|etcd-bootstrap|etcd-join)`).Find(raw); found != nil {
 		t.Errorf("the StatefulSet has %s", found)
 	}
-	if _, routed := ours(w.o, APIServer)[overridesFlag]; routed || p.DedicatedEtcd.Clusters[0].Bootstrap == nil {
+	if _, routed := ours(w.o, APIServer)[datastore.OverridesFlag]; routed || p.DedicatedEtcd.Clusters[0].Bootstrap == nil {
 		t.Errorf("an etcd that is added must bootstrap, and not be routed yet: %+v", p.DedicatedEtcd)
 	}
 }

@@ -8,24 +8,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// protectFromDrains keeps components with a single pod available while a node is drained. It edits the rendered plan,
-// and changes no pod template.
-func protectFromDrains(o Observed, c Config, p *Plan) {
-	if _, deployed := o.Deployments[APIServer]; !deployed {
-		return
-	}
-	protectAPIServer(o, c, p)
-	for _, view := range allEtcds(o) {
-		protectEtcd(view, c, p)
-	}
-}
-
+// protectAPIServer keeps a single API server available while a node is drained. It edits the rendered plan, and changes
+// no pod template.
 func protectAPIServer(o Observed, c Config, p *Plan) {
-	if tenant.Replicas(o.Tenant, APIServer) != 1 {
+	if _, deployed := o.Deployments[APIServer]; !deployed || tenant.Replicas(o.Tenant, APIServer) != 1 {
 		return
 	}
 	guard, surge := c.GuardSinglePods, false
@@ -54,30 +43,6 @@ func scaleAPIServers(o Observed, p *Plan, count int32) {
 		}
 		p.Configuration.Scale[APIServer] = count
 	}
-}
-
-// protectEtcd forbids all evictions from a grown cluster until the API servers can do without its first member.
-func protectEtcd(view Observed, c Config, p *Plan) {
-	if view.Tenant.Spec.Etcd.Members != 1 {
-		return
-	}
-	name, members := EtcdNames(view).Name, drainapi.Members(view.EtcdCluster, 1)
-	switch {
-	case members > 1 && isRouted(view) && !apiServersUse(view, members):
-		setBudget(view, p, name, members)
-	case members > 1:
-		setBudget(view, p, name, members/2+1)
-	case voters(view) == 1 && (c.GuardSinglePods || drainapi.IsGuarded(view.EtcdCluster)):
-		setBudget(view, p, name, 1)
-	}
-}
-
-// apiServersUse reports whether every API server connects to that many members, and none of the former ones is left.
-func apiServersUse(view Observed, members int32) bool {
-	d := view.Deployments[APIServer]
-	return d.EtcdServers == members && d.rolled() && !slices.ContainsFunc(view.Pods, func(pod Pod) bool {
-		return pod.Component == APIServer && !pod.Finished && pod.Hash != d.Hash
-	})
 }
 
 // setBudget replaces whatever the plan has for a component's PodDisruptionBudget.

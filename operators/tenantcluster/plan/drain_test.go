@@ -50,7 +50,7 @@ func TestSingleAPIServerIsGuardedAndSurgedUntilItTerminates(t *testing.T) {
 	w.apiServerPod().Terminating = true
 	w.wantProtection(t, "replicas=1 servers=1")
 	w.c.GuardSinglePods = true
-	w.wantProtection(t, "replicas=1 servers=1 kube-apiserver>=1 etcd>=1")
+	w.wantProtection(t, "etcd>=1 replicas=1 servers=1 kube-apiserver>=1")
 }
 
 func TestGrownEtcdAllowsNoEvictionUntilAPIServersUseAllMembers(t *testing.T) {
@@ -63,18 +63,18 @@ func TestGrownEtcdAllowsNoEvictionUntilAPIServersUseAllMembers(t *testing.T) {
 	}
 	use(1, w.apiServerPod().Hash)
 	w.o.EtcdCluster.Annotations = map[string]string{drainapi.GuardAnnotation: "op"}
-	w.wantProtection(t, "replicas=1 servers=1 etcd>=1")
+	w.wantProtection(t, "etcd>=1 replicas=1 servers=1")
 
 	request := map[string]string{drainapi.MoveAnnotation: drainapi.Move{MemberID: "1", Grow: true}.String()}
 	w.o.EtcdCluster.Annotations = request
-	w.wantProtection(t, "replicas=1 servers=1 etcd>=3")
+	w.wantProtection(t, "etcd>=3 replicas=1 servers=1")
 	w.setMembers(3, 3)
 	w.o.EtcdCluster.Annotations = request
-	w.wantProtection(t, "replicas=1 servers=3 etcd>=3")
+	w.wantProtection(t, "etcd>=3 replicas=1 servers=3")
 	use(3, "new")
-	w.wantProtection(t, "replicas=1 servers=3 etcd>=3") // The former pod is still there.
+	w.wantProtection(t, "etcd>=3 replicas=1 servers=3") // The former pod is still there.
 	w.apiServerPod().Hash = "new"
-	w.wantProtection(t, "replicas=1 servers=3 etcd>=2")
+	w.wantProtection(t, "etcd>=2 replicas=1 servers=3")
 	w.o.EtcdCluster.Annotations = nil
-	w.wantProtection(t, "replicas=1 servers=1 etcd>=2")
+	w.wantProtection(t, "etcd>=2 replicas=1 servers=1")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -68,12 +69,12 @@ func TestDedicatedEtcdHasItsOwnGateway(t *testing.T) {
 	cluster.Spec.Tenant.Resource = events.Resource
 	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{events.Resource: {Cluster: cluster}}
 	want := "/events#https://etcd-events-gateway." + Namespace(w.o.Tenant) + ".svc:2379"
-	if f := ours(w.o, APIServer); f[overridesFlag] != want || strings.Contains(f["etcd-servers"], "gateway") {
-		t.Fatalf("got %s and %s", f[overridesFlag], f["etcd-servers"])
+	if f := ours(w.o, APIServer); f[datastore.OverridesFlag] != want || strings.Contains(f["etcd-servers"], "gateway") {
+		t.Fatalf("got %s and %s", f[datastore.OverridesFlag], f["etcd-servers"])
 	}
-	w.o.Configuration.APIServerArgs = []string{"--" + overridesFlag + "=" + want}
+	w.o.Configuration.APIServerArgs = []string{"--" + datastore.OverridesFlag + "=" + want}
 	w.o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{"etcd-events": {Deployed: true, InTemplate: true}}
-	if n := dedicatedEtcdStatus(EtcdView(adjustForEtcdGateways(w.o), events.Resource)).MembersInUse; n != 5 {
+	if n := etcdOf(w.o, events.Resource).Summary().MembersInUse; n != 5 {
 		t.Errorf("%d members are in use, want the gateway's 5", n)
 	}
 }
@@ -85,7 +86,7 @@ func TestRotationWaitsForTheEtcdGateway(t *testing.T) {
 	w.o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{Etcd: {Deployed: true, CADigest: "new"}}
 	for loaded, waits := range map[string]bool{"": true, "old": true, "new": false} {
 		w.o.EtcdCluster.Status.Gateway.CADigest = loaded
-		if why := rotation.AwaitedPods(rotationsOf(adjustForEtcdGateways(w.o))); strings.Contains(why, "etcd-gateway") != waits {
+		if why := rotation.AwaitedPods(rotationsOf(w.o)); strings.Contains(why, "etcd-gateway") != waits {
 			t.Errorf("with the CAs %q: %q", loaded, why)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -25,9 +26,8 @@ func AwaitsFinalBackup(t *v1alpha1.TenantCluster) bool {
 func FinalBackupRequest(t *v1alpha1.TenantCluster) string { return "deletion-of-" + string(t.UID) }
 
 // servingClusterNames are the EtcdClusters that have the tenant's data, the main one first.
-func servingClusterNames(t *v1alpha1.TenantCluster) []string {
-	all := []string{t.ServingEtcdCluster("")}
-	for _, resource := range dedicatedResourcesOf(t) {
+func servingClusterNames(t *v1alpha1.TenantCluster) (all []string) {
+	for _, resource := range datastore.Resources(t) {
 		all = append(all, t.ServingEtcdCluster(resource))
 	}
 	return all

@@ -113,7 +113,7 @@ func describeBlockedLeases(o Observed) string {
 
 // restartForRoles returns the zero value unless the API servers are to be replaced now.
 func restartForRoles(o Observed) finding.Restart {
-	etcdServes := tenant.IsTrue(servingStatus(o).Conditions, v1alpha1.ReadyCondition) && dataLoss(o).Reason == ""
+	etcdServes := tenant.IsTrue(mainEtcd(o).Serving().Conditions, v1alpha1.ReadyCondition) && mainEtcd(o).DataLoss().Reason == ""
 	// The condition is stored first, so that its time tells whether a restart has made a difference.
 	reported := tenant.IsFalse(o.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	if !lacksPermissions(o) || !reported || !etcdServes || shouldSleep(o) || restartedInVain(o) {
@@ -165,7 +165,7 @@ func findingFault(o Observed) tenant.Fault {
 func etcdFeaturesHealthy(o Observed) []metav1.Condition {
 	var failing []string
 	for _, e := range allEtcds(o) {
-		for _, f := range etcdClusterStatus(e).Features {
+		for _, f := range e.Status().Features {
 			if f.State == "Failing" {
 				failing = append(failing, f.Message)
 			}

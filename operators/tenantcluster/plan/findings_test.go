@@ -115,7 +115,7 @@ func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
 	if w.step(); restartForRoles(w.o).At.IsZero() {
 		t.Error("no API server is restarted to recreate the default roles")
 	}
-	if w.o.Function.Members[0].Revision = 1; !restartForRoles(w.o).At.IsZero() {
+	if w.o.Function.Members[0].Revision = 1; !Decide(w.o, w.c).RestoreRoles.At.IsZero() {
 		t.Error("an API server is restarted on lost data")
 	}
 }

@@ -8,14 +8,19 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/testing/gatetest"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
+
+func newEtcdCluster(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdCluster {
+	return datastore.Etcd{Tenant: t, Resource: resource}.Request("")
+}
 
 func worldWithEtcdCluster() *world {
 	w := newWorld()
 	w.run()
 	w.o.Tenant.Status.Initialization.ControlPlaneInitialized = true
-	w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: w.o.Tenant})
+	w.o.EtcdCluster = newEtcdCluster(w.o.Tenant, "")
 	return w
 }
 
@@ -23,7 +28,7 @@ func TestUpgradeFollowsTheGateWhateverChecksAreSkipped(t *testing.T) {
 	skipped := append(slices.Collect(maps.Values(operationChecks)), v1alpha1.CheckControlPlaneHealth)
 	gatetest.Check(t, disruption.Upgrade, func(begin gatetest.Begin) bool {
 		w := newUpgradeWorld(t, "v1.35.4")
-		w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: w.o.Tenant})
+		w.o.EtcdCluster = newEtcdCluster(w.o.Tenant, "")
 		w.spec().Version, w.spec().Upgrade = "v1.36.3", &v1alpha1.TenantUpgrade{SkipChecks: skipped}
 		for i := 0; i < 8 && !w.status().Upgrade.InProgress(); i++ {
 			begin(w.o.Tenant, w.o.EtcdCluster)

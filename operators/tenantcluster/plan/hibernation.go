@@ -33,8 +33,8 @@ func isWaking(o Observed) bool { return !shouldSleep(o) && o.Tenant.Status.Hiber
 // do: with a preflight, and with the old pods to fall back on. A pod that cannot start may need the change, though.
 func heldForHibernation(o Observed, component string) bool {
 	_, deployed := o.Deployments[component]
-	if component == Etcd {
-		deployed = o.Etcd.Spec != nil
+	if e, isEtcd := etcdComponent(o, component); isEtcd {
+		deployed = e.Deployed.Spec != nil
 	}
 	// An API server without the keys of restored data, or with a failing KMS plugin, would run, but never become ready.
 	needsKeys := component == APIServer && (rotation.EncryptionOf(credentialsOf(o)).Restored || o.Extra.KMSFailure != nil)
@@ -43,7 +43,7 @@ func heldForHibernation(o Observed, component string) bool {
 
 // staysStopped reports whether a Deployment must not be applied, which would start it.
 func staysStopped(o Observed, component string) bool {
-	return component != Etcd && (shouldSleep(o) || isWaking(o) && o.Deployments[component].Replicas == 0 && !canStart(o, component))
+	return !IsEtcd(component) && (shouldSleep(o) || isWaking(o) && o.Deployments[component].Replicas == 0 && !canStart(o, component))
 }
 
 // planSleep stops the controller manager first, so that it never sees nodes that cannot reach their API server.
@@ -123,10 +123,4 @@ func shouldStopEtcd(o Observed) bool {
 
 func awaitsExport(t *v1alpha1.TenantCluster) bool {
 	return t.Annotations[v1alpha1.ExportAnnotation] != ""
-}
-
-// mayStop waits for the membership controller, which must not take stopped members for failed ones, and knows whether a
-// pod is all that keeps a deleted volume.
-func mayStop(e Observed) bool {
-	return etcdClusterStatus(e).Hibernated || e.EtcdCluster != nil && !ownsEtcdCluster(e) || etcdOf(e).DeployedReplicas() == 0
 }

@@ -79,6 +79,12 @@ func reconciling(desired []metav1.Condition, reason, message string) []metav1.Co
 	return append(desired, tenant.ConditionTrue(v1alpha1.ReconcilingCondition, reason, message))
 }
 
+func withoutSummary(desired []metav1.Condition) []metav1.Condition {
+	return slices.DeleteFunc(desired, func(c metav1.Condition) bool {
+		return c.Type == v1alpha1.ReadyCondition || c.Type == v1alpha1.ReconcilingCondition
+	})
+}
+
 func inProgress(desired []metav1.Condition, reason, message string) []metav1.Condition {
 	return append(withoutSummary(desired), tenant.ConditionTrue(v1alpha1.ReconcilingCondition, reason, message),
 		tenant.ConditionFalse(v1alpha1.ReadyCondition, reason, message))
@@ -97,16 +103,25 @@ func pendingStop(o Observed) string {
 	if awaitsExport(o.Tenant) {
 		return "etcd runs for an export; if none is running, remove the annotation " + v1alpha1.ExportAnnotation
 	}
+	return pendingEtcdStop(o)
+}
+
+func pendingEtcdStop(o Observed) string {
 	for _, e := range allEtcds(o) {
-		if !mayStop(e) {
-			return "waiting for EtcdCluster " + etcdClusterName(e) + " to pause its repairs"
+		running := e.Deployed.Replicas() > 0
+		if running && !e.Status().Hibernated {
+			return "waiting for EtcdCluster " + e.ClusterName() + " to pause its repairs"
 		}
-		if pods := remainingPods(e, Etcd); len(pods) > 0 || etcdOf(e).DeployedReplicas() > 0 {
-			return stopping(EtcdNames(e).Name, pods)
+		if pods := remainingPods(o, e.Name()); running || len(pods) > 0 {
+			return stopping(e.Name(), pods)
 		}
 	}
-	if name := runningTarget(o); name != "" {
-		return stopping("EtcdCluster "+name, nil)
+	for _, name := range tenant.SortedKeys(o.Split.Targets) {
+		target := o.Split.Targets[name]
+		serves := slices.ContainsFunc(target.Status.Members, func(m v1alpha1.EtcdMember) bool { return m.Healthy })
+		if target.Spec.Managed != nil && (!target.Status.Hibernated || serves) {
+			return stopping("EtcdCluster "+name, nil)
+		}
 	}
 	return ""
 }
@@ -125,7 +140,10 @@ func wakeStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.Co
 		if Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && hasHeldChanges(o) {
 			*tenant.FindCondition(desired, v1alpha1.RollingOutCondition) = tenant.ConditionTrue(v1alpha1.RollingOutCondition,
 				"RollingOut", "checking for changes that were made during the hibernation")
-			return resummarize(o, desired)
+			if !tenant.IsTrue(desired, v1alpha1.StalledCondition) {
+				desired = withoutSummary(desired)
+				return append(desired, summarize(o, desired, tenant.Fault{})...)
+			}
 		}
 		return desired
 	}
@@ -150,7 +168,7 @@ func hibernatedRecheck(o Observed, p Plan) time.Duration {
 	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated || o.StartQueue.Position > 0 {
 		return 0
 	}
-	if len(o.Pods) == 0 && etcdClusterStatus(o).Hibernated && !tenant.IsTrue(p.Status.Conditions, v1alpha1.StalledCondition) {
+	if len(o.Pods) == 0 && mainEtcd(o).Status().Hibernated && !tenant.IsTrue(p.Status.Conditions, v1alpha1.StalledCondition) {
 		return credential.NextRenewal(credentialsOf(o)) // The EtcdCluster's controller notices lost volumes.
 	}
 	return min(credential.NextRenewal(credentialsOf(o)), hibernatedPeriod)

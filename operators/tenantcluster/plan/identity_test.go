@@ -46,7 +46,7 @@ func servingWorld(members int32) *world {
 	w := newWorld()
 	w.o.Tenant.Spec.Etcd.Members = members
 	w.run()
-	w.o.EtcdCluster = missingEtcdCluster(w.o)
+	w.o.EtcdCluster = newEtcdCluster(w.o.Tenant, "")
 	w.o.EtcdCluster.Status.Identity = &v1alpha1.EtcdIdentity{ID: Namespace(w.o.Tenant), ClusterID: "c1", Revision: 500}
 	for i := range w.o.Function.Members {
 		w.o.Function.Members[i].ClusterID, w.o.Function.Members[i].Revision = 0xc1, 500
@@ -307,35 +307,8 @@ func TestBootstrapEndsBeforeTheFirstClient(t *testing.T) {
 	}
 	expect("one member is still starting", "record=false end=false client=false")
 	w.o.Now = w.o.Now.Add(etcdset.FormationGrace)
-	expect("it does not come", "record=true end=true client=false")
+	expect("it does not come", "record=false end=true client=false")
 	expect("the ConfigMap was not deleted", "record=false end=true client=false")
 	w.o.BootstrapExists = false
-	expect("it is gone", "record=false end=false client=true")
-}
-
-func TestAPIServerStartsBeforeTheKubeletReportsEtcdReady(t *testing.T) {
-	w := newWorld()
-	w.o.Tenant.Spec.Etcd.Members = 3
-	w.run()
-	clear(w.o.Deployments)
-	w.o.Pods, w.o.Function.Asked, w.o.BootstrapExists = w.o.Pods[:3], false, true
-	for i := range w.o.Pods {
-		w.o.Pods[i].Ready = false
-	}
-	expect := func(step, want string) {
-		t.Helper()
-		p := w.step()
-		_, client := templatesOf(p)[APIServer]
-		if got := fmt.Sprintf("end=%t client=%t", p.EndBootstrap, client); got != want {
-			t.Errorf("%s: %s, want %s", step, got, want)
-		}
-	}
-	w.o.Function.Members[2].Healthy = false
-	expect("one member does not answer", "end=false client=false")
-	w.o.Function.Members[2].Healthy = true
-	expect("all members answer", "end=true client=false")
-	w.o.BootstrapExists = false
-	expect("the ConfigMap is gone", "end=false client=true")
-	w.o.Function.Members[1].Healthy, w.o.Function.Members[2].Healthy = false, false
-	expect("the quorum is lost again", "end=false client=false")
+	expect("it is gone", "record=true end=false client=true")
 }

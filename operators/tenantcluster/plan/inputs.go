@@ -31,9 +31,9 @@ func exposureOf(o Observed) expose.Input {
 
 func policiesOf(o Observed) netpol.Input {
 	in := netpol.Input{Tenant: o.Tenant, State: o.NetworkPolicy}
-	in.BackendsUnknown = len(o.EtcdGateway.Gateways) > 0 && etcdClusterStatus(o).Gateway == nil
-	for _, view := range allEtcds(o) {
-		in.Backends = append(in.Backends, etcdGatewayStatusOf(view).Backends...)
+	in.BackendsUnknown = len(o.EtcdGateway.Gateways) > 0 && mainEtcd(o).Status().Gateway == nil
+	for _, e := range allEtcds(o) {
+		in.Backends = append(in.Backends, e.GatewayStatus().Backends...)
 	}
 	return in
 }
@@ -41,7 +41,7 @@ func policiesOf(o Observed) netpol.Input {
 func credentialsOf(o Observed) credential.Input {
 	in := credential.Input{
 		Now: o.Now, Tenant: o.Tenant, Credentials: o.Credentials, Copies: o.Copies, OtherNamespaces: o.OtherNamespaces,
-		Keyring: o.Rotation.Keyring, Signers: o.Rotation.Signers, Initialized: initialized(o), Endpoint: expose.Endpoint(exposureOf(o)),
+		Keyring: o.Rotation.Keyring, Signers: o.Rotation.Signers, Initialized: mainEtcd(o).Initialized(), Endpoint: expose.Endpoint(exposureOf(o)),
 	}
 	if o.Address != "" {
 		in.APIHosts = expose.APIHosts(exposureOf(o))
@@ -62,7 +62,7 @@ func Requests(t *v1alpha1.TenantCluster) []Request {
 func identityOf(o Observed) *v1alpha1.TenantIdentity {
 	current := credential.Identity(credentialsOf(o))
 	if current != nil {
-		current.Etcd = etcdIdentityInSpec(o)
+		current.Etcd = mainEtcd(o).IdentityInSpec()
 	}
 	return current
 }
@@ -71,18 +71,23 @@ func rotationsOf(o Observed) rotation.Input {
 	in := rotation.Input{
 		Now: o.Now, Tenant: o.Tenant, Keys: credentialsOf(o), State: o.Rotation, Findings: o.Function.Findings,
 		HasAPIServer: hasAPIServer(o), UserEncryption: config.EncryptsItself(configOf(o, APIServer)),
-		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: knownEtcdIdentity(o)}, AcceptedLosses: map[string]string{},
+		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: mainEtcd(o).KnownIdentity()}, AcceptedLosses: map[string]string{},
 	}
 	for _, component := range Components {
 		if readyPods(o, component) == 0 || component != Etcd && !o.Deployments[component].rolled() {
 			in.Unsettled = append(in.Unsettled, component)
 		}
 	}
+	for _, e := range allEtcds(o) {
+		if e.GatewayLacksCAs() {
+			in.State.Pods = append(slices.Clip(in.State.Pods), RotationPod{Component: EtcdGatewayName(e.Names())})
+		}
+	}
 	if o.Rotation.Keyring == nil {
 		return in
 	}
 	in.Wait = running(o).Wait(disruption.Rotation)
-	for _, c := range []metav1.Condition{available(o), etcdHealthy(o)} {
+	for _, c := range []metav1.Condition{available(o, mainEtcd(o)), etcdHealthy(o, mainEtcd(o))} {
 		if c.Status != metav1.ConditionTrue {
 			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))
 		}
@@ -102,9 +107,9 @@ func addEtcdHistory(o Observed, in *rotation.Input) {
 		clusterID, plugins, _ := strings.Cut(annotations[kmsplugin.RestoredAnnotation], " ")
 		in.RestoredPlugins[clusterID] = strings.Fields(plugins)
 	}
-	for _, view := range allEtcds(o) {
-		if ownsEtcdCluster(view) {
-			addAnnotations(EtcdNames(view).Name, view.EtcdCluster.Annotations)
+	for _, e := range allEtcds(o) {
+		if own := e.Own(); own != nil {
+			addAnnotations(e.Name(), own.Annotations)
 		}
 	}
 	for name, target := range o.Split.Targets {

@@ -14,7 +14,10 @@ import (
 // Unplaced is the plan for a tenant whose Location is stalled. It creates only the EtcdCluster, which an EtcdRestore
 // refers to. Only Now, Tenant, EtcdCluster and Backups have to be observed.
 func Unplaced(o Observed, l Location) Plan {
-	p := Plan{EtcdCluster: missingEtcdCluster(o), Recheck: diagnosePeriod}
+	p := Plan{Recheck: diagnosePeriod}
+	if o.EtcdCluster == nil {
+		p.EtcdCluster = mainEtcd(o).Request("")
+	}
 	p.Status = status(o, p, cmp.Or(finalBackupFault(o), locate.StallOf(l)))
 	p.Status.Namespace, p.Status.Identity = l.Namespace, o.Tenant.Status.Identity
 	return p

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -50,7 +51,7 @@ func TestMigratedTenantReportsOnTheEtcdThatServesIt(t *testing.T) {
 		"both are healthy": {func(*world, *v1alpha1.EtcdCluster) {}, "", "", true, true},
 		"the source loses its volume": {func(w *world, _ *v1alpha1.EtcdCluster) {
 			w.o.EtcdCluster.Status.Conditions, w.o.Function.Members = []metav1.Condition{lost}, nil
-		}, unusedEtcdLostReason, "--empty", true, true},
+		}, datastore.UnusedEtcdLostReason, "--empty", true, true},
 		"the target loses its volume": {func(_ *world, target *v1alpha1.EtcdCluster) {
 			target.Status.Conditions = []metav1.Condition{lost, tenant.ConditionFalse(v1alpha1.MembersHealthyCondition, "MemberUnhealthy", "0 of 1")}
 		}, v1alpha1.DataLostReason, "roomy", false, false},
@@ -60,7 +61,7 @@ func TestMigratedTenantReportsOnTheEtcdThatServesIt(t *testing.T) {
 		"the target has an invalid flag, and serves": {func(_ *world, target *v1alpha1.EtcdCluster) {
 			target.Status.Conditions = append(target.Status.Conditions, tenant.ConditionTrue(v1alpha1.StalledCondition, "InvalidExtraArgs", ""))
 		}, "", "", true, true},
-		"the target is deleted": {func(w *world, _ *v1alpha1.EtcdCluster) { w.o.Split.Targets = nil }, targetMissingReason, "roomy", false, false},
+		"the target is deleted": {func(w *world, _ *v1alpha1.EtcdCluster) { w.o.Split.Targets = nil }, datastore.TargetMissingReason, "roomy", false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := servingWorld(1)

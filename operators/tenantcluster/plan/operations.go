@@ -14,8 +14,8 @@ import (
 // running returns the operations that are under way on a tenant and on any of its etcds.
 func running(o Observed) disruption.Running {
 	clusters := slices.Collect(maps.Values(o.Split.Targets))
-	for _, view := range allEtcds(o) {
-		clusters = append(clusters, ownEtcdCluster(view))
+	for _, e := range allEtcds(o) {
+		clusters = append(clusters, e.Own())
 	}
 	r := disruption.Of(o.Tenant, clusters...)
 	for _, m := range o.Split.Migrations { // A new migration may not have claimed its EtcdClusters yet.
@@ -62,38 +62,4 @@ func withPermittedHibernation(o Observed) Observed {
 	}
 	o.Tenant = &t
 	return o
-}
-
-// rolloutStep is the next step in replacing the outdated pods of an etcd.
-func rolloutStep(o Observed) disruption.Step {
-	r := disruption.Of(o.Tenant, ownEtcdCluster(o))
-	if shouldSleep(o) {
-		r = r.With(disruption.Hibernation, "the tenant's hibernation")
-	}
-	return r.Next(disruption.Rollout, members(o))
-}
-
-func restart(o Observed) *Restart {
-	step := rolloutStep(o)
-	i := slices.IndexFunc(o.Pods, func(p Pod) bool { return p.Name == step.Restart })
-	if step.Restart == "" || i < 0 {
-		return nil
-	}
-	return &Restart{Pod: step.Restart, UID: o.Pods[i].UID, MoveLeader: step.MoveLeader, Reason: "its pod template changed"}
-}
-
-// MayRestartMember reports whether an etcd pod may be deleted without getting in the way of another operation. A broken
-// member serves no clients, and may need a new pod to finish joining. The cluster may be nil.
-func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken bool) bool {
-	m := disruption.Member{Name: Etcd, Outdated: true, Broken: broken}
-	return c == nil || c.Spec.Tenant == nil || disruption.Of(t, c).Next(disruption.Rollout, []disruption.Member{m}).Wait == ""
-}
-
-func members(o Observed) []disruption.Member { return etcdOf(o).Members(EtcdReplicas(o), o.EtcdHash) }
-
-// predatesCA reports whether a member has been ready since before one of etcd's CAs was generated. etcd reads its CAs
-// only at startup, so the member rejects the operator or every restarted peer, and a rollout cannot wait for its health.
-func predatesCA(o Observed, pod Pod) bool {
-	return pod.Ready && !pod.Since.IsZero() &&
-		(pod.Since.Before(o.Credentials[EtcdClientCA].NotBefore) || pod.Since.Before(o.Credentials[EtcdPeerCA].NotBefore))
 }

@@ -54,17 +54,9 @@ type Observed struct {
 	PullSecrets map[string]*corev1.Secret
 	// UnusedPullSecrets are the copies that no pod refers to.
 	UnusedPullSecrets []string
-	// PreflightRefusal is why admission refuses the preflight pod. The caller finds it by a dry run, and decides again.
-	PreflightRefusal string
 
 	// EtcdCluster is the EtcdCluster with the tenant's name, of whatever mode; nil if there is none.
 	EtcdCluster *v1alpha1.EtcdCluster
-	// EtcdPods are the members' pods, as the rollback needs them.
-	EtcdPods []etcdset.Pod
-	// BootstrapExists is true while the ConfigMap exists that lets empty members form a cluster.
-	BootstrapExists bool
-	// Claims are etcd's PersistentVolumeClaims; nil if they were not read, because all members are ready.
-	Claims *Claims
 	// Copies are the places from which a missing CA or signing key can be restored, in the order of preference.
 	Copies []CredentialCopy
 	// NamespaceMissing is true if Locate has placed the tenant in a namespace that does not exist yet.
@@ -87,18 +79,38 @@ type Observed struct {
 	Upgrade       UpgradeState
 	Extra         ExtraState
 
+	// Only Decide reads these, and Function.Members. PreflightRefusal is why admission refuses Plan.Preflight.
+	EtcdPods         []etcdset.Pod
+	BootstrapExists  bool
+	Claims           *Claims
+	PreflightRefusal string
+
+	source          string // etcdset.SourceDigest of the stored tenant
 	schedule        scheduleState
 	hibernationWait string // why spec.hibernate does not apply yet
 }
 
-// Claims summarizes etcd's PersistentVolumeClaims.
-type Claims = etcdset.Claims
+// ObservedEtcd is for a dedicated etcd what Observed has for the main one.
+type ObservedEtcd struct {
+	// Found is true if an object shows that the tenant has had this etcd.
+	Found bool
+
+	StatefulSet StatefulSet
+	Hash        string
+	Cluster     *v1alpha1.EtcdCluster
+
+	// Only Decide reads these.
+	Pods            []etcdset.Pod
+	BootstrapExists bool
+	Claims          *Claims
+	Members         []Member
+}
 
 // StatefulSet is the state of etcd's StatefulSet; the zero value if there is none.
 type StatefulSet struct {
-	Version       string // of the template
-	StartDigest   string // of the template
-	CreateFailure CreateFailure
+	Version       string        // of the template
+	StartDigest   string        // of the template
+	CreateFailure CreateFailure // only for Decide
 
 	Spec    *appsv1.StatefulSetSpec
 	History etcdset.History
@@ -133,23 +145,11 @@ type Function struct {
 	Controller string        // why the controller manager does not work; empty if its lease is fresh
 	Scheduler  string        // why the scheduler does not work; empty if its lease is fresh
 	Prober     string        // why granting the cluster-scaler's prober access failed, if it did
-	Members    []Member      // etcd's own view
+	Members    []Member      // only for Decide
 	Took       time.Duration // of write, read and watch together
 
 	NoDefaultRoles bool // the ClusterRoles that API servers create at their start are missing
 	Findings       finding.Set
-}
-
-// Member is the status that an etcd member reports.
-type Member struct {
-	Pod     string
-	Healthy bool // it answers and has a leader
-	Leader  bool
-	Alarm   string // such as NOSPACE; etcd raises it for the whole cluster
-	DBSize  int64  // bytes
-
-	ClusterID uint64
-	Revision  int64
 }
 
 // Plan is what to do.
@@ -160,8 +160,6 @@ type Plan struct {
 	Objects   []metav1.Object // objects to apply, in order
 	Unwanted  []metav1.Object // objects to delete
 	Endpoint  *v1alpha1.Endpoint
-	Restart   *Restart
-	Preflight *Preflight
 	Status    v1alpha1.TenantClusterStatus
 	Recheck   time.Duration // when to requeue
 
@@ -169,12 +167,8 @@ type Plan struct {
 	Record *Record
 	// CreateNamespace is true if the first of Objects, the namespace, is to be created and not only repaired.
 	CreateNamespace bool
-	// Bootstrap is applied before Objects, and only if an uncached read confirms that the tenant has no identity.
-	Bootstrap *corev1.ConfigMap
-	// EndBootstrap deletes that ConfigMap.
-	EndBootstrap bool
-	// EtcdCluster is to be created.
-	EtcdCluster *v1alpha1.EtcdCluster
+	// EtcdClusters are to be created, or if they have a UID, to get their spec.tenant.workloadDigest. That follows Objects.
+	EtcdClusters []*v1alpha1.EtcdCluster
 	// WriteBundle is true if the CAs and the signing key are complete and may be copied to the credentials bundle.
 	WriteBundle bool
 	// DiscardRestored deletes the Secret with restored credentials, once Issue has succeeded.
@@ -183,7 +177,6 @@ type Plan struct {
 	RestoreRoles finding.Restart
 
 	// The actions for the optional parts.
-	DedicatedEtcd DedicatedEtcdSteps
 	Split         SplitSteps
 	Configuration ConfigurationSteps
 	Rotation      RotationSteps
@@ -191,12 +184,15 @@ type Plan struct {
 	APIGateway    APIGatewaySteps
 	Upgrade       UpgradeSteps
 	Hibernation   HibernationSteps
-}
 
-// Restart replaces one etcd pod.
-type Restart struct {
-	Pod        string
-	UID        string // of the pod that was seen
-	MoveLeader bool   // the member leads: another has to take over first
-	Reason     string
+	// Only Decide sets these: an EtcdCluster to create, the ConfigMap that lets a new etcd start empty or its deletion,
+	// and the next step of a rollout. Unplaced also sets EtcdCluster.
+	EtcdCluster   *v1alpha1.EtcdCluster
+	Bootstrap     *corev1.ConfigMap
+	EndBootstrap  bool
+	Restart       *Restart
+	Preflight     *Preflight
+	DedicatedEtcd DedicatedEtcdSteps
+
+	etcds map[v1alpha1.DedicatedResource]etcdset.Spec // nil if the workloads were not observed
 }

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -29,6 +28,7 @@ const HashAnnotation = etcdset.HashAnnotation
 type program struct {
 	component string
 	name      string // of its workload and container; the component, except for a dedicated etcd
+	sizedAs   string // the name, also where a dedicated etcd is rendered under that of the main one
 	version   string
 	secrets   []string // mounted below pkiFolder
 	config    string   // ConfigMap mounted at confFolder
@@ -48,14 +48,14 @@ type probes struct {
 func programOf(o Observed, component string) program {
 	p := map[string]func(Observed) program{
 		Etcd: etcdProgram, APIServer: apiServerProgram, ControllerManager: controllerProgram, Scheduler: schedulerProgram,
-	}[component](o)
-	p.name = cmp.Or(p.name, component)
+	}[kindOf(component)](o)
+	p.name, p.sizedAs = component, component
 	return p
 }
 
 func etcdProgram(o Observed) program {
 	return program{
-		component: Etcd, name: EtcdNames(o).Name, version: o.Tenant.Spec.Etcd.Version, secrets: []string{credential.EtcdServer, credential.EtcdPeer}, data: true, grace: 30,
+		component: Etcd, version: o.Tenant.Spec.Etcd.Version, secrets: []string{credential.EtcdServer, credential.EtcdPeer}, data: true, grace: 30,
 		ports: etcdset.Ports,
 		probe: probes{tenant.MetricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
 	}
@@ -105,16 +105,17 @@ func followers(o Observed) string {
 // templateAt is the pod template of a component in a revision, with its hash. A dedicated etcd has the hash that it
 // would have under the main one's name.
 func templateAt(o Observed, c Config, component string, r revision) (corev1.PodTemplateSpec, error) {
-	t, err := unhashedTemplate(o, c, component, r)
+	p := programOf(o, component)
+	t, err := unhashedTemplate(o, c, p, r)
 	hashed := t
-	if err == nil && o.DedicatedEtcd.viewed != "" {
-		o.DedicatedEtcd.viewed = ""
-		hashed, err = unhashedTemplate(o, c, component, r)
+	if err == nil && p.name != p.component {
+		p.name = p.component
+		hashed, err = unhashedTemplate(o, c, p, r)
 	}
 	if err != nil {
 		return t, err
 	}
-	t.Annotations[HashAnnotation] = hashTemplate(o, hashed, programOf(o, component).secrets)
+	t.Annotations[HashAnnotation] = hashTemplate(o, hashed, p.secrets)
 	return t, nil
 }
 
@@ -125,8 +126,8 @@ func hashTemplate(o Observed, t corev1.PodTemplateSpec, secrets []string) string
 	return hex.EncodeToString(sum[:8])
 }
 
-func unhashedTemplate(o Observed, c Config, component string, r revision) (corev1.PodTemplateSpec, error) {
-	p, placement := programOf(o, component), o.Tenant.Spec.Placement
+func unhashedTemplate(o Observed, c Config, p program, r revision) (corev1.PodTemplateSpec, error) {
+	component, placement := p.component, o.Tenant.Spec.Placement
 	image, err := imageOf(o.Tenant, c.Images, p)
 	if err != nil {
 		return corev1.PodTemplateSpec{}, err
@@ -148,7 +149,7 @@ func unhashedTemplate(o Observed, c Config, component string, r revision) (corev
 	}
 	if component == Etcd && r >= revisionEtcdFleet {
 		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, spread(corev1.LabelTopologyZone))
-		forbidEmptyStart(o.Tenant, &t)
+		forbidEmptyStart(o.Tenant, p.name, &t)
 	}
 	if component == Etcd && r >= revisionWorkers {
 		podspec.Avoid(&t.Spec, tenant.Selector(p.name), corev1.LabelHostname)
@@ -164,6 +165,10 @@ func unhashedTemplate(o Observed, c Config, component string, r revision) (corev
 	}
 	applyUserTuning(o.Tenant, component, &t.Spec.Containers[0])
 	return t, err
+}
+
+func forbidEmptyStart(t *v1alpha1.TenantCluster, name string, pods *corev1.PodTemplateSpec) {
+	etcdset.Cluster(etcdnames.ForTenantComponent(Namespace(t), name)).ForbidEmptyStart(&pods.Spec)
 }
 
 // VersionAnnotation on a pod template is the version of its program.
@@ -191,11 +196,11 @@ func volumes(p program) []corev1.Volume {
 func container(o Observed, c Config, p program, r revision, image string) corev1.Container {
 	size := InitialSize(o.Tenant, p.component)
 	if c.SizeInTemplate {
-		size = sizing.TemplateSize(o.Sizing, o.Tenant, p.component)
+		size = sizing.TemplateSize(o.Sizing, o.Tenant, p.sizedAs)
 	}
 	return corev1.Container{
 		Name: p.name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
-		Command: []string{p.component}, Args: argsAt(o, p.component, r), Env: environment(p, size), Ports: ports(p),
+		Command: []string{p.component}, Args: argsAt(o, p.name, r), Env: environment(p, size), Ports: ports(p),
 		Resources: size.Requirements(), ResizePolicy: inPlace, VolumeMounts: mounts(p), SecurityContext: podspec.ContainerSecurity(),
 		StartupProbe:   p.probe.get(p.probe.live, 1, p.probe.startup),
 		LivenessProbe:  p.probe.get(p.probe.live, 10, p.probe.failing),

@@ -37,11 +37,11 @@ func quotaFault(o Observed) tenant.Fault {
 			"that size, and spec.etcd.storage.size is %s; raise it, or lower --%s in spec.etcd.extraArgs",
 			binaryBytes(quota), t.Spec.Preset, &volume, config.QuotaFlag))
 	}
-	for _, m := range o.Function.Members {
-		if m.DBSize >= quota && quota < deployedQuota(o) {
+	for _, m := range mainEtcd(o).Status().Members {
+		if m.DBSizeBytes >= quota && quota < deployedQuota(o) {
 			return tenant.Stall(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota is not lowered to %s, because %s has "+
 				"%d MiB of data and would refuse writes; keep the preset, or set --%s in spec.etcd.extraArgs",
-				binaryBytes(quota), m.Pod, m.DBSize>>20, config.QuotaFlag))
+				binaryBytes(quota), m.Name, m.DBSizeBytes>>20, config.QuotaFlag))
 		}
 	}
 	return tenant.Fault{}

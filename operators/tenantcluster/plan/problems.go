@@ -19,42 +19,43 @@ type CreateFailure struct {
 	Since   time.Time
 }
 
-// isRefusal is false while the StatefulSet controller waits for a member's old claim to go, as in any replacement.
-func (f CreateFailure) isRefusal() bool {
-	return f.Message != "" && !strings.HasSuffix(f.Message, " is being deleted")
+// controlPlaneStartFault goes through the components in starting order, so it finds the root cause. Nothing can start
+// while etcd is stopped.
+func controlPlaneStartFault(o Observed) (first tenant.Fault) {
+	if restoreLock(o) == nil {
+		for _, component := range Components {
+			first = cmp.Or(first, startFault(o, component))
+		}
+	}
+	return first
 }
 
-// startFault is the first problem that needs a user. Components are in starting order, so it is the root cause.
-// A refused size explains a refused pod or a lack of memory, but must not hide any other problem.
-func startFault(o Observed) tenant.Fault {
-	if restoreLock(o) != nil { // Nothing can start while etcd is stopped.
-		return tenant.Fault{}
-	}
-	for _, component := range Components {
-		for _, p := range problems(o, component) {
-			if !p.NeedsUser(o.Now) {
-				continue
-			}
-			own := tenant.Stall(p.Reason, p.Cause+"; "+p.Remedy)
-			if p.Capacity || p.Reason == v1alpha1.FailedCreateReason {
-				return cmp.Or(sizing.Refusal(o.Sizing), own)
-			}
-			return own
+// startFault is the first problem that needs a user. A refused size explains a refused pod or a lack of memory, but must
+// not hide any other problem.
+func startFault(o Observed, component string) tenant.Fault {
+	for _, p := range problems(o, component) {
+		if !p.NeedsUser(o.Now) {
+			continue
 		}
+		own := tenant.Stall(p.Reason, p.Cause+"; "+p.Remedy)
+		if p.Capacity || p.Reason == v1alpha1.FailedCreateReason {
+			return cmp.Or(sizing.Refusal(o.Sizing), own)
+		}
+		return own
 	}
 	return tenant.Fault{}
 }
 
 // problems lists what keeps pods of a component from starting. A crash is left out if a missing dependency explains it.
 func problems(o Observed, component string) (all []podstate.Problem) {
-	if f := createFailure(o, component); f.isRefusal() {
+	if f := createFailure(o, component); f.Message != "" {
 		all = append(all, podstate.Problem{
 			Reason: v1alpha1.FailedCreateReason, Cause: component + " cannot create a pod: " + f.Message,
 			Remedy: podstate.AdmissionRemedy(f.Message), Since: f.Since,
 		})
 	}
 	for _, pod := range activePods(o, component) {
-		p, failing := podstate.ProblemOf(pod, component)
+		p, failing := podstate.ProblemOf(pod, kindOf(component))
 		if !failing {
 			p, failing = readinessProblem(o, pod)
 		}
@@ -81,7 +82,7 @@ func pendingCrashLoop(o Observed, components []string) string {
 // only be slow, so it gets as much time as a pod that lacks capacity.
 func readinessProblem(o Observed, pod Pod) (podstate.Problem, bool) {
 	olderWorks := slices.ContainsFunc(activePods(o, pod.Component), func(p Pod) bool { return p.Ready && p.Hash != pod.Hash })
-	updated := pod.Component != Etcd && pod.Hash == o.Deployments[pod.Component].Hash // etcd is rolled back instead.
+	updated := !IsEtcd(pod.Component) && pod.Hash == o.Deployments[pod.Component].Hash // etcd is rolled back instead.
 	return podstate.Problem{
 		Reason: v1alpha1.NeverReadyReason, Cause: pod.Name + ": " + pod.Why, Since: pod.Since, Capacity: true,
 		Remedy: "the previous pods keep serving; check the last change of the spec, and the pod's events and logs",
@@ -89,8 +90,8 @@ func readinessProblem(o Observed, pod Pod) (podstate.Problem, bool) {
 }
 
 func createFailure(o Observed, component string) CreateFailure {
-	if component == Etcd {
-		return o.Etcd.CreateFailure
+	if e, isEtcd := etcdComponent(o, component); isEtcd && e.Workload().Reason == v1alpha1.FailedCreateReason {
+		return CreateFailure{Message: e.Workload().Message, Since: e.Workload().LastTransitionTime.Time}
 	}
 	return o.Deployments[component].CreateFailure
 }
@@ -106,12 +107,12 @@ func activePods(o Observed, component string) []Pod {
 
 // dependencyReady reports whether what a component needs in order to start has been ready since the given time.
 func dependencyReady(o Observed, component string, since time.Time) bool {
-	if component == Etcd {
+	if IsEtcd(component) {
 		return true
 	}
 	dependency, needed := APIServer, int32(1)
 	if component == APIServer {
-		dependency, needed = Etcd, quorum(o)
+		dependency, needed = Etcd, mainEtcd(o).Quorum()
 	}
 	for _, pod := range activePods(o, dependency) {
 		if pod.Ready && !pod.Since.After(since) {

@@ -14,7 +14,7 @@ func atRest(o Observed, p Plan) bool {
 	healthy := is(v1alpha1.ReadyCondition) && is(v1alpha1.SizeAppliedCondition) &&
 		!slices.ContainsFunc([]string{v1alpha1.ReconcilingCondition, v1alpha1.StalledCondition, v1alpha1.RollingOutCondition}, is)
 	// A check leaves the members to the EtcdCluster's controller.
-	membersWatched := tenant.IsTrue(etcdClusterStatus(o).Conditions, v1alpha1.ReadyCondition)
+	membersWatched := tenant.IsTrue(mainEtcd(o).Status().Conditions, v1alpha1.ReadyCondition)
 	return healthy && membersWatched && podsSettled(o) && !hasOperation(o, p) && o.Workers.RoutesUnavailable == ""
 }
 
@@ -26,6 +26,6 @@ func podsSettled(o Observed) bool {
 
 func hasOperation(o Observed, p Plan) bool {
 	rotating := slices.ContainsFunc(p.Status.Rotations, func(r v1alpha1.RotationStatus) bool { return r.Phase != v1alpha1.RotationCompleted })
-	return rotating || p.Status.Upgrade.Pending() || p.Preflight != nil || p.Restart != nil || len(o.Split.Migrations) > 0 ||
+	return rotating || p.Status.Upgrade.Pending() || len(o.Split.Migrations) > 0 ||
 		p.Status.Hibernation != nil || o.hibernationWait != ""
 }

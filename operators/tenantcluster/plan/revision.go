@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
@@ -45,8 +46,9 @@ const outageBeforeUpgrade = 5 * time.Minute
 // template returns the pod template that a component should have. As long as an older revision still renders the
 // deployed template, which its hash tells, that one is kept. Any change that replaces the pods anyway brings the latest.
 func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
-	wantsLatest := slices.Contains(o.Upgrade.latestTemplates, component) || cannotStart(o, component)
-	if deployed := deployedHash(o, component); deployed != "" && !wantsLatest {
+	wantsLatest := slices.Contains(o.Upgrade.latestTemplates, kindOf(component)) || cannotStart(o, component)
+	latest, err := templateAt(o, c, component, latestRevision)
+	if deployed := deployedHash(o, component); deployed != "" && deployed != latest.Annotations[HashAnnotation] && !wantsLatest {
 		kept, last := withDeployedSidecars(o, c, component)
 		for r := revisionInitial; r <= last; r++ {
 			if t, found := releasedTemplate(o, kept.at(r), component, r, deployed); found {
@@ -54,7 +56,7 @@ func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, e
 			}
 		}
 	}
-	return templateAt(o, c, component, latestRevision)
+	return latest, err
 }
 
 // withDeployedSidecars keeps the images that a release of Metapilot changes, like an older revision. It also returns the
@@ -77,7 +79,7 @@ func withDeployedSidecars(o Observed, c Config, component string) (_ Config, las
 // number of members at creation, 1 or 3, which may have changed since. Its template is also protected against an empty
 // start without a new hash: running pods stay, and every pod that is created from now on is protected.
 func releasedTemplate(o Observed, c Config, component string, r revision, hash string) (corev1.PodTemplateSpec, bool) {
-	if component != Etcd || r >= revisionEtcdFleet {
+	if !IsEtcd(component) || r >= revisionEtcdFleet {
 		t, err := templateAt(o, c, component, r)
 		return t, err == nil && t.Annotations[HashAnnotation] == hash
 	}
@@ -85,8 +87,8 @@ func releasedTemplate(o Observed, c Config, component string, r revision, hash s
 	o.Tenant = &copied
 	for _, members := range []int32{1, 3} {
 		copied.Spec.Etcd.Members = members
-		if t, err := templateAt(o, c, Etcd, r); err == nil && t.Annotations[HashAnnotation] == hash {
-			forbidEmptyStart(&copied, &t)
+		if t, err := templateAt(o, c, component, r); err == nil && t.Annotations[HashAnnotation] == hash {
+			forbidEmptyStart(&copied, component, &t)
 			return t, true
 		}
 	}
@@ -104,8 +106,8 @@ func (c Config) at(r revision) Config {
 // deployedHash is the hash of the workload's template or, if the workload was deleted, that of a pod it left behind.
 func deployedHash(o Observed, component string) string {
 	hash := o.Deployments[component].Hash
-	if component == Etcd {
-		hash = o.EtcdHash
+	if resource, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
+		hash = observedEtcd(o, resource).Hash
 	}
 	if pods := activePods(o, component); hash == "" && len(pods) > 0 {
 		return pods[0].Hash

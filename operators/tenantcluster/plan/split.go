@@ -10,6 +10,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -38,7 +40,7 @@ type SplitSteps struct {
 	// Create is to be created. Update are those whose spec is to be replaced.
 	Create *v1alpha1.EtcdMigration
 	Update []*v1alpha1.EtcdMigration
-	// Remove are the etcds to delete, with their volumes and EtcdMigrations.
+	// Remove are the etcds of which everything that is left has to be deleted, with their EtcdMigrations.
 	Remove []v1alpha1.DedicatedResource
 
 	// records are stored besides those of the etcds that this plan renders.
@@ -76,7 +78,7 @@ func advanceSplit(o Observed, s v1alpha1.DedicatedEtcdStatus) v1alpha1.Dedicated
 		s.Moved, s.Routed = true, m == nil || m.Finished() || m.Status.Phase == v1alpha1.MigrationCleaningUp
 	}
 	// API servers that start without the gateway, as in a rebuilt tenant, must not look in the main etcd.
-	s.Routed = s.Routed || s.Moved && !usesEtcdGateway(o)
+	s.Routed = s.Routed || s.Moved && !mainEtcd(o).UsesGateway()
 	s.Removing = !s.Routed && !s.Moved && mayRemove(o, s.Resource)
 	return s
 }
@@ -84,17 +86,12 @@ func advanceSplit(o Observed, s v1alpha1.DedicatedEtcdStatus) v1alpha1.Dedicated
 // mayRemove waits until the gateway reports that it does not connect to the etcd. The lack of a route is not enough,
 // because routes are reported after they take effect, and not at all by an EtcdCluster that has just been recreated.
 func mayRemove(o Observed, resource v1alpha1.DedicatedResource) bool {
-	gateway := etcdGatewayStatusOf(o)
-	unreported := usesEtcdGateway(o) && gateway.ConfigVersion == 0
+	gateway := mainEtcd(o).GatewayStatus()
+	unreported := mainEtcd(o).UsesGateway() && gateway.ConfigVersion == 0
 	connected := slices.ContainsFunc(gateway.Backends, func(b v1alpha1.EtcdGatewayBackend) bool {
 		return b.Cluster == resource.ClusterName(o.Tenant.Name)
 	})
-	return isDropped(o.Tenant, resource) && isSettled(o.Split.Migrations[resource]) && !unreported && !connected
-}
-
-// isDropped is false without spec.etcd.dedicated, which keeps the etcds that the tenant has.
-func isDropped(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
-	return t.Spec.Etcd.Dedicated != nil && !slices.Contains(t.Spec.Etcd.Dedicated, resource)
+	return datastore.IsDropped(o.Tenant, resource) && isSettled(o.Split.Migrations[resource]) && !unreported && !connected
 }
 
 // isSettled reports whether a migration, which may be nil, has left the data in its source for good.
@@ -109,27 +106,36 @@ func isActive(m *v1alpha1.EtcdMigration) bool {
 
 func planSplits(o Observed, r disruption.Running, p *Plan) (first tenant.Fault) {
 	for _, s := range o.Split.removing {
-		if hasLeftovers(o, s.Resource) {
-			p.Split.Remove, p.Split.records = append(p.Split.Remove, s.Resource), append(p.Split.records, s)
-		}
+		planRemoval(o, s, p)
 	}
-	for _, view := range dedicatedViews(o) {
-		if m := o.Split.Migrations[view.DedicatedEtcd.viewed]; m != nil {
+	for _, e := range allEtcds(o)[1:] {
+		if m := o.Split.Migrations[e.Resource]; m != nil {
 			first = cmp.Or(first, followSplit(o.Tenant, m, p))
-		} else if p.Split.Create == nil && mayStartSplit(o, view) {
+		} else if p.Split.Create == nil && mayStartSplit(e) {
 			p.Split.wait = r.Wait(disruption.Split)
 			if p.Split.wait == "" {
-				p.Split.Create = newSplit(o, view.DedicatedEtcd.viewed)
+				p.Split.Create = newSplit(o, e.Resource)
 			}
 		}
 	}
 	return cmp.Or(first, addSplitRecords(o, p))
 }
 
-func hasLeftovers(o Observed, resource v1alpha1.DedicatedResource) bool {
-	seen := o.DedicatedEtcd.Clusters[resource]
-	return seen.Found || len(seen.Pods) > 0 || seen.Claims == nil || seen.Claims.Count > 0 ||
-		ownsEtcdCluster(EtcdView(o, resource)) || o.Split.Migrations[resource] != nil
+// planRemoval has the EtcdCluster delete its members and volumes first. The record stays while anything is left.
+func planRemoval(o Observed, record v1alpha1.DedicatedEtcdStatus, p *Plan) {
+	e := etcdOf(o, record.Resource)
+	hasObjects := e.Own() != nil || e.Cluster == nil && o.DedicatedEtcd.Clusters[e.Resource].Found
+	if !hasObjects && o.Split.Migrations[e.Resource] == nil {
+		return
+	}
+	p.Split.records = append(p.Split.records, record)
+	if hasObjects && e.Workload().Reason != etcdset.DeletedReason {
+		s := e.Spec()
+		s.Delete = true
+		p.request(o, e, s)
+	} else {
+		p.Split.Remove = append(p.Split.Remove, e.Resource)
+	}
 }
 
 func maySplit(t *v1alpha1.TenantCluster) bool {
@@ -156,16 +162,15 @@ func addSplitRecords(o Observed, p *Plan) tenant.Fault {
 	return tenant.Fault{}
 }
 
-func mayStartSplit(o, view Observed) bool {
-	s := o.Tenant.DedicatedEtcdStatus(view.DedicatedEtcd.viewed)
-	return !s.Routed && !s.Moved && s.Initialized && !view.BootstrapExists && ownsEtcdCluster(view) &&
-		!isDropped(o.Tenant, s.Resource) && maySplit(o.Tenant)
+func mayStartSplit(e datastore.Etcd) bool {
+	s := e.Tenant.DedicatedEtcdStatus(e.Resource)
+	return !s.Routed && !s.Moved && e.Status().Bootstrapped && !datastore.IsDropped(e.Tenant, s.Resource) && maySplit(e.Tenant)
 }
 
 // newSplit copies from the cluster that has the main etcd's data, which is the target of a migration if there was one.
 func newSplit(o Observed, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
 	t := o.Tenant
-	name, source := resource.ClusterName(t.Name), cmp.Or(servedBy(o), t.Name)
+	name, source := resource.ClusterName(t.Name), cmp.Or(mainEtcd(o).ServedBy(), t.Name)
 	return &v1alpha1.EtcdMigration{
 		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: name, Labels: Labels(t), OwnerReferences: []metav1.OwnerReference{{
 			APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: t.Name, UID: t.UID,
@@ -183,7 +188,7 @@ func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) 
 	if t.DedicatedEtcdStatus(resource).Routed {
 		return tenant.Fault{}
 	}
-	dropped := isDropped(t, resource)
+	dropped := datastore.IsDropped(t, resource)
 	if !m.Finished() {
 		next := m.DeepCopy()
 		next.Spec.Rollback, next.Spec.Soak = m.Spec.Rollback || dropped, cmp.Or(t.Spec.Etcd.SplitSoak, m.Spec.Soak)
@@ -198,11 +203,4 @@ func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) 
 	ready := cmp.Or(tenant.FindCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
 	return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
 		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message))
-}
-
-// hasMovedData reports whether an etcd's gateway routes keys to another cluster, so that no client may go around it.
-func hasMovedData(view Observed) bool {
-	return slices.ContainsFunc(etcdGatewayStatusOf(view).Routes, func(r v1alpha1.EtcdGatewayRoute) bool {
-		return r.Cluster != etcdClusterName(view)
-	})
 }

@@ -23,10 +23,10 @@ func splitting(phase string, moved bool) *world {
 	for _, kind := range servingConditions {
 		t.Status.Conditions = append(t.Status.Conditions, tenant.ConditionTrue(kind, "Serving", ""))
 	}
-	w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: t})
+	w.o.EtcdCluster = newEtcdCluster(t, "")
 	w.o.EtcdCluster.Status.Gateway = &v1alpha1.EtcdGatewayStatus{}
 	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{
-		"pods": {Found: true, Cluster: missingEtcdCluster(EtcdView(w.o, "pods"))},
+		"pods": {Found: true, Cluster: newEtcdCluster(t, "pods")},
 	}
 	if moved {
 		w.o.EtcdCluster.Status.Gateway.Routes = []v1alpha1.EtcdGatewayRoute{{Prefix: "/registry/pods/", Cluster: "demo-pods"}}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
@@ -27,7 +27,7 @@ func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus
 		ObservedGeneration: t.Generation, Namespace: p.Namespace, Version: t.Status.Version,
 		Replicas: o.Deployments[APIServer].Total, ReadyReplicas: o.Deployments[APIServer].Ready,
 		Selector: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: tenant.Selector(APIServer)}),
-		Etcd:     etcdStatus(o), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
+		Etcd:     mainEtcd(o).Summary(), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
 		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizing.Status(t, ComponentsOf(t)), o.Sizing.Auxiliary...),
 		Certificates: credential.CertificateStatus(credentialsOf(o)), APIGateway: apiGatewayStatus(o), Workers: t.Status.Workers,
 		Idle:       t.Status.Idle,
@@ -53,11 +53,14 @@ func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus
 
 // withOptionalParts fills in their fields, and adds to the desired conditions.
 func withOptionalParts(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
-	desired = dedicatedStatus(o, p, s, desired)
+	s.DedicatedEtcds = slices.Clone(o.Tenant.Status.DedicatedEtcds)
+	for i, e := range plannedEtcds(o, p)[1:] {
+		s.DedicatedEtcds[i].EtcdStatus = e.Summary()
+	}
 	s.DedicatedEtcds = append(s.DedicatedEtcds, p.Split.records...)
 	desired = configurationStatus(o, desired)
 	desired = rotation.Status(rotationsOf(o), s, desired)
-	desired = etcdGatewayStatus(o, expose.WithExposed(exposureOf(o), desired))
+	desired = append(expose.WithExposed(exposureOf(o), desired), datastore.GatewayConditions(allEtcds(o))...)
 	// Each of the following replaces the message of Reconciling, so the last one that applies is reported.
 	if p.Split.wait != "" && tenant.IsTrue(desired, v1alpha1.ReadyCondition) {
 		desired = reconciling(desired, "SplitWaiting", "the split is "+p.Split.wait)
@@ -66,30 +69,38 @@ func withOptionalParts(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desi
 	return startQueueStatus(o, hibernationStatus(o, p, s, desired))
 }
 
-func etcdStatus(o Observed) v1alpha1.EtcdStatus {
-	healthy, leader := 0, ""
-	for _, m := range o.Function.Members {
-		if m.Healthy {
-			healthy++
+// plannedEtcds leaves out the dedicated etcds of a tenant whose namespace was not observed. Their records stay.
+func plannedEtcds(o Observed, p Plan) []datastore.Etcd {
+	if p.etcds == nil {
+		return []datastore.Etcd{mainEtcd(o)}
+	}
+	return allEtcds(o)
+}
+
+// etcdConditions returns EtcdClusterHealthy and Available for the first etcd that makes them false.
+func etcdConditions(o Observed, all []datastore.Etcd) (healthy, usable metav1.Condition) {
+	blamesEtcd := func(c metav1.Condition) bool {
+		return slices.Contains([]string{
+			v1alpha1.EtcdRestoringReason, v1alpha1.DataLostReason, v1alpha1.WaitingForRestoreReason, etcdNotReadyReason,
+		}, c.Reason)
+	}
+	healthy, usable = etcdHealthy(o, all[0]), available(o, all[0])
+	for _, e := range all[1:] {
+		if c := etcdHealthy(o, e); c.Status != metav1.ConditionTrue && healthy.Status == metav1.ConditionTrue {
+			healthy = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
 		}
-		if m.Leader {
-			leader = m.Pod
+		if c := available(o, e); e.Routed() && blamesEtcd(c) && !blamesEtcd(usable) {
+			usable = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
 		}
 	}
-	outdated := slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated })
-	members := o.Tenant.Spec.Etcd.Members
-	return v1alpha1.EtcdStatus{
-		Version: cmp.Or(o.Etcd.Version, o.Tenant.Status.Etcd.Version),
-		Members: members, ReadyMembers: fmt.Sprintf("%d/%d", healthy, members), Leader: leader,
-		MembersInUse: membersInUse(o), Identity: etcdIdentityCopy(o), RollingOut: outdated, ServedBy: servedBy(o),
-	}
+	return healthy, usable
 }
 
 // conditionsOf returns all conditions of a tenant. wrong is what stalls it, if anything.
 func conditionsOf(o Observed, p Plan, wrong tenant.Fault) []metav1.Condition {
+	healthy, usable := etcdConditions(o, plannedEtcds(o, p))
 	parts := []metav1.Condition{
-		certificates(o, p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
-		sizeApplied(o), rollingOut(o, p),
+		certificates(o, p), healthy, usable, componentsHealthy(o), kubeconfigReady(o, p), sizeApplied(o), rollingOut(o, p),
 	}
 	parts = slices.Concat(parts, proberAdmitted(o), findingConditions(o), etcdFeaturesHealthy(o), extraConditions(o))
 	return append(parts, summarize(o, parts, wrong)...)
@@ -116,42 +127,33 @@ func certificates(o Observed, p Plan) metav1.Condition {
 	return tenant.ConditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates are valid")
 }
 
-func etcdHealthy(o Observed) metav1.Condition {
-	if movedTo(o) != "" {
-		return targetHealthy(o)
-	}
-	wanted, count := int(o.Tenant.Spec.Etcd.Members), etcdStatus(o).ReadyMembers
-	var unhealthy []string
-	alarm := ""
-	for _, m := range o.Function.Members {
-		if !m.Healthy {
-			unhealthy = append(unhealthy, m.Pod)
-		}
-		alarm = cmp.Or(alarm, m.Alarm)
-	}
-	switch {
-	case len(o.Function.Members) == 0:
-		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
-	case alarm != "":
-		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd has an active alarm: "+alarm)
-	case len(o.Function.Members)-len(unhealthy) < wanted:
-		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown",
-			fmt.Sprintf("%s members are healthy; unhealthy: %s", count, strings.Join(unhealthy, ", ")))
-	}
-	return tenant.ConditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", count+" members are healthy")
+func etcdHealthy(o Observed, e datastore.Etcd) metav1.Condition {
+	return e.Healthy(notReady(o, e.Name()))
 }
 
-func available(o Observed) metav1.Condition {
+const etcdNotReadyReason = "EtcdNotReady"
+
+// available is the condition Available, as far as it depends on the API servers and on one etcd.
+func available(o Observed, e datastore.Etcd) metav1.Condition {
 	failing := !o.Function.Asked || o.Function.Fault != ""
-	lock, lost := restoreLock(o), dataLoss(o)
+	lock, lost := e.Serving().Lock, e.DataLoss()
 	switch {
 	case lock != nil:
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, v1alpha1.EtcdRestoringReason,
 			fmt.Sprintf("%s %s is replacing the data", lock.Kind, lock.Name))
 	case lost.Reason != "": // An empty etcd passes the canary.
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, lost.Reason, lost.Message)
-	case failing && movedTo(o) == "" && readyPods(o, Etcd) < quorum(o): // API servers cannot work without it
-		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
+	case failing && e.MovedTo() == "" && readyPods(o, e.Name()) < e.Quorum(): // API servers cannot work without it
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason, notReady(o, e.Name()))
+	case !failing && e.AwaitsVerification() && tenant.IsFalse(o.Tenant.Status.Conditions, v1alpha1.AvailableCondition):
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason,
+			"waiting for EtcdCluster "+e.ClusterName()+" to confirm that the members have their data")
+	}
+	return apiAvailable(o)
+}
+
+func apiAvailable(o Observed) metav1.Condition {
+	switch {
 	case !o.Function.Asked:
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
 	case o.Function.Fault != "":
@@ -235,7 +237,11 @@ func sizeApplied(o Observed) metav1.Condition {
 
 // absentPods describes the components that have fewer pods than they should.
 func absentPods(o Observed) (all []string) {
-	for _, component := range Components {
+	components := slices.Clone(Components)
+	for _, e := range allEtcds(o)[1:] {
+		components = append(components, e.Name())
+	}
+	for _, component := range components {
 		if have, want := len(activePods(o, component)), int(PodCount(o.Tenant, component)); have < want {
 			text := fmt.Sprintf("%s has %d of %d pods: %s", component, have, want, createFailure(o, component).Message)
 			all = append(all, strings.TrimSuffix(text, ": "))
@@ -247,9 +253,10 @@ func absentPods(o Observed) (all []string) {
 // rollingOut lists the components that have pods of an older template.
 func rollingOut(o Observed, p Plan) metav1.Condition {
 	var rolling []string
-	outdated := slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated || m.Ending })
-	if outdated || scaling(o) || p.Preflight != nil || templatePending(o, p, Etcd) {
-		rolling = append(rolling, Etcd)
+	for _, e := range plannedEtcds(o, p) {
+		if !e.RolledOut() || e.Scaling() || e.TemplatePending(p.etcds[e.Resource]) {
+			rolling = append(rolling, e.Name())
+		}
 	}
 	for _, component := range append([]string{APIServer}, apiClients(o)...) {
 		if !o.Deployments[component].rolled() || templatePending(o, p, component) {
@@ -265,28 +272,24 @@ func rollingOut(o Observed, p Plan) metav1.Condition {
 
 // etcdWait names what keeps an operation from restarting members that need it, as the end of a message.
 func etcdWait(o Observed, op disruption.Operation) string {
-	needed := slices.ContainsFunc(activePods(o, Etcd), func(p Pod) bool {
-		return op == disruption.Rollout && p.Hash != o.EtcdHash || op == disruption.Resize && p.Unsized != ""
-	})
-	if wait := disruption.Of(o.Tenant, ownEtcdCluster(o)).Wait(op); needed && wait != "" {
-		return "; " + wait
+	for _, e := range allEtcds(o) {
+		needed := slices.ContainsFunc(activePods(o, e.Name()), func(p Pod) bool {
+			return op == disruption.Rollout && p.Hash != e.Deployed.Hash || op == disruption.Resize && p.Unsized != ""
+		})
+		if wait := disruption.Of(o.Tenant, e.Own()).Wait(op); needed && wait != "" {
+			return "; " + wait
+		}
 	}
 	return ""
 }
 
-// templatePending reports whether the plan changes the pod template of a component's workload. Until that change has
+// templatePending reports whether the plan changes the pod template of a component's Deployment. Until that change has
 // been applied and observed, the workload's own status describes the previous template.
 func templatePending(o Observed, p Plan, component string) bool {
 	for _, object := range p.Objects {
-		switch w := object.(type) {
-		case *appsv1.StatefulSet:
-			if w.Name == component {
-				return o.EtcdHash != "" && o.EtcdHash != w.Spec.Template.Annotations[HashAnnotation]
-			}
-		case *appsv1.Deployment:
-			if d := o.Deployments[component]; w.Name == component {
-				return d.Hash != "" && d.Hash != w.Spec.Template.Annotations[HashAnnotation] || d.Replicas != *w.Spec.Replicas
-			}
+		if w, isDeployment := object.(*appsv1.Deployment); isDeployment && w.Name == component {
+			d := o.Deployments[component]
+			return d.Hash != "" && d.Hash != w.Spec.Template.Annotations[HashAnnotation] || d.Replicas != *w.Spec.Replicas
 		}
 	}
 	return false

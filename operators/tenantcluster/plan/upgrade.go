@@ -142,7 +142,7 @@ func awaitsUpgradePhase(o Observed, c Config, component string) bool {
 // upgradeMayAdvance is false while something else must be able to change the workloads.
 func upgradeMayAdvance(o Observed) bool {
 	t := o.Upgrade.requested
-	return !upgrade.Spec(t).Paused && t.Awake() && !scaling(o) && Serving(t.Status.Conditions) &&
+	return !upgrade.Spec(t).Paused && t.Awake() && !mainEtcd(o).Scaling() && Serving(t.Status.Conditions) &&
 		!tenant.IsTrue(t.Status.Conditions, v1alpha1.StalledCondition)
 }
 
@@ -176,11 +176,12 @@ func planUpgrade(o Observed, c Config, r disruption.Running, p *Plan) tenant.Fau
 	if !upgradable(o) || !o.Tenant.DeletionTimestamp.IsZero() {
 		return tenant.Fault{}
 	}
+	etcd := mainEtcd(o)
 	in := upgrade.Input{
 		Now: o.Now, Versions: versionsOf(o, c), Outdated: p.Upgrade.outdated, LatestTemplates: o.Upgrade.PolicyTemplates,
 		WaitsFor: o.Upgrade.WaitsFor, Backups: o.Upgrade.Backups, Waking: isWaking(o), Inspected: o.Upgrade.Inspected,
-		RolledOut:   map[string]bool{Etcd: !slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated || m.Ending })},
-		EtcdHealthy: !slices.ContainsFunc(members(o), func(m disruption.Member) bool { return !m.Healthy }),
+		RolledOut:   map[string]bool{Etcd: etcd.RolledOut() && !etcd.TemplatePending(p.etcds[""])},
+		EtcdHealthy: len(etcd.Unready(etcd.Replicas())) == 0,
 	}
 	for _, component := range Components[1:] {
 		in.RolledOut[component] = o.Deployments[component].rolled() && !templatePending(o, *p, component)

@@ -70,7 +70,7 @@ func checkOperations(r disruption.Running) (failed []upgrade.FailedCheck) {
 }
 
 func controlPlaneHealth(o Observed) []metav1.Condition {
-	return []metav1.Condition{available(o), componentsHealthy(o)}
+	return []metav1.Condition{available(o, mainEtcd(o)), componentsHealthy(o)}
 }
 
 func checkControlPlane(o Observed) []upgrade.FailedCheck {
@@ -83,16 +83,13 @@ func checkControlPlane(o Observed) []upgrade.FailedCheck {
 }
 
 func checkEtcd(o Observed) (failed []upgrade.FailedCheck) {
-	var size int64
-	var alarm string
-	for _, m := range o.Function.Members {
-		size, alarm = max(size, m.DBSize), cmp.Or(alarm, m.Alarm)
-	}
+	e := mainEtcd(o)
+	size, alarm := e.Space()
 	quota, unhealthy := configuredEtcdQuota(componentArgs(o, Etcd)), unhealthyEtcd(o)
-	if target := o.Split.Targets[movedTo(o)]; target != nil {
-		size, alarm, quota = targetSpace(target)
+	if e.Target != nil {
+		quota = targetQuota(e.Target)
 	}
-	if c := etcdHealthy(o); movedTo(o) != "" && c.Status != metav1.ConditionTrue && alarm == "" {
+	if c := etcdHealthy(o, e); e.MovedTo() != "" && c.Status != metav1.ConditionTrue && alarm == "" {
 		unhealthy = c.Message
 	}
 	if unhealthy != "" {
@@ -111,15 +108,11 @@ func checkEtcd(o Observed) (failed []upgrade.FailedCheck) {
 }
 
 func unhealthyEtcd(o Observed) string {
-	if scaling(o) {
+	e := mainEtcd(o)
+	if e.Scaling() {
 		return "the number of etcd members is changing"
 	}
-	var unhealthy []string
-	for _, m := range members(o) {
-		if !m.Healthy || m.Ending {
-			unhealthy = append(unhealthy, m.Name)
-		}
-	}
+	unhealthy := e.Unready(e.Replicas())
 	for _, pod := range o.Upgrade.Pods {
 		if upgrade.IsEtcdPod(pod) && pod.Component != Etcd && !pod.Ready {
 			unhealthy = append(unhealthy, "a member of "+pod.Component)
@@ -137,19 +130,16 @@ func configuredEtcdQuota(args []string) int64 {
 	return cmp.Or(max(quota, 0), config.DefaultQuota)
 }
 
-// targetSpace returns the largest database and an alarm of a migration's target. An imported one has no known quota.
-func targetSpace(target *v1alpha1.EtcdCluster) (size int64, alarm string, quota int64) {
-	for _, m := range target.Status.Members {
-		size, alarm = max(size, m.DBSizeBytes), cmp.Or(alarm, strings.Join(m.Alarms, ", "))
+// targetQuota is that of a migration's target, or 0 for an imported one.
+func targetQuota(target *v1alpha1.EtcdCluster) int64 {
+	if target.Spec.Managed == nil {
+		return 0
 	}
-	if managed := target.Spec.Managed; managed != nil {
-		var args []string
-		for _, arg := range managed.ExtraArgs {
-			args = append(args, arg.Name+"="+arg.Value)
-		}
-		quota = configuredEtcdQuota(args)
+	var args []string
+	for _, arg := range target.Spec.Managed.ExtraArgs {
+		args = append(args, arg.Name+"="+arg.Value)
 	}
-	return size, alarm, quota
+	return configuredEtcdQuota(args)
 }
 
 // checkTargetTemplates renders each component at the target version. The reasons are those of any other invalid template.

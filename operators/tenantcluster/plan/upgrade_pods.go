@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
@@ -18,6 +20,9 @@ import (
 // UpgradeCheckLabel marks a pod that runs a new image with its flags and --version, which parses them and exits. The
 // value is the component.
 const UpgradeCheckLabel = "metapilot.io/upgrade-check"
+
+// checkPodRetry is how long a pod that was evicted, or rejected by its node, stays before the next attempt.
+const checkPodRetry = 30 * time.Second
 
 var checkPodSize = Size{
 	Requests: Amounts{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")},
@@ -95,16 +100,22 @@ func wantedCheckPods(o Observed, c Config) (pods []*corev1.Pod) {
 }
 
 func upgradeCheckPod(o Observed, component string, spec corev1.PodSpec) *corev1.Pod {
-	pod := preflightPod(o, spec)
+	pod := etcdset.PreflightPod(tenant.Meta(o.Tenant, "", ""), spec, nil)
 	container := &pod.Spec.Containers[0]
 	container.Name, container.Resources = component, checkPodSize.Requirements()
 	pod.Spec.Affinity.PodAffinity = nil
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %v %v", container.Image, container.Args, spec.ImagePullSecrets,
 		spec.NodeSelector, len(spec.Tolerations)))
 	pod.Name = fmt.Sprintf("upgrade-check-%s-%x", component, sum[:4])
-	delete(pod.Labels, PreflightLabel)
 	pod.Labels[UpgradeCheckLabel] = component
 	return pod
+}
+
+func podNamed(pods []Pod, name string) (Pod, bool) {
+	if i := slices.IndexFunc(pods, func(p Pod) bool { return p.Name == name }); i >= 0 {
+		return pods[i], true
+	}
+	return Pod{}, false
 }
 
 func missingCheckPods(o Observed, c Config) []*corev1.Pod {
@@ -120,7 +131,7 @@ func planCheckPods(o Observed, c Config, p *Plan) {
 	p.Upgrade.CheckPods = missingCheckPods(o, c)
 	for _, pod := range o.Upgrade.CheckPods {
 		obsolete := !slices.ContainsFunc(wanted, func(w *corev1.Pod) bool { return w.Name == pod.Name })
-		retry := pod.Finished && !pod.Completed && o.Now.Sub(pod.Since) >= preflightRetry
+		retry := pod.Finished && !pod.Completed && o.Now.Sub(pod.Since) >= checkPodRetry
 		if !pod.Terminating && (obsolete || retry) {
 			p.Unwanted = append(p.Unwanted, &corev1.Pod{TypeMeta: tenant.TypeMeta("v1", "Pod"), ObjectMeta: tenant.Meta(o.Tenant, pod.Name, "")})
 		}

@@ -11,11 +11,11 @@ import (
 // upgrade that did not complete can be reverted.
 func versionProblem(o Observed) problem {
 	current := o.Cluster.Status.Version
-	if good := templateHistory(o).Good; good != nil && etcdflags.Minor(good.Annotations[tenantplan.VersionAnnotation]) >= etcdflags.Minor(current) {
+	if good := etcdset.ReadDeployed(o.StatefulSet).History.Good; good != nil && etcdflags.Minor(good.Annotations[tenantplan.VersionAnnotation]) >= etcdflags.Minor(current) {
 		current = good.Annotations[tenantplan.VersionAnnotation]
 	}
 	if wrong := etcdset.CheckVersionChange(current, o.Cluster.Spec.Managed.Version); wrong != "" {
-		return problem{UnsupportedVersionChangeReason, "spec.managed.version: " + wrong}
+		return problem{Reason: UnsupportedVersionChangeReason, Message: "spec.managed.version: " + wrong}
 	}
 	return problem{}
 }
@@ -27,7 +27,7 @@ func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 		Without: etcdflags.Without{HashChecks: r < revisionIntegrity, Merging: r < revisionIdle, SlowProgress: r < revisionIdle},
 	}
 	if wrong := flags.Check(); wrong != "" {
-		return nil, problem{InvalidExtraArgsReason, "spec.managed.extraArgs: " + wrong}
+		return nil, problem{Reason: InvalidExtraArgsReason, Message: "spec.managed.extraArgs: " + wrong}
 	}
 	return flags.Args(), problem{}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // UninitializedAnnotation is on the CAs of a cluster until its members have formed.
@@ -80,16 +81,16 @@ func caProblem(o Observed) problem {
 	for _, name := range CASecrets(o.Cluster) {
 		switch ca, exists := o.Certificates[name]; {
 		case !exists && o.StatefulSet == nil && awaitsRestore(o):
-			return waitingForRestore
+			return etcdset.WaitingForRestore()
 		case !exists && history(o) == "":
-			return problem{CAUnavailableReason, fmt.Sprintf(
+			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
 				"Secret %s was deleted while the cluster was starting; delete StatefulSet %s to get a new CA",
 				name, o.Cluster.Name)}
 		case !exists:
-			return problem{CAUnavailableReason, fmt.Sprintf("Secret %s is missing, and no new CA is created because %s; %s%s",
+			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf("Secret %s is missing, and no new CA is created because %s; %s%s",
 				name, history(o), remedy, o.Cluster.Name)}
 		case ca.Invalid != "":
-			return problem{CAUnavailableReason, fmt.Sprintf(
+			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
 				"Secret %s is invalid: %s; restore its keys tls.crt and tls.key", name, ca.Invalid)}
 		}
 	}

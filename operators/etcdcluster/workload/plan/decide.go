@@ -7,103 +7,81 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/drainapi"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
-// Intervals between reconciles when no event arrives.
-const (
-	// progressInterval covers what no watch reports: the health of members, and timeouts.
-	progressInterval = 3 * time.Second
-	// problemInterval notices changes to objects that are not watched.
-	problemInterval = 30 * time.Second
-	// steadyInterval is for certificate renewal and pull secrets.
-	steadyInterval = 10 * time.Minute
-)
+// steadyInterval is how often a cluster without problems is reconciled, for certificate renewal and pull secrets.
+const steadyInterval = 10 * time.Minute
 
 // Decide returns what to do for a standalone cluster.
 func Decide(o Observed, c Config) Plan {
 	var p Plan
 	if len(o.Conflicts) > 0 {
-		return p.reporting(problem{NameConflictReason, fmt.Sprintf(
+		return p.reporting(problem{Reason: NameConflictReason, Message: fmt.Sprintf(
 			"the cluster needs the names of objects that lack the label %s=%s: %s; "+
 				"give the EtcdCluster another name, or delete them if nothing uses them",
 			v1alpha1.EtcdClusterLabel, o.Cluster.Name, strings.Join(o.Conflicts, ", "))})
 	}
 	isNew := history(o) == ""
-	if !isNew {
-		p.endBootstrap(o)
+	if !isNew { // The CAs outlive the EtcdCluster, and record that it must never start empty again.
+		p.MarkInitialized = slices.DeleteFunc(CASecrets(o.Cluster), func(name string) bool { return !o.Certificates[name].Uninitialized })
 	}
 	p.Issue = missingCAs(o)
 	if isNew && o.StatefulSet == nil && len(p.Issue) > 0 {
-		return p.reporting(problem{ProgressingReason, "creating the CAs"})
+		return p.reporting(problem{Reason: ProgressingReason, Message: "creating the CAs"})
 	}
 	p.Issue = dueCertificates(o, !isNew && !o.Bootstrap)
-	noCA := caProblem(o)
-	if o.StatefulSet == nil && noCA != (problem{}) {
-		return p.reporting(noCA)
-	}
-	return p.reporting(cmp.Or(noCA, p.runWorkload(o, c, isNew)))
+	return p.reporting(p.runWorkload(o, c, isNew))
 }
 
-// runWorkload adds the workload and the next step of its rollout. With an invalid spec, an existing StatefulSet keeps
-// its template but still follows status.replicas.
+// runWorkload adds what the life cycle decides. With an invalid spec, an existing StatefulSet keeps its template but
+// still follows status.replicas.
 func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	copies, noPullSecret := pullSecretCopies(o, c)
 	desired, invalid := podTemplate(o, c)
-	if invalid = cmp.Or(invalid, noPullSecret); invalid != (problem{}) {
-		if o.StatefulSet == nil {
-			return invalid
-		}
-		desired = o.StatefulSet.Spec.Template
+	invalid = cmp.Or(invalid, noPullSecret)
+	w, noCA := workloadOf(o), caProblem(o)
+	w.HadData, w.Spec.GuardSingle = !isNew, c.GuardSinglePods
+	if invalid == (problem{}) && (o.StatefulSet != nil || noCA == problem{}) {
+		w.Spec.Template = &desired
 	}
-	preflight := p.preflight(o, desired)
-	if preflight != (problem{}) {
-		desired = o.StatefulSet.Spec.Template
+	steps := etcdset.Decide(w)
+	p.Remove, p.Restart, p.Bootstrapped = steps.Remove, steps.Restart, steps.Bootstrapped
+	if steps.StatefulSet != nil {
+		etcdset.KeepScaledResources(steps.StatefulSet, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
+		clients := etcdset.Set{Meta: OwnedMeta(o.Cluster, ClientService(o.Cluster)), Selector: selector(o.Cluster)}
+		p.Apply = slices.Concat(copies, []metav1.Object{clients.Service(false, "client")}, steps.Apply)
 	}
-	w := workloadOf(o, !isNew)
-	count := w.Replicas()
-	if w.Status.Hibernated {
-		count = 0
+	if steps.Preflight != nil {
+		p.Apply = append(p.Apply, steps.Preflight)
 	}
-	set, templates := etcdSet(o, o.Cluster.Name).Roll(etcdset.Rollout{
-		Desired: desired, History: templateHistory(o), Pods: o.Pods, Replicas: count, RetryToken: o.RetryToken, Now: o.Now,
-	}, etcdset.Claim(metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: Labels(o.Cluster)}, o.Cluster.Spec.Managed.Storage))
-	etcdset.KeepScaledResources(set, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
-	p.Apply = append(append(copies, p.Apply...), etcdSet(o, o.Cluster.Name).Service(true, "client", "peer", "metrics"),
-		etcdSet(o, ClientService(o.Cluster)).Service(false, "client"))
-	if isNew {
-		p.Apply = append(p.Apply, bootstrapConfigMap(o.Cluster, count))
-	}
-	p.Apply = append(p.Apply, set)
-	if needsBudget(o, c, count) {
-		p.Apply = append(p.Apply, etcdSet(o, o.Cluster.Name).Budget(count))
-	} else if o.Budget { // It would block every drain of the single member's node.
-		p.Remove = append(p.Remove, &policyv1.PodDisruptionBudget{ObjectMeta: OwnedMeta(o.Cluster, o.Cluster.Name)})
-	}
-	hash := set.Spec.Template.Annotations[etcdset.HashAnnotation]
-	p.Restart = nextRestart(o, w, hash)
-	return cmp.Or(invalid, rollbackProblem(templates), admissionProblem(o, hash), preflight, startProblem(o, w),
-		rolloutProblem(o, hash, templates, p.Restart))
+	return cmp.Or(noCA, invalid, withRemedy(steps.Problem), clientSecretProblem(o))
 }
 
-// needsBudget is true for a single member only while a NodeOperation can move it.
-func needsBudget(o Observed, c Config, count int32) bool {
-	return count > 1 || (count == 1 && (c.GuardSinglePods || drainapi.IsGuarded(o.Cluster)))
+// withRemedy gives all refusals of member pods the one reason that standalone clusters have for them.
+func withRemedy(p problem) problem {
+	if p.Reason != v1alpha1.FailedCreateReason && p.Reason != etcdset.ReplacementRefusedReason {
+		return p
+	}
+	return problem{Reason: v1alpha1.FailedCreateReason, Message: p.Message + "; change spec.managed, or the quota or policy that rejects the pods"}
+}
+
+func clientSecretProblem(o Observed) problem {
+	if _, exists := o.Certificates[ClientSecret(o.Cluster)]; exists {
+		return problem{}
+	}
+	return problem{Reason: ProgressingReason, Message: "creating Secret " + ClientSecret(o.Cluster)}
 }
 
 // history returns the evidence that the cluster has had data or is to get it from a backup, or "" if it is new. Only a
 // new cluster gets CAs and may start empty.
 func history(o Observed) string {
 	_, hasClientSecret := o.Certificates[ClientSecret(o.Cluster)]
-	switch status := o.Cluster.Status; {
-	case status.Identity != nil || status.Lock != nil || hasClientSecret || workloadOf(o, false).Formed():
+	switch {
+	case hasClientSecret || workloadOf(o).Initialized():
 		return "the cluster has been initialized"
 	case o.Cluster.Spec.Managed.InitialData == v1alpha1.InitialDataRestore:
 		return "spec.managed.initialData is Restore"
@@ -134,52 +112,37 @@ func leftovers(o Observed) string {
 	return ""
 }
 
-// endBootstrap records on the CAs, which outlive the EtcdCluster, that the cluster must never start empty again.
-func (p *Plan) endBootstrap(o Observed) {
-	p.MarkInitialized = slices.DeleteFunc(CASecrets(o.Cluster), func(name string) bool {
-		return !o.Certificates[name].Uninitialized
-	})
-	if o.Bootstrap {
-		name := Names(o.Cluster).BootstrapConfigMap()
-		p.Remove = append(p.Remove, &corev1.ConfigMap{ObjectMeta: OwnedMeta(o.Cluster, name)})
-	}
-}
-
-// workloadOf returns the input of the life cycle's rules.
-func workloadOf(o Observed, hadData bool) etcdset.Workload {
+// workloadOf returns the input of the life cycle, without the template and the evidence of earlier data.
+func workloadOf(o Observed) etcdset.Workload {
+	ec := o.Cluster
+	preflight := OwnedMeta(ec, Names(ec).PreflightPod())
+	preflight.Labels["app.kubernetes.io/name"] = "etcd-preflight"
 	w := etcdset.Workload{
-		Now: o.Now, Names: Names(o.Cluster), Desired: o.Cluster.Spec.Managed.Members, Status: o.Cluster.Status,
-		HadData: hadData, Bootstrapping: o.Bootstrap, Deployed: etcdSet(o, o.Cluster.Name).Deployed, Claims: &etcdset.Claims{},
+		Spec: etcdset.Spec{
+			Meta: OwnedMeta(ec, ec.Name), Selector: selector(ec), Ports: []string{"client", "peer", "metrics"},
+			Members: ec.Spec.Managed.Members, Storage: ec.Spec.Managed.Storage, Preflight: &preflight, Field: "spec.managed",
+			RetryToken: o.RetryToken, AwaitsRestore: awaitsRestore(o), Stop: ec.Status.Hibernated,
+		},
+		Now: o.Now, Cluster: ec, Bootstrapping: o.Bootstrap, HasBudget: o.Budget, Deployed: etcdset.ReadDeployed(o.StatefulSet),
+		Claims: &etcdset.Claims{}, DeletedClaims: o.DeletedClaims, Preflight: etcdset.ReadPreflight(o.Preflight), Refusal: o.Refusal,
 	}
 	for _, ordinal := range o.Claims {
 		w.Claims.Add(ordinal, o.ClaimTimes[ordinal])
 	}
 	for _, pod := range o.Pods {
-		pod.Healthy, pod.Leader = o.Members[pod.Name].Healthy, o.Members[pod.Name].Leader
+		if m, probed := o.Members[pod.Name]; probed {
+			pod.Healthy, pod.Leader = m.Healthy, m.Leader
+		}
 		w.Pods = append(w.Pods, pod)
 	}
 	return w
 }
 
-func templateHistory(o Observed) etcdset.History {
-	if o.StatefulSet == nil {
-		return etcdset.History{}
-	}
-	return etcdset.ReadHistory(o.StatefulSet.Annotations)
+func awaitsRestore(o Observed) bool {
+	return o.Cluster.Spec.Managed.InitialData == v1alpha1.InitialDataRestore && o.Cluster.Status.Identity == nil
 }
 
 func (p Plan) reporting(found problem) Plan {
-	p.Condition = metav1.Condition{
-		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: found.reason, Message: found.message,
-	}
-	switch found.reason {
-	case "":
-		p.Condition.Status, p.Condition.Reason = metav1.ConditionTrue, UpToDateReason
-		p.Condition.Message, p.Recheck = "the members run the desired version and settings", steadyInterval
-	case ProgressingReason, RollingOutReason:
-		p.Recheck = progressInterval
-	default:
-		p.Recheck = problemInterval
-	}
+	p.Condition, p.Recheck = found.Condition(), cmp.Or(found.Recheck(), steadyInterval)
 	return p
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // Names names the objects that a standalone cluster has in common with a tenant's.
@@ -58,20 +57,6 @@ func OwnedMeta(ec *v1alpha1.EtcdCluster, name string) metav1.ObjectMeta {
 	}
 }
 
-func etcdSet(o Observed, name string) etcdset.Set {
-	set := etcdset.Set{Meta: OwnedMeta(o.Cluster, name), Selector: selector(o.Cluster)}
-	if o.StatefulSet != nil {
-		set.Deployed = &o.StatefulSet.Spec
-	}
-	return set
-}
-
-func bootstrapConfigMap(ec *v1alpha1.EtcdCluster, members int32) *corev1.ConfigMap {
-	cm := etcdset.Cluster(Names(ec)).BootstrapConfigMap(members, nil)
-	cm.ObjectMeta = OwnedMeta(ec, cm.Name)
-	return cm
-}
-
 func pullSecretRefs(ec *v1alpha1.EtcdCluster, c Config) (refs []corev1.LocalObjectReference) {
 	for _, own := range ec.Spec.Managed.ImagePullSecrets {
 		refs = append(refs, corev1.LocalObjectReference{Name: own.Name})
@@ -87,7 +72,7 @@ func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, invalid pro
 	for _, key := range c.PullSecrets {
 		source := o.PullSecrets[key]
 		if source == nil || source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg {
-			invalid = problem{v1alpha1.PullSecretInvalidReason, fmt.Sprintf("the operator's image pull secret %s is missing "+
+			invalid = problem{Reason: v1alpha1.PullSecretInvalidReason, Message: fmt.Sprintf("the operator's image pull secret %s is missing "+
 				"or has no registry credentials; create it with kubectl create secret docker-registry", key)}
 			continue
 		}

@@ -54,9 +54,9 @@ type Observed struct {
 	Bootstrap, Budget bool
 	// Backup is the name of an EtcdBackup that has stored data of a cluster with this name.
 	Backup string
-	// Members is what the members report, by pod. They are probed only during a rollout.
+	// Members replaces the health and leadership in Pods, by name.
 	Members map[string]Member
-	// Refusal is why admission rejects the StatefulSet's pods. It is checked only if one is missing or outdated.
+	// Refusal is why a missing pod is not created, or else why admission would reject the replacement of an outdated one.
 	Refusal string
 }
 
@@ -82,6 +82,8 @@ type Plan struct {
 	Issue           []Issue
 	Apply           []metav1.Object
 	Restart         disruption.Step
+	// Bootstrapped is for the status, once the removals have succeeded.
+	Bootstrapped bool
 	// Condition is WorkloadReady.
 	Condition metav1.Condition
 	// Recheck is when to reconcile again if nothing changes.
@@ -91,11 +93,11 @@ type Plan struct {
 // Reasons of the WorkloadReady condition, besides those that v1alpha1 defines.
 const (
 	// UpToDateReason means that the members run the spec.
-	UpToDateReason = "UpToDate"
+	UpToDateReason = etcdset.UpToDateReason
 	// ProgressingReason means that the cluster is starting.
-	ProgressingReason = "Progressing"
+	ProgressingReason = etcdset.ProgressingReason
 	// RollingOutReason means that members are being restarted with a new pod template.
-	RollingOutReason = "RollingOut"
+	RollingOutReason = etcdset.RollingOutReason
 	// WaitingForRestoreReason means that the cluster gets its data from an EtcdRestore.
 	WaitingForRestoreReason = "WaitingForRestore"
 	// NameConflictReason means that another object has a name that the cluster needs.
@@ -111,8 +113,7 @@ const (
 	// RolledBackReason means that a member did not start with the spec, and runs the previous one again.
 	RolledBackReason = "RolledBack"
 	// StartFailedReason means that the pods of a new cluster do not start.
-	StartFailedReason = "StartFailed"
+	StartFailedReason = etcdset.StartFailedReason
 )
 
-// problem is a reason and message for WorkloadReady=False. The zero value is no problem.
-type problem struct{ reason, message string }
+type problem = etcdset.Problem

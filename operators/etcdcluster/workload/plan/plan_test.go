@@ -87,7 +87,7 @@ func TestMembersKeepTheirTemplateUntilThePreflightPasses(t *testing.T) {
 			t.Errorf("%s: not deployed after the preflight", name)
 		}
 		o.Preflight = applied[*corev1.Pod](Decide(o, config))
-		o.Preflight.CreationTimestamp = metav1.NewTime(now.Add(-startTimeout))
+		o.Preflight.CreationTimestamp = metav1.NewTime(now.Add(-5 * time.Minute))
 		if p := Decide(o, config); changed(p) || p.Restart.Restart != "" || p.Condition.Reason != v1alpha1.PreflightFailedReason {
 			t.Errorf("%s: got %+v and %+v after a failed preflight", name, p.Condition, p.Restart)
 		}
@@ -293,3 +293,5 @@ func TestConfigMapsOfTheEnvironmentAreMounted(t *testing.T) {
 		}
 	}
 }
+
+func deployedHash(o Observed) string { return etcdset.ReadDeployed(o.StatefulSet).Hash }

@@ -35,9 +35,10 @@ const (
 
 // podTemplate returns the template that the spec asks for. An older revision is kept until the pods change anyway.
 func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
+	deployed := etcdset.ReadDeployed(o.StatefulSet)
 	for r := range latestRevision {
 		t, invalid := templateAt(o, c, r)
-		if invalid != (problem{}) || t.Annotations[etcdset.HashAnnotation] == deployedHash(o) || templateHistory(o).Rejects(t) {
+		if invalid != (problem{}) || t.Annotations[etcdset.HashAnnotation] == deployed.Hash || deployed.History.Rejects(t) {
 			return t, invalid
 		}
 	}
@@ -52,7 +53,7 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 		return corev1.PodTemplateSpec{}, invalid
 	}
 	if err := podspec.CheckPlacement(ec.Spec.Managed.Placement); err != nil {
-		return corev1.PodTemplateSpec{}, problem{v1alpha1.InvalidPlacementReason, "spec.managed.placement." + err.Error()}
+		return corev1.PodTemplateSpec{}, problem{Reason: v1alpha1.InvalidPlacementReason, Message: "spec.managed.placement." + err.Error()}
 	}
 	t := corev1.PodTemplateSpec{
 		ObjectMeta: metav1.ObjectMeta{
@@ -87,7 +88,7 @@ func imageOf(spec *v1alpha1.ManagedEtcd, c Config) (string, problem) {
 	}
 	image, err := c.Images.Etcd(spec.Version)
 	if err != nil {
-		return "", problem{ImageUnknownReason, err.Error() + ", or set spec.managed.image"}
+		return "", problem{Reason: ImageUnknownReason, Message: err.Error() + ", or set spec.managed.image"}
 	}
 	return image, problem{}
 }

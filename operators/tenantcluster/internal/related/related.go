@@ -16,6 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 )
 
 // Tenant finds the TenantCluster of an object by its labels.
@@ -34,27 +35,27 @@ var EtcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) b
 		drainapi.Requests(before) != drainapi.Requests(after) || !equality.Semantic.DeepEqual(relevantStatus(before), relevantStatus(after))
 }}
 
-// revisionStep is how far an etcd advances before the tenant's copy of its revision follows.
-const revisionStep = 10000
-
 func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
 	s := ec.Status
 	relevant := v1alpha1.EtcdClusterStatus{
 		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
-		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves,
+		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves, Bootstrapped: s.Bootstrapped,
 	}
 	if s.Identity != nil { // The copy of a young etcd's revision follows each doubling.
-		steps := s.Identity.Revision/revisionStep + int64(bits.Len64(uint64(min(s.Identity.Revision, revisionStep))))
+		steps := s.Identity.Revision/datastore.RevisionCopyStep + int64(bits.Len64(uint64(min(s.Identity.Revision, datastore.RevisionCopyStep))))
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
 	}
 	if g := s.Gateway; g != nil {
 		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{Phase: g.Phase, Message: g.Message, MembersInUse: g.MembersInUse, CADigest: g.CADigest}
 	}
 	for _, m := range s.Members {
-		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy})
+		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy, Alarms: m.Alarms})
 	}
 	for _, c := range s.Conditions {
-		relevant.Conditions = append(relevant.Conditions, metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason})
+		if c.Type != v1alpha1.WorkloadReadyCondition {
+			c = metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason}
+		}
+		relevant.Conditions = append(relevant.Conditions, c)
 	}
 	return relevant
 }

@@ -251,13 +251,4 @@ func templateGetsOnlyAdmittedSizes(f *sizerFixture) {
 	if stored := f.state().Stored[plan.Etcd].Size; !stored.Equal(plan.PresetSize(plan.Etcd)) || !strings.Contains(refusal, "exceeded quota") {
 		f.Errorf("stored is %+v, the pod's refusal %q", stored, refusal)
 	}
-	f.decide("96Mi", "512Mi")
-	f.mustKeep(pod)
-	if ok, err := ReplacementAdmitted(f.Context(), f.c, f.tc, pod.Name, f.clock.Now()); !ok || err != nil {
-		f.Errorf("a restart within the quota: admitted %v, error %v", ok, err)
-	}
-	f.quota("256Mi")
-	if ok, err := ReplacementAdmitted(f.Context(), f.c, f.tc, pod.Name, f.clock.Now()); ok || err != nil || len(f.state().Blocked) != 1 {
-		f.Errorf("a restart beyond the quota: admitted %v, error %v, state %+v", ok, err, f.state())
-	}
 }

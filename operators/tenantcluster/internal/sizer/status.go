@@ -3,13 +3,11 @@ package sizer
 import (
 	"context"
 	"fmt"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -82,31 +80,6 @@ func describeRefusal(refusal string) string {
 		return "Infeasible on its node: " + refusal
 	}
 	return "admission rejected the new size: " + refusal
-}
-
-// ReplacementAdmitted reports whether an etcd pod may be deleted for a rollout. A refusal is recorded on the pod, from
-// where it reaches the status.
-func ReplacementAdmitted(ctx context.Context, api client.Client, tc *v1alpha1.TenantCluster, name string, now time.Time) (bool, error) {
-	var ns corev1.Namespace
-	var pod corev1.Pod
-	if err := api.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
-		return false, client.IgnoreNotFound(err)
-	}
-	if err := api.Get(ctx, client.ObjectKey{Namespace: ns.Name, Name: name}, &pod); err != nil {
-		return false, client.IgnoreNotFound(err)
-	}
-	component := etcdnames.ForTenantPod(ns.Name, name).Name
-	owner, err := workloadOf(ctx, api, ns.Name, component)
-	if owner == nil || err != nil {
-		return false, err
-	}
-	c := sizedComponent{container: component, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[component]}
-	refusal, err := podresize.CheckSize(ctx, api, []*corev1.Pod{&pod}, 1, c.replacement())
-	if err != nil || refusal == "" {
-		return err == nil, err
-	}
-	decided := podresize.Replacement{Container: component, Size: plan.EffectiveSize(tc, component).Requirements()}
-	return false, podresize.RefuseReplacement(ctx, api, &pod, decided, refusal, now)
 }
 
 // Unsized is why a pod has not got its size; empty if it has.

@@ -1,0 +1,112 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/member"
+)
+
+// liveSet holds the objects of a cluster that a plan is carried out on.
+type liveSet struct {
+	cluster *v1alpha1.EtcdCluster
+	set     *appsv1.StatefulSet // nil if there is none
+	pods    map[string]*corev1.Pod
+	// replacement describes the pods that the StatefulSet creates.
+	replacement podresize.Replacement
+	// access is set if the members were probed.
+	access member.Access
+}
+
+// examine adds the members' health to pods if one of them is outdated. It returns etcdset.Workload.Refusal.
+func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod) (refusal string, _ error) {
+	w := etcdset.Workload{Spec: etcdset.Spec{Meta: l.set.ObjectMeta}, Deployed: etcdset.ReadDeployed(l.set), Pods: pods}
+	outdated := w.Outdated()
+	if len(outdated) > 0 {
+		r.probeMembers(ctx, l, pods)
+	}
+	if missing := w.MissingPods(); len(missing) > 0 {
+		return r.createFailure(ctx, l.set, missing), nil
+	}
+	if len(outdated) == 0 {
+		return "", nil
+	}
+	return podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{l.pods[outdated[0].Name]}, 1, l.replacement)
+}
+
+// probeMembers gets the state of the ready members. One that cannot be probed is not healthy.
+func (r *Reconciler) probeMembers(ctx context.Context, l *liveSet, pods []etcdset.Pod) {
+	target, err := etcdaccess.Resolve(ctx, r.Direct, l.cluster)
+	if err == nil {
+		l.access, err = member.AccessTo(ctx, r.Direct, target, r.Dialer)
+	}
+	if err != nil {
+		return // A condition reports the CA.
+	}
+	var ready []*etcdset.Pod
+	var endpoints []string
+	for i, pod := range pods {
+		if pod.Ready {
+			ready, endpoints = append(ready, &pods[i]), append(endpoints, member.EndpointOf(l.pods[pod.Name]))
+		}
+	}
+	for i, state := range l.access.Probe(ctx, endpoints) {
+		ready[i].Healthy, ready[i].Leader = state.Linearized, state.Leads()
+	}
+}
+
+// createFailure finds out why members have no pod. A StatefulSet reports a refused pod or claim only in events.
+func (r *Reconciler) createFailure(ctx context.Context, set *appsv1.StatefulSet, missing []string) string {
+	var events corev1.EventList
+	err := r.Direct.List(ctx, &events, client.InNamespace(set.Namespace), client.MatchingFields{"involvedObject.uid": string(set.UID)})
+	if err != nil { // A diagnosis must not hold up repairs.
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list the events of the etcd StatefulSet")
+	}
+	for _, pod := range missing {
+		// In any replacement of a member, the StatefulSet controller waits for the old claim to go.
+		if e := lastCreateEvent(events.Items, pod); e.Reason == v1alpha1.FailedCreateReason && !strings.HasSuffix(e.Message, " is being deleted") {
+			return agentpod.Truncate(e.Message)
+		}
+	}
+	return ""
+}
+
+// lastCreateEvent is the outcome of the latest attempt to create a pod. Timestamps are whole seconds; a failure wins a tie.
+func lastCreateEvent(events []corev1.Event, pod string) (last corev1.Event) {
+	for _, e := range events {
+		failed := e.Reason == v1alpha1.FailedCreateReason
+		if !failed && e.Reason != "SuccessfulCreate" || !strings.Contains(e.Message, fmt.Sprintf(" %s ", pod)) {
+			continue
+		}
+		if order := e.LastTimestamp.Compare(last.LastTimestamp.Time); order > 0 || order == 0 && failed {
+			last = e
+		}
+	}
+	return last
+}
+
+// uncached is a client that reads from the API server. The manager's cache has only the pods of tenants.
+type uncached struct {
+	client.Client
+
+	direct client.Reader
+}
+
+func (u uncached) Get(ctx context.Context, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	return u.direct.Get(ctx, key, o, opts...)
+}
+
+func (u uncached) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
+	return u.direct.List(ctx, list, opts...)
+}

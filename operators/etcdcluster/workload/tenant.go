@@ -1,0 +1,104 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/member"
+)
+
+// reconcileTenant runs one etcd of a tenant. Most reconciles of a fleet have nothing to do, and the cache shows that.
+func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	t, err := r.readTenant(ctx, r.Client, request.NamespacedName)
+	if t == nil {
+		return reconcile.Result{}, err
+	}
+	if p := etcdset.Decide(t.Workload); r.changesNothing(ctx, t, p) {
+		return reconcile.Result{RequeueAfter: p.Problem.Recheck()}, nil
+	}
+	if t, err = r.readTenant(ctx, r.Direct, request.NamespacedName); t == nil {
+		return reconcile.Result{}, err
+	}
+	if err := r.readClaims(ctx, t); err != nil {
+		return reconcile.Result{}, err
+	}
+	if t.Spec.Delete {
+		return r.deleteDedicated(ctx, t)
+	}
+	p, err := r.decideForTenant(ctx, t)
+	if err != nil {
+		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
+	}
+	o := t.outcome(p)
+	if err = r.remove(ctx, p.Remove); err != nil {
+		o.bootstrapped = false
+	} else {
+		err = r.converge(ctx, r.Client, &t.liveSet, p.Apply, p.Restart)
+	}
+	return r.finish(ctx, t.cluster, o, p.Problem.Recheck(), err)
+}
+
+func (t *tenantEtcd) outcome(p etcdset.Plan) outcome {
+	return outcome{condition: p.Problem.Condition(), rollingOut: len(t.Outdated()) > 0, bootstrapped: p.Bootstrapped}
+}
+
+func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd, p etcdset.Plan) bool {
+	if t.Spec.Delete || p.Preflight != nil || len(p.Remove)+len(t.Outdated())+len(t.MissingPods()) > 0 {
+		return false
+	}
+	for _, o := range p.Apply {
+		if !r.applier(r.Client, &t.liveSet).IsApplied(ctx, o.(client.Object)) {
+			return false
+		}
+	}
+	next := t.cluster.Status.DeepCopy()
+	t.outcome(p).store(next, t.cluster.Generation, t.Now)
+	return equality.Semantic.DeepEqual(next, &t.cluster.Status)
+}
+
+// decideForTenant returns a plan whose Apply includes the preflight pod.
+func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcdset.Plan, err error) {
+	if t.set != nil {
+		if t.Refusal, err = r.examine(ctx, &t.liveSet, t.Pods); err != nil {
+			return p, err
+		}
+	}
+	p = etcdset.Decide(t.Workload)
+	if p.Preflight == nil {
+		return p, nil
+	}
+	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, p.Preflight, t.replacement.Size)
+	if t.PreflightRefusal != "" {
+		return etcdset.Decide(t.Workload), nil
+	}
+	p.Apply = append(p.Apply, p.Preflight)
+	return p, err
+}
+
+// deleteDedicated deletes an etcd with its volumes, after a split was rolled back. Its tenant then deletes the EtcdCluster.
+func (r *Reconciler) deleteDedicated(ctx context.Context, t *tenantEtcd) (reconcile.Result, error) {
+	named := func(name string) metav1.ObjectMeta {
+		return metav1.ObjectMeta{Namespace: t.names.Namespace, Name: name}
+	}
+	objects := append([]client.Object{
+		&corev1.ConfigMap{ObjectMeta: named(t.names.BootstrapConfigMap())}, &corev1.ConfigMap{ObjectMeta: named(t.names.JoinConfigMap())},
+		&corev1.Service{ObjectMeta: named(t.names.Name)}, &policyv1.PodDisruptionBudget{ObjectMeta: named(t.names.Name)},
+		&appsv1.StatefulSet{ObjectMeta: named(t.names.Name)},
+	}, t.claims...)
+	_, err := member.DeleteCluster(ctx, r.Client, t.set, objects)
+	reason, message := etcdset.DeletedReason, "the members and their volumes are deleted"
+	if err != nil || t.set != nil || len(t.Pods)+len(t.claims) > 0 {
+		reason, message = etcdset.ProgressingReason, "deleting the members and their volumes"
+	}
+	return reconcile.Result{RequeueAfter: deletionInterval}, errors.Join(err, r.reportProblem(ctx, t.cluster, reason, message))
+}

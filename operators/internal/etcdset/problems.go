@@ -1,0 +1,132 @@
+package etcdset
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
+)
+
+// Reasons of the WorkloadReady condition, besides those that v1alpha1 defines. The conditions reference explains them.
+const (
+	UpToDateReason           = "UpToDate"
+	ProgressingReason        = "Progressing"
+	RollingOutReason         = "RollingOut"
+	StartFailedReason        = "StartFailed"
+	ReplacementRefusedReason = "ReplacementRefused"
+	DeletedReason            = "Deleted"
+)
+
+// Problem is a reason and message for WorkloadReady=False. The zero value is no problem.
+type Problem struct{ Reason, Message string }
+
+// Condition returns WorkloadReady.
+func (p Problem) Condition() metav1.Condition {
+	c := metav1.Condition{Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: p.Reason, Message: p.Message}
+	if p == (Problem{}) {
+		c.Status, c.Reason, c.Message = metav1.ConditionTrue, UpToDateReason, "the members run the desired version and settings"
+	}
+	return c
+}
+
+// Recheck is when to decide again for what no watch reports: the health of members, timeouts, events and admission. It is
+// 0 without a problem.
+func (p Problem) Recheck() time.Duration {
+	switch p.Reason {
+	case "":
+		return 0
+	case ProgressingReason, RollingOutReason:
+		return 3 * time.Second
+	}
+	return 10 * time.Second
+}
+
+// WaitingForRestore is the problem of a cluster that has no data yet, and is to get it from a backup.
+func WaitingForRestore() Problem {
+	return Problem{v1alpha1.WaitingForRestoreReason,
+		"initialData is Restore, so the cluster does not start empty; create an EtcdRestore with metapilot etcd restore"}
+}
+
+func (w Workload) dataProblem() Problem {
+	switch status := w.Cluster.Status; {
+	case w.missingData() == "" || status.Lock != nil:
+		return Problem{}
+	case w.Spec.AwaitsRestore && status.Identity == nil:
+		return WaitingForRestore()
+	}
+	return Problem{v1alpha1.DataLostReason,
+		"the cluster has had data, but " + w.missingData() + "; restore the volumes, or create an EtcdRestore"}
+}
+
+func (w Workload) rollbackProblem(h History) Problem {
+	if h.Rejected == nil {
+		return Problem{}
+	}
+	return Problem{v1alpha1.EtcdRolledBackReason, "the members keep their previous settings, because one did not start with the " +
+		"new ones: " + h.Rejected.Message + "; correct " + w.Spec.Field + ", or set the annotation reconcile.fluxcd.io/requestedAt to retry"}
+}
+
+func (w Workload) admissionProblem(hash string) Problem {
+	switch {
+	case w.Refusal == "" || w.Deployed.Hash != hash:
+		return Problem{}
+	case len(w.MissingPods()) > 0:
+		return Problem{v1alpha1.FailedCreateReason, w.Refusal}
+	}
+	return Problem{ReplacementRefusedReason, "the members are kept, because admission would reject their replacements: " + w.Refusal}
+}
+
+// startProblem explains a cluster that does not serve yet. Single failed members are the membership controller's job.
+func (w Workload) startProblem() Problem {
+	switch lock := w.Cluster.Status.Lock; {
+	case lock != nil:
+		return Problem{ProgressingReason, fmt.Sprintf("%s %s has stopped the cluster", lock.Kind, lock.Name)}
+	case w.Ready() > 0 && w.Initialized(), w.isStopped():
+		return Problem{}
+	}
+	return cmp.Or(w.failedStart(), Problem{ProgressingReason, "waiting for the members to start" + w.unreadyPods()})
+}
+
+func (w Workload) failedStart() Problem {
+	if w.Cluster.Status.Identity != nil {
+		return Problem{}
+	}
+	for _, pod := range w.Pods {
+		age := w.Now.Sub(pod.Since)
+		overdue := pod.Failing && age >= failureGrace || !pod.Running && age >= startTimeout || age >= readyTimeout
+		if !pod.Ready && !pod.Empty && overdue {
+			return Problem{StartFailedReason, fmt.Sprintf(
+				"pod %s does not start: %s; check %s and the pod's events", pod.Name, pod.Problem, w.Spec.Field)}
+		}
+	}
+	return Problem{}
+}
+
+func (w Workload) unreadyPods() string {
+	var details strings.Builder
+	for _, pod := range w.Pods {
+		if !pod.Ready {
+			details.WriteString("; " + pod.Name + ": " + pod.Problem)
+		}
+	}
+	return details.String()
+}
+
+func (w Workload) rolloutProblem(hash string, h History, next disruption.Step) Problem {
+	outdated := slices.ContainsFunc(w.Pods, func(p Pod) bool { return p.Hash != hash || p.NeedsResize })
+	switch {
+	case next.Restart != "":
+		return Problem{RollingOutReason, "restarting " + next.Restart}
+	case outdated:
+		return Problem{RollingOutReason, cmp.Or(next.Wait, "updating the StatefulSet") + w.unreadyPods()}
+	case !w.isStopped() && h.Good != nil && h.Good.Annotations[HashAnnotation] != hash:
+		return Problem{RollingOutReason, "waiting for all members to be ready" + w.unreadyPods()}
+	}
+	return Problem{}
+}

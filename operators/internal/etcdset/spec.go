@@ -1,0 +1,85 @@
+package etcdset
+
+import (
+	"encoding/json"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+)
+
+// Spec is what the owner of an etcd asks for. A standalone cluster's follows from spec.managed. A tenant stores its
+// Spec in a ConfigMap, because the authors of EtcdClusters must not be able to choose a pod template.
+type Spec struct {
+	// Meta is the metadata of the StatefulSet, and but for the name that of the other objects.
+	Meta     metav1.ObjectMeta `json:"metadata"`
+	Selector map[string]string `json:"selector"`
+	// Ports are the names of the headless Service's ports.
+	Ports []string `json:"ports"`
+	// Template has HashAnnotation. If it is nil, the deployed template stays, and no StatefulSet is created.
+	Template *corev1.PodTemplateSpec `json:"template,omitempty"`
+	Members  int32                   `json:"members"`
+	Storage  v1alpha1.EtcdStorage    `json:"storage"`
+	// Preflight is the metadata of the preflight pod. It is nil if another etcd has tried the template.
+	Preflight *metav1.ObjectMeta `json:"preflight,omitempty"`
+	// Field is where users configure the cluster, for messages.
+	Field string `json:"field"`
+	// RetryToken is the value of the reconcile request annotation. A new value retries a rejected template.
+	RetryToken string `json:"retryToken,omitempty"`
+	// CAsCreated is when a CA of the members was last created.
+	CAsCreated time.Time `json:"casCreated,omitzero"`
+	// AwaitsRestore is true if the first data comes from an EtcdRestore.
+	AwaitsRestore bool `json:"awaitsRestore,omitempty"`
+	// GuardSingle gives a single member a PodDisruptionBudget at all times.
+	GuardSingle bool `json:"guardSingle,omitempty"`
+	// SingleEndpoint is true while a client connects only to the first member.
+	SingleEndpoint bool `json:"singleEndpoint,omitempty"`
+	// Stop scales to zero, and Delete removes all objects with the data.
+	Stop   bool `json:"stop,omitempty"`
+	Delete bool `json:"delete,omitempty"`
+	// Source is the SourceDigest of the tenant that a stored Spec was derived from.
+	Source string `json:"source,omitempty"`
+}
+
+// SpecKey holds a Spec as JSON in its ConfigMap.
+const SpecKey = "spec.json"
+
+// ConfigMap returns the object that stores the Spec, and the value for spec.tenant.workloadDigest.
+func (s Spec) ConfigMap() (_ *corev1.ConfigMap, digest string) {
+	raw, _ := json.Marshal(s) // API types always encode.
+	return s.configMap(s.names().WorkloadConfigMap(), map[string]string{SpecKey: string(raw)}), Digest(string(raw))
+}
+
+// ReadSpec returns false unless a ConfigMap has the Spec that a cluster names, and that is derived from its tenant as it
+// is now. An older release leaves both unchanged while it runs the tenant, and may have upgraded etcd meanwhile.
+func ReadSpec(cm *corev1.ConfigMap, ec *v1alpha1.EtcdCluster, tc *v1alpha1.TenantCluster) (s Spec, current bool) {
+	raw := cm.Data[SpecKey]
+	err := json.Unmarshal([]byte(raw), &s)
+	return s, err == nil && Digest(raw) == ec.Spec.Tenant.WorkloadDigest && s.Source == SourceDigest(tc)
+}
+
+// SourceDigest covers the parts of a stored TenantCluster that decide which data and peers its members can work with.
+func SourceDigest(tc *v1alpha1.TenantCluster) string {
+	var credentials map[string]string
+	if tc.Spec.Identity != nil {
+		credentials = tc.Spec.Identity.Credentials
+	}
+	return Digest([]any{tc.Spec.Etcd, tc.Spec.Placement, credentials})
+}
+
+func (s Spec) names() etcdnames.Cluster {
+	return etcdnames.Cluster{Namespace: s.Meta.Namespace, Name: s.Meta.Name}
+}
+
+func (s Spec) meta(name string) metav1.ObjectMeta {
+	meta := *s.Meta.DeepCopy()
+	meta.Name = name
+	return meta
+}
+
+func (s Spec) configMap(name string, data map[string]string) *corev1.ConfigMap {
+	return &corev1.ConfigMap{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, ObjectMeta: s.meta(name), Data: data}
+}

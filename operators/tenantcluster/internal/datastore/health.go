@@ -1,0 +1,207 @@
+package datastore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// Reasons for which a tenant is Stalled after a migration of a whole etcd.
+const (
+	TargetMissingReason  = "EtcdClusterMissing"
+	UnusedEtcdLostReason = "UnusedEtcdLost"
+)
+
+// MovedTo names the EtcdCluster that serves in place of this one after a migration; "" if there is none. The tenant's
+// data, and whatever happens to it, is then the target's.
+func (e Etcd) MovedTo() string { return e.Own().RoutedTo("") }
+
+// ServedBy is MovedTo for the status. A recreated EtcdCluster has no routes yet, while its gateway still has them.
+func (e Etcd) ServedBy() string {
+	if e.Status().Gateway == nil && e.Gateway.Deployed {
+		return e.Recorded().ServedBy
+	}
+	return e.MovedTo()
+}
+
+// Serving is the status of the EtcdCluster that has the data.
+func (e Etcd) Serving() v1alpha1.EtcdClusterStatus {
+	if e.MovedTo() == "" {
+		return e.Status()
+	}
+	return cmp.Or(e.Target, &v1alpha1.EtcdCluster{}).Status
+}
+
+// AdmitsClients reports whether API servers may start. No client may write while an empty member could still bootstrap.
+func (e Etcd) AdmitsClients() bool {
+	return e.Status().Bootstrapped && e.hasQuorum() && e.DataLoss() == tenant.Fault{}
+}
+
+// hasQuorum counts a member that a probe has found healthy, which is up to a readiness period before the kubelet does.
+func (e Etcd) hasQuorum() bool {
+	if e.MovedTo() != "" {
+		s := e.Serving()
+		healthy := slices.DeleteFunc(slices.Clone(s.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })
+		return !s.Hibernated && len(healthy) > len(s.Members)/2
+	}
+	serving := slices.DeleteFunc(slices.Clone(e.Pods), func(p podstate.Pod) bool { return !p.Ready && !e.isHealthy(p.Name) })
+	return int32(len(serving)) >= e.Quorum()
+}
+
+// AwaitsVerification reports whether members that have had data have not been compared with their identity since they
+// started. An etcd that has lost its data passes the canary.
+func (e Etcd) AwaitsVerification() bool {
+	return e.Own() != nil && e.MovedTo() == "" && e.KnownIdentity() != nil &&
+		!tenant.IsTrue(e.Status().Conditions, v1alpha1.AvailableCondition)
+}
+
+// Space returns the largest database of the cluster that has the data, and one of its alarms.
+func (e Etcd) Space() (size int64, alarm string) {
+	for _, m := range e.Serving().Members {
+		size, alarm = max(size, m.DBSizeBytes), cmp.Or(alarm, strings.Join(m.Alarms, ", "))
+	}
+	return size, alarm
+}
+
+// Healthy returns the condition EtcdClusterHealthy. notReady explains the pods.
+func (e Etcd) Healthy(notReady string) metav1.Condition {
+	const kind = v1alpha1.EtcdClusterHealthyCondition
+	if e.MovedTo() != "" {
+		return e.targetHealthy()
+	}
+	var unhealthy []string
+	for ordinal := range max(e.Replicas(), e.Tenant.Spec.Etcd.Members) {
+		if name := e.Names().PodName(ordinal); !e.isHealthy(name) {
+			unhealthy = append(unhealthy, name)
+		}
+	}
+	_, alarm := e.Space()
+	switch count := e.Summary().ReadyMembers; {
+	case len(e.Status().Members) == 0 || !slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.Running }):
+		return tenant.ConditionFalse(kind, "NotReady", notReady)
+	case alarm != "":
+		return tenant.ConditionFalse(kind, "Alarm", "etcd has an active alarm: "+alarm)
+	case e.healthyMembers() < e.Tenant.Spec.Etcd.Members:
+		return tenant.ConditionFalse(kind, "MemberDown", count+" members are healthy; unhealthy: "+strings.Join(unhealthy, ", "))
+	default:
+		return tenant.ConditionTrue(kind, "Healthy", count+" members are healthy")
+	}
+}
+
+func (e Etcd) targetHealthy() metav1.Condition {
+	const kind = v1alpha1.EtcdClusterHealthyCondition
+	prefix := "EtcdCluster " + e.MovedTo() + ", which has the tenant's data"
+	members := tenant.FindCondition(e.Serving().Conditions, v1alpha1.MembersHealthyCondition)
+	switch _, alarm := e.Space(); {
+	case members == nil:
+		return tenant.ConditionFalse(kind, "NotReady", prefix+", reports no members")
+	case members.Status != metav1.ConditionTrue:
+		return tenant.ConditionFalse(kind, "MemberDown", prefix+": "+members.Message)
+	case alarm != "":
+		return tenant.ConditionFalse(kind, "Alarm", prefix+", has an active alarm: "+alarm)
+	}
+	return tenant.ConditionTrue(kind, "Healthy", prefix+": "+members.Message)
+}
+
+// ClusterFault passes on why the EtcdCluster is stalled.
+func (e Etcd) ClusterFault() tenant.Fault {
+	const unmanaged = ", so this etcd is not started, changed, repaired or backed up; recreate "
+	stalled := tenant.FindCondition(e.Status().Conditions, v1alpha1.StalledCondition)
+	switch c := e.Cluster; {
+	case c != nil && c.Spec.Tenant == nil:
+		return tenant.Stall(v1alpha1.EtcdClusterConflictReason,
+			"EtcdCluster "+c.Name+" is a managed or imported one"+unmanaged+"that EtcdCluster under another name")
+	case c != nil && e.Own() == nil:
+		return tenant.Stall(v1alpha1.EtcdClusterConflictReason,
+			"EtcdCluster "+c.Name+" belongs to TenantCluster "+c.TenantName()+unmanaged+"one tenant under another name")
+	case stalled == nil || stalled.Status != metav1.ConditionTrue:
+		return tenant.Fault{}
+	case stalled.Reason == v1alpha1.DataLostReason && e.MovedTo() != "":
+		return tenant.Stall(UnusedEtcdLostReason, fmt.Sprintf("EtcdCluster %[1]s has lost its volumes, but the tenant's data is in %[2]s; "+
+			"start it again with \"metapilot etcd restore %[1]s --namespace %[3]s --empty\"", c.Name, e.MovedTo(), c.Namespace))
+	}
+	return tenant.Stall(stalled.Reason, "EtcdCluster "+e.ClusterName()+": "+stalled.Message)
+}
+
+// DataLoss explains why an initialized etcd does not have its data.
+func (e Etcd) DataLoss() tenant.Fault {
+	if e.Serving().Lock != nil || !e.Initialized() {
+		return tenant.Fault{}
+	}
+	if e.MovedTo() != "" {
+		return e.targetFault()
+	}
+	restore := tenant.RestoreCommand(e.Tenant, e.ClusterName())
+	switch stalled, workload := e.ClusterFault(), e.Workload(); {
+	case stalled.Reason == v1alpha1.DataLostReason:
+		return stalled
+	case workload.Reason != v1alpha1.DataLostReason && workload.Reason != v1alpha1.WaitingForRestoreReason:
+		return tenant.Fault{}
+	case tenant.AwaitsFirstRestore(e.Tenant) && e.KnownIdentity() == nil:
+		return tenant.Stall(v1alpha1.WaitingForRestoreReason,
+			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore with "+restore)
+	default:
+		return tenant.Stall(v1alpha1.DataLostReason, workload.Message+" with "+restore+"; add --empty to start again without data")
+	}
+}
+
+// targetFault reports a target that cannot serve until someone acts.
+func (e Etcd) targetFault() tenant.Fault {
+	if e.Target == nil {
+		return tenant.Stall(TargetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
+			"exist; create it again, and restore it if its volumes are gone", e.MovedTo()))
+	}
+	conditions := e.Target.Status.Conditions
+	stalled := tenant.FindCondition(conditions, v1alpha1.StalledCondition)
+	if stalled == nil || stalled.Reason != v1alpha1.DataLostReason && tenant.IsTrue(conditions, v1alpha1.AvailableCondition) {
+		return tenant.Fault{}
+	}
+	return tenant.Stall(stalled.Reason, "EtcdCluster "+e.MovedTo()+", which has the tenant's data: "+stalled.Message)
+}
+
+// KnownIdentity is nil for an etcd that has never served.
+func (e Etcd) KnownIdentity() *v1alpha1.EtcdIdentity {
+	if e.Resource == "" {
+		return etcdset.KnownIdentity(e.Own(), e.Tenant.EtcdIdentity())
+	}
+	return etcdset.KnownIdentity(e.Own(), e.Recorded().Identity)
+}
+
+// RevisionCopyStep bounds how far the revision in the tenant's status lags. Copying every change would write the status
+// after each canary.
+const RevisionCopyStep = 10000
+
+// identityCopy outlives the EtcdCluster in the tenant's status.
+func (e Etcd) identityCopy() *v1alpha1.EtcdIdentity {
+	known, copied := e.KnownIdentity(), e.Recorded().Identity
+	if !e.Initialized() {
+		return nil
+	}
+	if copied != nil && copied.ClusterID == known.ClusterID && known.Revision >= copied.Revision &&
+		known.Revision-copied.Revision < min(copied.Revision, RevisionCopyStep) {
+		return copied
+	}
+	return known
+}
+
+// IdentityInSpec is the identity for the tenant's spec. It is needed only if a pod would start empty, and is not
+// advanced, because every change is a new generation.
+func (e Etcd) IdentityInSpec() *v1alpha1.EtcdIdentity {
+	known, recorded := e.KnownIdentity(), locate.RecordedEtcdIdentity(e.Tenant)
+	switch {
+	case recorded != nil && recorded.ClusterID == known.ClusterID && recorded.Revision <= known.Revision:
+		return recorded
+	case slices.ContainsFunc(e.Pods, func(p podstate.Pod) bool { return p.StartsEmpty }):
+		return known
+	}
+	return nil
+}

@@ -1,0 +1,134 @@
+package datastore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// Evidence shows which dedicated etcds a tenant has. With only the tenant, its own records decide.
+type Evidence struct {
+	Tenant           *v1alpha1.TenantCluster
+	Copies           []credential.Copy
+	NamespaceMissing bool
+	// HasAPIServers is true if they have a Deployment, and APIServerArgs are its arguments.
+	HasAPIServers bool
+	APIServerArgs []string
+	// Found lists the resources of which an etcd has left a StatefulSet, a volume or an EtcdCluster.
+	Found []v1alpha1.DedicatedResource
+}
+
+// Records returns the dedicated etcds that the tenant has now. A split adds one that is neither initialized nor routed.
+func (in Evidence) Records() (all []v1alpha1.DedicatedEtcd) {
+	for _, resource := range v1alpha1.DedicatedResources() {
+		if record, has := in.record(resource); has {
+			all = append(all, record)
+		}
+	}
+	return all
+}
+
+// record reports whether the tenant has an etcd for a resource. The status, which users do not write, wins.
+func (in Evidence) record(resource v1alpha1.DedicatedResource) (record v1alpha1.DedicatedEtcd, has bool) {
+	t := in.Tenant
+	if t.Spec.Identity != nil {
+		record, has = findRecord(t.Spec.Identity.DedicatedEtcds, resource)
+	}
+	if stored := t.DedicatedEtcdStatus(resource).DedicatedEtcd; stored.Resource != "" {
+		stored.Initialized = stored.Initialized || record.Initialized
+		return stored, true
+	}
+	if t.Status.Initialization.ControlPlaneInitialized {
+		return v1alpha1.DedicatedEtcd{}, false
+	}
+	if !has {
+		record, has = in.recovered(resource)
+	}
+	if in.HasAPIServers { // API servers that may have written keep their routes.
+		record.Routed = CountOverrideServers(in.APIServerArgs, resource) > 0
+	}
+	return record, has
+}
+
+func findRecord(all []v1alpha1.DedicatedEtcd, resource v1alpha1.DedicatedResource) (v1alpha1.DedicatedEtcd, bool) {
+	if i := slices.IndexFunc(all, func(d v1alpha1.DedicatedEtcd) bool { return d.Resource == resource }); i >= 0 {
+		return all[i], true
+	}
+	return v1alpha1.DedicatedEtcd{}, false
+}
+
+// recovered is for a TenantCluster that has no record. A new one gets what its spec asks for. One that adopts or
+// rebuilds a tenant gets what that tenant had, and what its spec asks for only if nothing at all is left of it.
+func (in Evidence) recovered(resource v1alpha1.DedicatedResource) (v1alpha1.DedicatedEtcd, bool) {
+	t := in.Tenant
+	record := v1alpha1.DedicatedEtcd{Resource: resource, Routed: true, Initialized: tenant.HasHadData(t)}
+	ca := tenant.RecordedDigests(t)[credential.CA]
+	for _, c := range in.Copies {
+		ours := c.Namespace == tenant.Namespace(t) || ca != "" && c.Digests[credential.CA] == ca
+		if copied, found := findRecord(c.DedicatedEtcds, resource); found && ours {
+			record.Routed = copied.Routed || copied.Moved
+			return record, true
+		}
+	}
+	if slices.Contains(in.Found, resource) || CountOverrideServers(in.APIServerArgs, resource) > 0 {
+		return record, true
+	}
+	return record, (!tenant.HasHadData(t) || in.leftNoTrace()) && isRequested(t, resource)
+}
+
+// leftNoTrace reports whether a tenant is rebuilt from nothing but its manifest.
+func (in Evidence) leftNoTrace() bool {
+	_, restored := credential.RestoredCopy(credential.Input{Copies: in.Copies})
+	return in.NamespaceMissing && !restored && tenant.RecordedDigests(in.Tenant)[credential.EtcdClientCA] == ""
+}
+
+func isRequested(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
+	if t.Spec.Etcd.Dedicated != nil {
+		return slices.Contains(t.Spec.Etcd.Dedicated, resource)
+	}
+	return slices.Contains(sizing.DedicatedResources(t.Spec.Preset), string(resource))
+}
+
+// IsDropped is false without spec.etcd.dedicated, which keeps the etcds that the tenant has.
+func IsDropped(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
+	return t.Spec.Etcd.Dedicated != nil && !slices.Contains(t.Spec.Etcd.Dedicated, resource)
+}
+
+// Resources stands for the etcds of a tenant, judging by the TenantCluster alone. The main one is first, and has none.
+func Resources(t *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
+	all := []v1alpha1.DedicatedResource{""}
+	for _, record := range (Evidence{Tenant: t}).Records() {
+		all = append(all, record.Resource)
+	}
+	return all
+}
+
+// MayBootstrap reports whether a TenantCluster allows one of its etcds, the main one for no resource, to start empty.
+func MayBootstrap(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
+	if resource == "" {
+		return !tenant.HasHadData(t)
+	}
+	record, has := Evidence{Tenant: t}.record(resource)
+	return has && !record.Initialized
+}
+
+// SetFault rejects a spec that lacks a resource which API servers store in its own etcd. A preset may differ.
+func SetFault(t *v1alpha1.TenantCluster) tenant.Fault {
+	var names []string
+	lacks := false
+	for _, record := range (Evidence{Tenant: t}).Records() {
+		if record.Routed {
+			names, lacks = append(names, string(record.Resource)), lacks || IsDropped(t, record.Resource)
+		}
+	}
+	if !lacks {
+		return tenant.Fault{}
+	}
+	return tenant.Stall(v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
+		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(names, ", ")))
+}

@@ -1,0 +1,93 @@
+package datastore
+
+import (
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// Spec returns the settings that follow from the tenant's spec and from its API servers. The caller adds the template.
+func (e Etcd) Spec() etcdset.Spec {
+	t, name := e.Tenant, e.Name()
+	spread := e.Clients.Settled && e.membersInTemplate() >= drainapi.GrownMembers
+	s := etcdset.Spec{
+		Meta: tenant.Meta(t, name, name), Selector: tenant.Selector(name), Ports: []string{"client", "peer"},
+		Members: t.Spec.Etcd.Members, Storage: t.Spec.Etcd.Storage, Field: "spec.etcd",
+		RetryToken: t.Annotations[tenant.RequestedAtAnnotation], AwaitsRestore: tenant.AwaitsFirstRestore(t),
+		SingleEndpoint: t.Spec.Etcd.Members == 1 && e.Routed() && !spread,
+	}
+	if e.Resource == "" { // A dedicated etcd gets a new image or new flags only after the main one.
+		s.Preflight = new(tenant.Meta(t, e.Names().PreflightPod(), ""))
+		s.Preflight.Labels[etcdset.PreflightLabel] = name
+	}
+	return s
+}
+
+// Request returns the EtcdCluster with a digest in its spec: a new one, or else a copy of the tenant's own. It returns
+// nil if there is nothing to write. A new one has no owner reference, which would have it garbage-collected after a
+// restore with new UIDs.
+func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
+	c := e.Own().DeepCopy()
+	switch {
+	case e.Cluster == nil:
+		c = &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{Resource: e.Resource}}}
+		c.ObjectMeta = metav1.ObjectMeta{
+			Namespace: e.Tenant.Namespace, Name: e.ClusterName(), Labels: tenant.Labels(e.Tenant), Annotations: tenant.KeepAnnotations(),
+		}
+	case c == nil || c.Spec.Tenant.WorkloadDigest == digest:
+		return nil
+	}
+	c.Spec.Tenant.WorkloadDigest = digest
+	return c
+}
+
+// Workload is the EtcdCluster's condition WorkloadReady, or empty.
+func (e Etcd) Workload() metav1.Condition {
+	if c := tenant.FindCondition(e.Status().Conditions, v1alpha1.WorkloadReadyCondition); c != nil {
+		return *c
+	}
+	return metav1.Condition{}
+}
+
+// Outcome is Workload, unless that describes an earlier Spec than the given one.
+func (e Etcd) Outcome(s etcdset.Spec) metav1.Condition {
+	_, digest := s.ConfigMap()
+	if own, c := e.Own(), e.Workload(); own != nil && own.Spec.Tenant.WorkloadDigest == digest && c.ObservedGeneration == own.Generation {
+		return c
+	}
+	return metav1.Condition{}
+}
+
+// TemplatePending reports whether the Spec has a template that is yet to be deployed.
+func (e Etcd) TemplatePending(s etcdset.Spec) bool {
+	return s.Template != nil && e.Deployed.Hash != "" && s.Template.Annotations[etcdset.HashAnnotation] != e.Deployed.Hash &&
+		e.Outcome(s).Reason != v1alpha1.EtcdRolledBackReason
+}
+
+// WorkloadFault is why the EtcdCluster cannot apply a Spec. The tenant explains pods that do not start, like those of its
+// other components.
+func (e Etcd) WorkloadFault(s etcdset.Spec, preflights []podstate.Pod, now time.Time) tenant.Fault {
+	switch c := e.Outcome(s); c.Reason {
+	case v1alpha1.PreflightFailedReason:
+		i := slices.IndexFunc(preflights, func(p podstate.Pod) bool { return p.LastExit.Code == 0 })
+		if i >= 0 {
+			if p, failing := podstate.ProblemOf(preflights[i], tenant.Etcd); failing && p.NeedsUser(now) {
+				return tenant.Stall(p.Reason, "etcd keeps its current image and flags, because the preflight check of the new "+
+					"ones fails: "+p.Cause+"; "+p.Remedy)
+			}
+		}
+		return tenant.Stall(c.Reason, e.Name()+": "+c.Message)
+	case v1alpha1.PreflightRefusedReason, etcdset.ReplacementRefusedReason:
+		return tenant.Stall(c.Reason, e.Name()+": "+c.Message+"; "+podstate.AdmissionRemedy(c.Message))
+	case v1alpha1.EtcdRolledBackReason, v1alpha1.ObjectRefusedReason:
+		return tenant.Stall(c.Reason, e.Name()+": "+c.Message)
+	}
+	return tenant.Fault{}
+}
