@@ -69,10 +69,12 @@ func fleet(r *request) (any, error) {
 			if !visible(row.Namespace) {
 				continue
 			}
-			if namespaces.Insert(row.Namespace); !selected(row) {
+			namespaces.Insert(row.Namespace)
+			if !selected(row) {
 				continue
 			}
-			if view.Counts[row.Headline.Severity]++; !filterStatus || row.Headline.Severity == status {
+			view.Counts[row.Headline.Severity]++
+			if !filterStatus || row.Headline.Severity == status {
 				rows = append(rows, row)
 			}
 		}

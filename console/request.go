@@ -158,7 +158,8 @@ func (r *request) eachRegion(visit func(*region) error) error {
 	for _, region := range r.regions {
 		if err := visit(region); err != nil {
 			r.warn("Region %s is not included: %v", region.Name, err)
-			if failed++; first == nil {
+			failed++
+			if first == nil {
 				first = err
 			}
 		}

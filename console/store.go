@@ -47,7 +47,8 @@ func newStore(ctx context.Context, c client.WithWatch, namespace, kind string, i
 			if apierrors.IsResourceExpired(err) {
 				err = errListExpired
 			}
-			if s.observe(err); err != nil {
+			s.observe(err)
+			if err != nil {
 				return nil, err
 			}
 			return list, apimeta.EachListItem(list, func(o runtime.Object) error { trim(o); return nil })

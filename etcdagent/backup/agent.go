@@ -106,7 +106,8 @@ func checkOptions(o Options) string {
 
 // parseSchedule returns nil for an empty schedule: snapshots are then taken only when needed or requested.
 func parseSchedule(text string) (cron.Schedule, error) {
-	if text = strings.TrimSpace(text); text == "" {
+	text = strings.TrimSpace(text)
+	if text == "" {
 		return nil, nil
 	}
 	schedule, err := cron.ParseStandard("CRON_TZ=UTC " + text)
@@ -147,7 +148,8 @@ func (a *Agent) runSessions(ctx context.Context) error {
 			return nil
 		}
 		a.reportFailure(blob.NameNoSpace(err))
-		if delay = min(2*delay, maxRetryDelay); time.Since(start) > 2*maxRetryDelay {
+		delay = min(2*delay, maxRetryDelay)
+		if time.Since(start) > 2*maxRetryDelay {
 			delay = minRetryDelay
 		}
 		if replica.Sleep(ctx, delay) != nil {

@@ -54,7 +54,8 @@ func (s *session) compare(ctx context.Context, latest format.Manifest, snapshot 
 		if err == nil {
 			return replayed.Hash == snapshot.Hash, nil
 		}
-		if s.metrics.failures.WithLabelValues("ComparisonFailed").Inc(); !inLedger {
+		s.metrics.failures.WithLabelValues("ComparisonFailed").Inc()
+		if !inLedger {
 			return false, err
 		}
 	}

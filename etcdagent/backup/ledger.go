@@ -96,7 +96,8 @@ func (l *ledger) add(d digest, endsRevision bool) {
 	if d.revision <= l.last {
 		return
 	}
-	if l.digests.add(d); endsRevision {
+	l.digests.add(d)
+	if endsRevision {
 		l.last = d.revision
 	}
 }
@@ -120,7 +121,8 @@ func (l *ledger) checksum(snapshot string, revision int64) (sum uint64, err erro
 		if d.revision > revision {
 			return
 		}
-		if sum += d.value - live[d.key]; d.value == 0 {
+		sum += d.value - live[d.key]
+		if d.value == 0 {
 			delete(live, d.key)
 		} else {
 			live[d.key] = d.value

@@ -26,7 +26,8 @@ type storedBundle struct {
 func (s *session) maintain(ctx context.Context) error {
 	failed := false
 	for delay := time.Duration(0); replica.Sleep(ctx, delay) == nil; {
-		if delay = maintenanceInterval; s.spooling.Load() {
+		delay = maintenanceInterval
+		if s.spooling.Load() {
 			continue
 		}
 		err := s.runDueTasks(ctx)

@@ -108,7 +108,8 @@ func (s *session) uploadSpool(ctx context.Context, q *spool) error {
 			_ = replica.Sleep(ctx, delay) // One more attempt follows if the session has ended.
 			err = s.uploadCut(uploadCtx, c)
 		}
-		if c.close(); err != nil {
+		c.close()
+		if err != nil {
 			return err
 		}
 		s.spooling.Store(false)

@@ -145,7 +145,8 @@ func (a *agent) run(ctx context.Context) error {
 		a.mu.Unlock()
 		end(a.runSession(sessionCtx))
 		err := context.Cause(sessionCtx)
-		if a.recordEnd(err, ctx.Err() == nil); !errors.Is(err, errRestart) {
+		a.recordEnd(err, ctx.Err() == nil)
+		if !errors.Is(err, errRestart) {
 			_ = replica.Sleep(ctx, retryInterval) // The loop ends with the context.
 		}
 	}

@@ -138,7 +138,8 @@ func (s *session) followCompaction(ctx context.Context) error {
 			return nil
 		}
 		revision, err := s.source.CompactedRevision(ctx)
-		if revision = min(revision, s.applied.Load(), s.audited.Load()); err != nil || revision <= done {
+		revision = min(revision, s.applied.Load(), s.audited.Load())
+		if err != nil || revision <= done {
 			return err
 		}
 		done = revision

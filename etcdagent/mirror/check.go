@@ -45,7 +45,8 @@ func (t *term) runDueChecks(ctx context.Context, s state) error {
 
 func (t *term) checkCurrent(ctx context.Context, s state, request string) error {
 	last := cmp.Or(t.check.Load(), &agentapi.MirrorCheck{})
-	if request = cmp.Or(request, last.Request); request == last.Request && !t.isDue(last) {
+	request = cmp.Or(request, last.Request)
+	if request == last.Request && !t.isDue(last) {
 		return nil
 	}
 	result, err := t.compare(ctx, func(i int) (position, error) {
@@ -141,7 +142,8 @@ func (t *tally) add(_ context.Context, pairs []replica.Pair) error {
 		if p.Difference() == "" {
 			continue
 		}
-		if t.result.Differences++; len(t.result.Examples) < maxExamples {
+		t.result.Differences++
+		if len(t.result.Examples) < maxExamples {
 			t.result.Examples = append(t.result.Examples, fmt.Sprintf("%.200q", p.Key()))
 		}
 	}

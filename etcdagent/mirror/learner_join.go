@@ -55,7 +55,8 @@ func (l *Learner) reportMember(own *pb.Member, all []*pb.Member, hasData bool) {
 			peers = append(peers, name+"="+url)
 		}
 	}
-	if slices.Sort(peers); hasData {
+	slices.Sort(peers)
+	if hasData {
 		peers = nil
 	}
 	l.update(func(s *agentapi.MirrorStatus) {

@@ -77,7 +77,8 @@ func (b *Backup) replayDeltas(ctx context.Context, r *replayer, p *plan) error {
 			r.request.report("replaying delta %d of %d", i+1, len(p.deltas))
 		}
 		in, err := downloads[i]()
-		if downloads[i] = nil; errors.Is(err, fs.ErrNotExist) {
+		downloads[i] = nil
+		if errors.Is(err, fs.ErrNotExist) {
 			return agentapi.Refuse(agentapi.ReasonMissingDelta, "%s has just been removed", delta.Name())
 		} else if err != nil {
 			return err
@@ -119,7 +120,8 @@ func (r *replayer) readDelta(in io.Reader, delta store.Delta, keys format.Keys, 
 		r.applying = false
 		err := format.ReadRecords(content, delta.Name(), func(record format.Record) error {
 			if record.Kind == format.KindRevision {
-				if last++; record.Revision().Number != last {
+				last++
+				if record.Revision().Number != last {
 					return format.Corrupt(delta.Name(), fmt.Sprintf("it lacks revision %d", last))
 				}
 				r.startRevision(record.Revision())

@@ -68,7 +68,8 @@ func (r Request) describe(origin format.Origin) (Result, error) {
 	if want == "" {
 		got, want = origin.Cluster, r.Cluster
 	}
-	if result.Foreign = want != "" && got != want; result.Foreign && !r.AllowForeign {
+	result.Foreign = want != "" && got != want
+	if result.Foreign && !r.AllowForeign {
 		return result, agentapi.Refuse(agentapi.ReasonForeign,
 			"the backup belongs to %q, not to %q; %s", got, want, r.foreignRemedy(origin))
 	}
@@ -187,7 +188,8 @@ func (b *Backup) readBundle(ctx context.Context, request Request, catalog *store
 		origin = readable[len(readable)-1].Origin
 	}
 	result, err := request.describe(origin)
-	if result.Moved = catalog.Head.Moved; err != nil || catalog.HeadDamage == nil && !catalog.Head.Credentials {
+	result.Moved = catalog.Head.Moved
+	if err != nil || catalog.HeadDamage == nil && !catalog.Head.Credentials {
 		return nil, result, err
 	}
 	bundle, err := b.downloadBundle(ctx, catalog, origin.Owner)

@@ -86,7 +86,8 @@ func save(body io.Reader, path string, size int64, abort func()) error {
 		if _, err := file.Write(buffer[:n]); err != nil {
 			return err
 		}
-		if size -= int64(n); size%chunkBytes < int64(n) && len(synced) > 0 {
+		size -= int64(n)
+		if size%chunkBytes < int64(n) && len(synced) > 0 {
 			if err := <-synced; err != nil {
 				return err
 			}

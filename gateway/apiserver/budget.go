@@ -191,7 +191,8 @@ func (b *budgets) dispatch() {
 	for ; c != nil; c, wanted = b.next() {
 		c.started, c.running = time.Now(), true
 		c.queue.inFlight, c.queue.served = c.queue.inFlight+c.cost, c.started
-		if b.lanes[c.lane] += c.cost; c.first {
+		b.lanes[c.lane] += c.cost
+		if c.first {
 			b.measuring[c.family] = c
 		}
 		if scanLane, needed := c.scanLane(); needed {

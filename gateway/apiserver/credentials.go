@@ -78,7 +78,8 @@ func (g *Gateway) reloadCredentials() (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if g.credentials.Store(next); old != nil {
+	g.credentials.Store(next)
+	if old != nil {
 		old.closeIdleConnections()
 	}
 	return true, nil

@@ -47,12 +47,14 @@ func (s *limiters) acquire(a *account) (release func(), _ *rejection) {
 			admitting = append(admitting, lim)
 			continue
 		}
-		if rule.Hits.Add(1); !rule.DryRun {
+		rule.Hits.Add(1)
+		if !rule.DryRun {
 			return nil, r
 		}
 	}
 	for _, lim := range admitting {
-		if lim.inFlight++; lim.rate != nil && !a.continues() {
+		lim.inFlight++
+		if lim.rate != nil && !a.continues() {
 			lim.rate.ReserveN(a.match.Now, 1)
 		}
 	}

@@ -39,7 +39,8 @@ func (x *exchange) admitList(l *list) bool {
 	g := x.gateway
 	release, rejection := g.limiters.acquire(&l.account)
 	if rejection == nil && l.budgeted() {
-		if rejection = x.awaitBudget(l); rejection != nil {
+		rejection = x.awaitBudget(l)
+		if rejection != nil {
 			release()
 		}
 	}

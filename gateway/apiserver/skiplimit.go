@@ -107,13 +107,15 @@ func measure(t http.RoundTripper, r *http.Request, bound int64) (small *http.Res
 	if err != nil {
 		return nil, 0, err
 	}
-	if size = int64(len(head)); size < smallResponse {
+	size = int64(len(head))
+	if size < smallResponse {
 		kept := *response
 		kept.Body = io.NopCloser(bytes.NewReader(head))
 		return &kept, size, nil
 	}
 	rest, err := io.Copy(io.Discard, io.LimitReader(body, bound-size+1))
-	if size += rest; size > bound {
+	size += rest
+	if size > bound {
 		err = errTooLarge
 	}
 	return nil, size, err
@@ -151,7 +153,8 @@ type boundedBody struct {
 
 func (b *boundedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if b.left -= int64(n); b.left < 0 {
+	b.left -= int64(n)
+	if b.left < 0 {
 		b.exceeded()
 		return 0, errTooLarge
 	}

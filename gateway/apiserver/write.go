@@ -38,7 +38,8 @@ func (x *exchange) serveWrite(target collection) {
 		}
 	}
 	defer func(start time.Time) {
-		if a.served(x.status, start); a.usage.Requests > 0 {
+		a.served(x.status, start)
+		if a.usage.Requests > 0 {
 			a.usage.Bytes = max(0, x.request.ContentLength)
 		}
 	}(time.Now())

@@ -33,7 +33,8 @@ func (e *exchange) compactOthers(ctx context.Context, table *routing.Table) {
 	next := map[*backend.Cluster]int64{}
 	for _, cluster := range table.Others() {
 		revision, err := e.compact(ctx, cluster, e.compactions.revisions[cluster])
-		if next[cluster] = revision; err != nil {
+		next[cluster] = revision
+		if err != nil {
 			slog.Warn("Failed to compact the cluster of a route", "error", err)
 		}
 	}

@@ -150,7 +150,8 @@ func (h handover) renumberedKeys(ctx context.Context) (keys []*mvccpb.KeyValue, 
 		if err != nil {
 			return nil, err
 		}
-		if keys = append(keys, withOtherRevision(before.Kvs, after.Kvs)...); len(keys) > maxRewrites {
+		keys = append(keys, withOtherRevision(before.Kvs, after.Kvs)...)
+		if len(keys) > maxRewrites {
 			return nil, fmt.Errorf("more than %d keys have a new revision", maxRewrites)
 		}
 		start, more = end, before.More

@@ -50,7 +50,8 @@ func (d *duplex) run(send func(framed []byte) error) (trailers http.Header, err 
 	d.ctx, d.upstreams = ctx, map[*backend.Cluster]*io.PipeWriter{}
 	d.end = func(t http.Header, e error) {
 		once.Do(func() {
-			if trailers, err = t, e; ctx.Err() != nil && d.client.Context().Err() == nil {
+			trailers, err = t, e
+			if ctx.Err() != nil && d.client.Context().Err() == nil {
 				trailers, err = nil, errReconnect
 			}
 		})

@@ -186,6 +186,16 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 			map[string]string{"internal/util/a.go": source("util"), "internal/util/b.go": source("util")},
 			[]string{"internal/util/a.go:1: package util says nothing about what it holds; name it after the one thing that it provides, in the singular, or move its parts to where they are used"},
 		},
+		"state changes in headers": {
+			map[string]string{"gateway/a.go": "package gateway\nfunc a() {\nif n++; ok {\n} else if s.a, s.b = a, b; ok {\n}\n" +
+				"switch s.reset(); {\n}\nswitch v = f(); v.(type) {\n}\n}\n"},
+			[]string{
+				"gateway/a.go:3: if header changes state; put the statement on a line of its own",
+				"gateway/a.go:4: if header changes state; put the statement on a line of its own",
+				"gateway/a.go:6: switch header changes state; put the statement on a line of its own",
+				"gateway/a.go:8: switch header changes state; put the statement on a line of its own",
+			},
+		},
 		"long file": {
 			map[string]string{"scaler/record/record.go": "package record\n" + strings.Repeat("\n", 400)},
 			[]string{"scaler/record/record.go:1: file of 401 lines, over the budget of 400; split it by what its parts are about"},
@@ -268,6 +278,10 @@ func TestAllowedCode(t *testing.T) {
 			"vendor/x/util/util.go":                 source("util"),
 			".git/hooks/x.go":                       source("hooks"),
 			"bin/x.go":                              source("bin"),
+		},
+		"declarations and errors in headers": {
+			"gateway/a.go":      "package gateway\nfunc a() {\nif n := f(); n > 0 {\n}\nif s.n, err = f(); err != nil {\n}\n}\n",
+			"gateway/a_test.go": "package gateway\nfunc a() {\nif n++; ok {\n}\n}\n",
 		},
 		"functions at the budget": {
 			"operators/etcd/controller.go": functions(1, "func (r *Reconciler) Reconcile()", 40),

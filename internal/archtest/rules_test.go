@@ -27,7 +27,7 @@ func (p problem) String() string {
 func checkAll(t tree) []problem {
 	var all []problem
 	for _, rule := range []func(tree) []problem{
-		checkDirections, checkAPI, checkLinks, checkZones, checkPureImports, checkClock, checkNames,
+		checkDirections, checkAPI, checkLinks, checkZones, checkPureImports, checkClock, checkNames, checkHeaders,
 		checkFiles, checkReconcilers, checkFunctions, checkScalerSize, checkScalerImports,
 	} {
 		all = append(all, rule(t)...)

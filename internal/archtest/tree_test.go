@@ -23,6 +23,8 @@ type file struct {
 	imports []position // of import paths
 	clock   []position // of functions that read the clock or wait for it
 	funcs   []function
+
+	stateChanges []position // of if and switch statements whose header changes state
 }
 
 // position is a name and its line.
@@ -86,6 +88,9 @@ func describe(fset *token.FileSet, name string, source []byte, syntax *ast.File)
 	}
 	clock := clockIn(syntax)
 	ast.Inspect(syntax, func(n ast.Node) bool {
+		if keyword, init := headerOf(n); changesState(init) {
+			f.stateChanges = append(f.stateChanges, position{keyword, line(init.Pos())})
+		}
 		switch n := n.(type) {
 		case *ast.SelectorExpr:
 			if x, ok := n.X.(*ast.Ident); ok && x.Name == clock && slices.Contains(clockNames, n.Sel.Name) {

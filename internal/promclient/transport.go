@@ -83,7 +83,8 @@ type limitedBody struct {
 // Read reads one byte beyond the limit, to distinguish a response of exactly that size from a larger one.
 func (b *limitedBody) Read(p []byte) (int, error) {
 	n, err := b.reader.Read(p[:min(int64(len(p)), b.remaining+1)])
-	if b.remaining -= int64(n); b.remaining < 0 {
+	b.remaining -= int64(n)
+	if b.remaining < 0 {
 		return 0, ErrTooLarge
 	}
 	return n, err

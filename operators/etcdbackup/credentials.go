@@ -55,7 +55,8 @@ func (r *Reconciler) addBundle(ctx context.Context, s *state, data agentrun.File
 	if t := s.keyOwner(); t != nil {
 		key := client.ObjectKey{Namespace: t.Status.Namespace, Name: v1alpha1.CredentialsBundleSecret}
 		secret, err := agentrun.Find[corev1.Secret](ctx, tenantgate.Reader(ctx, t, r.Client, r.Direct), key)
-		if tenants = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]; len(tenants) == 0 {
+		tenants = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]
+		if len(tenants) == 0 {
 			return err // The stored bundle must not be replaced by one without the tenant's keys.
 		}
 		if err := tenanttrust.CheckNamespace(t, secret); err != nil {

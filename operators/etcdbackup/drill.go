@@ -118,7 +118,8 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 		return err
 	}
 	var limits restorefit.Limits
-	if limits.ReadMembers(s.target.Storage, members); s.target.Tenant != nil {
+	limits.ReadMembers(s.target.Storage, members)
+	if s.target.Tenant != nil {
 		limits.ReadTenant(s.target.Tenant)
 	}
 	switch problem := limits.Check(agentrun.RestoredData(result)); {

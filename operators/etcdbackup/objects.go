@@ -99,7 +99,8 @@ func deployment(s *state, c Config, size corev1.ResourceRequirements, secret age
 	b, spec := s.Backup, agentSpec(s, c, size)
 	// The agent reloads its renewed certificate and the bundle. Any other change of a Secret restarts it.
 	fixed := maps.Clone(secret)
-	if delete(fixed, v1alpha1.CredentialsBundleKey); !s.target.Imported {
+	delete(fixed, v1alpha1.CredentialsBundleKey)
+	if !s.target.Imported {
 		fixed = fixed.WithoutCertificates("")
 	}
 	d := &appsv1.Deployment{

@@ -63,7 +63,8 @@ func findOwn[T any, P interface {
 	client.Object
 }](ctx context.Context, reader client.Reader, g *gateway, suffix string, errs *error) *T {
 	found, err := agentrun.Find[T, P](ctx, reader, client.ObjectKey{Namespace: g.target.Namespace, Name: g.name() + suffix})
-	if *errs = errors.Join(*errs, err); found == nil || !g.owns(P(found)) {
+	*errs = errors.Join(*errs, err)
+	if found == nil || !g.owns(P(found)) {
 		return nil
 	}
 	return found

@@ -67,7 +67,8 @@ func (r *Reconciler) addCurrentAccess(ctx context.Context, s *state, prefix stri
 	if err := s.secretData.AddCluster(ctx, reader, prefix, target, agentrun.Stored(s.secret), s.Now); err != nil {
 		return err
 	}
-	if s.secretData[prefix+endpointsKey] = []byte(strings.Join(target.StableEndpoints(), ",")); !target.Imported {
+	s.secretData[prefix+endpointsKey] = []byte(strings.Join(target.StableEndpoints(), ","))
+	if !target.Imported {
 		s.secretData[prefix+issuedKey] = []byte("true")
 	}
 	return nil
@@ -93,10 +94,10 @@ func (r *Reconciler) observeLearnerInputs(ctx context.Context, s *state) (err er
 	if s.learner != nil && len(s.learner.Spec.Template.Spec.Containers) > 1 && !s.targetRunsItsSpec() {
 		s.etcdImage = s.learner.Spec.Template.Spec.Containers[1].Image // The target's preflight and rollout try a new one.
 		s.etcdVersion = cmp.Or(s.Target.Status.Version, s.etcdVersion)
-	} else if s.etcdImage = s.Target.Spec.Managed.Image; s.etcdImage == "" {
-		if s.etcdImage, err = r.Images.Etcd(s.Target.Spec.Managed.Version); err != nil {
-			s.reject(v1alpha1.ImagePullFailedReason, "%v, or set spec.managed.image of the target", err)
-		}
+	} else if image := s.Target.Spec.Managed.Image; image != "" {
+		s.etcdImage = image
+	} else if s.etcdImage, err = r.Images.Etcd(s.Target.Spec.Managed.Version); err != nil {
+		s.reject(v1alpha1.ImagePullFailedReason, "%v, or set spec.managed.image of the target", err)
 	}
 	if strings.HasPrefix(peerURL(s.Mirror), "https:") != (spec.PeerSecretRef != nil) {
 		s.reject(agentpod.SecretInvalidReason, "set spec.learner.peerSecretRef if, and only if, the peer URL uses https")

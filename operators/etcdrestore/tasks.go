@@ -27,7 +27,8 @@ func (r *Reconciler) findAgent(ctx context.Context, key client.ObjectKey, role s
 // taskOf interprets a pod and the result with which it has exited.
 func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 	task := plan.Task{State: agentpod.StateOf(pod, s.Now)}
-	if task.Foreign = pod.Annotations[plan.UIDAnnotation] != string(s.Restore.UID); task.Foreign {
+	task.Foreign = pod.Annotations[plan.UIDAnnotation] != string(s.Restore.UID)
+	if task.Foreign {
 		return task
 	}
 	switch result := agentrun.ExitResult(pod); {
@@ -134,7 +135,8 @@ func (r *Reconciler) observeAdmission(ctx context.Context, s *state) (err error)
 	needsPod := (spec.Backup == nil || !spec.Backup.CredentialsOnly) && (!spec.DryRun || s.seedPod == nil && s.preparePod == nil)
 	if s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.workload != nil && needsPod {
 		// The members are not stopped unless the pod that replaces their data would be admitted.
-		if s.SeedRefused = r.Config.Problem(); s.SeedRefused.Reason == "" {
+		s.SeedRefused = r.Config.Problem()
+		if s.SeedRefused.Reason == "" {
 			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))
 		}
 	}

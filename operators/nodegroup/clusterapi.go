@@ -136,7 +136,8 @@ func readMachines(ctx context.Context, reader client.Reader, deployment client.O
 			}
 			all = append(all, m.observed())
 		}
-		if next = list.GetContinue(); next == "" {
+		next = list.GetContinue()
+		if next == "" {
 			return all, nil
 		}
 	}

@@ -95,7 +95,8 @@ func identity(o metav1.Object) metav1.ObjectMeta {
 func annotationPatch(o metav1.Object, changes map[string]string) map[string]any {
 	annotations := map[string]any{}
 	for name, value := range changes {
-		if annotations[name] = nil; value != "" {
+		annotations[name] = nil
+		if value != "" {
 			annotations[name] = value
 		}
 	}

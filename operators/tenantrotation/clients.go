@@ -137,7 +137,8 @@ type pendingObjects struct {
 }
 
 func (o *pendingObjects) add(name string) {
-	if o.count++; len(o.names) < maxNames {
+	o.count++
+	if len(o.names) < maxNames {
 		o.names = append(o.names, name)
 	}
 }

@@ -62,7 +62,8 @@ func (r *Reconciler) observeAPIServers(ctx context.Context, o *plan.Observed) er
 		if pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
 			continue
 		}
-		if o.APIServers.Total++; pod.Annotations[tenantplan.ManagedEndpointAnnotation] == "" {
+		o.APIServers.Total++
+		if pod.Annotations[tenantplan.ManagedEndpointAnnotation] == "" {
 			o.APIServers.Reconciling++
 		}
 	}

@@ -94,7 +94,8 @@ func (s *syncer) list(ctx context.Context, resource schema.GroupVersionResource)
 				return nil
 			}
 			key := objectKey{resource.GroupResource(), o.Namespace, o.Name}
-			if count++; s.owners[key] == "" && o.DeletionTimestamp == nil && len(s.unwanted) < maxPruned {
+			count++
+			if s.owners[key] == "" && o.DeletionTimestamp == nil && len(s.unwanted) < maxPruned {
 				s.unwanted[key] = resource
 			}
 			return nil

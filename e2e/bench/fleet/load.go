@@ -164,7 +164,8 @@ func (p *plane) count(ctx context.Context, list client.ObjectList) (n int, err e
 			return 0, err
 		}
 		n += apimeta.LenList(list)
-		if next = list.GetContinue(); next == "" {
+		next = list.GetContinue()
+		if next == "" {
 			return n, nil
 		}
 	}

@@ -88,7 +88,8 @@ func (r *rig) awaitFleet(ctx context.Context) error {
 	var advanced, reported time.Time
 	return wait.PollUntilContextCancel(ctx, 2*time.Second, true, func(ctx context.Context) (bool, error) {
 		before := len(pending)
-		if pending = slices.DeleteFunc(pending, func(i int) bool { return r.checkTenant(ctx, i) == nil }); len(pending) == 0 {
+		pending = slices.DeleteFunc(pending, func(i int) bool { return r.checkTenant(ctx, i) == nil })
+		if len(pending) == 0 {
 			return true, nil
 		}
 		if len(pending) < before || advanced.IsZero() {

@@ -151,7 +151,8 @@ func (b *etcdBench) memory(ctx context.Context) (bench.Row, error) {
 	for _, c := range []*clientv3.Client{b.gateway, b.proxy} {
 		period, cancel := context.WithTimeout(ctx, b.period/2)
 		err := etcdRepeat(period, etcdStormClients, func(int) error { return etcdListEvents(ctx, c) })
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			return bench.Row{}, err
 		}
 	}

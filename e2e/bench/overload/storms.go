@@ -99,7 +99,8 @@ func (t *stormTenant) bystanderP99(ctx context.Context) float64 {
 	for end := time.Now().Add(stormLength); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		bounded, cancel := context.WithTimeout(ctx, bystanderTimeout)
 		latency, err := t.admin.get(bounded, smallObject)
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			latency = float64(bystanderTimeout.Milliseconds())
 		}
 		latencies = append(latencies, latency)

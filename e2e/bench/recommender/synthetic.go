@@ -80,7 +80,8 @@ func oomRetentionDays(by recommender, replicas int) float64 {
 		return 0
 	}
 	for hours := range most {
-		if hour(); target < limit {
+		hour()
+		if target < limit {
 			return float64(hours) / 24
 		}
 	}

@@ -52,7 +52,8 @@ func parseOptions(args []string) (*options, error) {
 		return nil, fmt.Errorf("unexpected argument %q; write boolean flags like -rivals=false", f.Arg(0))
 	}
 	for name := range strings.SplitSeq(*sets, ",") {
-		if name = strings.TrimSpace(name); !slices.Contains(setNames, name) {
+		name = strings.TrimSpace(name)
+		if !slices.Contains(setNames, name) {
 			return nil, fmt.Errorf("-sets: unknown set %q; use %s", name, strings.Join(setNames, ", "))
 		}
 		if !slices.Contains(o.sets, name) {

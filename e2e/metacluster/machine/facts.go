@@ -37,7 +37,8 @@ func (f *Facts) lookAtCgroups() error {
 		f.Controllers = append(f.Controllers, strings.Split(filepath.Base(h), ",")...)
 		f.CgroupReadOnly = f.CgroupReadOnly || unix.Access(h, unix.W_OK) == unix.EROFS
 	}
-	if f.CgroupV2Only = cgroup.V2Only(); !f.CgroupV2Only {
+	f.CgroupV2Only = cgroup.V2Only()
+	if !f.CgroupV2Only {
 		return nil
 	}
 	if f.Controllers, err = cgroup.V2Controllers(); err != nil {

@@ -67,7 +67,8 @@ func (r *Rig) Start(m *Migration) {
 	Must(r.t, err)
 	m.Options.ScratchDir = r.t.TempDir()
 	m.Agent, m.Client = m.StartAgent()
-	if m.reach(Started); m.Options.Seed {
+	m.reach(Started)
+	if m.Options.Seed {
 		m.seed()
 	}
 	m.awaitReady()
@@ -118,7 +119,8 @@ func (m *Migration) Await(done func(agentapi.MigrateStatus) bool) (status agenta
 			if status, err = m.Client.MigrateStatus(ctx); err != nil {
 				return err
 			}
-			if finished = done(status); !finished && status.ProcessedBytes>>26 == before {
+			finished = done(status)
+			if !finished && status.ProcessedBytes>>26 == before {
 				return fmt.Errorf("the agent's status is %+v", status)
 			}
 			return nil
@@ -174,7 +176,8 @@ func (m *Migration) Cutover() {
 			m.reach(Routed)
 			return
 		}
-		if r.t.Logf("giving up a fence: %v", err); m.Attempts == maxAttempts {
+		r.t.Logf("giving up a fence: %v", err)
+		if m.Attempts == maxAttempts {
 			r.t.Fatal("no cutover has succeeded")
 		}
 		r.configure(func(routing *etcdgatewayapi.Routing) { routing.Fences = nil })
@@ -271,7 +274,8 @@ func (m *Migration) awaitOutcome(replica *Gateway) (outcome etcdgatewayapi.Outco
 	defer cancel()
 	Must(m.rig.t, retry(ctx, func() error {
 		return m.rig.push(ctx, []*Gateway{replica}, func(status etcdgatewayapi.Status) error {
-			if outcome = status.Fences[0].Outcome; outcome == "" {
+			outcome = status.Fences[0].Outcome
+			if outcome == "" {
 				return errors.New("the fence has no outcome")
 			}
 			return nil

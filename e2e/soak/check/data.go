@@ -31,7 +31,8 @@ func (c *Checker) write(ctx context.Context, step int) error {
 		err = c.api.Delete(ctx, resource, k.name) // NotFound proves no loss: the request may have been repeated on its way.
 	}
 	r.acked = time.Now()
-	if c.history.record(epoch, k, r, err); err != nil {
+	c.history.record(epoch, k, r, err)
+	if err != nil {
 		return err
 	}
 	if err := c.compareRead(ctx, k, "a list right after the write", c.api.ListOne); err != nil {

@@ -37,7 +37,8 @@ func newCredentials(o agentapi.Storage) (*credentials.Credentials, error) {
 
 func newWebIdentity(region string) *credentials.Credentials {
 	endpoint := "https://sts.amazonaws.com"
-	if region = cmp.Or(os.Getenv("AWS_REGION"), region); region != "" {
+	region = cmp.Or(os.Getenv("AWS_REGION"), region)
+	if region != "" {
 		endpoint = "https://sts." + region + ".amazonaws.com"
 	}
 	if strings.HasPrefix(region, "cn-") {

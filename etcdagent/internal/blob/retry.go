@@ -78,7 +78,8 @@ func (b *retryingBucket) Get(ctx context.Context, name string) (reader io.ReadCl
 		if err != nil {
 			return err
 		}
-		if b.responded.Store(true); info.Size < 0 || info.Size > smallObjectBytes {
+		b.responded.Store(true)
+		if info.Size < 0 || info.Size > smallObjectBytes {
 			reader = &download{ctx: ctx, bucket: b, key: b.key(name), body: body}
 			return nil
 		}
@@ -107,10 +108,12 @@ func (d *download) Read(p []byte) (n int, err error) {
 		}
 		n, err = d.body.Read(p)
 		d.offset += int64(n)
-		if ended = err == io.EOF; err == nil || ended { //nolint:errorlint // A wrapped EOF is a broken connection.
+		ended = err == io.EOF
+		if err == nil || ended { //nolint:errorlint // A wrapped EOF is a broken connection.
 			return nil
 		}
-		if _ = d.Close(); n > 0 {
+		_ = d.Close()
+		if n > 0 {
 			return nil
 		}
 		return err

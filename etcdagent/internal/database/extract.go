@@ -75,7 +75,8 @@ func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, k
 			bucket, err := tx.CreateBucketIfNotExists(name)
 			for read := 0; err == nil && k != nil && read < extractBatchBytes; k, v = cursor.Next() {
 				bucket.FillPercent = 1 // etcd only appends.
-				if read += len(k) + len(v); keep(k, v) {
+				read += len(k) + len(v)
+				if keep(k, v) {
 					err = bucket.Put(k, v)
 				}
 			}

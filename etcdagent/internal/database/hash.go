@@ -41,7 +41,8 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 	err = transact(path, false, func(tx *bolt.Tx) error {
 		recorded := newestApplicable(checkpoints, currentRevision(tx), compactRevision(tx))
 		var found format.Checkpoint
-		switch summary, found = summarize(tx, recorded, collect); {
+		summary, found = summarize(tx, recorded, collect)
+		switch {
 		case found.Revision == 0:
 		case found != recorded:
 			return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the restored data has the hash %d, but the "+
@@ -96,7 +97,8 @@ func summarize(tx *bolt.Tx, at format.Checkpoint, visit Visitor) (Summary, forma
 			s.Keys, s.LiveBytes = s.Keys+1, s.LiveBytes+int64(len(e.key)+len(e.value))
 		}
 	}
-	if s.Hash = fmt.Sprintf("%016x", content.Sum64()); !anyLive {
+	s.Hash = fmt.Sprintf("%016x", content.Sum64())
+	if !anyLive {
 		return s, format.Checkpoint{}
 	}
 	return s, at

@@ -22,7 +22,8 @@ func entries(tx *bolt.Tx) iter.Seq[entry] {
 		cursor, read := tx.Bucket(keyBucket).Cursor(), 0
 		e := entry{number: 1}
 		for e.key, e.value = cursor.First(); e.key != nil && yield(e); e.key, e.value = cursor.Next() {
-			if read += len(e.value); read > releaseBytes {
+			read += len(e.value)
+			if read > releaseBytes {
 				releasePages(tx)
 				read = 0
 			}
@@ -54,7 +55,8 @@ func indexKeys(tx *bolt.Tx, checkpoint int64) keyIndex {
 		if mainRevision(e.key) <= checkpoint {
 			latest.atCheckpoint = latest.atEnd
 		}
-		if index[id] = latest; latest.atEnd == 0 && latest.atCheckpoint == 0 {
+		index[id] = latest
+		if latest.atEnd == 0 && latest.atCheckpoint == 0 {
 			delete(index, id)
 		}
 	}

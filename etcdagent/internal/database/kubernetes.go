@@ -20,7 +20,8 @@ func AddCompactionKey(path string, revision int64, kubernetes bool) error {
 	err := transact(path, false, func(tx *bolt.Tx) error {
 		for e := range entries(tx) {
 			key := userKey(e.value)
-			if kubernetes = kubernetes || bytes.HasPrefix(key, []byte(KubernetesPrefix)); string(key) == CompactionKey {
+			kubernetes = kubernetes || bytes.HasPrefix(key, []byte(KubernetesPrefix))
+			if string(key) == CompactionKey {
 				exists = !isTombstone(e.key)
 			}
 		}

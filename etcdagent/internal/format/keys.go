@@ -37,7 +37,8 @@ func LoadKeys(path string) (keys Keys, err error) {
 	}
 	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(mounted.Decode(data)))
 	for i, line := range strings.Split(text, "\n") {
-		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		recipient, err := age.ParseX25519Recipient(line)

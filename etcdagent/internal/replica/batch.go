@@ -41,7 +41,8 @@ func (b *Batch) Add(ctx context.Context, ops ...*pb.RequestOp) error {
 				return err
 			}
 		}
-		if b.bytes += op.Size(); b.index == nil {
+		b.bytes += op.Size()
+		if b.index == nil {
 			b.index = map[string]int{}
 		}
 		if i, found := b.index[string(KeyOf(op))]; found {
@@ -76,7 +77,8 @@ func WriteAll(ctx context.Context, ops []*pb.RequestOp, write WriteFunc) error {
 func (r Revision) Ops() []*pb.RequestOp {
 	ops := make([]*pb.RequestOp, len(r.Events))
 	for i, event := range r.Events {
-		if ops[i] = CopyOp(event.Kv); event.Type == mvccpb.DELETE {
+		ops[i] = CopyOp(event.Kv)
+		if event.Type == mvccpb.DELETE {
 			ops[i] = DeleteOp(event.Kv.Key)
 		}
 	}

@@ -18,7 +18,8 @@ func (r Retention) archive(snapshots []Snapshot, now time.Time) (ids []string) {
 			if count == 0 || expired || snapshot.StoredBytes != snapshot.SizeBytes || start.Equal(last) {
 				continue
 			}
-			if last = start; now.Truncate(period).Sub(start)/period <= time.Duration(count) {
+			last = start
+			if now.Truncate(period).Sub(start)/period <= time.Duration(count) {
 				ids = append(ids, snapshot.ID)
 			}
 		}

@@ -113,7 +113,8 @@ func (b bindings) descKind(file *ast.File, desc ast.Expr) string {
 		}
 		kinds = append(kinds, kind)
 	}
-	if kinds = slices.Compact(kinds); len(kinds) == 1 {
+	kinds = slices.Compact(kinds)
+	if len(kinds) == 1 {
 		return kinds[0]
 	}
 	return ""

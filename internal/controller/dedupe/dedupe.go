@@ -89,7 +89,8 @@ func shareFields(v reflect.Value) (hash uint64) {
 func shareItems(v reflect.Value) (hash uint64) {
 	items := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 	reflect.Copy(items, v)
-	if v.Set(items); v.Type().Elem().Kind() == reflect.Uint8 {
+	v.Set(items)
+	if v.Type().Elem().Kind() == reflect.Uint8 {
 		return maphash.Bytes(seed, v.Bytes())
 	}
 	for i := range items.Len() {

@@ -98,7 +98,8 @@ func (f *feed) begin(request reconcile.Request) (*object, Step) {
 func (f *feed) end(o *object) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch o.reconciling = false; {
+	o.reconciling = false
+	switch {
 	case o.observe != nil: // A change since the reconcile began is handled after its step.
 		o.schedule()
 	case o.changed:

@@ -81,7 +81,8 @@ func holdSlot(done <-chan struct{}, timeout time.Duration) {
 		case <-time.After(timeout):
 		}
 		waiting := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
-		if metrics.Read(waiting); waiting[0].Value.Uint64() <= uint64(runtime.GOMAXPROCS(0)) {
+		metrics.Read(waiting)
+		if waiting[0].Value.Uint64() <= uint64(runtime.GOMAXPROCS(0)) {
 			return
 		}
 		timeout = slotTimeout / 4

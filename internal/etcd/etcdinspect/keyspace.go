@@ -79,7 +79,8 @@ func (t *tally) addEvent(key string) {
 	if key[:dot] != t.object {
 		t.object, t.events = key[:dot], 0
 	}
-	if t.events++; t.events > t.NoisiestObjectEvents {
+	t.events++
+	if t.events > t.NoisiestObjectEvents {
 		t.NoisiestObject, t.NoisiestObjectEvents = shorten(t.object, maxKeyBytes), t.events
 	}
 }

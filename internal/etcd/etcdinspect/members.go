@@ -67,7 +67,8 @@ func (c *collection) dropDuplicates() {
 	c.members = slices.DeleteFunc(c.members, func(m *member) bool {
 		id := [2]uint64{m.ClusterID, m.ID}
 		duplicate := m.Error == "" && seen[id]
-		if seen[id] = true; duplicate {
+		seen[id] = true
+		if duplicate {
 			m.client.Close()
 		}
 		return duplicate

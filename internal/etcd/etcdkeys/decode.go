@@ -60,7 +60,8 @@ func Decode(kv *mvccpb.KeyValue) Entry {
 		return entry
 	}
 	var r redactor
-	switch entry.Value = r.redact(value); {
+	entry.Value = r.redact(value)
+	switch {
 	case r.changed:
 		entry.Note = "the values of Secrets are hidden"
 	case entry.Encoding == Binary:

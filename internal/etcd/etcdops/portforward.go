@@ -103,7 +103,8 @@ func tunnel(connection httpstream.Connection, port string, pipe net.Conn, opened
 	}
 	failures.Close() // This closes only our direction.
 	data, err := open(corev1.StreamTypeData)
-	if opened <- err; err != nil {
+	opened <- err
+	if err != nil {
 		return
 	}
 	done := make(chan struct{}, 3)

@@ -35,7 +35,8 @@ func await[T any, P object[T]](
 ) (P, error) {
 	last := "the master-operator has not reported on it"
 	report := func(line string) {
-		if line = render.Sanitize(line); line != last {
+		line = render.Sanitize(line)
+		if line != last {
 			last = line
 			progress(line)
 		}

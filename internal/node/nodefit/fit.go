@@ -74,7 +74,8 @@ func (c *Cluster) Find(pod *corev1.Pod, volumes ...*corev1.PersistentVolume) (no
 func (c *Cluster) Place(pod *corev1.Pod, volumes ...*corev1.PersistentVolume) (nodeName, why string) {
 	mark := c.Mark()
 	c.Remove(pod)
-	if nodeName, why = c.Find(pod, volumes...); nodeName == "" {
+	nodeName, why = c.Find(pod, volumes...)
+	if nodeName == "" {
 		c.Rollback(mark)
 		return "", why
 	}

@@ -70,7 +70,8 @@ func (p *Planner) placeGrown(m *Move) {
 	if why == "" {
 		m.Destination, why = p.fit.Place(m.Pod)
 	}
-	if p.fit.Rollback(mark); why != "" {
+	p.fit.Rollback(mark)
+	if why != "" {
 		m.block(v1alpha1.NoCapacityReason, "moving a single etcd member needs capacity for %d members (%s); add a node, or "+
 			"select fewer", drainapi.GrownMembers, why)
 		return

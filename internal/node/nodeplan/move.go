@@ -98,7 +98,8 @@ func (p *Planner) place(m *Move) {
 		return
 	}
 	var why string
-	if m.Destination, why = p.fit.Place(m.Pod, m.volumes...); why == "" {
+	m.Destination, why = p.fit.Place(m.Pod, m.volumes...)
+	if why == "" {
 		return
 	}
 	if len(m.volumes) > 0 && m.Etcd != nil { // A new member gets a new volume, anywhere.

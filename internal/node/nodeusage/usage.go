@@ -20,7 +20,8 @@ type amount struct {
 }
 
 func (a *amount) use(n int64, staysOnNode bool) {
-	if a.used += n; staysOnNode {
+	a.used += n
+	if staysOnNode {
 		a.perNode += n
 	}
 }

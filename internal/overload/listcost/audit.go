@@ -56,7 +56,8 @@ func (a *auditLog) counts(e *auditEvent) bool {
 		if slices.Contains(connections, e.ObjectRef.Subresource) {
 			return false
 		}
-		if delete(a.unfinished, e.AuditID); !ended && len(a.unfinished) < maxUnfinished {
+		delete(a.unfinished, e.AuditID)
+		if !ended && len(a.unfinished) < maxUnfinished {
 			a.unfinished[e.AuditID] = struct{}{}
 		}
 		return ended
@@ -73,7 +74,8 @@ func (a *auditLog) countsWatch(e *auditEvent, ended bool) bool {
 	if e.Stage != "ResponseStarted" {
 		return false
 	}
-	if a.startedWatches++; e.query().Get("sendInitialEvents") == "true" {
+	a.startedWatches++
+	if e.query().Get("sendInitialEvents") == "true" {
 		a.streamingLists++
 	}
 	return true

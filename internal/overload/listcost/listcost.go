@@ -40,7 +40,8 @@ type Key struct {
 
 // WithVerb returns the key for a verb of the Kubernetes API.
 func (k Key) WithVerb(verb string) Key {
-	switch k.Verb = verb; verb {
+	k.Verb = verb
+	switch verb {
 	case "list":
 		k.Verb = ""
 	case "deletecollection":
@@ -192,7 +193,8 @@ func (t *Table) countAlike(k Key, change int) {
 		t.alike[key] = map[string]int{}
 	}
 	users := t.alike[key]
-	if users[k.User] += change; users[k.User] == 0 {
+	users[k.User] += change
+	if users[k.User] == 0 {
 		delete(users, k.User)
 	}
 	if len(users) == 0 {

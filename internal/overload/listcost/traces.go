@@ -34,7 +34,8 @@ func (t *traceLog) text(line []byte) {
 	if header == nil {
 		return
 	}
-	if t.found++; !slices.Contains(tracedVerbs, string(header[1])) {
+	t.found++
+	if !slices.Contains(tracedVerbs, string(header[1])) {
 		return
 	}
 	milliseconds, err := strconv.ParseFloat(string(header[3]), 32)

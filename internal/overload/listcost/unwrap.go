@@ -90,7 +90,8 @@ func unwrap(r io.Reader, into entries, nesting, bufferBytes int) error {
 	for atStart := true; ; {
 		line, err := lines.ReadSlice('\n')
 		u.line(line, atStart)
-		if atStart = err == nil; errors.Is(err, io.EOF) {
+		atStart = err == nil
+		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
 			return err
@@ -101,7 +102,8 @@ func unwrap(r io.Reader, into entries, nesting, bufferBytes int) error {
 // startLine returns a line without its CRI prefix.
 func (u *unwrapper) startLine(line []byte) []byte {
 	if cri := criPrefix.FindSubmatch(line); cri != nil {
-		if line = line[len(cri[0]):]; cri[1][0] == 'P' {
+		line = line[len(cri[0]):]
+		if cri[1][0] == 'P' {
 			line = bytes.TrimSuffix(line, []byte("\n"))
 		}
 	} else if len(line) > 0 && line[0] == '{' && u.events > 0 {
@@ -120,7 +122,8 @@ func (u *unwrapper) line(line []byte, atStart bool) {
 	}
 	u.text(line)
 	u.explained = len(u.open) > 0
-	if u.scan(line); !u.explained && len(u.open) == 0 && u.partial == nil && bytes.Contains(line, lateKey) {
+	u.scan(line)
+	if !u.explained && len(u.open) == 0 && u.partial == nil && bytes.Contains(line, lateKey) {
 		u.damaged() // The event has lost its start.
 	}
 }
@@ -234,7 +237,8 @@ func (u *unwrapper) closeObject(end int) {
 	if !o.isEvent {
 		return
 	}
-	if u.events--; o.at < 0 {
+	u.events--
+	if o.at < 0 {
 		u.damaged()
 		return
 	}
@@ -271,7 +275,8 @@ func (u *unwrapper) close() {
 	if u.stringAt >= 0 {
 		u.scan([]byte("\n"))
 	}
-	if u.reset(); u.partial != nil {
+	u.reset()
+	if u.partial != nil {
 		u.nested(u.partial)
 	}
 }

@@ -123,7 +123,8 @@ func phase(o Observed, replicas []v1alpha1.EtcdGatewayReplica) (v1alpha1.EtcdGat
 		return v1alpha1.EtcdGatewayStopped, "the tenant hibernates"
 	}
 	ready, problem := summarize(replicas)
-	switch problem = cmp.Or(o.Problem, o.InvalidRules, problem); {
+	problem = cmp.Or(o.Problem, o.InvalidRules, problem)
+	switch {
 	case ready == 0:
 		return v1alpha1.EtcdGatewayPending, cmp.Or(problem, "waiting for the gateway's pods to start")
 	case problem != "":

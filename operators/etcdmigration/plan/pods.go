@@ -50,7 +50,8 @@ func (d *decision) runPod(role Role) phase.Outcome {
 func (d *decision) runAgent() phase.Outcome {
 	role := AgentRole(d.Migration)
 	return phase.First(d.checkClusters, func() phase.Outcome { return d.runPod(role) }, func() phase.Outcome {
-		if d.do(RenewSecret); d.Agent == nil {
+		d.do(RenewSecret)
+		if d.Agent == nil {
 			return agentpod.Block(agentpod.Unreachable(PodName(d.Migration, role), d.Now.Sub(d.Pods[role].Since)))
 		}
 		d.recordProgress()

@@ -97,7 +97,8 @@ func (d *decision) chooseGateway() phase.Outcome {
 
 func (d *decision) useGateway(owner *v1alpha1.EtcdCluster) phase.Outcome {
 	available := owner.Spec.Gateway != nil || owner.Spec.Tenant != nil // A tenant's clients follow a new gateway.
-	switch d.status.Gateway = ""; {
+	d.status.Gateway = ""
+	switch {
 	case d.spec.Mode == v1alpha1.MigrationV2ToV3 && owner.Spec.Imported == nil:
 		return refuse(InvalidRequestReason, "mode V2ToV3 needs an imported source, because the clusters that Metapilot "+
 			"runs serve no v2 store")

@@ -16,7 +16,8 @@ func (d *decision) chooseSurvivor() phase.Outcome {
 		name = cmp.Or(name, d.status.Member)
 	}
 	if name != "" {
-		if ordinal, found = d.Names.Ordinal(name); !found || int(ordinal) >= len(d.Members) {
+		ordinal, found = d.Names.Ordinal(name)
+		if !found || int(ordinal) >= len(d.Members) {
 			return d.fail(NoSurvivorReason, "%q is not a member; members have names such as %s", name, d.Names.PodName(0))
 		}
 		if why := d.unusable(d.Members[ordinal]); why != "" {

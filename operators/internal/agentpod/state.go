@@ -186,7 +186,8 @@ func Unreachable(pod string, pending time.Duration) Problem {
 
 // Truncate shortens text from another component for use in a status.
 func Truncate(text string) string {
-	if text = strings.TrimSpace(text); len(text) > maxDetail {
+	text = strings.TrimSpace(text)
+	if len(text) > maxDetail {
 		return strings.ToValidUTF8(text[:maxDetail], "") + "..."
 	}
 	return text

@@ -57,7 +57,8 @@ func (in *Inputs) readEncryptionSecret(ctx context.Context, r client.Reader, key
 // recipientIDs returns nothing if a line is invalid. The parser's message could quote a private key.
 func recipientIDs(text []byte) (ids []string) {
 	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		recipient, err := age.ParseX25519Recipient(line)

@@ -30,7 +30,8 @@ func SplitGate(entry string) (name, value string) {
 // SplitEntries returns the elements of comma-separated lists.
 func SplitEntries(values ...string) (entries []string) {
 	for entry := range strings.SplitSeq(strings.Join(values, ","), ",") {
-		if entry = strings.TrimSpace(entry); entry != "" {
+		entry = strings.TrimSpace(entry)
+		if entry != "" {
 			entries = append(entries, entry)
 		}
 	}

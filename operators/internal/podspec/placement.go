@@ -16,7 +16,8 @@ import (
 // Place gives a pod the node selector, tolerations, priority class and runtime class of a placement, which may be nil.
 // Call it once.
 func Place(p *v1alpha1.Placement, pod *corev1.PodSpec) {
-	if p = p.DeepCopy(); p == nil {
+	p = p.DeepCopy()
+	if p == nil {
 		return
 	}
 	if len(p.NodeSelector) > 0 {

@@ -58,7 +58,8 @@ func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
 
 // ReadMembers sets the limits of etcd. The StatefulSet may be nil.
 func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.StatefulSet) {
-	if l.VolumeBytes = storage.Size.Value(); members == nil {
+	l.VolumeBytes = storage.Size.Value()
+	if members == nil {
 		return
 	}
 	template := members.Spec.Template

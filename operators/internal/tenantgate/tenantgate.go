@@ -30,7 +30,8 @@ func For[T any, P interface {
 		if cache.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil {
 			return key, true // A tenant's main etcd has its name.
 		}
-		if key.Name = cluster.TenantName(); key.Name == "" {
+		key.Name = cluster.TenantName()
+		if key.Name == "" {
 			return tenant, false
 		}
 		return key, false

@@ -22,7 +22,8 @@ const namesInMessage = 5
 func Run(ctx context.Context, servers []kubernetes.Interface, from, to string) (findings []v1alpha1.UpgradeBlocker) {
 	report := func(name v1alpha1.UpgradeCheck, problems []string, err error, remedy string) {
 		slices.Sort(problems)
-		switch problems = slices.Compact(problems); {
+		problems = slices.Compact(problems)
+		switch {
 		case len(problems) > 0:
 			findings = append(findings, v1alpha1.UpgradeBlocker{Name: name, Message: units.Abridge(problems, namesInMessage, ", ") + "; " + remedy})
 		case err != nil:

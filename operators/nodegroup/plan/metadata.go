@@ -44,7 +44,8 @@ func withoutMetadata(node *corev1.Node) *corev1.Node {
 	maps.Copy(result.Labels, node.Labels)
 	delete(result.Annotations, AppliedAnnotation)
 	for key, replaced := range record.Labels {
-		if delete(result.Labels, key); replaced != nil {
+		delete(result.Labels, key)
+		if replaced != nil {
 			result.Labels[key] = *replaced
 		}
 	}

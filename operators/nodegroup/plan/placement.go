@@ -72,7 +72,8 @@ func (p *placement) placeOnExisting(w *demand) bool {
 	p.cluster.UseWithheld = w.kind != hotPod
 	if w.kind == blockedGrowth {
 		home, mark := w.running.Spec.NodeName, p.cluster.Mark()
-		if p.cluster.Remove(w.running); p.cluster.Fits(w.pod, home) == "" {
+		p.cluster.Remove(w.running)
+		if p.cluster.Fits(w.pod, home) == "" {
 			p.cluster.Add(w.pod, home)
 			w.node = home
 			return true
@@ -130,7 +131,8 @@ func (p *placement) placeOnFuture(w *demand, denied bool) bool {
 func (p *placement) placeOnNewNode(w *demand, g *group) bool {
 	mark := p.cluster.Mark()
 	name := p.addNode(g)
-	if p.cluster.Remove(w.pod); p.cluster.Fits(w.pod, name, w.volumes...) != "" {
+	p.cluster.Remove(w.pod)
+	if p.cluster.Fits(w.pod, name, w.volumes...) != "" {
 		p.cluster.Rollback(mark)
 		delete(p.future, name)
 		return false

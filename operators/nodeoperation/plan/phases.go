@@ -63,7 +63,8 @@ func (r *run) record(result nodeplan.Result) {
 	s.Plan, s.RemainingPods, s.BlockedPods = result.Summary(listedPods), int32(len(result.Moves)), 0
 	remaining := map[string]int32{}
 	for _, m := range result.Moves {
-		if remaining[m.Node]++; m.BlockedBy != "" {
+		remaining[m.Node]++
+		if m.BlockedBy != "" {
 			s.BlockedPods++
 		}
 	}
@@ -159,7 +160,8 @@ func (r *run) cordon(done bool) (open *corev1.Node) {
 		return nil
 	}
 	for _, node := range r.nodes {
-		if r.requests.cordons[node.Name] = r.name(); !node.Spec.Unschedulable {
+		r.requests.cordons[node.Name] = r.name()
+		if !node.Spec.Unschedulable {
 			open = cmp.Or(open, node)
 		}
 	}

@@ -62,7 +62,8 @@ func endpointBlocked(o Observed) (v1alpha1.AddonState, string) {
 // usableAddresses are those that a Service of the tenant's primary IP family can have as endpoints.
 func usableAddresses(o Observed) (all []string) {
 	for _, address := range o.Addresses {
-		if address = address.Unmap(); isUsable(address, tenantplan.HasIPv6Services(o.Tenant)) {
+		address = address.Unmap()
+		if isUsable(address, tenantplan.HasIPv6Services(o.Tenant)) {
 			all = append(all, address.String())
 		}
 	}

@@ -84,7 +84,8 @@ func (c *cluster) checkBackupIsolation(ctx context.Context) (Result, error) {
 		}
 		for _, field := range []string{agentapi.AccessKeyIDFile, "recipient"} {
 			value := strings.TrimSpace(string(secret.Data[field]))
-			if firstUser[value] = cmp.Or(firstUser[value], key); value != "" && firstUser[value].Namespace != key.Namespace {
+			firstUser[value] = cmp.Or(firstUser[value], key)
+			if value != "" && firstUser[value].Namespace != key.Namespace {
 				problems = append(problems, fmt.Sprintf("Secrets %s and %s have the same %s", firstUser[value], key, field))
 			}
 		}

@@ -56,7 +56,8 @@ func (c *cluster) kubeletScrapes(ctx context.Context, scaler *appsv1.Deployment)
 		client.InNamespace(scaler.Namespace), client.MatchingLabels(scaler.Spec.Selector.MatchLabels))
 	scrapes, token := map[string]float64{}, ""
 	if flagValue(scaler, "metrics-secure") == "true" {
-		if token = c.metricsToken(ctx); token == "" {
+		token = c.metricsToken(ctx)
+		if token == "" {
 			return nil
 		}
 	}

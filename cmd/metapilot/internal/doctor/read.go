@@ -27,7 +27,8 @@ func list[T any](ctx context.Context, c *cluster, empty client.ObjectList, optio
 			items = append(items, *any(item).(*T))
 			return nil
 		})
-		if next = page.GetContinue(); err != nil || next == "" {
+		next = page.GetContinue()
+		if err != nil || next == "" {
 			return items, err
 		}
 	}

@@ -86,7 +86,8 @@ func (c *cluster) priorities(ctx context.Context) (map[string]int32, error) {
 	classes, err := list[schedulingv1.PriorityClass](ctx, c, &schedulingv1.PriorityClassList{})
 	values := map[string]int32{}
 	for _, class := range classes {
-		if values[class.Name] = class.Value; class.GlobalDefault {
+		values[class.Name] = class.Value
+		if class.GlobalDefault {
 			values[""] = class.Value
 		}
 	}

@@ -65,7 +65,8 @@ overwrites no file.`,
 }
 
 func (o *initOptions) run(cmd *cobra.Command, folder string) error {
-	switch o.version = cmp.Or(o.version, installableVersion(version.String())); {
+	o.version = cmp.Or(o.version, installableVersion(version.String()))
+	switch {
 	case o.version != "" && !pinnedVersion.MatchString(o.version):
 		return fmt.Errorf("invalid --cli-version %q: must be a release tag, such as v0.2.0, or a commit hash", o.version)
 	case !registryName.MatchString(o.registry):

@@ -72,7 +72,8 @@ func (r *changeReader) add(o manifest.Object) error {
 		return err
 	}
 	position := fmt.Sprintf("%s:%d", o.File, o.Line)
-	if o.SetNamespace(cmp.Or(o.GetNamespace(), r.namespace)); o.GetNamespace() == "" {
+	o.SetNamespace(cmp.Or(o.GetNamespace(), r.namespace))
+	if o.GetNamespace() == "" {
 		return fmt.Errorf("%s: %s %s has no metadata.namespace; set it, or pass -n", position, o.GetKind(), o.GetName())
 	}
 	name := fmt.Sprintf("%s %s/%s", o.GetKind(), o.GetNamespace(), o.GetName())

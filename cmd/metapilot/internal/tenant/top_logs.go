@@ -60,12 +60,14 @@ func expandPatterns(patterns []string) (names []string, _ error) {
 	for _, pattern := range patterns {
 		matches := []string{pattern}
 		if _, err := os.Stat(pattern); pattern != "-" && errors.Is(err, fs.ErrNotExist) {
-			if matches, _ = filepath.Glob(pattern); len(matches) == 0 { // A malformed pattern matches nothing.
+			matches, _ = filepath.Glob(pattern) // A malformed pattern matches nothing.
+			if len(matches) == 0 {
 				return nil, fmt.Errorf("no file matches %s", pattern)
 			}
 		}
 		for _, name := range matches {
-			if name = filepath.Clean(name); !slices.Contains(names, name) {
+			name = filepath.Clean(name)
+			if !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

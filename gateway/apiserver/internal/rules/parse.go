@@ -76,7 +76,8 @@ func decode(text []byte, into any) error {
 	if len(text) > MaxBytes {
 		return fmt.Errorf("larger than the limit of %d KiB", MaxBytes>>10)
 	}
-	if text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff"))); len(text) == 0 {
+	text = bytes.TrimSpace(bytes.TrimPrefix(text, []byte("\ufeff")))
+	if len(text) == 0 {
 		return nil
 	}
 	strict, err := json.UnmarshalStrict(text, into)

@@ -85,7 +85,8 @@ func (s *Store) SetError(source string, err error) { s.update(source, err, func(
 func (s *Store) update(source string, err error, apply func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.errors[source] = err; err == nil {
+	s.errors[source] = err
+	if err == nil {
 		apply()
 	}
 	s.publish()

@@ -81,7 +81,8 @@ func (m *member) probe(ctx context.Context) *view {
 		return &view{err: err}
 	}
 	v := &view{transport: m.transport}
-	if v.status, v.err = m.status(ctx); errors.Is(v.err, ErrNotSent) {
+	v.status, v.err = m.status(ctx)
+	if errors.Is(v.err, ErrNotSent) {
 		return &view{err: v.err}
 	}
 	if v.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {

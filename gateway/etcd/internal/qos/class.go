@@ -124,7 +124,8 @@ func (c *class) enter(ctx context.Context, request *wire.Request) result {
 	}
 	outcome := passed
 	if !request.Blocks {
-		if outcome = c.takeSlot(ctx, longest-delay, request.Memory); outcome == rejected {
+		outcome = c.takeSlot(ctx, longest-delay, request.Memory)
+		if outcome == rejected {
 			return rejected
 		}
 		c.inFlight.Add(1)

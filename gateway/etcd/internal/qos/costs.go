@@ -38,7 +38,8 @@ func shapeOf(r *wire.Request) (s shape) {
 		s.family = s.family*prime + maphash.Bytes(seed, op.End) + maphash.Comparable(seed, [2]uint64{uint64(op.Kind), op.Variant})
 		s.exact = s.exact*prime + maphash.Bytes(seed, op.Key)
 	}
-	if s.exact += s.family; !ranged {
+	s.exact += s.family
+	if !ranged {
 		s.family = 0
 	}
 	return s
@@ -76,7 +77,8 @@ func (c *costs) estimate(ctx context.Context, s shape) (cost Cost, first bool) {
 	c.mu.Lock()
 	cost, known := c.lookup(s)
 	measured := c.measuring[s.exact]
-	if first = !known && s.family != 0 && measured == nil; first {
+	first = !known && s.family != 0 && measured == nil
+	if first {
 		c.measuring[s.exact] = make(chan struct{})
 	}
 	c.mu.Unlock()

@@ -191,7 +191,8 @@ func (t *Ticket) apply(ctx context.Context, r *rule, request *wire.Request) (out
 	case t.set.observeOnly || r.class.spec.ObserveOnly:
 		outcome, t.observed = r.class.observe(request), append(t.observed, r.class)
 	default:
-		if outcome = r.class.enter(ctx, request); outcome != rejected && !request.Blocks {
+		outcome = r.class.enter(ctx, request)
+		if outcome != rejected && !request.Blocks {
 			t.entered = r.class
 		}
 	}

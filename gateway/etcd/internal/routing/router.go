@@ -102,7 +102,8 @@ func (r *Router) Configure(
 		r.pausesReads.Store(true)
 	}
 	if old, next := r.table.Load(), newTable(routing.Routes, clusters); old == nil || !old.equal(next) || pauseBegins {
-		if r.table.Store(next); old != nil {
+		r.table.Store(next)
+		if old != nil {
 			old.expire()
 		}
 	}
