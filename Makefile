@@ -27,7 +27,9 @@ UNITS = $$(go list ./... | grep -v '/hack/compat$$')
 E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$' -e '/e2e/migration$$')
 GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
-TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 30m
+TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 2))) -timeout 30m
+# The tests, their API servers and the linker have small heaps. Collecting them less often saves a quarter of the CPU time.
+test test-race test-etcd-3.7 compat: export GOGC ?= 400
 # make test-race runs every package of this module but these. List them one by one, so that a new package is covered.
 # Checks of the repository, whose work is done by the compiler or by other programs.
 NO_RACE := hack/compat hack/doccheck internal/archtest
@@ -48,10 +50,10 @@ RACE_SKIP := RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAn
 TESTED = $(patsubst $(CURDIR)/%,%,$(shell go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))
 RACE = $(foreach gone,$(filter-out $(wildcard $(NO_RACE)),$(NO_RACE)),$(error NO_RACE lists $(gone), which does not exist)) \
 	$(filter-out $(NO_RACE),$(TESTED))
-# CI runs both targets, so make test SKIP_RACED=1 leaves out the packages of which make test-race runs every test.
+# CI runs both targets, so make test SKIP_RACED=1 runs only what make test-race does not: NO_RACE, and the tests of RACE_SKIP.
 ifdef SKIP_RACED
-PARTLY_RACED = $(patsubst %/,%,$(dir $(shell git grep --untracked -lE '^func Test($(RACE_SKIP)).t ' -- '*_test.go')))
-UNITS = $(addprefix ./,$(filter-out hack/compat $(filter-out $(PARTLY_RACED),$(RACE)),$(TESTED)))
+PARTLY_RACED = $(filter $(patsubst %/,%,$(dir $(shell git grep --untracked -lE '^func Test($(RACE_SKIP)).t ' -- '*_test.go'))),$(RACE))
+UNITS = $(addprefix ./,$(filter-out hack/compat $(RACE),$(TESTED)))
 endif
 
 .PHONY: help
@@ -69,6 +71,9 @@ seed:
 .PHONY: test
 test: seed assets bin/gotestsum bin/helm ## Unit, property and integration tests; SEED=<n> repeats a run
 	$(GOTESTSUM) --jsonfile bin/test.json -- $(TEST_FLAGS) $(UNITS)
+ifdef SKIP_RACED
+	$(GOTESTSUM) --jsonfile bin/test-unraced.json -- -run '^Test($(RACE_SKIP))$$' $(TEST_FLAGS) $(PARTLY_RACED:%=./%)
+endif
 	cd e2e && $(GOTESTSUM) --jsonfile ../bin/test-e2e.json -- $(TEST_FLAGS) $(E2E_UNITS)
 	cd hack/codegen && $(GOTESTSUM) -- -count=1 ./...
 	@echo "slowest tests:"; cat bin/test.json bin/test-e2e.json | bin/gotestsum tool slowest --num 10
@@ -78,8 +83,9 @@ test-race: seed assets bin/gotestsum ## All packages but those in NO_RACE under 
 	CGO_ENABLED=1 $(GOTESTSUM) --jsonfile bin/test-race.json -- -race -skip '^Test($(RACE_SKIP))$$' $(TEST_FLAGS) $(RACE:%=./%)
 
 .PHONY: test-discovery
-test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers
+test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers, and the images as released
 	$(GOTESTSUM) -- -count=1 -tags= ./cmd/kvass
+	cd e2e && $(GOTESTSUM) -- -count=1 -tags= -timeout 30m -run TestImagesArePushed ./release
 
 .PHONY: test-etcd-3.7
 test-etcd-3.7: seed assets bin/gotestsum ## The tests of the etcd agent, gateway and controllers on etcd 3.7

@@ -154,6 +154,32 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 	t.Run("another operator's control plane", func(t *testing.T) { testOtherOperator(t, run, c) })
 }
 
+// These commands need only their own objects, so they share an API server, which takes seconds to start.
+func TestCommandsThatWrite(t *testing.T) {
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
+	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+	for _, test := range []struct {
+		name string
+		run  func(*testing.T, client.Client, string)
+	}{
+		{"hibernate", testHibernateAndWake},
+		{"override", testOverride},
+		{"rotate", testRotate},
+		{"upgrade", testUpgradeCommands},
+		{"etcd migrate", testMigrateAndSplit},
+		{"nodes", testNodesCommands},
+	} {
+		t.Run(test.name, func(t *testing.T) { test.run(t, c, kubeconfig) })
+		for _, kind := range []client.Object{
+			&v1alpha1.TenantCluster{}, &v1alpha1.ClusterScaler{}, &v1alpha1.UpgradePolicy{},
+			&v1alpha1.EtcdCluster{}, &v1alpha1.EtcdBackup{}, &v1alpha1.EtcdMigration{}, &v1alpha1.EtcdRestore{},
+		} {
+			must(t, c.DeleteAllOf(t.Context(), kind, client.InNamespace("default")))
+		}
+	}
+}
+
 func testTables(t *testing.T, run runner) {
 	for args, onlyWide := range map[string]string{
 		"status -A":               "needs manual action (InvalidExtraArgs): " + longMessage,

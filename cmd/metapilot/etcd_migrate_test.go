@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -16,13 +14,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-func TestMigrateAndSplit(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
-	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+func testMigrateAndSplit(t *testing.T, c client.Client, kubeconfig string) {
 	overridable(t, c)
 	named := func(name string) metav1.ObjectMeta { return metav1.ObjectMeta{Namespace: "default", Name: name} }
 	must(t, c.Status().Patch(t.Context(), &v1alpha1.TenantCluster{ObjectMeta: named("demo")}, client.RawPatch(types.MergePatchType,

@@ -2,8 +2,7 @@ package main
 
 import "testing"
 
-func TestEtcdQoS(t *testing.T) {
-	f := startEtcdFleet(t)
+func (f etcdFixture) testQoS(t *testing.T) {
 	for _, step := range [][2]string{
 		{"class list main", "has no classes"},
 		{"preset add main events", "error: --enable-gateway"},

@@ -175,6 +175,7 @@ func TestEtcdCommands(t *testing.T) {
 	t.Run("restore", f.testRestore)
 	t.Run("promote", f.testPromote)
 	t.Run("export", f.testExport)
+	t.Run("qos", f.testQoS) // It turns the gateway on, so it comes last.
 }
 
 func (f etcdFixture) testStatus(t *testing.T) {

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -10,13 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-func TestHibernateAndWake(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
-	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+func testHibernateAndWake(t *testing.T, c client.Client, kubeconfig string) {
 	overridable(t, c)
 	const since = `"2026-01-01T00:00:00Z"`
 	only := func(conditionType string) string {

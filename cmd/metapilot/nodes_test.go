@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -13,13 +11,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/nodetest"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-func TestNodesCommands(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
-	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+func testNodesCommands(t *testing.T, c client.Client, kubeconfig string) {
 	must(t, client.IgnoreAlreadyExists(c.Create(t.Context(),
 		&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "default"}})))
 	cluster := nodetest.New("a1", "a2", "b1")

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,14 +9,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/actuator"
 )
 
-func TestOverride(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
-	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+func testOverride(t *testing.T, c client.Client, kubeconfig string) {
 	overridable(t, c)
 	for _, step := range []struct{ args, want, absent string }{
 		{"override demo etcd", "one of --memory, --cpu or --clear is required", ""},

@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -12,13 +10,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-func TestRotate(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
-	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+func testRotate(t *testing.T, c client.Client, kubeconfig string) {
 	create(t, c, "{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: demo, namespace: default}, spec: {version: v1.36.3}}")
 	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "demo"}}
 	for _, step := range []struct{ phase, args, want string }{

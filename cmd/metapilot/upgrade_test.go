@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +14,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
-	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 const upgradingFleet = `
@@ -40,10 +37,7 @@ kind: UpgradePolicy
 metadata: {name: production, namespace: default}
 spec: {maxConcurrent: 5}`
 
-func TestUpgradeCommands(t *testing.T) {
-	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
-	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+func testUpgradeCommands(t *testing.T, c client.Client, kubeconfig string) {
 	create(t, c, upgradingFleet)
 	run := func(args string) (string, error) {
 		stdout, _, err := metapilot(t, append(strings.Fields("upgrade "+args), "--kubeconfig", kubeconfig)...)

@@ -11,6 +11,9 @@ import (
 
 const versionPackage = "github.com/metapilot/metapilot/internal/version"
 
+// buildTags is empty in a release. Tests set it to leave out the cloud SDKs of kvass, which take minutes to compile.
+var buildTags string
+
 // compile builds static binaries of programs below cmd and returns them by name. The compiler flags must match those
 // of e2e/metacluster/component and the Makefile, so that all three share the build cache.
 func (r *release) compile(ctx context.Context, p platform, programs ...string) (map[string][]byte, error) {
@@ -21,7 +24,7 @@ func (r *release) compile(ctx context.Context, p platform, programs ...string) (
 	}
 	defer os.RemoveAll(dir)
 	linker := fmt.Sprintf("-s -w -X %[1]s.release=%[2]s -X %[1]s.commit=%[3]s", versionPackage, r.version, r.commit)
-	args := []string{"build", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags", linker, "-o", dir}
+	args := []string{"build", "-trimpath", "-gcflags=all=-dwarf=false", "-tags=" + buildTags, "-ldflags", linker, "-o", dir}
 	for _, program := range programs {
 		args = append(args, "./cmd/"+program)
 	}

@@ -16,6 +16,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,18 @@ import (
 )
 
 const hostPlatform = runtime.GOOS + "/" + runtime.GOARCH
+
+// TestMain builds the binaries with the tags of the test itself, so that they come from the build cache.
+func TestMain(m *testing.M) {
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, setting := range info.Settings {
+			if setting.Key == "-tags" {
+				buildTags = setting.Value
+			}
+		}
+	}
+	m.Run()
+}
 
 func must[T any](value T, err error) T {
 	if err != nil {

@@ -73,7 +73,7 @@ func (g *groundTruth) countRecord(f *fleet, c *component) {
 		g.hour, g.records = hour, 0
 	}
 	g.records++
-	if f.config.Talk && f.now.After(f.quiet) && g.records == maxRecordsPerHour+1 {
+	if f.config.RareRecords && f.now.After(f.quiet) && g.records == maxRecordsPerHour+1 {
 		f.report.violation("%s %s: more than %d records in a quiet hour", f.clock(), c.name, maxRecordsPerHour)
 	}
 }

@@ -17,13 +17,13 @@ type Config struct {
 
 // Worlds switches on optional conditions. They are independent, so that a violation can be traced to one of them.
 type Worlds struct {
-	Talk     bool // check that records are rare once the load has settled
-	Restarts bool // a new GOMEMLIMIT needs a restart
-	Refusals bool // some nodes refuse sizes that fit their allocatable resources
-	Crowded  bool // nodes are small
-	Shrinks  bool // profiles exist, and components start oversized
-	Follows  bool // the follow policy is enabled
-	Seasons  bool // all loads are periodic
+	RareRecords bool // check that records are rare once the load has settled
+	Restarts    bool // a new GOMEMLIMIT needs a restart
+	Refusals    bool // some nodes refuse sizes that fit their allocatable resources
+	Crowded     bool // nodes are small
+	Shrinks     bool // profiles exist, and components start oversized
+	Follows     bool // the follow policy is enabled
+	Seasons     bool // all loads are periodic
 }
 
 // Report has the statistics and the violations of a run.

@@ -73,11 +73,7 @@ func check(t *testing.T, worlds Worlds) {
 	}
 }
 
-func TestFleetConvergesAndStaysQuiet(t *testing.T) { check(t, Worlds{}) }
-
-func TestHeldFleetDoesNotTellTheSameOverAndOver(t *testing.T) {
-	check(t, Worlds{Talk: true})
-}
+func TestFleetConvergesAndStaysQuiet(t *testing.T) { check(t, Worlds{RareRecords: true}) }
 
 func TestRestartsComeOnceForASize(t *testing.T) {
 	check(t, Worlds{Restarts: true})
