@@ -2,29 +2,17 @@
 package main
 
 import (
-	"context"
-	"fmt"
 	"log/slog"
-	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/gateway/apiserver"
+	"github.com/metapilot/metapilot/internal/process"
 	"github.com/metapilot/metapilot/internal/sizing/softlimit"
 	"github.com/metapilot/metapilot/internal/version"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := command().ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "api-gateway:", err)
-		stop()
-		os.Exit(1)
-	}
-}
+func main() { process.Main("api-gateway", command().ExecuteContext) }
 
 func command() *cobra.Command {
 	var o apiserver.Options

@@ -3,28 +3,22 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"os/signal"
 	"runtime/debug"
-	"syscall"
 
+	"github.com/metapilot/metapilot/internal/process"
 	"github.com/metapilot/metapilot/internal/sizing/softlimit"
 )
 
 // gcPercent saves CPU time: the heap is small, so collecting it less often is cheap.
 const gcPercent = 200
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+func main() { process.Main("etcd-gateway", run) }
+
+func run(ctx context.Context) error {
 	if os.Getenv("GOMEMLIMIT") == "" && os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 		go softlimit.Rule{}.Follow(ctx)
 	}
-	if err := command().ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "etcd-gateway:", err)
-		stop()
-		os.Exit(1)
-	}
+	return command().ExecuteContext(ctx)
 }

@@ -2,26 +2,13 @@
 package main
 
 import (
-	"context"
-	"fmt"
-	"os"
-	"os/signal"
-	"syscall"
-
 	"github.com/spf13/cobra"
 
+	"github.com/metapilot/metapilot/internal/process"
 	"github.com/metapilot/metapilot/internal/version"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := rootCommand().ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "kvass:", err)
-		stop()
-		os.Exit(1)
-	}
-}
+func main() { process.Main("kvass", rootCommand().ExecuteContext) }
 
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{

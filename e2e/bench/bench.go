@@ -10,23 +10,24 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/process"
 )
 
 // Main runs a benchmark with a context that ends on SIGINT or SIGTERM, and exits if it fails.
-func Main(name string, run func(context.Context) error) {
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	err := run(ctx)
-	stop()
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "bench-%s: %v\n", name, err)
-		os.Exit(1)
-	}
+func Main(name string, run func(context.Context) error) { process.Main("bench-"+name, run) }
+
+// CPUTime returns the CPU time of this process, which other load on the machine does not inflate.
+func CPUTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // It fails only for an unknown first argument.
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 // Row is one metric.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -29,10 +30,8 @@ func (b *Backup) catalogUntil(ctx context.Context, request Request) (*store.Cata
 	}
 	request.report("the cluster is idle; waiting for the next upload, which is due at %s", timestamp(head.Next))
 	for start := time.Now(); request.Time.After(head.Until) && time.Since(start) < patience; {
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(headPoll):
+		if err := sleep.For(ctx, headPoll); err != nil {
+			return nil, err
 		}
 		if head, _, err = b.store.Head(ctx); err != nil {
 			break // The catalog names the cause.

@@ -25,6 +25,7 @@ import (
 
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
 	"github.com/metapilot/metapilot/internal/overload/listcost"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // Gateway serves the API of one API server.
@@ -163,10 +164,7 @@ func ignoreClosed(err error) error {
 func everySecond(ctx context.Context, run func(context.Context)) {
 	for ctx.Err() == nil {
 		run(ctx)
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		_ = sleep.For(ctx, time.Second)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/gateway/etcd/internal/qos"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const pollInterval = 50 * time.Millisecond
@@ -147,10 +148,8 @@ func (g *gateway) clientTLS() (*tls.Config, error) {
 // poll reports whether the condition became true before ctx ended.
 func poll(ctx context.Context, condition func() bool) bool {
 	for !condition() {
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, pollInterval) != nil {
 			return false
-		case <-time.After(pollInterval):
 		}
 	}
 	return true

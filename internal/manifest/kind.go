@@ -162,7 +162,7 @@ func isSummary(e *field.Error) bool {
 // siblingsOf returns the fields that the schema allows next to the one at path.
 func (k *kind) siblingsOf(path string) []string {
 	at := k.schema
-	steps := steps(path)
+	steps := SplitPath(path)
 	for _, step := range steps[:max(len(steps)-1, 0)] {
 		next, known := at.Properties[step]
 		switch {

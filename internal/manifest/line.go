@@ -27,7 +27,7 @@ func LineOf(node *yamlv3.Node, path string) int {
 		node = node.Content[0]
 	}
 	line := node.Line
-	for _, step := range steps(path) {
+	for _, step := range SplitPath(path) {
 		key, value := childOf(node, step, 0)
 		if value == nil {
 			break
@@ -39,8 +39,8 @@ func LineOf(node *yamlv3.Node, path string) int {
 
 var pathStep = regexp.MustCompile(`\[[^\]]*\]|[^.\[]+`)
 
-// steps splits a field path into keys and indexes.
-func steps(path string) []string {
+// SplitPath splits a path such as spec.components[0].name or metadata.labels[example.org/team] into keys and indexes.
+func SplitPath(path string) []string {
 	all := pathStep.FindAllString(path, -1)
 	for i := range all {
 		all[i] = strings.Trim(all[i], "[]")
@@ -91,7 +91,7 @@ func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.N
 
 // Sets reports whether the file has a field, or the part of the spec that it belongs in.
 func (o Object) Sets(path string) bool {
-	node, all := o.Node, steps(path)
+	node, all := o.Node, SplitPath(path)
 	for i, step := range all {
 		_, node = childOf(node, step, 0)
 		if node == nil {

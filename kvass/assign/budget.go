@@ -3,6 +3,8 @@ package assign
 import (
 	"fmt"
 	"slices"
+
+	"github.com/metapilot/metapilot/internal/format/units"
 )
 
 // tenantIndex numbers the tenants, and records which shards have their targets.
@@ -206,5 +208,5 @@ func (d *planner) noteBudget(s surplus) {
 	d.note(Note{Why: OverBudget, Shard: None, Target: None, Tenant: name, Says: fmt.Sprintf(
 		"tenant %s has %s series, over its budget of %s, so the excess is scraped by quarantine shards; "+
 			"drop unused metrics or raise --tenant.series",
-		name, formatCount(s.series), formatCount(d.Budget))})
+		name, units.FormatCount(s.series), units.FormatCount(d.Budget))})
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // UnreachableTimeout is the time without a response after which a shard is lost, or two scrape intervals if that is longer.
@@ -151,9 +153,7 @@ func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
 		return None
 	}
 	t.On = on.shard
-	if on.Since.After(t.Moved) {
-		t.Moved = on.Since
-	}
+	t.Moved = timeutil.Later(t.Moved, on.Since)
 	if previous := h.previousHolder(i, t.On); previous != nil {
 		t.From, t.Up = previous.shard, previous.Up
 	}

@@ -1,6 +1,10 @@
 package assign
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/metapilot/metapilot/internal/format/units"
+)
 
 func (d *planner) note(n Note) { d.plan.Notes = append(d.plan.Notes, n) }
 
@@ -18,7 +22,7 @@ func (d *planner) noteTargets() {
 			d.note(Note{Why: Oversized, Shard: on, Target: i, Says: fmt.Sprintf(
 				"target exceeds the capacity of a shard (%s series, %s samples/s, %s bytes/s) and has a dedicated shard; "+
 					"drop unused metrics or raise the capacity (--cap.*)",
-				formatCount(load.Series), formatCount(load.Samples), formatCount(load.Bytes))})
+				units.FormatCount(load.Series), units.FormatCount(load.Samples), units.FormatCount(load.Bytes))})
 		}
 	}
 	if waiting > 0 {
@@ -26,15 +30,4 @@ func (d *planner) noteTargets() {
 			"%d targets are not scraped: no reachable shard has free capacity; "+
 				"they wait for more shards; if none starts, raise the maximum number of shards", waiting)})
 	}
-}
-
-// formatCount rounds to three digits with an SI suffix, such as 1.25M.
-func formatCount(v float64) string {
-	for _, unit := range []string{"", "k", "M"} {
-		if v < 999.5 {
-			return fmt.Sprintf("%.3g%s", v, unit)
-		}
-		v /= 1000
-	}
-	return fmt.Sprintf("%.3gG", v)
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/kvass/assign"
 	"github.com/metapilot/metapilot/kvass/config"
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
@@ -162,10 +163,8 @@ func (c *Coordinator) Run(ctx context.Context) {
 		case c.passDone <- struct{}{}:
 		default:
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, min(max(minPassPause, 3*time.Since(start)), maxPassPause)) != nil {
 			return
-		case <-time.After(min(max(minPassPause, 3*time.Since(start)), maxPassPause)):
 		}
 	}
 }

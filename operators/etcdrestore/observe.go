@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -204,9 +205,7 @@ func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err 
 		return nil
 	}
 	node, err := agentrun.Find[corev1.Node](ctx, r.Direct, client.ObjectKey{Name: m.Pod.Node})
-	m.NodeDown = node == nil || !slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
+	m.NodeDown = node == nil || !nodefit.IsReady(node)
 	return err
 }
 

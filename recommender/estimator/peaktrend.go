@@ -1,8 +1,6 @@
 package estimator
 
-import (
-	"github.com/metapilot/metapilot/recommender/model"
-)
+import "github.com/metapilot/metapilot/recommender/model"
 
 const (
 	// projectionSlots is how far growth is projected: three hours. Six add a third to the slack and prevent no more kills.

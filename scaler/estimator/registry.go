@@ -1,8 +1,6 @@
 package estimator
 
-import (
-	"github.com/metapilot/metapilot/scaler/model"
-)
+import "github.com/metapilot/metapilot/scaler/model"
 
 // Estimator proposes a size for one resource, or abstains.
 type Estimator struct {

@@ -1,8 +1,6 @@
 package model
 
-import (
-	"time"
-)
+import "time"
 
 // Idle is an uninterrupted period in which a resource has been oversized. The zero value means that it is not.
 type Idle struct {

@@ -1,8 +1,6 @@
 package model
 
-import (
-	"time"
-)
+import "time"
 
 // Observed is the state of one component, and the input of a decision about it.
 type Observed struct {

@@ -1,8 +1,6 @@
 package model
 
-import (
-	"time"
-)
+import "time"
 
 // Plan is the decision about one component, with its reasons.
 type Plan struct {

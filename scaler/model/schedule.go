@@ -1,8 +1,6 @@
 package model
 
-import (
-	"time"
-)
+import "time"
 
 // Freeze holds the change freezes that are in effect. The zero value means none.
 type Freeze struct {

@@ -1,8 +1,6 @@
 package model
 
-import (
-	"math"
-)
+import "math"
 
 // Resource is a part of a size that is scaled independently.
 type Resource string

@@ -1,8 +1,6 @@
 package plan
 
-import (
-	"github.com/metapilot/metapilot/scaler/model"
-)
+import "github.com/metapilot/metapilot/scaler/model"
 
 // This file keeps the names that earlier releases exported.
 

@@ -1,8 +1,6 @@
 package policy
 
-import (
-	"github.com/metapilot/metapilot/api/v1alpha1"
-)
+import "github.com/metapilot/metapilot/api/v1alpha1"
 
 // This file keeps the names that earlier releases exported.
 

@@ -19,6 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -137,10 +138,7 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 
 func waitFor(ctx context.Context, duration time.Duration) func() error {
 	return func() error {
-		select {
-		case <-ctx.Done():
-		case <-time.After(duration):
-		}
+		_ = sleep.For(ctx, duration)
 		return ctx.Err()
 	}
 }

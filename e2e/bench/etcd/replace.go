@@ -63,10 +63,8 @@ func measureReplacement(ctx context.Context, _ options) (rows []bench.Row, err e
 }
 
 func kubectl(ctx context.Context, c *cluster.Cluster, args ...string) error {
-	if out, err := c.Kubectl(ctx, append([]string{"--namespace", replaceNamespace}, args...)...).CombinedOutput(); err != nil {
-		return fmt.Errorf("kubectl %v: %w: %s", args, err, out)
-	}
-	return nil
+	_, err := c.RunKubectl(ctx, append([]string{"--namespace", replaceNamespace}, args...)...)
+	return err
 }
 
 func createCluster(ctx context.Context, c *cluster.Cluster) ([]*clientv3.Client, error) {

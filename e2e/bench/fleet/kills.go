@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // killInterval is the mean time between OOM kills.
@@ -55,7 +56,7 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 	errs := make(chan error, len(victims))
 	for _, i := range victims {
 		go func() {
-			if err := wait(ctx, rand.N(time.Duration(len(victims))*killInterval)); err != nil {
+			if err := sleep.For(ctx, rand.N(time.Duration(len(victims))*killInterval)); err != nil {
 				errs <- err
 				return
 			}
@@ -157,7 +158,7 @@ func (k *killTracker) end(ctx context.Context) ([]float64, error) {
 		case time.Now().After(deadline):
 			return nil, fmt.Errorf("no size was written within %s of kills in %s", sizeTimeout, strings.Join(left, ", "))
 		}
-		if err := wait(ctx, 100*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
 			return nil, err
 		}
 	}

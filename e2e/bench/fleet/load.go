@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // storedObject is an object of the first tenant as it is stored in etcd. All tenants' names have the same length, so
@@ -149,7 +150,7 @@ func (p *plane) awaitLoaded(ctx context.Context, tenants int) error {
 			if time.Now().After(deadline) {
 				return fmt.Errorf("the API server has %d objects in a %T, want %d", n, one.list, one.want)
 			}
-			if err := wait(ctx, time.Second); err != nil {
+			if err := sleep.For(ctx, time.Second); err != nil {
 				return err
 			}
 		}

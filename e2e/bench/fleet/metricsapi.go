@@ -119,12 +119,3 @@ func used(c *part, of string) float64 {
 }
 
 func (m *metricsAPI) stop() error { return m.server.Close() }
-
-func wait(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}

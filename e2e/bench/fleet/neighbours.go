@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // neighbours are unrelated objects that keep changing, as some always do in a large cluster. Without them and without a
@@ -51,7 +53,7 @@ func (p *plane) startNeighbours(ctx context.Context) error {
 		all = append(all, o)
 	}
 	go func() {
-		for wait(ctx, neighbourInterval) == nil {
+		for sleep.For(ctx, neighbourInterval) == nil {
 			for _, o := range all {
 				patch := fmt.Appendf(nil, `{"metadata": {"annotations": {"example.org/seen": %q}}}`, time.Now().Format(time.RFC3339))
 				if err := p.Patch(ctx, o, client.RawPatch(types.MergePatchType, patch)); err != nil && ctx.Err() == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // figures are the results for one fleet size.
@@ -124,7 +125,7 @@ func (r *run) awaitFirstSweep(ctx context.Context) error {
 	}
 	r.figures.first = at.Sub(r.scaler.started)
 	fmt.Printf("%d tenants: all reconciled %.1f s after the start; settling for %s\n", r.tenants, r.figures.first.Seconds(), r.o.settle)
-	return wait(ctx, r.o.settle)
+	return sleep.For(ctx, r.o.settle)
 }
 
 // awaitProbes waits until every tenant has been probed. Until then the scaler blocks scale-down and has not read all
@@ -136,9 +137,9 @@ func (r *run) awaitProbes(ctx context.Context) error {
 			return err
 		}
 		if unknown == 0 {
-			return wait(ctx, r.o.settle)
+			return sleep.For(ctx, r.o.settle)
 		}
-		if err := wait(ctx, 5*time.Second); err != nil {
+		if err := sleep.For(ctx, 5*time.Second); err != nil {
 			return err
 		}
 	}
@@ -161,7 +162,7 @@ func (r *run) awaitSweep(ctx context.Context, before float64) (time.Time, error)
 			return time.Now(), nil
 		}
 		last = n
-		if err := wait(ctx, time.Second); err != nil { // Each scrape makes the scaler read all ClusterScalers.
+		if err := sleep.For(ctx, time.Second); err != nil { // Each scrape makes the scaler read all ClusterScalers.
 			return time.Time{}, err
 		}
 		if _, err := r.scaler.Usage(); err != nil {
@@ -218,7 +219,7 @@ func (r *run) measureIdle(ctx context.Context) error {
 	}
 	now := before
 	for until := before.At.Add(r.o.rest); now.At.Before(until); {
-		if err := wait(ctx, time.Second); err != nil {
+		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
 		last := now.At

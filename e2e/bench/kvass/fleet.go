@@ -4,9 +4,9 @@ import (
 	"math"
 	"math/rand/v2"
 	"strconv"
-	"syscall"
 	"time"
 
+	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/kvass/assign"
 )
 
@@ -54,15 +54,7 @@ func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
 
 // cpuMilliseconds returns the CPU time that a call takes, including garbage collection.
 func cpuMilliseconds(do func()) float64 {
-	before := cpuTime()
+	before := bench.CPUTime()
 	do()
-	return float64(cpuTime()-before) / 1e6
-}
-
-func cpuTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		panic(err) // only for an unknown first argument
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	return float64(bench.CPUTime()-before) / 1e6
 }

@@ -4,26 +4,20 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 
+	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
 func main() {
 	runs := flag.Int("runs", 3, "how often to bring the meta cluster up")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	checkout, err := component.Checkout()
-	if err == nil {
-		err = measure(ctx, filepath.Join(checkout, "bin", "metacluster"), filepath.Join(checkout, "bench"), *runs)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "bench-metacluster:", err)
-		os.Exit(1)
-	}
+	bench.Main("metacluster", func(ctx context.Context) error {
+		checkout, err := component.Checkout()
+		if err != nil {
+			return err
+		}
+		return measure(ctx, filepath.Join(checkout, "bin", "metacluster"), filepath.Join(checkout, "bench"), *runs)
+	})
 }

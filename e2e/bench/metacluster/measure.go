@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -88,10 +89,8 @@ func upFromNothing(ctx context.Context, metacluster string) (seconds float64, er
 // residentMemory returns the RSS in total and by process.
 func residentMemory(ctx context.Context) ([]bench.Row, error) {
 	fmt.Printf("waiting for %s, until the work of starting is over\n", settle)
-	select {
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-time.After(settle):
+	if err := sleep.For(ctx, settle); err != nil {
+		return nil, err
 	}
 	c, err := cluster.OpenOwn()
 	if err != nil {

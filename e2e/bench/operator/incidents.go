@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // Each kind of incident hits its own third of the tenants.
@@ -105,7 +106,7 @@ func (s *stopwatch) await(ctx context.Context, deadline time.Time) (latencies, e
 		if l := s.read(); l.missed == 0 || time.Now().After(deadline) {
 			return l, nil
 		}
-		if err := sleep(ctx, time.Second); err != nil {
+		if err := sleep.For(ctx, time.Second); err != nil {
 			return latencies{}, err
 		}
 	}
@@ -116,7 +117,7 @@ func spread(ctx context.Context, tenants []int, over time.Duration, cause func(n
 	group, ctx := errgroup.WithContext(ctx)
 	for n, tenant := range tenants {
 		group.Go(func() error {
-			if err := sleep(ctx, over*time.Duration(n)/time.Duration(len(tenants))); err != nil {
+			if err := sleep.For(ctx, over*time.Duration(n)/time.Duration(len(tenants))); err != nil {
 				return err
 			}
 			return cause(n, tenant)

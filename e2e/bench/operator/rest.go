@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // restIntervals is the number of scrapes after the first. A scrape costs the program CPU, and Prometheus would do as many.
@@ -29,7 +30,7 @@ type footprint struct {
 func (r *rig) measureRest(ctx context.Context) (restResult, error) {
 	progress("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.rest)
 	measured := restResult{programs: map[string]footprint{}}
-	if err := sleep(ctx, r.settle); err != nil {
+	if err := sleep.For(ctx, r.settle); err != nil {
 		return measured, err
 	}
 	began := time.Now()
@@ -66,7 +67,7 @@ func (r *rig) eachProgram(do func(int, *program) error) error {
 func observe(ctx context.Context, p *program, window time.Duration) (footprint, error) {
 	var samples []sample
 	for i := range restIntervals + 1 {
-		if err := sleep(ctx, time.Duration(min(i, 1))*window/restIntervals); err != nil {
+		if err := sleep.For(ctx, time.Duration(min(i, 1))*window/restIntervals); err != nil {
 			return footprint{}, err
 		}
 		s, err := p.sample(ctx)

@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/internal/process"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -74,7 +75,7 @@ func (r *rig) measureShards(ctx context.Context) (defaultShard, labeledShard hea
 			return nil, nil, fmt.Errorf("waiting for a shard of the %s to have %d tenants: %w", p.name, want, err)
 		}
 	}
-	if err := sleep(ctx, max(r.settle+r.rest, shardWarmUp)); err != nil {
+	if err := sleep.For(ctx, max(r.settle+r.rest, shardWarmUp)); err != nil {
 		return nil, nil, err
 	}
 	defaultShard, defaultErr := liveHeaps(ctx, r.programs[:len(programNames)])

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -35,11 +34,7 @@ type stormTenant struct {
 }
 
 func (t *stormTenant) kubectl(ctx context.Context, args ...string) (string, error) {
-	out, err := t.cluster.Kubectl(ctx, append([]string{"--namespace", oomNamespace}, args...)...).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
-	}
-	return string(out), nil
+	return t.cluster.RunKubectl(ctx, append([]string{"--namespace", oomNamespace}, args...)...)
 }
 
 func (t *stormTenant) start(ctx context.Context, spec string) (*rest.Config, error) {

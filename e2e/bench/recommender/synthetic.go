@@ -5,7 +5,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
-	"syscall"
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
@@ -164,14 +163,14 @@ func scaleRows() []bench.Row {
 	for i, c := range all {
 		simulateUsage(c, i, model.Day, 3*model.Day)
 	}
-	began := cpuSeconds()
+	began := bench.CPUTime().Seconds()
 	for _, c := range all {
 		estimator.Learn(c)
 		for r := range model.Resources {
 			estimator.Limit(c, r, epoch.Add(3*24*time.Hour), estimator.Published{}, estimator.Bounds{}, estimator.Auto(c, r))
 		}
 	}
-	pass := (cpuSeconds() - began) * times
+	pass := (bench.CPUTime().Seconds() - began) * times
 	saved, other := restoreCheckpoints(all)
 	return []bench.Row{
 		bench.AtMost("heap_mib_100k", "MiB", used, 400, "ten times 10,000 with a day of history"),
@@ -212,15 +211,6 @@ func restoreCheckpoints(all []*model.Container) (saved, other float64) {
 		}
 	}
 	return saved, other
-}
-
-// cpuSeconds is the CPU time of this process, which other load on the machine does not inflate.
-func cpuSeconds() float64 {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		return math.NaN()
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
 }
 
 func heap() uint64 {

@@ -93,7 +93,8 @@ func applyCRDs(ctx context.Context, c *cluster.Cluster, crds string) error {
 	if err := c.Apply(ctx, Namespace, crds); err != nil {
 		return err
 	}
-	return kubectl(ctx, c, "wait", "--for=condition=Established", "--timeout=30s", "crd/"+kind+group, "crd/"+checkpoints+group)
+	_, err := c.RunKubectl(ctx, "wait", "--for=condition=Established", "--timeout=30s", "crd/"+kind+group, "crd/"+checkpoints+group)
+	return err
 }
 
 // ensureCertificates keeps an existing Secret, because the registered webhook trusts its CA.
@@ -129,7 +130,7 @@ func newCertificates(now time.Time) (map[string][]byte, error) {
 // 10 s after it starts, and renews the Lease only after that.
 func awaitReady(ctx context.Context, c *cluster.Cluster, client kubernetes.Interface) error {
 	for _, name := range controllers {
-		if err := kubectl(ctx, c, "--namespace", Namespace, "rollout", "status", "deployment/"+name, "--timeout=2m"); err != nil {
+		if _, err := c.RunKubectl(ctx, "--namespace", Namespace, "rollout", "status", "deployment/"+name, "--timeout=2m"); err != nil {
 			return err
 		}
 	}
@@ -175,13 +176,6 @@ func remove(ctx context.Context, c *cluster.Cluster, manifests string, what ...s
 	cmd.Stdin = strings.NewReader(manifests)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("removing %s of VPA: %w: %s", strings.Join(what, " "), err, out)
-	}
-	return nil
-}
-
-func kubectl(ctx context.Context, c *cluster.Cluster, args ...string) error {
-	if out, err := c.Kubectl(ctx, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
 	}
 	return nil
 }

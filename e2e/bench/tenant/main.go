@@ -5,12 +5,10 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 var allParts = []string{"create", "default", "production"}
@@ -31,10 +29,5 @@ func main() {
 	flag.StringVar(&o.parts, "parts", strings.Join(allParts, ","), "what to compare with the release")
 	flag.BoolVar(&o.fleet, "fleet", false, "also create ten tenants, one by one and at once")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
-	if err := measure(ctx, o); err != nil {
-		fmt.Fprintln(os.Stderr, "bench-tenant:", err)
-		os.Exit(1)
-	}
+	bench.Main("tenant", func(ctx context.Context) error { return measure(ctx, o) })
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // releaseCommit is the baseline of the ratios.
@@ -59,7 +60,7 @@ func (b *bencher) installShards(ctx context.Context) error {
 		}
 	}
 	// The new pods have to lead before a creation is timed.
-	return errors.Join(sleep(ctx, 20*time.Second),
+	return errors.Join(sleep.For(ctx, 20*time.Second),
 		b.c.Apply(ctx, namespace, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}\n"))
 }
 

@@ -89,8 +89,6 @@ func (b *bencher) deleteTenants(ctx context.Context) error {
 }
 
 func (b *bencher) kubectl(ctx context.Context, args ...string) error {
-	if out, err := b.c.Kubectl(ctx, append([]string{"--namespace", namespace}, args...)...).CombinedOutput(); err != nil {
-		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
-	}
-	return nil
+	_, err := b.c.RunKubectl(ctx, append([]string{"--namespace", namespace}, args...)...)
+	return err
 }

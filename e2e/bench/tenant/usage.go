@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -62,7 +63,7 @@ func (u usage) sum(selected func(container) bool) (total mean, _ error) {
 func (b *bencher) measureUsage(ctx context.Context, settle, window time.Duration) (usage, error) {
 	u, pause := usage{}, settle
 	for range window/samplePeriod + 1 {
-		if err := sleep(ctx, pause); err != nil {
+		if err := sleep.For(ctx, pause); err != nil {
 			return nil, err
 		}
 		for _, node := range b.c.Nodes {
@@ -116,13 +117,4 @@ func (b *bencher) sampleKubelet(ctx context.Context, node network.Node, u usage)
 	s.CPU.Time, s.CPU.UsageCoreNanoSeconds = time.Now(), seconds*float64(time.Second)
 	u[kubeletOf(node)] = append(u[kubeletOf(node)], s)
 	return nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -25,7 +25,6 @@ type Server struct {
 
 type target struct {
 	series  int
-	down    bool
 	scrapes []Scrape
 }
 
@@ -71,13 +70,6 @@ func (s *Server) Resize(i, series int) {
 	s.targets[i].series = series
 }
 
-// Break sets whether target i responds with 503.
-func (s *Server) Break(i int, down bool) {
-	s.lock.Lock()
-	defer s.lock.Unlock()
-	s.targets[i].down = down
-}
-
 // Scrapes returns the log of target i. The caller must not modify it.
 func (s *Server) Scrapes(i int) []Scrape {
 	s.lock.Lock()
@@ -92,17 +84,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	page, down := s.recordScrape(i, r)
-	if down {
-		http.Error(w, "this target is down", http.StatusServiceUnavailable)
-		return
-	}
+	page := s.recordScrape(i, r)
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	_, _ = io.WriteString(w, page) // The scraper may have disconnected.
 }
 
 // recordScrape logs requests from Prometheus, but not kvass's size probes.
-func (s *Server) recordScrape(i int, r *http.Request) (page string, down bool) {
+func (s *Server) recordScrape(i int, r *http.Request) string {
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	t := &s.targets[i]
@@ -113,7 +101,7 @@ func (s *Server) recordScrape(i int, r *http.Request) (page string, down bool) {
 			t.scrapes = append(t.scrapes, Scrape{time.Now(), int(address.Port()), by})
 		}
 	}
-	return s.page(t.series), t.down
+	return s.page(t.series)
 }
 
 func (s *Server) page(series int) string {

@@ -101,6 +101,15 @@ func (c *Cluster) Kubectl(ctx context.Context, args ...string) *exec.Cmd {
 	return c.KubectlFor(ctx, c.Kubeconfig(), args...)
 }
 
+// RunKubectl runs kubectl against the meta cluster. Its output is returned, or is part of the error.
+func (c *Cluster) RunKubectl(ctx context.Context, args ...string) (string, error) {
+	out, err := c.Kubectl(ctx, args...).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
+	}
+	return string(out), nil
+}
+
 // KubectlFor returns a kubectl command that talks to another cluster, such as a tenant.
 func (c *Cluster) KubectlFor(ctx context.Context, kubeconfig string, args ...string) *exec.Cmd {
 	common := []string{"--kubeconfig", kubeconfig}

@@ -80,7 +80,7 @@ type demonstration struct {
 }
 
 func (d *demonstration) create(ctx context.Context) (string, error) {
-	address, err := d.kubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
+	address, err := d.c.RunKubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
 	if err != nil {
 		return "", err
 	}
@@ -91,7 +91,7 @@ func (d *demonstration) create(ctx context.Context) (string, error) {
 func (d *demonstration) await(ctx context.Context) (string, error) {
 	start, said := time.Now(), ""
 	err := cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := d.kubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o",
+		out, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o",
 			`jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.reason}{end}`)
 		if status, reason, ok := strings.Cut(out, " "); ok && reason != said && status != "True" {
 			said = reason
@@ -173,12 +173,4 @@ Try next:
 
 func (d *demonstration) inTenant(ctx context.Context, args ...string) *exec.Cmd {
 	return d.c.KubectlFor(ctx, d.kubeconfig, args...)
-}
-
-func (d *demonstration) kubectl(ctx context.Context, args ...string) (string, error) {
-	out, err := d.c.Kubectl(ctx, args...).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
-	}
-	return string(out), nil
 }

@@ -39,12 +39,12 @@ func (d *demonstration) enableGateway(ctx context.Context) (string, error) {
 	if err := d.refill(ctx); err != nil { // A gateway would rightly take this for a storm of writes.
 		return "", err
 	}
-	_, err := d.kubectl(ctx, "--namespace", fleet, "patch", "tenantcluster", tenant, "--type=merge", "-p", `{"spec":{"apiGateway":{}}}`)
+	_, err := d.c.RunKubectl(ctx, "--namespace", fleet, "patch", "tenantcluster", tenant, "--type=merge", "-p", `{"spec":{"apiGateway":{}}}`)
 	if err != nil {
 		return "", err
 	}
 	return "", cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := d.kubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o",
+		out, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o",
 			`jsonpath={.status.apiGateway.updatedGateways} {.status.conditions[?(@.type=="RollingOut")].status}`)
 		updated, rolling, _ := strings.Cut(out, " ")
 		return updated != "" && updated != "0" && rolling != "True", fmt.Sprint(out, err)

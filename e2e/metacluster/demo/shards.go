@@ -63,16 +63,16 @@ const fromPrometheus = `[{"op": "replace", "path": "/spec/template/spec/containe
 
 // recommend by Prometheus first, and say what it knows from there of the tenant's API server.
 func (d *demonstration) recommend(ctx context.Context) (string, error) {
-	if _, err := d.kubectl(ctx, "--namespace", "metapilot-system", "patch", "deployment", "workload-recommender", "--type=json", "-p", fromPrometheus); err != nil {
+	if _, err := d.c.RunKubectl(ctx, "--namespace", "metapilot-system", "patch", "deployment", "workload-recommender", "--type=json", "-p", fromPrometheus); err != nil {
 		return "", err
 	}
-	home, err := d.kubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o", "jsonpath={.status.namespace}")
+	home, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "tenantcluster", tenant, "-o", "jsonpath={.status.namespace}")
 	if err != nil {
 		return "", err
 	}
 	sample := ""
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := d.kubectl(ctx, "--namespace", home, "get", "workloadprofiles", "-o", `jsonpath={range .items[*].status.sources[?(@.name=="prometheus")]}{.lastSample} {end}`)
+		out, err := d.c.RunKubectl(ctx, "--namespace", home, "get", "workloadprofiles", "-o", `jsonpath={range .items[*].status.sources[?(@.name=="prometheus")]}{.lastSample} {end}`)
 		sample, _, _ = strings.Cut(strings.TrimSpace(out), " ")
 		return err == nil && sample != "", fmt.Sprint(out, err)
 	})

@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 	"github.com/metapilot/metapilot/internal/overload/liststorm"
+	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -86,17 +87,10 @@ func (d *demonstration) endure(ctx context.Context, told *load.Told, unready *at
 		if rescued && time.Since(quiet) > calm && told.Answered.Load() > answered {
 			return said, nil
 		}
-		pause(ctx, time.Second)
+		_ = sleep.For(ctx, time.Second)
 	}
 	return said, fmt.Errorf("the tenant did not recover from the LIST storm in time, "+
 		"or no emergency scale-up happened; see bin/metapilot -n %s explain %s", fleet, tenant)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // probe asks all the time, and returns when nobody answered.
@@ -119,14 +113,14 @@ func probe(ctx context.Context, config *rest.Config, unready *atomic.Bool) (all 
 			all[len(all)-1].to, good = time.Now(), true
 		}
 		unready.Store(!good)
-		pause(ctx, 100*time.Millisecond)
+		_ = sleep.For(ctx, 100*time.Millisecond)
 	}
 	return all
 }
 
 // records of the tenant, oldest first.
 func (d *demonstration) records(ctx context.Context) ([]v1alpha1.ScalingRecord, error) {
-	out, err := d.kubectl(ctx, "--namespace", fleet, "get", "scalingrecords", "-o", "json")
+	out, err := d.c.RunKubectl(ctx, "--namespace", fleet, "get", "scalingrecords", "-o", "json")
 	if err != nil {
 		return nil, err
 	}

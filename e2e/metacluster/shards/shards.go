@@ -83,7 +83,7 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, namespac
 		if err := h.Upgrade(ctx, namespace, coordinator, charts.Metapilot, leader(c.Images)); err != nil {
 			return "", err
 		}
-		if _, err := kubectl(ctx, c, "--namespace", namespace, "rollout", "status", "deployment/query", "--timeout=60s"); err != nil {
+		if _, err := c.RunKubectl(ctx, "--namespace", namespace, "rollout", "status", "deployment/query", "--timeout=60s"); err != nil {
 			return "", err
 		}
 		return "2", s.find(ctx, c, namespace)
@@ -115,7 +115,7 @@ func AddThanos(ctx context.Context, c *cluster.Cluster, r *progress.Reporter, na
 
 // Remove what Run has made outside of its namespace.
 func Remove(ctx context.Context, c *cluster.Cluster, namespace string) error {
-	_, err := kubectl(ctx, c, "delete", "clusterrole,clusterrolebinding", "--ignore-not-found", namespace+":kubelets", "metapilot:prometheus", "metapilot:kvass", "metapilot:kvass-tenants")
+	_, err := c.RunKubectl(ctx, "delete", "clusterrole,clusterrolebinding", "--ignore-not-found", namespace+":kubelets", "metapilot:prometheus", "metapilot:kvass", "metapilot:kvass-tenants")
 	return err
 }
 
@@ -184,11 +184,11 @@ func (s *Shards) apply(ctx context.Context, c *cluster.Cluster, namespace string
 
 // find where the coordinator is reached.
 func (s *Shards) find(ctx context.Context, c *cluster.Cluster, namespace string) error {
-	node, err := kubectl(ctx, c, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
+	node, err := c.RunKubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
 	if err != nil {
 		return err
 	}
-	port, err := kubectl(ctx, c, "--namespace", namespace, "get", "service", "coordinator", "-o", "jsonpath={.spec.ports[0].nodePort}")
+	port, err := c.RunKubectl(ctx, "--namespace", namespace, "get", "service", "coordinator", "-o", "jsonpath={.spec.ports[0].nodePort}")
 	s.Address = "http://" + node + ":" + port
 	return err
 }
@@ -234,12 +234,4 @@ func (s *Shards) Targets(ctx context.Context, tenant string) ([]Target, error) {
 		}
 	}
 	return theirs, nil
-}
-
-func kubectl(ctx context.Context, c *cluster.Cluster, args ...string) (string, error) {
-	out, err := c.Kubectl(ctx, args...).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
-	}
-	return string(out), nil
 }

@@ -3,7 +3,6 @@
 package rig
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,15 +12,12 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // Must fails the test on an error.
-func Must(t testing.TB, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
+var Must = require.NoError
 
 // Checkout returns the root of the repository.
 func Checkout(t testing.TB) string {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // managerUser has the manager's own role, and what providers aggregate to it.
@@ -64,16 +65,16 @@ func run(s *scenario.Scenario, name, user string) {
 	s.Helper()
 	built, folder := s.Build(name, ""), s.TempDir()
 	cert, key, err := certutil.GenerateSelfSignedCertKey("localhost", nil, nil)
-	must(s, err)
-	must(s, os.WriteFile(filepath.Join(folder, "tls.crt"), cert, 0o600))
-	must(s, os.WriteFile(filepath.Join(folder, "tls.key"), key, 0o600))
+	require.NoError(s, err)
+	require.NoError(s, os.WriteFile(filepath.Join(folder, "tls.crt"), cert, 0o600))
+	require.NoError(s, os.WriteFile(filepath.Join(folder, "tls.key"), key, 0o600))
 	log, err := os.Create(filepath.Join(folder, "manager.log"))
-	must(s, err)
+	require.NoError(s, err)
 	manager := exec.Command(built.Path(name), "--kubeconfig="+managerKubeconfig(s, folder, user),
 		"--webhook-cert-dir="+folder, fmt.Sprint("--webhook-port=", freePort(s)),
 		"--health-addr=0", "--diagnostics-address=0", "--insecure-diagnostics", "--feature-gates=ClusterTopology=true")
 	manager.Stdout, manager.Stderr, manager.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(s, manager.Start())
+	require.NoError(s, manager.Start())
 	s.Cleanup(func() {
 		stopErr := manager.Process.Kill()
 		exit, closeErr := manager.Wait(), log.Close()
@@ -91,26 +92,19 @@ func sourceFolder(s *scenario.Scenario) string {
 func managerKubeconfig(s *scenario.Scenario, folder, as string) string {
 	s.Helper()
 	config, err := clientcmd.Load([]byte(strings.TrimSpace(s.Kubectl("config", "view", "--raw", "--flatten", "--minify"))))
-	must(s, err)
+	require.NoError(s, err)
 	for _, user := range config.AuthInfos {
 		user.Impersonate = as
 	}
 	path := filepath.Join(folder, "kubeconfig")
-	must(s, clientcmd.WriteToFile(*config, path))
+	require.NoError(s, clientcmd.WriteToFile(*config, path))
 	return path
 }
 
 func freePort(s *scenario.Scenario) int {
 	s.Helper()
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	must(s, err)
+	require.NoError(s, err)
 	defer listener.Close()
 	return listener.Addr().(*net.TCPAddr).Port
-}
-
-func must(s *scenario.Scenario, err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
 }

@@ -2,13 +2,12 @@ package capi
 
 import (
 	"context"
+	_ "embed"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
-
-	_ "embed"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 //go:embed provider.yaml
@@ -83,9 +83,9 @@ func StartMachines(s *scenario.Scenario, options cluster.NodeOptions) {
 	s.Helper()
 	StartManager(s)
 	config, err := s.Cluster.REST()
-	must(s, err)
+	require.NoError(s, err)
 	client, err := dynamic.NewForConfig(config)
-	must(s, err)
+	require.NoError(s, err)
 	machines := schema.GroupVersionResource{Group: "local.metapilot.io", Version: "v1", Resource: "localmachines"}
 	p := &provider{s.Cluster, client.Resource(machines).Namespace(s.Namespace), options, map[string]string{}}
 

@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // Spec turns on what workers need. The size of the conntrack table is a setting of the whole machine.
@@ -98,14 +99,7 @@ func (c *Cluster) Join(script string) {
 }
 
 // Ready reports whether a node has the condition Ready.
-func Ready(node *corev1.Node) bool {
-	for _, condition := range node.Status.Conditions {
-		if condition.Type == corev1.NodeReady {
-			return condition.Status == corev1.ConditionTrue
-		}
-	}
-	return false
-}
+func Ready(node *corev1.Node) bool { return nodefit.IsReady(node) }
 
 // AwaitAddons waits until the status reports the tunnel, DNS and kube-proxy as ready.
 func (c *Cluster) AwaitAddons() {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -136,10 +138,7 @@ func (c *Checker) classify(ctx context.Context, k key, r record, read, value str
 		found = fmt.Sprintf("has it with %q", value)
 	}
 	message := fmt.Sprintf("%s was %s, but %s %s", k, r, read, found)
-	select {
-	case <-ctx.Done():
-	case <-time.After(rereadDelay):
-	}
+	_ = sleep.For(ctx, rereadDelay)
 	switch again, err := c.api.Get(ctx, k.resource, k.name); {
 	case (err == nil || errors.Is(err, ErrNotFound)) && matches(k, r, again, err == nil):
 		return Violated(ReadsAreFresh, "%s; a later get is right", message)

@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -51,10 +52,8 @@ func (b *retryingBucket) retry(ctx context.Context, request func() error) error 
 		if err = b.nameError(err); !isUnreachable(err) || time.Since(start) > timeout {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, delay/2+rand.N(delay)) != nil { //nolint:gosec // The jitter only spreads the requests of a fleet.
 			return err
-		case <-time.After(delay/2 + rand.N(delay)): //nolint:gosec // The jitter only spreads the requests of a fleet.
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // Snapshot is a committed snapshot. If Damage is set, only its ID is known.
@@ -124,9 +125,7 @@ func (c *Catalog) End(timeline string) format.Position {
 	for _, position := range c.positions() {
 		if position.Timeline == timeline {
 			end.Revision = max(end.Revision, position.Revision)
-			if position.Until.After(end.Until) {
-				end.Until = position.Until
-			}
+			end.Until = timeutil.Later(end.Until, position.Until)
 		}
 	}
 	return end

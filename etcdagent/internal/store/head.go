@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // Names from format 1, which rewrites its head and its bundle.
@@ -99,9 +100,7 @@ func (s *Store) Head(ctx context.Context) (head format.Head, sequence int64, err
 // advance gives a head the values that it would have if it had been written after the delta.
 func advance(head *format.Head, delta Delta) {
 	head.Revision, head.Digest = delta.Last, delta.Digest
-	if delta.Until.After(head.Until) {
-		head.Until = delta.Until
-	}
+	head.Until = timeutil.Later(head.Until, delta.Until)
 	if elapsed := delta.Until.Sub(head.Written); elapsed > 0 {
 		head.Written = delta.Until
 		if !head.Next.IsZero() {

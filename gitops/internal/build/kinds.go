@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/manifest"
 )
 
 // IsOurs reports whether an object is in Metapilot's API group.
@@ -124,7 +125,7 @@ func checkOwnerFields(o *Object) (err error) {
 	}
 	valid := ownerFields[o.GetKind()]
 	for _, parent := range slices.Sorted(maps.Keys(valid)) {
-		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, fieldSteps(parent)...)
+		value, _, _ := unstructured.NestedFieldNoCopy(o.Object, manifest.SplitPath(parent)...)
 		fields, _ := value.(map[string]any)
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
 			if field := strings.TrimPrefix(parent+"."+name, "."); !slices.Contains(strings.Fields(valid[parent]), name) {

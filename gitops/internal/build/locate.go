@@ -4,10 +4,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
 
@@ -39,17 +37,6 @@ func dataSize(o *Object) (size int) {
 	return size
 }
 
-var fieldStep = regexp.MustCompile(`\[[^\]]*\]|[^.\[]+`)
-
-// fieldSteps splits a path such as spec.components[0].name or metadata.labels[example.org/team].
-func fieldSteps(field string) []string {
-	steps := fieldStep.FindAllString(field, -1)
-	for i := range steps {
-		steps[i] = strings.Trim(steps[i], "[]")
-	}
-	return steps
-}
-
 // scalarAt returns the value at a path as text. It is empty for a map, a list or a missing field.
 func scalarAt(value any, steps []string) string {
 	for _, step := range steps {
@@ -71,7 +58,7 @@ func scalarAt(value any, steps []string) string {
 // Locate returns the file and line that set a field of a rendered object. Kustomize and Helm do not track this, so a
 // value that is not in the object's manifest is searched for in its patches or Helm values.
 func Locate(s *source.Files, o *Object, field string) string {
-	steps := fieldSteps(field)
+	steps := manifest.SplitPath(field)
 	value := scalarAt(o.Object, steps)
 	if o.Layers != nil {
 		return locateValue(o, steps, value)

@@ -118,7 +118,7 @@ func (o *Object) is(group, kind string) bool {
 
 // ErrorAt returns an error that starts with the position of a field, given as a dotted path.
 func (o *Object) ErrorAt(field, format string, args ...any) error {
-	where, _ := o.At(fieldSteps(field)...)
+	where, _ := o.At(manifest.SplitPath(field)...)
 	return fmt.Errorf("%s: %w", where, fmt.Errorf(format, args...))
 }
 

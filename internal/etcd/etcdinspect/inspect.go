@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // Defaults of an Inspector.
@@ -130,7 +131,7 @@ func (c *collection) collectFromMembers(ctx context.Context, d *check.Data, inpu
 	case inputs.Has(check.WritesInput):
 		d.Writes = c.sampleWrites(ctx, c.Window)
 	case inputs.Has(check.MetricsInput | check.HashesInput):
-		pause(ctx, c.Window)
+		_ = sleep.For(ctx, c.Window)
 	}
 	eachMember(c.responding(), func(m *member) {
 		m.readAgain(ctx)
@@ -184,11 +185,4 @@ func eachMember(members []*member, do func(*member)) {
 		group.Go(func() { do(m) })
 	}
 	group.Wait()
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

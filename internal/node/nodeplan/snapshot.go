@@ -156,9 +156,6 @@ func (p *Planner) onlyNodeOf(volume *corev1.PersistentVolume) (name string) {
 	return name
 }
 
-// Node returns a node, or nil.
-func (p *Planner) Node(name string) *corev1.Node { return p.nodeByName[name] }
-
 // Pod returns a pod, or nil.
 func (p *Planner) Pod(namespace, name string) *corev1.Pod {
 	if i := slices.IndexFunc(p.pods[namespace], func(pod *corev1.Pod) bool { return pod.Name == name }); i >= 0 {

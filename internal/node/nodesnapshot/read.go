@@ -38,13 +38,14 @@ func Read(ctx context.Context, builtIn, custom client.Reader) (nodeplan.Snapshot
 		}
 	}
 	return nodeplan.Snapshot{
-		Nodes: pointers(nodes.Items), Pods: pointers(pods.Items), Budgets: pointers(budgets.Items),
-		Claims: pointers(claims.Items), Volumes: pointers(volumes.Items), Tenants: pointers(tenants.Items),
-		EtcdClusters: pointers(etcds.Items),
+		Nodes: Pointers(nodes.Items), Pods: Pointers(pods.Items), Budgets: Pointers(budgets.Items),
+		Claims: Pointers(claims.Items), Volumes: Pointers(volumes.Items), Tenants: Pointers(tenants.Items),
+		EtcdClusters: Pointers(etcds.Items),
 	}, nil
 }
 
-func pointers[T any](items []T) []*T {
+// Pointers returns a pointer to each item, which is how a Snapshot holds objects.
+func Pointers[T any](items []T) []*T {
 	all := make([]*T, len(items))
 	for i := range items {
 		all[i] = &items[i]

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // Target selects the component whose memory a storm fills.
@@ -96,8 +98,5 @@ func Start(ctx context.Context, request Request, clients int, users ...*rest.Con
 
 // Backoff waits briefly after a failed request.
 func Backoff(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(200 * time.Millisecond):
-	}
+	_ = sleep.For(ctx, 200*time.Millisecond)
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 // File elects a leader by locking a file, which also stores the epoch. The kernel releases the lock if the process dies.
@@ -34,10 +36,8 @@ func (f File) Run(ctx context.Context, lead Lead) error {
 		if !errors.Is(err, syscall.EWOULDBLOCK) {
 			return fmt.Errorf("locking %s: %w; put it on a local disk", f.Path, err)
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, lockRetryPeriod) != nil {
 			return nil
-		case <-time.After(lockRetryPeriod):
 		}
 	}
 	epoch, err := nextEpoch(file)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/format/units"
 	"github.com/metapilot/metapilot/kvass/assign"
 	"github.com/metapilot/metapilot/kvass/coordinator"
 	"github.com/metapilot/metapilot/kvass/wire"
@@ -19,7 +20,7 @@ import (
 var pageHTML string
 
 var page = template.Must(template.New("page").Funcs(template.FuncMap{
-	"count": formatCount, "percent": func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) },
+	"count": units.FormatCount, "percent": func(share float64) string { return fmt.Sprintf("%.0f%%", 100*share) },
 	"width": func(share float64) string { return fmt.Sprintf("%.1f", 100*min(share, 1)) },
 	"level": cssClass, "clock": func(t time.Time) string { return t.UTC().Format("15:04:05") },
 }).Parse(pageHTML))
@@ -89,15 +90,4 @@ func cssClass(share float64) string {
 		return "warn"
 	}
 	return "good"
-}
-
-// formatCount rounds to three digits with an SI suffix, such as 1.25M.
-func formatCount(v float64) string {
-	for _, unit := range []string{"", "k", "M"} {
-		if v < 999.5 {
-			return fmt.Sprintf("%.3g%s", v, unit)
-		}
-		v /= 1000
-	}
-	return fmt.Sprintf("%.3gG", v)
 }

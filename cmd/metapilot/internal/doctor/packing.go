@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
+	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
 	"github.com/metapilot/metapilot/internal/node/nodeusage"
 )
 
@@ -32,8 +33,10 @@ func (c *cluster) checkPacking(ctx context.Context) (Result, error) {
 	if len(runsTenants) == 0 {
 		return skip("no tenant runs yet"), nil
 	}
-	meter := nodeusage.NewMeter(nodeplan.Snapshot{Pods: pointers(pods), Volumes: pointers(volumes), CSINodes: pointers(csiNodes)})
-	usage := meter.Measure(slices.DeleteFunc(pointers(nodes), func(node *corev1.Node) bool {
+	meter := nodeusage.NewMeter(nodeplan.Snapshot{
+		Pods: nodesnapshot.Pointers(pods), Volumes: nodesnapshot.Pointers(volumes), CSINodes: nodesnapshot.Pointers(csiNodes),
+	})
+	usage := meter.Measure(slices.DeleteFunc(nodesnapshot.Pointers(nodes), func(node *corev1.Node) bool {
 		return !runsTenants[node.Name] && unusableReason(node) != ""
 	}))
 	s := usage.Status()
@@ -46,12 +49,4 @@ func (c *cluster) checkPacking(ctx context.Context) (Result, error) {
 		return warn(message, s.Remedy), nil
 	}
 	return pass("%s", message), nil
-}
-
-func pointers[T any](items []T) []*T {
-	all := make([]*T, len(items))
-	for i := range items {
-		all[i] = &items[i]
-	}
-	return all
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/internal/credentials/userconfig"
+	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -57,10 +58,8 @@ func (t *tunnel) dial(ctx context.Context) (net.Conn, error) {
 		if !errors.Is(err, errNoAPIServer) {
 			return conn, err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, time.Second) != nil {
 			return nil, fmt.Errorf("%w; see metapilot status %s -n %s", err, t.tenant.Name, t.tenant.Namespace)
-		case <-time.After(time.Second):
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -119,7 +120,7 @@ func (c *class) enter(ctx context.Context, request *wire.Request) result {
 		return c.pace(ctx)
 	}
 	delay, ok := c.reserve(longest, request.Memory)
-	if !ok || !sleep(ctx, delay) {
+	if !ok || !waitOut(ctx, delay) {
 		return rejected
 	}
 	outcome := passed
@@ -144,7 +145,7 @@ func (c *class) pace(ctx context.Context) result {
 			delay = watchRetry
 		}
 		switch {
-		case !sleep(ctx, delay):
+		case !waitOut(ctx, delay):
 			return rejected
 		case delay == 0:
 			return outcome
@@ -182,15 +183,7 @@ func (c *class) leave(entered bool) {
 	}
 }
 
-// sleep reports whether the delay has passed before the context ended.
-func sleep(ctx context.Context, delay time.Duration) bool {
-	if delay <= 0 {
-		return true
-	}
-	select {
-	case <-time.After(delay):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+// waitOut reports whether the delay has passed before the context ended.
+func waitOut(ctx context.Context, delay time.Duration) bool {
+	return delay <= 0 || sleep.For(ctx, delay) == nil
 }

@@ -3,6 +3,8 @@ package check
 import (
 	"fmt"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 const (
@@ -29,9 +31,7 @@ func checkBackupAge(d *Data, o *outcome) {
 			o.add(critical, b.Name+" drill", "the last restore drill failed: "+b.DrillError,
 				"take a new snapshot with "+d.command("backup")+", and verify it with "+d.command("restore")+" --dry-run")
 		}
-		if b.BackedUpUntil.After(latest) {
-			latest = b.BackedUpUntil
-		}
+		latest = timeutil.Later(latest, b.BackedUpUntil)
 	}
 	o.summary = "the latest backup is " + formatDuration(d.Now.Sub(latest)) + " old"
 }
