@@ -46,7 +46,7 @@ NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain sc
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
 NO_RACE += cmd/metapilot $(addprefix cmd/metapilot/internal/,gitops scaling) gitops scaler/replay scaler/simulate
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.
-RACE_SKIP := RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAnAnswer.*|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission|LifeCycle
+RACE_SKIP := RatesOfLargeFleets|UntrustedTargetsHaveBoundedCost|MemoryOfAResponseIsBounded|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission|LifeCycle
 TESTED = $(patsubst $(CURDIR)/%,%,$(shell go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))
 RACE = $(foreach gone,$(filter-out $(wildcard $(NO_RACE)),$(NO_RACE)),$(error NO_RACE lists $(gone), which does not exist)) \
 	$(filter-out $(NO_RACE),$(TESTED))

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// flood is what an API server says whose level of seats one client has filled.
+// flood returns the metrics of an API server whose priority level one client has filled.
 func flood(rejected float64) model.Reading {
 	return model.Reading{APIServer: &model.APIServer{
 		Levels: []model.PriorityLevel{{Name: "tenants", Seats: 4, Executing: 4, Queued: 9, Rejected: rejected, Reason: "queue-full"}},
@@ -112,7 +112,7 @@ func (w *world) awaitCause(t *testing.T, name, reason, kind string) {
 	})
 }
 
-// awaitGauge waits until the metrics tell of a cause.
+// awaitGauge waits until the metrics report a cause.
 func (w *world) awaitGauge(t *testing.T, name, component, cause string) {
 	t.Helper()
 	want := map[string]string{"namespace": "default", "name": name, "component": component, "cause": cause}

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/scaler"
 )
 
-// On a real API server without nodes: what is decided, written, told, and left alone.
+// On a real API server without nodes: what is decided, written, reported and left alone.
 func TestOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
@@ -409,7 +409,7 @@ func prunes(t *testing.T, w *world) {
 	})
 }
 
-// rests: once all is done and told, nothing is written any more, whatever is looked at.
+// rests checks that further reconciles write nothing once everything is applied and reported.
 func rests(t *testing.T, w *world) {
 	tc := w.killed(t, "calm", "{}")
 	w.carriesOut(t, tc, tc.etcd)

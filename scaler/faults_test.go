@@ -95,7 +95,7 @@ func givesRequestsBack(t *testing.T, w *world) {
 func takesTurns(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "shared")
 	older := w.scalerOf(t, "shared", "{}")
-	<-time.After(1100 * time.Millisecond) // creation is told in seconds
+	<-time.After(1100 * time.Millisecond) // creation timestamps have whole seconds
 	w.scalerOf(t, "intruder", "{tenantCluster: {name: shared}}")
 	w.awaitStalled(t, "intruder", "ClusterScaler shared already manages TenantCluster shared; delete one of the two")
 	w.kill(t, tc.etcd)

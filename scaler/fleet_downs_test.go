@@ -20,7 +20,7 @@ import (
 
 // Twelve tenants of two groups that could all be smaller, two an hour: two go, what is taken back in one group stops that group only, and a scaler that
 // is started anew knows all that.
-func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
+func TestFleetScaleDownsOnAPIServer(t *testing.T) {
 	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
@@ -65,7 +65,7 @@ func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	checkWithinBudget(t, f.downs(t))
 }
 
-// fleetPolicy says what the fleet may do.
+// fleetPolicy sets the fleet's limits.
 func (s *slowWorld) fleetPolicy(t *testing.T, spec string) {
 	t.Helper()
 	must(t, client.IgnoreAlreadyExists(s.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}})))
@@ -100,7 +100,7 @@ func (s *slowWorld) fleetOf(t *testing.T, n int) *idleFleet {
 	return f
 }
 
-// pass lets time pass, with a look at each tenant every two minutes.
+// pass advances the time, and reconciles each tenant every two minutes.
 func (f *idleFleet) pass(t *testing.T, d time.Duration) {
 	t.Helper()
 	for range d / (2 * time.Minute) {
@@ -121,7 +121,7 @@ func (f *idleFleet) pass(t *testing.T, d time.Duration) {
 	}
 }
 
-// downs are all records of steps down, oldest first.
+// downs returns all records of scale-downs, oldest first.
 func (f *idleFleet) downs(t *testing.T) (all []v1alpha1.ScalingRecord) {
 	t.Helper()
 	for _, tc := range f.tenants {
@@ -164,7 +164,7 @@ func (f *idleFleet) awaitHeld(t *testing.T, name, says string) {
 	})
 }
 
-// tellsItsTurn: the status of one that waits tells what it would save and risk, and its place.
+// tellsItsTurn checks that the status of a queued component has its savings, risk and position.
 func (s *slowWorld) tellsItsTurn(t *testing.T) {
 	t.Helper()
 	c := s.status(t, "t02", "kube-apiserver")
@@ -200,7 +200,7 @@ func (s *slowWorld) sameFromObjects(t *testing.T, first string) {
 	}
 }
 
-// awaitStopTold waits for the event that the group is stopped, which is told once.
+// awaitStopTold waits for the event that the group is stopped, which is emitted once.
 func (s *slowWorld) awaitStopTold(t *testing.T, times int) {
 	t.Helper()
 	eventually(t, func() string {

@@ -125,7 +125,7 @@ func restartsOnce(t *testing.T, w *world) {
 	})
 }
 
-// A pod that was evicted stays for others to look at, and will never have another size.
+// An evicted pod stays for inspection, and will never have another size.
 func endedPod(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "evicted")
 	gone := w.podOf(t, "evicted", "etcd", "etcd-evicted", size("50m", "96Mi", "512Mi"))
@@ -147,7 +147,7 @@ func endedPod(t *testing.T, w *world) {
 	}
 }
 
-// meanwhile is a look at the API server after which somebody writes.
+// meanwhile is a read from the API server after which another client writes.
 type meanwhile struct {
 	client.Reader
 	write func()

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/doctest"
 )
 
-// On a real API server: what ScalingPolicies say reaches ClusterScalers, and everybody is told of it.
+// On a real API server: ScalingPolicies reach ClusterScalers, and the status of both shows that.
 func TestPoliciesOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
@@ -83,7 +83,7 @@ func refusesPolicies(t *testing.T, w *world) {
 	}
 }
 
-// awaitSaid waits until a ScalingPolicy is ready, or stalled, and says so.
+// awaitSaid waits until a ScalingPolicy is ready, or stalled, with this message.
 func (w *world) awaitSaid(t *testing.T, namespace, name string, ready bool, says string) {
 	t.Helper()
 	eventually(t, func() string {

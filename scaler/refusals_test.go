@@ -28,7 +28,7 @@ func refusals(t *testing.T, w *world) {
 	w.deploymentOf(t, "web", size("50m", "96Mi", "512Mi"))
 	w.tenantOf(t, "taken")
 	w.scalerOf(t, "taken", "{}")
-	<-time.After(1100 * time.Millisecond) // creation is told in seconds
+	<-time.After(1100 * time.Millisecond) // creation timestamps have whole seconds
 	for i, row := range rows {
 		t.Run(row.Input, func(t *testing.T) { w.refuses(t, fmt.Sprintf("bad-%d", i), row.Input, row.When, row.Message) })
 	}

@@ -108,7 +108,7 @@ func ownsTheNumberAlone(t *testing.T, tc *v1alpha1.TenantCluster) {
 	}
 }
 
-// respectsWhoScales: who asks for more gets more at once, and is told why it does not become less.
+// respectsWhoScales checks that a manual increase applies at once, and that the status explains why it does not shrink.
 func (s *slowWorld) respectsWhoScales(t *testing.T, tc *tenant, pod *corev1.Pod) {
 	t.Helper()
 	scale := &autoscalingv1.Scale{ObjectMeta: metav1.ObjectMeta{Namespace: tc.Namespace, Name: tc.Name}, Spec: autoscalingv1.ScaleSpec{Replicas: 5}}

@@ -74,7 +74,7 @@ func (s *slowWorld) profile(t *testing.T, namespace, kind, name, container, cpu,
 	return p
 }
 
-// pass lets time pass, with a sample and a look every two minutes.
+// pass advances the time, with a sample and a reconcile every two minutes.
 func (s *slowWorld) pass(t *testing.T, d time.Duration, pod *corev1.Pod, profiles ...*v1alpha1.WorkloadProfile) {
 	t.Helper()
 	for end := s.clock.Now().Add(d); s.clock.Now().Before(end); {
@@ -240,7 +240,7 @@ func waitsForTheProbe(t *testing.T, s *slowWorld) {
 	s.awaitSize(t, tc, "kube-apiserver", "80m 240Mi/1Gi")
 }
 
-// awaitProbe waits until the status says so of the probe of tenant probed.
+// awaitProbe waits until the status of the tenant probed has this probe result.
 func (s *slowWorld) awaitProbe(t *testing.T, want v1alpha1.ProbeStatus) {
 	t.Helper()
 	eventually(t, func() string {
@@ -287,7 +287,7 @@ func idleSurvivesTheScaler(t *testing.T, s *slowWorld) {
 	if idle := s.status(t, "patient", "kube-apiserver").Idle; idle == nil || !idle.CPU.Since.Equal(&since) {
 		t.Errorf("after a restart it is idle by %+v, before since %s", idle, since)
 	}
-	s.clock.SetTime(s.clock.Now().Add(15 * time.Minute)) // nobody has looked
+	s.clock.SetTime(s.clock.Now().Add(15 * time.Minute)) // not observed yet
 	s.pass(t, 4*time.Minute, tc.apiServer, p)
 	if idle := s.status(t, "patient", "kube-apiserver").Idle; idle == nil || !since.Before(&idle.CPU.Since) {
 		t.Errorf("after a quarter of an hour without a look it is idle by %+v, before since %s", idle, since)
@@ -329,7 +329,7 @@ func lowersADeployment(t *testing.T, s *slowWorld) {
 
 }
 
-// A meta cluster without the recommender's kinds: what has to grow grows, and why nothing shrinks is told.
+// Without the recommender's CRDs, scale-ups work, and the status explains why nothing shrinks.
 func TestWithoutProfilesOnAPIServer(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, startAPIServer(t).Config, clock.RealClock{})

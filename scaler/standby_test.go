@@ -34,7 +34,7 @@ func (s *standby) AddReadyzCheck(_ string, check healthz.Checker) error {
 }
 
 // Of a manager that does not lead, the cache runs and no controller.
-func TestAStandbyIsReadyWhenItHasReadEveryKind(t *testing.T) {
+func TestStandbyIsReadyOnceItsCacheHasSynced(t *testing.T) {
 	t.Parallel()
 	env := startAPIServer(t, "scalingpolicies", "workloadprofiles")
 	scheme, cached := runtime.NewScheme(), scaler.Cached()

@@ -251,7 +251,7 @@ func forgetsAnotherOfTheName(t *testing.T, w *world) {
 	}
 }
 
-// Flux, Argo or an operator may own the template: that is said, not fought in a loop.
+// Flux, Argo or an operator may own the template: that is reported, not overwritten in a loop.
 func doesNotFight(t *testing.T, w *world) {
 	small := size("50m", "96Mi", "512Mi")
 	d, pod := w.deploymentOf(t, "web-owned", small), w.podOfWorkload(t, "web-owned", small)
@@ -308,7 +308,7 @@ func prunesWhatIsNotNamed(t *testing.T, w *world) {
 	}
 }
 
-// A tenant's own workloads are sized by the master-operator: whoever names one is told what to write instead.
+// The master-operator sizes a tenant's own workloads. A ClusterScaler that names one gets a message with the remedy.
 func workloadOfATenant(t *testing.T, w *world) {
 	pods, selector := template("kube-apiserver", size("50m", "96Mi", "512Mi"))
 	labels := map[string]string{v1alpha1.TenantLabel: "owner", v1alpha1.FleetLabel: "somewhere", v1alpha1.ComponentLabel: "kube-apiserver"}

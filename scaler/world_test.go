@@ -47,8 +47,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/oom"
 )
 
-// world is an API server without nodes and a scaler on it. The test stands in for the master-operator, who tells sizes and makes pods, and for the
-// kubelet, who tells how containers are.
+// world is an API server without nodes and a scaler on it. The test stands in for the master-operator, which reports
+// sizes and creates pods, and for the
+// kubelet, which reports the state of containers.
 type world struct {
 	client.Client  // without a cache
 	t              *testing.T
@@ -304,7 +305,7 @@ func (m *meter) Pressing() (pods, tenants []types.NamespacedName) {
 	return pods, tenants
 }
 
-// tells: the pod's program says so of itself from now on.
+// tells sets the pod's metrics from now on.
 func (m *meter) tells(pod *corev1.Pod, r model.Reading) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -344,7 +345,7 @@ func (m *meter) starves(pod *corev1.Pod, cpu, memory string) {
 	m.uses(pod, cpu, memory)
 }
 
-// stores: an API server says that its cluster has so many nodes, and some hundred objects for each.
+// stores makes an API server report so many nodes, and a few hundred objects for each.
 func (m *meter) stores(pod *corev1.Pod, nodes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -353,7 +354,7 @@ func (m *meter) stores(pod *corev1.Pod, nodes int64) {
 	}}
 }
 
-// asked wakes the scaler, and tells how often it has looked at the pod.
+// asked wakes the scaler, and returns how often it has observed the pod.
 func (m *meter) asked(pod *corev1.Pod) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -363,7 +364,7 @@ func (m *meter) asked(pod *corev1.Pod) int {
 	return m.looks[pod.Namespace+"/"+pod.Name]
 }
 
-// looked is how often the scaler has looked at the pod.
+// looked returns how often the scaler has observed the pod.
 func (m *meter) looked(pod *corev1.Pod) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -377,7 +378,7 @@ func (m *meter) quiet(calm bool) {
 	m.calm = calm
 }
 
-// looks waits until the scaler has gone round the target of the pod as often as is asked for, each round begun after the one before it has ended.
+// looks waits for so many reconciles of the pod's target, each started after the previous one has ended.
 func (w *world) looks(t *testing.T, pod *corev1.Pod, rounds int) {
 	t.Helper()
 	first := w.meter.asked(pod)
@@ -389,7 +390,7 @@ func (w *world) looks(t *testing.T, pod *corev1.Pod, rounds int) {
 	})
 }
 
-// eventually waits until the condition says nothing any more.
+// eventually waits until the condition returns no message.
 func eventually(t *testing.T, why func() string) {
 	t.Helper()
 	last, delay := "", 5*time.Millisecond
@@ -455,7 +456,7 @@ func (w *world) edit(t *testing.T, o client.Object, change func()) {
 	}))
 }
 
-// tell changes the status of an object as often as it takes.
+// tell updates the status of an object, and retries on conflicts.
 func (w *world) tell(t *testing.T, o client.Object, change func()) {
 	t.Helper()
 	must(t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
@@ -467,7 +468,7 @@ func (w *world) tell(t *testing.T, o client.Object, change func()) {
 	}))
 }
 
-// tenant is a TenantCluster as the master-operator tells of it, with one pod of etcd and one API server.
+// tenant is a TenantCluster with the master-operator's status, one etcd pod and one API server.
 type tenant struct {
 	*v1alpha1.TenantCluster
 	etcd, apiServer *corev1.Pod
@@ -537,7 +538,7 @@ func (w *world) pod(t *testing.T, namespace, name string, labels map[string]stri
 	return pod
 }
 
-// runs: the kubelet tells that the container runs with the size that its pod asks for, and is ready.
+// runs makes the kubelet report that the container is ready, with the size in its pod's spec.
 func (w *world) runs(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	w.tell(t, pod, func() {
@@ -556,7 +557,7 @@ func (w *world) runs(t *testing.T, pod *corev1.Pod) {
 	})
 }
 
-// kill: the kernel has killed the container at its limit, and the kubelet tells and has started it again.
+// kill makes the kubelet report an OOM kill at the container's limit, and a restart.
 func (w *world) kill(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	w.tell(t, pod, func() {
@@ -615,7 +616,7 @@ func (w *world) awaitRecord(t *testing.T, scaler string, decision v1alpha1.Decis
 	return &found[len(found)-1]
 }
 
-// awaitMessage waits until a record says so.
+// awaitMessage waits until a record has this message.
 func (w *world) awaitMessage(t *testing.T, r *v1alpha1.ScalingRecord, phase v1alpha1.RecordPhase, message string) {
 	t.Helper()
 	eventually(t, func() string {
@@ -656,7 +657,7 @@ func (w *world) awaitLimit(t *testing.T, tc *tenant, component, want string) {
 	})
 }
 
-// status of a component in the ClusterScaler's status; empty if it tells of none.
+// status returns a component's entry in the ClusterScaler's status; it is empty if there is none.
 func (w *world) status(t *testing.T, scaler, component string) v1alpha1.ScaledComponent {
 	t.Helper()
 	cs := &v1alpha1.ClusterScaler{}
@@ -683,7 +684,7 @@ func (w *world) awaitHeld(t *testing.T, scaler, component, guard string) *v1alph
 	return held
 }
 
-// awaitStalled waits until the ClusterScaler says what somebody has to change; empty if nothing.
+// awaitStalled waits until the ClusterScaler is Stalled with this message; empty means not Stalled.
 func (w *world) awaitStalled(t *testing.T, name, says string) {
 	t.Helper()
 	eventually(t, func() string {

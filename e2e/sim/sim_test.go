@@ -75,11 +75,11 @@ func check(t *testing.T, worlds Worlds) {
 
 func TestFleetConvergesAndStaysQuiet(t *testing.T) { check(t, Worlds{RareRecords: true}) }
 
-func TestRestartsComeOnceForASize(t *testing.T) {
+func TestEachSizeCausesAtMostOneRestart(t *testing.T) {
 	check(t, Worlds{Restarts: true})
 }
 
-func TestWhatNodesRefuseIsTakenBackAndLeftForAnHour(t *testing.T) {
+func TestInfeasibleSizeIsRevertedAndNotRetriedForAnHour(t *testing.T) {
 	check(t, Worlds{Refusals: true})
 }
 
@@ -87,11 +87,11 @@ func TestStormsAreSurvivedOnCrowdedNodes(t *testing.T) {
 	check(t, Worlds{Crowded: true, Restarts: true})
 }
 
-func TestWhatIsTooLargeShrinksUnderAnyLoad(t *testing.T) {
+func TestOversizedComponentsShrinkUnderAnyLoad(t *testing.T) {
 	check(t, Worlds{Shrinks: true, Restarts: true})
 }
 
-func TestSeasonsMakeNoSawTooth(t *testing.T) {
+func TestSeasonalLoadCausesNoFlapping(t *testing.T) {
 	check(t, Worlds{Shrinks: true, Seasons: true})
 }
 
@@ -100,7 +100,7 @@ func TestRequestsFollowTheDay(t *testing.T) {
 }
 
 // Weeks that are as the one before, but for one day from which on less comes.
-func TestServersComeAndGoWithoutSawTooth(t *testing.T) {
+func TestReplicasScaleWithoutFlapping(t *testing.T) {
 	t.Parallel()
 	config, seeds := settings(t)
 	config.Days, config.Step = 24, time.Minute

@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/assign"
 )
 
-// A look of a coordinator that has just begun: shard 0 holds two targets that have grown, and shard 1 has none.
+// The first plan of a new coordinator: shard 0 holds two targets that have grown, and shard 1 has none.
 func Example() {
 	now := time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
 	shard := assign.Shard{Cap: assign.Load{Series: 750_000}}

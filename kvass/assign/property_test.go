@@ -68,7 +68,7 @@ func TestChoiceIsNearlyTheBest(t *testing.T) {
 	}
 }
 
-// slowChoice looks at all shards, and not at zones and tenants.
+// slowChoice considers all shards, and ignores zones and tenants.
 func (d *planner) slowChoice(i int) (best int, lowest float64) {
 	best, lowest = None, math.Inf(1)
 	for n := range d.shards {

@@ -55,11 +55,11 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		w.pass(span(t, d, d.CmdArgs[0].Key))
 		return ""
 	},
-	// kill, cut, heal SHARD[/REPLICA]: it ends, nobody reaches it, it is well again. In a single view it then waits to be told what to scrape.
+	// kill, cut, heal SHARD[/REPLICA]: it exits, is unreachable, or recovers. In a single view it then waits for an order.
 	"kill": func(t *testing.T, w *world, d *datadriven.TestData) string { return change(t, w, d, true, false) },
 	"cut":  func(t *testing.T, w *world, d *datadriven.TestData) string { return change(t, w, d, false, true) },
 	"heal": func(t *testing.T, w *world, d *datadriven.TestData) string { return change(t, w, d, false, false) },
-	// busy SHARD: it answers, and has not done yet what it was told, until heal.
+	// busy SHARD: it responds, but does not apply its order until heal.
 	"busy": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		for _, r := range replicas(t, w, d) {
 			r.busy = true
@@ -154,7 +154,7 @@ func replicas(t *testing.T, w *world, d *datadriven.TestData) map[int]*replica {
 	return all
 }
 
-// describe a look: moves, what each shard holds, what is planned where that differs, how many shards there should be, notes.
+// describe prints a pass: moves, each shard's targets, the planned ones where they differ, the desired shards, and notes.
 func describe(w *world, f *Fleet, plan *Plan) string {
 	var b strings.Builder
 	for _, m := range plan.Moves {

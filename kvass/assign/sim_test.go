@@ -36,7 +36,7 @@ func TestFleetsWithFaults(t *testing.T) {
 	}
 }
 
-// fleet to be simulated: how many targets there are at first, how many shards they need, for how many looks, one every ten seconds.
+// fleet to be simulated: the initial targets, the shards that they need, and the number of passes, one every ten seconds.
 type fleet struct{ targets, shards, steps, seeds int }
 
 // sim is a world in which much goes wrong, and what has to be true of it all the same.
@@ -146,7 +146,7 @@ func (s *sim) hurt(r *replica) {
 	case x < 0.005:
 		r.off = true
 	case x < 0.01:
-		r.cut = s.view == Dedup // nobody can tell that such a shard has stopped, so a single view has two until it is found again
+		r.cut = s.view == Dedup // such a shard is not known to have stopped, so a single view has two scrapers until it is reachable again
 	}
 }
 
@@ -157,7 +157,7 @@ func (s *sim) calm() {
 	}
 }
 
-// look, and check all that has to be true of any plan.
+// look runs one pass, and checks the invariants of its plan.
 func (s *sim) look() {
 	for _, m := range s.shards {
 		if len(m.replicas[0].holds) > 0 {
@@ -183,7 +183,7 @@ func (s *sim) look() {
 			s.order(m, r, f, orders[n][0])
 		}
 		r.mute = follows && troubled && s.r.IntN(20) == 0
-		if r.mute { // until after the next look
+		if r.mute { // until after the next pass
 			r.said = Join(had, r.holds)
 		}
 	}
@@ -246,7 +246,7 @@ func (s *sim) checkLoads(f *Fleet, plan *Plan, after []shard, got []bool) {
 	}
 }
 
-// short says whether there are fewer shards that answer than are needed, and the plan knows.
+// short reports whether fewer shards respond than are needed, and the plan knows that.
 func (s *sim) short(f *Fleet, plan *Plan) bool {
 	return plan.Shards > len(f.Shards) || plan.Shards >= s.policy.Max || slices.ContainsFunc(f.Shards, func(s Shard) bool { return s.State != Responding })
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// world has shards that scrape what they are told, and lose memory, connections and lives. Time passes only by pass.
+// world has shards that follow their orders, and lose state, connections and processes. Only pass advances the time.
 type world struct {
 	now     time.Time
 	policy  Policy
@@ -45,8 +45,8 @@ type replica struct {
 	said   []Held    // what the coordinator has heard of that
 	off    bool      // it does not run
 	cut    bool      // it runs, and nobody can reach it
-	mute   bool      // its sidecar ended when it had followed an order, before it could say so
-	busy   bool      // it answers, and has not done yet what it was told
+	mute   bool      // its sidecar exited after applying an order, before it could confirm it
+	busy   bool      // it responds, but has not applied its order yet
 	idle   bool      // it has just started, and asks what it has to scrape before it goes on with what it had
 	starts time.Time // when it answers for the first time
 	heard  time.Time // by the coordinator
@@ -143,7 +143,7 @@ func (w *world) observe() (*Fleet, [][]Report) {
 	return f, reports
 }
 
-// look once: observe, decide, hand out.
+// look runs one pass: it observes, decides and sends the orders.
 func (w *world) look() (*Fleet, *Plan, Orders) {
 	f, reports := w.observe()
 	holdings, notes := Locate(f, reports)
@@ -206,7 +206,7 @@ func (w *world) find(key uint64) (int, bool) {
 	return slices.BinarySearchFunc(w.targets, key, func(t Target, key uint64) int { return cmp.Compare(t.Key, key) })
 }
 
-// scale to as many shards as the plan says.
+// scale sets the number of shards to the planned one.
 func (w *world) scale(plan *Plan) {
 	for len(w.shards) < plan.Shards {
 		w.add(w.births, 1, w.now.Add(w.delay))

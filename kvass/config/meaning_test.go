@@ -37,13 +37,14 @@ func meaning(raw []byte, folder string) *prometheus.Config {
 	return c
 }
 
-// keeps fails if a file that Prometheus reads means something else when it is rewritten, or has other lines than it needs. It says whether Prometheus reads the file.
+// keeps fails if rewriting changes a file's meaning, or more lines than necessary. It reports whether Prometheus
+// accepts the file.
 func keeps(t *testing.T, raw []byte, folder string) bool {
 	t.Helper()
 	want := meaning(raw, folder)
 	read, err := readText(t, folder, raw)
 	if want == nil || err != nil && yaml.Unmarshal(raw, &yaml.Node{}) != nil || refused.MatchString(fmt.Sprint(err)) {
-		return false // the library that knows where nodes are reads less than Prometheus's: that is said, with the line
+		return false // our YAML parser accepts less than Prometheus's; the error has the line
 	}
 	if err != nil {
 		t.Fatalf("%v\n%q\n%s", err, raw, raw)
@@ -60,7 +61,7 @@ func keeps(t *testing.T, raw []byte, folder string) bool {
 	return true
 }
 
-// refused with a word about it: what Prometheus itself refuses only when it looks for the files, and what no person writes.
+// Rejected with a message: what Prometheus rejects only when it opens the files, and syntax that nobody writes by hand.
 var refused = regexp.MustCompile(`is no pattern|UTF-16`)
 
 // readText as a file in the folder.

@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/kvass/config"
 )
 
-// TestWhatIsWrongIsSaid: each file of testdata/wrong.txt is answered with an error or with warnings that name the line.
-func TestWhatIsWrongIsSaid(t *testing.T) {
+// TestErrorsNameTheLineAndTheRemedy: each file of testdata/wrong.txt is answered with an error or with warnings that name the line.
+func TestErrorsNameTheLineAndTheRemedy(t *testing.T) {
 	datadriven.RunTest(t, "testdata/wrong.txt", func(t *testing.T, d *datadriven.TestData) string {
 		folder := t.TempDir()
 		path := filepath.Join(folder, "prometheus.yml")

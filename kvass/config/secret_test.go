@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzSecret: whatever a password is, and however it is written, no error says it.
+// FuzzSecret checks that no error contains a password, whatever its value and syntax.
 func FuzzSecret(f *testing.F) {
 	for place := range secrets {
 		for _, around := range [][2]string{{"", ""}, {"*", ""}, {"&", " x"}, {"!", ""}, {"{{ ", " }}"}, {"a/", "#b"}, {"%", ": x"}, {`"`, `\q"`}} {

@@ -29,7 +29,7 @@ func TestChurnRelievesAShard(t *testing.T) {
 // TestWhatLastsIsNoDebt: series that change all the time make the cap smaller, those of targets that left are gone after some hours.
 func TestWhatLastsIsNoDebt(t *testing.T) {
 	type step struct {
-		hours            float64 // for which the shard is looked at each minute
+		hours            float64 // during which the shard is polled each minute
 		live, head       float64
 		cap, staleSeries float64 // at the end
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// slow shard takes longer to say its state than the coordinator waits until it asks again.
+// A slow shard takes longer to report its state than the coordinator's poll interval.
 type slow struct {
 	asked   atomic.Int64
 	ordered chan *wire.Order
@@ -96,8 +96,8 @@ func (c *counted) List(context.Context) ([]shards.Shard, error) {
 	return nil, nil
 }
 
-// TestShardsAreLookedAtAgainAndAgain, also if the pass after a look begins in the very moment in which that ends, as it does where time stands still meanwhile.
-func TestShardsAreLookedAtAgainAndAgain(t *testing.T) {
+// Polling continues even if a pass starts at the instant at which a poll ends, as it does in virtual time.
+func TestShardsArePolledRepeatedly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log, registry, list := slog.New(slog.DiscardHandler), prometheus.NewRegistry(), &counted{}
 		found, err := discovery.New(t.Context(), log, registry, discovery.RemovalDelay{})

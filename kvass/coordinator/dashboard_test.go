@@ -67,8 +67,8 @@ var (
 	shown     = regexp.MustCompile(`{{(\w+)}}`)
 )
 
-// TestDashboardAsksForWhatIsExported: a metric that got another name would leave an empty panel, which looks well.
-func TestDashboardAsksForWhatIsExported(t *testing.T) {
+// A renamed metric would leave an empty panel, which appears healthy.
+func TestDashboardQueriesOnlyExportedMetrics(t *testing.T) {
 	raw, err := os.ReadFile("../../charts/metapilot/dashboards/kvass.json")
 	if err != nil {
 		t.Fatal(err)

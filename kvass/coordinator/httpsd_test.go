@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// A Prometheus that asks for its targets says nothing of them: it is taken to have them when it has had the time.
+// A Prometheus with HTTP discovery does not report its targets, so they count as applied after a delay.
 func TestShardWithoutASidecarIsTakenToScrape(t *testing.T) {
 	now, p := time.Unix(1000, 0), &httpSDShard{removedAt: map[uint64]time.Time{}}
 	p.setTargets(now, []wire.Key{7})

@@ -52,7 +52,7 @@ func TestShardsThatRefuseTheTokenAreAlive(t *testing.T) {
 	})
 }
 
-// TestEditsMoveNothing that say how a job is scraped, also where the coordinator that begins has never seen what its shards know.
+// Editing how a job is scraped moves nothing, also under a new coordinator that has not seen its shards' state.
 func TestEditsMoveNothing(t *testing.T) {
 	for name, tc := range map[string]struct {
 		configVersions string // of the job
@@ -191,8 +191,8 @@ func TestShardsThatComeAgainAreNew(t *testing.T) {
 	})
 }
 
-// TestLeaderWhomNobodyAnswers gives way to others, who may reach the shards; but not where there is nobody to answer.
-func TestLeaderWhomNobodyAnswers(t *testing.T) {
+// TestLeaderWithoutReachableShards gives way to others, who may reach the shards; but not where there is nobody to answer.
+func TestLeaderWithoutReachableShards(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := begin(t)
 		_, ended := w.coordinate(t.Context(), t)

@@ -30,14 +30,14 @@ func of(job string, s *replicaState) *replicaState {
 	return s
 }
 
-// TestOrdersAreChanges of what the shard has: what is not known is not taken from it, and a new leader always says that it leads.
+// Orders change what a shard has: unknown targets are not removed, and a new leader always announces itself.
 func TestOrdersAreChanges(t *testing.T) {
 	job := &config.ScrapeConfig{JobName: "a"}
 	set := &discovery.Set{Jobs: []discovery.Job{{Name: "a"}}}
 	for _, key := range []wire.Key{10, 20, 30, 40} {
 		set.Targets = append(set.Targets, discovery.Target{Key: key, Job: job, Labels: labels.FromStrings("__address__", key.String())})
 	}
-	set.Targets[2].Series = 7 // no shard was told yet
+	set.Targets[2].Series = 7 // no shard has an order yet
 	for name, tc := range map[string]struct {
 		said                        *replicaState
 		want                        []int

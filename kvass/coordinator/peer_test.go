@@ -7,8 +7,8 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// TestOrderWhoseAnswerIsLost may have been followed: until the shard has said what it has, the new target is nobody else's.
-func TestOrderWhoseAnswerIsLost(t *testing.T) {
+// The order may have been applied, so the new target goes to no other shard until this one has reported its state.
+func TestOrderWhoseResponseIsLost(t *testing.T) {
 	for name, tc := range map[string]struct {
 		answer error
 		want   int

@@ -86,7 +86,7 @@ func TestEditThatServersRefuse(t *testing.T) {
 	}
 }
 
-// TestEditsThatWaitForNobody: all jobs stay, or shards cannot say what their servers make of the edit. If they refuse it later, the last good configuration is back.
+// An edit applies at once if all jobs stay, or shards cannot validate it. A later rejection restores the last good configuration.
 func TestEditsThatWaitForNobody(t *testing.T) {
 	for name, step := range map[string]struct {
 		text  string

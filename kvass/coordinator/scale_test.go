@@ -22,8 +22,8 @@ func (s *scaled) Scale(_ context.Context, n int) error {
 	return nil
 }
 
-// TestLackingReplicasAreAskedFor, though there are as many shards as there should be; not where their number is the user's.
-func TestLackingReplicasAreAskedFor(t *testing.T) {
+// TestMissingReplicasAreRequested, though there are as many shards as there should be; not where their number is the user's.
+func TestMissingReplicasAreRequested(t *testing.T) {
 	for name, tc := range map[string]struct {
 		most    int
 		partial bool

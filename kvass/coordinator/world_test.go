@@ -42,7 +42,7 @@ type node struct {
 	stranger bool              // it knows another token
 	churns   bool              // its memory has twice the series of its targets, all the time
 	ended    bool              // its server does not run
-	older    bool              // its sidecar tells neither the jobs of targets nor what lasts of them
+	older    bool              // its sidecar reports neither the jobs of targets nor their lasting series
 	files    map[string]string // all that it was sent
 	state    wire.State
 	held     map[wire.Key]given

@@ -146,7 +146,8 @@ func (s *strict) reload() {
 	}
 }
 
-// TestRefusedConfigurationIsTriedAgain: what made the server refuse it, such as a rule file, may have been mended. Until then the last good one is there, also for a server that
+// The cause of a rejection, such as a rule file, may have been fixed. Until then the last good configuration stays,
+// also for a server that
 // starts: by the other one it would end.
 func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 	for _, vmagent := range []bool{false, true} {
@@ -174,7 +175,7 @@ func TestRefusedConfigurationIsTriedAgain(t *testing.T) {
 				{after: time.Second, broken: true, away: true, starts: true, want: "a"},
 				{after: time.Second, broken: true, away: true, tenant: "u", want: "a"},
 				{after: time.Second, broken: true, want: "a"},
-				{after: retryInterval - 10*time.Second, want: "a"}, // vmagent needs some to say that it has read the last good one
+				{after: retryInterval - 10*time.Second, want: "a"}, // vmagent needs some to report that it has loaded the last good one
 				{after: 10 * time.Second, want: "bb"},
 				{after: time.Second, away: true, starts: true, want: "bb"},
 			} {

@@ -7,8 +7,8 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// TestLeavingTellsTheSeries: by that a coordinator knows a target again whose job was edited meanwhile.
-func TestLeavingTellsTheSeries(t *testing.T) {
+// TestLeavingReportsTheSeries: by that a coordinator knows a target again whose job was edited meanwhile.
+func TestLeavingReportsTheSeries(t *testing.T) {
 	labels := map[string]string{"__address__": "a:1", "__scrape_interval__": "10s"}
 	was, at, now := &assignment{Targets: map[wire.Key]*target{1: {Job: "a", Labels: labels, Lasting: 9}}}, targetID{job: "a", address: "a:1"}, time.Now()
 	l := leavingTargets{}

@@ -40,8 +40,8 @@ func TestInvalidServerURLIsRejected(t *testing.T) {
 	}
 }
 
-// TestFailedScrapeTellsNoSize: it has no samples, and the target is as large as before. Taken for small, it would draw others to its shard.
-func TestFailedScrapeTellsNoSize(t *testing.T) {
+// TestFailedScrapeReportsNoSize: it has no samples, and the target is as large as before. Taken for small, it would draw others to its shard.
+func TestFailedScrapeReportsNoSize(t *testing.T) {
 	for name, tc := range map[string]struct {
 		up   string
 		want sampleCounts
@@ -71,8 +71,8 @@ func TestFailedScrapeTellsNoSize(t *testing.T) {
 	}
 }
 
-// TestFilesThatNobodyWatches: Prometheus scrapes no target of them, and only a counter tells.
-func TestFilesThatNobodyWatches(t *testing.T) {
+// Prometheus scrapes no target of an unwatched file, and only a counter shows that.
+func TestUnwatchedFilesAreDetected(t *testing.T) {
 	for failed, want := range map[int]bool{0: false, 2: true} {
 		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, "# TYPE prometheus_sd_file_watcher_errors_total counter\nprometheus_sd_file_watcher_errors_total %d\n", failed)

@@ -83,7 +83,7 @@ func anyTarget(random *rand.Rand) (job string, all map[string]string) {
 	return job, all
 }
 
-// scraped are the labels that Prometheus scrapes with when it reads the job's file, and picks its targets as the rewritten configuration says.
+// scraped returns the labels that Prometheus scrapes with, given the job's file and the rewritten configuration.
 func scraped(t *testing.T, job string, files map[string][]byte) (all []map[string]string) {
 	t.Helper()
 	raw := files[shard.TargetsFile("", job)]
@@ -143,7 +143,7 @@ func TestAddressesWithoutAPort(t *testing.T) {
 		"a.example.org":     {"a.example.org", false, false},
 		"b.example.org":     {"b.example.org", true, true},
 		"[::1]":             {"[::1]", false, false},
-		"c.example.org:443": {"c.example.org:443", true, false}, // they all say the same
+		"c.example.org:443": {"c.example.org:443", true, false}, // they all report the same
 		"d.example.org":     {"d", false, true},
 	} {
 		labels := groupLabels(map[string]string{"__address__": address, "instance": tc.instance}, true, tc.named)

@@ -130,7 +130,7 @@ func authority(t *testing.T) *pki.Authority {
 	return ca
 }
 
-func TestNobodyIsServedWithoutProtectionFromAfar(t *testing.T) {
+func TestRemoteClientsAreNotServedWithoutProtection(t *testing.T) {
 	for address, want := range map[string]string{"127.0.0.1:1": "", "localhost:1": "", "[::1]:1": "", ":1": "without authentication", "10.0.0.1:1": "without authentication"} {
 		err := wire.Access{}.Check(address)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

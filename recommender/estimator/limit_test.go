@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-func TestNothingIsDecreasedForWantOfData(t *testing.T) {
+func TestMissingDataCausesNoDecrease(t *testing.T) {
 	for name, tc := range map[string]struct {
 		known, gap time.Duration
 		decreased  bool

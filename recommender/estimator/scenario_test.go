@@ -41,7 +41,7 @@ var commands = map[string]func(*testing.T, *story, *datadriven.TestData){
 	// use for=48h cpu=400m[..800m] memory=1Gi[..2Gi] [night=100m]: a sample of both every minute, growing evenly if two amounts are given; with
 	// night, so much CPU from 20:00 to 08:00.
 	"use": use,
-	// silence for=6h: nobody tells anything.
+	// silence for=6h: no source reports anything.
 	"silence": func(t *testing.T, s *story, d *datadriven.TestData) { s.now = s.now.Add(span(t, d)); s.publish() },
 	// kill limit=256Mi: an OOM kill now.
 	"kill": func(t *testing.T, s *story, d *datadriven.TestData) {

@@ -132,7 +132,7 @@ func TestDamageIsSeen(t *testing.T) {
 	}
 }
 
-func TestANewerCheckpointIsToldApart(t *testing.T) {
+func TestNewerCheckpointIsRecognized(t *testing.T) {
 	w := writer{buffer: []byte{formatVersion + 1, 1, 2, 3}}
 	if _, err := Restore(w.withChecksum()); !errors.Is(err, ErrNewer) {
 		t.Errorf("got %v", err)

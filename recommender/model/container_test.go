@@ -11,7 +11,7 @@ import (
 
 var start = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 
-func TestFaultsAreToldAndNotCounted(t *testing.T) {
+func TestInvalidSamplesAreReportedAndNotCounted(t *testing.T) {
 	for name, tc := range map[string]struct {
 		at     time.Duration
 		amount float64
@@ -162,7 +162,7 @@ func TestBumpsGrowWithinARow(t *testing.T) {
 	}
 }
 
-func TestKillsToldAgainChangeNothing(t *testing.T) {
+func TestRepeatedKillReportsChangeNothing(t *testing.T) {
 	c := NewContainer()
 	k := Kill{"a", start, 1 << 30}
 	c.OOM(start, k)
@@ -302,7 +302,7 @@ func FuzzContainer(f *testing.F) {
 	})
 }
 
-// check is what holds whatever was told.
+// check verifies the invariants that hold for any input.
 func check(t *testing.T, c *Container, now time.Time) {
 	for r := range Resources {
 		u := c.Usage(r)
@@ -327,7 +327,7 @@ func checkPeaks(t *testing.T, u *Usage) {
 	}
 }
 
-// A pod tells of its last kill for as long as it lives, and at the limit that it has now.
+// A pod reports its last kill for as long as it exists, with its current limit.
 func TestAKillIsLearnedFromOnce(t *testing.T) {
 	c, at := NewContainer(), start
 	if f := c.OOM(at, Kill{"a", at, 256 << 20}); f != None {
@@ -352,8 +352,8 @@ func TestAKillIsLearnedFromOnce(t *testing.T) {
 	}
 }
 
-// What is told after it has passed is known as if it had been told at the time.
-func TestThePastIsAsGoodAsThePresent(t *testing.T) {
+// Backfilled samples give the same history as live ones.
+func TestBackfillEqualsLiveSamples(t *testing.T) {
 	live, told := NewContainer(), NewContainer()
 	end := start.Add(8 * 24 * time.Hour)
 	for at := start; at.Before(end); at = at.Add(Slot) {
@@ -370,7 +370,7 @@ func TestThePastIsAsGoodAsThePresent(t *testing.T) {
 }
 
 // Of two that have learned apart, neither lowers what the other one knows.
-func TestKillsThatOthersKnowAreHeeded(t *testing.T) {
+func TestKillsKnownToOthersAreMerged(t *testing.T) {
 	early, late := Kill{"a", start, 256 << 20}, Kill{"b", start.Add(time.Hour), 128 << 20}
 	one, other := NewContainer(), NewContainer()
 	one.OOM(start, early)

@@ -39,7 +39,7 @@ func ended(limit string, code int32, reason string) *corev1.Pod {
 func silent(*corev1.Pod) ([]*corev1.Event, bool) { return nil, true }
 
 // Whoever resizes the pod without a note makes the same kill seem to be one at the new limit.
-func TestAKillThatIsToldAgainTeachesNothing(t *testing.T) {
+func TestRepeatedKillReportIsIgnored(t *testing.T) {
 	h := newHistory()
 	if taught := h.recordKills(start, []*corev1.Pod{ended("256Mi", 137, "OOMKilled")}, silent); len(taught) != 1 || taught[0] != "app" {
 		t.Fatalf("taught %v", taught)
@@ -51,7 +51,7 @@ func TestAKillThatIsToldAgainTeachesNothing(t *testing.T) {
 	}
 }
 
-// Whether a probe has ended it is told by events. While they cannot be read, nobody knows.
+// Only events show whether a probe ended the container. While they cannot be read, the cause is unknown.
 func TestADoubtfulEndWaitsForItsEvents(t *testing.T) {
 	h := newHistory()
 	h.add(start.Add(-time.Minute), "test", source.Reading{Pod: "app-0", Container: "app", Resource: model.Memory, At: start.Add(-time.Minute), Amount: 250 * mi})
@@ -156,8 +156,8 @@ func (h *hanging) History(context.Context, string, time.Time, time.Time) source.
 	return source.Result{Fault: "no answer", Partial: true}
 }
 
-// A source that knows the past and does not answer keeps nobody for longer than its tries from what another one tells of now.
-func TestAHistorianThatHangsSilencesNobody(t *testing.T) {
+// A hanging history source delays the live samples of another source only for its retries.
+func TestHangingHistorySourceBlocksNoOtherSource(t *testing.T) {
 	clock := clocktesting.NewFakeClock(start)
 	h := &hanging{clock: clock}
 	r := &Recommender{Clock: clock, Sources: []source.Source{h}, Options: Options{Period: 15 * time.Second}, sourceFaults: map[string]string{}}

@@ -122,7 +122,7 @@ func checkFigures(t *testing.T, c v1alpha1.ContainerProfile) {
 	}
 }
 
-// A past that is told in part is asked for again, and taken as it is when that does not help.
+// A partial history is queried again, and accepted if that does not help.
 func testHalf(t *testing.T, w *world) {
 	for name, tc := range map[string]struct {
 		half         int
@@ -248,7 +248,7 @@ func testKill(t *testing.T, w *world) {
 	}
 }
 
-// A kill that happened while nobody looked is found when somebody does.
+// A kill during the recommender's downtime is found afterwards.
 func testRestart(t *testing.T, w *world) {
 	w.meter.past = 3 * 24 * time.Hour // more than any algorithm wants, or the last sample before the restart could be the one that makes it enough
 	w.deploy("api", true, 1)

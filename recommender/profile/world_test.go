@@ -114,14 +114,14 @@ func (w *world) start() {
 	w.t.Cleanup(func() { w.stop() })
 }
 
-// meter is a source that tells what the test says, and knows the past of a week.
+// meter is a source that returns what the test sets, and has a week of history.
 type meter struct {
 	*world
 	mu    sync.Mutex
 	use   map[string][2]float64 // by pod: thousandths of a core and bytes
 	past  time.Duration         // that it knows
 	fault string
-	late  []source.Reading // told as they are, beside what is used
+	late  []source.Reading // returned unchanged, beside the usage
 	asked int              // how often what is used now was asked for
 	half  int              // questions about the past that are answered in part
 }
@@ -228,7 +228,7 @@ func (w *world) pod(d *appsv1.Deployment, name string) {
 	})
 }
 
-// killed has the kubelet tell that a pod's container was killed for want of memory.
+// killed makes the kubelet report that a pod's container was OOM-killed.
 func (w *world) killed(pod string, at time.Time) {
 	w.t.Helper()
 	var p corev1.Pod
@@ -247,7 +247,7 @@ func (w *world) killed(pod string, at time.Time) {
 	}
 }
 
-// passed tells whether a pass has begun since the last call.
+// passed reports whether a pass has begun since the last call.
 func (m *meter) passed() (yes bool) {
 	m.change(func() { yes, m.asked = m.asked > 0, 0 })
 	return yes
@@ -284,14 +284,14 @@ func ready(p *v1alpha1.WorkloadProfile) bool {
 	return apimeta.IsStatusConditionTrue(p.Status.Conditions, v1alpha1.ReadyCondition)
 }
 
-// is tells whether a condition has this status and reason.
+// is reports whether a condition has this status and reason.
 func is(p *v1alpha1.WorkloadProfile, kind string, status metav1.ConditionStatus, reason string) bool {
 	c := apimeta.FindStatusCondition(p.Status.Conditions, kind)
 	return c != nil && c.Status == status && c.Reason == reason && c.Message != ""
 }
 
 func TestProfiles(t *testing.T) {
-	ctrl.SetLogger(zap.New(zap.WriteTo(os.Stderr))) // not the test's: goroutines of a stopped recommender may still say something
+	ctrl.SetLogger(zap.New(zap.WriteTo(os.Stderr))) // not the test's: goroutines of a stopped recommender may still log
 	rollouts := t.TempDir()
 	if err := os.WriteFile(filepath.Join(rollouts, "rollout.yaml"), []byte(profile.RolloutCRD), 0o600); err != nil {
 		t.Fatal(err)

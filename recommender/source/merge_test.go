@@ -120,7 +120,7 @@ func (m meeting) Read(ctx context.Context, namespaces []string) Result {
 	}
 }
 
-func TestAllSourcesAreAskedAtOnce(t *testing.T) {
+func TestSourcesAreQueriedConcurrently(t *testing.T) {
 	here, both := make(chan struct{}), make(chan struct{})
 	go func() {
 		<-here

@@ -21,7 +21,7 @@ func at(t testing.TB, text string) time.Time {
 	return parsed
 }
 
-// bruteForce looks at each minute whether a window opens in it.
+// bruteForce checks for each minute whether a window opens in it.
 func bruteForce(t *testing.T, w v1alpha1.MaintenanceWindow, now time.Time) (open bool, until time.Time) {
 	t.Helper()
 	s, err := Parse(w.Schedule, w.TimeZone)
@@ -45,7 +45,7 @@ func bruteForce(t *testing.T, w v1alpha1.MaintenanceWindow, now time.Time) (open
 	}
 }
 
-// The fast way says what the slow one says, also when it is asked again and again, forwards and backwards.
+// The cache agrees with brute force, also for repeated queries forwards and backwards in time.
 func TestCachedWindowsMatchBruteForce(t *testing.T) {
 	d := rand.New(rand.NewPCG(5, 5))
 	pick := func(of ...string) string { return of[d.IntN(len(of))] }

@@ -44,7 +44,7 @@ type line struct {
 
 // commands of the scenario files.
 var commands = map[string]func(*line) string{
-	// component NAME [pods=1] [cpu=1] [memory=1Gi] [born=100h]: what it is all about; of its use nothing is known.
+	// component NAME [pods=1] [cpu=1] [memory=1Gi] [born=100h]: the component under test and its age, without usage.
 	"component": func(l *line) string {
 		l.w.p = model.Policy{Causes: true, CPU: model.Utilization{Above: 80, For: time.Minute}, RepeatWithin: 30 * time.Minute}
 		l.w.o = model.Observed{
@@ -63,7 +63,7 @@ var commands = map[string]func(*line) string{
 	},
 	// use POD cpu=900m..950m memory=100Mi for=1m [old=20s]: readings every 15 s.
 	"use": use,
-	// reading POD [over=30s] [old=20s] [unknown]: what the program says, line by line.
+	// reading POD [over=30s] [old=20s] [unknown]: the component's metrics, line by line.
 	"reading": reading,
 	// pod NAME [throttled=30] [terminating]
 	"pod": func(l *line) string {
@@ -87,7 +87,7 @@ var commands = map[string]func(*line) string{
 	},
 	// profile [cpu] [known=48h] [week=900Mi] [silent=1m]: the line are peaks of half hours in MiB, or of CPU in thousandths of a core, FROM..TO xN for a line of them.
 	"profile": profile,
-	// told TYPE ...: at the last look; TYPE=6h: since then.
+	// told TYPE ...: the causes of the last reconcile; TYPE=6h: reported for that long.
 	"told": func(l *line) string {
 		l.w.o.Causes = map[string]time.Time{}
 		for _, a := range l.CmdArgs {

@@ -50,7 +50,7 @@ func policy() *model.Policy {
 	}
 }
 
-// Every estimator either proposes more than there is, with its evidence, or abstains and says why.
+// Every estimator either proposes an increase with its evidence, or abstains with a reason.
 func TestContractOfEstimators(t *testing.T) {
 	for _, e := range All {
 		for name, o := range map[string]*model.Observed{
@@ -81,7 +81,7 @@ func TestContractOfEstimators(t *testing.T) {
 }
 
 // What a pod bears is just what calls for nothing, however long it goes on.
-func TestWhatIsBorneCallsForNothing(t *testing.T) {
+func TestTolerableUsageProposesNothing(t *testing.T) {
 	for _, have := range []int64{64 * mi, 100*mi + 1, 512*mi + 57} {
 		o := observed(have)
 		bears := Bears(o, policy())
@@ -114,7 +114,7 @@ func TestWhatIsBorneCallsForNothing(t *testing.T) {
 	}
 }
 
-// checkLess: who proposes less says so, and nobody else does.
+// checkLess verifies that exactly the proposals of a decrease are marked as such.
 func checkLess(t *testing.T, who string, o *model.Observed, p model.Proposal) {
 	t.Helper()
 	if less := p.Value > 0 && p.Value < o.Size.Amount(p.Resource); p.Less != less {
@@ -241,7 +241,7 @@ func TestLine(t *testing.T) {
 	}
 }
 
-// No node has more than 8 PiB, and up to there arithmetic is exact whatever the policy says.
+// No node has more than 8 PiB, and up to there the arithmetic is exact for any policy.
 func TestLargestLimits(t *testing.T) { checkLimit(t, 8<<50) }
 
 // checkLimit has a container that uses little of its limit, and is killed at it all the same.

@@ -78,7 +78,7 @@ func uses(o *model.Observed, memory int64) {
 }
 
 // Unknown is not idle, and a spell that goes on is one that was seen to.
-func TestSpells(t *testing.T) {
+func TestIdlePeriods(t *testing.T) {
 	began, ago := now.Add(-13*time.Hour), func(d time.Duration) time.Time { return now.Add(-d) }
 	for name, tc := range map[string]struct {
 		change func(*model.Observed)
@@ -131,8 +131,8 @@ func unknown(ago time.Duration) func(*model.Observed) {
 	return func(o *model.Observed) { o.Idle.Memory.Unknown = now.Add(-ago) }
 }
 
-// That a spell goes on is noted now and then, not at each look.
-func TestSpellIsNotedNowAndThen(t *testing.T) {
+// A continuing idle period is recorded occasionally, not on every reconcile.
+func TestIdlePeriodIsRecordedOccasionally(t *testing.T) {
 	for window, most := range map[time.Duration]int{12 * time.Hour: 5, time.Hour: 21, time.Minute: 21} {
 		o, p, notes := idle(), policy(), map[time.Time]bool{}
 		p.DownWindow = window
@@ -161,7 +161,7 @@ func lowered(changes ...func(*model.Observed)) *model.Observed {
 	return o
 }
 
-func TestRegretComesWithTheFirstSign(t *testing.T) {
+func TestRollbackFollowsTheFirstSymptom(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*model.Observed)
 		says   string // empty if there is none

@@ -59,7 +59,7 @@ func TestHowManyServersAreEnough(t *testing.T) {
 }
 
 // The others have its clients now, and what those want of memory.
-func TestServerThatWentIsRegrettedForMemoryToo(t *testing.T) {
+func TestReplicaRemovalIsRolledBackForMemoryToo(t *testing.T) {
 	o, p := three(100, 1, 100), policy()
 	before := o.Size
 	before.Replicas = 4

@@ -21,7 +21,7 @@ func (d dice) budget(most int) Budget {
 	return Budget{1 + d.IntN(most), time.Duration(1+d.IntN(240)) * time.Minute}
 }
 
-// randomWorld is a fleet of some groups in which all may shrink in the end: regrets may be many, and are forgotten.
+// randomWorld is a fleet of several groups that can all shrink eventually: it tolerates many rollbacks, and they expire.
 func randomWorld(seed uint64) *world {
 	d := dice{rand.New(rand.NewPCG(seed, 17))}
 	w := &world{now: start, policy: Defaults()}
@@ -98,7 +98,7 @@ func checkStops(t *testing.T, seed uint64) {
 	}
 }
 
-// No limit is passed whenever it is looked, those whose turn it is not know when it is, and everybody has had a turn in the end.
+// No limit is ever exceeded, waiting candidates know when they are due, and all are admitted eventually.
 func checkServed(t *testing.T, seed uint64) {
 	w := randomWorld(seed)
 	past := len(w.past.Downs)
@@ -125,7 +125,7 @@ func checkServed(t *testing.T, seed uint64) {
 	}
 }
 
-// checkLimits counts as slowly as it can be done: from each step on, those within the time. What was before the first look is nobody's fault.
+// checkLimits counts by brute force the steps in the window after each step. It ignores those before the first schedule.
 func checkLimits(t *testing.T, w *world, before int) {
 	ours := w.past.Downs[before:]
 	for _, from := range ours {

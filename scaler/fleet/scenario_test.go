@@ -18,7 +18,7 @@ import (
 
 var start = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 
-// world is a fleet: who waits, what has been, and what the policy says.
+// world is a fleet: its candidates, its history and its policy.
 type world struct {
 	now        time.Time
 	policy     Policy
@@ -75,9 +75,9 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		return ""
 	},
 	"plan": func(_ *testing.T, w *world, _ *datadriven.TestData) string { return w.plan() },
-	// go: those whose turn it is are made smaller, and wait no longer; dry runs have told it.
+	// go: the admitted candidates shrink and leave the queue; dry runs are recorded.
 	"go": func(_ *testing.T, w *world, _ *datadriven.TestData) string { return strings.Join(w.goOn(), " ") },
-	// risk [replicas=] [quorum] [cpu=] [memory=] [killed=AGO] [regretted=AGO] [known=] [peak=PERCENT] [of=cpu|memory|replicas]: of a step down by a quarter, or by a pod.
+	// risk [replicas=] [quorum] [cpu=] [memory=] [killed=AGO] [regretted=AGO] [known=] [peak=PERCENT] [of=cpu|memory|replicas]: of a scale-down by a quarter, or by a pod.
 	"risk": risk,
 }
 

@@ -26,7 +26,7 @@ var spec = v1alpha1.FleetReportSpec{From: metav1.NewTime(now.Add(-24 * time.Hour
 
 const nothing = `{"status":"success","data":{"resultType":"matrix","result":[]}}`
 
-// tells is a matrix of series, each of a pod and a container with values a minute apart.
+// tells returns a matrix with a series for each pod and container, and values a minute apart.
 func tells(series ...string) string {
 	return `{"status":"success","data":{"resultType":"matrix","result":[` + strings.Join(series, ",") + `]}}`
 }
@@ -108,7 +108,7 @@ func TestMeasures(t *testing.T) {
 }
 
 // A year is asked for in parts that a Prometheus answers, of usage alone, and what it has forgotten is no fault.
-func TestUsageIsAskedForPartByPart(t *testing.T) {
+func TestUsageIsQueriedInParts(t *testing.T) {
 	var starts []string
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if starts = append(starts, r.FormValue("start")); len(starts) < 3 {

@@ -132,7 +132,7 @@ func TestAmountsInWords(t *testing.T) {
 	}
 }
 
-func TestSizeThatTellsOfNoNumberIsComparedWithoutIt(t *testing.T) {
+func TestSizeWithoutReplicasIsComparedWithoutThem(t *testing.T) {
 	of := func(n int64) Size { return Size{Requests: Amounts{100, mi}, Replicas: n} }
 	for _, tc := range []struct{ was, now, want int64 }{{0, 0, 0}, {0, 3, 3}, {2, 0, 0}, {2, 3, 2}} {
 		if got := of(tc.was).ComparableTo(of(tc.now)); got != of(tc.want) {

@@ -36,7 +36,7 @@ func TestGateLetsOneTryAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestNewsPassAShutGateUnlessAskedToWait(t *testing.T) {
+func TestNewEventsPassAnOpenBreakerUnlessRetryAfterIsSet(t *testing.T) {
 	g := newBreaker(clocktesting.NewFakeClock(noon))
 	if g.trip(0); g.reserve(true) > 0 {
 		t.Error("what is new has to wait for what is tried again")

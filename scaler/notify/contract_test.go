@@ -78,7 +78,7 @@ func recorded(text string) func(*testing.T) []Event {
 		parse(t, text, &r)
 		all := recordEvents(&r)
 		for i := range all {
-			all[i].Data.Tenant = "demo" // which the ClusterScaler tells
+			all[i].Data.Tenant = "demo" // from the ClusterScaler's status
 		}
 		return all
 	}
@@ -168,7 +168,7 @@ func alike(t *testing.T, want, got map[string]any) {
 	}
 }
 
-func TestWhatIsNoNews(t *testing.T) {
+func TestChangesWithoutAnEvent(t *testing.T) {
 	for name, of := range map[string]func(*testing.T) []Event{
 		"a dry run":                             recorded(`{spec: {dryRun: true, decision: Up}, status: {phase: DryRun}}`),
 		"a dry run that was held":               recorded(`{spec: {dryRun: true, decision: Hold}, status: {phase: Held}}`),
@@ -192,7 +192,7 @@ func TestWhatIsNoNews(t *testing.T) {
 	}
 }
 
-// All that a record has ever told is told by its last state, in the order in which it happened, with the ids that it had at first.
+// A record's last state yields all of its events, in chronological order and with their original IDs.
 func TestRecordIsAnOutbox(t *testing.T) {
 	var r v1alpha1.ScalingRecord
 	parse(t, up, &r)

@@ -62,8 +62,8 @@ func heldAt(name string, at time.Time) *v1alpha1.ScalingRecord {
 	return r
 }
 
-// The day before a start is told again: all of it, though it is more than the queue takes, and behind what is news.
-func TestADayIsToldAgain(t *testing.T) {
+// The day before a start is resent completely, although it exceeds the queue, and after new events.
+func TestLastDayIsResent(t *testing.T) {
 	const day = 1500
 	r := newReceiver(t)
 	var away atomic.Bool

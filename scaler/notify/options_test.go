@@ -88,7 +88,7 @@ func TestShowsWhoItIs(t *testing.T) {
 }
 
 // A server with a certificate of somebody else gets nothing.
-func TestStrangerGetsNothing(t *testing.T) {
+func TestUntrustedReceiverGetsNothing(t *testing.T) {
 	r := newReceiver(t)
 	server := httptest.NewTLSServer(r)
 	t.Cleanup(server.Close)

@@ -16,7 +16,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// counted tells by how much more a result was counted than at the start.
+// counted returns by how much a result's counter has grown since the start.
 func counted(result string) func() float64 {
 	before := valueOf(eventsTotal.WithLabelValues(result))
 	return func() float64 { return valueOf(eventsTotal.WithLabelValues(result)) - before }
@@ -131,7 +131,7 @@ func TestRetiredReceiverIsLeftAlone(t *testing.T) {
 	}
 }
 
-func TestWaitsAsLongAsItIsAsked(t *testing.T) {
+func TestRetryAfterIsHonored(t *testing.T) {
 	for name, tc := range map[string]struct {
 		says  func(now time.Time) string
 		least time.Duration
@@ -202,7 +202,7 @@ func TestReceiverComesBack(t *testing.T) {
 }
 
 // One event that the receiver cannot take holds those about the same component, and no others; after a day it goes.
-func TestOneBadEventHoldsNobodyElse(t *testing.T) {
+func TestOneBadEventBlocksNoOther(t *testing.T) {
 	r := newReceiver(t)
 	r.answer = func(w http.ResponseWriter, request *http.Request, _ int) {
 		if request.Header.Get("Ce-Id") == "bad/1" {
@@ -234,7 +234,7 @@ func TestOneBadEventHoldsNobodyElse(t *testing.T) {
 }
 
 // However many events the receiver cannot take, what is new is sent at once: no time passes here.
-func TestBadEventsHoldNoNews(t *testing.T) {
+func TestBadEventsBlockNoNewOnes(t *testing.T) {
 	r := newReceiver(t)
 	r.answer = func(w http.ResponseWriter, request *http.Request, _ int) {
 		if strings.HasPrefix(request.Header.Get("Ce-Id"), "bad") {
@@ -311,7 +311,7 @@ func TestWhatIsLostIsCounted(t *testing.T) {
 	}
 }
 
-func TestTellsOnce(t *testing.T) {
+func TestEventIsSentOnce(t *testing.T) {
 	r := newReceiver(t)
 	s := r.sends(r.serve())
 	for range 3 {
@@ -326,7 +326,7 @@ func TestTellsOnce(t *testing.T) {
 	}
 }
 
-// What is told late goes before what happened later.
+// An event that is queued late is sent before those that happened after it.
 func TestOrderIsThatOfTime(t *testing.T) {
 	r := newReceiver(t)
 	s, err := New(r.serve(), r.clock)
@@ -346,7 +346,7 @@ func TestOrderIsThatOfTime(t *testing.T) {
 }
 
 // An answer without an end is not read to it.
-func TestAnswerIsNotReadToItsEnd(t *testing.T) {
+func TestResponseIsNotReadToItsEnd(t *testing.T) {
 	r := newReceiver(t)
 	r.answer = func(w http.ResponseWriter, request *http.Request, _ int) {
 		w.WriteHeader(http.StatusNoContent + 2) // 206

@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// busy is what a fleet's scaler looks at most: three pods with a quarter of an hour of readings each, on three of ten nodes.
+// busy is the most common input in a fleet: three pods with 15 minutes of samples each, on three of ten nodes.
 func busy() (*model.Observed, *model.Policy) {
 	w := newWorld()
 	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 50, Memory: 96 << 20}, Limits: model.Amounts{Memory: 512 << 20}})

@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Faults that decisions have had. Each test says what is right; one whose fault is known and not mended yet is skipped, and says why.
+// Regression tests for decisions. Each states the correct behavior; that of a known, unfixed bug is skipped with a reason.
 
 // member is an etcd of three members with room on its node. It has a CPU limit, so that usage raises its size.
 func member() (*model.Observed, *model.Policy) {
@@ -59,7 +59,7 @@ func TestKillStaysUrgentWhereUseProposesMore(t *testing.T) {
 	}
 }
 
-func TestCPUWithoutRoomDoesNotKeepMemoryFromGrowing(t *testing.T) {
+func TestCPUWithoutHeadroomDoesNotBlockMemory(t *testing.T) {
 	o, p := member()
 	killed(o, 0, 512<<20)
 	uses(&o.Pods[1], 49, 200<<20, 200<<20)
@@ -141,7 +141,7 @@ func TestInfeasibleSizeIsRevertedAfterAnotherRecord(t *testing.T) {
 	killed(o, 0, 512<<20)
 	plan := Decide(o, p)
 	carryOut(o, &plan)
-	uses(&o.Pods[1], 49, 300<<20, 300<<20) // what other resource is held for long enough to be told
+	uses(&o.Pods[1], 49, 300<<20, 300<<20) // the other resource is blocked for long enough to be reported
 	o.Nodes[0].Free.CPU = 0
 	o.Now, o.Pods[0].Ready = o.Now.Add(2*time.Minute), true
 	settle(o)
@@ -185,7 +185,7 @@ func TestRestartThatGoesOnIsNotDecidedAgain(t *testing.T) {
 	}
 }
 
-func TestHoldIsNotToldAnewForOneGrain(t *testing.T) {
+func TestHoldIsNotRecordedAgainForOneGrain(t *testing.T) {
 	o, p := member()
 	p.Up = model.Off
 	uses(&o.Pods[0], 41, 200<<20, 200<<20) // to 70m
@@ -199,7 +199,7 @@ func TestHoldIsNotToldAnewForOneGrain(t *testing.T) {
 }
 
 // Noise takes one of two wishes away, and brings it back.
-func TestHoldIsNotToldAnewForLess(t *testing.T) {
+func TestHoldIsNotRecordedAgainForLess(t *testing.T) {
 	o, p := member()
 	p.Up = model.Off
 	killed(o, 0, 512<<20)
@@ -219,7 +219,7 @@ func TestHoldIsNotToldAnewForLess(t *testing.T) {
 	}
 }
 
-func TestWhatWasToldIsComparedWithWhatIsWanted(t *testing.T) {
+func TestRecordedHoldIsComparedWithTheDesiredSize(t *testing.T) {
 	size := func(cpu, memory int64) model.Size {
 		return model.Size{Requests: model.Amounts{CPU: cpu, Memory: memory << 20}}
 	}
@@ -242,7 +242,7 @@ func TestWhatWasToldIsComparedWithWhatIsWanted(t *testing.T) {
 	}
 }
 
-func TestHoldAtTheBoundIsToldWithWhatWasWanted(t *testing.T) {
+func TestHoldAtTheBoundReportsTheDesiredSize(t *testing.T) {
 	o, p := member()
 	p.Max.Memory = 512 << 20
 	killed(o, 0, 512<<20)
@@ -310,7 +310,7 @@ func TestTrimmedRequestIsNotBelowTheDecidedOne(t *testing.T) {
 	}
 }
 
-func TestPodsOfOneNodeShareItsRoom(t *testing.T) {
+func TestPodsOfOneNodeShareItsHeadroom(t *testing.T) {
 	o, p := member()
 	o.Nodes[0].Free.CPU = 40
 	uses(&o.Pods[0], 49, 200<<20, 200<<20) // 32m more, for each of three pods
@@ -366,7 +366,7 @@ func TestContainerWithoutAmountsIsNotGivenAnyByAProfile(t *testing.T) {
 	}
 }
 
-func TestReasonSaysThatTheStepWasTrimmed(t *testing.T) {
+func TestReasonReportsThatTheStepWasTrimmed(t *testing.T) {
 	o, p := member()
 	uses(&o.Pods[0], 500, 200<<20, 200<<20)
 	plan := Decide(o, p)
@@ -387,7 +387,7 @@ func TestReasonIsOnlyAboutWhatChanges(t *testing.T) {
 	}
 }
 
-func TestBudgetSaysWhenThereIsRoomAgain(t *testing.T) {
+func TestBudgetReportsWhenItFreesUp(t *testing.T) {
 	o, p := member()
 	o.Pods[0].GoMemLimit = units.GoMemLimit(256 << 20)
 	for ago := range 8 {
@@ -472,7 +472,7 @@ func TestGrowthThatReplacesPodsCountsInTheFleet(t *testing.T) {
 	}
 }
 
-// Somebody else's size of a plain workload is left alone for a while, which is told, and not for ever.
+// A size that another client set on a plain workload is left alone for a limited time, and that is reported.
 func TestSomebodyElsesSizeIsLeftAloneForAWhile(t *testing.T) {
 	o, p := member()
 	killed(o, 0, 512<<20)
@@ -484,7 +484,7 @@ func TestSomebodyElsesSizeIsLeftAloneForAWhile(t *testing.T) {
 }
 
 // The next pod of a plain workload may find a node with room, so its size is not taken back for one that has none.
-func TestSizeThatIsPutOffIsTakenBackOnlyWherePodsStay(t *testing.T) {
+func TestDeferredSizeIsRevertedOnlyWherePodsStay(t *testing.T) {
 	o, p := member()
 	before := o.Size
 	o.Size = o.Size.With(model.CPU, 500, 0)

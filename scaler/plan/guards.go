@@ -22,7 +22,7 @@ type guard struct {
 //  2. In the message, give the reason and the field or action that lifts the block, and set Verdict.Until if the end
 //     is known. Callers add what is blocked and by which guard. The message is stored in the status, so it must not
 //     contain values that change at every reconcile.
-//  3. Add it to this list and to TestGuardsAskInThisOrder. The name must not change after a release.
+//  3. Add it to this list and to TestGuardsRunInThisOrder. The name must not change after a release.
 //  4. If it reads Observed.Nodes, Moves or GroupMoves, extend NeedsFleetState in fleetstate.go. The controller fills
 //     in those fields only when that function asks for them.
 //  5. Add a scenario to testdata/scenarios with one decision that it blocks and one that it lets pass.

@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// What people said, what is known, what would be worth it, what is allowed, what is possible. Whoever changes this changes which reason is shown.
-func TestGuardsAskInThisOrder(t *testing.T) {
+// User settings, available data, benefit, permission, feasibility. Changing this order changes which reason is shown.
+func TestGuardsRunInThisOrder(t *testing.T) {
 	want := []string{
 		"mode", "pause", "freeze", "owner", "hpa", "probe", "missing-data", "fleet-health", "cause", "tolerance", "cooldown", "step", "bounds", "health", "under-way", "watch", "maintenance",
 		"fleet-budget", "node-capacity", "admission", "fleet-downs",
@@ -126,8 +126,8 @@ func large() (*model.Observed, *model.Policy) {
 	return o, &p
 }
 
-// Its record may be gone, or not be in the cache yet: the status tells when it shrank, and that is enough to wait.
-func TestAStepThatNoRecordTellsOfIsWatched(t *testing.T) {
+// Its record may be gone, or not cached yet. The status has the time of the scale-down, which is enough to wait.
+func TestScaleDownWithoutARecordIsObserved(t *testing.T) {
 	o, p := large()
 	if got := Decide(o, p); got.Decision != model.Down {
 		t.Fatalf("%+v", got)
@@ -177,8 +177,8 @@ func TestFirstHoldOfShrinkingWins(t *testing.T) {
 	}, model.Down)
 }
 
-// A kill disturbs nobody who is not disturbed already, so what only asks for patience does not hold its growth.
-func TestKillPassesGuardsThatAskForPatience(t *testing.T) {
+// An OOM kill has already disrupted the component, so guards that only delay do not block its scale-up.
+func TestKillPassesGuardsThatOnlyDelay(t *testing.T) {
 	w := newWorld()
 	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 100, Memory: 100 << 20}, Limits: model.Amounts{Memory: 512 << 20}})
 	w.o.Pods[0].Ready, w.o.Pods[1].Terminating, w.o.Pods[2].Pending = false, true, "Deferred"

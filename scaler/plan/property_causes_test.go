@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// readings are what programs may say of themselves, also in pieces and long ago.
+// readings returns random component metrics, including partial and stale ones.
 func (d dice) readings(o *model.Observed, p *model.Policy) {
 	p.Causes = !d.one(10)
 	if d.one(3) {
@@ -63,7 +63,8 @@ func (d dice) latency() model.Latency {
 	return model.Latency{Count: d.rate(), P99: d.span(3 * time.Second), Mean: d.span(time.Second)}
 }
 
-// Causes hold nothing but CPU and another API server, nothing urgent, and nothing without one that says so; and they take nothing from memory that grows.
+// Causes block only CPU and another API server, never anything urgent, and only if one calls for it. They never limit
+// a memory increase.
 func checkCauses(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
 	for _, v := range plan.Verdicts {
 		if v.Guard != "cause" || !v.Held {
@@ -85,7 +86,7 @@ func checkCauses(t *testing.T, o *model.Observed, p *model.Policy, plan *model.P
 	checkRanks(t, plan.Causes)
 }
 
-// The surest comes first, each has words, and none is told twice.
+// The most confident cause comes first, each has a message, and none is listed twice.
 func checkRanks(t *testing.T, causes []model.Cause) {
 	seen := map[string]bool{}
 	for i, c := range causes {

@@ -43,7 +43,8 @@ func growsAllTheSame(r model.Resource, o *model.Observed, p *model.Policy) bool 
 	return r == model.Memory && !o.Replaced || r == model.CPU && estimator.Follows(o, p)
 }
 
-// checkRescue: in a freeze a resource grows only where it is rescued or grows in place, and then as it would without one. It tells whether it grew.
+// checkRescue verifies that in a freeze only rescues and in-place increases happen, as large as without one. It
+// reports whether the resource grew.
 func checkRescue(t *testing.T, seed uint64, r model.Resource, free, frozen *model.Plan, inPlace bool) bool {
 	t.Helper()
 	may := inPlace || slices.ContainsFunc(frozen.Proposals, func(one model.Proposal) bool {

@@ -51,7 +51,7 @@ func (d dice) tooMany(o *model.Observed) {
 }
 
 // checkCount: pods come and go one by one, between what the policy and the user ask for; none goes together with anything else, nor without everything
-// being known; and where nobody decides about them, nothing is said of them.
+// being known; and where replicas are not autoscaled, the plan does not mention them.
 func checkCount(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
 	from, to := plan.From.Replicas, plan.To.Replicas
 	switch {
@@ -83,7 +83,7 @@ func checkFewer(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pl
 	}
 }
 
-// crowds tells whether so many pods would use more than their target, or take more than nine tenths of their seats, if they did what all do now.
+// crowds reports whether so many pods would exceed their target, or nine tenths of their seats, under the current load.
 func crowds(o *model.Observed, p *model.Policy, pods int64) bool {
 	used, seats := int64(0), 0.0
 	for i := range o.Pods {

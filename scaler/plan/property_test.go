@@ -66,7 +66,7 @@ func (d dice) contention(o *model.Observed) {
 	o.Initial.Requests.CPU = o.Size.Requests.CPU * d.Int64N(6) / 4
 }
 
-// profile is what a recommender may say, and what was known of it before.
+// profile returns a random recommendation, and its previous state.
 func (d dice) profile(o *model.Observed, p *model.Policy) {
 	p.Down = []model.Mode{model.Auto, model.Auto, model.DryRun, model.Off}[d.IntN(4)]
 	if d.one(4) {
@@ -269,7 +269,7 @@ func encode(t *testing.T, values ...any) string {
 	return string(raw)
 }
 
-// Every plan has a reason, and so has what is held beside it. A hold that knows its end is looked at again then, and not before.
+// Every plan and every blocked change has a reason. A block with a known end is rechecked then, and not before.
 func checkSaysWhy(t *testing.T, o *model.Observed, plan *model.Plan) {
 	held := plan.Held
 	switch {
@@ -425,7 +425,7 @@ func checkReason(t *testing.T, o *model.Observed, p *model.Policy, r model.Resou
 	}
 }
 
-// A dry run is, byte by byte, what would be done, but that it says so itself. Added CPU is the exception: see checkLess.
+// A dry run equals the real plan, except for its DryRun flag. Added CPU is the exception: see checkLess.
 func checkDryRun(t *testing.T, seed uint64) {
 	o, p := randomCase(seed)
 	o.Initial.Requests.CPU = max(o.Initial.Requests.CPU, o.Size.Requests.CPU)
@@ -466,7 +466,7 @@ func checkMoreKills(t *testing.T, seed uint64, before *model.Plan) {
 	}
 }
 
-// Carried out and looked at again at the same moment, nothing else is changed; and nothing is told a second time.
+// Deciding again right after applying a plan changes nothing, and records nothing twice.
 func checkComesToRest(t *testing.T, o *model.Observed, p *model.Policy) {
 	var told []string
 	for range 5 {

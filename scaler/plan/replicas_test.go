@@ -73,7 +73,7 @@ func TestLeastNumberWaitsForNoCause(t *testing.T) {
 	}
 }
 
-func TestAnotherNumberIsNews(t *testing.T) {
+func TestAnotherReplicaCountIsRecorded(t *testing.T) {
 	o, p := tooManyServers()
 	p.Up, p.Replicas.Min = model.DryRun, 5
 	first := Decide(o, p)
@@ -88,8 +88,8 @@ func TestAnotherNumberIsNews(t *testing.T) {
 	}
 }
 
-// What a node cannot give to a pod says nothing about how many there are.
-func TestSizeIsTakenBackAndTheNumberStays(t *testing.T) {
+// A pod that its node cannot resize does not affect the number of replicas.
+func TestSizeIsRevertedAndReplicasStay(t *testing.T) {
 	o, p := tooManyServers()
 	before := o.Size
 	o.Size = o.Size.With(model.Memory, 2<<30, 0)
@@ -116,7 +116,7 @@ func TestMemoryWaitsForAPodWithoutNodeWhereItReplacesPods(t *testing.T) {
 }
 
 // What has run, what nobody follows any more and what somebody else has asked for since does not go for want of a node.
-func TestOnlyTheServerThatWasAddedGoesForWantOfANode(t *testing.T) {
+func TestOnlyTheAddedReplicaIsRemovedWhenUnschedulable(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*model.Observed)
 		goes   bool

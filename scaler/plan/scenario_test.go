@@ -130,14 +130,14 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	},
 	// requests-wait, and why: the fleet's budget for larger memory requests is used up. Without words it is not.
 	"requests-wait": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.o.RequestsWait = d.Input; return "" },
-	// throttled POD percent=40 over=30s: a kubelet tells so now.
+	// throttled POD percent=40 over=30s: the kubelet reports this now.
 	"throttled": throttled,
 	// metrics [FAULT]: the metrics API fails, or answers again.
 	"metrics": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.fault = d.Input; return "" },
 	// profile [age=72h] [gaps=3] [silent=11m] [frozen] [cpu=TARGET/UPPER] [memory=TARGET/UPPER] [peak=MEMORY]
 	// [usual=MEMORY] [mean=CPU] [deviation=CPU]: of the workload, by the algorithm peak-trend.
 	"profile": profile,
-	// reading POD: what its program says from now on, as YAML of a model.Reading; nothing for nothing.
+	// reading POD: its metrics from now on, as YAML of a model.Reading; empty input clears them.
 	"reading": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		r := &model.Reading{Over: 30 * time.Second}
 		if err := yaml.UnmarshalStrict([]byte(d.Input), r); err != nil {
@@ -220,7 +220,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	},
 	// owed, and why: another API server that replicas.min alone asks for has to wait. Without words it has not.
 	"owed": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.o.Owed = d.Input; return "" },
-	// turn [open] [dry-run] [unknown] [next=2h], and why it has to wait: the component's turn among the steps down of the fleet.
+	// turn [open] [dry-run] [unknown] [next=2h], and why it has to wait: the component's place in the fleet's scale-down queue.
 	"turn": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		w.o.Turn = model.Turn{Open: d.HasArg("open"), DryRun: d.HasArg("dry-run"), Says: d.Input}
 		if next := value(d, "next"); next != "" {
@@ -412,7 +412,7 @@ func fromTo(t *testing.T, d *datadriven.TestData, r model.Resource, text string)
 
 func between(ends [2]int64, k, n int) int64 { return ends[0] + (ends[1]-ends[0])*int64(k)/int64(n) }
 
-// place tells whether the word is about a pod's place on a node, and does what it says.
+// place applies an argument about a pod's placement, and reports whether it was one.
 func place(w *world, pod *model.Pod, word string) bool {
 	switch word {
 	case "placed":

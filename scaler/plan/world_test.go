@@ -71,7 +71,7 @@ func (w *world) pod(name string) *model.Pod {
 	return &w.o.Pods[i]
 }
 
-// look gives what the sources would tell now.
+// look returns what the sources would report now.
 func (w *world) look() *model.Observed {
 	o := w.o
 	o.Pods, o.Metrics = slices.Clone(w.o.Pods), w.fault
@@ -116,7 +116,7 @@ func (w *world) decide() *model.Plan {
 	return &w.plan
 }
 
-// count is what the controller tells of the number of pods, where the policy decides about it.
+// count is the number of pods that the controller observes, if the policy scales replicas.
 func (w *world) count(p *model.Policy) {
 	switch {
 	case p.Replicas.Max == 0:
@@ -145,7 +145,7 @@ func (w *world) apply() {
 	}
 }
 
-// kubelet gives containers the size that their pods have, or says why not.
+// kubelet gives containers the size of their pods, or reports why it cannot.
 func (w *world) kubelet() {
 	for i := range w.o.Pods {
 		pod := &w.o.Pods[i]

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// leaves are the paths of all that a kind can say, in its order.
+// leaves returns the paths of all fields of a kind, in order.
 func leaves(of reflect.Type, path string) (all []string) {
 	if of.Kind() != reflect.Struct { // what may be left out is a pointer
 		return []string{path}

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// defaults are few and easy to tell from what is said. They set every threshold; see the command built-in.
+// defaults are few, and differ from the scenarios' values. They set every threshold; see the command built-in.
 func defaults() model.Policy {
 	return model.Policy{
 		Up: model.Auto, Down: model.DryRun, OOM: true, Estimate: true, Profile: true, Factors: []int64{150, 300},
@@ -117,7 +117,7 @@ func conflicts(_ *testing.T, s *scene, d *datadriven.TestData) string {
 	return lines(For(s.defaults, &s.cs, s.policies).Conflicts(names(d)))
 }
 
-// status: told COMPONENT... is what the ClusterScaler's status says.
+// status: told COMPONENT... prints the ClusterScaler's status.
 func status(_ *testing.T, s *scene, d *datadriven.TestData) string {
 	var all []string
 	for _, v := range For(s.defaults, &s.cs, s.policies).StatusValues(names(d)) {

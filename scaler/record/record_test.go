@@ -47,7 +47,7 @@ func killed() (*model.Observed, *model.Plan) {
 	return o, p
 }
 
-func TestRecordSaysAllThatTheDecisionRestedOn(t *testing.T) {
+func TestRecordHasAllEvidenceOfTheDecision(t *testing.T) {
 	o, p := killed()
 	r := New(scaler(), o, p)
 	s := &r.Spec
@@ -78,7 +78,7 @@ func TestRecordSaysAllThatTheDecisionRestedOn(t *testing.T) {
 	}
 }
 
-func TestRecordOfAStepDownSaysWhatItSavesAndWhatItRestsOn(t *testing.T) {
+func TestScaleDownRecordHasSavingsAndEvidence(t *testing.T) {
 	o, p := killed()
 	o.Kills = nil
 	o.Profile = model.Profile{Name: "etcd", Algorithm: "auto", LastSample: noon, Memory: model.Recommendation{
@@ -96,7 +96,7 @@ func TestRecordOfAStepDownSaysWhatItSavesAndWhatItRestsOn(t *testing.T) {
 	}
 }
 
-func TestRecordSaysThatUsageIsNotKnown(t *testing.T) {
+func TestRecordReportsUnknownUsage(t *testing.T) {
 	o, p := killed()
 	o.Metrics, o.Pods = "the metrics API does not answer", nil
 	last := New(scaler(), o, p).Spec.Evidence[1]
@@ -105,7 +105,7 @@ func TestRecordSaysThatUsageIsNotKnown(t *testing.T) {
 	}
 }
 
-func TestRecordOfARestartSaysWhatItBrings(t *testing.T) {
+func TestRestartRecordReportsItsBenefit(t *testing.T) {
 	o, p := killed()
 	p.Decision, p.Debt, p.To, p.Reason = model.Restart, "it collects garbage too early", p.From, "it collects garbage too early"
 	r := New(scaler(), o, p)
@@ -200,7 +200,7 @@ func labelProblems(labels map[string]string) (all []string) {
 	return all
 }
 
-func TestNamesTellComponentsApart(t *testing.T) {
+func TestNamesDifferByComponent(t *testing.T) {
 	seen := map[string]string{}
 	for i := range 2000 {
 		o, p := killed()

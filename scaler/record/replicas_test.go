@@ -56,7 +56,7 @@ func third(ago time.Duration, before, now float64, changes ...func(*model.Observ
 	return NextStatus(r, o, &policy)
 }
 
-func TestRecordTellsOfPodsThatComeAndGo(t *testing.T) {
+func TestRecordReportsAddedAndRemovedPods(t *testing.T) {
 	o, p := crowd(8.5)
 	r := New(scaler(), o, p)
 	if r.Spec.From.Replicas != 2 || r.Spec.To.Replicas != 3 || r.Spec.Unserved.Cmp(resource.MustParse("8500m")) != 0 {
@@ -142,7 +142,7 @@ func TestNumberStandsWhateverPodsGet(t *testing.T) {
 	}
 }
 
-// Each of them got more in the same decision, and more again after a kill: the server is awaited all the same, and it is looked whether it helps.
+// Each pod grew in the same decision, and again after a kill. The added server is still awaited, and its effect is checked.
 func TestAddedServerIsAwaitedWhateverPodsGetSince(t *testing.T) {
 	policy := plan.Defaults()
 	o, p := crowd(8)

@@ -48,7 +48,7 @@ func TestTheRecordBeforeTheNewestStaysWhileItMatters(t *testing.T) {
 	}
 }
 
-// dropped of records as aged reads them, of which no check is due; oom at the end says that a kill called for one.
+// dropped returns the pruned ones of records in the format of aged, with no check due; the suffix oom marks an OOM rescue.
 func dropped(t *testing.T, k Retention, newestFirst string) (got []string) {
 	t.Helper()
 	var all []*v1alpha1.ScalingRecord

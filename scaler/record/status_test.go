@@ -50,11 +50,11 @@ func (h *past) follow() (v1alpha1.ScalingRecordStatus, time.Duration) {
 }
 
 func (h *past) kill(after time.Duration, limit int64) {
-	at := h.record.Status.EffectiveAt.Add(after).Truncate(time.Second) // kubelets tell whole seconds
+	at := h.record.Status.EffectiveAt.Add(after).Truncate(time.Second) // kubelets report whole seconds
 	h.o.Kills = append(h.o.Kills, model.Kill{Pod: "etcd-0", Container: after.String(), At: at, Limit: limit * mi})
 }
 
-func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
+func TestRecordReportsItsProgress(t *testing.T) {
 	restart := func(h *past) {
 		h.record.Spec.Decision, h.record.Spec.To = v1alpha1.DecisionRestart, plan.InAPI(h.o.Size)
 	}
@@ -191,8 +191,8 @@ func TestRecordWithoutASignalMeasuresFromItsDecision(t *testing.T) {
 	}
 }
 
-// From its decision to the end: each look is as long as the look before said, and what is said once stays.
-func TestRecordIsLookedAtTwiceAndThenNeverAgain(t *testing.T) {
+// From the decision to the end: each check follows after the interval that the last one returned, and results are final.
+func TestOutcomeIsCheckedExactlyTwice(t *testing.T) {
 	h := decided(v1alpha1.PhaseApplied)
 	var phases []v1alpha1.RecordPhase
 	for range 10 {
@@ -228,7 +228,7 @@ func TestOutcomeCountsKills(t *testing.T) {
 	}
 }
 
-// lowered is a step down that has taken effect, and what came after.
+// lowered is a scale-down that has taken effect, and what came after.
 func lowered(back model.Decision, after time.Duration, to model.Size) *past {
 	return effective(after, func(h *past) {
 		h.record.Spec.Decision, h.record.Spec.From, h.record.Spec.To = v1alpha1.DecisionDown, plan.InAPI(memory(512, 768)), plan.InAPI(memory(384, 576))
@@ -243,7 +243,7 @@ func (h *past) killedBefore(limit int64) *past {
 	return h
 }
 
-func TestStepDownThatIsTakenBackSaysSo(t *testing.T) {
+func TestRolledBackScaleDownIsMarked(t *testing.T) {
 	for name, tc := range map[string]struct {
 		of   *past
 		want v1alpha1.RecordPhase
@@ -292,8 +292,8 @@ func TestRecordAtItsEndStaysAsItIs(t *testing.T) {
 	}
 }
 
-// A kill says something about the size at which it happened, and nothing about those before it.
-func TestKillAtALaterSizeSaysNothingAboutThisOne(t *testing.T) {
+// A kill counts against the size at which it happened, and not against earlier ones.
+func TestKillAtALaterSizeDoesNotCount(t *testing.T) {
 	got, _ := effective(time.Hour, func(h *past) {
 		h.record.Status.Phase = v1alpha1.PhaseVerified
 		h.record.Status.Outcomes = []v1alpha1.Outcome{{Check: "early", Good: true}}
@@ -305,7 +305,7 @@ func TestKillAtALaterSizeSaysNothingAboutThisOne(t *testing.T) {
 	}
 }
 
-func TestKillSaysNothingAboutAGrowthOfCPU(t *testing.T) {
+func TestKillDoesNotCountAgainstACPUScaleUp(t *testing.T) {
 	got, _ := effective(time.Minute, func(h *past) {
 		from, to := memory(512, 768), memory(512, 768)
 		to.Requests.CPU = 200

@@ -142,10 +142,10 @@ func TestFastPathChangesNoResult(t *testing.T) {
 	}
 }
 
-// counted are the numbers of totals that steps tell, too.
+// counted are the fields of totals that steps also have.
 func counted(t *Totals) [5]int { return [...]int{t.Kills, t.Up, t.Down, t.Restarts, t.Regrets} }
 
-// What steps tell is what totals sum up, and totals of parts are those of the whole.
+// Totals are the sum of the steps, and the totals of parts add up to those of the whole.
 func TestTotalsAreTheSumOfSteps(t *testing.T) {
 	var all, sum Totals
 	for seed := range uint64(10) {

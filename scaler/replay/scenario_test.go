@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/policy"
 )
 
-// world of a scenario file. Times are told since the beginning of the run.
+// world is the state of a scenario file. Times are relative to the start of the run.
 type world struct {
 	spec   v1alpha1.ClusterScalerSpec
 	config Config

@@ -67,7 +67,7 @@ func waves(of, most float64) (all []report.Point) {
 	return all
 }
 
-// scaled is what the status of tenant i tells of a component.
+// scaled returns a component's entry in the status of tenant i.
 func scaled(i int, component string) v1alpha1.ScaledComponent {
 	one := v1alpha1.ScaledComponent{Name: component, Size: sized(250, 640, 2304), Replicas: 3}
 	if i%3 == 0 {
@@ -147,7 +147,7 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// looked is what a page has.
+// looked is the content of a page.
 type looked struct {
 	ids    map[string]int
 	wants  []string

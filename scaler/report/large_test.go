@@ -55,8 +55,8 @@ func BenchmarkHeapOfALargeReport(b *testing.B) {
 	}
 }
 
-// A large fleet keeps fewer records than its ClusterScalers say. Who sees a part of a fleet does not know how large it is.
-func TestReportSaysWhereOldRecordsMayBeGone(t *testing.T) {
+// A large fleet keeps fewer records than its ClusterScalers specify. A report on a part of it does not know the fleet's size.
+func TestReportWarnsOfPrunedRecords(t *testing.T) {
 	now := time.Date(2026, 12, 1, 6, 0, 0, 0, time.UTC)
 	for name, tc := range map[string]struct {
 		tenants, records int
@@ -109,7 +109,7 @@ func heap() int64 {
 
 var wordy = strings.Repeat("it was not enough and ", 45)
 
-// troubled is a ClusterScaler with as much to say as there can be; in each namespace is one.
+// troubled is a ClusterScaler with the largest possible status; each namespace has one.
 func troubled(i int, now time.Time) *v1alpha1.ClusterScaler {
 	have, wants := resource.MustParse("1Gi"), resource.MustParse("2Gi")
 	cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: fmt.Sprintf("owner-%05d", i), Name: fmt.Sprintf("tenant-%05d", i)}}

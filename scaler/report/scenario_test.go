@@ -15,7 +15,7 @@ import (
 
 var now = time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
 
-// Input is a fleet as YAML documents, each with its kind. The argument by says what it is summed up by, top how many lines a list has.
+// Input is a fleet as YAML documents, each with its kind. The argument by selects the grouping, and top the length of lists.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

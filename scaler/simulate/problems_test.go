@@ -6,7 +6,7 @@ import (
 )
 
 // Ten thousand ClusterScalers with the same mistake do not hide the difference.
-func TestNoMoreIsSaidThanPeopleRead(t *testing.T) {
+func TestReportedProblemsAreLimited(t *testing.T) {
 	var before, now messageSet
 	before.add("b")
 	now.add("a", "b", "c", "a", "d")

@@ -156,7 +156,7 @@ func component(t *testing.T, w *world, d *datadriven.TestData) string {
 	return ""
 }
 
-// live as the lines say, the last of them for the rest of the time.
+// live generates the usage of the lines; the last one lasts for the rest of the time.
 func (w *world) live(t *testing.T, d *datadriven.TestData, c *snapshot.Component) {
 	cpu, memory := int32(0), int32(0)
 	for line := range strings.Lines(d.Input) {

@@ -45,8 +45,8 @@ func floor(t *testing.T, table *Table, d *datadriven.TestData) string {
 	return fmt.Sprintf("%s %s: %s", model.Short(model.CPU, least.CPU), model.Short(model.Memory, least.Memory), row)
 }
 
-// The default is what people read first: each row says where it is from, and the smallest tenant's floor is below the preset it is born with.
-func TestTheDefaultIsBelowWhatTenantsAreBornWith(t *testing.T) {
+// Users read the default first: each row names its source, and the smallest tenant's floor is below its initial preset.
+func TestDefaultIsBelowTheInitialSizeOfTenants(t *testing.T) {
 	table, err := Default()
 	if err != nil {
 		t.Fatal(err)

@@ -58,8 +58,8 @@ func written(t *testing.T, v any) (paths []string) {
 	return slices.Compact(paths)
 }
 
-// Every text that a policy has is either a name, a word of ours, a schedule or a label, or it is left out. Whoever adds one has to say here what it is.
-func TestOnlyNamesAndWordsOfOursAreInASnapshot(t *testing.T) {
+// Every string of a policy is a name, an enum value, a schedule or a label, or else is left out. Classify new ones here.
+func TestSnapshotHasNoFreeText(t *testing.T) {
 	var cs v1alpha1.ClusterScaler
 	var p v1alpha1.ScalingPolicy
 	write(reflect.ValueOf(&cs).Elem(), "")

@@ -49,7 +49,7 @@ scrape_configs:
 	wait(t, d, "the one that is left", found("by name"))
 }
 
-// found says whether the targets are of these jobs.
+// found reports whether the targets belong to these jobs.
 func found(jobs ...string) func(*discovery.Set) bool {
 	return func(s *discovery.Set) bool {
 		var has []string
@@ -78,7 +78,8 @@ func put(t *testing.T, agent, what, body string) {
 	}
 }
 
-// catalog of services, as https://developer.hashicorp.com/consul/api-docs says that an agent tells it. Queries with an index wait until there is a later one.
+// catalog serves services as in https://developer.hashicorp.com/consul/api-docs. A query with an index blocks until
+// there is a later one.
 type catalog struct {
 	lock     sync.Mutex
 	changed  chan struct{}

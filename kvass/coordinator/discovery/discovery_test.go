@@ -57,8 +57,8 @@ func wait(t *testing.T, d *discovery.Discovery, what string, is func(*discovery.
 	}
 }
 
-// TestSilentProviderIsNoEmptyOne: one provider of a job answers, the other one fails until later. The manager says nothing of that.
-func TestSilentProviderIsNoEmptyOne(t *testing.T) {
+// One provider of a job responds, and the other one fails at first. The manager does not report that.
+func TestUnresponsiveProviderIsNotTreatedAsEmpty(t *testing.T) {
 	var speaks atomic.Bool
 	sd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if !speaks.Load() {
@@ -98,8 +98,8 @@ scrape_configs:
 	wait(t, d, "the other job alone", func(s *discovery.Set) bool { return len(s.Targets) == 1 && s.Targets[0].Job.JobName == "b" })
 }
 
-// TestNoFileIsAnAnswer: Prometheus's discovery is silent until a file is there that fits. A file that cannot be read is none.
-func TestNoFileIsAnAnswer(t *testing.T) {
+// TestMissingFileMeansNoTargets: Prometheus's discovery is silent until a file is there that fits. A file that cannot be read is none.
+func TestMissingFileMeansNoTargets(t *testing.T) {
 	folder := t.TempDir()
 	d := run(t)
 	if err := d.Apply(read(t, fmt.Sprintf("scrape_configs: [{job_name: a, file_sd_configs: [{files: [%q]}]}]", filepath.Join(folder, "*.json"))).Jobs); err != nil {

@@ -32,7 +32,7 @@ func (w *world) edit(limit uint, interval string) {
 	})
 }
 
-// hear n targets, after so much time. Providers that have not said all are silent.
+// hear delivers n targets after a delay. Providers that have not reported everything are silent.
 func (w *world) update(after time.Duration, n int, all bool) string {
 	w.now = w.now.Add(after)
 	g := &targetgroup.Group{Source: "a"}
@@ -49,7 +49,7 @@ func (w *world) update(after time.Duration, n int, all bool) string {
 	return fmt.Sprintf("%d targets, %d held, %d silent", len(w.job.targets), w.job.retained, w.job.pendingProviders)
 }
 
-func TestTargetsAreGivenUpOnlyWhenThatIsSure(t *testing.T) {
+func TestTargetsAreRemovedOnlyWhenConfirmed(t *testing.T) {
 	type step struct {
 		after time.Duration
 		n     int

@@ -43,7 +43,7 @@ func namespaces(t *testing.T, c kubernetes.Interface, names ...string) {
 	}
 }
 
-// TestKubernetes with a real API server: Prometheus's discovery is silent where there is no object, and where it may not look. Only the latter is a doubt.
+// Prometheus's discovery is silent both without objects and without RBAC permission. Only the latter leaves targets unknown.
 func TestKubernetes(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{})
 	admin, err := kubernetes.NewForConfig(env.Config)

@@ -73,7 +73,7 @@ func TestEstimatesFromTheBestToTheWorst(t *testing.T) {
 	is(t, "another of the class", e.Loads(time.Now(), []discovery.Target{targets[alive], twin})[1], estimate.Class, 305)
 }
 
-// TestBytesAreKnownAfterARestart: shards tell the series of all targets at once, and never the bytes.
+// Shards report the series of all targets at once, but never the bytes.
 func TestBytesAreKnownAfterARestart(t *testing.T) {
 	targets, alive, _ := aliveAndDead(t)
 	e := estimate.New(t.Context(), slog.New(slog.DiscardHandler), estimate.Options{AtOnce: 2, Patience: time.Hour, Body: 1 << 20, Bytes: true})
@@ -88,7 +88,7 @@ func TestBytesAreKnownAfterARestart(t *testing.T) {
 	}
 }
 
-// TestProbesLogNoParameters: they may be secrets, also where net/http says the URL in its errors.
+// URL parameters may be secrets, and net/http puts the URL into its errors.
 func TestProbesLogNoParameters(t *testing.T) {
 	var out bytes.Buffer
 	targets := find(t, `scrape_configs: [{job_name: dead, params: {token: [hunter2]}, static_configs: [{targets: ["127.0.0.1:1"]}]}]`, 1)
@@ -116,7 +116,7 @@ func exposed() string {
 	return out.String()
 }
 
-// aliveAndDead are two targets of which one answers if it is asked as its job says.
+// aliveAndDead are two targets, of which one responds if it is scraped with its job's settings.
 func aliveAndDead(t *testing.T) (targets []discovery.Target, alive, dead int) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, _, _ := r.BasicAuth(); user != "me" || !strings.Contains(r.Header.Get("Accept"), "openmetrics") {

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/coordinator/lead"
 )
 
-// TestOneLeadsAtATime: the second one waits for the first, and has a later epoch; also if the file was deleted and a shard tells of a later one.
+// The second candidate waits for the first and gets a later epoch, also if the file was deleted and a shard reports a later one.
 func TestOneLeadsAtATime(t *testing.T) {
 	file := lead.File{Path: filepath.Join(t.TempDir(), "leader")}
 	type started struct {

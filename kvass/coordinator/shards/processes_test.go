@@ -31,7 +31,7 @@ func newMachine(t *testing.T, command ...string) *machine {
 	return m
 }
 
-// started waits until a shard was started so many times, with a look at all of them as the coordinator has, and is the pid of its command.
+// started polls all shards as the coordinator does until one has started so many times, and returns its pid.
 func (m *machine) started(shard string, times int) int {
 	m.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
@@ -108,8 +108,8 @@ func TestShardIsFoundDuringExec(t *testing.T) {
 	m.until("the shard has ended", func() bool { return gone(pid) })
 }
 
-// TestShardsAreAskedToEndOnce: the coordinator asks for the same number again until it has looked at its shards, and some programs leave their work undone then, as this one does.
-func TestShardsAreAskedToEndOnce(t *testing.T) {
+// The coordinator repeats the desired number until its next poll. Some programs, like this one, abort on a second signal.
+func TestShardsAreTerminatedOnce(t *testing.T) {
 	m := newMachine(t, "sh", "-c", `
 		cd "$KVASS_FOLDER"
 		trap 'trap - TERM; touch asked; until [ -e work ]; do sleep 0.01; done; touch done; exit' TERM
@@ -133,7 +133,7 @@ func TestShardsAreAskedToEndOnce(t *testing.T) {
 	}
 }
 
-// TestProgramsThatCannotRun are told by name.
+// The error names the program that cannot run.
 func TestProgramsThatCannotRun(t *testing.T) {
 	err := newMachine(t, "/none/shard.sh").Scale(t.Context(), 1)
 	if err == nil || !strings.Contains(err.Error(), "starting shard-0: fork/exec /none/shard.sh: no such file") {

@@ -40,7 +40,7 @@ func set(name string, first, replicas int32) *appsv1.StatefulSet {
 	}
 }
 
-// allow a user what docs/guides/shard-prometheus.md says that the coordinator needs, and no more.
+// allow grants a user exactly the permissions that docs/guides/shard-prometheus.md lists for the coordinator.
 func allow(t *testing.T, admin kubernetes.Interface, user string, more ...rbacv1.PolicyRule) {
 	t.Helper()
 	meta := metav1.ObjectMeta{Name: user}

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/coordinator/shards"
 )
 
-// TestFilesOfShards that are wrong say what to write instead.
+// The error for an invalid file has the remedy.
 func TestFilesOfShards(t *testing.T) {
 	for text, want := range map[string]string{
 		`shards: [{name: a, replicas: ["http://a:1"]}, {name: b}]`:                           "",

@@ -88,7 +88,7 @@ func pods(readings []source.Reading) (all []metricsv1beta1.PodMetrics) {
 		}
 		usage := all[i].Containers[0].Usage
 		if r.Resource == model.CPU {
-			usage[corev1.ResourceCPU] = *resource.NewScaledQuantity(int64(r.Amount*1e6), resource.Nano) // as metrics-server tells it
+			usage[corev1.ResourceCPU] = *resource.NewScaledQuantity(int64(r.Amount*1e6), resource.Nano) // as metrics-server reports it
 		} else {
 			usage[corev1.ResourceMemory] = *resource.NewQuantity(int64(r.Amount), resource.BinarySI)
 		}
@@ -103,7 +103,7 @@ func TestSelectorThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// says is what the source tells of a server that answers every question with one of the texts after the other, and the last one again and again.
+// says returns the source's result for a server that responds with each text in turn, and then repeats the last.
 func says(t *testing.T, code int, texts ...string) (lines []string, fault string, asked []string) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -117,7 +117,7 @@ func says(t *testing.T, code int, texts ...string) (lines []string, fault string
 	return sourcetest.Lines(a.Readings), strings.ReplaceAll(a.Fault, server.URL, "URL"), asked
 }
 
-// list is what a metrics-server of version 0.8 says, with these pods.
+// list is the response of metrics-server 0.8 for these pods.
 func list(meta string, pods ...string) string {
 	return fmt.Sprintf(`{"kind":"PodMetricsList","apiVersion":"metrics.k8s.io/v1beta1","metadata":{%s},"items":[%s]}`, meta, strings.Join(pods, ","))
 }
@@ -127,7 +127,7 @@ func one(name, containers string) string {
 		`"timestamp":"2026-11-23T11:59:58Z","window":"15.12s","containers":[%s]}`, name, containers)
 }
 
-func TestWhatTheMetricsAPICanSay(t *testing.T) {
+func TestMetricsAPIResponses(t *testing.T) {
 	const etcd = `{"name":"etcd","usage":{"cpu":"136923n","memory":"14328Ki"}}`
 	whole := []string{"tc-one/etcd-0/etcd cpu 0.137 at 2026-11-23T11:59:58Z", "tc-one/etcd-0/etcd memory 14671872.000 at 2026-11-23T11:59:58Z"}
 	for name, tc := range map[string]struct {
@@ -169,7 +169,7 @@ func TestWhatTheMetricsAPICanSay(t *testing.T) {
 }
 
 // The API has no old answers and no pages, so none are asked for.
-func TestQuestion(t *testing.T) {
+func TestRequest(t *testing.T) {
 	_, _, asked := says(t, 200, list(`"continue":"next"`), list(""))
 	if want := []string{"labelSelector=metapilot.io%2Ftenant", "continue=next&labelSelector=metapilot.io%2Ftenant"}; !slices.Equal(asked, want) {
 		t.Errorf("it asks %q, want %q", asked, want)

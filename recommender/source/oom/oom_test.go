@@ -90,7 +90,7 @@ func text(kills []Kill) string {
 	return strings.Join(all, ", ")
 }
 
-// killing is what the kubelet tells when it stops a container itself.
+// killing is the kubelet's event when it stops a container itself.
 func killing(message string, first, latest time.Duration, changes ...func(*corev1.Event)) []*corev1.Event {
 	e := &corev1.Event{
 		Reason: "Killing", Message: message, FirstTimestamp: at(first), LastTimestamp: at(latest),
@@ -227,7 +227,7 @@ func TestKillDuringAFailedResizeHasTheOldLimit(t *testing.T) {
 }
 
 // By its time the same kill is known: while it is the present state, when it is the last one, and when its limit was raised since.
-func TestAKillThatIsToldAgainHasTheSameTime(t *testing.T) {
+func TestRepeatedKillReportHasTheSameTime(t *testing.T) {
 	first, none := ended("OOMKilled", 137), corev1.ContainerState{}
 	present, past := OfPod(pod(state(first, none)), seesNothing, nil), OfPod(pod(state(running(), first), limited("1Gi")), seesNothing, nil)
 	if len(present) != 1 || len(past) != 1 || !present[0].At.Equal(past[0].At) {

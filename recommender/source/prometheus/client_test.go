@@ -112,7 +112,7 @@ func TestProxyThatAllowsOnlyGET(t *testing.T) {
 	}
 }
 
-func TestTimeoutIsToldToPrometheus(t *testing.T) {
+func TestTimeoutIsSentToPrometheus(t *testing.T) {
 	server := &heard{Handler: serve(nil)}
 	told(t, server, Options{Timeout: time.Minute}, func(s *Source) source.Result { return s.Read(t.Context(), []string{"tc-one"}) })
 	var seconds float64
@@ -121,7 +121,7 @@ func TestTimeoutIsToldToPrometheus(t *testing.T) {
 	}
 }
 
-func TestAnswerThatNeverEnds(t *testing.T) {
+func TestEndlessResponse(t *testing.T) {
 	_, fault := told(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		for {
 			if _, err := fmt.Fprint(w, strings.Repeat(" ", 4096)); err != nil {
@@ -134,7 +134,7 @@ func TestAnswerThatNeverEnds(t *testing.T) {
 	}
 }
 
-func TestAnswerOfTheLargestSize(t *testing.T) {
+func TestResponseOfTheLargestSize(t *testing.T) {
 	text := vector(one("", `"5"`))
 	for most, want := range map[int]int{len(text): 1, len(text) - 1: 0} {
 		lines, fault := told(t, saying(200, asJSON, text), Options{MaxAnswer: int64(most)}, func(s *Source) source.Result {
@@ -147,14 +147,14 @@ func TestAnswerOfTheLargestSize(t *testing.T) {
 }
 
 // The timeout of one query ends it although the context would go on, and Prometheus is asked the other query.
-func TestAnswerThatStops(t *testing.T) {
+func TestStalledResponse(t *testing.T) {
 	asked := 0
 	lines, fault := told(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if asked++; asked > 1 {
 			saying(200, asJSON, vector(one("", `"5"`)))(w, r)
 			return
 		}
-		r.ParseForm() //nolint:errcheck // only for the connection to tell when it is closed
+		r.ParseForm() //nolint:errcheck // only to detect when the connection is closed
 		fmt.Fprint(w, `{"status":`)
 		http.NewResponseController(w).Flush() //nolint:errcheck // see above
 		<-r.Context().Done()

@@ -97,7 +97,7 @@ func TestQueries(t *testing.T) {
 	}
 }
 
-func TestManyNamespacesAreAskedForInParts(t *testing.T) {
+func TestManyNamespacesAreQueriedInBatches(t *testing.T) {
 	var all []string
 	for i := range 601 {
 		all = append(all, fmt.Sprintf("tc-%d", i))
@@ -109,7 +109,7 @@ func TestManyNamespacesAreAskedForInParts(t *testing.T) {
 	}
 }
 
-func TestHistoryIsAskedForDayByDay(t *testing.T) {
+func TestHistoryIsQueriedDayByDay(t *testing.T) {
 	server := &heard{Handler: serve(nil)}
 	from := noon.Add(-49*time.Hour - time.Second)
 	told(t, server, Options{}, func(s *Source) source.Result { return s.History(t.Context(), "tc-one", from, noon.Add(time.Second)) })
@@ -182,8 +182,8 @@ func TestHistoryOfOneContainer(t *testing.T) {
 	}
 }
 
-// A namespace with more than fits into one answer is asked for in shorter parts, and nothing is lost or told twice.
-func TestHistoryTooLargeForOneAnswer(t *testing.T) {
+// A namespace that exceeds one response is queried in shorter ranges, and no sample is lost or repeated.
+func TestHistoryTooLargeForOneResponse(t *testing.T) {
 	var past []source.Reading
 	for at := time.Duration(0); at < 24*time.Hour; at += step {
 		for r := range model.Resources {
@@ -208,7 +208,7 @@ func TestHistoryTooLargeForOneAnswer(t *testing.T) {
 	}
 }
 
-// What came before the context ended is told.
+// Samples that arrived before the context ended are returned.
 func TestHistoryUntilItsContextEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	answered, past := 0, serve([]source.Reading{sourcetest.Of("tc-one", "etcd-0", 0, model.CPU, 5)})

@@ -122,7 +122,7 @@ func saying(code int, kind, text string) http.HandlerFunc {
 	}
 }
 
-// told is what the source tells of an answer, with the URL as URL.
+// told returns the source's result for a response, with the address replaced by URL.
 func told(t *testing.T, server http.Handler, o Options, ask func(*Source) source.Result) (lines []string, fault string) {
 	t.Helper()
 	running := httptest.NewServer(server)
@@ -152,7 +152,7 @@ func one(more, value string) string {
 	return fmt.Sprintf(`{"metric":{"namespace":"tc-one","pod":"etcd-0","container":"etcd"%s},"value":[%d,%s]}`, more, noon.Unix()+int64(seconds), value)
 }
 
-func TestWhatPrometheusCanSay(t *testing.T) {
+func TestPrometheusResponses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		code  int
 		kind  string

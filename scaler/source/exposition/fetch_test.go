@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// stranger serves what a handler writes.
+// stranger is an untrusted server that serves what a handler writes.
 func stranger(t *testing.T, handler http.HandlerFunc) string {
 	t.Helper()
 	s := httptest.NewServer(handler)
@@ -70,7 +70,7 @@ held 2
 // one line that is wanted, one of many.
 func one(i int) string { return fmt.Sprintf("asked_total{code=\"200\",verb=\"V%d\"} 1\n", i) }
 
-// filler is what is not looked at.
+// filler is metrics that the scraper ignores.
 var filler = strings.Repeat("apiserver_something_bucket{le=\"0.5\",resource=\"configmaps\",verb=\"LIST\"} 12345\n", 1000)
 
 func forEver(text string) http.HandlerFunc {
@@ -90,7 +90,7 @@ func numbered(lines int, line func(int) string) http.HandlerFunc {
 	}
 }
 
-func TestStrangersCostWhatTheyMayAndNoMore(t *testing.T) {
+func TestUntrustedTargetsHaveBoundedCost(t *testing.T) {
 	for name, tc := range map[string]struct {
 		serve  http.HandlerFunc
 		result Result
@@ -159,7 +159,7 @@ func TestStrangersCostWhatTheyMayAndNoMore(t *testing.T) {
 	}
 }
 
-func TestSlowStrangersAreLeftInTime(t *testing.T) {
+func TestSlowTargetsTimeOut(t *testing.T) {
 	for name, serve := range map[string]http.HandlerFunc{
 		"one byte after the other": func(w http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {
@@ -183,7 +183,7 @@ func TestSlowStrangersAreLeftInTime(t *testing.T) {
 	}
 }
 
-func TestNobodyThere(t *testing.T) {
+func TestUnreachableTarget(t *testing.T) {
 	s := httptest.NewServer(says(""))
 	s.Close()
 	if _, _, err := ask(t, s.URL); ResultOf(err) != Unreachable || !strings.Contains(err.Error(), "connection refused") {
@@ -205,7 +205,7 @@ func TestAnotherCertificateIsNotTrusted(t *testing.T) {
 	}
 }
 
-func TestQuestionsSayWhoAsks(t *testing.T) {
+func TestScrapesIdentifyTheClient(t *testing.T) {
 	got := make(chan *http.Request, 1)
 	url := stranger(t, func(_ http.ResponseWriter, r *http.Request) { got <- r })
 	if _, _, err := some.Fetch(t.Context(), Request{URL: url, Bearer: "t"}, time.Now); err != nil {
@@ -233,7 +233,7 @@ func (e *endless) Read(p []byte) (int, error) {
 	return copy(p, fmt.Sprintf("asked_total{code=\"200\",verb=\"V%d\"} 1\n", e.i)), nil
 }
 
-func TestMemoryOfAnAnswerIsBounded(t *testing.T) {
+func TestMemoryOfAResponseIsBounded(t *testing.T) {
 	r, err := some.aggregate(bufio.NewReaderSize(&endless{most: maxSamples}, 1<<20))
 	if err != nil {
 		t.Fatal(err)
@@ -247,7 +247,7 @@ func TestMemoryOfAnAnswerIsBounded(t *testing.T) {
 	}
 }
 
-func TestAQuestionEndsWithItsContext(t *testing.T) {
+func TestScrapeEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	url := stranger(t, func(_ http.ResponseWriter, r *http.Request) {
 		cancel()

@@ -23,7 +23,7 @@ func answer(t *testing.T, after time.Duration, text string) *Scrape {
 	return r.toScrape(noon.Add(after))
 }
 
-func TestRatesComeFromTwoAnswers(t *testing.T) {
+func TestRatesComeFromTwoScrapes(t *testing.T) {
 	older := answer(t, 0, "asked_total{code=\"200\"} 5\nasked_total{code=\"404\"} 3\nheld{level=\"a\"} 9\nheld{level=\"gone\"} 9\nborn 17\n")
 	newer := answer(t, 10*time.Second, "asked_total{code=\"200\"} 25\nasked_total{code=\"404\"} 3\nasked_total{code=\"429\"} 40\nheld{level=\"a\"} 2\nborn 17\n")
 	r, err := some.Compare(older, newer)
@@ -45,7 +45,7 @@ func TestRatesComeFromTwoAnswers(t *testing.T) {
 	}
 }
 
-func TestAnswersThatCannotBeCompared(t *testing.T) {
+func TestScrapesThatCannotBeCompared(t *testing.T) {
 	restarted := "the process restarted since the previous scrape"
 	for name, tc := range map[string]struct {
 		older, newer string
@@ -138,7 +138,7 @@ func TestNoLatencyIsLongerThanAnHour(t *testing.T) {
 	}
 }
 
-// FuzzAnswers: whatever a stranger says, reading it ends without a panic, and what it gives can be compared with itself.
+// FuzzAnswers checks that no response causes a panic, and that every result can be compared with itself.
 func FuzzAnswers(f *testing.F) {
 	f.Add("asked_total{code=\"200\"} 5\n")
 	f.Add(histogram("a", 1, 1, 2, 3, 4))

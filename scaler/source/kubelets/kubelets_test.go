@@ -34,7 +34,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// cadvisor is what a kubelet with two pods tells, one of them nobody's; %[1]d periods of which %[2]d were throttled.
+// cadvisor has a kubelet's metrics for two pods, one of them unmanaged; %[1]d periods of which %[2]d were throttled.
 const cadvisor = `# HELP container_cpu_cfs_periods_total Number of elapsed enforcement period intervals.
 # TYPE container_cpu_cfs_periods_total counter
 container_cpu_cfs_periods_total{container="",id="/kubepods/pod1",image="",name="",namespace="tc-demo",pod="kube-apiserver-1"} 900000 1732400000000
@@ -46,8 +46,8 @@ container_cpu_cfs_throttled_periods_total{container="kube-apiserver",id="/kubepo
 container_cpu_usage_seconds_total{container="kube-apiserver",cpu="total",id="/kubepods/pod1/c1",image="i",name="c1",namespace="tc-demo",pod="kube-apiserver-1"} 3.1
 `
 
-// TestKubeletsAreAskedWithATokenThatIsWorthNothingElse asks a TLS server in a kubelet's place, with a token of a real API server.
-func TestKubeletsAreAskedWithATokenThatIsWorthNothingElse(t *testing.T) {
+// TestKubeletsAreScrapedWithARestrictedToken asks a TLS server in a kubelet's place, with a token of a real API server.
+func TestKubeletsAreScrapedWithARestrictedToken(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{})
 	c, err := client.New(env.Config, client.Options{})
 	if err != nil {
@@ -86,7 +86,7 @@ func TestKubeletsAreAskedWithATokenThatIsWorthNothingElse(t *testing.T) {
 	}
 }
 
-// kubelet tells a quarter of the periods as throttled.
+// kubelet reports a quarter of the periods as throttled.
 type kubelet struct {
 	mu    sync.Mutex
 	asked int
@@ -137,7 +137,7 @@ func node(t *testing.T, c client.Client, name string, at *net.TCPAddr) {
 	}
 }
 
-// look looks at a pod that is in trouble, so that its node is asked soon.
+// look observes a pod under pressure, so that its node is scraped soon.
 func look(s *Source, limit int64) model.Pod {
 	pod := &corev1.Pod{}
 	pod.Namespace, pod.Name = "tc-demo", "kube-apiserver-1"
@@ -173,14 +173,14 @@ func (f fixed) Get(_ context.Context, key client.ObjectKey, into client.Object, 
 	return nil
 }
 
-func TestWithoutALimitNobodyIsAsked(t *testing.T) {
+func TestNoKubeletIsScrapedWithoutALimit(t *testing.T) {
 	s := New(fixed{}, nil, nil, clock.RealClock{}, exposition.NewBudget(1<<20))
 	if look(s, 0); len(s.containers) != 0 {
 		t.Errorf("%v are asked for", s.containers)
 	}
 }
 
-func TestWhatStandsBetweenUsAndAKubeletIsSaid(t *testing.T) {
+func TestKubeletAccessProblemsAreReported(t *testing.T) {
 	plain := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(plain.Close)
 	for name, tc := range map[string]struct {
@@ -222,8 +222,8 @@ func (refusingToken) Create(context.Context, client.Object, client.Object, ...cl
 	return errors.New("no")
 }
 
-// TestAStrangerInPlaceOfAKubelet has another certificate, and gets no token at all.
-func TestAStrangerInPlaceOfAKubelet(t *testing.T) {
+// TestUntrustedServerInPlaceOfAKubelet has another certificate, and gets no token at all.
+func TestUntrustedServerInPlaceOfAKubelet(t *testing.T) {
 	got := make(chan string, 1)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got <- r.Header.Get("Authorization") }))
 	t.Cleanup(server.Close)

@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// stage is a source, and the kubelet of a node that it asks when the scenario says so.
+// stage is a source, and a kubelet that it scrapes on the scenario's command.
 type stage struct {
 	*Source
 	clock *clocktesting.FakeClock
@@ -83,7 +83,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		st.Look(source.Component{Container: "kube-apiserver", Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}, &o)
 		return fmt.Sprintf("%d%%", o.Pods[0].CPUWait)
 	},
-	// look [unlimited]: how much kube-apiserver-1 is throttled now, and how much it was, oldest first. It has a CPU limit unless told otherwise.
+	// look [unlimited]: the current and earlier throttling of kube-apiserver-1, oldest first. By default it has a CPU limit.
 	"look": func(_ *testing.T, st *stage, d *datadriven.TestData) string {
 		limit := int64(400)
 		if d.HasArg("unlimited") {

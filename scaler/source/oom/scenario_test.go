@@ -15,7 +15,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Scenario files have one command. look: YAML of the pods of an etcd as they are now, and then the kills that are known. What was known at a look is known
+// Scenario files have one command. look: YAML of an etcd's current pods, and then the known kills. Those of one
+// reconcile are known
 // at the next one, as it is from the ClusterScaler's status.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, path string) {

@@ -173,7 +173,7 @@ func (w *world) between(t *testing.T, instead func(http.ResponseWriter, *http.Re
 
 func isWatch(in *http.Request) bool { return in.URL.Query().Get("watch") == "true" }
 
-// silentWatches: requests are answered, and the watch is opened and tells something, but not all.
+// silentWatches: requests succeed, and the watch opens but delivers only some events.
 func silentWatches(t *testing.T, w *world) {
 	w.letIn(t)
 	through := w.between(t, func(http.ResponseWriter, *http.Request) bool { return false })
@@ -203,7 +203,7 @@ func silentWatches(t *testing.T, w *world) {
 	}
 }
 
-// oddServers: shut ports, strangers, silence, and answers without an end.
+// oddServers: closed ports, untrusted servers, no response, and endless responses.
 func oddServers(t *testing.T, w *world) {
 	w.letIn(t)
 	stranger := httptest.NewTLSServer(http.NotFoundHandler())
@@ -296,7 +296,7 @@ func leavesNothing(t *testing.T, w *world) {
 	})
 }
 
-// listen takes connections and says nothing on them.
+// listen accepts connections and never responds.
 func listen(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -316,7 +316,7 @@ func listen(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// tells goes the whole way: TenantClusters and Secrets are read, tenants are asked, and decisions are told.
+// tells covers the whole path: TenantClusters and Secrets are read, tenants are probed, and decisions get the results.
 func tells(t *testing.T, w *world) {
 	w.letIn(t)
 	w.tenant(t, "well", w.address, true)

@@ -27,7 +27,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// stage is a source, and the one server of all tenants that it asks when the scenario says so.
+// stage is a source, and one server for all tenants that it probes on the scenario's command.
 type stage struct {
 	*Source
 	client.Reader
@@ -125,7 +125,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		st.Look(source.Component{Tenant: types.NamespacedName{Namespace: "fleet", Name: d.CmdArgs[0].Key}}, &o)
 		return describe(&o.Probe)
 	},
-	// pressing: tenants that should be looked at at once.
+	// pressing: tenants that should be reconciled at once.
 	"pressing": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
 		_, tenants := st.Pressing()
 		return fmt.Sprint(tenants)
@@ -139,7 +139,7 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 	},
 }
 
-// plain is what is known where no tenant is looked at.
+// plain is the result while no tenant is observed.
 func (st *stage) plain() *model.Fleet {
 	var o model.Observed
 	st.Look(source.Component{}, &o)

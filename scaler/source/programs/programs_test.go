@@ -146,7 +146,7 @@ func TestSecretsAreReadAgainOnlyWhenTheyMayBeOthers(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotAsked(t *testing.T) {
+func TestTargetsThatAreNotScraped(t *testing.T) {
 	s := New(nil, clock.RealClock{}, exposition.NewBudget(1<<30))
 	for says, tc := range map[string]struct {
 		component, tenant, ip string
@@ -172,8 +172,8 @@ func TestWhatIsNotAsked(t *testing.T) {
 	}
 }
 
-// TestLookNeverWaits: a program that does not answer holds up nobody who looks, and is forgotten when nobody does.
-func TestLookNeverWaits(t *testing.T) {
+// An unresponsive component blocks no reconcile, and is forgotten when it is no longer observed.
+func TestObservingNeverBlocks(t *testing.T) {
 	release := make(chan struct{})
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		select {
@@ -205,7 +205,7 @@ func TestLookNeverWaits(t *testing.T) {
 	<-ended
 }
 
-func TestWhoIsNotLookedAtIsForgotten(t *testing.T) {
+func TestUnobservedTargetIsForgotten(t *testing.T) {
 	fake := clocktesting.NewFakeClock(time.Now())
 	s := New(nil, fake, exposition.NewBudget(1<<30))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -239,8 +239,9 @@ func TestWhoIsNotLookedAtIsForgotten(t *testing.T) {
 	}
 }
 
-// An answer is kept while the next one may be compared with it; what changes slowly is told on without it, and the next one is told to be too far apart.
-func TestAnswerIsKeptNoLongerThanItIsOfUse(t *testing.T) {
+// A scrape is kept while the next may be compared with it. Slowly changing values outlast it, and the next scrape is
+// reported as too far apart.
+func TestScrapeIsKeptOnlyWhileUseful(t *testing.T) {
 	st := newStage(t)
 	st.text = "apiserver_resource_objects{group=\"\",resource=\"nodes\"} 5\n"
 	ask := func() {
@@ -283,7 +284,7 @@ func TestAnswerIsKeptNoLongerThanItIsOfUse(t *testing.T) {
 	<-ended
 }
 
-func TestWhoIsInTroubleIsAskedOften(t *testing.T) {
+func TestTargetUnderPressureIsScrapedOften(t *testing.T) {
 	now := time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	well := model.Pod{Ready: true, Throttled: -1}

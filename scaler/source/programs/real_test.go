@@ -113,7 +113,7 @@ func checkEtcd(t *testing.T, r model.Reading) {
 	}
 }
 
-// look looks at a pod that is in trouble, so that it is asked soon again.
+// look observes a pod under pressure, so that it is scraped again soon.
 func look(s *Source, component, ip string) model.Pod {
 	pod := &corev1.Pod{Status: corev1.PodStatus{PodIP: ip}}
 	pod.UID = types.UID(component)

@@ -20,7 +20,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// stage is a source, and one program that it asks when the scenario says so.
+// stage is a source, and one component that it scrapes on the scenario's command.
 type stage struct {
 	*Source
 	clock   *clocktesting.FakeClock

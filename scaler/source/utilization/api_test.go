@@ -32,7 +32,7 @@ func server(t *testing.T, answer func(w http.ResponseWriter)) Stream {
 	return stream
 }
 
-// told by metrics-server v0.8, with more of what nobody reads than it has.
+// told is a response of metrics-server v0.8, with extra fields that are ignored.
 const told = `{"kind":"PodMetricsList","apiVersion":"metrics.k8s.io/v1beta1","metadata":{"remaining":[{"items":[]}]},"items":[
 {"metadata":{"name":"etcd-0","namespace":"tc-one","creationTimestamp":"2026-11-23T12:00:03Z","labels":{"name":"x"}},"timestamp":"2026-11-23T12:00:00Z","window":"15.021s",
 "containers":[{"name":"etcd","usage":{"cpu":"12345678n","memory":"102400Ki"}},{"name":"neighbour","usage":{"cpu":"0","memory":"1Mi"}}]},
@@ -50,7 +50,7 @@ func read(ctx context.Context, s Stream) (says string, err error) {
 	return says, err
 }
 
-func TestStreamReadsWhatMetricsServerTells(t *testing.T) {
+func TestStreamReadsMetricsServerResponses(t *testing.T) {
 	got, err := read(t.Context(), server(t, func(w http.ResponseWriter) { _, _ = io.WriteString(w, told) }))
 	if want := "tc-one/etcd-0 at 12:00:00: etcd 13m 104857600 neighbour 0m 1048576\ntc-one/etcd-1 at 12:00:00:\n"; err != nil || got != want {
 		t.Errorf("it gives out\n%s%v, want\n%s", got, err, want)
@@ -108,7 +108,7 @@ func TestStreamHoldsNoMoreThanAPod(t *testing.T) {
 	}
 }
 
-func TestAnswerThatIsNotWholeIsAnError(t *testing.T) {
+func TestTruncatedResponseIsAnError(t *testing.T) {
 	for end := range len(told) - 1 {
 		if got, err := read(t.Context(), server(t, func(w http.ResponseWriter) { _, _ = io.WriteString(w, told[:end]) })); err == nil {
 			t.Fatalf("of %d bytes of %d it reads\n%s", end, len(told), got)
@@ -116,7 +116,7 @@ func TestAnswerThatIsNotWholeIsAnError(t *testing.T) {
 	}
 }
 
-func TestBadAnswersAreExplained(t *testing.T) {
+func TestBadResponsesAreExplained(t *testing.T) {
 	for answer, want := range map[string]string{
 		`[]`:            "response is not a list: got [, expected {",
 		`{"items":{}}`:  "response is not a list: got {, expected [",

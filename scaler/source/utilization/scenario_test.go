@@ -23,12 +23,12 @@ const period = 15 * time.Second
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// stage is a source, and the metrics API that it asks when the scenario says so.
+// stage is a source, and the metrics API that it polls on the scenario's command.
 type stage struct {
 	*Source
 	clock *clocktesting.FakeClock
 	told  []Reading
-	cut   error // why no more is told
+	cut   error // why the response ends early
 }
 
 func newStage() *stage {
@@ -57,7 +57,7 @@ func reading(pod string, at time.Time, cpu, memory string) Reading {
 
 // commands of the scenario files.
 var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
-	// tells: all that the metrics API tells, now: lines POD CPU MEMORY [AGO]. A line "error: WHY" is why it tells no more.
+	// tells: the metrics API's current response: lines POD CPU MEMORY [AGO]. A line "error: WHY" ends it early.
 	"tells": func(t *testing.T, st *stage, d *datadriven.TestData) string {
 		st.told, st.cut = nil, nil
 		for line := range strings.Lines(d.Input) {
@@ -76,9 +76,9 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		return ""
 	},
 	// look POD... [in=NAMESPACE] [started=1h] [created=AGO] [bears=(CPU, MEMORY)]: what is known of pods that may use so many thousandths of a core and
-	// MiB. Those of which it is said when they were created have not started their containers yet.
+	// MiB. Those with a creation time have not started their containers yet.
 	"look": look,
-	// pressing: pods that should be looked at at once.
+	// pressing: pods that should be reconciled at once.
 	"pressing": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
 		pods, _ := st.Pressing()
 		return fmt.Sprint(pods)

@@ -72,7 +72,7 @@ func TestContainerThatIsGoneIsForgotten(t *testing.T) {
 }
 
 // An API that hangs is given up after a period, and asked again.
-func TestQuestionThatHangsIsGivenUp(t *testing.T) {
+func TestHangingRequestTimesOut(t *testing.T) {
 	woken := make(chan struct{})
 	clock := clocktesting.NewFakeClock(noon)
 	s := New(hanging{}, clock, 10*time.Millisecond)
@@ -108,7 +108,7 @@ func (c cutOff) Read(_ context.Context, each func(*Reading)) error {
 	return context.DeadlineExceeded
 }
 
-func TestContainersAreForgottenWhileAnswersAreCutOff(t *testing.T) {
+func TestContainersAreForgottenWhileResponsesAreTruncated(t *testing.T) {
 	clock := clocktesting.NewFakeClock(noon)
 	s := New(nil, clock, period)
 	for i := range 70 {

@@ -69,14 +69,14 @@ func (c *centre) awaits(t *testing.T, of notify.Type, subject string, often int)
 	return found
 }
 
-// tellingWorld is one whose scaler tells an operations centre and writes reports.
+// tellingWorld has a scaler that sends notifications and writes reports.
 type tellingWorld struct {
 	*world
 	centre *centre
 	hours  *clocktesting.FakeClock // of reports
 }
 
-func TestTellsPeople(t *testing.T) {
+func TestNotificationsAndReports(t *testing.T) {
 	t.Parallel()
 	env := startAPIServer(t, "scalingpolicies", "workloadprofiles", "fleetreports")
 	w := &tellingWorld{newWorld(t, env.Config, clock.RealClock{}), &centre{has: map[string]notify.Event{}, came: map[string]int{}}, clocktesting.NewFakeClock(time.Now())}
@@ -109,7 +109,7 @@ func (w *tellingWorld) export(t *testing.T) {
 	}
 }
 
-// unlike says how two values differ; nothing if they do not.
+// unlike describes how two values differ; it is empty if they do not.
 func unlike(want, got any) string {
 	if reflect.DeepEqual(want, got) {
 		return ""
@@ -123,7 +123,7 @@ func (w *tellingWorld) again() {
 	w.start()
 }
 
-// writer of reports, whose clock goes on when the test says so.
+// writer writes reports on a clock that the test advances.
 func (w *tellingWorld) writer(m ctrl.Manager, recorder events.EventRecorder) *fleetreport.Writer {
 	w.hours = clocktesting.NewFakeClock(w.hours.Now())
 	return &fleetreport.Writer{
@@ -250,7 +250,7 @@ func writesReports(t *testing.T, w *tellingWorld) {
 	readsWell(t, w)
 }
 
-// letLook waits until the writer of a scaler that has just started has looked once.
+// letLook waits for the first pass of a new scaler's report writer.
 func (w *tellingWorld) letLook(t *testing.T) {
 	t.Helper()
 	waits := func() string {
@@ -307,7 +307,7 @@ func readsWell(t *testing.T, w *tellingWorld) {
 // stored is a status as it is stored.
 func stored(t *testing.T, s v1alpha1.FleetReportStatus) string {
 	t.Helper()
-	s.Unknown = nil // a report that is late says so
+	s.Unknown = nil // a late report is marked as such
 	raw, err := json.MarshalIndent(s, "", " ")
 	must(t, err)
 	return string(raw)
