@@ -35,9 +35,8 @@ func (r *Observer) Nodes(ctx context.Context, t *target.Target) ([]model.Node, e
 	for i := range list.Items {
 		node := &list.Items[i]
 		allocatable := convert.AmountsFromResourceList(node.Status.Allocatable)
-		nodes[i] = model.Node{
-			Name: node.Name, Allocatable: allocatable, Free: allocatable, Closed: node.Spec.Unschedulable || !nodefit.IsReady(node),
-		}
+		closed := node.Spec.Unschedulable || !nodefit.IsReady(node)
+		nodes[i] = model.Node{Name: node.Name, Allocatable: allocatable, Free: allocatable, Closed: closed}
 		if !hostsTarget[node.Name] {
 			continue
 		}
@@ -45,7 +44,8 @@ func (r *Observer) Nodes(ctx context.Context, t *target.Target) ([]model.Node, e
 		if err != nil {
 			return nil, err
 		}
-		nodes[i].Free = model.Amounts{CPU: allocatable.CPU - requested.CPU, Memory: allocatable.Memory - requested.Memory}
+		nodes[i].Free.CPU -= requested.CPU
+		nodes[i].Free.Memory -= requested.Memory
 	}
 	return nodes, nil
 }
@@ -62,7 +62,8 @@ func podsOn(ctx context.Context, c client.Reader, node string) (pods []corev1.Po
 	pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return podresize.Finished(&pod) })
 	for i := range pods {
 		requests := unboostedRequests(&pods[i])
-		sum.CPU, sum.Memory = sum.CPU+requests.CPU, sum.Memory+requests.Memory
+		sum.CPU += requests.CPU
+		sum.Memory += requests.Memory
 	}
 	return pods, sum, err
 }
@@ -75,7 +76,7 @@ func unboostedRequests(pod *corev1.Pod) model.Amounts {
 	return requests
 }
 
-// addAllocatableCPU completes the CPU usage of the pods' nodes. It stays unknown for a node that is not in the cache.
+// addAllocatableCPU adds the node's allocatable CPU to each pod whose node has a known usage and is in the cache.
 func (r *Observer) addAllocatableCPU(ctx context.Context, pods []model.Pod) {
 	for i := range pods {
 		pod := &pods[i]
@@ -85,8 +86,8 @@ func (r *Observer) addAllocatableCPU(ctx context.Context, pods []model.Pod) {
 	}
 }
 
-// NodesAfter returns the nodes without the capacity that a planned scale-up of the pods will take, so that the next
-// component does not count on it too.
+// NodesAfter subtracts a planned scale-up from the free capacity of the pods' nodes, so that the next component does
+// not count on the same capacity.
 func NodesAfter(nodes []model.Node, pods []model.Pod, p *model.Plan) []model.Node {
 	if p.DryRun || p.Decision != model.Up {
 		return nodes
@@ -106,18 +107,24 @@ func NodesAfter(nodes []model.Node, pods []model.Pod, p *model.Plan) []model.Nod
 // markDelay is how long after a pod's start its NodeGroup may take to mark a new node.
 const markDelay = 5 * time.Minute
 
-// addPacking sets whether the component's nodes are packed. Pods without a node, and new pods on unmarked nodes, leave
-// the previous answer in place, so that it holds through a move and through hibernation.
+// addPacking sets whether all of the component's pods run on packed nodes. If no pod gives evidence, as during a move
+// or hibernation, the previous value stays.
 func (r *Observer) addPacking(ctx context.Context, obs *Observation) {
 	o := &obs.Observed
 	o.Packed = obs.Previous.Packed
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		switch node, err := getNode(ctx, r.cache, pod.Node); {
-		case err != nil || !pod.Placed || pod.Terminating:
-		case nodepack.MarksOf(node, o.Now).Packed:
+		node, err := getNode(ctx, r.cache, pod.Node)
+		if err != nil || !pod.Placed || pod.Terminating {
+			continue
+		}
+		if nodepack.MarksOf(node, o.Now).Packed {
 			o.Packed = true
-		case !obs.Previous.Packed || pod.Running && o.Now.Sub(pod.Started) >= markDelay:
+			continue
+		}
+		// The node of a pod that has just moved may be packed, but not marked yet.
+		justStarted := !pod.Running || o.Now.Sub(pod.Started) < markDelay
+		if !obs.Previous.Packed || !justStarted {
 			o.Packed = false
 			return
 		}

@@ -8,48 +8,54 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodepack"
 )
 
-// readNodeUsage adds a reading of the metrics API for each node. Pods cannot use more CPU than their node has.
+// readNodeUsage imitates the metrics API: it adds a sample for each node, with CPU capped at the node's capacity.
 func (g *nodeGroup) readNodeUsage() {
 	if g.object.Spec.Packing == nil {
 		return
 	}
 	nodes := make(map[string]nodepack.Samples, len(g.nodes))
 	for _, n := range g.nodes {
-		name := n.object.Name
-		nodes[name] = g.usage.Nodes[name].With(nodepack.Sample{At: g.now, CPU: min(n.used[CPU], g.capacity[CPU]), Memory: n.used[Memory]})
+		sample := nodepack.Sample{At: g.now, CPU: min(n.used[CPU], g.capacity[CPU]), Memory: n.used[Memory]}
+		nodes[n.object.Name] = g.usage.Nodes[n.object.Name].With(sample)
 	}
 	g.usage.Nodes = nodes
 }
 
-// readPodUsage reports the pods of an overloaded node with their share of its CPU.
+// readPodUsage samples every pod. On an overloaded node, pods share the CPU in proportion to their demand.
 func (g *nodeGroup) readPodUsage() {
 	if g.object.Spec.Packing == nil {
 		return
 	}
 	g.usage.Pods = make(map[string]nodepack.Sample, len(g.pods))
 	for _, n := range g.nodes {
+		demand := max(n.used[CPU], g.capacity[CPU])
 		for _, p := range n.pods {
-			used := p.used[CPU] * g.capacity[CPU] / max(n.used[CPU], g.capacity[CPU])
-			g.usage.Pods[p.object.Namespace+"/"+p.object.Name] = nodepack.Sample{At: g.now, CPU: used, Memory: p.used[Memory]}
+			key := p.object.Namespace + "/" + p.object.Name
+			cpu := p.used[CPU] * g.capacity[CPU] / demand
+			g.usage.Pods[key] = nodepack.Sample{At: g.now, CPU: cpu, Memory: p.used[Memory]}
 		}
 	}
 }
 
-// scalers returns the ClusterScalers while a node is hot. Their mean usage decides which pod is moved.
+// scalers returns a ClusterScaler for each tenant, with the mean CPU usage that decides which pod leaves a hot node.
+// Without a hot node they are not needed.
 func (g *nodeGroup) scalers() (all []v1alpha1.ClusterScaler) {
 	if g.countHotNodes() == 0 {
 		return nil
 	}
-	for _, p := range g.pods {
-		if p != p.replicas[0] {
+	for _, p := range g.pods { // A tenant's pods are adjacent.
+		if p != p.replicas[0] { // The first replica stands for its component.
 			continue
 		}
-		if len(all) == 0 || all[len(all)-1].Name != p.component.Tenant {
-			all = append(all, v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: p.component.Tenant}})
+		tenant := p.component.Tenant
+		if len(all) == 0 || all[len(all)-1].Name != tenant {
+			all = append(all, v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: tenant}})
 		}
 		status := &all[len(all)-1].Status
 		status.Components = append(status.Components, v1alpha1.ScaledComponent{
-			Name: p.component.Name, Replicas: int32(len(p.replicas)), MeanCPU: resource.NewMilliQuantity(p.meanCPU, resource.DecimalSI),
+			Name:     p.component.Name,
+			Replicas: int32(len(p.replicas)),
+			MeanCPU:  resource.NewMilliQuantity(p.meanCPU, resource.DecimalSI),
 		})
 	}
 	return all
