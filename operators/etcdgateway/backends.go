@@ -46,7 +46,7 @@ func (r *Reconciler) maintainRouting(ctx context.Context, g *gateway) (etcdgatew
 	routing.Backends, g.backends = nil, map[string]etcdaccess.Target{}
 	for _, b := range g.config.Routing.Backends {
 		ec, t, err := r.resolveBackend(ctx, g, b.Name)
-		if isUnresolved(err) {
+		if etcdaccess.IsUnresolved(err) {
 			g.backendProblem = cmp.Or(g.backendProblem, "a backend of the gateway: "+err.Error())
 			routing.Backends = append(routing.Backends, b)
 			continue

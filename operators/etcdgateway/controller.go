@@ -27,6 +27,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/controller/prober"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -160,7 +161,7 @@ func (p problem) Error() string { return string(p) }
 
 // note records an error that retrying does not resolve, and returns any other.
 func (g *gateway) note(err error) error {
-	if _, ok := errors.AsType[problem](err); ok || agentrun.IsRefused(err) || isUnresolved(err) {
+	if _, ok := errors.AsType[problem](err); ok || agentrun.IsRefused(err) || etcdaccess.IsUnresolved(err) {
 		g.Problem = cmp.Or(g.Problem, agentpod.Truncate(err.Error()))
 		return nil
 	}

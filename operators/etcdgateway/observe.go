@@ -53,10 +53,6 @@ func (g *gateway) lostSpec() bool {
 		g.configMap.Annotations[clusterUIDAnnotation] != string(g.Cluster.UID)
 }
 
-func isUnresolved(err error) bool {
-	return etcdaccess.IsUnresolved(err)
-}
-
 // findOwn reads one of the gateway's objects. It ignores another object that has the same name.
 func findOwn[T any, P interface {
 	*T

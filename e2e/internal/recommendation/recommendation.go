@@ -30,16 +30,6 @@ func Of(c *history.Container, r history.Resource, advice *estimator.Limited, now
 	}
 }
 
-// Recent returns the value of model.Recommendation.Recent.
-func Recent(c *history.Container, r history.Resource) []int64 {
-	peaks := c.HalfHourPeaks(r)
-	rounded := make([]int64, len(peaks))
-	for i, peak := range peaks {
-		rounded[i] = roundUp(r, peak)
-	}
-	return rounded
-}
-
 // roundUp rounds to millicores or MiB, as a WorkloadProfile does.
 func roundUp(r history.Resource, amount float64) int64 {
 	const mi = 1 << 20

@@ -290,8 +290,3 @@ func (m *Migration) Rollback() *Migration {
 	back.Options.Prefix, back.Options.Overwrite = m.Options.Prefix, true
 	return back
 }
-
-// Cleanup deletes the prefix from the source, and defragments it.
-func (m *Migration) Cleanup() (agentapi.Result, error) {
-	return m.rig.runAgent(agentapi.CleanupOptions{Migration: m.Options.Migration, Defragment: true}.Args())
-}
