@@ -53,17 +53,14 @@ func (g *gateway) lostSpec() bool {
 		g.configMap.Annotations[clusterUIDAnnotation] != string(g.Cluster.UID)
 }
 
-func isUnresolved(err error) bool {
-	return etcdaccess.IsUnresolved(err)
-}
-
 // findOwn reads one of the gateway's objects. It ignores another object that has the same name.
 func findOwn[T any, P interface {
 	*T
 	client.Object
 }](ctx context.Context, reader client.Reader, g *gateway, suffix string, errs *error) *T {
 	found, err := agentrun.Find[T, P](ctx, reader, client.ObjectKey{Namespace: g.target.Namespace, Name: g.name() + suffix})
-	if *errs = errors.Join(*errs, err); found == nil || !g.owns(P(found)) {
+	*errs = errors.Join(*errs, err)
+	if found == nil || !g.owns(P(found)) {
 		return nil
 	}
 	return found

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -31,7 +33,8 @@ func (c *Checker) write(ctx context.Context, step int) error {
 		err = c.api.Delete(ctx, resource, k.name) // NotFound proves no loss: the request may have been repeated on its way.
 	}
 	r.acked = time.Now()
-	if c.history.record(epoch, k, r, err); err != nil {
+	c.history.record(epoch, k, r, err)
+	if err != nil {
 		return err
 	}
 	if err := c.compareRead(ctx, k, "a list right after the write", c.api.ListOne); err != nil {
@@ -135,10 +138,7 @@ func (c *Checker) classify(ctx context.Context, k key, r record, read, value str
 		found = fmt.Sprintf("has it with %q", value)
 	}
 	message := fmt.Sprintf("%s was %s, but %s %s", k, r, read, found)
-	select {
-	case <-ctx.Done():
-	case <-time.After(rereadDelay):
-	}
+	_ = sleep.For(ctx, rereadDelay)
 	switch again, err := c.api.Get(ctx, k.resource, k.name); {
 	case (err == nil || errors.Is(err, ErrNotFound)) && matches(k, r, again, err == nil):
 		return Violated(ReadsAreFresh, "%s; a later get is right", message)

@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -51,10 +52,8 @@ func (b *retryingBucket) retry(ctx context.Context, request func() error) error 
 		if err = b.nameError(err); !isUnreachable(err) || time.Since(start) > timeout {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, delay/2+rand.N(delay)) != nil { //nolint:gosec // The jitter only spreads the requests of a fleet.
 			return err
-		case <-time.After(delay/2 + rand.N(delay)): //nolint:gosec // The jitter only spreads the requests of a fleet.
 		}
 	}
 }
@@ -78,7 +77,8 @@ func (b *retryingBucket) Get(ctx context.Context, name string) (reader io.ReadCl
 		if err != nil {
 			return err
 		}
-		if b.responded.Store(true); info.Size < 0 || info.Size > smallObjectBytes {
+		b.responded.Store(true)
+		if info.Size < 0 || info.Size > smallObjectBytes {
 			reader = &download{ctx: ctx, bucket: b, key: b.key(name), body: body}
 			return nil
 		}
@@ -107,10 +107,12 @@ func (d *download) Read(p []byte) (n int, err error) {
 		}
 		n, err = d.body.Read(p)
 		d.offset += int64(n)
-		if ended = err == io.EOF; err == nil || ended { //nolint:errorlint // A wrapped EOF is a broken connection.
+		ended = err == io.EOF
+		if err == nil || ended { //nolint:errorlint // A wrapped EOF is a broken connection.
 			return nil
 		}
-		if _ = d.Close(); n > 0 {
+		_ = d.Close()
+		if n > 0 {
 			return nil
 		}
 		return err
