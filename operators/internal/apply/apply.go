@@ -36,7 +36,7 @@ func (a Applier) Apply(ctx context.Context, wanted client.Object) (changed bool,
 		return false, err
 	}
 	last := a.History.last(want)
-	if live != nil && (includes(live, want.Object) || last.accepted != nil && includes(live, last.accepted)) {
+	if live != nil && (Includes(live, want.Object) || last.accepted != nil && Includes(live, last.accepted)) {
 		return false, nil
 	}
 	if err = a.History.backOff(last); err == nil {
@@ -58,7 +58,7 @@ func (a Applier) write(ctx context.Context, live map[string]any, want *unstructu
 	case live == nil:
 	case apierrors.IsInvalid(err):
 		accepted, err = a.overwrite(ctx, live, want)
-	case err == nil && !includes(sent.Object, want.Object):
+	case err == nil && !Includes(sent.Object, want.Object):
 		accepted, err = a.overwrite(ctx, sent.Object, want)
 	}
 	if err == nil {

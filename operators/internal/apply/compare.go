@@ -10,8 +10,8 @@ import (
 	"slices"
 )
 
-// includes reports whether want is a subset of have. Maps may have extra keys; lists must match element by element.
-func includes(have, want any) bool {
+// Includes reports whether want is a subset of have. Maps may have extra keys; lists must match element by element.
+func Includes(have, want any) bool {
 	switch want := want.(type) {
 	case map[string]any:
 		have, ok := have.(map[string]any)
@@ -22,7 +22,7 @@ func includes(have, want any) bool {
 			return false
 		}
 		for i := range want {
-			if !includes(have[i], want[i]) {
+			if !Includes(have[i], want[i]) {
 				return false
 			}
 		}
@@ -37,7 +37,7 @@ func includesAll(have, want map[string]any) bool {
 		if key == "apiVersion" || key == "kind" {
 			continue
 		}
-		if !includes(have[key], value) {
+		if !Includes(have[key], value) {
 			return false
 		}
 	}

@@ -32,7 +32,7 @@ func TestIncludes(t *testing.T) {
 		"nothing":                       {"{}", false},
 		"a map in the place of a value": {"spec: {replicas: {a: 2}, containers: [{name: a, args: [x, y]}], labels: {k: v}}", false},
 	} {
-		if got := includes(read(t, c.have), read(t, want)); got != c.want {
+		if got := Includes(read(t, c.have), read(t, want)); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}
