@@ -44,14 +44,10 @@ func (r *Reconciler) compareObjects(ctx context.Context, s *state) (none plan.Co
 		return none, err
 	}
 	defer connection.Close()
-	api, err := metadata.NewForConfigAndClient(connection.Config, connection.HTTPClient)
-	if err != nil {
-		return none, err
-	}
 	var total int64
 	resources, revision := s.movedResources(), plan.Cutover(s.Migration).ToRevision
 	for _, resource := range resources {
-		listed, err := listObjects(ctx, api, resource, revision)
+		listed, err := listObjects(ctx, connection.Metadata, resource, revision)
 		if err != nil {
 			return none, fmt.Errorf("listing %s at revision %d: %w", resource, revision, err)
 		}

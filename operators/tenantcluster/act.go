@@ -6,95 +6,94 @@ import (
 	"fmt"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/namespaces"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/routes"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgradestate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // settle is how long a write takes to reach the cache.
 const settle = 100 * time.Millisecond
 
-// addFinalizer adds the finalizer. It must run before anything is created.
-func (r *Reconciler) addFinalizer(ctx context.Context, tc *v1alpha1.TenantCluster) error {
-	before := tc.DeepCopy()
-	if !controllerutil.AddFinalizer(tc, Finalizer) {
-		return nil
-	}
-	return r.Client.Patch(ctx, tc, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
-}
-
 // act executes the plan, and reports whether it changed anything.
-func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (changed bool, err error) {
+func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) (bool, error) {
 	if p.Release {
-		return false, r.deleteProtectedSecrets(ctx, v)
+		return false, v.DeleteProtected(ctx)
 	}
 	if err := r.record(ctx, tc, p.Record); err != nil {
 		return true, status.IgnoreConflict(err)
 	}
-	for _, repair := range []func(context.Context, *v1alpha1.TenantCluster, *vault) (bool, error){r.recreateDeleted, r.repairMetadata} {
-		if changed, err = repair(ctx, tc, v); changed || err != nil {
+	for _, repair := range []func(context.Context) (bool, error){v.RecreateDeleted, v.RepairMetadata} {
+		if changed, err := repair(ctx); changed || err != nil {
 			return changed, err
 		}
 	}
-	if changed, err = r.ensureNamespace(ctx, tc, p); err != nil { // everything else lies in it
-		return changed, err
+	created, err := namespaces.Ensure(ctx, r.meta(), tc, p.Objects[0].(client.Object), p.CreateNamespace)
+	if err != nil { // Everything else lies in it.
+		return false, err
 	}
 	if err := r.setBootstrap(ctx, tc, p); err != nil {
 		return true, status.IgnoreConflict(err)
 	}
-	more, err := r.converge(ctx, tc, v, p)
-	return changed || more || p.EndBootstrap, err
+	changed, err := r.converge(ctx, tc, v, p)
+	return created || changed || p.EndBootstrap, err
 }
 
 // converge takes the steps of a plan that do not depend on each other's success.
-func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (bool, error) {
-	problem := r.issue(ctx, tc, v, p)
-	if problem == nil {
-		problem = r.storeBundle(ctx, tc, v, p)
-	}
-	problem = errors.Join(problem, r.publish(ctx, tc, p.Endpoint), r.createEtcdCluster(ctx, p.EtcdCluster))
-	acted, featureErr := r.actOnFeatures(ctx, tc, v, p)
-	applied, applyErr := r.apply(ctx, p.Objects[1:])
-	removed, removeErr := r.prune(ctx, p.Unwanted)
-	problem = errors.Join(problem, featureErr, applyErr, removeErr, r.startPreflight(ctx, p.Preflight), r.restart(ctx, tc, v, p))
-	return acted || applied || removed || len(p.Issue) > 0, problem
-}
-
-// apply goes on after an error, except with NetworkPolicies: the default deny comes last, and needs all the others.
-func (r *Reconciler) apply(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
-	policyFailed := false
-	for _, o := range objects {
-		_, isPolicy := o.(*networkingv1.NetworkPolicy)
-		if isPolicy && policyFailed {
-			continue
+func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) (changed bool, problem error) {
+	add := func(did bool, err error) { changed, problem = changed || did, errors.Join(problem, err) }
+	meta := r.meta()
+	add(len(p.Issue) > 0, r.storeCredentials(ctx, tc, v, p))
+	add(false, r.publish(ctx, tc, p.Endpoint))
+	add(false, r.createEtcdCluster(ctx, p.EtcdCluster))
+	add(r.actOnDedicatedEtcds(ctx, tc, v, p))
+	add(r.actOnSplits(ctx, tc, p))
+	add(meta.Scale(ctx, p.Namespace, p.Configuration.Scale))
+	add(v.WriteKeyring(ctx, p.Rotation))
+	add(routes.Apply(ctx, meta, tc.Spec.Expose.Type, p.Workers))
+	add(r.deliverAPIGatewayRules(ctx, p.Namespace, p.APIGateway))
+	add(false, upgradestate.Act(ctx, meta, tc.Namespace, p.Upgrade)) // The pods' watch, or the next poll, shows the effect.
+	if p.Hibernation.ReleaseLeases {
+		if err := r.api(tc, v).ReleaseLeases(ctx); err != nil { // It must not keep a broken tenant from hibernating.
+			ctrl.LoggerFrom(ctx).Error(err, "Failed to release the leader Leases; waking will wait for them to expire")
 		}
-		did, err := r.applier().Apply(ctx, o.(client.Object))
-		policyFailed = policyFailed || isPolicy && err != nil
-		if did {
-			ctrl.LoggerFrom(ctx).Info("Applied object", "object", client.ObjectKeyFromObject(o.(client.Object)), "type", fmt.Sprintf("%T", o))
-		}
-		changed, problem = changed || did, errors.Join(problem, err)
 	}
+	add(meta.Scale(ctx, p.Namespace, p.Hibernation.Scale))
+	add(false, clusterapi.PublishSecrets(ctx, meta, tc, v.Secret(plan.APIServer), v.Secret(plan.Admin)))
+	add(r.restartAPIServers(ctx, tc, p.RestoreRoles))
+	add(meta.ApplyAll(ctx, p.Objects[1:]))
+	add(meta.Prune(ctx, p.Unwanted))
+	add(false, r.startPreflight(ctx, p.Preflight))
+	add(false, r.restart(ctx, tc, v, p))
 	return changed, problem
 }
 
-func (r *Reconciler) prune(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
-	for _, o := range objects {
-		did, err := r.applier().Remove(ctx, o.(client.Object))
-		changed, problem = changed || did, errors.Join(problem, err)
+// storeCredentials deletes restored credentials, and updates the tenant's own bundle, only once all have been issued.
+func (r *Reconciler) storeCredentials(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) error {
+	err := v.Issue(ctx, p.Issue, p.Endpoint)
+	if err == nil && p.DiscardRestored {
+		err = secrets.DiscardRestored(ctx, r.Client, tc)
 	}
-	return changed, problem
+	if err == nil && p.WriteBundle {
+		err = v.WriteBundle(ctx, p.Status.Identity)
+	}
+	return err
 }
 
 // publish sets spec.controlPlaneEndpoint, which the user has left empty.
@@ -115,8 +114,41 @@ func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, at
 	return nil
 }
 
+func (r *Reconciler) deliverAPIGatewayRules(ctx context.Context, namespace string, steps plan.APIGatewaySteps) (changed bool, problem error) {
+	for _, name := range steps.Annotate {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+		if err := r.meta().Annotate(ctx, pod, plan.APIGatewayRulesAnnotation, steps.Rules); err != nil {
+			problem = errors.Join(problem, fmt.Errorf("passing the API gateway's rules to pod %s: %w", name, err))
+		}
+	}
+	return len(steps.Annotate) > 0, problem
+}
+
+// restartAPIServers does what kubectl rollout restart does, so it also works while the pod template is held.
+func (r *Reconciler) restartAPIServers(ctx context.Context, tc *v1alpha1.TenantCluster, restart finding.Restart) (bool, error) {
+	if restart == (finding.Restart{}) {
+		return false, nil
+	}
+	before := &appsv1.Deployment{}
+	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: plan.Namespace(tc), Name: plan.APIServer}, before); err != nil {
+		return false, client.IgnoreNotFound(err)
+	}
+	last := finding.ParseRestart(before.Spec.Template.Annotations[finding.RestartAnnotation])
+	if restart.At.Sub(last.At) < tenantapi.ProbeTimeout { // The cache has only just seen the last restart.
+		return false, nil
+	}
+	after := before.DeepCopy()
+	metav1.SetMetaDataAnnotation(&after.Spec.Template.ObjectMeta, finding.RestartAnnotation, restart.String())
+	if err := r.meta().PatchLocked(ctx, before, after); err != nil {
+		return true, status.IgnoreConflict(fmt.Errorf("restarting the API servers: %w", err))
+	}
+	r.Recorder.Eventf(tc, nil, corev1.EventTypeWarning, v1alpha1.PermissionsLostReason, "Restart",
+		"replacing the API servers one at a time, because they restore the default roles and bindings when they start")
+	return true, nil
+}
+
 // restart replaces one etcd pod; its StatefulSet makes the new one.
-func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) error {
+func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) error {
 	if p.Restart == nil {
 		return nil
 	}

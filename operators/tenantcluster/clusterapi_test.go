@@ -2,11 +2,8 @@ package tenantcluster
 
 import (
 	"fmt"
-	"reflect"
-	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,7 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
-	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
 )
 
 // clusterAPIFixture is a tenant that a Cluster of another name owns. The suite e2e/suites/clusterapi has the real
@@ -52,30 +49,8 @@ func (f *clusterAPIFixture) wantPaused(want bool) {
 	stop, _, err := f.r.stopIfPaused(f.Context(), f.tc)
 	f.must(err)
 	f.must(f.r.Client.Get(f.Context(), client.ObjectKeyFromObject(f.tc), f.tc))
-	if stop != want || apimeta.IsStatusConditionTrue(f.tc.Status.Conditions, clusterAPIPausedCondition) != want {
+	if stop != want || apimeta.IsStatusConditionTrue(f.tc.Status.Conditions, pausedCondition) != want {
 		f.Fatalf("stop = %t with conditions %v, want %t", stop, f.tc.Status.Conditions, want)
-	}
-}
-
-func (f *clusterAPIFixture) publish(bundle string) error {
-	_, err := f.r.publishClusterSecrets(f.Context(), f.tc, &vault{secrets: map[string]*corev1.Secret{
-		plan.APIServer: {Data: map[string][]byte{caKey: []byte(bundle), keyKey: []byte("private")}},
-		plan.Admin:     {Data: map[string][]byte{kubeconfigKey: []byte("kubeconfig with " + bundle)}},
-	}}, plan.Plan{})
-	return err
-}
-
-func (f *clusterAPIFixture) wantSecret(name, key, value string) {
-	f.Helper()
-	var s corev1.Secret
-	f.must(f.r.Client.Get(f.Context(), client.ObjectKey{Namespace: "default", Name: name}, &s))
-	want := map[string][]byte{key: []byte(value)}
-	if key == certKey {
-		want[keyKey] = []byte(withheldKey)
-	}
-	if !reflect.DeepEqual(s.Data, want) || s.Type != clusterAPISecretType ||
-		s.Labels[clusterAPINameLabel] != "shop" || s.OwnerReferences[0].UID != f.tc.UID {
-		f.Errorf("Secret %s = %+v", name, s)
 	}
 }
 
@@ -103,17 +78,6 @@ func TestClusterAPIContract(t *testing.T) {
 	f.wantPaused(true)
 	f.apply(fmt.Sprintf(cluster, false))
 	f.wantPaused(false)
-	f.tc.Annotations = map[string]string{clusterAPIPausedAnnotation: ""}
+	f.tc.Annotations = map[string]string{clusterapi.PausedAnnotation: ""}
 	f.wantPaused(true)
-
-	foreign := f.apply("{apiVersion: v1, kind: Secret, metadata: {name: shop-ca}}")
-	if err := f.publish("old"); err == nil || !strings.Contains(err.Error(), "is not this tenant's") {
-		t.Errorf("publishing over a foreign Secret returned %v", err)
-	}
-	f.must(c.Delete(t.Context(), foreign))
-	for _, bundle := range []string{"old", "old and new"} {
-		f.must(f.publish(bundle))
-		f.wantSecret("shop-ca", certKey, bundle)
-		f.wantSecret("shop-kubeconfig", kubeconfigKey, "kubeconfig with "+bundle)
-	}
 }

@@ -4,34 +4,53 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"time"
 
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	"github.com/fluxcd/pkg/runtime/jitter"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/internal/controller/prober"
+	"github.com/metapilot/metapilot/internal/controller/secretscope"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/namespaces"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/routes"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/startqueue"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/telemetry"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // Owner is the controller's name: in field management, events and metrics.
-const Owner = "master-operator"
+const Owner = metacluster.Owner
 
 // Finalizer blocks the deletion of a TenantCluster until its tenant has been cleaned up.
-const Finalizer = "metapilot.io/tenantcluster"
+const Finalizer = tenant.Finalizer
 
 // Sizer is the controller that applies spec.sizing to a tenant's pods.
 type Sizer = sizer.Sizer
+
+// StartQueue limits how many new or waking tenants start at the same time.
+type StartQueue = startqueue.Queue
 
 // Reconciler reconciles TenantClusters.
 type Reconciler struct {
@@ -49,16 +68,12 @@ type Reconciler struct {
 	// Dialer, if set, opens the connections to etcd members.
 	Dialer etcdaccess.Dialer
 
-	admitted    sync.Map // key of a TenantCluster -> proberGrant
-	inspections sync.Map // key of a TenantCluster -> *inspection
-	writes      apply.History
-	agentIndex  sizer.AgentIndex
-
-	routeWatches      routeWatches
+	apiHistory        tenantapi.History
+	writes            apply.History
+	sources           secrets.Sources
+	routeWatches      routes.Watches
+	agentIndex        sizer.AgentIndex
 	namespacesIndexed bool
-
-	pullSecretsOnce sync.Once
-	pullSecretCache *utilcache.Expiring
 }
 
 // Reconcile keeps one tenant running: observe, decide, act, report.
@@ -71,10 +86,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if stop, result, err := r.stopIfPaused(ctx, tc); stop {
 		return result, err
 	}
-	if err := r.checkSecretAccess(ctx, tc); err != nil {
+	if err := r.Client.Get(ctx, secrets.AdminSecret(tc), &corev1.Secret{}); client.IgnoreNotFound(err) != nil {
 		return r.reportNoSecretAccess(ctx, tc, err)
 	}
-	obs := plan.Observed{Now: r.Clock.Now(), Tenant: tc, Deployments: map[string]plan.Deployment{}}
+	obs := plan.Observed{Now: r.Clock.Now(), Tenant: tc}
 	if err := r.requestFinalBackup(ctx, &obs); err != nil {
 		return retry(err)
 	}
@@ -87,27 +102,26 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	if location.Stalled() {
 		p := plan.Unplaced(obs, location)
-		return r.finish(ctx, obs, p, false, r.createEtcdCluster(ctx, p.EtcdCluster))
+		return r.finish(ctx, &observation{Observed: obs}, p, false, r.createEtcdCluster(ctx, p.EtcdCluster))
 	}
 	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
 		obs.Now = r.Clock.Now()
-		vault, err := r.observe(ctx, &obs)
+		o, err := r.observe(ctx, obs)
 		if err != nil {
 			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
 		}
 		return func(ctx context.Context) (reconcile.Result, error) {
-			p, checkErr := r.decide(ctx, obs)
-			changed, actErr := r.act(ctx, tc, vault, p)
-			return r.finish(ctx, obs, p, changed, errors.Join(checkErr, actErr))
+			p, checkErr := r.decide(ctx, o.Observed)
+			changed, actErr := r.act(ctx, tc, o.vault, p)
+			return r.finish(ctx, o, p, changed, errors.Join(checkErr, actErr))
 		}
 	})
 }
 
 // forgetDeleted also covers a TenantCluster that never had the finalizer.
 func (r *Reconciler) forgetDeleted(key client.ObjectKey) {
-	r.admitted.Delete(key)
-	r.inspections.Delete(key)
-	forget(key)
+	r.apiHistory.Forget(key)
+	telemetry.Forget(key)
 }
 
 // retry ends a reconcile that could not go on. A conflict only means that the cache is behind.
@@ -120,11 +134,11 @@ func retry(err error) (reconcile.Result, error) {
 
 // finish reports the outcome of a reconcile and schedules the next.
 func (r *Reconciler) finish(
-	ctx context.Context, obs plan.Observed, p plan.Plan, changed bool, actErr error,
+	ctx context.Context, o *observation, p plan.Plan, changed bool, actErr error,
 ) (reconcile.Result, error) {
-	tc := obs.Tenant
+	tc := o.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
-	measure(tc, obs.Function)
+	telemetry.Measure(tc, o.Function)
 	if isRefusal(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, status.IgnoreConflict(reportErr)
@@ -136,11 +150,181 @@ func (r *Reconciler) finish(
 		return reconcile.Result{RequeueAfter: settle}, nil
 	}
 	if p.Recheck > checkPeriod {
-		return r.rest(ctx, &obs, p.Recheck), nil
+		return r.rest(ctx, o, p.Recheck), nil
 	}
 	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
 }
 
-func (r *Reconciler) applier() apply.Applier {
-	return apply.Applier{Client: r.Client, Owner: Owner, History: &r.writes}
+func (r *Reconciler) meta() metacluster.Client {
+	return metacluster.Client{Client: r.Client, Direct: r.Direct, History: &r.writes, Indexed: r.namespacesIndexed}
+}
+
+func (r *Reconciler) api(tc *v1alpha1.TenantCluster, v *secrets.Vault) tenantapi.Client {
+	return tenantapi.Client{Tenant: tc, Vault: v, Clock: r.Clock, History: &r.apiHistory}
+}
+
+// pausedCondition is from Cluster API's control plane contract, v1beta2.
+const pausedCondition = "Paused"
+
+// pausedPollPeriod is how soon a Cluster that is no longer paused is noticed. Clusters are not watched, because their
+// CRD need not exist.
+const pausedPollPeriod = 15 * time.Second
+
+// stopIfPaused ends the reconcile of a tenant that Cluster API has paused, and keeps its Paused condition current.
+func (r *Reconciler) stopIfPaused(ctx context.Context, tc *v1alpha1.TenantCluster) (stop bool, _ reconcile.Result, _ error) {
+	cause, err := clusterapi.PauseCause(ctx, r.Direct, tc)
+	if err != nil {
+		return true, reconcile.Result{}, err
+	}
+	condition := conditions.IsNot(pausedCondition, "NotPaused", "the tenant is reconciled")
+	switch {
+	case cause != "":
+		condition = conditions.Is(pausedCondition, "Paused",
+			"the tenant is not reconciled, and its other conditions are not updated, because "+cause)
+	case clusterapi.Owner(tc) == nil && apimeta.FindStatusCondition(tc.Status.Conditions, pausedCondition) == nil:
+		return false, reconcile.Result{}, nil
+	}
+	before := tc.DeepCopy()
+	condition.ObservedGeneration = tc.Generation
+	condition.LastTransitionTime = metav1.NewTime(r.Clock.Now().Truncate(time.Second))
+	apimeta.SetStatusCondition(&tc.Status.Conditions, condition)
+	if err := r.patchStatus(ctx, before, tc); err != nil {
+		result, err := retry(err)
+		return true, result, err
+	}
+	return cause != "", reconcile.Result{RequeueAfter: pausedPollPeriod}, nil
+}
+
+// reportNoSecretAccess stalls a tenant if the operator may not access Secrets next to it. Its pods are left as they are.
+func (r *Reconciler) reportNoSecretAccess(
+	ctx context.Context, tc *v1alpha1.TenantCluster, cause error,
+) (reconcile.Result, error) {
+	if !errors.Is(cause, secretscope.ErrNotAllowed) {
+		return reconcile.Result{}, cause
+	}
+	before := tc.DeepCopy()
+	tc.Status.ObservedGeneration = tc.Generation
+	conditions.Set(tc, r.Clock.Now(),
+		conditions.Is(v1alpha1.StalledCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()),
+		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))
+	telemetry.Measure(tc, plan.Function{})
+	result := reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}
+	return result, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
+}
+
+// locate finds the tenant's namespace and stores the result. Unless the Location is stalled, plan.Namespace then names a
+// namespace that the tenant owns or may create. It also adds the finalizer, which must precede everything that is created.
+func (r *Reconciler) locate(ctx context.Context, obs *plan.Observed) (plan.Location, error) {
+	tc := obs.Tenant
+	found, err := namespaces.Locate(ctx, r.meta(), tc)
+	if err == nil && !found.Stalled() {
+		err = r.storeLocation(ctx, tc, found.Location)
+	}
+	if err != nil {
+		return plan.Location{}, err
+	}
+	obs.NamespaceMissing, obs.OtherNamespaces, obs.EtcdCluster = found.Missing, found.Others, found.EtcdCluster
+	before := tc.DeepCopy()
+	if controllerutil.AddFinalizer(tc, Finalizer) {
+		err = r.meta().PatchLocked(ctx, before, tc)
+	}
+	return found.Location, err
+}
+
+// storeLocation writes status.namespace before anything is created. A restored tenant gets its identity first, because a
+// namespace in the status without an identity marks a new tenant.
+func (r *Reconciler) storeLocation(ctx context.Context, tc *v1alpha1.TenantCluster, l plan.Location) error {
+	if l.Identity != nil && !equality.Semantic.DeepEqual(l.Identity, tc.Spec.Identity) {
+		before := tc.DeepCopy()
+		tc.Spec.Identity = l.Identity
+		if err := r.patchIdentity(ctx, before, tc); err != nil {
+			return err
+		}
+	}
+	if tc.Status.Namespace == l.Namespace {
+		return nil
+	}
+	reason, message := "Creating", "creating the control plane in namespace "+l.Namespace
+	if l.Identity != nil {
+		reason, message = "Adopting", "adopting the control plane in namespace "+l.Namespace
+	}
+	before := tc.DeepCopy()
+	tc.Status.Namespace = l.Namespace
+	return r.reportProgress(ctx, before, tc, reason, message)
+}
+
+// record stores the tenant's identity. tc keeps its generation, which is the one that the plan's status describes.
+func (r *Reconciler) record(ctx context.Context, tc *v1alpha1.TenantCluster, record *plan.Record) error {
+	if record == nil {
+		return nil
+	}
+	after := tc.DeepCopy()
+	after.Spec.Identity = record.Identity
+	delete(after.Annotations, v1alpha1.RegenerateCredentialsAnnotation)
+	if record.Regenerate != "" {
+		metav1.SetMetaDataAnnotation(&after.ObjectMeta, v1alpha1.RegenerateCredentialsAnnotation, record.Regenerate)
+	}
+	if err := r.patchIdentity(ctx, tc, after); err != nil {
+		return err
+	}
+	tc.Spec.Identity, tc.Annotations, tc.ResourceVersion = record.Identity, after.Annotations, after.ResourceVersion
+	return nil
+}
+
+func (r *Reconciler) patchIdentity(ctx context.Context, before, after *v1alpha1.TenantCluster) error {
+	if err := r.meta().PatchLocked(ctx, before, after); err != nil {
+		return fmt.Errorf("writing spec.identity: %w", err)
+	}
+	return nil
+}
+
+// awaitsFinalBackup reports whether a deleted tenant is still reconciled like any other.
+func awaitsFinalBackup(tc *v1alpha1.TenantCluster) bool {
+	return controllerutil.ContainsFinalizer(tc, Finalizer) && plan.AwaitsFinalBackup(tc)
+}
+
+// requestFinalBackup asks the EtcdBackups of a deleted tenant for a snapshot. Once it is stored, that is recorded in a
+// condition, because the EtcdBackups stop working during the deletion.
+func (r *Reconciler) requestFinalBackup(ctx context.Context, obs *plan.Observed) (err error) {
+	tc := obs.Tenant
+	if !awaitsFinalBackup(tc) {
+		return nil
+	}
+	obs.Backups, err = metacluster.ActiveBackups(ctx, r.Direct, tc)
+	if err != nil {
+		return err
+	}
+	if plan.FinalBackupStored(tc, obs.Backups) {
+		stored := conditions.Is(v1alpha1.FinalBackupCondition, "Stored", "the final snapshot is stored")
+		return r.reportProgress(ctx, tc.DeepCopy(), tc, "Deleting", stored.Message, stored)
+	}
+	for _, backup := range obs.Backups {
+		if request := plan.FinalBackupRequest(tc); backup.Annotations[fluxmeta.ReconcileRequestAnnotation] != request {
+			err = errors.Join(err, r.meta().RequestSnapshot(ctx, tc.Namespace, backup.Name, request))
+		}
+	}
+	return err
+}
+
+// remove applies the deletion policy, and lets the TenantCluster go when nothing is left: objects, pods, volumes.
+func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (reconcile.Result, error) {
+	if !controllerutil.ContainsFinalizer(tc, Finalizer) {
+		return reconcile.Result{}, nil
+	}
+	left, err := r.removeEtcdClusters(ctx, tc)
+	if left == "" && err == nil {
+		left, err = namespaces.Delete(ctx, r.meta(), tc)
+	}
+	if err != nil {
+		return reconcile.Result{}, fmt.Errorf("deleting the tenant: %w", err)
+	}
+	before := tc.DeepCopy()
+	if left != "" {
+		err := r.reportProgress(ctx, before, tc, "Deleting", "waiting for "+left+" to be deleted")
+		return reconcile.Result{RequeueAfter: namespaces.RetryAfter(left)}, err
+	}
+	telemetry.Forget(client.ObjectKeyFromObject(tc))
+	r.writes.Forget(plan.Namespace(tc))
+	controllerutil.RemoveFinalizer(tc, Finalizer)
+	return reconcile.Result{}, client.IgnoreNotFound(r.meta().PatchLocked(ctx, before, tc))
 }

@@ -16,17 +16,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// failedCreate is the reason that the ReplicaSet and StatefulSet controllers give when a pod or a claim is refused.
+// failedCreate is the reason that the StatefulSet controller gives when a pod or a claim is refused.
 const failedCreate = "FailedCreate"
-
-func deploymentCreateFailure(d appsv1.Deployment) plan.CreateFailure {
-	for _, c := range d.Status.Conditions {
-		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue && c.Reason == failedCreate {
-			return plan.CreateFailure{Message: agentpod.Truncate(c.Message), Since: c.LastTransitionTime.Time}
-		}
-	}
-	return plan.CreateFailure{}
-}
 
 // etcdCreateFailure finds out why a member has no pod. A StatefulSet reports that only in events, which are not cached
 // and are therefore read only while a pod is missing.

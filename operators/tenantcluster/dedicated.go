@@ -15,10 +15,11 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) observeDedicatedEtcds(ctx context.Context, obs *plan.Observed, v *vault) error {
+func (r *Reconciler) observeDedicatedEtcds(ctx context.Context, obs *plan.Observed, v *secrets.Vault) error {
 	if s := obs.Tenant.Status; s.Initialization.ControlPlaneInitialized && len(s.DedicatedEtcds) == 0 {
 		return nil
 	}
@@ -98,7 +99,7 @@ func (r *Reconciler) findDedicatedClaims(ctx context.Context, obs *plan.Observed
 }
 
 // probeViews probes all dedicated etcds at once, so that several that do not respond take no longer than one.
-func (r *Reconciler) probeViews(ctx context.Context, v *vault, views []*plan.Observed) {
+func (r *Reconciler) probeViews(ctx context.Context, v *secrets.Vault, views []*plan.Observed) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	access, err := r.etcdAccess(v)
@@ -108,7 +109,7 @@ func (r *Reconciler) probeViews(ctx context.Context, v *vault, views []*plan.Obs
 }
 
 func (r *Reconciler) actOnDedicatedEtcds(
-	ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan,
+	ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan,
 ) (changed bool, problem error) {
 	for _, steps := range p.DedicatedEtcd.Clusters {
 		problem = errors.Join(problem, status.IgnoreConflict(r.setEtcdBootstrap(ctx, tc, steps)),

@@ -4,20 +4,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // etcdAccess works without an EtcdCluster, which a tenant may have lost.
-func (r *Reconciler) etcdAccess(v *vault) (member.Access, error) {
-	ca, err := v.authority(plan.EtcdClientCA)
-	if err != nil {
-		return member.Access{}, err
-	}
-	pair, err := ca.Issue(pki.Request{CommonName: member.User, Client: true, Validity: identityValidity}, r.Clock.Now())
-	trust := v.rotation(plan.EtcdClientCA).Trust(ca.Cert)
+func (r *Reconciler) etcdAccess(v *secrets.Vault) (member.Access, error) {
+	pair, trust, err := v.ClientCertificate(plan.EtcdClientCA, member.User)
 	return member.Access{Credentials: etcdaccess.Credentials{CA: trust, Cert: pair.Cert, Key: pair.Key}, Dialer: r.Dialer}, err
 }
 

@@ -84,7 +84,7 @@ func (r *Reconciler) setEtcdBootstrap(ctx context.Context, tc *v1alpha1.TenantCl
 		resource := v1alpha1.GroupVersion.WithResource("tenantclusters").GroupResource()
 		return apierrors.NewConflict(resource, tc.Name, errStaleTenant)
 	}
-	_, err := r.apply(ctx, []metav1.Object{p.Bootstrap})
+	_, err := r.meta().ApplyAll(ctx, []metav1.Object{p.Bootstrap})
 	return err
 }
 

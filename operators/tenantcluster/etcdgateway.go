@@ -16,10 +16,11 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed, _ *vault) error {
+func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed) error {
 	var api appsv1.Deployment
 	var pods corev1.PodList
 	err := errors.Join(r.get(ctx, obs, plan.APIServer, &api), r.Client.List(ctx, &pods,
@@ -50,7 +51,7 @@ func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed
 
 func etcdGatewayUse(url string, template corev1.PodSpec, pods []corev1.Pod) plan.ObservedEtcdGateway {
 	uses := func(pod corev1.PodSpec) bool {
-		return slices.ContainsFunc(namedContainer(&pod, plan.APIServer).Args, func(arg string) bool { return strings.Contains(arg, url) })
+		return slices.ContainsFunc(workload.Container(&pod, plan.APIServer).Args, func(arg string) bool { return strings.Contains(arg, url) })
 	}
 	seen := plan.ObservedEtcdGateway{InTemplate: uses(template)}
 	for i := range pods {

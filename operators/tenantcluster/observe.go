@@ -2,6 +2,7 @@ package tenantcluster
 
 import (
 	"context"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -11,30 +12,111 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/namespaces"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/startqueue"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgradestate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
+// inspectionWait is how long a reconcile waits for an inspection that it has started. A later one gets the result.
+const inspectionWait = time.Second
+
+// observation is the input of a decision while it is being gathered.
+type observation struct {
+	plan.Observed
+	vault   *secrets.Vault
+	objects workload.Objects
+	atRest  bool   // it is made for a check, not for a reconcile
+	polls   []poll // what a check has to repeat
+}
+
+// An observer adds one subject to an observation. It returns whatever it has found that no watch reports, without
+// figures that change every time, or else nil. While the tenant rests, the observers that returned something are run
+// again in the same order, and a different result starts a reconcile. They can rely on beginObservation and on each
+// other, but not on the other observers.
+type observer func(context.Context, *observation) (unwatched any, err error)
+
+func (r *Reconciler) observers() []observer {
+	return []observer{
+		observeCredentials, watched(r.observeNamespace), r.observeSizing,
+		watched(r.observeEtcd), watched(r.observeBootstrap), watched(r.observeClaims), r.observePullSecrets,
+		r.observeAPI, r.observeWorkloads,
+		func(ctx context.Context, o *observation) (any, error) {
+			return nil, r.observeDedicatedEtcds(ctx, &o.Observed, o.vault)
+		},
+		watched(r.observeSplits), r.observeFileSources, observeRotation, r.observeWorkers,
+		watched(r.observeEtcdGateways), r.observeAPIGateways,
+		r.observeUpgradePolicies, r.observeUpgrade, r.observeFindings, r.observeStartQueue,
+	}
+}
+
+// watched is for an observer that reads nothing unwatched of a tenant at rest.
+func watched(observe func(context.Context, *plan.Observed) error) observer {
+	return func(ctx context.Context, o *observation) (any, error) { return nil, observe(ctx, &o.Observed) }
+}
+
 // observe reads all that a decision needs: objects from the cache, credentials, and, once an API server is ready, the tenant itself.
-func (r *Reconciler) observe(ctx context.Context, obs *plan.Observed) (*vault, error) {
-	v, err := r.open(ctx, obs.Tenant)
+func (r *Reconciler) observe(ctx context.Context, located plan.Observed) (*observation, error) {
+	o, err := r.beginObservation(ctx, located)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.observeCopies(ctx, obs, v); err != nil {
-		return nil, err
-	}
-	obs.Credentials = v.credentials(obs.Tenant, obs.Now)
-	for _, look := range []func(context.Context, *plan.Observed) error{
-		r.observeNamespace, r.observeSizing, r.observeService, r.observeDeployments, r.observePods, r.observeEtcd,
-		r.observeBootstrap, r.observeClaims, r.observePullSecrets,
-	} {
-		if err := look(ctx, obs); err != nil {
+	for _, observe := range r.observers() {
+		unwatched, err := observe(ctx, o)
+		if err != nil {
 			return nil, err
 		}
+		if unwatched != nil {
+			o.polls = append(o.polls, poll{observe, digest(unwatched)})
+		}
 	}
-	obs.Function = r.probeTenant(ctx, *obs, v)
-	return v, r.observeFeatures(ctx, obs, v)
+	return o, nil
+}
+
+// beginObservation reads the tenant's Secrets and workloads from the cache.
+func (r *Reconciler) beginObservation(ctx context.Context, located plan.Observed) (*observation, error) {
+	vault, err := secrets.Open(ctx, r.meta(), r.Clock, located.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	objects, err := workload.Read(ctx, r.meta(), plan.Namespace(located.Tenant))
+	if err != nil {
+		return nil, err
+	}
+	o := &observation{Observed: located, vault: vault, objects: objects}
+	o.Deployments = objects.Deployments()
+	service := objects.Service(plan.APIServer)
+	o.Address = service.Spec.ClusterIP
+	for _, port := range service.Spec.Ports {
+		o.NodePort = port.NodePort
+	}
+	r.addPods(&o.Observed, objects.Pods)
+	return o, nil
+}
+
+func (r *Reconciler) addPods(obs *plan.Observed, pods []corev1.Pod) {
+	for i := range pods {
+		if component := pods[i].Labels[plan.PreflightLabel]; component != "" {
+			obs.Preflights = append(obs.Preflights, workload.ReadPod(&pods[i], component))
+		}
+		if component := pods[i].Labels[v1alpha1.ComponentLabel]; component != "" {
+			pod := workload.ReadPod(&pods[i], component)
+			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // The sizer reports those.
+				pod.Unsized = sizer.Unsized(&pods[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
+			}
+			if component == plan.Etcd {
+				member := etcdset.ReadPod(&pods[i])
+				pod.Empty, obs.EtcdPods = member.Empty, append(obs.EtcdPods, member)
+			}
+			obs.Pods = append(obs.Pods, pod)
+		}
+	}
 }
 
 // get reads an object of the tenant's namespace; what is not there stays empty.
@@ -42,61 +124,33 @@ func (r *Reconciler) get(ctx context.Context, obs *plan.Observed, name string, i
 	return client.IgnoreNotFound(r.Client.Get(ctx, client.ObjectKey{Namespace: plan.Namespace(obs.Tenant), Name: name}, into))
 }
 
+func observeCredentials(ctx context.Context, o *observation) (_ any, err error) {
+	o.Copies, err = o.vault.FindCopies(ctx)
+	o.Credentials = o.vault.Credentials(o.Now)
+	return nil, err
+}
+
 // observeNamespace takes a namespace that has vanished since it was located for terminating, so that it is not recreated.
 func (r *Reconciler) observeNamespace(ctx context.Context, obs *plan.Observed) error {
 	if obs.NamespaceMissing {
 		return nil
 	}
-	ns, err := r.readNamespace(ctx, r.Client, plan.Namespace(obs.Tenant))
+	ns, err := namespaces.Read(ctx, r.meta(), r.Client, plan.Namespace(obs.Tenant))
 	obs.Terminating = apierrors.IsNotFound(err) || !ns.DeletionTimestamp.IsZero()
 	return client.IgnoreNotFound(err)
 }
 
-func (r *Reconciler) observeSizing(ctx context.Context, obs *plan.Observed) error {
+func (r *Reconciler) observeSizing(ctx context.Context, o *observation) (_ any, err error) {
 	var sizing corev1.ConfigMap
-	err := r.get(ctx, obs, plan.SizingConfigMap, &sizing)
-	if err != nil {
-		return err
+	if err := r.get(ctx, &o.Observed, plan.SizingConfigMap, &sizing); err != nil {
+		return nil, err
 	}
-	obs.Sized = sizing.Name != ""
-	obs.Sizing, err = sizer.State(ctx, r.Client, r.agentIndex, obs.Tenant)
+	o.Sized = sizing.Name != ""
+	o.Sizing, err = sizer.State(ctx, r.Client, r.agentIndex, o.Tenant)
 	if r.Config.SizeInTemplate { // A resize is a rollout, which has its own condition.
-		obs.Sizing.Resizing = nil
+		o.Sizing.Resizing = nil
 	}
-	return err
-}
-
-func (r *Reconciler) observeService(ctx context.Context, obs *plan.Observed) error {
-	var service corev1.Service
-	err := r.get(ctx, obs, plan.APIServer, &service)
-	obs.Address = service.Spec.ClusterIP
-	for _, port := range service.Spec.Ports {
-		obs.NodePort = port.NodePort
-	}
-	return err
-}
-
-func (r *Reconciler) observeDeployments(ctx context.Context, obs *plan.Observed) error {
-	for _, component := range plan.Components {
-		var d appsv1.Deployment
-		if err := r.get(ctx, obs, component, &d); err != nil {
-			return err
-		}
-		if d.Name != "" {
-			obs.Deployments[component] = deploymentOf(d)
-		}
-	}
-	return nil
-}
-
-func deploymentOf(d appsv1.Deployment) plan.Deployment {
-	return plan.Deployment{
-		Version: d.Spec.Template.Annotations[plan.VersionAnnotation], Replicas: *d.Spec.Replicas,
-		Updated: d.Status.UpdatedReplicas, Ready: d.Status.ReadyReplicas, Total: d.Status.Replicas,
-		Current: d.Status.ObservedGeneration >= d.Generation,
-		Hash:    d.Spec.Template.Annotations[plan.HashAnnotation], CreateFailure: deploymentCreateFailure(d),
-		EtcdServers: plan.CountEtcdServers(d.Spec.Template.Spec), GatewayImage: plan.GatewayImage(d.Spec.Template.Spec),
-	}
+	return o.Sizing, err
 }
 
 func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error {
@@ -112,26 +166,99 @@ func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error 
 	return nil
 }
 
-func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error {
-	var list corev1.PodList
-	if err := r.Client.List(ctx, &list, client.InNamespace(plan.Namespace(obs.Tenant)), client.UnsafeDisableDeepCopy); err != nil {
-		return err
+func (r *Reconciler) observePullSecrets(ctx context.Context, o *observation) (_ any, err error) {
+	o.UnusedPullSecrets = o.objects.UnusedPullSecrets(tenant.SortedKeys(o.vault.Labeled(plan.PullSecretLabel)))
+	o.PullSecrets, err = r.sources.PullSecrets(ctx, r.Direct, plan.PullSecrets(o.Tenant, r.Config))
+	return o.PullSecrets, err
+}
+
+// observeAPI probes the tenant. At rest, the controller of its EtcdCluster probes the members.
+func (r *Reconciler) observeAPI(ctx context.Context, o *observation) (any, error) {
+	if o.atRest {
+		o.Function = r.api(o.Tenant, o.vault).Probe(ctx)
+		o.Function.Members = r.reportedSizes(ctx, o.Tenant)
+	} else {
+		o.Function = r.probeTenant(ctx, o.Observed, o.vault)
 	}
-	for i := range list.Items {
-		if component := list.Items[i].Labels[plan.PreflightLabel]; component != "" {
-			obs.Preflights = append(obs.Preflights, podOf(&list.Items[i], component))
-		}
-		if component := list.Items[i].Labels[v1alpha1.ComponentLabel]; component != "" {
-			pod := podOf(&list.Items[i], component)
-			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // The sizer reports those.
-				pod.Unsized = sizer.Unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
-			}
-			if component == plan.Etcd {
-				member := etcdset.ReadPod(&list.Items[i])
-				pod.Empty, obs.EtcdPods = member.Empty, append(obs.EtcdPods, member)
-			}
-			obs.Pods = append(obs.Pods, pod)
-		}
+	if !o.Function.Asked {
+		return nil, nil
 	}
-	return nil
+	result := o.Function
+	result.Members, result.Took = nil, 0
+	return result, nil
+}
+
+// observeWorkloads lists them again, because a probe can take seconds. It makes requests only for API servers that are
+// not ready, and for a tenant that is about to hibernate.
+func (r *Reconciler) observeWorkloads(ctx context.Context, o *observation) (_ any, err error) {
+	o.objects, err = workload.Read(ctx, r.meta(), plan.Namespace(o.Tenant))
+	if err != nil {
+		return nil, err
+	}
+	o.Configuration = o.objects.Configuration(o.vault.Labeled(plan.FilesLabel), o.Now)
+	o.NetworkPolicy = plan.NetworkPolicyState{MetaNetwork: r.Network, Existing: o.objects.NetworkPolicies()}
+	o.Extra = o.objects.Extra(o.vault.Labeled(secrets.KindLabel))
+	o.Extra.KMSFailure = r.api(o.Tenant, o.vault).ProbeKMS(ctx, o.objects.ActiveAPIServers())
+	if o.Tenant.HibernationRequested() {
+		err = o.objects.AddLastReady(ctx, r.Direct, o.Deployments, o.Pods)
+	}
+	return nil, err
+}
+
+// observeRotation reads EtcdBackups only for a rotation, during which a tenant does not rest.
+func observeRotation(ctx context.Context, o *observation) (_ any, err error) {
+	o.Rotation, err = o.vault.RotationState(ctx)
+	o.Rotation.Pods = o.objects.RotationPods()
+	return nil, err
+}
+
+func (r *Reconciler) observeWorkers(ctx context.Context, o *observation) (any, error) {
+	o.Workers = o.objects.Workers(plan.HasTunnel(o.Tenant))
+	return nil, r.routeWatches.Observe(ctx, r.meta(), o.Tenant, &o.Workers)
+}
+
+func (r *Reconciler) observeFileSources(ctx context.Context, o *observation) (_ any, err error) {
+	o.Configuration.Sources, err = r.sources.Files(ctx, r.Direct, o.Tenant, r.RequireSecretLabel)
+	return o.Configuration.Sources, err
+}
+
+func (r *Reconciler) observeAPIGateways(ctx context.Context, o *observation) (any, error) {
+	o.APIGateway.Pods = r.api(o.Tenant, o.vault).Gateways(ctx, o.objects.APIServers())
+	return o.APIGateway, nil
+}
+
+func (r *Reconciler) observeUpgradePolicies(ctx context.Context, o *observation) (any, error) {
+	verdict, err := upgradestate.Verdict(ctx, r.meta(), o.Tenant)
+	o.Upgrade.WaitsFor, o.Upgrade.PolicyTemplates = verdict.WaitsFor, verdict.LatestTemplates
+	return []any{verdict.WaitsFor, verdict.LatestTemplates}, err
+}
+
+// observeUpgrade makes requests only for a pending upgrade or a dry run, during which a tenant does not rest.
+func (r *Reconciler) observeUpgrade(ctx context.Context, o *observation) (any, error) {
+	o.Upgrade.Images = o.objects.Images(o.Etcd.Spec, o.Deployments)
+	upgradestate.AddVersions(&o.Upgrade, o.objects.Pods)
+	checker := upgradestate.Checker{Client: r.Client, Tenant: o.Tenant, Pods: o.objects.Pods}
+	return nil, checker.Run(ctx, &o.Upgrade, func() plan.UpgradeRequirements { return plan.UpgradeNeeds(o.Observed, r.Config) })
+}
+
+func (r *Reconciler) observeFindings(ctx context.Context, o *observation) (any, error) {
+	wait := inspectionWait
+	if o.atRest { // No reconcile is held up, and an unfinished inspection would start one.
+		wait = tenantapi.ProbeTimeout
+	}
+	o.Function.Findings = r.api(o.Tenant, o.vault).Inspect(ctx, tenantapi.InspectionInput{
+		Now: o.Now, Probe: o.Function, Pods: o.Pods, Sources: o.Configuration.Sources,
+		LastRestart: o.objects.Template(plan.APIServer).Annotations[finding.RestartAnnotation],
+	}, wait)
+	result := o.Function.Findings
+	result.Started = time.Time{}
+	return result, nil
+}
+
+// observeStartQueue counts nodes only for a tenant that has yet to start.
+func (r *Reconciler) observeStartQueue(ctx context.Context, o *observation) (any, error) {
+	o.StartQueue = startqueue.Update(ctx, r.StartQueue, r.Direct, startqueue.Input{
+		Now: o.Now, Tenant: o.Tenant, Serves: tenantapi.Serves(o.Function), Empty: o.Etcd.Spec == nil && len(o.Pods) == 0,
+	})
+	return nil, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,57 +12,66 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
-	tenantinfo "github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/telemetry"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // How often a tenant at rest is checked. A plan that waits longer than checkPeriod is at rest.
 const checkPeriod, hibernatedCheckPeriod = 30 * time.Second, 5 * time.Minute
 
+// poll is an observer that has read something unwatched, and the digest of that.
+type poll struct {
+	observe observer
+	digest  [sha256.Size]byte
+}
+
+func digest(unwatched any) [sha256.Size]byte {
+	text, _ := json.Marshal(unwatched) // A test checks that the observers' results encode.
+	return sha256.Sum256(text)
+}
+
 // rest has the prober check what no watch reports. The next reconcile is at the deadline, unless something changes.
-func (r *Reconciler) rest(ctx context.Context, obs *plan.Observed, deadline time.Duration) reconcile.Result {
-	key, serving, expected := client.ObjectKeyFromObject(obs.Tenant), obs.Function.Asked, unwatchedDigest(obs)
+func (r *Reconciler) rest(ctx context.Context, o *observation, deadline time.Duration) reconcile.Result {
 	period := checkPeriod
-	if !serving {
+	if !o.Function.Asked {
 		period = hibernatedCheckPeriod
 	}
-	result := prober.Rest(ctx, period, func(ctx context.Context) bool {
-		now, err := r.observeUnwatched(ctx, key, serving)
-		if err != nil || unwatchedDigest(now) != expected {
-			return false
-		}
-		measure(now.Tenant, now.Function)
-		return true
-	})
+	result := prober.Rest(ctx, period, r.checkAtRest(o.Tenant, o.polls))
 	result.RequeueAfter = podresize.Sooner(result.RequeueAfter, deadline)
 	return result
 }
 
-var errPaused = errors.New("the tenant is paused")
+// checkAtRest returns a function that reports whether the tenant is unchanged. It keeps only digests in memory.
+func (r *Reconciler) checkAtRest(reported *v1alpha1.TenantCluster, polls []poll) func(context.Context) bool {
+	key := client.ObjectKeyFromObject(reported)
+	serving, endpoint := plan.Serving(reported.Status.Conditions), tenant.EndpointReason(reported)
+	return func(ctx context.Context) bool {
+		tc := &v1alpha1.TenantCluster{}
+		err := r.Client.Get(ctx, key, tc, client.UnsafeDisableDeepCopy)
+		if err != nil || plan.Serving(tc.Status.Conditions) != serving || tenant.EndpointReason(tc) != endpoint {
+			return false
+		}
+		cause, err := clusterapi.PauseCause(ctx, r.Direct, tc)
+		return err == nil && cause == "" && r.repeatPolls(ctx, tc, polls)
+	}
+}
 
-// observeUnwatched probes the tenant's API, and reads the objects that it refers to. The controller of its EtcdCluster
-// probes the members.
-func (r *Reconciler) observeUnwatched(ctx context.Context, key client.ObjectKey, serving bool) (*plan.Observed, error) {
-	tc := &v1alpha1.TenantCluster{}
-	if err := r.Client.Get(ctx, key, tc, client.UnsafeDisableDeepCopy); err != nil {
-		return nil, err
+// repeatPolls reports whether all results are the same as before, and then refreshes the tenant's metrics.
+func (r *Reconciler) repeatPolls(ctx context.Context, tc *v1alpha1.TenantCluster, polls []poll) bool {
+	o, err := r.beginObservation(ctx, plan.Observed{Now: r.Clock.Now(), Tenant: tc})
+	if err != nil {
+		return false
 	}
-	if cause, err := r.pauseCause(ctx, tc); cause != "" || err != nil {
-		return nil, errors.Join(errPaused, err)
+	o.atRest = true
+	for _, p := range polls {
+		if unwatched, err := p.observe(ctx, o); err != nil || digest(unwatched) != p.digest {
+			return false
+		}
 	}
-	obs := &plan.Observed{Now: r.Clock.Now(), Tenant: tc}
-	v, err := r.open(ctx, tc)
-	err = errors.Join(err, r.observePods(ctx, obs), r.observeSizing(ctx, obs), r.observePullSecrets(ctx, obs),
-		r.observeFileSources(ctx, obs), r.observeUpgradePolicies(ctx, obs))
-	if err != nil || !serving {
-		return obs, err
-	}
-	obs.Function = r.probeAPI(ctx, tc, v)
-	if obs.Function.Fault != "" {
-		return obs, nil
-	}
-	obs.Function.Members = r.reportedSizes(ctx, tc)
-	return obs, errors.Join(r.observeAPIGateways(ctx, obs, v), r.inspectWithin(ctx, obs, v, probeLimit))
+	telemetry.Measure(tc, o.Function)
+	return true
 }
 
 // reportedSizes returns the database sizes in the status of the tenant's EtcdCluster.
@@ -74,19 +82,4 @@ func (r *Reconciler) reportedSizes(ctx context.Context, tc *v1alpha1.TenantClust
 		members = append(members, plan.Member{DBSize: m.DBSizeBytes})
 	}
 	return members
-}
-
-// unwatchedDigest covers what observeUnwatched finds out, without the figures that change every time.
-func unwatchedDigest(obs *plan.Observed) [sha256.Size]byte {
-	f := obs.Function
-	f.Members, f.Took, f.Findings.Started = nil, 0, time.Time{}
-	gateways := map[string]plan.APIGatewayPod{} // The cache lists pods in any order.
-	for _, pod := range obs.APIGateway.Pods {
-		gateways[pod.Name] = pod
-	}
-	text, _ := json.Marshal([]any{ // These types always encode.
-		plan.Serving(obs.Tenant.Status.Conditions), f, gateways, obs.Sizing, obs.PullSecrets, obs.Configuration.Sources,
-		obs.Upgrade.WaitsFor, obs.Upgrade.PolicyTemplates, tenantinfo.EndpointReason(obs.Tenant),
-	})
-	return sha256.Sum256(text)
 }

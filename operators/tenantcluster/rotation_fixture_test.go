@@ -19,6 +19,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -44,7 +46,7 @@ type rotationFixture struct {
 
 type startedPod struct {
 	component, hash string
-	files           secretsData // by volume
+	files           tenantbundle.Secrets // by volume
 }
 
 func newRotationFixture(t *testing.T, c client.WithWatch, name, spec string) *rotationFixture {
@@ -124,18 +126,18 @@ func (f *rotationFixture) reconcile(ctx context.Context) error {
 	r, key := f.r, client.ObjectKeyFromObject(f.tc)
 	f.tc = &v1alpha1.TenantCluster{}
 	f.must(f.c.Get(ctx, key, f.tc))
-	obs := plan.Observed{Now: f.clock.Now(), Tenant: f.tc, Deployments: map[string]plan.Deployment{}}
-	if _, err := r.locate(ctx, &obs); err != nil {
+	located := plan.Observed{Now: f.clock.Now(), Tenant: f.tc}
+	if _, err := r.locate(ctx, &located); err != nil {
 		return err
 	}
-	v, err := r.open(ctx, f.tc)
+	obs, err := r.beginObservation(ctx, located)
 	f.must(err)
-	f.must(r.observeCopies(ctx, &obs, v))
-	obs.Credentials = v.credentials(f.tc, obs.Now)
-	for _, observe := range []func(context.Context, *plan.Observed) error{
-		r.observeNamespace, r.observeService, r.observeDeployments, r.observePods, r.observeEtcd, r.observeBootstrap,
+	for _, observe := range []observer{
+		observeCredentials, watched(r.observeNamespace), watched(r.observeEtcd), watched(r.observeBootstrap),
+		r.observeWorkloads, r.observeFileSources, observeRotation,
 	} {
-		f.must(observe(ctx, &obs))
+		_, err := observe(ctx, obs)
+		f.must(err)
 	}
 	obs.Function.Asked = obs.Deployments[plan.APIServer].Ready > 0
 	obs.Function.Findings.Started, obs.Function.Findings.TrustCurrent = obs.Now, true
@@ -144,10 +146,8 @@ func (f *rotationFixture) reconcile(ctx context.Context) error {
 			obs.Function.Members = append(obs.Function.Members, plan.Member{Pod: pod.Name, Healthy: true})
 		}
 	}
-	f.must(errors.Join(r.observeExtraComponents(ctx, &obs, v), r.observeConfiguration(ctx, &obs, v), r.observeRotation(ctx, &obs, v),
-		r.observeNetworkPolicies(ctx, &obs, v)))
-	p := plan.Decide(obs, r.Config)
-	if _, err := r.act(ctx, f.tc, v, p); err != nil {
+	p := plan.Decide(obs.Observed, r.Config)
+	if _, err := r.act(ctx, f.tc, obs.vault, p); err != nil {
 		return err
 	}
 	return r.report(ctx, f.tc, p, nil)
@@ -190,7 +190,7 @@ func (f *rotationFixture) rollOut(d *appsv1.Deployment) {
 }
 
 func (f *rotationFixture) startPod(name, component string, template corev1.PodTemplateSpec) {
-	started := startedPod{component: component, hash: template.Annotations[plan.HashAnnotation], files: secretsData{}}
+	started := startedPod{component: component, hash: template.Annotations[plan.HashAnnotation], files: tenantbundle.Secrets{}}
 	for _, volume := range template.Spec.Volumes {
 		if volume.Secret != nil {
 			started.files[volume.Name] = f.secret(volume.Secret.SecretName).Data
@@ -225,7 +225,7 @@ func (f *rotationFixture) keyring() *keyring.Keyring {
 func (f *rotationFixture) lose(names ...string) {
 	f.t.Helper()
 	for _, name := range names {
-		f.must(f.r.drop(f.t.Context(), f.secret(name)))
+		f.must(secrets.Delete(f.t.Context(), f.r.Client, f.secret(name)))
 	}
 }
 

@@ -19,9 +19,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/secrets"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -30,9 +32,13 @@ const (
 	clusterCA     = v1alpha1.CredentialCA
 	signingKey    = v1alpha1.CredentialServiceAccount
 	encryptionKey = v1alpha1.CredentialEncryptionKey
+
+	certKey, caKey        = corev1.TLSCertKey, corev1.ServiceAccountRootCAKey
+	publicKey, privateKey = tenantbundle.PublicKey, tenantbundle.PrivateKey
 )
 
-func TestRotation(t *testing.T) {
+// runOnAPIServer runs tests in parallel on one API server.
+func runOnAPIServer(t *testing.T, tests map[string]func(*testing.T, client.WithWatch)) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
 	scheme := runtime.NewScheme()
 	err := errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme))
@@ -40,7 +46,16 @@ func TestRotation(t *testing.T) {
 	if err := errors.Join(err, clientErr); err != nil {
 		t.Fatal(err)
 	}
-	for name, test := range map[string]func(*testing.T, client.WithWatch){
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, c)
+		})
+	}
+}
+
+func TestRotation(t *testing.T) {
+	runOnAPIServer(t, map[string]func(*testing.T, client.WithWatch){
 		"all at once, with the operator killed": rotatesEverything,
 		"keys survive deletion and restores":    keepsEncryptionKeys,
 		"rebuilt from the middle of a rotation": resumesFromBackup,
@@ -49,12 +64,7 @@ func TestRotation(t *testing.T) {
 		"extra components":                      runsExtraComponents,
 		"KMS plugins":                           rotatesThroughKMSPlugins,
 		"invalid requests":                      refusesInvalidRotations,
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, c)
-		})
-	}
+	})
 }
 
 func (f *rotationFixture) condition(name string) metav1.Condition {
@@ -97,7 +107,8 @@ func (f *rotationFixture) encryptionKeys(pod startedPod) (write string, read []s
 	f.must(json.Unmarshal(raw, &config))
 	for i, provider := range config.Resources[0].Providers {
 		for j, key := range provider.Secretbox.Keys {
-			if read = append(read, key.Name); i+j == 0 {
+			read = append(read, key.Name)
+			if i+j == 0 {
 				write = key.Name
 			}
 		}
@@ -135,7 +146,7 @@ func (f *rotationFixture) checkAPIServerAccepts(server, pod startedPod) {
 	if _, read := f.encryptionKeys(server); write != "" && !slices.Contains(read, write) {
 		f.t.Fatalf("one API server writes with %s, and another reads only %v", write, read)
 	}
-	if key := pod.files[plan.ServiceAccount]; key != nil && !isKeyPair(server.files[plan.ServiceAccount][publicKey], key[privateKey]) {
+	if key := pod.files[plan.ServiceAccount]; key != nil && !secrets.IsKeyPair(server.files[plan.ServiceAccount][publicKey], key[privateKey]) {
 		f.t.Fatalf("an API server rejects the tokens of %s", pod.component)
 	}
 	if !bytes.Contains(server.files[plan.APIServer][caKey], pod.files[plan.CA][certKey]) {
@@ -283,7 +294,7 @@ func resumesFromBackup(t *testing.T, c client.WithWatch) {
 	rotated := f.secret(plan.CA).Data[certKey]
 
 	f.check = func() {} // The backup is more than one phase behind the pods.
-	f.lose(append(bundledNames(true), v1alpha1.CredentialsBundleSecret)...)
+	f.lose(append(plan.AuthorityNames(), v1alpha1.KeyringSecret, v1alpha1.CredentialsBundleSecret)...)
 	f.must(c.Create(t.Context(), &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: v1alpha1.RestoredCredentialsSecret("rebuilt")}, Data: backedUp,
 	}))

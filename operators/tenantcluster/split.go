@@ -48,7 +48,7 @@ func routingOf(o client.Object) (routing v1alpha1.EtcdGatewayStatus) {
 }
 
 // observeSplits bypasses the cache while an etcd is not routed, because a missing EtcdMigration lets it be removed.
-func (r *Reconciler) observeSplits(ctx context.Context, obs *plan.Observed, _ *vault) error {
+func (r *Reconciler) observeSplits(ctx context.Context, obs *plan.Observed) error {
 	tc := obs.Tenant
 	obs.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{}
 	for _, s := range plan.WithDedicatedEtcds(*obs).Tenant.Status.DedicatedEtcds {
@@ -85,7 +85,7 @@ func (r *Reconciler) observeTargets(ctx context.Context, obs *plan.Observed) err
 	return nil
 }
 
-func (r *Reconciler) actOnSplits(ctx context.Context, tc *v1alpha1.TenantCluster, _ *vault, p plan.Plan) (changed bool, problem error) {
+func (r *Reconciler) actOnSplits(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan) (changed bool, problem error) {
 	if m := p.Split.Create; m != nil {
 		if err := r.Client.Create(ctx, m, client.FieldOwner(Owner)); err != nil {
 			problem = fmt.Errorf("creating EtcdMigration %s: %w", m.Name, err)

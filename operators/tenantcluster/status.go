@@ -2,7 +2,9 @@ package tenantcluster
 
 import (
 	"context"
+	"regexp"
 	"slices"
+	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -53,14 +56,41 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }
 
-// reportDeleting writes what the deletion is waiting for.
-func (r *Reconciler) reportDeleting(ctx context.Context, tc *v1alpha1.TenantCluster, remaining string) error {
-	message := "waiting for " + remaining + " to be deleted"
-	before := tc.DeepCopy()
+// settledGeneration is the generation that the status may claim while the spec is being applied. A pending upgrade has
+// not reached the current one, even if that was reported while the tenant was Stalled.
+func settledGeneration(tc *v1alpha1.TenantCluster, stored int64) int64 {
+	if tc.Status.Upgrade.Pending() && tc.Generation > 1 {
+		return min(stored, tc.Generation-1)
+	}
+	return stored
+}
+
+// refusalRetry replaces the work queue's back-off, which would delay recovery by minutes after the refusal ends.
+const refusalRetry = 10 * time.Second
+
+// refusalText matches how the API server words a denial by a webhook, a ValidatingAdmissionPolicy or a ResourceQuota.
+// The status code does not tell: a webhook may choose any.
+var refusalText = regexp.MustCompile(`denied the request|denied request|exceeded quota`)
+
+// isRefusal reports whether admission refused an object that the operator wrote.
+func isRefusal(err error) bool { return err != nil && refusalText.MatchString(err.Error()) }
+
+// refusalConditions override the plan's conditions, which could not know of the refusal.
+func refusalConditions(refusal error) []metav1.Condition {
+	message := agentpod.Truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
+	return []metav1.Condition{
+		conditions.Is(v1alpha1.StalledCondition, v1alpha1.ObjectRefusedReason, message),
+		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.ObjectRefusedReason, message),
+	}
+}
+
+// reportProgress writes the status of a tenant that has no plan, because it is about to be created or deleted.
+func (r *Reconciler) reportProgress(
+	ctx context.Context, before, tc *v1alpha1.TenantCluster, reason, message string, more ...metav1.Condition,
+) error {
 	tc.Status.ObservedGeneration = tc.Generation
-	conditions.Set(tc, r.Clock.Now(),
-		conditions.IsNot(v1alpha1.ReadyCondition, "Deleting", message),
-		conditions.Is(v1alpha1.ReconcilingCondition, "Deleting", message))
+	conditions.Set(tc, r.Clock.Now(), append(more,
+		conditions.IsNot(v1alpha1.ReadyCondition, reason, message), conditions.Is(v1alpha1.ReconcilingCondition, reason, message))...)
 	return r.patchStatus(ctx, before, tc)
 }
 
@@ -97,5 +127,13 @@ func (r *Reconciler) emitStalledEvent(before, after *v1alpha1.TenantCluster) {
 	case stalled == nil && wasStalled && after.DeletionTimestamp.IsZero():
 		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "NotStalled", v1alpha1.StalledCondition,
 			"the tenant is no longer stalled")
+	}
+}
+
+// emitUpgradeEvent reports each phase that an upgrade enters.
+func (r *Reconciler) emitUpgradeEvent(before, after *v1alpha1.TenantCluster) {
+	previous, u := before.Status.Upgrade, after.Status.Upgrade
+	if u != nil && (previous == nil || previous.Phase != u.Phase) {
+		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "Upgrade"+string(u.Phase), "Upgrade", "%.1000s", u.Message)
 	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -88,7 +89,7 @@ func (f *statusFixture) converge() {
 			case *appsv1.Deployment:
 				n := *w.Spec.Replicas
 				w.Status = appsv1.DeploymentStatus{Replicas: n, UpdatedReplicas: n, ReadyReplicas: n}
-				o.Deployments[w.Name] = deploymentOf(*w)
+				o.Deployments[w.Name] = workload.ReadDeployment(*w)
 				f.runPods(w.Name, n, w.Spec.Template)
 			}
 		}

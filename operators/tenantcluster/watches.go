@@ -1,20 +1,17 @@
 package tenantcluster
 
 import (
-	"context"
 	"errors"
-	"sync"
+	"net"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
-	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -22,35 +19,40 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
-	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/clusterapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/idle"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/namespaces"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/safeguard"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizer"
-	tenantinfo "github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgradestate"
 )
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
-	if r.agentIndex, err = sizer.NewAgentIndex(m, "tenantcluster"); err != nil {
+	r.agentIndex, err = sizer.NewAgentIndex(m, "tenantcluster")
+	if err != nil {
 		return err
 	}
-	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m)); err != nil {
+	idleness := &idle.Reconciler{Client: r.Client, Direct: r.Direct, Clock: r.Clock}
+	if err := errors.Join(namespaces.Index(m), idleness.SetupWithManager(m)); err != nil {
 		return err
 	}
-	r.routeWatches.cache = m.GetCache()
+	r.namespacesIndexed = true
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(tenantChanged)).
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster),
 			builder.WithPredicates(related.EtcdClusterChanged)).
-		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
-		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
-		WatchesRawSource(source.Func(r.routeWatches.start))
+		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(upgradestate.AdmittedTenants)).
+		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(related.Tenant)).
+		WatchesRawSource(r.routeWatches.Source(m.GetCache()))
 	for _, object := range Watched() {
-		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
+		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(related.Tenant))
 	}
 	return prober.Complete(watchSplits(b), r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
@@ -61,7 +63,7 @@ var tenantChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		tc := o.(*v1alpha1.TenantCluster)
 		return []any{
 			tc.UID, tc.Generation, tc.Annotations, tc.Labels, tc.OwnerReferences, tc.Finalizers,
-			tc.Status.Idle.Hibernates(tc.Spec.HibernationSchedule), tenantinfo.EndpointReason(tc),
+			tc.Status.Idle.Hibernates(tc.Spec.HibernationSchedule), tenant.EndpointReason(tc),
 		}
 	}
 	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))
@@ -86,33 +88,17 @@ func Cached() map[client.Object]cache.ByObject {
 	return narrowed
 }
 
-var tenantOf = related.Tenant
-
-type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
-
-// routeWatches watches the metadata of a kind of route once a tenant has used it, because the CRDs are optional.
-type routeWatches struct {
-	cache   cache.Cache
-	queue   requestQueue
-	started sync.Map // schema.GroupVersionKind -> true
+// SetupClusterAPI registers the controller for the Clusters that own tenants. Unless manage is set, it only reports.
+func SetupClusterAPI(m ctrl.Manager, workers int, manage bool) error {
+	r := &clusterapi.Reconciler{Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(Owner), Manage: manage}
+	return r.SetupWithManager(m, workers)
 }
 
-func (w *routeWatches) start(_ context.Context, queue requestQueue) error {
-	w.queue = queue
-	return nil
-}
-
-// ensure needs the context of a reconcile, which lasts as long as the controller.
-func (w *routeWatches) ensure(ctx context.Context, kind schema.GroupVersionKind) error {
-	if _, started := w.started.LoadOrStore(kind, true); started || w.queue == nil {
-		return nil
+// SetupSafeguards registers the controller that checks what tenants rely on outside their own pods.
+func SetupSafeguards(m ctrl.Manager, workers int) error {
+	r := &safeguard.Reconciler{
+		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(Owner), Clock: clock.RealClock{},
+		Dial: (&net.Dialer{}).DialContext,
 	}
-	route := &metav1.PartialObjectMetadata{}
-	route.SetGroupVersionKind(kind)
-	informer, err := w.cache.GetInformer(ctx, route, cache.BlockUntilSynced(false))
-	if err != nil {
-		w.started.Delete(kind)
-		return err
-	}
-	return (&source.Informer{Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(tenantOf)}).Start(ctx, w.queue)
+	return r.SetupWithManager(m, workers, related.Tenant)
 }

@@ -14,8 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -39,11 +37,7 @@ func checkNodes(ctx context.Context, tenant *tenantaccess.Connection, k *keyring
 	if err != nil {
 		return fmt.Errorf("listing CertificateSigningRequests: %w", err)
 	}
-	c, err := metadata.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
-	if err != nil {
-		return err
-	}
-	nodes := c.Resource(corev1.SchemeGroupVersion.WithResource("nodes"))
+	nodes := tenant.Metadata.Resource(corev1.SchemeGroupVersion.WithResource("nodes"))
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NodeClientCAAnnotation, rotation.Newest())
 	var pending pendingObjects
 	err = tenantaccess.Each(ctx, nodes.List, metav1.ListOptions{}, func(node *metav1.PartialObjectMetadata) error {
@@ -71,12 +65,9 @@ func nodesWithCertificate(ctx context.Context, tenant *tenantaccess.Connection, 
 	if err != nil {
 		return nil, err
 	}
-	c, err := kubernetes.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
-	if err != nil {
-		return nil, err
-	}
+	requests := tenant.Clientset().CertificatesV1().CertificateSigningRequests()
 	issued, selector := map[string]bool{}, "spec.signerName="+certificatesv1.KubeAPIServerClientKubeletSignerName
-	err = tenantaccess.Each(ctx, c.CertificatesV1().CertificateSigningRequests().List, metav1.ListOptions{FieldSelector: selector},
+	err = tenantaccess.Each(ctx, requests.List, metav1.ListOptions{FieldSelector: selector},
 		func(request *certificatesv1.CertificateSigningRequest) error {
 			if certs, err := cert.ParseCertsPEM(request.Status.Certificate); err == nil && certs[0].CheckSignatureFrom(ca[0]) == nil {
 				issued[fmt.Sprintf("%.*s", maxUserName, certs[0].Subject.CommonName)] = true
@@ -97,13 +88,10 @@ func checkTokens(ctx context.Context, tenant *tenantaccess.Connection, k *keyrin
 	}
 	sum := sha256.Sum256(block.Bytes) // Kubernetes derives a key's ID from its DER form.
 	oldKey := base64.RawURLEncoding.EncodeToString(sum[:])
-	c, err := kubernetes.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
-	if err != nil {
-		return err
-	}
 	var pending pendingObjects
 	selector := "type=" + string(corev1.SecretTypeServiceAccountToken)
-	err = tenantaccess.Each(ctx, c.CoreV1().Secrets("").List, metav1.ListOptions{FieldSelector: selector}, func(s *corev1.Secret) error {
+	secrets := tenant.Clientset().CoreV1().Secrets("")
+	err := tenantaccess.Each(ctx, secrets.List, metav1.ListOptions{FieldSelector: selector}, func(s *corev1.Secret) error {
 		if keyID(string(s.Data[corev1.ServiceAccountTokenKey])) == oldKey {
 			pending.add(s.Namespace + "/" + s.Name)
 		}

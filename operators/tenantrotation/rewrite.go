@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/discovery"
-	"k8s.io/client-go/metadata"
 
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -47,11 +46,7 @@ func rewritePage(ctx context.Context, tenant *tenantaccess.Connection, k *keyrin
 func rewriteObjects(
 	ctx context.Context, tenant *tenantaccess.Connection, resource schema.GroupVersionResource, p *keyring.Progress,
 ) error {
-	c, err := metadata.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
-	if err != nil {
-		return err
-	}
-	objects := c.Resource(resource)
+	objects := tenant.Metadata.Resource(resource)
 	page, err := tenantaccess.Page(ctx, objects.List, &metav1.ListOptions{Limit: pageSize, Continue: p.Continue})
 	if expired := (*apierrors.StatusError)(nil); apierrors.IsResourceExpired(err) && errors.As(err, &expired) {
 		// The list goes on at the newest revision. Whatever was written meanwhile has the new key already.

@@ -40,10 +40,9 @@ func newTenantAPI(c *tenantaccess.Connection) (*tenantAPI, error) {
 	if err != nil {
 		return nil, err
 	}
-	names, err := metadata.NewForConfigAndClient(c.Config, c.HTTPClient)
 	return &tenantAPI{
-		dynamic: objects, metadata: names, raw: kinds.RESTClient(), discovered: map[schema.GroupVersion][]metav1.APIResource{},
-	}, err
+		dynamic: objects, metadata: c.Metadata, raw: kinds.RESTClient(), discovered: map[schema.GroupVersion][]metav1.APIResource{},
+	}, nil
 }
 
 // nodes reads the table that kubectl prints, which is far smaller than the Nodes.

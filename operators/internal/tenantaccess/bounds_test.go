@@ -28,9 +28,12 @@ func openTo(t *testing.T, handler http.HandlerFunc) (*Connection, *kubernetes.Cl
 	t.Cleanup(server.Close)
 	trust := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "example.com", MinVersion: tls.VersionTLS12}
 	trust.RootCAs.AddCert(server.Certificate())
-	c := Open(&v1alpha1.TenantCluster{}, trust, WithDialer(func(ctx context.Context, network, _ string) (net.Conn, error) {
+	c, err := Open(&v1alpha1.TenantCluster{}, trust, WithDialer(func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, server.Listener.Addr().String())
 	}))
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(c.Close)
 	api, err := kubernetes.NewForConfigAndClient(c.Config, c.HTTPClient)
 	if err != nil {

@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/transport"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -64,22 +65,29 @@ func WithDialer(dial Dialer) Option {
 // Bulk allows for an operation that the tenant's admin cannot start, and that reads all objects of a resource.
 func Bulk(b *bounded) { b.factor = bulkFactor }
 
-// Connection reaches a tenant's API for ten minutes. Build clients from both Config and HTTPClient, as in
-// kubernetes.NewForConfigAndClient: Config alone has no credentials.
+// Connection reaches a tenant's API for ten minutes. Build further clients from both Config and HTTPClient: Config
+// alone has no credentials.
 type Connection struct {
 	Config     *rest.Config
 	HTTPClient *http.Client
+	Metadata   metadata.Interface
 	// CABundle has the CAs that clients of the tenant must trust, in PEM. There are two during a rotation.
 	CABundle []byte
 
 	transport *bounded
 }
 
+// Clientset builds the typed clients.
+func (c *Connection) Clientset() *kubernetes.Clientset {
+	api, _ := kubernetes.NewForConfigAndClient(c.Config, c.HTTPClient) // Open has built a client from the same arguments.
+	return api
+}
+
 // Close ends the idle network connections.
 func (c *Connection) Close() { c.transport.close() }
 
 // Open is Connect for a caller that has the credentials. It leaves CABundle empty.
-func Open(tc *v1alpha1.TenantCluster, trust *tls.Config, options ...Option) *Connection {
+func Open(tc *v1alpha1.TenantCluster, trust *tls.Config, options ...Option) (_ *Connection, err error) {
 	b := &bounded{factor: 1, next: &http.Transport{
 		TLSClientConfig: trust, ForceAttemptHTTP2: true, MaxResponseHeaderBytes: maxHeaderBytes,
 		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSHandshakeTimeout: dialTimeout, IdleConnTimeout: requestTimeout,
@@ -87,11 +95,8 @@ func Open(tc *v1alpha1.TenantCluster, trust *tls.Config, options ...Option) *Con
 	for _, option := range options {
 		option(b)
 	}
-	at := plan.ServiceEndpoint(tc)
-	return &Connection{
-		Config: &rest.Config{
-			Host: "https://" + net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), QPS: -1, WarningHandler: rest.NoWarnings{},
-		},
+	c := &Connection{
+		Config: &rest.Config{Host: "https://" + plan.ServiceEndpoint(tc).HostPort(), QPS: -1, WarningHandler: rest.NoWarnings{}},
 		HTTPClient: &http.Client{
 			Transport: transport.NewUserAgentRoundTripper("master-operator", b),
 			// A tenant's pods answer proxied requests, and must not send the operator elsewhere.
@@ -99,6 +104,8 @@ func Open(tc *v1alpha1.TenantCluster, trust *tls.Config, options ...Option) *Con
 		},
 		transport: b,
 	}
+	c.Metadata, err = metadata.NewForConfigAndClient(c.Config, c.HTTPClient)
+	return c, err
 }
 
 // Connect prepares a connection to the tenant's Service. It sends no request to the tenant.
@@ -128,9 +135,9 @@ func Connect(
 	if err != nil {
 		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(serving), ErrInvalid, err)
 	}
-	connection := Open(tc, trust, options...)
+	connection, err := Open(tc, trust, options...)
 	connection.CABundle = bundle
-	return connection, nil
+	return connection, err
 }
 
 func issue(signer *corev1.Secret, who Identity) (pki.Pair, error) {

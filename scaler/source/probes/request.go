@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// probeRequest is one step of a probe. A new one needs RBAC in operators/tenantcluster/prober.go.
+// probeRequest is one step of a probe. A new one needs RBAC in operators/tenantcluster/internal/tenantapi/rbac.go.
 type probeRequest struct {
 	name, method, path, body string
 	checkBody                func(io.Reader) error

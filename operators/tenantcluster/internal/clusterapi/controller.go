@@ -102,21 +102,47 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 // activeCluster returns nil if the Cluster is gone or paused, or does not name the tenant as its control plane. The
 // owner reference alone proves nothing, because a tenant's author can write it.
 func (r *Reconciler) activeCluster(ctx context.Context, tc *v1alpha1.TenantCluster) (*unstructured.Unstructured, error) {
-	cluster, name := &unstructured.Unstructured{}, Owner(tc).Name
-	cluster.SetGroupVersionKind(groupVersion.WithKind("Cluster"))
-	err := r.Direct.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: name}, cluster)
-	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
-		return nil, fmt.Errorf("reading Cluster %s: %w", name, err)
+	cluster, paused, err := readCluster(ctx, r.Direct, tc, groupVersion.String())
+	if err != nil {
+		return nil, err
 	}
 	ref, _, _ := unstructured.NestedStringMap(cluster.Object, "spec", "controlPlaneRef")
 	if ref["apiGroup"] != v1alpha1.GroupVersion.Group || ref["kind"] != "TenantCluster" || ref["name"] != tc.Name {
 		return nil, nil
 	}
-	paused, _, _ := unstructured.NestedBool(cluster.Object, "spec", "paused")
 	if paused || metav1.HasAnnotation(tc.ObjectMeta, PausedAnnotation) {
 		return nil, nil
 	}
 	return cluster, nil
+}
+
+// PauseCause returns why Cluster API has paused the tenant; "" if it has not.
+func PauseCause(ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCluster) (string, error) {
+	if _, paused := tc.Annotations[PausedAnnotation]; paused {
+		return "it has the annotation " + PausedAnnotation, nil
+	}
+	owner := Owner(tc)
+	if owner == nil {
+		return "", nil
+	}
+	if _, paused, err := readCluster(ctx, direct, tc, owner.APIVersion); !paused {
+		return "", err
+	}
+	return "Cluster " + owner.Name + " has spec.paused", nil
+}
+
+// readCluster reads the tenant's owner, which is empty if it or its CRD does not exist.
+func readCluster(
+	ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCluster, apiVersion string,
+) (cluster *unstructured.Unstructured, paused bool, _ error) {
+	cluster, name := &unstructured.Unstructured{}, Owner(tc).Name
+	cluster.SetGroupVersionKind(schema.FromAPIVersionAndKind(apiVersion, "Cluster"))
+	err := direct.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: name}, cluster)
+	if client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
+		return nil, false, fmt.Errorf("reading Cluster %s: %w", name, err)
+	}
+	paused, _, _ = unstructured.NestedBool(cluster.Object, "spec", "paused")
+	return cluster, paused, nil
 }
 
 // patch fails if the object has changed since it was read.

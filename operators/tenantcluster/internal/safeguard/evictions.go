@@ -68,11 +68,7 @@ func (c *check) inTenant(ctx context.Context, do func(context.Context, kubernete
 		return err
 	}
 	defer connection.Close()
-	api, err := kubernetes.NewForConfigAndClient(connection.Config, connection.HTTPClient)
-	if err != nil {
-		return err
-	}
-	return do(ctx, api)
+	return do(ctx, connection.Clientset())
 }
 
 func (c *check) pauseEvictions(ctx context.Context, api kubernetes.Interface) error {

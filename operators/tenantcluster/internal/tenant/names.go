@@ -16,6 +16,9 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 )
 
+// Finalizer blocks the deletion of a TenantCluster until its tenant has been cleaned up.
+const Finalizer = "metapilot.io/tenantcluster"
+
 // Folders inside the containers.
 const (
 	PKIFolder  = "/etc/metapilot/pki"  // one folder a Secret below it

@@ -1,0 +1,119 @@
+// Package metacluster has the reads and writes in the meta cluster that the parts of the tenant controller share.
+package metacluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	appsv1 "k8s.io/api/apps/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/apply"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// Owner is the controller's name: in field management, events and metrics.
+const Owner = "master-operator"
+
+// Client reads from the cache, unless Direct is used.
+type Client struct {
+	client.Client
+	Direct client.Reader
+	// History has the earlier results of ApplyAll. It may be nil.
+	History *apply.History
+	// Indexed is true if the cache has the indexes of package namespaces.
+	Indexed bool
+}
+
+// ListShared reads a namespace's objects from the cache without copying them. The caller must not modify them.
+func (c Client) ListShared(ctx context.Context, namespace string, lists ...client.ObjectList) error {
+	for _, list := range lists {
+		if err := c.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ActiveBackups lists the tenant's EtcdBackups. Those from a cache must not be modified.
+func ActiveBackups(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) ([]v1alpha1.EtcdBackup, error) {
+	var list v1alpha1.EtcdBackupList
+	if err := reader.List(ctx, &list, client.InNamespace(tc.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, fmt.Errorf("listing EtcdBackups: %w", err)
+	}
+	return plan.ActiveBackups(tc, list.Items), nil
+}
+
+// PatchLocked stores the changes from before to after. It fails with a conflict if the object has changed meanwhile.
+func (c Client) PatchLocked(ctx context.Context, before, after client.Object) error {
+	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
+	return c.Patch(ctx, after, patch, client.FieldOwner(Owner))
+}
+
+// Annotate sets one annotation of an object, if that exists.
+func (c Client) Annotate(ctx context.Context, object client.Object, key, value string) error {
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]string{key: value}}})
+	if err != nil {
+		return err
+	}
+	return client.IgnoreNotFound(c.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(Owner)))
+}
+
+// RequestSnapshot asks an EtcdBackup for a snapshot, if it exists.
+func (c Client) RequestSnapshot(ctx context.Context, namespace, name, request string) error {
+	backup := &v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+	if err := c.Annotate(ctx, backup, fluxmeta.ReconcileRequestAnnotation, request); err != nil {
+		return fmt.Errorf("requesting a snapshot from EtcdBackup %s: %w", name, err)
+	}
+	return nil
+}
+
+// ApplyAll goes on after an error, except with NetworkPolicies: the default deny comes last, and needs all the others.
+func (c Client) ApplyAll(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
+	applier := apply.Applier{Client: c.Client, Owner: Owner, History: c.History}
+	policyFailed := false
+	for _, o := range objects {
+		_, isPolicy := o.(*networkingv1.NetworkPolicy)
+		if isPolicy && policyFailed {
+			continue
+		}
+		did, err := applier.Apply(ctx, o.(client.Object))
+		policyFailed = policyFailed || isPolicy && err != nil
+		if did {
+			ctrl.LoggerFrom(ctx).Info("Applied object", "object", client.ObjectKeyFromObject(o.(client.Object)), "type", fmt.Sprintf("%T", o))
+		}
+		changed, problem = changed || did, errors.Join(problem, err)
+	}
+	return changed, problem
+}
+
+// Prune deletes those of the objects that exist.
+func (c Client) Prune(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
+	for _, o := range objects {
+		did, err := apply.Applier{Client: c.Client}.Remove(ctx, o.(client.Object))
+		changed, problem = changed || did, errors.Join(problem, err)
+	}
+	return changed, problem
+}
+
+// Scale sets the replicas of Deployments, and leaves their pod templates as they are.
+func (c Client) Scale(ctx context.Context, namespace string, deployments map[string]int32) (changed bool, problem error) {
+	for name, replicas := range deployments {
+		ctrl.LoggerFrom(ctx).Info("Scaling Deployment", "deployment", name, "replicas", replicas)
+		d := &appsv1.Deployment{}
+		d.Namespace, d.Name = namespace, name
+		patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
+		if err := c.Patch(ctx, d, patch, client.FieldOwner(Owner)); client.IgnoreNotFound(err) != nil {
+			problem = errors.Join(problem, fmt.Errorf("scaling Deployment %s to %d: %w", name, replicas, err))
+		}
+	}
+	return len(deployments) > 0, problem
+}

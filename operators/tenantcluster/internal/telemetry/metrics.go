@@ -1,0 +1,103 @@
+// Package telemetry exports the metrics of tenants.
+package telemetry
+
+import (
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/gauges"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// probed has what only some reconciles measure.
+var exported, probed gauges.Set
+
+var (
+	tenantReady = exported.Declare("metapilot_tenant_ready",
+		"1 if the tenant's control plane is serving, else 0. Unlike Ready, it stays 1 while a serving tenant is stalled. "+
+			"Absent while the tenant hibernates.")
+	tenantHibernated = exported.Declare("metapilot_tenant_hibernated",
+		"1 while the tenant's pods are stopped, or being stopped, by spec.hibernate; else absent.")
+	tenantStalled = exported.Declare("metapilot_tenant_stalled",
+		"1 if the tenant is Stalled and needs a user, else 0.")
+	tenantNotAfter = exported.Declare("metapilot_tenant_certificate_not_after_timestamp_seconds",
+		"Earliest expiry time of the tenant's leaf certificates, in Unix seconds.")
+	tenantDatabase = probed.Declare("metapilot_tenant_etcd_database_bytes",
+		"Database size of the tenant's largest etcd member, in bytes.")
+	tenantFeatureNotReady = exported.Declare("metapilot_tenant_feature_not_ready",
+		"1 while the tenant's condition AddonsReady, Exposed or EtcdGatewayReady is False, unless for lack of nodes.", "condition")
+	tenantOperation = exported.Declare("metapilot_tenant_operation_in_progress",
+		"1 while an upgrade that has left the queue, or a rotation, is unfinished; absent otherwise.", "operation")
+	canarySeconds = prometheus.NewHistogram(prometheus.HistogramOpts{
+		Name:    "metapilot_tenant_canary_seconds",
+		Help:    "Latency of successful canary probes (write, read and watch) through the tenants' Services, in seconds.",
+		Buckets: prometheus.ExponentialBuckets(0.005, 2, 11),
+	})
+)
+
+func init() { metrics.Registry.MustRegister(canarySeconds) }
+
+// Measure publishes the state of a tenant.
+func Measure(tc *v1alpha1.TenantCluster, f plan.Function) {
+	series := exported.For(tc)
+	defer series.Publish()
+	if tc.Asleep() {
+		series.Add(tenantHibernated, 1)
+	} else {
+		series.AddBool(tenantReady, plan.Serving(tc.Status.Conditions))
+	}
+	series.AddBool(tenantStalled, apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition))
+	if all := tc.Status.Certificates; len(all) > 0 {
+		first := slices.MinFunc(all, func(a, b v1alpha1.CertificateStatus) int { return a.NotAfter.Compare(b.NotAfter.Time) })
+		series.Add(tenantNotAfter, float64(first.NotAfter.Unix()))
+	}
+	if !tc.HibernationRequested() {
+		measureFeatures(series, &tc.Status)
+	}
+	if !f.Asked {
+		return
+	}
+	if f.Fault == "" {
+		canarySeconds.Observe(f.Took.Seconds())
+	}
+	probe := probed.For(tc)
+	probe.Add(tenantDatabase, float64(largest(f.Members)))
+	probe.Publish()
+}
+
+// measureFeatures adds series only while they are 1, so that a healthy fleet has none.
+func measureFeatures(series *gauges.Batch, status *v1alpha1.TenantClusterStatus) {
+	for _, condition := range []string{v1alpha1.AddonsReadyCondition, v1alpha1.ExposedCondition, v1alpha1.EtcdGatewayReadyCondition} {
+		c := apimeta.FindStatusCondition(status.Conditions, condition)
+		if c != nil && c.Status == metav1.ConditionFalse && c.Reason != "NoNodes" {
+			series.Add(tenantFeatureNotReady, 1, condition)
+		}
+	}
+	if upgrade := status.Upgrade; upgrade != nil && !slices.Contains([]v1alpha1.UpgradePhase{
+		v1alpha1.UpgradePreflight, v1alpha1.UpgradeQueued, v1alpha1.UpgradeCompleted, v1alpha1.UpgradeCanceled,
+	}, upgrade.Phase) {
+		series.Add(tenantOperation, 1, "upgrade")
+	}
+	if slices.ContainsFunc(status.Rotations, func(r v1alpha1.RotationStatus) bool { return r.Phase != v1alpha1.RotationCompleted }) {
+		series.Add(tenantOperation, 1, "rotation")
+	}
+}
+
+func largest(members []plan.Member) (size int64) {
+	for _, m := range members {
+		size = max(size, m.DBSize)
+	}
+	return size
+}
+
+// Forget removes the metrics of a deleted tenant.
+func Forget(key client.ObjectKey) {
+	exported.Forget(key)
+	probed.Forget(key)
+}
