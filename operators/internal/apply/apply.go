@@ -54,7 +54,7 @@ func (a Applier) compare(ctx context.Context, wanted client.Object) (map[string]
 	}
 	live, err := a.live(ctx, wanted)
 	accepted := a.History.last(want).accepted
-	if err != nil || live != nil && (includes(live, want.Object) || accepted != nil && includes(live, accepted)) {
+	if err != nil || live != nil && (Includes(live, want.Object) || accepted != nil && Includes(live, accepted)) {
 		return nil, nil, err
 	}
 	return live, want, nil
@@ -70,7 +70,7 @@ func (a Applier) write(ctx context.Context, live map[string]any, want *unstructu
 	case live == nil:
 	case apierrors.IsInvalid(err):
 		accepted, err = a.overwrite(ctx, live, want)
-	case err == nil && !includes(sent.Object, want.Object):
+	case err == nil && !Includes(sent.Object, want.Object):
 		accepted, err = a.overwrite(ctx, sent.Object, want)
 	}
 	if err == nil {

@@ -1,0 +1,132 @@
+// Package etcdclusters reads and writes a tenant's EtcdClusters, and the EtcdMigrations of its splits.
+package etcdclusters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// Client acts for one tenant.
+type Client struct {
+	Client client.Client // reads come from the cache
+	Direct client.Reader
+	Tenant *v1alpha1.TenantCluster
+}
+
+// Read returns an etcd's EtcdCluster and the pod template that it has deployed. Templates of an earlier release are kept,
+// so the next one depends on it.
+func (r Client) Read(ctx context.Context, resource v1alpha1.DedicatedResource) (plan.ObservedEtcd, error) {
+	names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
+	c, clusterErr := related.EtcdCluster(ctx, r.Client, r.Tenant, resource)
+	set, setErr := agentrun.Find[appsv1.StatefulSet](ctx, r.Client, client.ObjectKey{Namespace: names.Namespace, Name: names.Name})
+	seen := plan.ObservedEtcd{
+		Cluster: c, Found: set != nil || c != nil && c.Status.Identity != nil && c.Status.Identity.ID == names.ClusterToken(),
+	}
+	if d := etcdset.ReadDeployed(set); set != nil {
+		seen.Hash, seen.StatefulSet = d.Hash, plan.StatefulSet{
+			Version: set.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: d.StartDigest, Spec: d.Spec, History: d.History,
+		}
+	}
+	if !seen.Found && r.Tenant.DedicatedEtcdStatus(resource).Removing { // Its volumes may be left.
+		err := r.Client.Get(ctx, client.ObjectKey{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}, &corev1.ConfigMap{})
+		seen.Found, setErr = err == nil, errors.Join(setErr, client.IgnoreNotFound(err))
+	}
+	return seen, errors.Join(clusterErr, setErr)
+}
+
+// ReadDedicated returns nothing for a running tenant that has no dedicated etcd. It looks for volumes in an adopted
+// namespace, which may have come back without its workloads.
+func (r Client) ReadDedicated(ctx context.Context, hasAPIServers bool) (all map[v1alpha1.DedicatedResource]plan.ObservedEtcd, err error) {
+	if s := r.Tenant.Status; s.Initialization.ControlPlaneInitialized && len(s.DedicatedEtcds) == 0 {
+		return nil, nil
+	}
+	var claims corev1.PersistentVolumeClaimList
+	if !hasAPIServers && plan.IsAdopted(r.Tenant) {
+		err = r.Direct.List(ctx, &claims, client.InNamespace(plan.Namespace(r.Tenant)))
+	}
+	all = map[v1alpha1.DedicatedResource]plan.ObservedEtcd{}
+	for _, resource := range v1alpha1.DedicatedResources() {
+		seen, readErr := r.Read(ctx, resource)
+		seen.Found = seen.Found || slices.ContainsFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool {
+			return etcdnames.ForTenantPod("", strings.TrimPrefix(c.Name, etcdnames.DataVolume+"-")).Name == resource.Component()
+		})
+		all[resource], err = seen, errors.Join(err, readErr)
+	}
+	return all, err
+}
+
+var errOldCRD = errors.New("the API server has dropped spec.tenant.workloadDigest; upgrade the chart metapilot-crds")
+
+// Write changes only the digest of an existing EtcdCluster: the rest of the spec is the user's.
+func (r Client) Write(ctx context.Context, clusters ...*v1alpha1.EtcdCluster) (problem error) {
+	for _, c := range clusters {
+		if c == nil {
+			continue
+		}
+		var err error
+		digest := c.Spec.Tenant.WorkloadDigest
+		if c.UID == "" {
+			err = client.IgnoreAlreadyExists(r.Client.Create(ctx, c, client.FieldOwner(metacluster.Owner)))
+		} else {
+			patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"tenant":{"workloadDigest":%q}}}`, c.UID, digest)
+			err = client.IgnoreNotFound(r.Client.Patch(ctx, c, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(metacluster.Owner)))
+		}
+		if err == nil && c.Spec.Tenant.WorkloadDigest != digest {
+			err = errOldCRD
+		}
+		if err != nil {
+			problem = errors.Join(problem, fmt.Errorf("writing EtcdCluster %s: %w", c.Name, err))
+		}
+	}
+	return problem
+}
+
+// DeleteAll deletes the tenant's EtcdClusters, and names one that is still there.
+func (r Client) DeleteAll(ctx context.Context) (left string, problem error) {
+	for _, resource := range related.EtcdResources() {
+		cluster, err := related.EtcdCluster(ctx, r.Direct, r.Tenant, resource)
+		if cluster != nil && cluster.TenantName() == r.Tenant.Name {
+			if len(cluster.Finalizers) > 0 {
+				left = "EtcdCluster " + cluster.Name
+			}
+			err = agentrun.Delete(ctx, r.Client, cluster)
+		}
+		problem = errors.Join(problem, err)
+	}
+	return left, problem
+}
+
+// removeDedicatedEtcd deletes what is left once the EtcdCluster has deleted its members and volumes.
+func (r Client) removeDedicatedEtcd(ctx context.Context, resource v1alpha1.DedicatedResource) error {
+	names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
+	cluster, clusterErr := related.EtcdCluster(ctx, r.Direct, r.Tenant, resource)
+	m, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, r.Direct, r.key(resource.ClusterName(r.Tenant.Name)))
+	stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}}
+	if err = errors.Join(err, clusterErr, agentrun.Delete(ctx, r.Client, stored)); err != nil {
+		return err
+	}
+	if m != nil && m.Spec.Resource == string(resource) {
+		err = agentrun.Delete(ctx, r.Client, m)
+	}
+	if cluster != nil && cluster.TenantName() == r.Tenant.Name {
+		err = errors.Join(err, agentrun.Delete(ctx, r.Client, cluster))
+	}
+	return err
+}

@@ -1,0 +1,69 @@
+package etcdclusters
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// Gateways returns those that exist or that API servers use. Only a tenant with a keyring needs the digest of their CAs.
+func (r Client) Gateways(ctx context.Context, objects workload.Objects, hasKeyring bool) (all map[string]plan.ObservedEtcdGateway, err error) {
+	all = map[string]plan.ObservedEtcdGateway{}
+	for _, resource := range related.EtcdResources() {
+		names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
+		seen := etcdGatewayUse(plan.EtcdGatewayURL(names), objects.Template(plan.APIServer).Spec, objects.Pods)
+		seen.Deployed = len(objects.Template(plan.EtcdGatewayName(names)).Spec.Containers) > 0
+		if !seen.Deployed && !seen.InTemplate && len(seen.Pods) == 0 {
+			continue
+		}
+		if hasKeyring && err == nil {
+			seen.CADigest, err = r.etcdCADigest(ctx)
+		}
+		all[names.Name] = seen
+	}
+	return all, err
+}
+
+func etcdGatewayUse(url string, template corev1.PodSpec, pods []corev1.Pod) plan.ObservedEtcdGateway {
+	uses := func(pod corev1.PodSpec) bool {
+		return slices.ContainsFunc(workload.Container(&pod, plan.APIServer).Args, func(arg string) bool { return strings.Contains(arg, url) })
+	}
+	seen := plan.ObservedEtcdGateway{InTemplate: uses(template)}
+	for i := range pods {
+		switch pod := &pods[i]; {
+		case pod.Labels[v1alpha1.ComponentLabel] != plan.APIServer, pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
+		case uses(pod.Spec):
+			seen.Pods = append(seen.Pods, pod.Name)
+		default:
+			seen.DirectPods++
+		}
+	}
+	return seen
+}
+
+// etcdCADigest identifies the CAs that all of the tenant's gateways should have.
+func (r Client) etcdCADigest(ctx context.Context) (string, error) {
+	main := &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}}
+	main.Namespace, main.Name = r.Tenant.Namespace, r.Tenant.Name
+	var credentials etcdaccess.Credentials
+	target, err := etcdaccess.Resolve(ctx, r.Client, main)
+	if err == nil {
+		credentials, err = etcdaccess.LoadCredentials(ctx, r.Client, target, metacluster.Owner, time.Minute)
+	}
+	if etcdaccess.IsUnresolved(err) {
+		err = nil // The digest of no CA matches no gateway.
+	}
+	return etcdgatewayapi.CredentialsDigest(credentials.CA, nil), err
+}

@@ -1,0 +1,104 @@
+package etcdclusters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// WatchSplits follows the phases of migrations, which are named as their targets, and the routes of gateways.
+func WatchSplits(b *builder.Builder) *builder.Builder {
+	phaseChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		before, after := e.ObjectOld.(*v1alpha1.EtcdMigration), e.ObjectNew.(*v1alpha1.EtcdMigration)
+		return before.Status.Phase != after.Status.Phase || len(before.Finalizers) != len(after.Finalizers)
+	}}
+	routingChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		return !equality.Semantic.DeepEqual(routingOf(e.ObjectOld), routingOf(e.ObjectNew))
+	}}
+	tenants := handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster)
+	return b.Watches(&v1alpha1.EtcdMigration{}, tenants, builder.WithPredicates(phaseChanged)).
+		Watches(&v1alpha1.EtcdCluster{}, tenants, builder.WithPredicates(routingChanged))
+}
+
+func routingOf(o client.Object) (routing v1alpha1.EtcdGatewayStatus) {
+	if g := o.(*v1alpha1.EtcdCluster).Status.Gateway; g != nil {
+		routing.Backends, routing.Routes = g.Backends, g.Routes
+	}
+	return routing
+}
+
+// Migrations bypasses the cache while an etcd is not routed, because a missing EtcdMigration lets it be removed.
+func (r Client) Migrations(
+	ctx context.Context, records []v1alpha1.DedicatedEtcdStatus,
+) (map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration, error) {
+	all := map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{}
+	for _, s := range records {
+		reader := r.Direct
+		if s.Routed {
+			reader = r.Client
+		}
+		m, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, reader, r.key(s.Resource.ClusterName(r.Tenant.Name)))
+		if err != nil {
+			return nil, err
+		}
+		if m != nil && m.Spec.Resource == string(s.Resource) && m.Spec.Target.Name == m.Name && (!s.Routed || len(m.Finalizers) > 0) {
+			all[s.Resource] = m
+		}
+	}
+	return all, nil
+}
+
+func (r Client) key(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: r.Tenant.Namespace, Name: name}
+}
+
+// Targets reads the clusters to which whole etcds of the tenant were migrated.
+func (r Client) Targets(
+	ctx context.Context, main *v1alpha1.EtcdCluster, dedicated map[v1alpha1.DedicatedResource]plan.ObservedEtcd,
+) (map[string]*v1alpha1.EtcdCluster, error) {
+	all, names := map[string]*v1alpha1.EtcdCluster{}, []string{main.RoutedTo("")}
+	for _, etcd := range dedicated {
+		names = append(names, etcd.Cluster.RoutedTo(""))
+	}
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" }) {
+		target, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, r.key(name))
+		if err != nil {
+			return nil, err
+		}
+		if target != nil {
+			all[name] = target
+		}
+	}
+	return all, nil
+}
+
+// ActOnSplits reports whether it has changed a migration.
+func (r Client) ActOnSplits(ctx context.Context, steps plan.SplitSteps) (changed bool, problem error) {
+	if m := steps.Create; m != nil {
+		if err := r.Client.Create(ctx, m, client.FieldOwner(metacluster.Owner)); err != nil {
+			problem = fmt.Errorf("creating EtcdMigration %s: %w", m.Name, err)
+		}
+	}
+	for _, m := range steps.Update {
+		problem = errors.Join(problem, status.IgnoreConflict(r.Client.Update(ctx, m, client.FieldOwner(metacluster.Owner))))
+	}
+	for _, resource := range steps.Remove {
+		problem = errors.Join(problem, r.removeDedicatedEtcd(ctx, resource))
+	}
+	return len(steps.Update) > 0, problem
+}
