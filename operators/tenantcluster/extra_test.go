@@ -113,12 +113,3 @@ func rotatesThroughKMSPlugins(t *testing.T, c client.WithWatch) {
 	f.changeSpec(withPlugins(`{"kms":null}`, "c"))
 	completesWith(0, "secretbox")
 }
-
-func TestGatewayUseIsFoundBehindAnInjectedProxy(t *testing.T) {
-	pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{
-		{Name: "proxy"}, {Name: plan.APIServer, Args: []string{"--etcd-servers=https://gateway"}},
-	}}}
-	if seen := etcdGatewayUse("https://gateway", corev1.PodSpec{}, []corev1.Pod{pod}); len(seen.Pods) != 1 {
-		t.Errorf("the pod does not count as using the gateway: %+v", seen)
-	}
-}

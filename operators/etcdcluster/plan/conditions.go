@@ -27,7 +27,8 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 		s.Message += LastErrorPrefix + c.History.LastError
 	}
 	all := []metav1.Condition{c.ready(s), c.available(), c.membersHealthy()}
-	switch s = c.withWorkload(s); {
+	s = c.withWorkload(s)
+	switch {
 	case s.Stalled:
 		all = append(all, is(v1alpha1.StalledCondition, s.Reason, s.Message), isNot(v1alpha1.ReadyCondition, s.Reason, s.Message))
 	case s.isSet():

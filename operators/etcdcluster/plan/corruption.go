@@ -45,7 +45,8 @@ func (c *cluster) compareDigests() (agreeing, differing []member) {
 	hashed := c.filter(func(m member) bool { return !m.Learner && m.healthy && m.probe.Digest != "" })
 	counts, common := map[string]int{}, ""
 	for _, m := range hashed {
-		if counts[m.probe.Digest]++; counts[m.probe.Digest] > counts[common] {
+		counts[m.probe.Digest]++
+		if counts[m.probe.Digest] > counts[common] {
 			common = m.probe.Digest
 		}
 	}

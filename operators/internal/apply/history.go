@@ -95,7 +95,8 @@ func (h *History) now() time.Time {
 }
 
 func locate(u *unstructured.Unstructured) (namespace, key string) {
-	if namespace = u.GetNamespace(); u.GetKind() == "Namespace" {
+	namespace = u.GetNamespace()
+	if u.GetKind() == "Namespace" {
 		namespace = u.GetName()
 	}
 	return namespace, u.GetKind() + "/" + u.GetName()

@@ -197,7 +197,8 @@ func ToIssue(in Input) []Request {
 	generated := map[string]bool{}
 	var all []Request
 	for _, r := range Requests(in) {
-		if r.Why, r.Renewal = whyIssue(in, r); r.Why == "" && generated[r.Signer] {
+		r.Why, r.Renewal = whyIssue(in, r)
+		if r.Why == "" && generated[r.Signer] {
 			r.Why = "its CA " + r.Signer + " is new"
 		}
 		r.Renewal = r.Renewal || r.Beside

@@ -73,7 +73,8 @@ func Read(ctx context.Context, servers []kubernetes.Interface) (Activity, error)
 			return Activity{}, fmt.Errorf("scraping an API server: %w", err)
 		}
 		counters, err := userCounters(body)
-		if body.Close(); err != nil {
+		body.Close()
+		if err != nil {
 			return Activity{}, fmt.Errorf("scraping an API server: %w", err)
 		}
 		all = append(all, counters)

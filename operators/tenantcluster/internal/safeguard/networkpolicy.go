@@ -45,7 +45,8 @@ func (c *check) checkNetworkPolicy(ctx context.Context) error {
 		}
 		c.set(tenant.ConditionTrue(conditionType, "Enforced", "a connection that the NetworkPolicies deny was blocked"))
 	default:
-		if c.policyFailures++; c.policyFailures >= confirmations {
+		c.policyFailures++
+		if c.policyFailures >= confirmations {
 			c.policyDue = c.now.Add(unenforcedPeriod)
 			c.set(tenant.ConditionFalse(conditionType, "NotEnforced", "the master-operator can connect to etcd's peer port although a "+
 				"NetworkPolicy denies it, so the tenant is not isolated; enable NetworkPolicies in the meta cluster's network plugin, "+

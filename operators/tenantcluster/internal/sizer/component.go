@@ -94,7 +94,8 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 			c.replicas = 0 // A hibernated component lacks no pod.
 		}
 		var found bool
-		if c.stored, found = stored[c.name]; !found {
+		c.stored, found = stored[c.name]
+		if !found {
 			if c.stored, err = s.initialSize(ctx, ns.Name, c); err != nil {
 				return nil, err
 			}

@@ -39,7 +39,8 @@ func (s *Sizer) replace(
 	}
 	wait := disrupted[c.owner.GetUID()]
 	for _, pod := range c.toReplace(tc) {
-		if disrupted[c.owner.GetUID()] = true; wait && isRunning(pod, c.container) {
+		disrupted[c.owner.GetUID()] = true
+		if wait && isRunning(pod, c.container) {
 			continue
 		}
 		problem = errors.Join(problem, s.restart(ctx, c, pod, func() error {
