@@ -206,6 +206,9 @@ func (f *rotationFixture) startPod(name, component string, template corev1.PodTe
 	pod.Status.Conditions = []corev1.PodCondition{
 		{Type: corev1.PodReady, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(f.clock.Now())},
 	}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{
+		{Name: pod.Spec.Containers[0].Name, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+	}
 	f.must(f.c.Status().Update(f.t.Context(), pod))
 	f.pods[name] = started
 }
