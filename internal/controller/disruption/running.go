@@ -69,7 +69,7 @@ func (r descriptions) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdClus
 func (r descriptions) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
 	of := " of EtcdCluster " + ec.Name
 	members, rollingOut := ownerState(t, ec)
-	if rollingOut {
+	if rollingOut || ec.Status.RollingOut {
 		r[Rollout] = "the rollout" + of
 	}
 	if ec.Status.Hibernated {
@@ -87,11 +87,11 @@ func (r descriptions) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.E
 	}
 }
 
-// ownerState returns the number of members in the spec, or 0 if it is not known, and whether pods are being replaced.
+// ownerState returns the number of members in the spec, or 0 if it is not known, and whether a tenant has seen a rollout.
 func ownerState(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) (members int32, rollingOut bool) {
 	switch {
 	case ec.Spec.Managed != nil:
-		return ec.Spec.Managed.Members, ec.Status.RollingOut
+		return ec.Spec.Managed.Members, false
 	case ec.Spec.Tenant == nil || t == nil:
 		return 0, false
 	case ec.Spec.Tenant.Resource != "":
