@@ -24,7 +24,7 @@ func TestPodInBackOffIsReplacedOnceItsDependencyIsBack(t *testing.T) {
 				LastExit: Exit{Reason: "Error", Code: 1, StartedAt: o.Now.Add(-time.Minute)}},
 		}
 		tc.change(&o.Pods[0], &o.Pods[1])
-		if got := backedOffPods(o); len(got) != tc.want || len(got) > 0 && got[0].GetName() != "controller" {
+		if got := controlPlaneOf(o).BackedOffPods(); len(got) != tc.want || len(got) > 0 && got[0].GetName() != "controller" {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

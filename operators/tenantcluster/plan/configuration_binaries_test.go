@@ -29,6 +29,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -172,11 +173,11 @@ func (h *loopbackHost) localValue(t *testing.T, component string, c corev1.Conta
 	var content []byte
 	switch i := slices.IndexFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == value }); {
 	case i >= 0:
-		content = config.FilesCopy(configOf(h.w.o, component)).Data[c.VolumeMounts[i].SubPath]
+		content = config.FilesCopy(renderOf(h.w.o, Config{}).Configuration(component)).Data[c.VolumeMounts[i].SubPath]
 	case strings.HasPrefix(value, tenant.ConfFolder):
 		content = []byte(strings.NewReplacer(tenant.APIURL(h.w.o.Tenant), "https://"+h.addresses[APIServer],
 			tenant.PKIFolder+"/x/ca.crt", h.root+"/tls.crt", tenant.PKIFolder+"/x", h.root,
-		).Replace(kubeconfig(h.w.o.Tenant, component, "x").Data["kubeconfig"]))
+		).Replace(render.Kubeconfig(h.w.o.Tenant, component, "x", tenant.APIURL(h.w.o.Tenant)).Data["kubeconfig"]))
 	case strings.HasPrefix(value, tenant.PKIFolder) && strings.HasSuffix(value, ".crt"):
 		return h.root + "/tls.crt"
 	case strings.HasPrefix(value, tenant.PKIFolder):

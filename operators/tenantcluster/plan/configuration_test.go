@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -200,7 +201,7 @@ func TestUnknownInputThatMayWorkIsAccepted(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.o.Configuration.Pods = []ConfiguredPod{{Component: APIServer, Ready: true, Args: []string{test.running}}}
-		if wrong := configurationFault(w.o, APIServer); wrong != (tenant.Fault{}) || len(w.o.Tenant.Spec.APIServer.ExtraArgs) != 1 {
+		if wrong := renderOf(w.o, Config{}).ConfigurationFault(APIServer); wrong != (tenant.Fault{}) || len(w.o.Tenant.Spec.APIServer.ExtraArgs) != 1 {
 			t.Errorf("%s: %v", name, wrong)
 		}
 	}
@@ -210,14 +211,14 @@ func TestChangedFileGetsANewCopy(t *testing.T) {
 	w := configuredWorld(t, "{}")
 	w.configure(t, "audit: {policy: {configMap: {name: c, key: k}}}")
 	w.provideFile(goodAuditPolicy)
-	first, before := config.FilesCopy(configOf(w.o, APIServer)).Name, hashes(t, w)
+	first, before := config.FilesCopy(renderOf(w.o, Config{}).Configuration(APIServer)).Name, hashes(t, w)
 	w.o.Configuration.Copies = []FileCopy{{Name: first, Component: APIServer}}
 	has := func(objects []metav1.Object, name string) bool {
 		return slices.ContainsFunc(objects, func(o metav1.Object) bool { return o.GetName() == name })
 	}
 
 	w.provideFile(goodAuditPolicy + "\n")
-	second := config.FilesCopy(configOf(w.o, APIServer)).Name
+	second := config.FilesCopy(renderOf(w.o, Config{}).Configuration(APIServer)).Name
 	for component, hash := range hashes(t, w) {
 		if changed := hash != before[component]; changed != (component == APIServer) {
 			t.Errorf("the template of %s changed: %t", component, changed)
@@ -265,7 +266,7 @@ func TestIssuerChangesInTwoRollouts(t *testing.T) {
 
 func TestReleasedTenantWithoutNodeRestrictionIsReported(t *testing.T) {
 	w := configuredWorld(t, withArgs(APIServer, "enable-admission-plugins=AlwaysPullImages", "external-hostname=$(X)"))
-	released, err := templateAt(w.o, w.c.at(revisionInitial), APIServer, revisionInitial)
+	released, err := renderOf(w.o, w.c).TemplateAt(APIServer, render.RevisionInitial)
 	if err != nil {
 		t.Fatal(err)
 	}

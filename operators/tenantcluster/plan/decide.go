@@ -2,27 +2,32 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/extra"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finalbackup"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/gatewayrules"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rollout"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
-)
-
-// How often a tenant is reconciled when nothing happens, in each state.
-const (
-	probePeriod    = 30 * time.Second // it serves, but is not at rest
-	startPeriod    = time.Second      // it is starting, and its own API sends no event
-	repairPeriod   = 5 * time.Second  // it has served, and does not now
-	diagnosePeriod = 10 * time.Second // it has no running component to probe
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // DecideTenant returns what to do for a tenant that Locate has placed in its namespace.
@@ -30,74 +35,187 @@ func DecideTenant(o Observed, c Config) Plan {
 	o.source = etcdset.SourceDigest(o.Tenant)
 	o = effective(o, c)
 	o.Credentials = credential.WithoutChanged(credentialsOf(o))
-	keys := credentialsOf(o)
-	p := Plan{Namespace: Namespace(o.Tenant), Issue: credential.ToIssue(keys), Endpoint: keys.Endpoint, Record: credential.NextRecord(keys, identityOf(o))}
+	t, in, health := o.Tenant, rolloutOf(o, c), healthOf(o)
+	keys, extras := in.Keys, extra.Input{Input: in.Input, Seen: o.Extra}
+	p := Plan{Namespace: Namespace(t), Issue: credential.ToIssue(keys), Endpoint: keys.Endpoint}
+	p.Record = credential.NextRecord(keys, identityOf(keys, in.MainEtcd()))
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
-		p.Status, p.Recheck = status(o, p, terminatingFault(o)), repairPeriod
+		p.Status, p.Recheck = status(o, p, terminatingFault(in.MainEtcd())), tenant.RepairPeriod
 		return p
 	}
 	if !rotation.HasUnmergedKeys(keys, o.Rotation.Copies) { // Otherwise a bundle may have the only copy of a key.
 		p.WriteBundle, p.DiscardRestored = keys.Initialized && credential.Complete(keys), credential.RestoredIsSpent(keys)
 	}
-	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, restartForRoles(o)
-	invalid := planWorkloads(o, c, &p)
+	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, health.RestartForRoles()
+	invalid := planWorkloads(o, in, &p)
 	lost, refused, stalled := etcdFaults(o, p)
-	var routes tenant.Fault
-	p.Workers, routes = expose.PlanRoutes(exposureOf(o))
-	rules := deliverAPIGatewayRules(o, &p)
-	blocked, split := planOperations(o, c, &p)
+	var routes, rules tenant.Fault
+	p.Workers, routes = expose.PlanRoutes(in.Exposure)
+	p.APIGateway, rules = gatewayrules.Deliver(t, o.APIGateway.Pods)
+	blocked, failedSplit := planOperations(o, c, &p)
+	found := health.Fault()
 	// The first fault is reported, so causes come before their effects.
 	p.Status = status(o, p, cmp.Or(
-		finalBackupFault(o), credential.Fault(keys), lost, namespaceConflict(o), invalid, datastore.SetFault(o.Tenant), split,
-		firstConfigurationFault(o), routes, rules, blocked, refused, stalled,
-		kmsFault(o), extraStartFault(o, true), blockedLeasesFirst(controlPlaneStartFault(o), findingFault(o)), sizing.Fault(o.Sizing),
-		findingFault(o), firstExtraFault(o), extraStartFault(o, false), o.schedule.fault))
-	p.Recheck = scheduleRecheck(o, cmp.Or(hibernatedRecheck(o, p), recheck(o, p)))
+		finalbackup.Fault(t, o.Backups, o.Now), credential.Fault(keys), lost, namespaceConflict(t, o.OtherNamespaces), invalid,
+		datastore.SetFault(t), failedSplit, in.FirstFault(o.requested.Spec.Version), routes, rules, blocked, refused, stalled,
+		extras.KMSFault(), extras.ContainerFault(true), blockedLeasesFirst(in.FirstStartFault(), found), sizing.Fault(o.Sizing),
+		found, extras.FirstSpecFault(), extras.ContainerFault(false), o.schedule.Fault))
+	renewal := credential.NextRenewal(keys)
+	p.Recheck = in.Hibernation.Recheck(p.Status, renewal, recheck(o, p, renewal))
 	return p
 }
 
-// effective returns the observation with the tenant as it is to run now, which may differ from its spec. Each step
-// copies the tenant, and the comments name what it needs from earlier ones.
+// Unplaced is the plan for a tenant whose Location is stalled. It creates only the EtcdCluster, which an EtcdRestore
+// refers to. Only Now, Tenant, EtcdCluster and Backups have to be observed.
+func Unplaced(o Observed, l Location) Plan {
+	p := Plan{Recheck: tenant.DiagnosePeriod}
+	if o.EtcdCluster == nil {
+		p.EtcdCluster = mainEtcd(o).Request("")
+	}
+	p.Status = status(o, p, cmp.Or(finalbackup.Fault(o.Tenant, o.Backups, o.Now), locate.StallOf(l)))
+	p.Status.Namespace, p.Status.Identity = l.Namespace, o.Tenant.Status.Identity
+	return p
+}
+
+// UpgradeNeeds returns what the caller must observe next, which is nothing for a tenant in steady state.
+func UpgradeNeeds(o Observed, c Config) (needs UpgradeRequirements) {
+	if u := o.Tenant.Status.Upgrade; !upgrade.MayCheck(o.Tenant, o.Upgrade) {
+		return UpgradeRequirements{Backups: u.Pending() && u.Phase == v1alpha1.UpgradeBackup}
+	}
+	return upgradeOf(effective(o, c), c).CheckNeeds()
+}
+
+// SurgePodFinding describes why admission rejects the surge pod.
+func SurgePodFinding(refusal string) v1alpha1.UpgradeBlocker {
+	return v1alpha1.UpgradeBlocker{
+		Name:    v1alpha1.CheckSurgePod,
+		Message: "admission rejects an additional API server: " + refusal + "; " + podstate.AdmissionRemedy(refusal),
+	}
+}
+
+// effective returns the observation with a copy of the tenant as it is to run now, which may differ from its spec.
 func effective(o Observed, c Config) Observed {
-	o = WithDedicatedEtcds(withEtcdVersion(withScheduledHibernation(o), c))
-	o = adjustForSplits(o)          // the set of dedicated etcds
-	o = withPermittedHibernation(o) // that set, without those that are being removed
-	return withPermittedVersions(o) // the spec before any version is held back
+	o.Tenant, o.schedule = hibernation.ApplySchedule(*o.Tenant, o.Now)
+	o = WithDedicatedEtcds(withEtcdVersion(o, c))
+	t := o.Tenant
+	// The etcds that are being removed are hidden from the rest of the decision.
+	t.Status.DedicatedEtcds, o.removing = splitsOf(o).Advance()
+	// A tenant stays asleep until its turn in the start queue, and awake while its data is moved.
+	if t.Status.Hibernation != nil {
+		t.Spec.Hibernate = t.Spec.Hibernate || o.StartQueue.Position > 0
+	} else if t.Spec.Hibernate {
+		o.hibernationWait = running(o).Wait(disruption.Hibernation)
+		t.Spec.Hibernate = o.hibernationWait == ""
+	}
+	// Versions are held back last, so that the requested tenant differs in nothing else.
+	o.requested = t
+	permitted := upgradeOf(o, c).Permitted()
+	o.Tenant, o.controllersVersion, o.latestTemplates = permitted.Tenant, permitted.ControllersVersion, permitted.Latest
+	return o
+}
+
+// withEtcdVersion fills in spec.etcd.version on a copy of the tenant. A tenant that has an etcd keeps its version, so
+// no default ever upgrades or downgrades one.
+func withEtcdVersion(o Observed, c Config) Observed {
+	if o.Tenant.Spec.Etcd.Version == "" {
+		t := *o.Tenant
+		t.Spec.Etcd.Version = cmp.Or(o.Etcd.Version, t.Status.Etcd.Version, render.InitialEtcdVersion(&t, c.Images))
+		o.Tenant = &t
+	}
+	return o
 }
 
 // planWorkloads adds the objects and their replicas. It skips components whose spec is invalid, and returns the first fault.
-func planWorkloads(o Observed, c Config, p *Plan) (invalid tenant.Fault) {
-	p.Objects = []metav1.Object{namespace(o.Tenant, c), withNodePortAllocation(o.Tenant, expose.APIService(o.Tenant))}
+func planWorkloads(o Observed, in rollout.Input, p *Plan) (invalid tenant.Fault) {
+	p.Objects = []metav1.Object{render.Namespace(o.Tenant, in.Config), expose.APIService(o.Tenant)}
 	p.etcds = map[v1alpha1.DedicatedResource]etcdset.Spec{}
-	wanted, unwanted := supportingObjects(o, c)
-	p.Unwanted = slices.Concat(unwanted, unwantedPullSecrets(o, c), backedOffPods(o))
-	if canRender(o, c) {
+	wanted, unwanted := supportingObjects(o, in.Input)
+	if in.CanRender {
 		var shared []metav1.Object
-		shared, invalid = sharedObjects(o, c)
+		shared, invalid = in.SharedObjects(o.PullSecrets)
 		p.Objects = slices.Concat(p.Objects, shared, wanted)
 	}
-	invalid = cmp.Or(invalid, planEtcds(o, c, p), planDeployments(o, c, p))
-	planExtraWorkloads(o, c, p)
-	p.Hibernation.planned = true
-	switch {
-	case shouldSleep(o):
-		planSleep(o, p)
-	case isWaking(o):
-		planWake(o, p)
-	default:
-		planHeldReplicas(o, p)
-		protectAPIServer(o, c, p)
-	}
-	return invalid
+	invalidEtcd := planEtcds(o, in, p)
+	steps, invalidDeployment := in.Plan()
+	p.Objects = append(p.Objects, steps.Objects...)
+	p.Unwanted = slices.Concat(unwanted, in.UnwantedPullSecrets(o.UnusedPullSecrets), in.BackedOffPods(), steps.Unwanted)
+	p.Configuration.Scale, p.Hibernation, p.pending = steps.Scale, steps.Hibernation, in.Pending(p.Objects, p.etcds)
+	return cmp.Or(invalid, invalidEtcd, invalidDeployment)
 }
 
-func terminatingFault(o Observed) tenant.Fault {
+// supportingObjects are applied before the workloads, or deleted. The default deny comes after all other policies.
+func supportingObjects(o Observed, in render.Input) (wanted, unwanted []metav1.Object) {
+	add := func(more, fewer []metav1.Object) {
+		wanted, unwanted = slices.Concat(wanted, more), slices.Concat(unwanted, fewer)
+	}
+	add(netpol.BackendObjects(policiesOf(o)))
+	add(in.FilesObjects())
+	add(rotation.Objects(rotationsOf(o)))
+	add(in.TunnelObjects())
+	add(gatewayrules.Objects(o.Tenant, o.APIGateway.Pods))
+	add(extra.Input{Input: in, Seen: o.Extra}.Objects())
+	add(netpol.Objects(policiesOf(o)))
+	add(render.QuotaObjects(o.Tenant, in.Config))
+	return wanted, unwanted
+}
+
+// planOperations advances rotations, the upgrade and splits. One that starts now is added to what is running, so a
+// single change of the spec starts only the first of those that exclude each other.
+func planOperations(o Observed, c Config, p *Plan) (blocked, failedSplit tenant.Fault) {
+	p.Rotation = rotation.Advance(rotationsOf(o))
+	r := withRotations(running(o), p.Rotation.Keyring)
+	u := upgradeOf(o, c).Decide(r, p.pending)
+	p.Upgrade = UpgradeSteps{CheckPods: u.CheckPods, RequestSnapshot: u.Backups, SnapshotRequest: u.Request, decided: &u}
+	p.Unwanted = append(p.Unwanted, u.Unwanted...)
+	if u.Status.InProgress() {
+		r = r.With(disruption.Upgrade, "the tenant's upgrade")
+	}
+	for _, record := range o.removing {
+		planRemoval(o, record, p)
+	}
+	s := splitsOf(o).Plan(r, o.removing)
+	p.Split.Create, p.Split.Update, p.Split.wait = s.Create, s.Update, s.Wait
+	p.Split.records = append(p.Split.records, s.Added...)
+	return u.Stall, s.Fault
+}
+
+// planRemoval has the EtcdCluster delete its members and volumes first. The record stays while anything is left.
+func planRemoval(o Observed, record v1alpha1.DedicatedEtcdStatus, p *Plan) {
+	e := etcdOf(o, record.Resource)
+	hasObjects := e.Own() != nil || e.Cluster == nil && o.DedicatedEtcd.Clusters[e.Resource].Found
+	if !hasObjects && o.Split.Migrations[e.Resource] == nil {
+		return
+	}
+	p.Split.records = append(p.Split.records, record)
+	if hasObjects && e.Workload().Reason != etcdset.DeletedReason {
+		s := e.Spec()
+		s.Delete = true
+		p.request(o, e, s)
+	} else {
+		p.Split.Remove = append(p.Split.Remove, e.Resource)
+	}
+}
+
+func terminatingFault(main datastore.Etcd) tenant.Fault {
 	next := "the tenant will be recreated once it is gone"
-	if mainEtcd(o).Initialized() {
+	if main.Initialized() {
 		next = "the tenant's data and CAs are deleted with it, and have to be restored from a backup"
 	}
-	return tenant.Stall("NamespaceTerminating", "namespace "+Namespace(o.Tenant)+" is being deleted; "+next)
+	return tenant.Stall("NamespaceTerminating", "namespace "+Namespace(main.Tenant)+" is being deleted; "+next)
+}
+
+// namespaceConflict reports a namespace that may hold the tenant's real data, such as one that was restored after a
+// TenantCluster from Git had started as a new tenant.
+func namespaceConflict(t *v1alpha1.TenantCluster, others []string) tenant.Fault {
+	if len(others) == 0 {
+		return tenant.Fault{}
+	}
+	return tenant.Stall(v1alpha1.NamespaceConflictReason, fmt.Sprintf(
+		"the tenant runs in namespace %s, but %s is also labeled as its own and may hold its data; to keep the present data, "+
+			"remove the label %s from the other namespace; to adopt that one and discard the present data, delete this TenantCluster "+
+			"with its namespace and create it again",
+		Namespace(t), strings.Join(slices.Sorted(slices.Values(others)), ", "), v1alpha1.TenantLabel))
 }
 
 // blockedLeasesFirst prefers the cause to its effect: a leader that loses its Lease exits.
@@ -110,19 +228,21 @@ func blockedLeasesFirst(start, found tenant.Fault) tenant.Fault {
 
 // recheck polls for what no watch reports: the tenant's own API, events, pull secrets and the end of a grace period.
 // For a tenant at rest it is the next renewal, and the prober does the polling.
-func recheck(o Observed, p Plan) time.Duration {
+func recheck(o Observed, p Plan, renewal time.Duration) time.Duration {
+	health := healthOf(o)
 	waits := []time.Duration{
-		credential.NextRenewal(credentialsOf(o)), rotation.Recheck(credentialsOf(o)), apiGatewayRecheck(o), upgradeRecheck(o, p),
-		wakeRecheck(o, p), findingsRecheck(o, p),
+		renewal, rotation.Recheck(credentialsOf(o)), gatewayrules.Recheck(o.Tenant, o.APIGateway.Pods),
+		upgrade.Recheck(o.Tenant, p.Status.Upgrade), health.Recheck(p.Status.Conditions),
 	}
-	if next := nextProbe(p.Status); (o.Function.Asked || readyPods(o, Etcd) > 0) && (next < probePeriod || !atRest(o, p)) {
+	next := nextProbe(p.Status)
+	if (health.Asked || health.ReadyPods(Etcd) > 0) && (next < tenant.ProbePeriod || !atRest(o, p)) {
 		waits = append(waits, next)
 	}
 	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {
-		waits = append(waits, diagnosePeriod)
+		waits = append(waits, tenant.DiagnosePeriod)
 	}
 	if q := o.StartQueue; len(p.Split.records) > 0 || q.Position > 0 && q.Position <= q.Slots {
-		waits = append(waits, startPeriod)
+		waits = append(waits, tenant.StartPeriod)
 	}
 	return slices.Min(slices.DeleteFunc(waits, func(d time.Duration) bool { return d == 0 }))
 }
@@ -130,10 +250,28 @@ func recheck(o Observed, p Plan) time.Duration {
 func nextProbe(s v1alpha1.TenantClusterStatus) time.Duration {
 	switch {
 	case !s.Initialization.ControlPlaneInitialized:
-		return startPeriod
+		return tenant.StartPeriod
 	case !Serving(s.Conditions), !tenant.IsTrue(s.Conditions, v1alpha1.EtcdClusterHealthyCondition),
 		tenant.IsTrue(s.Conditions, v1alpha1.RollingOutCondition):
-		return repairPeriod
+		return tenant.RepairPeriod
 	}
-	return probePeriod
+	return tenant.ProbePeriod
+}
+
+// atRest reports whether a serving tenant needs no decision until one of its inputs changes, a certificate is due, or
+// its schedule says so. Every other rule that depends on the time belongs to a state that is excluded here.
+func atRest(o Observed, p Plan) bool {
+	is := func(condition string) bool { return tenant.IsTrue(p.Status.Conditions, condition) }
+	healthy := is(v1alpha1.ReadyCondition) && is(v1alpha1.SizeAppliedCondition) &&
+		!slices.ContainsFunc([]string{v1alpha1.ReconcilingCondition, v1alpha1.StalledCondition, v1alpha1.RollingOutCondition}, is)
+	// A check leaves the members to the EtcdCluster's controller.
+	membersWatched := tenant.IsTrue(mainEtcd(o).Status().Conditions, v1alpha1.ReadyCondition)
+	podsSettled := len(o.Preflights)+len(o.Upgrade.CheckPods) == 0 && controlPlaneOf(o).Settled()
+	return healthy && membersWatched && podsSettled && !hasOperation(o, p) && o.Workers.RoutesUnavailable == ""
+}
+
+func hasOperation(o Observed, p Plan) bool {
+	rotating := slices.ContainsFunc(p.Status.Rotations, func(r v1alpha1.RotationStatus) bool { return r.Phase != v1alpha1.RotationCompleted })
+	return rotating || p.Status.Upgrade.Pending() || len(o.Split.Migrations) > 0 ||
+		p.Status.Hibernation != nil || o.hibernationWait != ""
 }

@@ -87,7 +87,7 @@ func TestDedicatedEtcdRefersToNothingOfTheMainOne(t *testing.T) {
 	if found := regexp.MustCompile(`.{40}(:"etcd"|\.etcd\.|etcd-bootstrap|etcd-join)`).Find(raw); found != nil {
 		t.Errorf("the StatefulSet has %s", found)
 	}
-	if _, routed := ours(w.o, APIServer)[datastore.OverridesFlag]; routed || p.DedicatedEtcd.Clusters[0].Bootstrap == nil {
+	if _, routed := flagsOf(w.o, APIServer)[datastore.OverridesFlag]; routed || p.DedicatedEtcd.Clusters[0].Bootstrap == nil {
 		t.Errorf("an etcd that is added must bootstrap, and not be routed yet: %+v", p.DedicatedEtcd)
 	}
 }
@@ -151,7 +151,7 @@ func TestHibernationOrder(t *testing.T) {
 	step(v1alpha1.PhaseHibernated, false, nil)
 	deleted := *w.o.Tenant
 	deleted.DeletionTimestamp, deleted.Spec.DeletionPolicy = &metav1.Time{Time: start}, v1alpha1.DeletionPolicyBackupAndDelete
-	if o := (Observed{Tenant: &deleted}); shouldStopEtcd(o) || !shouldSleep(o) {
+	if o := (Observed{Tenant: &deleted}); hibernationOf(o).ShouldStopEtcd() || !hibernationOf(o).ShouldSleep() {
 		t.Error("a final backup needs etcd, and nothing else")
 	}
 

@@ -9,7 +9,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rollout"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -53,7 +55,7 @@ func etcdOf(o Observed, resource v1alpha1.DedicatedResource) datastore.Etcd {
 
 func clientsOf(o Observed, resource v1alpha1.DedicatedResource) datastore.Clients {
 	api, deployed := o.Deployments[APIServer]
-	c := datastore.Clients{Deployed: deployed, Settled: api.rolled(), InTemplate: api.EtcdServers}
+	c := datastore.Clients{Deployed: deployed, Settled: controlplane.IsRolled(api), InTemplate: api.EtcdServers}
 	for _, pod := range o.Pods {
 		if pod.Component == APIServer && !pod.Finished {
 			c.Settled, c.InPods = c.Settled && pod.Hash == api.Hash, max(c.InPods, pod.EtcdServers)
@@ -78,16 +80,6 @@ func allEtcds(o Observed) []datastore.Etcd {
 	}
 	return all
 }
-
-// etcdComponent returns false for a component that is no etcd.
-func etcdComponent(o Observed, component string) (datastore.Etcd, bool) {
-	if resource, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
-		return etcdOf(o, resource), true
-	}
-	return datastore.Etcd{}, false
-}
-
-func restoreLock(o Observed) *v1alpha1.EtcdLock { return mainEtcd(o).Serving().Lock }
 
 // CountEtcdServers returns the number of members in the --etcd-servers of an API server's pod; 0 for other pods.
 func CountEtcdServers(spec corev1.PodSpec) int32 {
@@ -142,18 +134,18 @@ func EtcdClusterNames(t *v1alpha1.TenantCluster) (all []string) {
 }
 
 // planEtcds asks each EtcdCluster for its Spec. It returns why the main etcd cannot get the template of the tenant's spec.
-func planEtcds(o Observed, c Config, p *Plan) tenant.Fault {
-	main, invalid := desiredTemplate(o, c, Etcd)
+func planEtcds(o Observed, in rollout.Input, p *Plan) tenant.Fault {
+	main, invalid := in.DesiredTemplate(Etcd)
 	ca, peerCA := o.Credentials[EtcdClientCA].NotBefore, o.Credentials[EtcdPeerCA].NotBefore
 	if peerCA.After(ca) {
 		ca = peerCA
 	}
 	for _, e := range allEtcds(o) {
 		s := e.Spec()
-		s.Template, s.CAsCreated, s.Stop = main, ca.UTC(), shouldStopEtcd(o)
-		s.GuardSingle = c.GuardSinglePods && e.Clients.Deployed
+		s.Template, s.CAsCreated, s.Stop = main, ca.UTC(), in.Hibernation.ShouldStopEtcd()
+		s.GuardSingle = in.Config.GuardSinglePods && e.Clients.Deployed
 		if e.Resource != "" {
-			s.Template = dedicatedTemplate(o, c, e, p.etcds[""])
+			s.Template = dedicatedTemplate(o, in, e, p.etcds[""])
 		}
 		p.request(o, e, s)
 	}
@@ -162,8 +154,8 @@ func planEtcds(o Observed, c Config, p *Plan) tenant.Fault {
 
 // dedicatedTemplate returns nil if the deployed template is to stay. The main etcd tries a new image or new flags in its
 // preflight, and then runs them first. An etcd that is down waits only for the preflight.
-func dedicatedTemplate(o Observed, c Config, e datastore.Etcd, main etcdset.Spec) *corev1.PodTemplateSpec {
-	pods, _ := desiredTemplate(o, c, e.Name())
+func dedicatedTemplate(o Observed, in rollout.Input, e datastore.Etcd, main etcdset.Spec) *corev1.PodTemplateSpec {
+	pods, _ := in.DesiredTemplate(e.Name())
 	if pods == nil || e.Deployed.Spec == nil || e.Deployed.StartDigest == StartDigest(pods.Spec) {
 		return pods
 	}
@@ -172,7 +164,7 @@ func dedicatedTemplate(o Observed, c Config, e datastore.Etcd, main etcdset.Spec
 		wanted := StartDigest(main.Template.Spec)
 		accepted, proven = o.Etcd.StartDigest == wanted, good != nil && StartDigest(good.Spec) == wanted
 	}
-	if proven || accepted && readyPods(o, e.Name()) == 0 {
+	if proven || accepted && in.ReadyPods(e.Name()) == 0 {
 		return pods
 	}
 	return nil
@@ -195,7 +187,7 @@ func etcdFaults(o Observed, p Plan) (lost, refused, other tenant.Fault) {
 		lost, other = cmp.Or(lost, named(e.DataLoss())), cmp.Or(other, named(e.ClusterFault()))
 		refused = cmp.Or(refused, e.WorkloadFault(p.etcds[e.Resource], o.Preflights, o.Now))
 		if e.Resource != "" && e.Serving().Lock == nil {
-			other = cmp.Or(other, named(startFault(o, e.Name())))
+			other = cmp.Or(other, named(controlPlaneOf(o).StartFault(e.Name())))
 		}
 	}
 	return lost, refused, other

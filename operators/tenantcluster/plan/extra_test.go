@@ -16,7 +16,7 @@ func TestExtraComponentStopsBeforeTheAPIServerAndStartsAfterIt(t *testing.T) {
 	w := encryptingWorld("key")
 	w.o.Tenant.Spec.ExtraComponents, w.o.Tenant.Spec.Hibernate = []v1alpha1.ExtraComponent{{Name: "ccm", Image: "ccm:1"}}, true
 	stopped, running := Deployment{Current: true}, w.o.Deployments[APIServer]
-	w.o.Pods = append(activePods(w.o, Etcd), activePods(w.o, APIServer)...)
+	w.o.Pods = append(controlPlaneOf(w.o).ActivePods(Etcd), controlPlaneOf(w.o).ActivePods(APIServer)...)
 	w.o.Deployments[ControllerManager], w.o.Deployments[Scheduler], w.o.Deployments[name] = stopped, stopped, running
 	for _, next := range []string{name, APIServer} {
 		p := Decide(w.o, w.c)

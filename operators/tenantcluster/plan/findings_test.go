@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -112,7 +113,7 @@ func TestAPIServersRestartOnceForLostPermissions(t *testing.T) {
 func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
 	w := inspectedWorld()
 	w.o.Function.Fault, w.o.Function.NoDefaultRoles = "no roles", true
-	if w.step(); restartForRoles(w.o).At.IsZero() {
+	if w.step(); healthOf(w.o).RestartForRoles().At.IsZero() {
 		t.Error("no API server is restarted to recreate the default roles")
 	}
 	if w.o.Function.Members[0].Revision = 1; !Decide(w.o, w.c).RestoreRoles.At.IsZero() {
@@ -122,7 +123,7 @@ func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
 
 func TestRegeneratedKeyIsMountedUnderANewName(t *testing.T) {
 	w, names := servingWorld(1), map[string]bool{}
-	released, err := templateAt(w.o, w.c, APIServer, revisionWorkers)
+	released, err := renderOf(w.o, w.c).TemplateAt(APIServer, render.RevisionWorkers)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func TestRegeneratedKeyIsMountedUnderANewName(t *testing.T) {
 	w.o.Deployments[APIServer] = deployed
 	for _, key := range []string{"old", "new"} {
 		w.o.Rotation.Signers = map[string]map[string][]byte{ServiceAccount: {rotation.PublicKeysFile: []byte(key)}, CA: {"tls.crt": []byte(key)}}
-		pods, err := templateAt(w.o, w.c, ControllerManager, latestRevision)
+		pods, err := renderOf(w.o, w.c).TemplateAt(ControllerManager, render.LatestRevision)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -144,7 +145,7 @@ func TestRegeneratedKeyIsMountedUnderANewName(t *testing.T) {
 	if len(names) != 4 {
 		t.Errorf("the Secrets are %v", names)
 	}
-	if pods, _ := template(w.o, w.c, APIServer); pods.Annotations[HashAnnotation] != deployedHash(w.o, APIServer) {
+	if pods, _ := template(w.o, w.c, APIServer); pods.Annotations[HashAnnotation] != controlPlaneOf(w.o).DeployedHash(APIServer) {
 		t.Error("a running API server is replaced only to mount its key under another name")
 	}
 }
@@ -178,7 +179,7 @@ func TestQueuedTenantStaysAsleep(t *testing.T) {
 		return -1
 	}
 	w.o.Tenant.Spec.Hibernate, w.o.StartQueue = false, StartQueueState{Position: 5, Slots: 1}
-	if p := w.expect(t, time.Hour, "Reconciling StartQueued"); etcdReplicas(p) > 0 || !p.Status.Hibernation.StopEtcd || p.Recheck > diagnosePeriod {
+	if p := w.expect(t, time.Hour, "Reconciling StartQueued"); etcdReplicas(p) > 0 || !p.Status.Hibernation.StopEtcd || p.Recheck > tenant.DiagnosePeriod {
 		t.Errorf("a queued tenant:\n%s", describe(p))
 	}
 	w.o.StartQueue = StartQueueState{}
@@ -190,7 +191,7 @@ func TestQueuedTenantStaysAsleep(t *testing.T) {
 func TestOIDCIssuerMustDifferFromTheServiceAccounts(t *testing.T) {
 	w := configuredWorld(t, "{}")
 	w.configure(t, "authentication: {serviceAccountIssuer: https://a.org, oidc: {issuerURL: https://a.org, clientID: a}}")
-	if f := configurationFault(w.o, APIServer); !strings.Contains(f.Message, "both the OIDC issuer") {
+	if f := renderOf(w.o, Config{}).ConfigurationFault(APIServer); !strings.Contains(f.Message, "both the OIDC issuer") {
 		t.Errorf("got %+v", f)
 	}
 }

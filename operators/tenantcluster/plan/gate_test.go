@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"maps"
 	"slices"
 	"testing"
 
@@ -25,7 +24,10 @@ func worldWithEtcdCluster() *world {
 }
 
 func TestUpgradeFollowsTheGateWhateverChecksAreSkipped(t *testing.T) {
-	skipped := append(slices.Collect(maps.Values(operationChecks)), v1alpha1.CheckControlPlaneHealth)
+	skipped := []v1alpha1.UpgradeCheck{
+		v1alpha1.CheckHibernation, v1alpha1.CheckRestore, v1alpha1.CheckRotation, v1alpha1.CheckEtcdHealth,
+		v1alpha1.CheckMigration, v1alpha1.CheckControlPlaneHealth,
+	}
 	gatetest.Check(t, disruption.Upgrade, func(begin gatetest.Begin) bool {
 		w := newUpgradeWorld(t, "v1.35.4")
 		w.o.EtcdCluster = newEtcdCluster(w.o.Tenant, "")

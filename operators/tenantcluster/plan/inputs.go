@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,17 +13,69 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/extra"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rollout"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/split"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
 // These functions select what each package of ../internal gets of an observation.
 
-func configOf(o Observed, component string) config.Component {
-	return config.Component{Tenant: o.Tenant, Name: component, Version: programOf(o, component).version, State: o.Configuration}
+func controlPlaneOf(o Observed) controlplane.State {
+	return controlplane.State{
+		Now: o.Now, Tenant: o.Tenant, Deployments: o.Deployments, Etcds: allEtcds(o), Pods: o.Pods, Sizing: o.Sizing,
+	}
+}
+
+func healthOf(o Observed) finding.Input {
+	f := o.Function
+	return finding.Input{
+		State: controlPlaneOf(o), Findings: f.Findings, Asked: f.Asked, NoDefaultRoles: f.NoDefaultRoles,
+		CanaryFault: f.Fault, ControllerFault: f.Controller, SchedulerFault: f.Scheduler, ProberFault: f.Prober,
+	}
+}
+
+func renderOf(o Observed, c Config) render.Input {
+	keys := credentialsOf(o)
+	return render.Input{
+		State: controlPlaneOf(o), Config: c, Keys: keys, Exposure: exposureOf(o), Files: o.Configuration,
+		ControllersVersion: o.controllersVersion, Latest: o.latestTemplates,
+		DeployedTunnelImage: o.Upgrade.Images[TunnelServer], MissingPlugin: extra.MissingPlugin(keys, o.Extra),
+	}
+}
+
+func upgradeOf(o Observed, c Config) upgrade.Planner {
+	return upgrade.Planner{Input: renderOf(o, c), Requested: o.requested, Seen: o.Upgrade, Health: healthOf(o)}
+}
+
+func hibernationOf(o Observed) hibernation.Input {
+	return hibernation.Input{
+		State: controlPlaneOf(o), Schedule: o.schedule, Wait: o.hibernationWait, Queued: o.StartQueue.Position > 0,
+		NeedsKeys: rotation.EncryptionOf(credentialsOf(o)).Restored || o.Extra.KMSFailure != nil, Targets: o.Split.Targets,
+	}
+}
+
+func rolloutOf(o Observed, c Config) rollout.Input {
+	u := upgradeOf(o, c)
+	return rollout.Input{
+		Input: u.Input, Hibernation: hibernationOf(o), CanRender: o.Address != "" && (o.Sized || c.SizeInTemplate),
+		AwaitsPolicies: netpol.AwaitsPolicies(policiesOf(o)), AwaitsUpgrade: u.Defers,
+	}
+}
+
+func splitsOf(o Observed) split.Input {
+	etcds := allEtcds(o)
+	return split.Input{Tenant: o.Tenant, Main: etcds[0], Dedicated: etcds[1:], Migrations: o.Split.Migrations}
 }
 
 func exposureOf(o Observed) expose.Input {
@@ -46,9 +99,9 @@ func credentialsOf(o Observed) credential.Input {
 	if o.Address != "" {
 		in.APIHosts = expose.APIHosts(exposureOf(o))
 	}
-	in.Further = extraCertificates(o.Tenant)
+	in.Further = extra.Certificates(o.Tenant)
 	if HasTunnel(o.Tenant) {
-		in.Further = append(in.Further, tunnelCertificate(o))
+		in.Further = append(in.Further, render.TunnelCertificate(exposureOf(o)))
 	}
 	return in
 }
@@ -59,26 +112,28 @@ func Requests(t *v1alpha1.TenantCluster) []Request {
 }
 
 // identityOf is nil until the tenant is initialized.
-func identityOf(o Observed) *v1alpha1.TenantIdentity {
-	current := credential.Identity(credentialsOf(o))
+func identityOf(keys credential.Input, main datastore.Etcd) *v1alpha1.TenantIdentity {
+	current := credential.Identity(keys)
 	if current != nil {
-		current.Etcd = mainEtcd(o).IdentityInSpec()
+		current.Etcd = main.IdentityInSpec()
 	}
 	return current
 }
 
 func rotationsOf(o Observed) rotation.Input {
+	pods := renderOf(o, Config{})
+	main := pods.MainEtcd()
 	in := rotation.Input{
-		Now: o.Now, Tenant: o.Tenant, Keys: credentialsOf(o), State: o.Rotation, Findings: o.Function.Findings,
-		HasAPIServer: hasAPIServer(o), UserEncryption: config.EncryptsItself(configOf(o, APIServer)),
-		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: mainEtcd(o).KnownIdentity()}, AcceptedLosses: map[string]string{},
+		Now: o.Now, Tenant: o.Tenant, Keys: pods.Keys, State: o.Rotation, Findings: o.Function.Findings,
+		HasAPIServer: pods.HasAPIServer(), UserEncryption: config.EncryptsItself(pods.Configuration(APIServer)),
+		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: main.KnownIdentity()}, AcceptedLosses: map[string]string{},
 	}
 	for _, component := range Components {
-		if readyPods(o, component) == 0 || component != Etcd && !o.Deployments[component].rolled() {
+		if pods.ReadyPods(component) == 0 || component != Etcd && !pods.Rolled(component) {
 			in.Unsettled = append(in.Unsettled, component)
 		}
 	}
-	for _, e := range allEtcds(o) {
+	for _, e := range pods.Etcds {
 		if e.GatewayLacksCAs() {
 			in.State.Pods = append(slices.Clip(in.State.Pods), RotationPod{Component: EtcdGatewayName(e.Names())})
 		}
@@ -87,7 +142,7 @@ func rotationsOf(o Observed) rotation.Input {
 		return in
 	}
 	in.Wait = running(o).Wait(disruption.Rotation)
-	for _, c := range []metav1.Condition{available(o, mainEtcd(o)), etcdHealthy(o, mainEtcd(o))} {
+	for _, c := range []metav1.Condition{healthOf(o).Available(main), pods.EtcdHealthy(main)} {
 		if c.Status != metav1.ConditionTrue {
 			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))
 		}
@@ -119,20 +174,31 @@ func addEtcdHistory(o Observed, in *rotation.Input) {
 	}
 }
 
-func hasAPIServer(o Observed) bool {
-	_, deployed := o.Deployments[APIServer]
-	return deployed || slices.ContainsFunc(o.Pods, func(p Pod) bool { return p.Component == APIServer })
-}
-
-func versionsOf(o Observed, c Config) upgrade.Versions {
-	in := upgrade.Versions{Tenant: cmp.Or(o.Upgrade.requested, o.Tenant), Pods: o.Upgrade.Pods, Deployed: map[string]string{Etcd: o.Etcd.Version}}
-	for _, component := range Components[1:] {
-		in.Deployed[component] = o.Deployments[component].Version
+// running returns the operations that are under way on a tenant and on any of its etcds.
+func running(o Observed) disruption.Running {
+	clusters := slices.Collect(maps.Values(o.Split.Targets))
+	for _, e := range allEtcds(o) {
+		clusters = append(clusters, e.Own())
 	}
-	for key := range c.Images.Exact {
-		if name, version, _ := strings.Cut(key, "@"); name == "kubernetes" || name == APIServer {
-			in.Releases = append(in.Releases, version)
+	r := disruption.Of(o.Tenant, clusters...)
+	for _, m := range o.Split.Migrations { // A new migration may not have claimed its EtcdClusters yet.
+		if split.IsActive(m) {
+			r = r.With(disruption.Split, "EtcdMigration "+m.Name)
 		}
 	}
-	return in
+	if !o.Tenant.Awake() {
+		r = r.With(disruption.Hibernation, "the tenant's hibernation")
+	}
+	return withRotations(r, o.Rotation.Keyring)
+}
+
+// withRotations adds the running rotations to r. It reads them from the keyring, because the status lags behind.
+// The keyring may be nil.
+func withRotations(r disruption.Running, k *keyring.Keyring) disruption.Running {
+	for _, name := range v1alpha1.Credentials() {
+		if k.Rotation(name).Running() {
+			r = r.With(disruption.Rotation, "the rotation of "+string(name))
+		}
+	}
+	return r
 }

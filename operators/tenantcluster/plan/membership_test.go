@@ -25,7 +25,7 @@ func (w *world) deploy(set *appsv1.StatefulSet) {
 
 func (w *world) syncEtcdPods() {
 	w.o.EtcdPods = nil
-	for _, p := range activePods(w.o, Etcd) {
+	for _, p := range controlPlaneOf(w.o).ActivePods(Etcd) {
 		w.o.EtcdPods = append(w.o.EtcdPods, etcdset.Pod{
 			Name: p.Name, Hash: p.Hash, Ready: p.Ready, Running: p.Running, Since: p.Since, Problem: p.Why, Failing: p.Restarts >= 2,
 		})
@@ -46,7 +46,7 @@ func (w *world) setMembers(replicas, voting int32) {
 		w.o.Function.Members = append(w.o.Function.Members, Member{Pod: name, Healthy: i < voting})
 		pods = append(pods, Pod{Name: name, Component: Etcd, Hash: w.o.EtcdHash, Running: true, Ready: i < voting})
 	}
-	w.o.Pods = append(pods, activePods(w.o, APIServer)...)
+	w.o.Pods = append(pods, controlPlaneOf(w.o).ActivePods(APIServer)...)
 	w.syncEtcdPods()
 }
 
@@ -136,7 +136,7 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	w := servingWorld(1)
 	good, member := w.o.EtcdHash, w.o.Pods[0]
 	w.o.Tenant.Spec.Etcd.ExtraArgs = []v1alpha1.Arg{{Name: "election-timeout", Value: "1"}}
-	if wrong := checkArgs(w.o, Etcd); !strings.Contains(wrong, "at least five heartbeats") {
+	if wrong := renderOf(w.o, Config{}).CheckArgs(Etcd); !strings.Contains(wrong, "at least five heartbeats") {
 		t.Errorf("a timeout below the heartbeat gives %q", wrong)
 	}
 	w.o.Tenant.Spec.Etcd.ExtraArgs = []v1alpha1.Arg{{Name: "auto-compaction-mode", Value: "never"}}

@@ -6,32 +6,21 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
-// Config holds the operator's flags.
-type Config struct {
-	Images Images
-	// SizeInTemplate is set where the meta cluster serves no MutatingAdmissionPolicy v1: then a size reaches pods through their template.
-	SizeInTemplate bool
-	// PullSecrets are image pull secrets for every tenant.
-	PullSecrets []types.NamespacedName
-	// OmitUserIDs leaves runAsUser, runAsGroup and fsGroup to the platform, as OpenShift requires.
-	OmitUserIDs bool
-	// APIGatewayImage is the image of the API gateway.
-	APIGatewayImage string
-	// GuardSinglePods gives a single API server and a single etcd member a PodDisruptionBudget at all times.
-	GuardSinglePods bool
-	// NamespaceLabels and NamespaceQuota are the template of every tenant's namespace.
-	NamespaceLabels map[string]string
-	NamespaceQuota  corev1.ResourceList
+// DefaultEtcdVersion is what kubeadm 1.36.3 installs.
+//
+// Deprecated: new tenants get a later patch release, because this one can serve stale reads.
+const DefaultEtcdVersion = "v3.6.8"
 
-	tunnelImage string // replaces the default image of the konnectivity server
-}
+// StartQueuedReason is the reason of Ready and Reconciling while a new or waking tenant waits for others to start.
+const StartQueuedReason = "StartQueued"
 
 // Observed is the input of a decision.
 type Observed struct {
@@ -86,8 +75,14 @@ type Observed struct {
 	PreflightRefusal string
 
 	source          string // etcdset.SourceDigest of the stored tenant
-	schedule        scheduleState
-	hibernationWait string // why spec.hibernate does not apply yet
+	schedule        hibernation.Schedule
+	hibernationWait string                         // why spec.hibernate does not apply yet
+	removing        []v1alpha1.DedicatedEtcdStatus // the etcds that status.dedicatedEtcds no longer shows
+
+	// What an upgrade has changed; see upgrade.Planner and render.Input.
+	requested          *v1alpha1.TenantCluster
+	controllersVersion string
+	latestTemplates    []string
 }
 
 // ObservedEtcd is for a dedicated etcd what Observed has for the main one.
@@ -116,26 +111,18 @@ type StatefulSet struct {
 	History etcdset.History
 }
 
-// Deployment is the state of a stateless component.
-type Deployment struct {
-	Version  string // of the template
-	Replicas int32  // wanted
-	Updated  int32
-	Ready    int32
-	Total    int32
-	Current  bool // its controller has seen the newest spec
-
-	Hash          string // of the template
-	CreateFailure CreateFailure
-	EtcdServers   int32  // number of members in the template's --etcd-servers
-	GatewayImage  string // of the template's API gateway, if it has one
-	// LastReady is the template of the pods that serve, while the tenant is to hibernate and none of the newest is ready.
-	LastReady *corev1.PodTemplateSpec
+// StartQueueState is a tenant's place in the queue. The zero value is that of a tenant that does not wait.
+type StartQueueState struct {
+	Position int // 1 for the next tenant
+	Slots    int // tenants that may start at the same time
 }
 
-// rolled is whether all pods are of the newest template.
-func (d Deployment) rolled() bool {
-	return d.Current && d.Replicas > 0 && d.Updated == d.Replicas && d.Total == d.Replicas && d.Ready == d.Replicas
+// SplitState is what the split feature has observed.
+type SplitState struct {
+	// Migrations are those of the dedicated etcds, except the finished ones of routed etcds.
+	Migrations map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration
+	// Targets are the EtcdClusters to which a whole etcd of the tenant was migrated, by name. A missing one has no entry.
+	Targets map[string]*v1alpha1.EtcdCluster
 }
 
 // Function is the result of probing the tenant through its Service.
@@ -194,5 +181,37 @@ type Plan struct {
 	Preflight     *Preflight
 	DedicatedEtcd DedicatedEtcdSteps
 
-	etcds map[v1alpha1.DedicatedResource]etcdset.Spec // nil if the workloads were not observed
+	etcds   map[v1alpha1.DedicatedResource]etcdset.Spec // nil if the workloads were not observed
+	pending map[string]bool                             // the components whose workloads change
+}
+
+// ConfigurationSteps are the actions of the configuration feature.
+type ConfigurationSteps struct {
+	// Scale has the new replicas of Deployments that keep their pod template.
+	Scale map[string]int32
+}
+
+// SplitSteps are the actions of the split feature.
+type SplitSteps struct {
+	// Create is to be created. Update are those whose spec is to be replaced.
+	Create *v1alpha1.EtcdMigration
+	Update []*v1alpha1.EtcdMigration
+	// Remove are the etcds of which everything that is left has to be deleted, with their EtcdMigrations.
+	Remove []v1alpha1.DedicatedResource
+
+	// records are stored besides those of the etcds that this plan renders.
+	records []v1alpha1.DedicatedEtcdStatus
+	// wait is why a split does not start yet.
+	wait string
+}
+
+// UpgradeSteps are the actions of the upgrade feature.
+type UpgradeSteps struct {
+	// CheckPods are to be created.
+	CheckPods []*corev1.Pod
+	// RequestSnapshot names the EtcdBackups whose reconcile request annotation is to be set to SnapshotRequest.
+	RequestSnapshot []string
+	SnapshotRequest string
+
+	decided *upgrade.Decision
 }

@@ -72,7 +72,7 @@ func (w *world) run() {
 			panic(err)
 		}
 		n := PodCount(t, component)
-		w.o.Deployments[component] = Deployment{Version: programOf(w.o, component).version, Replicas: n, Updated: n, Ready: n, Total: n, Current: true}
+		w.o.Deployments[component] = Deployment{Version: renderOf(w.o, w.c).Version(component), Replicas: n, Updated: n, Ready: n, Total: n, Current: true}
 		for i := range n {
 			name := fmt.Sprintf("%s-%d", component, i)
 			w.o.Pods = append(w.o.Pods, Pod{

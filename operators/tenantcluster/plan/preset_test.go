@@ -7,8 +7,10 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/doctest"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -27,14 +29,14 @@ func TestPresetFlagsAreValidExtraArgs(t *testing.T) {
 		for _, p := range allPresets {
 			for component, set := range sizing.Presets[p].Flags {
 				o := observedWithPreset(p, "v"+series+".0")
-				o.Tenant.Spec.Etcd.Version = testedEtcdVersion
+				o.Tenant.Spec.Etcd.Version = etcdnames.Release36
 				var args []string
 				for name, value := range set {
 					args = append(args, name+"="+value)
 				}
 				w := world{o: o}
 				w.configure(t, withArgs(component, args...))
-				if wrong := checkArgs(o, component); wrong != "" {
+				if wrong := renderOf(o, Config{}).CheckArgs(component); wrong != "" {
 					t.Errorf("%s, preset %s: %s", series, p, wrong)
 				}
 			}
@@ -71,7 +73,7 @@ func TestNetworkFitsPreset(t *testing.T) {
 	} {
 		w := newWorld()
 		w.configure(t, spec)
-		if c := networkFitsPreset(w.o.Tenant); !strings.Contains(c.Reason+": "+c.Message, want) {
+		if c := render.NetworkFitsPreset(w.o.Tenant); !strings.Contains(c.Reason+": "+c.Message, want) {
 			t.Errorf("%s: got %s: %s, want %s", spec, c.Reason, c.Message, want)
 		}
 	}

@@ -80,7 +80,7 @@ func FuzzDecide(f *testing.F) {
 			t.Errorf("a tenant in which everything works is not Ready: %+v", p.Status.Conditions)
 		}
 		w.o.Tenant.Status = p.Status
-		w.o.Now = w.o.Now.Add(probePeriod)
+		w.o.Now = w.o.Now.Add(tenant.ProbePeriod)
 		if again := Decide(w.o, w.c); !sameConditions(again.Status.Conditions, p.Status.Conditions) {
 			t.Errorf("the status went from\n%+v to\n%+v although nothing happened", p.Status.Conditions, again.Status.Conditions)
 		}

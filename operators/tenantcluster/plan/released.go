@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -50,7 +51,7 @@ func (p *Plan) addLifeCycle(o Observed, e datastore.Etcd) {
 	stored := slices.IndexFunc(p.Objects, func(object metav1.Object) bool { return object.GetName() == e.Names().WorkloadConfigMap() })
 	p.Objects = slices.Replace(p.Objects, stored, stored+1, objects...)
 	p.Unwanted = append(p.Unwanted, decided.Remove...)
-	if pod, found := podNamed(o.Pods, decided.Restart.Restart); found {
+	if pod, found := podstate.Named(o.Pods, decided.Restart.Restart); found {
 		steps.Restart = &Restart{Pod: pod.Name, UID: pod.UID, MoveLeader: decided.Restart.MoveLeader, Reason: "its pod template changed"}
 	}
 	if e.Resource != "" {
@@ -62,7 +63,7 @@ func (p *Plan) addLifeCycle(o Observed, e datastore.Etcd) {
 	w.Preflight, w.PreflightRefusal = nil, ""
 	if pod := etcdset.Decide(w).Preflight; pod != nil {
 		pod.Name = preflightPrefix + StartDigest(w.Spec.Template.Spec)
-		if _, exists := podNamed(o.Preflights, pod.Name); !exists || !passed {
+		if _, exists := podstate.Named(o.Preflights, pod.Name); !exists || !passed {
 			p.Preflight = &Preflight{Pod: pod, Create: !exists && o.PreflightRefusal == ""}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finalbackup"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
 )
 
@@ -28,5 +29,5 @@ func TestRemediesNameTheSafeActionFirst(t *testing.T) {
 	wantInOrder(t, rebuild.Message, "metapilot etcd restore shop --namespace prod", "only if", v1alpha1.RegenerateCredentialsAnnotation)
 
 	tc.DeletionTimestamp = new(metav1.Unix(1, 0))
-	wantInOrder(t, finalBackupFault(Observed{Tenant: tc}).Message, "namespace prod is being deleted", "Retain", "adopts", "create or resume", "discard")
+	wantInOrder(t, finalbackup.Fault(tc, nil, start).Message, "namespace prod is being deleted", "Retain", "adopts", "create or resume", "discard")
 }

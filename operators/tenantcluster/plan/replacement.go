@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -10,7 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -24,15 +23,16 @@ type Replacement struct {
 // Replacements returns the rollouts that a new spec would cause in a running tenant, or why it would not be applied.
 func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err error) {
 	c := Config{Images: Images{Repository: "any"}, APIGatewayImage: "any"}
-	old := withEtcdVersion(Observed{Tenant: before, Address: "any"}, c)
-	next := withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: StatefulSet{Version: old.Tenant.Spec.Etcd.Version}}, c)
+	old := renderOf(withEtcdVersion(Observed{Tenant: before, Address: "any"}, c), c)
+	etcd := StatefulSet{Version: old.Version(Etcd)}
+	next := renderOf(withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: etcd}, c), c)
 	for _, component := range Components {
-		if wrong := cmp.Or(checkArgs(next, component), specFault(next, component).Message); wrong != "" {
+		if wrong := next.SpecFault(component); wrong != "" {
 			err = errors.Join(err, errors.New(wrong))
 			continue
 		}
-		was, problem := template(old, c, component)
-		is, another := template(next, c, component)
+		was, problem := old.Template(component)
+		is, another := next.Template(component)
 		if problem = errors.Join(problem, another); problem != nil {
 			err = errors.Join(err, problem)
 			continue
@@ -44,23 +44,15 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 	return all, err
 }
 
-// specFault is the part of configurationFault, besides checkArgs, that needs nothing but the spec.
-func specFault(o Observed, component string) tenant.Fault {
-	if component != Etcd {
-		return tenant.Fault{}
-	}
-	return cmp.Or(placementFault(o.Tenant), metadata.Check(o.Tenant), quotaFault(o))
-}
-
 // because describes the change of version or flags that replaces the pods.
-func because(old, next Observed, component string) string {
+func because(old, next render.Input, component string) string {
 	var parts []string
-	if was, is := programOf(old, component).version, programOf(next, component).version; was != is {
+	if was, is := old.Version(component), next.Version(component); was != is {
 		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))
 	}
 	parts = append(parts, imageChanges(old.Tenant, next.Tenant, component)...)
 	parts = append(parts, podChanges(old.Tenant, next.Tenant, component)...)
-	had, has := componentArgs(old, component), componentArgs(next, component)
+	had, has := old.Args(component), next.Args(component)
 	for _, arg := range has {
 		if !slices.Contains(had, arg) {
 			parts = append(parts, arg)
@@ -98,7 +90,7 @@ func podChanges(before, after *v1alpha1.TenantCluster, component string) (parts 
 	if component == APIServer && !reflect.DeepEqual(before.Spec.Expose.Rollout, after.Spec.Expose.Rollout) {
 		parts = append(parts, "readiness gates changed")
 	}
-	if component == APIServer && !reflect.DeepEqual(extraSidecars(before), extraSidecars(after)) {
+	if component == APIServer && !reflect.DeepEqual(render.Sidecars(before), render.Sidecars(after)) {
 		parts = append(parts, "sidecars changed")
 	}
 	return parts

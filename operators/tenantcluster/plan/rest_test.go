@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 func TestATenantAtRestWaitsForItsNextDeadline(t *testing.T) {
@@ -32,7 +33,7 @@ func TestATenantIsPolledUnlessItIsAtRest(t *testing.T) {
 	} {
 		w := inspectedWorld()
 		disturb(&w.o)
-		if p := Decide(w.o, w.c); p.Recheck > probePeriod {
+		if p := Decide(w.o, w.c); p.Recheck > tenant.ProbePeriod {
 			t.Errorf("%s: recheck after %s", name, p.Recheck)
 		}
 	}

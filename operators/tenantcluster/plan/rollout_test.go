@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
@@ -69,11 +70,11 @@ func TestNewTunnelImageWaitsForAnUpgrade(t *testing.T) {
 	if hashes(t, w)[APIServer] != deployed.Hash || !slices.Contains(outdatedTemplates(w.o, w.c), APIServer) {
 		t.Errorf("a new release restarts the API servers, or they are not among %v", outdatedTemplates(w.o, w.c))
 	}
-	w.o.Upgrade.latestTemplates = Components
+	w.o.latestTemplates = Components
 	if hashes(t, w)[APIServer] == deployed.Hash {
 		t.Error("an upgrade keeps the old image")
 	}
-	w.o.Upgrade.latestTemplates, w.o.Tenant.Spec.Workers.Konnectivity.ServerImage = nil, "example.org/server:v2"
+	w.o.latestTemplates, w.o.Tenant.Spec.Workers.Konnectivity.ServerImage = nil, "example.org/server:v2"
 	if hashes(t, w)[APIServer] == deployed.Hash {
 		t.Error("the user's image is ignored")
 	}
@@ -87,7 +88,7 @@ func TestOutdatedAddonTakesAnUpgrade(t *testing.T) {
 	if got := outdatedTemplates(w.o, w.c); !slices.Equal(got, []string{CoreDNS}) {
 		t.Fatalf("outdatedTemplates = %v", got)
 	}
-	versions := upgrade.DeployedVersions(versionsOf(w.o, w.c))
+	versions := upgrade.DeployedVersions(upgradeOf(w.o, w.c).Versions())
 	w.o.Tenant.Status.Upgrade = &v1alpha1.UpgradeStatus{Phase: v1alpha1.UpgradeEtcd, From: versions, To: versions, PodTemplates: true}
 	for _, step := range []struct {
 		state v1alpha1.AddonState
@@ -100,7 +101,7 @@ func TestOutdatedAddonTakesAnUpgrade(t *testing.T) {
 	} {
 		w.status().Workers.Addons[0].State, w.status().Workers.Addons[0].NextImage = step.state, step.next
 		w.o.Tenant.Status.Upgrade = upgrade.Advance(upgrade.Input{
-			Now: w.o.Now, Versions: versionsOf(w.o, w.c), RolledOut: map[string]bool{Etcd: true}, EtcdHealthy: true,
+			Now: w.o.Now, Versions: upgradeOf(w.o, w.c).Versions(), RolledOut: map[string]bool{Etcd: true}, EtcdHealthy: true,
 		}).Status
 		if got := w.status().Upgrade; got.Phase != step.want {
 			t.Fatalf("with %+v: %+v", step, got)
@@ -132,15 +133,15 @@ func TestMetadataReachesTheNamespace(t *testing.T) {
 	spec.NamespaceMetadata = &v1alpha1.ExtraMetadata{
 		Labels: map[string]string{"center": "user", "team": "a"}, Annotations: map[string]string{"owner": "a"},
 	}
-	ns := namespace(w.o.Tenant, w.c)
+	ns := render.Namespace(w.o.Tenant, w.c)
 	if ns.Labels["center"] != "operator" || ns.Labels["team"] != "a" || ns.Annotations["owner"] != "a" ||
 		ns.Annotations[v1alpha1.TemplateLabelsAnnotation] != "center,team" || ns.Annotations[v1alpha1.ExtraAnnotationsAnnotation] != "owner" {
 		t.Errorf("the namespace has %v and %v", ns.Labels, ns.Annotations)
 	}
 	for _, key := range []string{"pod-security.kubernetes.io/audit", "metapilot.io/tenant", "openshift.io/sa.scc.uid-range", "a b", "a,b"} {
 		spec.NamespaceMetadata.Annotations = map[string]string{key: "x"}
-		fault := configurationFault(w.o, Scheduler)
-		if fault.Reason != v1alpha1.InvalidMetadataReason || !strings.Contains(fault.Message, key) || namespace(w.o.Tenant, w.c).Annotations[key] != "" {
+		fault := renderOf(w.o, Config{}).ConfigurationFault(Scheduler)
+		if fault.Reason != v1alpha1.InvalidMetadataReason || !strings.Contains(fault.Message, key) || render.Namespace(w.o.Tenant, w.c).Annotations[key] != "" {
 			t.Errorf("%s is applied, or not reported: %+v", key, fault)
 		}
 	}

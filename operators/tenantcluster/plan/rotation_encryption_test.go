@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finalbackup"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -88,7 +89,7 @@ func TestEncryptionKeysArePartOfTheFinalBackup(t *testing.T) {
 	o.Backups = []v1alpha1.EtcdBackup{{Spec: v1alpha1.EtcdBackupSpec{ClusterRef: v1alpha1.EtcdClusterRef{Name: tc.Name}}}}
 	b := &o.Backups[0]
 	b.Status.LastHandledReconcileAt, b.Status.LastSnapshot = FinalBackupRequest(tc), &v1alpha1.BackupSnapshot{}
-	if f := finalBackupFault(o); FinalBackupStored(tc, o.Backups) || !strings.Contains(f.Message, "encryptionSecretRef") {
+	if f := finalbackup.Fault(tc, o.Backups, o.Now); FinalBackupStored(tc, o.Backups) || !strings.Contains(f.Message, "encryptionSecretRef") {
 		t.Errorf("the only keys are deleted, or the remedy is missing: %+v", f)
 	}
 	b.Spec.Storage.EncryptionSecretRef = &v1alpha1.SecretRef{Name: "age"}
@@ -96,7 +97,7 @@ func TestEncryptionKeysArePartOfTheFinalBackup(t *testing.T) {
 		t.Error("the keys are deleted before they are stored")
 	}
 	b.Status.IncludesCredentials = true
-	if f := finalBackupFault(o); !FinalBackupStored(tc, o.Backups) || f != (tenant.Fault{}) {
+	if f := finalbackup.Fault(tc, o.Backups, o.Now); !FinalBackupStored(tc, o.Backups) || f != (tenant.Fault{}) {
 		t.Errorf("the deletion waits although the keys are stored: %+v", f)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // splitting is a serving tenant whose etcd for pods has formed and is not routed.
@@ -20,7 +21,7 @@ func splitting(phase string, moved bool) *world {
 	t := w.o.Tenant
 	t.Spec.Etcd.Dedicated = []v1alpha1.DedicatedResource{"pods"}
 	t.Status.Conditions = nil
-	for _, kind := range servingConditions {
+	for _, kind := range tenant.ServingConditions {
 		t.Status.Conditions = append(t.Status.Conditions, tenant.ConditionTrue(kind, "Serving", ""))
 	}
 	w.o.EtcdCluster = newEtcdCluster(t, "")
@@ -32,7 +33,7 @@ func splitting(phase string, moved bool) *world {
 		w.o.EtcdCluster.Status.Gateway.Routes = []v1alpha1.EtcdGatewayRoute{{Prefix: "/registry/pods/", Cluster: "demo-pods"}}
 	}
 	if phase != "" {
-		m := newSplit(w.o, "pods")
+		m := splitsOf(w.o).Migration("pods")
 		m.Status.Phase = phase
 		w.o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"pods": m}
 	}
@@ -161,7 +162,7 @@ func TestUpgradeAndSplitNeverStartTogether(t *testing.T) {
 		t.Fatalf("one change of the spec gives the upgrade %+v and the split %+v", p.Status.Upgrade, p.Split)
 	}
 	w.o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"pods": p.Split.Create}
-	if failed := checkOperations(running(w.o)); len(failed) != 1 || failed[0].Name != v1alpha1.CheckMigration {
+	if failed := upgrade.CheckOperations(running(w.o)); len(failed) != 1 || failed[0].Name != v1alpha1.CheckMigration {
 		t.Errorf("during the split, the upgrade's checks find %+v", failed)
 	}
 	w.o.Split.Migrations, w.o.Tenant.Status.Upgrade = nil, p.Status.Upgrade

@@ -72,8 +72,8 @@ func TestUpgradeSkipsNoMinorVersion(t *testing.T) {
 		"the first release": {want: "v1.35.0"},
 	} {
 		o := Observed{Tenant: testTenant()}
-		o.Upgrade.requested, o.Tenant.Status.Version, o.Tenant.Status.Upgrade = o.Tenant, "v1.34.2", test.stored
-		if got := upgrade.NextVersions(versionsOf(o, Config{Images: Images{Exact: test.exact}})).Kubernetes; got != test.want {
+		o.requested, o.Tenant.Status.Version, o.Tenant.Status.Upgrade = o.Tenant, "v1.34.2", test.stored
+		if got := upgrade.NextVersions(upgradeOf(o, Config{Images: Images{Exact: test.exact}}).Versions()).Kubernetes; got != test.want {
 			t.Errorf("%s: next version = %s, want %s", name, got, test.want)
 		}
 	}
@@ -146,11 +146,11 @@ func TestUpgradeWaitsForOtherOperations(t *testing.T) {
 		Spec:   v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
 		Status: v1alpha1.EtcdClusterStatus{Lock: &v1alpha1.EtcdLock{Kind: "EtcdRestore", Name: "r"}},
 	}}
-	o.Upgrade.requested, o.Tenant.Status.Hibernation = o.Tenant, &v1alpha1.HibernationStatus{}
+	o.requested, o.Tenant.Status.Hibernation = o.Tenant, &v1alpha1.HibernationStatus{}
 	o.Tenant.Status.Rotations = []v1alpha1.RotationStatus{
 		{Name: "ca", Phase: v1alpha1.RotationSwitching}, {Name: "encryption-key", Phase: v1alpha1.RotationCompleted},
 	}
-	got := upgrade.BlockersOf(checkOperations(running(o)))
+	got := upgrade.BlockersOf(upgrade.CheckOperations(running(o)))
 	if len(got) != 3 || got[2].Message != "the rotation of ca must end first" {
 		t.Errorf("blockers = %v", got)
 	}
@@ -244,7 +244,7 @@ func TestQueuedUpgradeIsCheckedAgain(t *testing.T) {
 	w.spec().Version, w.o.Upgrade.WaitsFor = "v1.36.3", []string{"fleet"}
 	w.wantRollouts()
 	w.wantCondition(v1alpha1.ReconcilingCondition, v1alpha1.UpgradeWaitingReason, "waiting for UpgradePolicy fleet")
-	if w.inspection != 1 || w.plan.Recheck != probePeriod {
+	if w.inspection != 1 || w.plan.Recheck != tenant.ProbePeriod {
 		t.Errorf("a queued tenant was inspected %d times, and is reconciled every %s", w.inspection, w.plan.Recheck)
 	}
 	admitted := w.status().Upgrade.Attempt
@@ -288,7 +288,7 @@ func TestAddonsAreUpgradedLast(t *testing.T) {
 		w.o.Tenant.Status.Workers = &v1alpha1.WorkersStatus{
 			Version: test.version, Addons: []v1alpha1.AddonStatus{{Name: KubeProxy, State: test.state}},
 		}
-		got := upgrade.Advance(upgrade.Input{Now: w.o.Now.Add(test.after), Versions: versionsOf(w.o, w.c)})
+		got := upgrade.Advance(upgrade.Input{Now: w.o.Now.Add(test.after), Versions: upgradeOf(w.o, w.c).Versions()})
 		if waits := got.Status.Phase == v1alpha1.UpgradeAddons; waits != test.waits {
 			t.Errorf("%+v: %+v", test, got.Status)
 		}
@@ -368,7 +368,7 @@ func TestEtcdVersionChangesThatEtcdForbidsAreBlocked(t *testing.T) {
 	} {
 		o := configuredWorld(t, "{etcd: {version: "+step.to+"}}").o
 		o.Etcd.Version = step.from
-		if got := configurationFault(o, Etcd).Message; !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
+		if got := renderOf(o, Config{}).ConfigurationFault(Etcd).Message; !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
 			t.Errorf("%s to %s: got %q, want %q", step.from, step.to, got, step.want)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -234,4 +236,26 @@ func RegenerateRemedy(t *v1alpha1.TenantCluster, names []string) string {
 	return fmt.Sprintf("generate new ones, which %s, with "+
 		"\"kubectl annotate --overwrite tenantcluster %s --namespace %s %s=%s\"",
 		loss, t.Name, t.Namespace, v1alpha1.RegenerateCredentialsAnnotation, strings.Join(names, ","))
+}
+
+// Condition returns CertificatesAvailable, given what is about to be issued.
+func Condition(in Input, issue []Request) metav1.Condition {
+	var lacking, renewed []string
+	for _, r := range issue {
+		if r.Renewal {
+			renewed = append(renewed, r.Name)
+		} else {
+			lacking = append(lacking, r.Name)
+		}
+	}
+	switch lost := Lost(in); {
+	case len(lost) > 0:
+		return tenant.ConditionFalse(v1alpha1.CertificatesAvailableCondition, v1alpha1.CredentialsLostReason,
+			"missing CAs and keys: "+strings.Join(lost, ", "))
+	case len(lacking) > 0:
+		return tenant.ConditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "issuing certificates: "+strings.Join(lacking, ", "))
+	case len(renewed) > 0:
+		return tenant.ConditionTrue(v1alpha1.CertificatesAvailableCondition, "Renewing", "renewing certificates: "+strings.Join(renewed, ", "))
+	}
+	return tenant.ConditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates are valid")
 }

@@ -95,6 +95,9 @@ func configureLoadBalancer(s *corev1.Service, lb *v1alpha1.ExposeLoadBalancerOpt
 	if class := lb.Class; class != "" {
 		s.Spec.LoadBalancerClass = &class
 	}
+	if allocate := lb.AllocateNodePorts; allocate != nil {
+		s.Spec.AllocateLoadBalancerNodePorts = new(*allocate)
+	}
 	for _, cidr := range lb.SourceRanges {
 		s.Spec.LoadBalancerSourceRanges = append(s.Spec.LoadBalancerSourceRanges, string(cidr))
 	}

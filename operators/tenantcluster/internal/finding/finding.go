@@ -1,4 +1,4 @@
-// Package finding holds what the master-operator has found inside a tenant, besides whether its API works.
+// Package finding turns what the master-operator has found inside a tenant into conditions, faults and restarts.
 package finding
 
 import (

@@ -1,7 +1,8 @@
-// Package hibernation evaluates a tenant's hibernation schedule.
+// Package hibernation evaluates a tenant's hibernation schedule, and stops and starts its components in order.
 package hibernation
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -79,4 +80,47 @@ func nextEnd(windows []*cronspec.Window, from time.Time) (end time.Time, found b
 		from = end
 	}
 	return end, false
+}
+
+// Schedule is the hibernation schedule as it is now.
+type Schedule struct {
+	status *v1alpha1.HibernationScheduleStatus
+	Fault  tenant.Fault
+	// changed is true if a window has opened or closed since the status was stored.
+	changed bool
+	// onlyCause is true if the tenant hibernates because of the schedule, and not because of spec.hibernate.
+	onlyCause bool
+	// idle is true if the tenant was found idle, and has not been woken since.
+	idle bool
+}
+
+// ApplySchedule returns a copy of the tenant with the schedule folded into spec.hibernate. It follows the stored status,
+// so that other controllers and the start queue see a change before any pod stops or starts.
+func ApplySchedule(t v1alpha1.TenantCluster, now time.Time) (_ *v1alpha1.TenantCluster, s Schedule) {
+	s.status, s.Fault = Evaluate(t.Spec.HibernationSchedule, now)
+	s.idle = t.Status.Idle.Hibernates(t.Spec.HibernationSchedule) && s.Fault.Reason == ""
+	if s.idle {
+		s.status = cmp.Or(s.status, &v1alpha1.HibernationScheduleStatus{})
+		s.status.Active = true
+	}
+	stored := t.Status.HibernationSchedule.IsActive()
+	s.changed = stored != s.status.IsActive()
+	missed := s.changed && t.Status.Hibernation == nil // The window closed before the hibernation could begin.
+	s.onlyCause = stored && !missed && !t.Spec.Hibernate
+	t.Spec.Hibernate, t.Status.HibernationSchedule = t.Spec.Hibernate || s.onlyCause, nil
+	return &t, s
+}
+
+// wakeHint explains what ends a hibernation.
+func (s Schedule) wakeHint() string {
+	switch {
+	case s.idle:
+		return "it was idle for spec.hibernationSchedule.idleAfter, and metapilot wake starts it"
+	case s.onlyCause && s.status.IsActive():
+		return "spec.hibernationSchedule wakes the tenant at " + s.status.NextTransitionTime.UTC().Format(time.RFC3339) +
+			", and metapilot wake does so now"
+	case s.onlyCause:
+		return "the tenant is about to wake"
+	}
+	return "unset spec.hibernate to wake the tenant"
 }

@@ -4,6 +4,7 @@ package podstate
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -152,4 +153,12 @@ func AdmissionRemedy(refusal string) string {
 		}
 	}
 	return "change the admission webhook or policy that refuses it, or exempt the tenant's namespace"
+}
+
+// Named finds a pod by its name.
+func Named(pods []Pod, name string) (Pod, bool) {
+	if i := slices.IndexFunc(pods, func(p Pod) bool { return p.Name == name }); i >= 0 {
+		return pods[i], true
+	}
+	return Pod{}, false
 }

@@ -1,6 +1,11 @@
 package tenant
 
 import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -45,4 +50,86 @@ func EndpointReason(t *v1alpha1.TenantCluster) string {
 		return c.Reason
 	}
 	return ""
+}
+
+// How often a tenant is reconciled when nothing happens, in each state.
+const (
+	ProbePeriod    = 30 * time.Second // it serves, but is not at rest
+	StartPeriod    = time.Second      // it is starting, and its own API sends no event
+	RepairPeriod   = 5 * time.Second  // it has served, and does not now
+	DiagnosePeriod = 10 * time.Second // it has no running component to probe
+)
+
+// ServingConditions must all be true for a tenant to be usable, and are in the order in which they explain why it is
+// not. EtcdClusterHealthy is not one of them: a member may be down while the others serve.
+var ServingConditions = []string{
+	v1alpha1.CertificatesAvailableCondition, v1alpha1.AvailableCondition,
+	v1alpha1.ControlPlaneComponentsHealthyCondition, v1alpha1.KubeconfigReadyCondition,
+}
+
+// Serving reports whether clients can use the tenant. It equals Ready, except that a tenant may still serve
+// while it is Stalled, or one of its workloads' prerequisites is missing.
+func Serving(conditions []metav1.Condition) bool {
+	return !slices.ContainsFunc(ServingConditions, func(t string) bool { return !IsTrue(conditions, t) })
+}
+
+// UsableConditions make a tenant that serves not Ready while they are false. They block none of its operations.
+var UsableConditions = []string{v1alpha1.PermissionsIntactCondition, v1alpha1.PodsAdmittedCondition}
+
+// AwaitsFinalBackup reports whether a deleted tenant has to keep running until its last snapshot is stored.
+func AwaitsFinalBackup(t *v1alpha1.TenantCluster) bool {
+	return !t.DeletionTimestamp.IsZero() && t.Spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete &&
+		HasHadData(t) && !IsTrue(t.Status.Conditions, v1alpha1.FinalBackupCondition)
+}
+
+// Summarize derives Ready, and Reconciling or Stalled if one of them applies, from the other conditions.
+func Summarize(t *v1alpha1.TenantCluster, parts []metav1.Condition, stall Fault) []metav1.Condition {
+	if stall.Reason != "" {
+		return []metav1.Condition{
+			ConditionTrue(v1alpha1.StalledCondition, stall.Reason, stall.Message),
+			ConditionFalse(v1alpha1.ReadyCondition, stall.Reason, stall.Message),
+		}
+	}
+	if AwaitsFinalBackup(t) {
+		return InProgress(nil, v1alpha1.FinalBackupPendingReason,
+			"the tenant will be deleted once its EtcdBackups have stored a final snapshot")
+	}
+	for _, conditionType := range slices.Concat(ServingConditions, UsableConditions) {
+		if c := FindCondition(parts, conditionType); IsFalse(parts, conditionType) {
+			return InProgress(nil, c.Reason, c.Message)
+		}
+	}
+	if EndpointReason(t) == v1alpha1.EndpointUnreachableReason {
+		c := FindCondition(t.Status.Conditions, v1alpha1.EndpointReachableCondition)
+		return InProgress(nil, c.Reason, c.Message)
+	}
+	endpoint := cmp.Or(t.Spec.ControlPlaneEndpoint, ServiceEndpoint(t))
+	ready := ConditionTrue(v1alpha1.ReadyCondition, "Usable",
+		fmt.Sprintf("the control plane is serving at %s:%d", endpoint.Host, endpoint.Port))
+	if EndpointReason(t) == v1alpha1.EndpointNeverReachedReason {
+		ready.Message = "the control plane is serving, but the master-operator has never reached it at " + endpoint.HostPort()
+	}
+	if c := FindCondition(parts, v1alpha1.RollingOutCondition); c.Status == metav1.ConditionTrue {
+		return []metav1.Condition{ConditionTrue(v1alpha1.ReconcilingCondition, c.Reason, c.Message), ready}
+	}
+	return []metav1.Condition{ready}
+}
+
+// WithReconciling replaces that condition, and leaves Ready as it is.
+func WithReconciling(desired []metav1.Condition, reason, message string) []metav1.Condition {
+	apimeta.RemoveStatusCondition(&desired, v1alpha1.ReconcilingCondition)
+	return append(desired, ConditionTrue(v1alpha1.ReconcilingCondition, reason, message))
+}
+
+// WithoutSummary removes Ready and Reconciling.
+func WithoutSummary(desired []metav1.Condition) []metav1.Condition {
+	return slices.DeleteFunc(desired, func(c metav1.Condition) bool {
+		return c.Type == v1alpha1.ReadyCondition || c.Type == v1alpha1.ReconcilingCondition
+	})
+}
+
+// InProgress makes Reconciling true and Ready false, for the same reason.
+func InProgress(desired []metav1.Condition, reason, message string) []metav1.Condition {
+	return append(WithoutSummary(desired), ConditionTrue(v1alpha1.ReconcilingCondition, reason, message),
+		ConditionFalse(v1alpha1.ReadyCondition, reason, message))
 }

@@ -1,11 +1,20 @@
 package upgrade
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/render"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // FailedCheck is one reason not to upgrade.
@@ -44,4 +53,170 @@ func BlockersOf(failed []FailedCheck) (all []v1alpha1.UpgradeBlocker) {
 		}
 	}
 	return all
+}
+
+const (
+	// inspectionPeriod is how long the result of an inspection is used.
+	inspectionPeriod = 30 * time.Second
+	// inspectionGrace lets a second inspection confirm a finding before the tenant is Stalled.
+	inspectionGrace = 45 * time.Second
+	// quotaPercent leaves space for the objects that new API servers rewrite.
+	quotaPercent = 90
+)
+
+// inspectedChecks need requests to the tenant or to admission. The caller runs them when Requirements ask.
+var inspectedChecks = []v1alpha1.UpgradeCheck{
+	v1alpha1.CheckNodeSkew, v1alpha1.CheckRemovedAPIs, v1alpha1.CheckWebhooks, v1alpha1.CheckSurgePod,
+}
+
+// runChecks evaluates all checks for the target that checkTarget returns.
+func (in Planner) runChecks(r disruption.Running) (result CheckResult) {
+	target, _ := in.checkTarget()
+	result.Failed = CheckOperations(r) // These cannot be skipped.
+	var all []FailedCheck
+	if in.Requested.Awake() {
+		podFailures, waiting := in.checkPodResults()
+		result.Waiting = waiting
+		all = slices.Concat(in.checkControlPlane(), in.checkEtcd(), checkTemplates(target), podFailures,
+			CheckBackupExists(in.Tenant, in.Seen.Backups), in.inspectionFindings())
+	}
+	var skipped []FailedCheck
+	for _, f := range all {
+		if SkipsCheck(in.Tenant, f.Name) {
+			skipped = append(skipped, f)
+		} else {
+			result.Failed = append(result.Failed, f)
+		}
+	}
+	result.Skipped = BlockersOf(skipped)
+	return result
+}
+
+// operationChecks name the check that an operation fails.
+var operationChecks = map[disruption.Operation]v1alpha1.UpgradeCheck{
+	disruption.Hibernation: v1alpha1.CheckHibernation, disruption.Restore: v1alpha1.CheckRestore,
+	disruption.Rotation: v1alpha1.CheckRotation, disruption.DrainSingle: v1alpha1.CheckEtcdHealth,
+	disruption.Migration: v1alpha1.CheckMigration, disruption.Split: v1alpha1.CheckMigration,
+}
+
+// CheckOperations finds other operations that must end first.
+func CheckOperations(r disruption.Running) (failed []FailedCheck) {
+	for _, op := range r.Blockers(disruption.Upgrade) {
+		failed = append(failed, FailedCheck{Name: operationChecks[op], Message: r.Describe(op) + " must end first"})
+	}
+	return failed
+}
+
+func (in Planner) controlPlaneHealth() []metav1.Condition {
+	return []metav1.Condition{in.Health.Available(in.MainEtcd()), in.Health.ComponentsHealthy()}
+}
+
+func (in Planner) checkControlPlane() []FailedCheck {
+	for _, c := range in.controlPlaneHealth() {
+		if c.Status != metav1.ConditionTrue {
+			return []FailedCheck{{Name: v1alpha1.CheckControlPlaneHealth, Message: c.Type + " is false: " + c.Message}}
+		}
+	}
+	return nil
+}
+
+func (in Planner) checkEtcd() (failed []FailedCheck) {
+	e := in.MainEtcd()
+	size, alarm := e.Space()
+	quota, unhealthy := configuredEtcdQuota(in.Args(tenant.Etcd)), in.unhealthyEtcd()
+	if e.Target != nil {
+		quota = targetQuota(e.Target)
+	}
+	if c := in.EtcdHealthy(e); e.MovedTo() != "" && c.Status != metav1.ConditionTrue && alarm == "" {
+		unhealthy = c.Message
+	}
+	if unhealthy != "" {
+		failed = append(failed, FailedCheck{Name: v1alpha1.CheckEtcdHealth, Message: unhealthy})
+	}
+	if alarm != "" {
+		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdAlarms,
+			"etcd has an active alarm: "+alarm+"; see the status of the tenant's EtcdCluster"))
+	}
+	if quota > 0 && size > quota/100*quotaPercent {
+		failed = append(failed, StallingCheck(v1alpha1.CheckEtcdQuota, fmt.Sprintf(
+			"etcd's database uses more than %d%% of its quota of %d MiB; delete objects, or raise --quota-backend-bytes",
+			quotaPercent, quota>>20)))
+	}
+	return failed
+}
+
+func (in Planner) unhealthyEtcd() string {
+	e := in.MainEtcd()
+	if e.Scaling() {
+		return "the number of etcd members is changing"
+	}
+	unhealthy := e.Unready(e.Replicas())
+	for _, pod := range in.Seen.Pods {
+		if IsEtcdPod(pod) && pod.Component != tenant.Etcd && !pod.Ready {
+			unhealthy = append(unhealthy, "a member of "+pod.Component)
+		}
+	}
+	if len(unhealthy) == 0 {
+		return ""
+	}
+	slices.Sort(unhealthy)
+	return "unhealthy: " + strings.Join(slices.Compact(unhealthy), ", ")
+}
+
+func configuredEtcdQuota(args []string) int64 {
+	quota, _ := strconv.ParseInt(config.ParseArgs(args).Last(config.QuotaFlag), 10, 64)
+	return cmp.Or(max(quota, 0), config.DefaultQuota)
+}
+
+// targetQuota is that of a migration's target, or 0 for an imported one.
+func targetQuota(target *v1alpha1.EtcdCluster) int64 {
+	if target.Spec.Managed == nil {
+		return 0
+	}
+	var args []string
+	for _, arg := range target.Spec.Managed.ExtraArgs {
+		args = append(args, arg.Name+"="+arg.Value)
+	}
+	return configuredEtcdQuota(args)
+}
+
+// checkTemplates checks each component at the target version. The reasons are those of any other invalid template.
+func checkTemplates(target render.Input) (failed []FailedCheck) {
+	for _, component := range tenant.Components {
+		if _, err := target.Image(component); err != nil {
+			failed = append(failed, FailedCheck{Name: v1alpha1.CheckImages, Message: err.Error(), Reason: "ImageUnknown"})
+		}
+		if wrong := target.TemplateFault(component); wrong.Reason != "" {
+			failed = append(failed, FailedCheck{Name: v1alpha1.CheckFlags, Message: wrong.Message, Reason: wrong.Reason})
+		}
+	}
+	return failed
+}
+
+// inspectionFindings are those of this reconcile's inspection, or else the stored ones.
+func (in Planner) inspectionFindings() (failed []FailedCheck) {
+	findings := in.Seen.Findings
+	if u := in.Tenant.Status.Upgrade; !in.Seen.Inspected && dryRunRequest(in.Tenant) == "" && u.Pending() {
+		findings = slices.Concat(u.BlockedBy, u.Skipped)
+	}
+	for _, b := range findings {
+		if !slices.Contains(inspectedChecks, b.Name) {
+			continue
+		}
+		f := FailedCheck{Name: b.Name, Message: b.Message, Grace: inspectionGrace}
+		if in.healthyFor(inspectionGrace) { // In and just after an outage, a sound webhook does not answer either.
+			f.Reason = v1alpha1.UpgradeBlockedReason
+		}
+		failed = append(failed, f)
+	}
+	return failed
+}
+
+// healthyFor reports whether the control plane has passed its check for at least the duration.
+func (in Planner) healthyFor(d time.Duration) bool {
+	return !slices.ContainsFunc(in.controlPlaneHealth(), func(now metav1.Condition) bool {
+		stored := tenant.FindCondition(in.Tenant.Status.Conditions, now.Type)
+		return now.Status != metav1.ConditionTrue || stored == nil || stored.Status != now.Status ||
+			in.Now.Sub(stored.LastTransitionTime.Time) < d
+	})
 }

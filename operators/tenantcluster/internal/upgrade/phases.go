@@ -1,4 +1,4 @@
-// Package upgrade moves a tenant's upgrade through its phases.
+// Package upgrade checks a tenant's upgrade, moves it through its phases, and holds back the versions that are not due.
 package upgrade
 
 import (

@@ -1,0 +1,289 @@
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+const (
+	// webhookGrace is how long a webhook may fail before the tenant is Stalled. Its pods may only be restarting.
+	webhookGrace = 90 * time.Second
+	// rolesRetry is when the API servers restart again for permissions that their last restart did not restore.
+	rolesRetry = time.Hour
+
+	etcdNotReadyReason = "EtcdNotReady"
+)
+
+// Input is the result of probing a tenant, and the pods that may explain it.
+type Input struct {
+	controlplane.State
+	Findings Set
+	// Asked is true if the probe ran, and NoDefaultRoles if the ClusterRoles that API servers create are missing.
+	Asked, NoDefaultRoles bool
+	// These are why the canary, the two leader Leases and the access of the cluster-scaler's prober fail, if they do.
+	CanaryFault, ControllerFault, SchedulerFault, ProberFault string
+}
+
+// Recheck polls while an inspection runs, or a finding keeps the tenant from being Ready. Otherwise it returns 0.
+func (in Input) Recheck(conditions []metav1.Condition) time.Duration {
+	isFalse := func(conditionType string) bool { return tenant.IsFalse(conditions, conditionType) }
+	if in.Findings.Pending || slices.ContainsFunc(tenant.UsableConditions, isFalse) {
+		return tenant.RepairPeriod
+	}
+	return 0
+}
+
+// EtcdConditions returns EtcdClusterHealthy and Available for the first etcd that makes them false.
+func (in Input) EtcdConditions(all []datastore.Etcd) (healthy, usable metav1.Condition) {
+	blamesEtcd := func(c metav1.Condition) bool {
+		return slices.Contains([]string{
+			v1alpha1.EtcdRestoringReason, v1alpha1.DataLostReason, v1alpha1.WaitingForRestoreReason, etcdNotReadyReason,
+		}, c.Reason)
+	}
+	healthy, usable = in.EtcdHealthy(all[0]), in.Available(all[0])
+	for _, e := range all[1:] {
+		if c := in.EtcdHealthy(e); c.Status != metav1.ConditionTrue && healthy.Status == metav1.ConditionTrue {
+			healthy = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
+		}
+		if c := in.Available(e); e.Routed() && blamesEtcd(c) && !blamesEtcd(usable) {
+			usable = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
+		}
+	}
+	return healthy, usable
+}
+
+// Available is the condition Available, as far as it depends on the API servers and on one etcd.
+func (in Input) Available(e datastore.Etcd) metav1.Condition {
+	failing := !in.Asked || in.CanaryFault != ""
+	lock, lost := e.Serving().Lock, e.DataLoss()
+	switch {
+	case lock != nil:
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, v1alpha1.EtcdRestoringReason,
+			fmt.Sprintf("%s %s is replacing the data", lock.Kind, lock.Name))
+	case lost.Reason != "": // An empty etcd passes the canary.
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, lost.Reason, lost.Message)
+	case failing && e.MovedTo() == "" && in.ReadyPods(e.Name()) < e.Quorum(): // API servers cannot work without it
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason, in.NotReady(e.Name()))
+	case !failing && e.AwaitsVerification() && tenant.IsFalse(in.Tenant.Status.Conditions, v1alpha1.AvailableCondition):
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason,
+			"waiting for EtcdCluster "+e.ClusterName()+" to confirm that the members have their data")
+	}
+	return in.apiAvailable()
+}
+
+func (in Input) apiAvailable() metav1.Condition {
+	switch {
+	case !in.Asked:
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", in.NotReady(tenant.APIServer))
+	case in.CanaryFault != "":
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", in.CanaryFault)
+	case in.Findings.CanaryRefused != "":
+		return tenant.ConditionTrue(v1alpha1.AvailableCondition, "CanaryRefused", "the API serves requests; see the condition "+
+			v1alpha1.CanaryAdmittedCondition)
+	}
+	return tenant.ConditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "the canary write, read and watch succeeded")
+}
+
+// ComponentsHealthy returns the condition ControlPlaneComponentsHealthy.
+func (in Input) ComponentsHealthy() metav1.Condition {
+	faults := map[string]string{tenant.ControllerManager: in.ControllerFault, tenant.Scheduler: in.SchedulerFault}
+	maps.DeleteFunc(faults, func(_, why string) bool { return why == "" })
+	switch {
+	case !in.Asked:
+		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked",
+			"cannot check the leader Leases because the tenant's API server is not ready")
+	case len(faults) > 0 && in.Findings.LeasesBlocked != "":
+		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, v1alpha1.LeasesBlockedReason, in.describeBlockedLeases())
+	case len(faults) > 0:
+		var all []string
+		for _, component := range tenant.SortedKeys(faults) {
+			all = append(all, component+": "+faults[component])
+			if in.ReadyPods(component) == 0 {
+				all = append(all, in.NotReady(component))
+			}
+		}
+		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
+	}
+	return tenant.ConditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh",
+		"kube-controller-manager and kube-scheduler have leader Leases that have not expired")
+}
+
+// OptionalConditions returns those that are absent until they have been false once.
+func (in Input) OptionalConditions() []metav1.Condition {
+	return slices.Concat(in.proberAdmitted(), in.inspectedConditions(), in.etcdFeaturesHealthy())
+}
+
+// proberAdmitted is set once granting the prober access has failed. It is not updated while the API cannot be probed.
+func (in Input) proberAdmitted() []metav1.Condition {
+	switch {
+	case in.ProberFault != "":
+		return []metav1.Condition{tenant.ConditionFalse(v1alpha1.ProberAdmittedCondition, "NotAdmitted", in.ProberFault)}
+	case in.Asked && in.CanaryFault == "" &&
+		tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.ProberAdmittedCondition) != nil:
+		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted",
+			"the cluster-scaler's probe has access to the tenant")}
+	}
+	return nil
+}
+
+func (in Input) inspectedConditions() (all []metav1.Condition) {
+	stored, inspected := in.Tenant.Status.Conditions, !in.Findings.Started.IsZero()
+	for _, c := range []struct {
+		metav1.Condition
+		known bool
+	}{
+		{in.permissionsIntact(), inspected || in.NoDefaultRoles},
+		{in.podsAdmitted(), inspected}, {in.issuersReachable(), inspected},
+		{in.retiredCAsRemoved(), in.Findings.TrustCurrent || in.Findings.TrustError != ""},
+		{in.canaryAdmitted(), in.Asked && in.CanaryFault == ""},
+	} {
+		switch last := tenant.FindCondition(stored, c.Type); {
+		case last == nil && (!c.known || c.Status == metav1.ConditionTrue):
+		case c.known:
+			all = append(all, c.Condition)
+		case in.Asked || last.Status != metav1.ConditionFalse:
+			all = append(all, *last)
+		default:
+			all = append(all, metav1.Condition{
+				Type: c.Type, Status: metav1.ConditionUnknown, Reason: "NotChecked", Message: "no API server is ready",
+			})
+		}
+	}
+	return all
+}
+
+func (in Input) deniedComponents() []string {
+	if in.NoDefaultRoles {
+		return []string{"the admin user"}
+	}
+	return in.Findings.Denied
+}
+
+func (in Input) permissionsIntact() metav1.Condition {
+	if denied := in.deniedComponents(); len(denied) > 0 {
+		return tenant.ConditionFalse(v1alpha1.PermissionsIntactCondition, v1alpha1.PermissionsLostReason,
+			"default permissions are missing for "+strings.Join(denied, ", ")+"; new API servers restore them, unless Stalled names a remedy")
+	}
+	return tenant.ConditionTrue(v1alpha1.PermissionsIntactCondition, "Intact", "the control plane has its default permissions")
+}
+
+func (in Input) podsAdmitted() metav1.Condition {
+	if why := in.Findings.PodsBlocked; why != "" {
+		return tenant.ConditionFalse(v1alpha1.PodsAdmittedCondition, v1alpha1.WebhookFailingReason, "no Deployment in namespace default "+
+			"gets a pod, because "+why+"; in the tenant, repair or delete the webhook, or set its failurePolicy to Ignore")
+	}
+	return tenant.ConditionTrue(v1alpha1.PodsAdmittedCondition, "Admitted", "no failing webhook blocks pods")
+}
+
+func (in Input) issuersReachable() metav1.Condition {
+	if issuers := in.Findings.UnreachableIssuers; len(issuers) > 0 {
+		return tenant.ConditionFalse(v1alpha1.IssuersReachableCondition, "IssuerUnreachable", fmt.Sprintf("OIDC logins fail, because an "+
+			"API server cannot fetch the configuration of %.1000s; check the URL and its CA in spec.authentication, and allow the "+
+			"issuer in spec.networkPolicy.egress", strings.Join(issuers, ", ")))
+	}
+	return tenant.ConditionTrue(v1alpha1.IssuersReachableCondition, "Reachable", "the configuration of every OIDC issuer has been fetched")
+}
+
+func (in Input) retiredCAsRemoved() metav1.Condition {
+	if why := in.Findings.TrustError; why != "" {
+		return tenant.ConditionFalse(v1alpha1.RetiredCAsRemovedCondition, "Refused", "aggregated API servers still trust a retired CA: "+
+			why+"; in the tenant, exempt ConfigMap kube-system/extension-apiserver-authentication from that policy or webhook")
+	}
+	return tenant.ConditionTrue(v1alpha1.RetiredCAsRemovedCondition, "Removed", "the tenant publishes no retired CA")
+}
+
+func (in Input) canaryAdmitted() metav1.Condition {
+	if why := in.Findings.CanaryRefused; why != "" {
+		return tenant.ConditionFalse(v1alpha1.CanaryAdmittedCondition, "Refused", "the API works, but watches are not checked: "+why+
+			"; in the tenant, exempt that ConfigMap from admission policies, webhooks and quotas, or delete it if it was edited")
+	}
+	return tenant.ConditionTrue(v1alpha1.CanaryAdmittedCondition, "Admitted", "the canary ConfigMap can be written")
+}
+
+func (in Input) describeBlockedLeases() string {
+	return "leaders cannot renew their Leases: " + in.Findings.LeasesBlocked +
+		"; in the tenant, exclude the Leases of kube-system from that webhook or policy, or repair or delete it"
+}
+
+// RestartForRoles returns the zero value unless the API servers are to be replaced now.
+func (in Input) RestartForRoles() Restart {
+	etcdServes := tenant.IsTrue(in.MainEtcd().Serving().Conditions, v1alpha1.ReadyCondition) && in.MainEtcd().DataLoss().Reason == ""
+	// The condition is stored first, so that its time tells whether a restart has made a difference.
+	reported := tenant.IsFalse(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
+	if !in.lacksPermissions() || !reported || !etcdServes || in.ShouldSleep() || in.restartedInVain() {
+		return Restart{}
+	}
+	return Restart{Cause: in.restartCause(), At: in.Now}
+}
+
+// lacksPermissions reports whether permissions have been missing since the present API servers became ready.
+func (in Input) lacksPermissions() bool {
+	outdated := slices.ContainsFunc(in.ActivePods(tenant.APIServer), func(p podstate.Pod) bool { return p.Since.After(in.Findings.Started) })
+	return in.Rolled(tenant.APIServer) && len(in.deniedComponents()) > 0 && (!outdated || in.NoDefaultRoles)
+}
+
+func (in Input) restartCause() string {
+	return keyring.Digest(fmt.Append(nil, in.deniedComponents(), in.Tenant.Annotations[tenant.RequestedAtAnnotation]))
+}
+
+func (in Input) restartedInVain() bool {
+	last, c := in.Findings.LastRestart, tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
+	return last.Cause == in.restartCause() && in.Now.Sub(last.At) < rolesRetry &&
+		c != nil && c.Status == metav1.ConditionFalse && !c.LastTransitionTime.After(last.At)
+}
+
+// Fault is a finding that only a person can end.
+func (in Input) Fault() tenant.Fault {
+	found := in.Findings
+	lasts := func(conditionType string) bool {
+		c := tenant.FindCondition(in.Tenant.Status.Conditions, conditionType)
+		return c != nil && c.Status == metav1.ConditionFalse && in.Now.Sub(c.LastTransitionTime.Time) >= webhookGrace
+	}
+	switch {
+	case in.ShouldSleep():
+	case in.lacksPermissions() && in.restartedInVain():
+		return tenant.Stall(v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of "+
+			strings.Join(in.deniedComponents(), ", ")+"; in the tenant, remove the annotation "+
+			"rbac.authorization.kubernetes.io/autoupdate=false from their roles and bindings, and exempt those from admission "+
+			"policies; then set the TenantCluster's annotation "+tenant.RequestedAtAnnotation+" to retry")
+	case found.LeasesBlocked != "" && cmp.Or(in.ControllerFault, in.SchedulerFault) != "" &&
+		lasts(v1alpha1.ControlPlaneComponentsHealthyCondition):
+		return tenant.Stall(v1alpha1.LeasesBlockedReason, in.describeBlockedLeases())
+	case lasts(v1alpha1.PodsAdmittedCondition) && tenant.IsFalse(in.inspectedConditions(), v1alpha1.PodsAdmittedCondition):
+		return tenant.Stall(v1alpha1.WebhookFailingReason,
+			tenant.FindCondition(in.inspectedConditions(), v1alpha1.PodsAdmittedCondition).Message)
+	}
+	return tenant.Fault{}
+}
+
+// etcdFeaturesHealthy repeats the failing backups and inspections of the tenant's EtcdClusters.
+func (in Input) etcdFeaturesHealthy() []metav1.Condition {
+	var failing []string
+	for _, e := range in.Etcds {
+		for _, f := range e.Status().Features {
+			if f.State == "Failing" {
+				failing = append(failing, f.Message)
+			}
+		}
+	}
+	switch {
+	case len(failing) > 0:
+		return []metav1.Condition{tenant.ConditionFalse(v1alpha1.EtcdFeaturesHealthyCondition, "Failing", strings.Join(failing, "; "))}
+	case tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.EtcdFeaturesHealthyCondition) != nil:
+		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.EtcdFeaturesHealthyCondition, "Healthy", "no backup or inspection is failing")}
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+// Package split gives a resource of a running tenant its own etcd. The record of that etcd passes through these states:
+//
+//	added     the etcd is created, and an EtcdMigration with its name copies the resource
+//	Moved     the main etcd's gateway routes the resource to it
+//	Routed    the soak has ended, and the API servers connect to it themselves
+//	Removing  instead of Routed, if the spec has dropped the resource and the data is in the main etcd
+package split
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// maxEtcdClusterName is the CRD's limit for the name of a dedicated etcd.
+const maxEtcdClusterName = 57
+
+// Input is a tenant's etcds, and the migrations between them.
+type Input struct {
+	Tenant     *v1alpha1.TenantCluster
+	Main       datastore.Etcd
+	Dedicated  []datastore.Etcd
+	Migrations map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration
+}
+
+// Result is the next step of a tenant's splits.
+type Result struct {
+	Create *v1alpha1.EtcdMigration
+	Update []*v1alpha1.EtcdMigration
+	Added  []v1alpha1.DedicatedEtcdStatus // the records of new etcds
+	Wait   string                         // why a split does not start yet
+	Fault  tenant.Fault
+}
+
+// Advance returns the next records, apart from those that were already stored as Removing.
+func (in Input) Advance() (next, removing []v1alpha1.DedicatedEtcdStatus) {
+	for _, s := range in.Tenant.Status.DedicatedEtcds {
+		switch {
+		case s.Removing:
+			removing = append(removing, s)
+		case s.Routed:
+			next = append(next, s)
+		default:
+			next = append(next, in.advanced(s))
+		}
+	}
+	return next, removing
+}
+
+func (in Input) advanced(s v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
+	m := in.Migrations[s.Resource]
+	// A rollback leaves a route too, to the cluster that has the main etcd's data.
+	hasRoute := in.Main.Cluster.RoutedTo(s.Resource.KeyPrefix()) == s.Resource.ClusterName(in.Tenant.Name)
+	switch {
+	case m != nil && m.Status.RollbackCutover != nil:
+		s.Moved = s.Moved && hasRoute
+	case hasRoute:
+		s.Moved, s.Routed = true, m == nil || m.Finished() || m.Status.Phase == v1alpha1.MigrationCleaningUp
+	}
+	// API servers that start without the gateway, as in a rebuilt tenant, must not look in the main etcd.
+	s.Routed = s.Routed || s.Moved && !in.Main.UsesGateway()
+	s.Removing = !s.Routed && !s.Moved && in.mayRemove(s.Resource)
+	return s
+}
+
+// mayRemove waits until the gateway reports that it does not connect to the etcd. The lack of a route is not enough,
+// because routes are reported after they take effect, and not at all by an EtcdCluster that has just been recreated.
+func (in Input) mayRemove(resource v1alpha1.DedicatedResource) bool {
+	gateway := in.Main.GatewayStatus()
+	unreported := in.Main.UsesGateway() && gateway.ConfigVersion == 0
+	connected := slices.ContainsFunc(gateway.Backends, func(b v1alpha1.EtcdGatewayBackend) bool {
+		return b.Cluster == resource.ClusterName(in.Tenant.Name)
+	})
+	return datastore.IsDropped(in.Tenant, resource) && isSettled(in.Migrations[resource]) && !unreported && !connected
+}
+
+// isSettled reports whether a migration, which may be nil, has left the data in its source for good.
+func isSettled(m *v1alpha1.EtcdMigration) bool {
+	return m == nil || !IsActive(m) && m.Status.Phase != v1alpha1.MigrationSucceeded
+}
+
+// IsActive is true until a migration has released its clusters.
+func IsActive(m *v1alpha1.EtcdMigration) bool {
+	return m != nil && (!m.Finished() || len(m.Finalizers) > 0)
+}
+
+// Plan follows the migrations, and starts at most one. A resource gets no new etcd while its last one is being removed.
+func (in Input) Plan(running disruption.Running, removing []v1alpha1.DedicatedEtcdStatus) (r Result) {
+	for _, e := range in.Dedicated {
+		if m := in.Migrations[e.Resource]; m != nil {
+			r.Fault = cmp.Or(r.Fault, r.follow(in.Tenant, m))
+		} else if r.Create == nil && mayStartSplit(e) {
+			r.Wait = running.Wait(disruption.Split)
+			if r.Wait == "" {
+				r.Create = in.Migration(e.Resource)
+			}
+		}
+	}
+	r.Fault = cmp.Or(r.Fault, r.addRecords(in.Tenant, removing))
+	return r
+}
+
+func maySplit(t *v1alpha1.TenantCluster) bool {
+	return t.Status.Initialization.ControlPlaneInitialized && tenant.Serving(t.Status.Conditions) && !t.Spec.Hibernate &&
+		t.DeletionTimestamp.IsZero()
+}
+
+// addRecords only stores the records. The next reconcile then observes the etcds before it creates them.
+func (r *Result) addRecords(t *v1alpha1.TenantCluster, removing []v1alpha1.DedicatedEtcdStatus) tenant.Fault {
+	for _, resource := range t.Spec.Etcd.Dedicated {
+		isRemoving := func(s v1alpha1.DedicatedEtcdStatus) bool { return s.Resource == resource }
+		if t.DedicatedEtcdStatus(resource).Resource != "" || slices.ContainsFunc(removing, isRemoving) || !maySplit(t) {
+			continue
+		}
+		if name := resource.ClusterName(t.Name); len(name) > maxEtcdClusterName {
+			return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s cannot be split, because the name %s of their "+
+				"EtcdCluster has more than %d characters; remove them from spec.etcd.dedicated", resource, name, maxEtcdClusterName))
+		}
+		r.Added = append(r.Added, v1alpha1.DedicatedEtcdStatus{
+			Name: resource.Component(), DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: resource},
+		})
+	}
+	return tenant.Fault{}
+}
+
+func mayStartSplit(e datastore.Etcd) bool {
+	s := e.Tenant.DedicatedEtcdStatus(e.Resource)
+	return !s.Routed && !s.Moved && e.Status().Bootstrapped && !datastore.IsDropped(e.Tenant, s.Resource) && maySplit(e.Tenant)
+}
+
+// Migration copies from the cluster that has the main etcd's data, which is the target of a migration if there was one.
+func (in Input) Migration(resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
+	t := in.Tenant
+	name, source := resource.ClusterName(t.Name), cmp.Or(in.Main.ServedBy(), t.Name)
+	owners := []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: t.Name, UID: t.UID}}
+	return &v1alpha1.EtcdMigration{
+		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: name, Labels: tenant.Labels(t), OwnerReferences: owners},
+		Spec: v1alpha1.EtcdMigrationSpec{
+			Source: v1alpha1.EtcdClusterRef{Name: source}, Target: v1alpha1.EtcdClusterRef{Name: name},
+			Mode: v1alpha1.MigrationHot, Resource: string(resource), Soak: t.Spec.Etcd.SplitSoak,
+		},
+	}
+}
+
+// follow passes the tenant's spec on to a migration, and reports one that has ended without the move.
+func (r *Result) follow(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration) tenant.Fault {
+	resource := v1alpha1.DedicatedResource(m.Spec.Resource)
+	if t.DedicatedEtcdStatus(resource).Routed {
+		return tenant.Fault{}
+	}
+	dropped := datastore.IsDropped(t, resource)
+	if !m.Finished() {
+		next := m.DeepCopy()
+		next.Spec.Rollback, next.Spec.Soak = m.Spec.Rollback || dropped, cmp.Or(t.Spec.Etcd.SplitSoak, m.Spec.Soak)
+		if !reflect.DeepEqual(next.Spec, m.Spec) {
+			r.Update = append(r.Update, next)
+		}
+		return tenant.Fault{}
+	}
+	if dropped || m.Status.Phase == v1alpha1.MigrationSucceeded {
+		return tenant.Fault{}
+	}
+	ready := cmp.Or(tenant.FindCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
+	return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
+		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message))
+}
