@@ -196,11 +196,12 @@ type Decision struct {
 
 // Decide takes the operations that are running, and the components whose workloads are about to change.
 func (in Planner) Decide(r disruption.Running, pending map[string]bool) Decision {
+	pods := in.wantedCheckPods()
 	d := Decision{
-		Result: Result{Status: in.Tenant.Status.Upgrade}, check: in.dryRunResult(r),
-		outdated: append(in.Outdated(), OutdatedAddons(in.Tenant)...),
+		Result: Result{Status: in.Tenant.Status.Upgrade}, check: in.dryRunResult(r, pods),
+		outdated:  append(in.Outdated(), OutdatedAddons(in.Tenant)...),
+		CheckPods: in.missingCheckPods(pods), Unwanted: in.obsoleteCheckPods(pods),
 	}
-	d.CheckPods, d.Unwanted = in.missingCheckPods(), in.obsoleteCheckPods()
 	if !in.upgradable() || !in.Tenant.DeletionTimestamp.IsZero() {
 		return d
 	}
@@ -215,7 +216,7 @@ func (in Planner) Decide(r disruption.Running, pending map[string]bool) Decision
 		step.RolledOut[component] = in.Rolled(component) && !pending[component]
 	}
 	if dryRunRequest(in.Tenant) == "" {
-		step.Checks = func() CheckResult { return in.runChecks(r) }
+		step.Checks = func() CheckResult { return in.runChecks(r, pods) }
 	}
 	d.Result = Advance(step)
 	return d
@@ -304,7 +305,7 @@ func (in Planner) dryRunVersion() (version, invalid string) {
 }
 
 // dryRunResult is the next status.upgradeCheck.
-func (in Planner) dryRunResult(r disruption.Running) *v1alpha1.UpgradeCheckStatus {
+func (in Planner) dryRunResult(r disruption.Running, pods []*corev1.Pod) *v1alpha1.UpgradeCheckStatus {
 	request := dryRunRequest(in.Tenant)
 	if request == "" {
 		return in.Tenant.Status.UpgradeCheck
@@ -314,7 +315,7 @@ func (in Planner) dryRunResult(r disruption.Running) *v1alpha1.UpgradeCheckStatu
 	if s.Error != "" {
 		return s
 	}
-	result := in.runChecks(r)
+	result := in.runChecks(r, pods)
 	if result.Waiting != "" {
 		return in.Tenant.Status.UpgradeCheck
 	}

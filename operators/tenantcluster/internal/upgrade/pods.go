@@ -54,11 +54,12 @@ func (in Planner) CheckNeeds() (needs Requirements) {
 	if !due {
 		return needs
 	}
+	pods := in.wantedCheckPods()
 	needs = Requirements{
-		Backups: true, CheckPods: in.missingCheckPods(),
+		Backups: true, CheckPods: in.missingCheckPods(pods),
 		From: RunningVersions(in.Versions()).Kubernetes, To: target.Tenant.Spec.Version,
 	}
-	if _, waiting := in.checkPodResults(); waiting == "" && in.inspectionDue() {
+	if _, waiting := in.checkPodResults(pods); waiting == "" && in.inspectionDue() {
 		needs.Inspect, needs.SurgePod = true, surgePod(target)
 	}
 	return needs
@@ -113,16 +114,15 @@ func checkPod(t *v1alpha1.TenantCluster, component string, spec corev1.PodSpec) 
 	return pod
 }
 
-func (in Planner) missingCheckPods() []*corev1.Pod {
-	return slices.DeleteFunc(in.wantedCheckPods(), func(p *corev1.Pod) bool {
+func (in Planner) missingCheckPods(wanted []*corev1.Pod) []*corev1.Pod {
+	return slices.DeleteFunc(slices.Clone(wanted), func(p *corev1.Pod) bool {
 		_, exists := podstate.Named(in.Seen.CheckPods, p.Name)
 		return exists
 	})
 }
 
 // obsoleteCheckPods includes those that were evicted, or rejected by a node.
-func (in Planner) obsoleteCheckPods() (all []metav1.Object) {
-	wanted := in.wantedCheckPods()
+func (in Planner) obsoleteCheckPods(wanted []*corev1.Pod) (all []metav1.Object) {
 	for _, pod := range in.Seen.CheckPods {
 		obsolete := !slices.ContainsFunc(wanted, func(w *corev1.Pod) bool { return w.Name == pod.Name })
 		retry := pod.Finished && !pod.Completed && in.Now.Sub(pod.Since) >= checkPodRetry
@@ -134,9 +134,9 @@ func (in Planner) obsoleteCheckPods() (all []metav1.Object) {
 }
 
 // checkPodResults returns the failures of the check pods, and describes those that have no result yet.
-func (in Planner) checkPodResults() (failed []FailedCheck, waiting string) {
+func (in Planner) checkPodResults(pods []*corev1.Pod) (failed []FailedCheck, waiting string) {
 	var pending []string
-	for _, wanted := range in.wantedCheckPods() {
+	for _, wanted := range pods {
 		pod, exists := podstate.Named(in.Seen.CheckPods, wanted.Name)
 		failure, done := in.checkPodResult(pod, wanted.Spec.Containers[0].Image)
 		if (!exists || !done) && !SkipsCheck(in.Tenant, v1alpha1.CheckImages) {
