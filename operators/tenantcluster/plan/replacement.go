@@ -33,7 +33,8 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 		}
 		was, problem := old.Template(component)
 		is, another := next.Template(component)
-		if problem = errors.Join(problem, another); problem != nil {
+		problem = errors.Join(problem, another)
+		if problem != nil {
 			err = errors.Join(err, problem)
 			continue
 		}

@@ -28,7 +28,8 @@ func (e Encryption) RequiredPlugins() []string {
 func (e Encryption) WithRestoredPlugins(component string, plugins []string) Encryption {
 	all := map[string][]string{}
 	maps.Copy(all, e.RestoredPlugins)
-	if all[component] = plugins; len(plugins) == 0 {
+	all[component] = plugins
+	if len(plugins) == 0 {
 		delete(all, component)
 	}
 	e.RestoredPlugins = all
