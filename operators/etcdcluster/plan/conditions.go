@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // LastErrorPrefix separates the message of a condition from the error of the last action.
@@ -107,7 +108,7 @@ func (c *cluster) workloadProblem() step {
 		return progress(ProgressingReason, "waiting for the spec to be applied to the pods")
 	case workload.Status == metav1.ConditionTrue:
 		return step{}
-	case workload.Reason == ProgressingReason || workload.Reason == RollingOutReason:
+	case workload.Reason == ProgressingReason || workload.Reason == RollingOutReason || workload.Reason == etcdset.ActFailedReason:
 		return progress(workload.Reason, workload.Message)
 	}
 	return stall(workload.Reason, workload.Message)

@@ -6,6 +6,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -18,7 +19,8 @@ import (
 
 func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (failed error) {
 	for _, o := range objects {
-		failed = errors.Join(failed, client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object))))
+		// The only pod among them is the preflight pod. It has no volume, and on a dead node it would block the next one.
+		failed = errors.Join(failed, client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object), client.GracePeriodSeconds(0))))
 	}
 	return failed
 }
@@ -43,7 +45,7 @@ func (c observedSet) Get(ctx context.Context, key client.ObjectKey, o client.Obj
 	return c.Client.Get(ctx, key, o, opts...)
 }
 
-// converge applies the objects, and restarts a member only if all of them are in place.
+// converge applies the objects, and restarts a member only if all that its replacement needs are in place.
 func (r *Reconciler) converge(ctx context.Context, cache client.Client, l *liveSet, objects []metav1.Object, step disruption.Step) (failed error) {
 	for _, o := range objects {
 		var err error
@@ -52,21 +54,24 @@ func (r *Reconciler) converge(ctx context.Context, cache client.Client, l *liveS
 		} else {
 			_, err = r.applier(cache, l).Apply(ctx, o.(client.Object))
 		}
+		if _, isBudget := o.(*policyv1.PodDisruptionBudget); err != nil && !isBudget {
+			step = disruption.Step{}
+		}
 		failed = errors.Join(failed, err)
 	}
-	if failed != nil || step.Restart == "" {
+	if step.Restart == "" {
 		return failed
 	}
-	restart := member.Restart{Pod: l.pods[step.Restart]}
+	restart := member.Restart{Pod: l.podsByName[step.Restart]}
 	if step.MoveLeader {
 		restart.Leader = member.EndpointOf(restart.Pod)
 	}
 	if err := l.access.Restart(ctx, r.Client, r.Direct, restart); err != nil {
-		return err
+		return errors.Join(failed, err)
 	}
 	r.Recorder.Eventf(l.cluster, nil, corev1.EventTypeNormal, etcdset.RollingOutReason, "Restart",
 		"Restarting %s, because its pod template changed", step.Restart)
-	return nil
+	return failed
 }
 
 // startPreflight returns the error of a pod that admission refuses at any size.

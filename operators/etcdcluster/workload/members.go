@@ -20,9 +20,9 @@ import (
 
 // liveSet holds the objects of a cluster that a plan is carried out on.
 type liveSet struct {
-	cluster *v1alpha1.EtcdCluster
-	set     *appsv1.StatefulSet // nil if there is none
-	pods    map[string]*corev1.Pod
+	cluster    *v1alpha1.EtcdCluster
+	set        *appsv1.StatefulSet // nil if there is none
+	podsByName map[string]*corev1.Pod
 	// replacement describes the pods that the StatefulSet creates.
 	replacement podresize.Replacement
 	// access is set if the members were probed.
@@ -30,7 +30,7 @@ type liveSet struct {
 }
 
 // examine adds the members' health to pods if one of them is outdated. It returns etcdset.Workload.Refusal.
-func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod) (refusal string, _ error) {
+func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod) (refusal string, err error) {
 	w := etcdset.Workload{Spec: etcdset.Spec{Meta: l.set.ObjectMeta}, Deployed: etcdset.ReadDeployed(l.set), Pods: pods}
 	outdated := w.Outdated()
 	if len(outdated) > 0 {
@@ -42,7 +42,12 @@ func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod
 	if len(outdated) == 0 {
 		return "", nil
 	}
-	return podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{l.pods[outdated[0].Name]}, 1, l.replacement)
+	pod := l.podsByName[outdated[0].Name]
+	refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, l.replacement)
+	if refusal != "" && l.replacement.SizedByAdmission { // The cluster-scaler reads it there, and reverts the size.
+		err = podresize.RefuseReplacement(ctx, r.Client, pod, l.replacement, refusal, r.Clock.Now())
+	}
+	return refusal, err
 }
 
 // probeMembers gets the state of the ready members. One that cannot be probed is not healthy.
@@ -58,7 +63,7 @@ func (r *Reconciler) probeMembers(ctx context.Context, l *liveSet, pods []etcdse
 	var endpoints []string
 	for i, pod := range pods {
 		if pod.Ready {
-			ready, endpoints = append(ready, &pods[i]), append(endpoints, member.EndpointOf(l.pods[pod.Name]))
+			ready, endpoints = append(ready, &pods[i]), append(endpoints, member.EndpointOf(l.podsByName[pod.Name]))
 		}
 	}
 	for i, state := range l.access.Probe(ctx, endpoints) {

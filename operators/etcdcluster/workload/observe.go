@@ -35,7 +35,7 @@ type snapshot struct {
 
 // readObjects reads, from the API server, every object that has one of the cluster's names.
 func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) (*snapshot, error) {
-	s := &snapshot{secrets: map[string]*corev1.Secret{}, liveSet: liveSet{cluster: ec, pods: map[string]*corev1.Pod{}}}
+	s := &snapshot{secrets: map[string]*corev1.Secret{}, liveSet: liveSet{cluster: ec, podsByName: map[string]*corev1.Pod{}}}
 	s.Cluster, s.Now, s.RetryToken = ec, r.Clock.Now(), ec.Annotations[fluxmeta.ReconcileRequestAnnotation]
 	var failed error
 	read := func(name string, into client.Object) bool {
@@ -57,7 +57,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	read(plan.ClientService(ec), &corev1.Service{})
 	for i := range int32(etcdnames.MaxMembers) {
 		if pod := new(corev1.Pod); read(names.PodName(i), pod) {
-			s.pods[pod.Name], s.Pods = pod, append(s.Pods, etcdset.ReadPod(pod))
+			s.podsByName[pod.Name], s.Pods = pod, append(s.Pods, etcdset.ReadPod(pod))
 		}
 		if claim := new(corev1.PersistentVolumeClaim); read(names.ClaimName(i), claim) {
 			s.Claims, s.ClaimTimes[i] = append(s.Claims, i), claim.CreationTimestamp.Time
@@ -144,7 +144,7 @@ func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error
 	s.replacement = podresize.Replacement{Owner: s.set, Container: etcd.Name, Size: etcd.Resources}
 	for i := range s.Pods {
 		if pod := &s.Pods[i]; etcdset.IsScaled(s.set) {
-			progress := podresize.Assess(s.pods[pod.Name], etcd.Name, etcd.Resources, s.Now)
+			progress := podresize.Assess(s.podsByName[pod.Name], etcd.Name, etcd.Resources, s.Now)
 			pod.NeedsResize, s.resizeRecheck = progress.Step == podresize.Recreate, podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
 		}
 	}

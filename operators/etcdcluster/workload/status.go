@@ -3,15 +3,18 @@ package workload
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/fluxcd/pkg/runtime/jitter"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/status"
@@ -26,19 +29,27 @@ type outcome struct {
 // store does not use conditions.Set, which would remove Stalled and Reconciling of the membership controller.
 func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time.Time) {
 	o.condition.ObservedGeneration, o.condition.LastTransitionTime = generation, metav1.NewTime(now)
+	if old := apimeta.FindStatusCondition(s.Conditions, o.condition.Type); old != nil && old.Reason != o.condition.Reason {
+		old.LastTransitionTime = o.condition.LastTransitionTime // A tenant stalls once the same reason has lasted a while.
+	}
 	apimeta.SetStatusCondition(&s.Conditions, o.condition)
 	s.RollingOut, s.Bootstrapped = o.rollingOut, s.Bootstrapped || o.bootstrapped
 }
 
-// finish reports a refusal in the condition. The work queue's back-off would delay recovery by minutes after it ends.
+// finish reports the outcome, with the error of acting unless that would hide a problem that needs a user. A refusal is
+// not returned, because the work queue's back-off would delay recovery by minutes after it ends.
 func (r *Reconciler) finish(
 	ctx context.Context, ec *v1alpha1.EtcdCluster, o outcome, recheck time.Duration, actErr error,
 ) (reconcile.Result, error) {
-	if agentrun.IsRefused(actErr) {
+	harmless := []string{etcdset.UpToDateReason, etcdset.ProgressingReason, etcdset.RollingOutReason}
+	switch {
+	case agentrun.IsRefused(actErr):
 		refused := etcdset.Problem{
 			Reason: v1alpha1.ObjectRefusedReason, Message: actErr.Error() + "; change the spec, or the quota or policy that rejects it",
 		}
 		o.condition, recheck, actErr = refused.Condition(), refused.Recheck(), nil
+	case actErr != nil && !apierrors.IsConflict(actErr) && slices.Contains(harmless, o.condition.Reason):
+		o.condition = etcdset.Problem{Reason: etcdset.ActFailedReason, Message: agentpod.Truncate(actErr.Error())}.Condition()
 	}
 	if err := errors.Join(actErr, r.report(ctx, ec, o)); err != nil {
 		return reconcile.Result{}, err

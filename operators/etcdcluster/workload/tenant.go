@@ -3,7 +3,7 @@ package workload
 import (
 	"context"
 	"errors"
-	"fmt"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -13,21 +13,25 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
+
+const unresolvedInterval = 10 * time.Second
 
 // reconcileTenant runs one etcd of a tenant. Most reconciles of a fleet have nothing to do, and the cache shows that.
 func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	t, err := r.readTenant(ctx, r.Client, request.NamespacedName)
 	if t == nil {
-		return reconcile.Result{}, err
+		return waitForTenant(err)
 	}
 	if p := etcdset.Decide(t.Workload); r.changesNothing(ctx, t, p) {
 		return reconcile.Result{RequeueAfter: p.Problem.Recheck()}, nil
 	}
 	if t, err = r.readTenant(ctx, r.Direct, request.NamespacedName); t == nil {
-		return reconcile.Result{}, err
+		return waitForTenant(err)
 	}
 	if err := r.readClaims(ctx, t); err != nil {
 		return reconcile.Result{}, err
@@ -35,17 +39,23 @@ func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Requ
 	if t.Spec.Delete {
 		return r.deleteDedicated(ctx, t)
 	}
-	p, err := r.decideForTenant(ctx, t)
-	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
-	}
+	p, dryRunErr := r.decideForTenant(ctx, t)
 	o := t.outcome(p)
-	if err = r.remove(ctx, p.Remove); err != nil {
+	err = r.remove(ctx, p.Remove)
+	if err != nil && t.Bootstrapping { // An empty member could still start a new cluster.
 		o.bootstrapped = false
 	} else {
-		err = r.converge(ctx, r.Client, &t.liveSet, p.Apply, p.Restart)
+		err = errors.Join(err, r.converge(ctx, r.Client, &t.liveSet, p.Apply, p.Restart))
 	}
-	return r.finish(ctx, t.cluster, o, p.Problem.Recheck(), err)
+	return r.finish(ctx, t.cluster, o, p.Problem.Recheck(), errors.Join(dryRunErr, err))
+}
+
+// waitForTenant polls while the tenant or its namespace is not found, because namespaces are not watched.
+func waitForTenant(err error) (reconcile.Result, error) {
+	if etcdaccess.IsUnresolved(err) {
+		return reconcile.Result{RequeueAfter: unresolvedInterval}, nil
+	}
+	return reconcile.Result{}, err
 }
 
 func (t *tenantEtcd) outcome(p etcdset.Plan) outcome {
@@ -66,22 +76,26 @@ func (r *Reconciler) changesNothing(ctx context.Context, t *tenantEtcd, p etcdse
 	return equality.Semantic.DeepEqual(next, &t.cluster.Status)
 }
 
-// decideForTenant returns a plan whose Apply includes the preflight pod.
+// decideForTenant returns a plan whose Apply includes the preflight pod. If a dry run fails, the plan restarts no member,
+// but still scales them: a hibernation or restore must not wait for a webhook on pods.
 func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcdset.Plan, err error) {
 	if t.set != nil {
-		if t.Refusal, err = r.examine(ctx, &t.liveSet, t.Pods); err != nil {
-			return p, err
-		}
+		t.Refusal, err = r.examine(ctx, &t.liveSet, t.Pods)
 	}
 	p = etcdset.Decide(t.Workload)
-	if p.Preflight == nil {
-		return p, nil
+	if err != nil {
+		p.Restart = disruption.Step{}
+	}
+	if err != nil || p.Preflight == nil {
+		return p, err
 	}
 	t.PreflightRefusal, err = member.AdmitPreflight(ctx, r.Client, p.Preflight, t.replacement.Size)
 	if t.PreflightRefusal != "" {
 		return etcdset.Decide(t.Workload), nil
 	}
-	p.Apply = append(p.Apply, p.Preflight)
+	if err == nil {
+		p.Apply = append(p.Apply, p.Preflight)
+	}
 	return p, err
 }
 
@@ -94,10 +108,10 @@ func (r *Reconciler) deleteDedicated(ctx context.Context, t *tenantEtcd) (reconc
 		&corev1.ConfigMap{ObjectMeta: named(t.names.BootstrapConfigMap())}, &corev1.ConfigMap{ObjectMeta: named(t.names.JoinConfigMap())},
 		&corev1.Service{ObjectMeta: named(t.names.Name)}, &policyv1.PodDisruptionBudget{ObjectMeta: named(t.names.Name)},
 		&appsv1.StatefulSet{ObjectMeta: named(t.names.Name)},
-	}, t.claims...)
+	}, t.claimObjects...)
 	_, err := member.DeleteCluster(ctx, r.Client, t.set, objects)
 	reason, message := etcdset.DeletedReason, "the members and their volumes are deleted"
-	if err != nil || t.set != nil || len(t.Pods)+len(t.claims) > 0 {
+	if err != nil || t.set != nil || len(t.Pods)+len(t.claimObjects) > 0 {
 		reason, message = etcdset.ProgressingReason, "deleting the members and their volumes"
 	}
 	return reconcile.Result{RequeueAfter: deletionInterval}, errors.Join(err, r.reportProblem(ctx, t.cluster, reason, message))

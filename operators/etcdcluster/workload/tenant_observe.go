@@ -29,8 +29,8 @@ type tenantEtcd struct {
 	etcdset.Workload
 	liveSet
 
-	names  etcdnames.Cluster
-	claims []client.Object
+	names        etcdnames.Cluster
+	claimObjects []client.Object
 }
 
 // isPaused reports whether Cluster API has paused a tenant, so that its objects can be moved.
@@ -46,18 +46,15 @@ func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key c
 		return nil, err
 	}
 	target, err := etcdaccess.Resolve(ctx, reader, ec)
-	if etcdaccess.IsUnresolved(err) || err == nil && isPaused(target.Tenant) {
-		return nil, nil
-	}
-	if err != nil {
+	if err != nil || isPaused(target.Tenant) {
 		return nil, err
 	}
-	t := &tenantEtcd{names: target.Cluster, liveSet: liveSet{cluster: ec, pods: map[string]*corev1.Pod{}}}
+	t := &tenantEtcd{names: target.Cluster, liveSet: liveSet{cluster: ec, podsByName: map[string]*corev1.Pod{}}}
 	t.Now, t.Cluster, t.Tenant = r.Clock.Now(), ec, target.Tenant
 	if current, err := t.readSpec(ctx, reader); !current || err != nil {
 		return nil, err
 	}
-	if err := t.readObjects(ctx, reader); err != nil {
+	if err := t.readObjects(ctx, reader); err != nil || !t.Spec.Fits(t.Deployed) {
 		return nil, err
 	}
 	return t, nil
@@ -67,6 +64,7 @@ func (t *tenantEtcd) key(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: t.names.Namespace, Name: name}
 }
 
+// readSpec reports whether the stored Spec is current. One that deletes the etcd also needs the tenant's status to say so.
 func (t *tenantEtcd) readSpec(ctx context.Context, reader client.Reader) (current bool, err error) {
 	var stored corev1.ConfigMap
 	var namespace corev1.Namespace
@@ -101,7 +99,7 @@ func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (fai
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		if _, isMember := t.names.Ordinal(pod.Name); isMember {
-			t.pods[pod.Name], t.Pods = pod, append(t.Pods, etcdset.ReadPod(pod))
+			t.podsByName[pod.Name], t.Pods = pod, append(t.Pods, etcdset.ReadPod(pod))
 		} else if pod.Labels[etcdset.PreflightLabel] == t.names.Name { // Earlier releases gave it another name.
 			t.Preflight = etcdset.ReadPreflight(pod)
 		}
@@ -123,7 +121,7 @@ func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 			continue
 		}
 		t.Claims.Add(ordinal, claim.CreationTimestamp.Time)
-		t.claims = append(t.claims, claim)
+		t.claimObjects = append(t.claimObjects, claim)
 		if !claim.DeletionTimestamp.IsZero() {
 			t.DeletedClaims = append(t.DeletedClaims, t.names.PodName(ordinal))
 		}

@@ -12,8 +12,10 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -38,6 +40,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -208,6 +211,7 @@ func TestWorkload(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *cluster){
 			"rollout": testRollout, "deletion": testDeletion, "conflict": testConflict, "validation": testValidation,
 			"target": testDeletionOfATarget, "late claim": testDeletionDuringClaimCreation,
+			"withdrawn restore": testWithdrawnRestore, "broken webhook": testBrokenWebhook,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -268,6 +272,41 @@ func testDeletion(t *testing.T, c *cluster) {
 	c.create(1)
 	c.await(plan.UpToDateReason, "")
 	c.expectKeys(0)
+}
+
+func testWithdrawnRestore(t *testing.T, c *cluster) {
+	must(t, c.client.Create(t.Context(), &v1alpha1.EtcdCluster{ObjectMeta: c.meta(name), Spec: v1alpha1.EtcdClusterSpec{
+		Managed: &v1alpha1.ManagedEtcd{Version: "v3.6.14", Members: 1, InitialData: v1alpha1.InitialDataRestore},
+	}}))
+	c.await(v1alpha1.WaitingForRestoreReason, "")
+	must(t, c.patch(`spec: {managed: {initialData: null}}`))
+	c.await(plan.UpToDateReason, "")
+}
+
+func testBrokenWebhook(t *testing.T, c *cluster) {
+	webhook := &admissionv1.ValidatingWebhookConfiguration{}
+	must(t, yaml.Unmarshal(fmt.Appendf(nil, `
+metadata: {name: %[1]s}
+webhooks:
+- name: budgets.example.org
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  clientConfig: {service: {namespace: %[1]s, name: missing}}
+  namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
+  rules: [{operations: ["*"], apiGroups: [policy], apiVersions: [v1], resources: [poddisruptionbudgets]}]
+`, c.names.Namespace), webhook))
+	must(t, c.client.Create(t.Context(), webhook))
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		if c.client.Create(ctx, &policyv1.PodDisruptionBudget{ObjectMeta: c.meta("probe")}, client.DryRunAll) == nil {
+			return errors.New("the webhook is not called yet")
+		}
+		return nil
+	})
+	c.create(3)
+	c.await(etcdset.ActFailedReason, "failed calling webhook")
+	c.remove(webhook)
+	must(t, c.patch(`metadata: {annotations: {reconcile.fluxcd.io/requestedAt: now}}`))
+	c.await(plan.UpToDateReason, "")
 }
 
 func testConflict(t *testing.T, c *cluster) {

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-// Plan lists actions in the order in which the caller takes them. It stops if a removal fails.
+// Plan lists actions in the order in which the caller takes them. It stops if the bootstrap ConfigMap cannot be removed.
 type Plan struct {
 	Remove, Apply []metav1.Object
 	// StatefulSet is the one in Apply, or nil.

@@ -95,7 +95,7 @@ func (p *Plan) preflight(w Workload) Problem {
 	required := desired != nil && w.needsPreflight(*desired)
 	obsolete := pod != nil &&
 		(!required || pod.Tries != StartDigest(desired.Spec) || pod.Evicted && w.Now.Sub(pod.Created) >= failureGrace)
-	if obsolete && !pod.Terminating {
+	if obsolete {
 		p.Remove = append(p.Remove, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: w.Spec.Meta.Namespace, Name: pod.Name}})
 	}
 	switch {

@@ -18,6 +18,7 @@ const (
 	UpToDateReason           = "UpToDate"
 	ProgressingReason        = "Progressing"
 	RollingOutReason         = "RollingOut"
+	ActFailedReason          = "ActFailed"
 	StartFailedReason        = "StartFailed"
 	ReplacementRefusedReason = "ReplacementRefused"
 	DeletedReason            = "Deleted"

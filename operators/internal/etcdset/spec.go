@@ -42,6 +42,8 @@ type Spec struct {
 	Delete bool `json:"delete,omitempty"`
 	// Source is the SourceDigest of the tenant that a stored Spec was derived from.
 	Source string `json:"source,omitempty"`
+	// Replaces is the hash of the template that was deployed at that time, if it differs from Template.
+	Replaces string `json:"replaces,omitempty"`
 }
 
 // SpecKey holds a Spec as JSON in its ConfigMap.
@@ -59,6 +61,12 @@ func ReadSpec(cm *corev1.ConfigMap, ec *v1alpha1.EtcdCluster, tc *v1alpha1.Tenan
 	raw := cm.Data[SpecKey]
 	err := json.Unmarshal([]byte(raw), &s)
 	return s, err == nil && Digest(raw) == ec.Spec.Tenant.WorkloadDigest && s.Source == SourceDigest(tc)
+}
+
+// Fits reports whether a stored Spec was derived from the deployed template or has led to it. Otherwise an older release
+// has deployed that template since, and the Spec's own could downgrade etcd.
+func (s Spec) Fits(d Deployed) bool {
+	return s.Template == nil || d.Hash == s.Replaces || d.Hash == s.Template.Annotations[HashAnnotation] || d.History.Rejects(*s.Template)
 }
 
 // SourceDigest covers the parts of a stored TenantCluster that decide which data and peers its members can work with.

@@ -173,6 +173,9 @@ func dedicatedTemplate(o Observed, in rollout.Input, e datastore.Etcd, main etcd
 // request stores a Spec in its ConfigMap, and names it in the EtcdCluster.
 func (p *Plan) request(o Observed, e datastore.Etcd, s etcdset.Spec) {
 	s.Source = o.source
+	if !s.Fits(e.Deployed) {
+		s.Replaces = e.Deployed.Hash
+	}
 	stored, digest := s.ConfigMap()
 	p.etcds[e.Resource], p.Objects = s, append(p.Objects, stored)
 	if c := e.Request(digest); c != nil {

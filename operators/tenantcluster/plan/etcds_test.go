@@ -47,6 +47,17 @@ func TestTenantOnlyRequestsItsEtcds(t *testing.T) {
 	}
 }
 
+func TestStoredSpecDoesNotReplaceATemplateOfAnOlderRelease(t *testing.T) {
+	w := servingWorld(1)
+	w.o.Tenant.Spec.Etcd.ExtraArgs = []v1alpha1.Arg{{Name: "max-txn-ops", Value: "256"}}
+	s, _ := storedSpec(t, w, DecideTenant(w.o, w.c), Etcd)
+	for hash, want := range map[string]bool{mainEtcd(w.o).Deployed.Hash: true, s.Template.Annotations[etcdset.HashAnnotation]: true, "upgraded": false} {
+		if got := s.Fits(etcdset.Deployed{Hash: hash}); got != want {
+			t.Errorf("the Spec applies to the deployed template %q: %t", hash, got)
+		}
+	}
+}
+
 func TestAPIServerStartsOnTheEtcdClustersWord(t *testing.T) {
 	w := newWorld()
 	w.o.Tenant.Spec.Etcd.Members = 3
@@ -68,18 +79,40 @@ func TestAPIServerStartsOnTheEtcdClustersWord(t *testing.T) {
 	expect("a member could still start empty", false)
 	status.Bootstrapped = true
 	expect("the bootstrap has ended", true)
+	status.Identity = &v1alpha1.EtcdIdentity{ClusterID: "1", Revision: 7}
+	expect("the data is not verified", false)
+	status.Conditions = []metav1.Condition{tenant.ConditionTrue(v1alpha1.AvailableCondition, "Serving", "")}
+	expect("the data is verified", true)
 	status.Members[1].Healthy, status.Members[2].Healthy = false, false
 	expect("the quorum is lost again", false)
 }
 
 func TestTenantIsAvailableAgainOnlyWithVerifiedData(t *testing.T) {
 	w := servingWorld(1)
-	w.o.Tenant.Status.Conditions = []metav1.Condition{tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason, "")}
+	w.o.Tenant.Status.Conditions = nil // As after a restore of the TenantCluster.
 	for _, verified := range []metav1.ConditionStatus{metav1.ConditionFalse, metav1.ConditionTrue} {
 		w.o.EtcdCluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.AvailableCondition, Status: verified}}
 		if c := tenant.FindCondition(DecideTenant(w.o, w.c).Status.Conditions, v1alpha1.AvailableCondition); c.Status != verified {
 			t.Errorf("with an EtcdCluster whose Available is %s: %+v", verified, c)
 		}
+	}
+}
+
+func TestTenantWhoseEtcdClusterNameIsTakenStartsItsAPIServersAgain(t *testing.T) {
+	w := servingWorld(1)
+	w.o.EtcdCluster = &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{}}}
+	if !mainEtcd(w.o).AdmitsClients() {
+		t.Error("API servers may not start, although etcd serves")
+	}
+}
+
+func TestTenantReportsWhatItsEtcdClusterCannotWrite(t *testing.T) {
+	w := servingWorld(1)
+	w.o.EtcdCluster.Status.Conditions = append(w.o.EtcdCluster.Status.Conditions,
+		etcdset.Problem{Reason: etcdset.ActFailedReason, Message: "failed calling webhook"}.Condition())
+	c := tenant.FindCondition(DecideTenant(w.o, w.c).Status.Conditions, v1alpha1.ReconcilingCondition)
+	if c == nil || c.Message != "etcd: failed calling webhook" {
+		t.Errorf("Reconciling is %+v", c)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
@@ -72,6 +73,11 @@ func withOptionalParts(
 	desired = rotation.Status(rotationsOf(o), s, desired)
 	desired = append(expose.WithExposed(in.Exposure, desired), datastore.GatewayConditions(in.Etcds)...)
 	// Each of the following replaces the message of Reconciling, so the last one that applies is reported.
+	for _, e := range in.Etcds {
+		if c := e.Workload(); c.Reason == etcdset.ActFailedReason && !tenant.IsTrue(desired, v1alpha1.StalledCondition) {
+			desired = tenant.WithReconciling(desired, c.Reason, e.Name()+": "+c.Message)
+		}
+	}
 	if p.Split.wait != "" && tenant.IsTrue(desired, v1alpha1.ReadyCondition) {
 		desired = tenant.WithReconciling(desired, "SplitWaiting", "the split is "+p.Split.wait)
 	}

@@ -49,8 +49,9 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 		w.Spec.Template = &desired
 	}
 	steps := etcdset.Decide(w)
-	p.Remove, p.Restart, p.Bootstrapped = steps.Remove, steps.Restart, steps.Bootstrapped
-	if steps.StatefulSet != nil {
+	p.Remove, p.Restart = steps.Remove, steps.Restart
+	if steps.StatefulSet != nil { // Until then, a user can still withdraw initialData or delete leftovers, and start empty.
+		p.Bootstrapped = steps.Bootstrapped
 		etcdset.KeepScaledResources(steps.StatefulSet, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
 		clients := etcdset.Set{Meta: OwnedMeta(o.Cluster, ClientService(o.Cluster)), Selector: selector(o.Cluster)}
 		p.Apply = slices.Concat(copies, []metav1.Object{clients.Service(false, "client")}, steps.Apply)

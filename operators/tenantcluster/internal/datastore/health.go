@@ -41,9 +41,11 @@ func (e Etcd) Serving() v1alpha1.EtcdClusterStatus {
 	return cmp.Or(e.Target, &v1alpha1.EtcdCluster{}).Status
 }
 
-// AdmitsClients reports whether API servers may start. No client may write while an empty member could still bootstrap.
+// AdmitsClients reports whether API servers may start. No client may write while an empty member could still bootstrap,
+// or before the data is verified: new revisions would hide a loss.
 func (e Etcd) AdmitsClients() bool {
-	return e.Status().Bootstrapped && e.hasQuorum() && e.DataLoss() == tenant.Fault{}
+	servedUnmanaged := e.Cluster != nil && e.Own() == nil && e.Clients.Deployed // It has no status, because its name is taken.
+	return (e.Status().Bootstrapped || servedUnmanaged) && e.hasQuorum() && !e.AwaitsVerification() && e.DataLoss() == tenant.Fault{}
 }
 
 // hasQuorum counts a member that a probe has found healthy, which is up to a readiness period before the kubelet does.

@@ -77,7 +77,7 @@ func (in Input) Available(e datastore.Etcd) metav1.Condition {
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, lost.Reason, lost.Message)
 	case failing && e.MovedTo() == "" && in.ReadyPods(e.Name()) < e.Quorum(): // API servers cannot work without it
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason, in.NotReady(e.Name()))
-	case !failing && e.AwaitsVerification() && tenant.IsFalse(in.Tenant.Status.Conditions, v1alpha1.AvailableCondition):
+	case !failing && e.AwaitsVerification() && !tenant.IsTrue(in.Tenant.Status.Conditions, v1alpha1.AvailableCondition):
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, etcdNotReadyReason,
 			"waiting for EtcdCluster "+e.ClusterName()+" to confirm that the members have their data")
 	}
