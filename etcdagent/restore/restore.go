@@ -136,7 +136,7 @@ func finish(ctx context.Context, request Request, path string, summary database.
 	result.KMSPlugins, result.KMSSamples = summary.KMSPlugins, summary.KMSSamples
 	if summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
 		request.report("removing the history")
-		if result.SizeBytes, err = database.Compact(ctx, path); err != nil {
+		if result.SizeBytes, err = database.Compact(ctx, path, summary); err != nil {
 			return err
 		}
 	}

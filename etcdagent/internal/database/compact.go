@@ -10,8 +10,8 @@ import (
 )
 
 // Compact replaces the file with one that has only the current keys, and is marked as compacted. It returns the new
-// size, and needs that much space beside the old file.
-func Compact(ctx context.Context, path string) (size int64, err error) {
+// size, and needs that much space beside the old file. The file must not have changed since it was summarized.
+func Compact(ctx context.Context, path string, summary Summary) (size int64, err error) {
 	compacted := path + ".compacted"
 	defer os.Remove(compacted)
 	if err := os.RemoveAll(compacted); err != nil {
@@ -21,7 +21,7 @@ func Compact(ctx context.Context, path string) (size int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	err = transact(path, false, func(from *bolt.Tx) error { return copyCurrent(ctx, from, db) })
+	err = transact(path, false, func(from *bolt.Tx) error { return copyCurrent(ctx, from, db, summary.live.atEnd) })
 	if err == nil {
 		err = db.View(func(tx *bolt.Tx) error {
 			size = tx.Size()
@@ -34,15 +34,14 @@ func Compact(ctx context.Context, path string) (size int64, err error) {
 	return size, os.Rename(compacted, path)
 }
 
-func copyCurrent(ctx context.Context, from *bolt.Tx, db *bolt.DB) error {
+func copyCurrent(ctx context.Context, from *bolt.Tx, db *bolt.DB, live []bool) error {
 	if err := db.Update(func(to *bolt.Tx) error { return copyMetadata(from, to) }); err != nil {
 		return err
 	}
-	index, last, number := indexKeys(from, 0), mainRevisionOfLast(from), uint32(0)
-	return copyEntries(ctx, from, db, keyBucket, func(key, value []byte) bool {
+	last, number := mainRevisionOfLast(from), 0
+	return copyEntries(ctx, from, db, keyBucket, func(key, _ []byte) bool {
 		number++
-		_, live := index.isLive(entry{number, key, value})
-		return live || mainRevision(key) == last // etcd's own compaction keeps the last revision whole, too.
+		return live[number] || mainRevision(key) == last // etcd's own compaction keeps the last revision whole, too.
 	})
 }
 

@@ -27,6 +27,8 @@ type Summary struct {
 	VerifiedRevision int64
 	// KMSPlugins and KMSSamples describe the current values that are encrypted with KMS. Only Summarize sets them.
 	KMSPlugins, KMSSamples string
+
+	live *liveEntries
 }
 
 // Summarize hashes the database, and compares it with the newest checkpoint that applies to it.
@@ -85,9 +87,9 @@ func summarize(tx *bolt.Tx, at format.Checkpoint, visit Visitor) (Summary, forma
 	s := Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
 	table, content, anyLive := crc32.MakeTable(crc32.Castagnoli), xxhash.New(), false
 	at.Hash = crc32.Checksum(keyBucket, table)
-	index := indexKeys(tx, at.Revision)
+	s.live = new(findLiveEntries(tx, at.Revision))
 	for e := range entries(tx) {
-		live, liveAtEnd := index.isLive(e)
+		live, liveAtEnd := s.live.atCheckpoint[e.number], s.live.atEnd[e.number]
 		if main := mainRevision(e.key); live || main > at.CompactRevision && main <= at.Revision {
 			at.Hash, anyLive = crc32.Update(crc32.Update(at.Hash, table, e.key), table, e.value), anyLive || live
 		}

@@ -40,15 +40,15 @@ func (e entry) id() keyID {
 	return keyID(sum[:])
 }
 
-// keyIndex has the numbers of each key's latest entries: at a checkpoint, and at the end. A deleted key has 0.
-type keyIndex map[keyID]struct{ atCheckpoint, atEnd uint32 }
+// liveEntries marks, by their numbers, the entries that are the latest version of a key: at a checkpoint, and at the end.
+type liveEntries struct{ atCheckpoint, atEnd []bool }
 
-func indexKeys(tx *bolt.Tx, checkpoint int64) keyIndex {
-	index := keyIndex{}
+func findLiveEntries(tx *bolt.Tx, checkpoint int64) liveEntries {
+	index, count := map[keyID]struct{ atCheckpoint, atEnd uint32 }{}, uint32(0) // A deleted key has the number 0.
 	for e := range entries(tx) {
 		id := e.id()
 		latest := index[id]
-		latest.atEnd = e.number
+		latest.atEnd, count = e.number, e.number
 		if isTombstone(e.key) {
 			latest.atEnd = 0
 		}
@@ -60,12 +60,11 @@ func indexKeys(tx *bolt.Tx, checkpoint int64) keyIndex {
 			delete(index, id)
 		}
 	}
-	return index
-}
-
-func (index keyIndex) isLive(e entry) (atCheckpoint, atEnd bool) {
-	latest := index[e.id()]
-	return latest.atCheckpoint == e.number, latest.atEnd == e.number
+	live := liveEntries{make([]bool, count+1), make([]bool, count+1)}
+	for _, latest := range index {
+		live.atCheckpoint[latest.atCheckpoint], live.atEnd[latest.atEnd] = true, true
+	}
+	return live
 }
 
 // userKey returns the first field of an encoded mvccpb.KeyValue, without copying the value.
