@@ -14,16 +14,16 @@ func cpuBound(d *detector) model.Cause {
 		Says: "the container is using up its CPU request or is throttled at its CPU limit", Helps: "more CPU",
 		CPU: model.Helps,
 	}
-	for i := range d.o.Pods {
-		pod := &d.o.Pods[i]
+	for i := range d.obs.Pods {
+		pod := &d.obs.Pods[i]
 		used, throttled := d.cpuUsage(pod), d.exceeds(float64(pod.Throttled), throttledPercent-1)
 		busy := d.needsBoost(pod, used)
 		if !busy && !throttled || pod.Terminating {
 			continue
 		}
-		c.Confidence = max(c.Confidence, likely-5)
+		c.Confidence = max(c.Confidence, mediumConfidence-5)
 		if throttled || used.low >= 100 {
-			c.Confidence = sure - 5
+			c.Confidence = highConfidence - 5
 		}
 		if busy {
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s uses %d%% to %d%% of its request of %s",
@@ -36,13 +36,13 @@ func cpuBound(d *detector) model.Cause {
 	return c
 }
 
-// needsBoost reports whether a pod's CPU request holds it back, by the threshold that triggers a boost.
+// needsBoost reports whether a pod's CPU usage is above the threshold that triggers a temporary CPU boost.
 func (d *detector) needsBoost(pod *model.Pod, used cpuRange) bool {
-	trigger, _ := boost.Trigger(d.o, d.p, pod)
+	trigger, _ := boost.Trigger(d.obs, d.policy, pod)
 	switch {
-	case d.p.CPU.Enabled && !trigger.Enabled: // the node has idle CPU
+	case d.policy.CPU.Enabled && !trigger.Enabled: // the node has idle CPU
 		return false
-	case estimator.Follows(d.o, d.p):
+	case estimator.Follows(d.obs, d.policy):
 		return d.aboveCPUThreshold(used)
 	}
 	return used.known && d.exceeds(float64(used.low), float64(trigger.Above))

@@ -10,10 +10,10 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// detector holds the input of one rule.
+// detector holds the input of one rule: the component's state and its policy. Its methods are helpers for the rules.
 type detector struct {
-	o      *model.Observed
-	p      *model.Policy
+	obs    *model.Observed
+	policy *model.Policy
 	active bool // the previous reconcile diagnosed this cause
 }
 
@@ -30,9 +30,9 @@ const maxSampleAge = 2 * time.Minute
 
 // eachAPIServer visits the API servers that have fresh metrics.
 func (d *detector) eachAPIServer(visit func(*model.Pod, *model.Reading)) {
-	for i := range d.o.Pods {
-		if r := d.o.Pods[i].FreshReading(d.o.Now); r != nil && r.APIServer != nil {
-			visit(&d.o.Pods[i], r)
+	for i := range d.obs.Pods {
+		if r := d.obs.Pods[i].FreshReading(d.obs.Now); r != nil && r.APIServer != nil {
+			visit(&d.obs.Pods[i], r)
 		}
 	}
 }
@@ -43,10 +43,10 @@ type cpuRange struct {
 	known     bool
 }
 
-// cpuUsage is unknown for a pod without a request, or whose samples are stale or cover too little time.
+// cpuUsage returns a pod's recent CPU usage. It is unknown without a request, or with stale or too few samples.
 func (d *detector) cpuUsage(pod *model.Pod) (c cpuRange) {
 	request, n := pod.Actual.Requests.CPU, len(pod.Usage)
-	if request == 0 || n == 0 || pod.Terminating || d.o.Metrics != "" {
+	if request == 0 || n == 0 || pod.Terminating || d.obs.Metrics != "" {
 		return c
 	}
 	last := pod.Usage[n-1].At
@@ -56,8 +56,8 @@ func (d *detector) cpuUsage(pod *model.Pod) (c cpuRange) {
 			c.low = share
 		}
 		c.low, c.high = min(c.low, share), max(c.high, share)
-		if last.Sub(pod.Usage[i].At) >= d.p.CPU.For {
-			c.known = d.o.Now.Sub(last) <= maxSampleAge
+		if last.Sub(pod.Usage[i].At) >= d.policy.CPU.For {
+			c.known = d.obs.Now.Sub(last) <= maxSampleAge
 			break
 		}
 	}
@@ -67,10 +67,10 @@ func (d *detector) cpuUsage(pod *model.Pod) (c cpuRange) {
 // throttledPercent of the CFS periods is the threshold of kubernetes-mixin's alert CPUThrottlingHigh.
 const throttledPercent = 25
 
-// aboveCPUThreshold reports whether usage triggers a scale-up. Follow raises the request at once, so it needs no
-// hysteresis.
+// aboveCPUThreshold reports whether usage is high enough to trigger a scale-up. It applies no hysteresis if the request
+// follows the load, because the request is then raised at once.
 func (d *detector) aboveCPUThreshold(used cpuRange) bool {
-	if estimator.Follows(d.o, d.p) {
+	if estimator.Follows(d.obs, d.policy) {
 		return used.known && used.low > d.cpuThreshold()
 	}
 	return used.known && d.exceeds(float64(used.low), float64(d.cpuThreshold()))
@@ -78,7 +78,7 @@ func (d *detector) aboveCPUThreshold(used cpuRange) bool {
 
 // cpuThreshold returns the usage that triggers a scale-up, in percent of the request.
 func (d *detector) cpuThreshold() int64 {
-	source, _ := estimator.CPUSource(d.o, d.p)
+	source, _ := estimator.CPUSource(d.obs, d.policy)
 	return source.Above
 }
 

@@ -11,48 +11,48 @@ import (
 
 // Thresholds of a leak. It is judged by the profile's half-hourly memory peaks.
 const (
-	leakPeaks    = 12             // shortest rise
-	longLeak     = 40             // a rise of this many peaks is longer than any working day
-	leakFit      = 0.9            // coefficient of determination
-	leakRise     = 20             // percent, from the first peak to the last
-	leakHistory  = 24 * time.Hour // enough to show a daily pattern
-	leakKept     = 80             // percent of the last peak that must still be in use
-	leakTop      = 98             // percent of the week's peak that the last peak must reach
-	leakRepeats  = 90             // percent of the last peak from which an earlier one counts as equal
-	peakInterval = 30 * time.Minute
+	minLeakPeaks           = 12             // consecutive peaks that must rise
+	longLeakPeaks          = 40             // a rise of this many peaks is longer than any working day
+	minLeakFit             = 0.9            // coefficient of determination
+	minRisePercent         = 20             // percent, from the first peak to the last
+	leakHistory            = 24 * time.Hour // enough to show a daily pattern
+	minRetainedPercent     = 80             // percent of the last peak that must still be in use
+	minOfWeeklyPeakPercent = 98             // percent of the week's peak that the last peak must reach
+	samePeakPercent        = 90             // percent of the last peak from which an earlier one counts as equal
+	peakInterval           = 30 * time.Minute
 )
 
 // leak detects memory usage that has grown linearly for hours without being released.
 func leak(d *detector) model.Cause {
-	since := d.o.Profile.Memory.Since
-	if d.o.Profile.Problem(d.o.Now) != "" || since.IsZero() || d.o.Now.Sub(since) < leakHistory {
+	since := d.obs.Profile.Memory.Since
+	if d.obs.Profile.Problem(d.obs.Now) != "" || since.IsZero() || d.obs.Now.Sub(since) < leakHistory {
 		return none
 	}
 	peaks := d.peaks()
-	if len(peaks) >= longLeak {
-		if c := d.linearGrowth(peaks, likely+5); c.Confidence > 0 {
+	if len(peaks) >= longLeakPeaks {
+		if c := d.linearGrowth(peaks, mediumConfidence+5); c.Confidence > 0 {
 			return c
 		}
 	}
-	start := len(peaks) - leakPeaks
+	start := len(peaks) - minLeakPeaks
 	if start < 0 || reachedBefore(peaks[:start], peaks[len(peaks)-1].Memory) {
 		return none
 	}
-	return d.linearGrowth(peaks[start:], maybe)
+	return d.linearGrowth(peaks[start:], lowConfidence)
 }
 
 // reachedBefore reports whether usage was about as high earlier in the last day, and fell again without an OOM kill.
 // That is a daily rhythm, not a leak.
 func reachedBefore(earlier []model.Sample, peak int64) bool {
-	return slices.ContainsFunc(earlier, func(p model.Sample) bool { return p.Memory*100 >= peak*leakRepeats })
+	return slices.ContainsFunc(earlier, func(p model.Sample) bool { return p.Memory*100 >= peak*samePeakPercent })
 }
 
 // linearGrowth returns the cause if the peaks rise linearly to the week's maximum, and that memory is still in use.
 func (d *detector) linearGrowth(peaks []model.Sample, confidence int64) model.Cause {
 	first, last := peaks[0], peaks[len(peaks)-1]
 	slope, fit := estimator.LinearFit(peaks)
-	if slope <= 0 || fit < leakFit || (last.Memory-first.Memory)*100 < first.Memory*leakRise ||
-		last.Memory*100 < d.o.Profile.Memory.Peak*leakTop || d.released(last.Memory) {
+	if slope <= 0 || fit < minLeakFit || (last.Memory-first.Memory)*100 < first.Memory*minRisePercent ||
+		last.Memory*100 < d.obs.Profile.Memory.Peak*minOfWeeklyPeakPercent || d.released(last.Memory) {
 		return none
 	}
 	return model.Cause{
@@ -68,10 +68,10 @@ func (d *detector) linearGrowth(peaks []model.Sample, confidence int64) model.Ca
 
 // peaks returns the half-hourly peaks since the last gap or kill, oldest first.
 func (d *detector) peaks() []model.Sample {
-	recent, lastKill := d.o.Profile.Memory.Recent, d.o.LastKill()
+	recent, lastKill := d.obs.Profile.Memory.Recent, d.obs.LastKill()
 	peaks := make([]model.Sample, 0, len(recent))
 	for i, peak := range recent {
-		at := d.o.Profile.LastSample.Add(-time.Duration(len(recent)-1-i) * peakInterval)
+		at := d.obs.Profile.LastSample.Add(-time.Duration(len(recent)-1-i) * peakInterval)
 		if peak < 0 || !at.Add(-peakInterval).After(lastKill) {
 			peaks = peaks[:0]
 			continue
@@ -84,10 +84,10 @@ func (d *detector) peaks() []model.Sample {
 // released reports whether all sampled pods now use clearly less than the peak.
 func (d *detector) released(peak int64) bool {
 	highest, known := int64(0), false
-	for i := range d.o.Pods {
-		if u := d.o.Pods[i].Usage; len(u) > 0 {
+	for i := range d.obs.Pods {
+		if u := d.obs.Pods[i].Usage; len(u) > 0 {
 			highest, known = max(highest, u[len(u)-1].Memory), true
 		}
 	}
-	return known && highest*100 < peak*leakKept
+	return known && highest*100 < peak*minRetainedPercent
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Thresholds of a list storm. APF charges one seat for a simple request, and for a list one per 100 kB (per 100 objects
-// before Kubernetes 1.34). So many seats per request indicate large lists.
+// Thresholds of a list storm, which is a client that floods the API server with large LISTs. API Priority and Fairness
+// (APF) charges one seat for a simple request, and for a list one seat per 100 kB (per 100 objects before Kubernetes
+// 1.34). A high number of seats per request therefore indicates large lists.
 const (
-	stormWork  = 10 // seats per second, such as one list of 1 MB
-	stormShare = 60 // percent of the seats of all FlowSchemas
-	stormWidth = 3  // seats per request
+	minStormSeatRate   = 10 // seats per second, such as one list of 1 MB
+	minStormPercent    = 60 // percent of the seats of all FlowSchemas
+	minSeatsPerRequest = 3  // seats per request
 
 	// A storm becomes the tenant's normal load once it has lasted for sustainedFor, and the last sustainedPeaks
 	// half-hourly CPU peaks have all reached sustainedPercent of the request.
@@ -34,12 +35,12 @@ func listStorm(d *detector) model.Cause {
 		return cmp.Or(cmp.Compare(a.Work, b.Work), strings.Compare(b.Schema, a.Schema))
 	})
 	requests := top.Requests + top.Rejected
-	largeLists := requests > 0 && d.exceeds(top.Work, requests*stormWidth)
-	if !largeLists || !d.exceeds(top.Work, stormWork) || !d.exceeds(top.Work*100, total*stormShare) {
+	largeLists := requests > 0 && d.exceeds(top.Work, requests*minSeatsPerRequest)
+	if !largeLists || !d.exceeds(top.Work, minStormSeatRate) || !d.exceeds(top.Work*100, total*minStormPercent) {
 		return none
 	}
 	c := model.Cause{
-		Confidence: likely - 5, CPU: model.CannotHelp, Replicas: model.CannotHelp,
+		Confidence: mediumConfidence - 5, CPU: model.CannotHelp, Replicas: model.CannotHelp,
 		Says: fmt.Sprintf("most API server load comes from FlowSchema %s (priority level %s), "+
 			"in requests as expensive as large LISTs", truncate(top.Schema), truncate(top.Level)),
 		Helps: "find the client of that FlowSchema in the audit log and make it watch or paginate; meanwhile give it " +
@@ -48,7 +49,7 @@ func listStorm(d *detector) model.Cause {
 			top.Schema, top.Work, total, requests, top.Work/requests)},
 	}
 	if overloaded {
-		c.Confidence = sure
+		c.Confidence = highConfidence
 	}
 	if d.isSustained() {
 		c.CPU, c.Helps = "", c.Helps+". The load has lasted for hours, so CPU scale-up is no longer blocked"
@@ -61,12 +62,12 @@ func listStorm(d *detector) model.Cause {
 // isSustained reports whether the storm has become normal load. It ignores the recommendation, which follows any storm
 // within two samples.
 func (d *detector) isSustained() bool {
-	peaks, since := d.o.Profile.CPU.Recent, d.o.Causes["ListStorm"]
-	if since.IsZero() || d.o.Now.Sub(since) < sustainedFor || d.o.Profile.Problem(d.o.Now) != "" {
+	peaks, since := d.obs.Profile.CPU.Recent, d.obs.Causes["ListStorm"]
+	if since.IsZero() || d.obs.Now.Sub(since) < sustainedFor || d.obs.Profile.Problem(d.obs.Now) != "" {
 		return false
 	}
 	start := len(peaks) - sustainedPeaks
-	return start >= 0 && slices.Min(peaks[start:])*100 > d.o.Size.Requests.CPU*sustainedPercent
+	return start >= 0 && slices.Min(peaks[start:])*100 > d.obs.Size.Requests.CPU*sustainedPercent
 }
 
 // flows sums each FlowSchema over all API servers. It also returns their total work, and whether a server is

@@ -36,9 +36,9 @@ var All = []Cause{
 
 // Confidence levels, in percent.
 const (
-	sure   = 90 // the cause itself was measured
-	likely = 75 // the measurement could have another explanation
-	maybe  = 60 // only a symptom was observed
+	highConfidence   = 90 // the cause itself was measured
+	mediumConfidence = 75 // the measurement could have another explanation
+	lowConfidence    = 60 // only a symptom was observed
 )
 
 // Find returns the detected causes, highest confidence first.
@@ -47,7 +47,7 @@ func Find(o *model.Observed, p *model.Policy) (found []model.Cause) {
 		return nil
 	}
 	for _, c := range All {
-		detected := c.find(&detector{o: o, p: p, active: o.HadCause(c.Type)})
+		detected := c.find(&detector{obs: o, policy: p, active: o.HadCause(c.Type)})
 		if detected.Confidence == 0 {
 			continue
 		}
@@ -59,4 +59,5 @@ func Find(o *model.Observed, p *model.Policy) (found []model.Cause) {
 	return found
 }
 
+// none is the result of a rule that does not detect its cause.
 var none = model.Cause{}

@@ -48,25 +48,25 @@ func seatsFull(d *detector) model.Cause {
 	return c
 }
 
-// wouldGetMoreCPU reports whether a pod's usage is a reason to give it more CPU. Using up its request is none while its
-// node has idle CPU, so full seats would otherwise lead to neither a boost nor a replica.
+// wouldGetMoreCPU reports whether the scaler would give the pod more CPU. A pod that uses up its request on a node with
+// idle CPU gets none. Blaming CPU in that case would lead to neither a boost nor another replica.
 func (d *detector) wouldGetMoreCPU(pod *model.Pod) bool {
-	if pod.Throttled >= throttledPercent || !d.p.CPU.Enabled || estimator.Follows(d.o, d.p) {
+	if pod.Throttled >= throttledPercent || !d.policy.CPU.Enabled || estimator.Follows(d.obs, d.policy) {
 		return d.mayLackCPU(pod)
 	}
-	trigger, _ := boost.Trigger(d.o, d.p, pod)
+	trigger, _ := boost.Trigger(d.obs, d.policy, pod)
 	return d.mayLackCPU(pod) && trigger.Enabled && d.cpuUsage(pod).high > trigger.Above
 }
 
-// seatsConfidence is highest if requests are rejected and CPU is known not to be the reason.
+// seatsConfidence returns the confidence, which is highest if requests are rejected and CPU is known to suffice.
 func (d *detector) seatsConfidence(pod *model.Pod, rejects bool) int64 {
 	switch known := d.cpuUsage(pod).known; {
 	case rejects && known:
-		return sure
+		return highConfidence
 	case rejects || known:
-		return likely
+		return mediumConfidence
 	}
-	return maybe
+	return lowConfidence
 }
 
 // fullLevels names the exhausted priority levels of one API server, and adds the evidence to c.

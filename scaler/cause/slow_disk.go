@@ -23,25 +23,25 @@ func slowDisk(d *detector) model.Cause {
 		Says:  "etcd disk latency is high",
 		Helps: "give etcd a faster or dedicated disk",
 	}
-	// A dedicated etcd is a sibling of the main one, but depends only on its own disk.
-	if main := d.o.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, d.o.Component) {
+	// Components that use etcd are judged by etcd's disks. A dedicated etcd depends only on its own disk.
+	if main := d.obs.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, d.obs.Component) {
 		etcd := slices.Clip(main)
 		for _, name := range dedicatedEtcds {
-			etcd = append(etcd, d.o.Beside[name]...)
+			etcd = append(etcd, d.obs.Beside[name]...)
 		}
-		return d.behindSlowDisk(etcd, c)
+		return d.diagnoseAPIServer(etcd, c)
 	}
 	busy := false
-	for i := range d.o.Pods {
-		d.checkDisk(&d.o.Pods[i], &c)
-		used := d.cpuUsage(&d.o.Pods[i])
-		busy = busy || d.o.Pods[i].Throttled >= throttledPercent || used.known && used.low > d.cpuThreshold()
+	for i := range d.obs.Pods {
+		d.checkDisk(&d.obs.Pods[i], &c)
+		used := d.cpuUsage(&d.obs.Pods[i])
+		busy = busy || d.obs.Pods[i].Throttled >= throttledPercent || used.known && used.low > d.cpuThreshold()
 	}
 	switch {
 	case c.Confidence == 0:
 		return none
 	case busy: // a lack of CPU also inflates the measured latency
-		c.Confidence = maybe
+		c.Confidence = lowConfidence
 	default:
 		c.Memory = model.CannotHelp
 	}
@@ -51,7 +51,7 @@ func slowDisk(d *detector) model.Cause {
 
 // checkDisk adds confidence and evidence to c if an etcd member's disk is slow.
 func (d *detector) checkDisk(pod *model.Pod, c *model.Cause) {
-	r := pod.FreshReading(d.o.Now)
+	r := pod.FreshReading(d.obs.Now)
 	if r == nil || r.Etcd == nil {
 		return
 	}
@@ -59,9 +59,9 @@ func (d *detector) checkDisk(pod *model.Pod, c *model.Cause) {
 	if !fsync && !commit {
 		return
 	}
-	c.Confidence = max(c.Confidence, likely)
+	c.Confidence = max(c.Confidence, mediumConfidence)
 	if fsync && commit {
-		c.Confidence = sure
+		c.Confidence = highConfidence
 	}
 	c.Evidence = append(c.Evidence, fmt.Sprintf("%s: WAL fsync p99 %s (%.0f/s; should be below 10ms), "+
 		"backend commit p99 %s (%.0f/s; should be below 25ms)",
@@ -74,9 +74,9 @@ func (d *detector) isSlow(r *model.Reading, l *model.Latency, threshold time.Dur
 
 // apiServerEvidence describes the etcd latency that the tenant's API servers see.
 func (d *detector) apiServerEvidence() (all []string) {
-	servers := d.o.Beside["kube-apiserver"]
+	servers := d.obs.Beside["kube-apiserver"]
 	for i := range servers {
-		if r := servers[i].FreshReading(d.o.Now); r != nil && r.APIServer != nil && r.APIServer.Storage.Count > 0 {
+		if r := servers[i].FreshReading(d.obs.Now); r != nil && r.APIServer != nil && r.APIServer.Storage.Count > 0 {
 			all = append(all, describeStorageLatency(&servers[i], &r.APIServer.Storage))
 		}
 	}
@@ -87,8 +87,8 @@ func describeStorageLatency(pod *model.Pod, l *model.Latency) string {
 	return fmt.Sprintf("%s: etcd request latency p99 %s, mean %s (%.0f/s)", pod.Name, ms(l.P99), ms(l.Mean), l.Count)
 }
 
-// behindSlowDisk returns the cause for an API server, if both etcd's disk and its requests to etcd are slow.
-func (d *detector) behindSlowDisk(etcd []model.Pod, c model.Cause) model.Cause {
+// diagnoseAPIServer returns the cause for an API server, if both etcd's disk and its requests to etcd are slow.
+func (d *detector) diagnoseAPIServer(etcd []model.Pod, c model.Cause) model.Cause {
 	for i := range etcd {
 		d.checkDisk(&etcd[i], &c)
 	}

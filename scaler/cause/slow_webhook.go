@@ -13,11 +13,11 @@ const (
 	slowCall        = time.Second
 	slowMean        = slowCall / 2
 	minCalls        = 10
-	dominantPercent = 50 // of the seats in use
+	dominantPercent = 50 // share of the busy APF seats that wait for slow webhooks
 
-	// A webhook that hangs blocks its callers, so it gets fewer calls still. It counts by the time that they lose.
-	blockedCalls = 1.5 // at least two; the count is computed from a rate
-	blockedFor   = minCalls * slowMean
+	// A hanging webhook blocks its callers and so gets even fewer calls. It is detected by their total waiting time.
+	minHungCalls = 1.5 // at least two; the count is computed from a rate
+	minHungTime  = minCalls * slowMean
 )
 
 // slowWebhook detects an admission webhook that delays requests.
@@ -32,11 +32,11 @@ func slowWebhook(d *detector) model.Cause {
 			byMean, byTail, blocking := d.slowness(countOf(r, max(w.Calls, w.Latency.Count)), w.Latency.Mean, w.Latency.P99)
 			switch {
 			case byMean:
-				c.Confidence = max(c.Confidence, likely+5)
+				c.Confidence = max(c.Confidence, mediumConfidence+5)
 			case blocking:
-				c.Confidence = max(c.Confidence, likely)
+				c.Confidence = max(c.Confidence, mediumConfidence)
 			case byTail:
-				c.Confidence = max(c.Confidence, maybe+5)
+				c.Confidence = max(c.Confidence, lowConfidence+5)
 			default:
 				continue
 			}
@@ -49,7 +49,7 @@ func slowWebhook(d *detector) model.Cause {
 			seats += r.APIServer.Levels[i].Executing
 		}
 		if seats > 0 && waiting*100 >= seats*dominantPercent { // by Little's law, waiting is the number of calls in flight
-			c.Confidence = sure + 5
+			c.Confidence = highConfidence + 5
 		}
 	})
 	if c.Confidence == 0 {
@@ -70,5 +70,5 @@ func slowWebhook(d *detector) model.Cause {
 func (d *detector) slowness(calls float64, mean, p99 time.Duration) (byMean, byTail, blocking bool) {
 	return calls >= minCalls && d.exceeds(mean.Seconds(), slowMean.Seconds()),
 		calls >= minP99Samples && d.exceeds(p99.Seconds(), slowCall.Seconds()),
-		calls >= blockedCalls && calls < minCalls && d.exceeds(calls*mean.Seconds(), blockedFor.Seconds())
+		calls >= minHungCalls && calls < minCalls && d.exceeds(calls*mean.Seconds(), minHungTime.Seconds())
 }

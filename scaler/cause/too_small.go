@@ -11,15 +11,15 @@ import (
 const (
 	// startupPeriod is the time in which a new component's clients connect and its caches fill.
 	startupPeriod = time.Hour
-	// beforeKill is the period in which usage shows whether a kill came from the steady state or from a burst.
-	beforeKill = 5 * time.Minute
-	// farBelow is the percentage of the limit under which a container had ample memory.
-	farBelow = 50
+	// preKillWindow is the period in which usage shows whether a kill came from the steady state or from a burst.
+	preKillWindow = 5 * time.Minute
+	// ampleMemoryPercent is the share of the limit below which a container was not short of memory.
+	ampleMemoryPercent = 50
 )
 
 // tooSmallFromBirth detects a component that was OOM-killed or throttled in its first hour, without unusual load.
 func tooSmallFromBirth(d *detector) model.Cause {
-	o := d.o
+	o := d.obs
 	if o.Born.IsZero() || !o.Lowered.At.IsZero() || !o.Shrunk.IsZero() {
 		return none
 	}
@@ -27,8 +27,8 @@ func tooSmallFromBirth(d *detector) model.Cause {
 		Says:  "the initial size was too small: the component was OOM-killed or throttled within an hour of its creation",
 		Helps: "use a larger preset or bounds.min for similar tenants; the autoscaler scales this one up",
 	}
-	if k := o.Kills; killedAtStartup(o, d.p) {
-		c.Confidence = d.killedWithoutLoad(&k[0])
+	if k := o.Kills; killedAtStartup(o, d.policy) {
+		c.Confidence = d.undersizedConfidence(&k[0])
 	}
 	if k := o.Kills; c.Confidence > 0 {
 		c.Memory = model.Helps
@@ -37,7 +37,7 @@ func tooSmallFromBirth(d *detector) model.Cause {
 	}
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; throttledAtStartup(o, pod) {
-			c.Confidence, c.CPU = max(c.Confidence, likely), model.Helps
+			c.Confidence, c.CPU = max(c.Confidence, mediumConfidence), model.Helps
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of CFS periods", pod.Name, pod.Throttled))
 		}
 	}
@@ -57,19 +57,19 @@ func killedAtStartup(o *model.Observed, p *model.Policy) bool {
 		(o.Grown.IsZero() || !o.Grown.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
 }
 
-// killedWithoutLoad returns the confidence that the container's ordinary usage has caused a kill. The samples decide
-// before the scale-up, which may replace the pod and lose them; afterwards that finding stands.
-func (d *detector) killedWithoutLoad(kill *model.Kill) int64 {
-	samples := samplesBefore(d.o, kill)
+// undersizedConfidence returns the confidence that ordinary usage, not a burst, caused a kill. It judges by the samples
+// before the scale-up. That scale-up may replace the pod and lose them, so an earlier diagnosis is then kept.
+func (d *detector) undersizedConfidence(kill *model.Kill) int64 {
+	samples := samplesBefore(d.obs, kill)
 	switch {
-	case slices.ContainsFunc(samples, func(u model.Sample) bool { return u.Memory*100 < kill.Limit*farBelow }):
+	case slices.ContainsFunc(samples, func(u model.Sample) bool { return u.Memory*100 < kill.Limit*ampleMemoryPercent }):
 		return 0
-	case !d.o.Grown.IsZero() && !d.active:
+	case !d.obs.Grown.IsZero() && !d.active:
 		return 0
 	case len(samples) > 0:
-		return sure
-	case d.active, kill.At.Sub(d.o.Born) <= beforeKill:
-		return likely
+		return highConfidence
+	case d.active, kill.At.Sub(d.obs.Born) <= preKillWindow:
+		return mediumConfidence
 	}
 	return 0
 }
@@ -81,19 +81,18 @@ func samplesBefore(o *model.Observed, kill *model.Kill) (samples []model.Sample)
 		}
 	}
 	return slices.DeleteFunc(samples, func(u model.Sample) bool {
-		return u.At.After(kill.At) || kill.At.Sub(u.At) > beforeKill
+		return u.At.After(kill.At) || kill.At.Sub(u.At) > preKillWindow
 	})
 }
 
-// stormSeen reports whether the tenant has a list storm by its API servers' metrics, or has had one in the last hour
-// by its API gateway.
+// stormSeen reports whether the API servers' metrics show a list storm, or the API gateway saw one in the last hour.
 func (d *detector) stormSeen() bool {
-	if at := d.o.StormRecorded; !at.Before(d.o.Born) && d.o.Now.Sub(at) <= startupPeriod || d.o.HadCause("ListStorm") {
+	if at := d.obs.StormRecorded; !at.Before(d.obs.Born) && d.obs.Now.Sub(at) <= startupPeriod || d.obs.HadCause("ListStorm") {
 		return true
 	}
-	servers := *d.o
-	servers.Pods = slices.Concat(d.o.Pods, d.o.Beside["kube-apiserver"])
-	return listStorm(&detector{o: &servers, p: d.p}).Confidence > 0
+	servers := *d.obs
+	servers.Pods = slices.Concat(d.obs.Pods, d.obs.Beside["kube-apiserver"])
+	return listStorm(&detector{obs: &servers, policy: d.policy}).Confidence > 0
 }
 
 func throttledAtStartup(o *model.Observed, pod *model.Pod) bool {

@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Follows reports whether the CPU request tracks the daily load (the policy's follow section). It must be possible to
-// raise it again quickly and cheaply, which takes usage metrics, in-place resizes and no CPU limit.
+// Follows reports whether the CPU request tracks the daily load, as the policy's follow section configures. The request
+// must be quick and cheap to raise again, which requires usage metrics, in-place resizes and no CPU limit.
 func Follows(o *model.Observed, p *model.Policy) bool {
 	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !packed(o, p, model.CPU)
 }
@@ -17,8 +17,8 @@ func Follows(o *model.Observed, p *model.Policy) bool {
 // followTarget is the target utilization of a scale-up under follow, in percent.
 const followTarget = 90
 
-// CPUSource returns the threshold for a CPU scale-up, and its target utilization. Under follow a request is meant to be
-// fully used, so only usage above it triggers, but without delay.
+// CPUSource returns the usage threshold for a CPU scale-up, and its target utilization. A request that follows the load
+// is meant to be fully used, so the threshold is 100%, with no waiting period.
 func CPUSource(o *model.Observed, p *model.Policy) (source model.Utilization, target int64) {
 	if Follows(o, p) {
 		return model.Utilization{Enabled: true, Above: 100}, followTarget
@@ -31,13 +31,13 @@ const (
 	slotsPerDay = 48
 	// forecastSlots is the forecast horizon, in half hours.
 	forecastSlots = 4
-	// missedPeakCost is the cost of a peak above the request, as millicores reserved for one slot. It is constant, so a
-	// small request covers every peak and a large one ignores outliers.
+	// missedPeakCost is the penalty for a peak above the request, in millicores reserved for one half hour. Because it
+	// is constant, a small request covers every peak, and a large one ignores outliers.
 	missedPeakCost = 800
 )
 
-// forecastCPU returns the request with the lowest cost in the half hours that resemble the next ones. It can be tighter
-// than the recommendation, because it is raised as soon as it is exceeded.
+// forecastCPU returns the CPU request for the next two hours: the comparable past peak that minimizes reserved CPU plus
+// missedPeakCost. It can be lower than the recommendation, because it is raised as soon as usage exceeds it.
 func forecastCPU(rec *model.Recommendation) int64 {
 	var buffer [2 * forecastSlots]int64
 	peaks := similarPeaks(rec.Recent, buffer[:0])

@@ -12,8 +12,8 @@ import (
 // NextIdle advances a resource's idle period: the time for which its usage and recommendation have stayed below the
 // scale-down threshold.
 //
-// Time without metrics does not count, and a gap longer than maxGap ends the period. So it survives a restart of the
-// scaler, but not a jump of the clock.
+// Time without metrics does not count, and a gap longer than maxGap ends the period. The period therefore survives a
+// restart of the scaler, but not a jump of the clock.
 func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
 	idle, rule := *o.Idle.Of(r), ScaleDownRuleFor(o, p, r)
 	switch {
@@ -23,7 +23,7 @@ func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
 		return pauseIdle(idle, o.Now, rule.Window)
 	case inUse(o, p, r, rule):
 		return model.Idle{}
-	case contradicted(o, &idle, r) || idle.Highest*100 >= o.Size.Amount(r)*rule.Below:
+	case incidentDuringIdle(o, &idle, r) || idle.Highest*100 >= o.Size.Amount(r)*rule.Below:
 		idle = model.Idle{}
 	}
 	return extendIdle(idle, o.Now, rule.Worth, rule.Window, o.Target)
@@ -40,7 +40,7 @@ func pauseIdle(idle model.Idle, now time.Time, window time.Duration) model.Idle 
 	return idle
 }
 
-// extendIdle starts or continues a period. It excludes a gap by moving the start forward.
+// extendIdle starts or continues an idle period. It leaves out unobserved time by moving the start forward.
 func extendIdle(idle model.Idle, now time.Time, need int64, window time.Duration, target string) model.Idle {
 	if idleExpired(&idle, now, window) {
 		return model.Idle{Since: now, Seen: now, Highest: need}
@@ -56,8 +56,8 @@ func extendIdle(idle model.Idle, now time.Time, need int64, window time.Duration
 	return idle
 }
 
-// lastHeartbeat returns the last time at which Idle.Seen was due for an update. It is the same for all components of a
-// target, so that they share one status write, and differs between targets.
+// lastHeartbeat returns when Idle.Seen was last due for its periodic update. The time is the same for all components of
+// a target, so that they share one status write, and differs between targets to spread the writes.
 func lastHeartbeat(now time.Time, interval time.Duration, target string) time.Time {
 	phase := time.Duration(crc32.ChecksumIEEE([]byte(target))) * time.Second % interval
 	return now.Add(phase).Truncate(interval).Add(-phase)
@@ -86,8 +86,8 @@ func demandUnknown(o *model.Observed, p *model.Policy) bool {
 	return MissingUsage(o) != "" || p.Probe && o.Probe.Failing
 }
 
-// contradicted reports whether a rollback or an OOM kill has happened during the idle period.
-func contradicted(o *model.Observed, idle *model.Idle, r model.Resource) bool {
+// incidentDuringIdle reports whether a rollback or an OOM kill has happened during the idle period.
+func incidentDuringIdle(o *model.Observed, idle *model.Idle, r model.Resource) bool {
 	return o.Regretted.After(idle.Since) || r != model.CPU && o.LastKill().After(idle.Since)
 }
 

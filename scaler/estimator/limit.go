@@ -7,9 +7,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// initialLimit keeps a memory limit at or above its initial value. A limit reserves nothing, so a lower one would save
-// nothing and only bring the next OOM kill closer.
-func initialLimit(o *model.Observed, _ *model.Policy) model.Proposal {
+// initialLimitFloor keeps a memory limit at or above its initial value. A limit reserves no node capacity, so a lower
+// one would save nothing and only make an OOM kill more likely.
+func initialLimitFloor(o *model.Observed, _ *model.Policy) model.Proposal {
 	limit := o.Size.Limits.Memory
 	floor := model.Proposal{Resource: model.Memory, Value: limit, Floor: true, Source: "profile"}
 	switch initial := o.Initial.Limits.Memory; {
@@ -26,12 +26,12 @@ func initialLimit(o *model.Observed, _ *model.Policy) model.Proposal {
 	return floor
 }
 
-// sourcePeer marks a memory limit that was raised because the component at the other end of its lists was rescued.
+// sourcePeer marks a memory limit that was raised because the component's etcd or API server ran out of memory.
 const sourcePeer = "peer"
 
-// peer raises the memory limit of an API server in proportion to that of its rescued etcd, and the other way round.
-// Both hold the same lists in memory: once one of them survives a storm, the other one is killed next.
-func peer(o *model.Observed, p *model.Policy) model.Proposal {
+// limitFromPeer raises an API server's memory limit in proportion after its etcd ran out of memory, and vice versa.
+// Both hold the same LIST responses in memory, so once one survives a burst of lists, the other is OOM-killed next.
+func limitFromPeer(o *model.Observed, p *model.Policy) model.Proposal {
 	limit, initial := o.Size.Limits.Memory, o.Initial.Limits.Memory
 	limitQuota := func(c model.Constraint) bool {
 		return c.Quota && c.Kind == model.MaxLimit && c.Resource == model.Memory
@@ -62,9 +62,9 @@ func peer(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 }
 
-// ListRoom keeps memory headroom for large LIST requests, which an API server and etcd hold in memory until they are
-// sent. A list storm multiplies usage within seconds, so no limit is lowered below a multiple of the recommendation or
-// of the week's peak. Under follow, the limit is also raised to the former.
+// ListRoom keeps memory headroom for large LIST requests, which an API server and etcd buffer until they are sent. A
+// burst of lists multiplies usage within seconds, so no limit is lowered below a multiple of the recommendation or of
+// the week's peak. With follow.enabled, the limit is also raised to that multiple of the recommendation.
 func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory
 	switch {
@@ -84,7 +84,7 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	if p.Follow && limit*100 < withHeadroom*sufficientHeadroomPercent {
 		return model.Proposal{Resource: model.Memory, Value: withHeadroom, Says: message, Source: "profile", Signal: o.Profile.LastSample}
 	}
-	if peak := o.Profile.Memory.Peak; peak > target { // the recommendation falls at a weekend, and is back on Monday
+	if peak := o.Profile.Memory.Peak; peak > target { // the recommendation drops over a weekend, but the load returns
 		withHeadroom = peak * p.ListRoom / 100
 		message = fmt.Sprintf("headroom for LIST requests: %d%% of the week's peak of %s (WorkloadProfile %s)",
 			p.ListRoom, model.Short(model.Memory, peak), o.Profile.Name)
@@ -92,7 +92,7 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	return model.Proposal{Resource: model.Memory, Value: min(withHeadroom, limit), Floor: true, Says: message, Source: "profile"}
 }
 
-// sufficientHeadroomPercent avoids small increases, because each may need a restart to update GOMEMLIMIT.
+// sufficientHeadroomPercent of the wanted headroom is enough, because each increase may need a restart for GOMEMLIMIT.
 const sufficientHeadroomPercent = 80
 
 var servesLists = map[string]bool{

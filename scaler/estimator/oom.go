@@ -47,9 +47,9 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 }
 
-// oomWithoutLimit raises the request of a container without a limit. It is killed when its node runs out of memory, and
-// the kernel first chooses those that exceed their request most. The factor does not escalate, because a request
-// reserves memory on the node.
+// oomWithoutLimit raises the request of an OOM-killed container that has no limit. When a node runs out of memory, the
+// kernel first kills the containers that exceed their request most. The factor does not grow with repeated kills,
+// because a request reserves memory on the node.
 func oomWithoutLimit(o *model.Observed, p *model.Policy) model.Proposal {
 	for _, k := range slices.Backward(o.Kills) {
 		handled := k.Request < o.Size.Requests.Memory || model.IsRescue(o.LastChange().Source) && k.At.Before(o.LastChange().At)
@@ -76,7 +76,7 @@ func lastKillAt(kills []model.Kill, limit int64) int {
 	return -1
 }
 
-// escalations counts the distinct limits in the latest series of kills that are at most within apart.
+// escalations counts the different limits in the latest series of OOM kills. A gap longer than within ends a series.
 func escalations(kills []model.Kill, within time.Duration) int {
 	last := kills[len(kills)-1]
 	level, limit, next := 1, last.Limit, last.At

@@ -24,7 +24,7 @@ func MemoryPressure(o *model.Observed, p *model.Policy) model.Proposal {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		if pod.Actual.Limits.Memory < limit {
-			continue // a larger limit is on its way to this pod
+			continue // this pod's resize to the larger limit is still pending
 		}
 		if symptom, at := Pressure(o, p, pod); symptom != "" {
 			return model.Proposal{
@@ -47,8 +47,8 @@ func UnderPressure(o *model.Observed, p *model.Policy) string {
 	return ""
 }
 
-// Pressure describes how a pod suffers at its present memory limit, and when that was measured; empty if it does not.
-// High usage alone is no pressure: a page cache fills whatever limit there is.
+// Pressure describes a pod's symptom of memory pressure and when it was measured, or returns "" if there is none. High
+// usage alone is not a symptom, because the page cache fills any limit.
 func Pressure(o *model.Observed, p *model.Policy, pod *model.Pod) (symptom string, at time.Time) {
 	used, at := workingSet(pod)
 	limit := pod.Actual.Limits.Memory
@@ -63,7 +63,7 @@ func Pressure(o *model.Observed, p *model.Policy, pod *model.Pod) (symptom strin
 		pod.Name, model.Short(model.Memory, used), model.Short(model.Memory, limit), symptom), at
 }
 
-// workingSet is the newer of the kubelet's and the metrics API's sample.
+// workingSet returns the pod's memory usage from the kubelet or from the metrics API, whichever sample is newer.
 func workingSet(pod *model.Pod) (int64, time.Time) {
 	if n := len(pod.Usage); n > 0 && pod.Usage[n-1].At.After(pod.Reclaim.At) {
 		return pod.Usage[n-1].Memory, pod.Usage[n-1].At
@@ -115,7 +115,7 @@ func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
 	return abstain(model.Memory, "no pod was evicted for exceeding its memory request")
 }
 
-// limitKills are the kills that show a memory limit to be too low, as far as their sources are enabled.
+// limitKills returns the kills that show a memory limit to be too low, leaving out those of disabled sources.
 func limitKills(o *model.Observed, p *model.Policy) (kills []model.Kill) {
 	for _, k := range o.Kills {
 		if k.Cause == "" && p.OOM || k.Cause == model.ExitAtLimit && p.Pressure.Enabled {
@@ -125,7 +125,7 @@ func limitKills(o *model.Observed, p *model.Policy) (kills []model.Kill) {
 	return kills
 }
 
-// sourceOf names the source that a kill counts for.
+// sourceOf returns the source for a kill: oom for a plain OOM kill, and pressure for any other termination.
 func sourceOf(k *model.Kill) string {
 	if k.Cause == "" {
 		return model.OOMSource
@@ -133,7 +133,7 @@ func sourceOf(k *model.Kill) string {
 	return model.PressureSource
 }
 
-// killedByNode reports whether the last kill at the present limit was the node's doing.
+// killedByNode reports whether the last kill at the current limit happened because the node ran out of memory.
 func killedByNode(o *model.Observed) bool {
 	last := lastKillAt(o.Kills, o.Size.Limits.Memory)
 	return last >= 0 && o.Kills[last].Cause == model.NodeOOM

@@ -19,6 +19,7 @@ func MemoryProfile(o *model.Observed, p *model.Policy) model.Proposal {
 	return byProfile(o, p, model.Memory)
 }
 
+// byProfile proposes a scale-up or a scale-down of one resource from the WorkloadProfile's recommendation.
 func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	current, rec, target := o.Size.Amount(r), o.Profile.Of(r), scaleUpTarget(o, p, r)
 	switch {
@@ -32,8 +33,8 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		return abstain(r, o.Profile.Unknown)
 	case rec.Target == 0:
 		return abstain(r, noRecommendationMessage(o, r))
-	case target > current && premature(o, r) != "":
-		return abstain(r, premature(o, r))
+	case target > current && untrustedReason(o, r) != "":
+		return abstain(r, untrustedReason(o, r))
 	case target > current && o.Profile.Problem(o.Now) == "":
 		return profileScaleUp(o, p, r, target)
 	}
@@ -47,9 +48,9 @@ func scaleUpTarget(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	switch {
 	case current == 0 || target <= current:
 		return 0
-	case r == model.MemoryRequest && target*100 <= current*(100+requestMargin)/2: // half of the margin absorbs noise
+	case r == model.MemoryRequest && target*100 <= current*(100+requestMargin)/2: // within half of the margin is noise
 		return 0
-	case r == model.MemoryRequest: // it has to cover usage, and must not change at every new peak
+	case r == model.MemoryRequest: // rise by at least the tolerance, so that not every new peak causes a resize
 		return o.Size.With(r, max(target, worthwhile), 0).Requests.Memory
 	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > current:
 		return max(target, worthwhile)
@@ -76,8 +77,8 @@ func profileScaleUp(o *model.Observed, p *model.Policy, r model.Resource, value 
 	}
 }
 
-// premature returns why a recommendation above the current size cannot be trusted, or "".
-func premature(o *model.Observed, r model.Resource) string {
+// untrustedReason returns why a recommendation above the current size cannot be trusted, or "".
+func untrustedReason(o *model.Observed, r model.Resource) string {
 	switch rec := o.Profile.Of(r); {
 	case rec.History(o.Now) < minProfileHistory:
 		return fmt.Sprintf("WorkloadProfile %s has less than %s of history, and startup usage is not representative",
@@ -89,7 +90,7 @@ func premature(o *model.Observed, r model.Resource) string {
 	return ""
 }
 
-// minProfileHistory is needed before a profile raises a size. OOM kills and utilization do not wait for it.
+// minProfileHistory is how much history a profile needs to raise a size. OOM kills and high usage do not wait for it.
 const minProfileHistory = time.Hour
 
 // profileScaleDown proposes a scale-down once the resource has been idle for the whole stabilization window.
@@ -134,7 +135,7 @@ func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
 func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, idle *model.Idle) int64 {
 	switch {
 	case r == model.Memory:
-		aboveRequest := o.Size.Amount(model.MemoryRequest) * model.HeadroomPercent / 100 // the request has a rule of its own
+		aboveRequest := o.Size.Amount(model.MemoryRequest) * model.HeadroomPercent / 100 // stay above the request
 		return max(idle.Highest, aboveRequest, smallestStableSize(o, p, r, p.Memory, p.MemoryTarget))
 	case packed(o, p, r):
 		return idle.Highest
@@ -146,18 +147,18 @@ func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, idle 
 
 // smallestStableSize returns the smallest amount at which neither usage, its trend nor a recent OOM kill would trigger
 // a scale-up.
-func smallestStableSize(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization, target int64) int64 {
+func smallestStableSize(o *model.Observed, p *model.Policy, r model.Resource, trigger model.Utilization, target int64) int64 {
 	used := peak(o.Pods, r)
-	size := sizeForUsage(used, source, target)
+	size := sizeForUsage(used, trigger, target)
 	for _, k := range o.Kills {
 		if r == model.Memory && k.AtLimit() && o.Now.Sub(k.At) <= p.RepeatWithin {
 			size = max(size, k.Limit+1)
 		}
 	}
-	if source.Enabled && source.Projection > 0 {
+	if trigger.Enabled && trigger.Projection > 0 {
 		for i := range o.Pods {
 			if usage := o.Pods[i].Usage; len(usage) > 0 {
-				size = max(size, project(usage, source.Projection))
+				size = max(size, project(usage, trigger.Projection))
 			}
 		}
 	}
@@ -165,10 +166,10 @@ func smallestStableSize(o *model.Observed, p *model.Policy, r model.Resource, so
 }
 
 // sizeForUsage returns the smallest amount at which a usage meets the target and stays below the threshold.
-func sizeForUsage(used int64, source model.Utilization, target int64) int64 {
+func sizeForUsage(used int64, trigger model.Utilization, target int64) int64 {
 	size := max(used*model.HeadroomPercent/100, used*100/target)
-	if source.Enabled {
-		size = max(size, used*100/source.Above+1)
+	if trigger.Enabled {
+		size = max(size, used*100/trigger.Above+1)
 	}
 	return size
 }

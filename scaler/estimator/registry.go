@@ -34,8 +34,8 @@ var All = []Estimator{
 	{"memory-size", MemoryBySize},
 	{"list-room", ListRoom},
 	{"memory-request", MemoryRequest},
-	{"memory-initial", initialLimit},
-	{"memory-peer", peer},
+	{"memory-initial", initialLimitFloor},
+	{"memory-peer", limitFromPeer},
 }
 
 // abstain returns a proposal without a value. The reason is shown to users.

@@ -17,8 +17,8 @@ const Seats = "seats"
 // It adds one if requests lack APF seats while CPU is idle, or if a server needs more CPU than it can get. It removes
 // one that has been unnecessary for a whole stabilization window. Memory can prevent a removal but never causes an
 // addition, because every server caches the same objects.
-func Replicas(o *model.Observed, p *model.Policy, now *model.IdlePeriods, others []model.Proposal) model.Proposal {
-	proposed := replicasForLoad(o, p, now, others)
+func Replicas(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, others []model.Proposal) model.Proposal {
+	proposed := replicasForLoad(o, p, periods, others)
 	if current := o.Size.Replicas; current < p.Replicas.Min && proposed.Value <= current {
 		return addReplica(o, "", time.Time{}, fmt.Sprintf("the replica count is %d, but replicas.min is %d",
 			current, p.Replicas.Min))
@@ -26,9 +26,9 @@ func Replicas(o *model.Observed, p *model.Policy, now *model.IdlePeriods, others
 	return proposed
 }
 
-func replicasForLoad(o *model.Observed, p *model.Policy, now *model.IdlePeriods, others []model.Proposal) model.Proposal {
-	if !now.Crowded.IsZero() {
-		return replicaForSeats(o, p, now.Crowded)
+func replicasForLoad(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, others []model.Proposal) model.Proposal {
+	if !periods.Crowded.IsZero() {
+		return replicaForSeats(o, p, periods.Crowded)
 	}
 	if demand := largestCPUDemand(o, others); demand != nil {
 		return replicaForCPU(o, p, demand, others)
@@ -38,15 +38,15 @@ func replicasForLoad(o *model.Observed, p *model.Policy, now *model.IdlePeriods,
 			return abstain(model.Replicas, "a "+string(proposal.Resource)+" scale-up is proposed, so no replica is removed")
 		}
 	}
-	return removeReplica(o, p, now)
+	return removeReplica(o, p, periods)
 }
 
 func addReplica(o *model.Observed, source string, signal time.Time, message string) model.Proposal {
 	return model.Proposal{Resource: model.Replicas, Value: o.Size.Replicas + 1, Source: source, Signal: signal, Says: message}
 }
 
-// seatsExhausted reports whether the diagnosis is that another API server would help and more CPU would not. It
-// need not be the likeliest cause, because CPUBound stays for a while after usage has stopped calling for more CPU.
+// seatsExhausted reports whether any diagnosed cause calls for another API server rather than more CPU. The cause need
+// not be the most likely one, because CPUBound is still reported for a while after CPU usage has dropped.
 func seatsExhausted(causes []model.Cause) bool {
 	needsServer := func(c model.Cause) bool { return c.CPU == model.CannotHelp && c.Replicas == model.Helps }
 	return slices.ContainsFunc(causes, needsServer) && !bottleneckElsewhere(causes)
@@ -65,7 +65,7 @@ func AddedForSeats(p *model.Plan) bool {
 	return p.Decision == model.Up && p.To.Replicas > p.From.Replicas && slices.ContainsFunc(p.Proposals, forSeats)
 }
 
-// replicaForSeats waits out short bursts, which end before a new server has started.
+// replicaForSeats adds an API server for lack of APF seats, but not for a burst that ends before it could start.
 func replicaForSeats(o *model.Observed, p *model.Policy, since time.Time) model.Proposal {
 	if o.Now.Sub(since) < p.CPU.For {
 		return abstain(model.Replicas, fmt.Sprintf("requests have been queued or rejected with 429 for less than %s "+
@@ -118,14 +118,14 @@ func proposedCPU(others []model.Proposal) (maxCPU int64) {
 	return maxCPU
 }
 
-// minCPUForReplica is the usage, in millicores, from which a server on a full node justifies the memory of another.
+// minCPUForReplica is the usage, in millicores, from which an API server on a full node justifies another replica.
 const minCPUForReplica = 500
 
 // cpuCapped returns why a server cannot get its next CPU increase, or "", and whether its node is the reason.
 func cpuCapped(o *model.Observed, p *model.Policy, demand *model.Proposal, proposed int64) (why string, byNode bool) {
 	current := o.Size.Requests.CPU
 	next := roundCPU(min(proposed, current*p.MaxStep/100))
-	if demand.Temporary { // a boost takes no steps, and ignores the last part up to a bound if that is within the tolerance
+	if demand.Temporary { // a boost has no maximum step, and counts as at a bound when within the tolerance of it
 		current, next = boostedRequest(o)*(100+p.Tolerance)/100, roundCPU(proposed)
 	}
 	if maxCPU := p.Max.CPU; maxCPU > 0 {
@@ -177,8 +177,8 @@ func totalUtilization(o *model.Observed) int64 {
 	return used * 100 / max(current, 1)
 }
 
-// TrackReplicas sets the fields Crowded, Needed and Replicas of next. Any scale-down restarts the idle period of the
-// replicas, because it was measured with larger servers.
+// TrackReplicas updates in next since when APF seats are exhausted, when all replicas were last needed, and since when
+// fewer would suffice. Any scale-down restarts that last period, because it was measured with larger servers.
 func TrackReplicas(o *model.Observed, p *model.Policy, causes []model.Cause, next *model.IdlePeriods) {
 	previous, current := o.Idle.Replicas, o.Size.Replicas
 	next.Crowded, next.Needed = seatsExhaustedSince(o, causes), o.Idle.Needed
@@ -213,7 +213,7 @@ func seatsExhaustedSince(o *model.Observed, causes []model.Cause) time.Time {
 	}
 }
 
-// lastNeeded returns the current time, but keeps a value that is a few hours old to save status writes.
+// lastNeeded returns the next value of IdlePeriods.Needed. It changes only every six hours, to save status writes.
 func lastNeeded(o *model.Observed) time.Time {
 	if previous := o.Idle.Needed; !previous.After(o.Now) && o.Now.Sub(previous) < 6*time.Hour {
 		return previous

@@ -10,12 +10,12 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// weeklyPeakMemory is how long replicas are kept after all were needed, in case that peak recurs every week.
-const weeklyPeakMemory = 8 * 24 * time.Hour
+// weeklyPeakRetention is how long replicas are kept after all were needed, in case that peak recurs every week.
+const weeklyPeakRetention = 8 * 24 * time.Hour
 
 // removeReplica proposes one server fewer once that has been sufficient for the whole stabilization window.
-func removeReplica(o *model.Observed, p *model.Policy, now *model.IdlePeriods) model.Proposal {
-	why, current, idle := "", o.Size.Replicas, &now.Replicas
+func removeReplica(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) model.Proposal {
+	why, current, idle := "", o.Size.Replicas, &periods.Replicas
 	switch {
 	case current <= p.Replicas.Min:
 		why = fmt.Sprintf("replicas.min is %d", p.Replicas.Min)
@@ -28,9 +28,9 @@ func removeReplica(o *model.Observed, p *model.Policy, now *model.IdlePeriods) m
 	case o.Now.Sub(idle.Since) < p.DownWindow:
 		why = fmt.Sprintf("a replica count of %d has been sufficient since %s; one is removed after %s (scaleDown.window)",
 			idle.Highest, idle.Since.UTC().Format(time.DateTime), model.ShortDuration(p.DownWindow))
-	case o.Now.Sub(now.Needed) < weeklyPeakMemory:
+	case o.Now.Sub(periods.Needed) < weeklyPeakRetention:
 		why = fmt.Sprintf("all replicas were needed at %s; they are kept for 8 days in case the peak is weekly",
-			now.Needed.UTC().Format(time.DateTime))
+			periods.Needed.UTC().Format(time.DateTime))
 	}
 	if why != "" {
 		return abstain(model.Replicas, why)
@@ -86,23 +86,23 @@ func sufficientReplicas(o *model.Observed, p *model.Policy) int64 {
 	return n
 }
 
-// cpuCeiling is the most CPU that each server may need after another one is removed.
+// cpuCeiling returns the most CPU that each API server may need after another one is removed.
 func cpuCeiling(o *model.Observed, p *model.Policy) int64 {
-	if spikesAllowed(o, p, model.CPU) { // the request is the recommendation: it has no slack, and rises with the load
+	if spikesAllowed(o, p, model.CPU) { // the request has no slack here, but rises with the load
 		return max(o.Size.Requests.CPU, cmp.Or(p.Max.CPU, max(o.Initial.Requests.CPU, minCPUForReplica)))
 	}
 	return o.Size.Requests.CPU
 }
 
-// absorbsRemoval reports whether the last scale-down removed a server, and the others use no more CPU than was planned
-// for. Their requests then rise, and the removal stands.
+// absorbsRemoval reports whether the last scale-down removed an API server, and the others use no more CPU than was
+// planned for. In that case their requests are raised, and the removal is not rolled back.
 func absorbsRemoval(o *model.Observed, p *model.Policy) bool {
 	need := sizeForUsage(peak(o.Pods, model.CPU), boost.UsageTrigger(o, p), p.CPUTarget)
 	return o.Lowered.Reduced(model.Replicas, o.Size) && need <= cpuCeiling(o, p)
 }
 
-// memoryFits reports whether that many servers could hold the memory usage of all. That is conservative: the part that
-// does not depend on the clients is unknown.
+// memoryFits reports whether the given number of API servers could hold the combined memory usage of the current ones.
+// This is conservative, because some of that usage does not depend on the clients, but the share is unknown.
 func memoryFits(o *model.Observed, p *model.Policy, servers int64) bool {
 	current := o.Size.Amount(model.Memory)
 	return current == 0 || peak(o.Pods, model.Memory)*o.Size.Replicas*100 < current*servers*p.Memory.Above
@@ -111,7 +111,7 @@ func memoryFits(o *model.Observed, p *model.Policy, servers int64) bool {
 // maxSeatPercent is the share of a priority level's seats from which requests start to queue.
 const maxSeatPercent = 90
 
-// seatsFit reports whether that many servers have seats for all executing and waiting requests, with headroom.
+// seatsFit reports whether the given number of servers has APF seats for all current requests, with headroom.
 func seatsFit(o *model.Observed, servers int64) bool {
 	levels, _ := priorityLevels(o)
 	return !slices.ContainsFunc(levels, func(l model.PriorityLevel) bool {
@@ -120,7 +120,7 @@ func seatsFit(o *model.Observed, servers int64) bool {
 	})
 }
 
-// executingFits reports whether that many servers are known to have seats for the requests that are executing now.
+// executingFits reports whether the given number of servers is known to have APF seats for the executing requests.
 func executingFits(o *model.Observed, servers int64) bool {
 	levels, complete := priorityLevels(o)
 	return complete && !slices.ContainsFunc(levels, func(l model.PriorityLevel) bool {

@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	// requestMargin is the memory request in percent of the usage that recurs or lasts.
+	// requestMargin is the memory request in percent of the usual usage (model.Recommendation.Usual).
 	requestMargin = 110
 	// On a packed node, the CPU request is these percentages of the week's mean and of its standard deviation. Pods rarely
 	// peak together, so the sum of such requests covers the node's peak.
 	packedMeanPercent, packedStdDevPercent = 105, 75
 )
 
-// MemoryRequest keeps the memory request at the usage that recurs or lasts, plus a margin. The scheduler packs nodes by
-// it, and the kubelet evicts pods that exceed it first. A storm is left to the limit and the node's headroom.
+// MemoryRequest keeps the memory request at the usual usage plus a margin, because scheduling and eviction depend on
+// the request. Short spikes are covered by the limit and by the node's spare memory instead.
 func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
 	return byProfile(o, p, model.MemoryRequest)
 }
 
-// neededMemory is the memory request that usage calls for, as far as it fits below the limit.
+// neededMemory returns the usual memory usage plus the margin, capped to stay below the limit.
 func neededMemory(o *model.Observed) int64 {
 	const mib = 1 << 20
 	rec := &o.Profile.Memory
@@ -29,7 +29,7 @@ func neededMemory(o *model.Observed) int64 {
 	return o.Size.With(model.MemoryRequest, need, 0).Requests.Memory
 }
 
-// packedCPU is the CPU request on a packed node.
+// packedCPU returns the CPU request for a pod on a packed node, where pods share the capacity for their peaks.
 func packedCPU(rec *model.Recommendation) int64 {
 	return roundCPU((rec.Mean*packedMeanPercent + rec.StdDev*packedStdDevPercent) / 100)
 }
@@ -37,8 +37,8 @@ func packedCPU(rec *model.Recommendation) int64 {
 // roundCPU rounds up as package plan does.
 func roundCPU(millicores int64) int64 { return ceilDiv(millicores, cpuUnit) * cpuUnit }
 
-// LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes; zero if its profile
-// has too little history.
+// LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes. It returns zero if
+// the profile has too little history.
 func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
 	if !p.Profile || o.Profile.HistoryProblem(model.CPU, o.Now, p.History) != "" ||
 		o.Profile.HistoryProblem(model.Memory, o.Now, p.History) != "" {

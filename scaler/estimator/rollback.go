@@ -14,11 +14,11 @@ import (
 var scalable = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest, model.Replicas}
 
 // Rollback proposes the previous size if a component shows a symptom during the observation period after a scale-down.
-func Rollback(o *model.Observed, p *model.Policy, now *model.IdlePeriods) (all []model.Proposal) {
+func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (all []model.Proposal) {
 	if _, watched := Watched(o, p); !watched {
 		return nil
 	}
-	s := findSymptom(o, p, now)
+	s := findSymptom(o, p, periods)
 	if s.message == "" {
 		return nil
 	}
@@ -59,7 +59,7 @@ type symptom struct {
 }
 
 // findSymptom returns the most serious symptom.
-func findSymptom(o *model.Observed, p *model.Policy, now *model.IdlePeriods) symptom {
+func findSymptom(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) symptom {
 	// Removing a replica moves its load to the others.
 	reduced := func(r model.Resource) bool {
 		return o.Lowered.Reduced(r, o.Size) || o.Lowered.Reduced(model.Replicas, o.Size)
@@ -75,7 +75,7 @@ func findSymptom(o *model.Observed, p *model.Policy, now *model.IdlePeriods) sym
 	if reduced(model.CPU) {
 		throttling = throttledPod(o, p)
 	}
-	return cmp.Or(killedPod(o), memory, cpu, throttling, queuedRequests(o, p, now), unreadyPod(o), failingProbe(o, p))
+	return cmp.Or(killedPod(o), memory, cpu, throttling, queuedRequests(o, p, periods), unreadyPod(o), failingProbe(o, p))
 }
 
 func killedPod(o *model.Observed) symptom {
@@ -88,9 +88,9 @@ func killedPod(o *model.Observed) symptom {
 }
 
 // queuedRequests detects a lack of APF seats after a replica was removed.
-func queuedRequests(o *model.Observed, p *model.Policy, now *model.IdlePeriods) symptom {
-	since := timeutil.Later(now.Crowded, o.Lowered.At)
-	if now.Crowded.IsZero() || !o.Lowered.Reduced(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
+func queuedRequests(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) symptom {
+	since := timeutil.Later(periods.Crowded, o.Lowered.At)
+	if periods.Crowded.IsZero() || !o.Lowered.Reduced(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
 		return symptom{}
 	}
 	return symptom{"requests have been queued or rejected with 429 since " + since.UTC().Format(time.TimeOnly), Seats, "",
@@ -98,9 +98,9 @@ func queuedRequests(o *model.Observed, p *model.Policy, now *model.IdlePeriods) 
 }
 
 // highUsage detects a pod whose usage has been above the scale-up threshold since the scale-down.
-func highUsage(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization) symptom {
+func highUsage(o *model.Observed, p *model.Policy, r model.Resource, trigger model.Utilization) symptom {
 	current := o.Size.Amount(r)
-	if !source.Enabled || current == 0 || o.Metrics != "" {
+	if !trigger.Enabled || current == 0 || o.Metrics != "" {
 		return symptom{}
 	}
 	pod, need := busiestPod(o, p, r)
@@ -108,7 +108,7 @@ func highUsage(o *model.Observed, p *model.Policy, r model.Resource, source mode
 		return symptom{}
 	}
 	need.since = timeutil.Later(need.since, o.Lowered.At) // usage before the scale-down does not count
-	if pod.Usage[len(pod.Usage)-1].At.Sub(need.since) < source.For && need.projected == 0 {
+	if pod.Usage[len(pod.Usage)-1].At.Sub(need.since) < trigger.For && need.projected == 0 {
 		return symptom{}
 	}
 	return symptom{fmt.Sprintf("%s %s with a size of %s%s", pod.Name, need.describe(r), model.Short(r, current), need.evidence),

@@ -19,8 +19,8 @@ type ScaleDownRule struct {
 // costlyBelowPercent is the default of scaleDown.belowPercent for a change that lowers a limit or replaces pods.
 const costlyBelowPercent = 40
 
-// ScaleDownRuleFor returns the rule for a resource. A request that changes in place, without a limit, goes to what is
-// needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
+// ScaleDownRuleFor returns the scale-down rule for a resource. A request that can be resized in place without changing
+// a limit is lowered as soon as the saving exceeds the tolerance. Any other change waits for a large saving.
 func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) ScaleDownRule {
 	rec := o.Profile.Of(r)
 	rule := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep}
@@ -30,7 +30,7 @@ func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) Scal
 		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, rule.Worth
 	case p.Below == 0 && requestOnly(o, r):
 		rule.Below, rule.Needs = 100-p.Tolerance, rule.Worth
-		if r == model.CPU && p.CPUWindow > 0 { // the recommendation has a stabilization of its own
+		if r == model.CPU && p.CPUWindow > 0 { // the CPU recommendation is already stabilized
 			rule.Window = min(rule.Window, p.CPUWindow)
 		}
 	case p.Below == 0:
@@ -42,10 +42,10 @@ func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) Scal
 	return rule
 }
 
-// recurrence is the age from which a profile can tell a daily memory peak from a storm.
-const recurrence = 3 * 24 * time.Hour
+// minHistoryForDailyPeaks is the history that a profile needs to tell a daily memory peak from a single spike.
+const minHistoryForDailyPeaks = 3 * 24 * time.Hour
 
-// recommendedSize is the size that a resource would be lowered to by the present recommendation.
+// recommendedSize returns the amount that the current recommendation would lower a resource to.
 func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	rec := o.Profile.Of(r)
 	switch {
@@ -55,7 +55,7 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 		return forecastCPU(rec)
 	case r == model.CPU && o.Size.Limits.CPU == 0:
 		return roundCPU(max(rec.Target, rec.Uncapped))
-	case r == model.MemoryRequest && o.Now.Sub(rec.Since) < recurrence:
+	case r == model.MemoryRequest && o.Now.Sub(rec.Since) < minHistoryForDailyPeaks:
 		return max(neededMemory(o), rec.Peak*requestMargin/100)
 	case r == model.MemoryRequest:
 		return neededMemory(o)
@@ -63,12 +63,12 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 	return rec.SafeSize()
 }
 
-// requestOnly reports whether a resource is a request that changes in place and takes no limit with it.
+// requestOnly reports whether a resource is a request that can be resized in place without changing a limit.
 func requestOnly(o *model.Observed, r model.Resource) bool {
 	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
 }
 
-// packed reports whether the resource is a CPU request that leaves its peaks to a packed node.
+// packed reports whether the resource is the CPU request of pods on packed nodes, which need not cover their peaks.
 func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
@@ -78,7 +78,7 @@ func Followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
 }
 
-// spikesAllowed reports whether usage above the request is left to the recommendation's target exceedance.
+// spikesAllowed reports whether CPU usage may exceed the request at times without preventing a scale-down.
 func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p) || packed(o, p, r)
 }

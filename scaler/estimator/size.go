@@ -18,8 +18,8 @@ func MemoryBySize(o *model.Observed, p *model.Policy) model.Proposal {
 // maxModelError is the error, in percent, above which the fleet's model is ignored.
 const maxModelError = 50
 
-// bySize raises a component without a profile to what others of its scale need, which spares a large cluster a series
-// of OOM kills. With a young profile it only sets a floor, and later it abstains.
+// bySize raises a component without usage history to what others need in clusters of the same scale, which avoids a
+// series of OOM kills in a large cluster. While the profile is new it only sets a lower bound, and later it abstains.
 func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	current, floor := o.Size.Amount(r), o.BySize.Floor.Of(r)
 	switch {
@@ -36,7 +36,7 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	}
 	message := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
 		o.Scale.Describe(), model.Short(r, floor), o.BySize.Row)
-	if !unmeasured(o, p, r) {
+	if !lacksUsageHistory(o, p, r) {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: message, Source: "size"}
 	}
 	value := floor
@@ -51,13 +51,14 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	return model.Proposal{Resource: r, Value: value, Says: message, Source: "size", Signal: o.Scale.At}
 }
 
-// replacedByProfile waits a week for the memory limit, because a weekly peak above it would be an OOM kill.
+// replacedByProfile reports whether the WorkloadProfile has enough history to replace the size table. For memory that
+// takes a week, because a weekly peak above the limit would be an OOM kill.
 func replacedByProfile(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return p.Profile && o.Profile.Problem(o.Now) == "" && o.Profile.HistoryProblem(r, o.Now, p.History) == "" &&
 		(r == model.CPU || o.Now.Sub(o.Profile.Memory.Since) >= 7*24*time.Hour)
 }
 
-// unmeasured reports whether the component has no usable profile and has never been scaled down.
-func unmeasured(o *model.Observed, p *model.Policy, r model.Resource) bool {
+// lacksUsageHistory reports whether the component has no usable profile and has never been scaled down.
+func lacksUsageHistory(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return o.Lowered.At.IsZero() && (o.Profile.Unknown != "" || o.Profile.HistoryProblem(r, o.Now, p.History) != "")
 }

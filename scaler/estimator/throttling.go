@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// minIncreasePercent applies because the limit hides how much a throttled container would use.
+// minIncreasePercent is the smallest increase, because the limit hides how much CPU a throttled container would use.
 const minIncreasePercent = 25
 
 // Throttling raises the CPU request of a throttled container by the share of time that it is throttled; the limit

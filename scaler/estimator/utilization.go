@@ -10,13 +10,13 @@ import (
 )
 
 // CPU proposes the request that brings the busiest pod back to its target utilization (see boost.Trigger). The proposal
-// is a temporary boost, except under follow, or if a CPU limit or the user's threshold applies and no boost is
-// possible.
+// is normally a temporary boost. It changes the size if the request follows the load, or if no boost is possible and
+// the user has set a CPU limit or a threshold.
 func CPU(o *model.Observed, p *model.Policy) model.Proposal {
-	source, target := CPUSource(o, p)
-	proposal := byUtilization(o, p, model.CPU, source, target)
-	demanded := o.Size.Limits.CPU > 0 || p.CPU.Above > 0
-	proposal.Temporary = !Follows(o, p) && (boost.Possible(o) || !demanded)
+	trigger, target := CPUSource(o, p)
+	proposal := byUtilization(o, p, model.CPU, trigger, target)
+	userConfigured := o.Size.Limits.CPU > 0 || p.CPU.Above > 0
+	proposal.Temporary = !Follows(o, p) && (boost.Possible(o) || !userConfigured)
 	return proposal
 }
 
@@ -26,8 +26,8 @@ func triggerOf(o *model.Observed, p *model.Policy, r model.Resource, pod *model.
 	case r != model.CPU:
 		return p.Memory, ""
 	case Follows(o, p):
-		source, _ := CPUSource(o, p)
-		return source, ""
+		trigger, _ := CPUSource(o, p)
+		return trigger, ""
 	}
 	return boost.Trigger(o, p, pod)
 }
@@ -38,7 +38,7 @@ func Memory(o *model.Observed, p *model.Policy) model.Proposal {
 	return byUtilization(o, p, model.Memory, p.Memory, p.MemoryTarget)
 }
 
-// Bears returns the usage of a pod above which a scale-up is triggered.
+// Bears returns the thresholds, in millicores and bytes, above which a pod's usage triggers a scale-up.
 func Bears(o *model.Observed, p *model.Policy) model.Amounts {
 	threshold := func(r model.Resource, u model.Utilization) int64 {
 		if current := o.Size.Amount(r); p.Estimate && u.Enabled && current > 0 {
@@ -50,12 +50,14 @@ func Bears(o *model.Observed, p *model.Policy) model.Amounts {
 	return model.Amounts{CPU: threshold(model.CPU, cpu), Memory: threshold(model.Memory, p.Memory)}
 }
 
-func byUtilization(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization, target int64) model.Proposal {
+func byUtilization(
+	o *model.Observed, p *model.Policy, r model.Resource, trigger model.Utilization, target int64,
+) model.Proposal {
 	current := o.Size.Amount(r)
 	switch {
 	case !p.Estimate:
 		return abstain(r, disabled("estimators.utilization"))
-	case !source.Enabled:
+	case !trigger.Enabled:
 		return abstain(r, disabled("sources."+string(r)))
 	case current == 0:
 		return abstain(r, "the container has no request or limit for this resource")
@@ -83,7 +85,7 @@ type demand struct {
 	now       int64 // current usage
 	since     time.Time
 	projected time.Duration // how far ahead used is projected, or zero
-	evidence  string        // of contention, as a clause that starts with a comma; may be empty
+	evidence  string        // evidence of CPU contention, as a clause that starts with a comma; may be empty
 }
 
 func (d demand) describe(r model.Resource) string {
@@ -112,25 +114,25 @@ func busiestPod(o *model.Observed, p *model.Policy, r model.Resource) (*model.Po
 }
 
 // demandOf returns a pod's demand if it has been above the threshold for long enough, or will soon reach its limit.
-func demandOf(pod *model.Pod, r model.Resource, source model.Utilization, current int64) demand {
-	if len(pod.Usage) == 0 || !source.Enabled {
+func demandOf(pod *model.Pod, r model.Resource, trigger model.Utilization, current int64) demand {
+	if len(pod.Usage) == 0 || !trigger.Enabled {
 		return demand{}
 	}
 	last := pod.Usage[len(pod.Usage)-1]
 	d := demand{now: usageOf(last, r), since: last.At}
-	if since := aboveSince(pod.Usage, r, current*source.Above); !since.IsZero() && last.At.Sub(since) >= source.For {
+	if since := aboveSince(pod.Usage, r, current*trigger.Above); !since.IsZero() && last.At.Sub(since) >= trigger.For {
 		d.used, d.since = d.now, since
 	}
-	if source.Projection == 0 || d.now*100 < current*trendFloor {
+	if trigger.Projection == 0 || d.now*100 < current*trendFloor {
 		return d
 	}
-	if ahead := project(pod.Usage, source.Projection); ahead > current && ahead > d.used {
-		d.used, d.projected = ahead, source.Projection
+	if ahead := project(pod.Usage, trigger.Projection); ahead > current && ahead > d.used {
+		d.used, d.projected = ahead, trigger.Projection
 	}
 	return d
 }
 
-// aboveSince returns since when all samples have exceeded threshold/100, or zero.
+// aboveSince returns when the current run of samples above threshold/100 began, or zero if the last one is not above.
 func aboveSince(usage []model.Sample, r model.Resource, threshold int64) (since time.Time) {
 	for i := len(usage) - 1; i >= 0 && usageOf(usage[i], r)*100 > threshold; i-- {
 		since = usage[i].At
@@ -170,7 +172,7 @@ func project(usage []model.Sample, ahead time.Duration) int64 {
 func LinearFit(usage []model.Sample) (slope, fit float64) {
 	var x, y, xx, xy, yy float64
 	for _, s := range usage {
-		// Time.Sub checks for overflow, which is a tenth of the cost of a replay.
+		// Time.Sub is avoided because its overflow check would take a tenth of a replay's time.
 		t, m := time.Duration(s.At.UnixNano()-usage[0].At.UnixNano()).Seconds(), float64(s.Memory-usage[0].Memory)
 		x, y, xx, xy, yy = x+t, y+m, xx+t*t, xy+t*m, yy+m*m
 	}

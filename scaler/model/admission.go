@@ -10,7 +10,7 @@ import (
 type Admission struct {
 	Constraints []Constraint
 	Defaults    Size      // what LimitRanges fill in for amounts that the size leaves out
-	Surge       bool      // a rolling update cannot proceed without one additional pod
+	Surge       bool      // true if a rolling update cannot proceed without one additional pod
 	Refusals    []Refusal // sizes that were refused although no constraint predicted it
 }
 
@@ -22,7 +22,7 @@ const (
 	MaxRequest ConstraintKind = iota
 	MaxLimit
 	MinRequest
-	MaxRatio // of limit to request, in thousandths
+	MaxRatio // the highest ratio of limit to request, in thousandths
 	MaxPods
 )
 
@@ -38,14 +38,14 @@ type Constraint struct {
 	Init   Size // the pod's largest init container, for rules about whole pods
 
 	Quota   bool  // Amount is shared by all pods of the namespace
-	Used    int64 // of the quota, by pods that are not the component's
-	Reserve int64 // of the quota, for the largest surge pod of the tenant's other components
+	Used    int64 // the part of the quota that other pods than the component's use
+	Reserve int64 // the part of the quota that is kept for a surge pod of the tenant's other components
 }
 
 // Refusal is a change of size that admission rejected or rewrote.
 type Refusal struct {
 	From, To Size
-	Granted  Size // what a mutating webhook made of To; zero if it was rejected
+	Granted  Size // To as rewritten by a mutating webhook; zero if To was rejected
 	Message  string
 	Until    time.Time // when it may be tried again
 }
@@ -58,7 +58,7 @@ const (
 	SourcePageCache = "page-cache" // the kubelet cannot lower a memory limit
 )
 
-// Override is a manual floor for the CPU request and the memory limit. The zero value is none.
+// Override is a manually set minimum for the CPU request and the memory limit. The zero value sets no minimum.
 type Override struct {
 	Amounts
 	Reason string
@@ -85,8 +85,8 @@ type Drift struct {
 	Backoff time.Time // the scaler does not overwrite the template again before this time
 }
 
-// Retry intervals after a refusal. Quotas and LimitRanges are watched, so a refusal by one of them only has to outlast
-// a stale cache. Nothing announces that a webhook has changed.
+// Retry intervals after admission refused a size. ResourceQuotas and LimitRanges are watched, so their interval only
+// has to outlast a stale cache. Changes to a webhook cannot be watched, so its interval is longer.
 const (
 	RetryQuota   = time.Minute
 	RetryWebhook = 15 * time.Minute

@@ -11,7 +11,7 @@ type Cause struct {
 	Evidence   []string // the measured values
 	CPU        Effect   // expected effect of adding CPU
 	Memory     Effect   // expected effect of adding memory
-	Replicas   Effect   // of another replica; defaults to that of more CPU
+	Replicas   Effect   // expected effect of adding a replica; defaults to CPU
 }
 
 // Of returns the effect that more of a resource would have.

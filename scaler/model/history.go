@@ -17,8 +17,8 @@ type Decided struct {
 	Source   string // the source that triggered it
 	Reason   string // of a revert
 	At       time.Time
-	Stored   bool      // the size was written
-	Had      time.Time // when all pods had the size; zero until then
+	Stored   bool      // the size was written to the target object
+	Had      time.Time // when all pods were running with the size; zero until then
 	Checked  bool      // its outcome has been checked
 	Good     bool      // that check passed
 	Unserved int64     // Observed.Unserved before a replica was added for lack of APF seats
@@ -61,6 +61,7 @@ func (o *Observed) Remember(d Decided) {
 	}
 }
 
+// rememberUp stores a scale-up, and notes whether it answered a lack of memory or added a replica.
 func (o *Observed) rememberUp(d Decided) {
 	if d.Source == PressureSource {
 		o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
@@ -74,6 +75,7 @@ func (o *Observed) rememberUp(d Decided) {
 	}
 }
 
+// rememberRevert stores a revert, and notes a size that admission refused or a replica that did not help.
 func (o *Observed) rememberRevert(d Decided) {
 	o.Reverted, o.Carried = d, d
 	if d.Source == SourceAdmission {
@@ -93,12 +95,12 @@ func (d Decided) AddsPod() bool {
 	return !d.DryRun && d.Decision == Up && d.To.Replicas > d.From.Replicas
 }
 
-// Undoes reports whether d rolls back a scale-down, for at least one resource.
+// Undoes reports whether d is a rollback of the scale-down down, for at least one resource.
 func (d *Decided) Undoes(down *Decided) bool {
 	if d.Source == SourcePageCache { // only the limit is restored, and not because it was too low
 		return false
 	}
-	// A request that rises with its recommendation, or as a precaution, shows no harm.
+	// A request that rises with its recommendation, or as a precaution, does not show that the scale-down did harm.
 	routine := d.Source == "profile" || d.Source == SourcePacking || d.Source == "startup" || d.Source == "saturation"
 	for _, r := range [...]Resource{CPU, Memory, MemoryRequest, Replicas} {
 		if routine && (r == CPU || r == MemoryRequest) {
@@ -116,7 +118,8 @@ func (d *Decided) Reduced(r Resource, size Size) bool {
 	return d.Decision == Down && d.To.Amount(r) < d.From.Amount(r) && d.To.Amount(r) == size.Amount(r)
 }
 
-// DateChanges updates Grown or Shrunk from the last record, in case the scaler stopped before it wrote the status.
+// DateChanges sets Grown or Shrunk to the time of the last change, in case the scaler stopped before writing the
+// status.
 func (o *Observed) DateChanges() {
 	if o.Carried.To != o.Size {
 		return
@@ -133,8 +136,8 @@ func (o *Observed) DateChanges() {
 // RecordInterval is how often an unchanged dry run or blocked scale-up is recorded.
 const RecordInterval = time.Hour
 
-// mergedWith returns an unapplied scale-up with the largest amounts of itself and its recent predecessor. Otherwise
-// alternating proposals, such as more CPU and more memory, would be recorded at every reconcile.
+// mergedWith raises a blocked or dry-run scale-up to the amounts of its recent predecessor. Otherwise alternating
+// proposals, such as more CPU and more memory, would get a new ScalingRecord at every reconcile.
 func (d Decided) mergedWith(previous *Decided) Decided {
 	unapplied := d.Decision == Hold || d.Decision == Up && d.DryRun
 	sameKind := d.Decision == previous.Decision && d.DryRun == previous.DryRun && d.Guard == previous.Guard

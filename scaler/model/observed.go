@@ -11,8 +11,8 @@ type Observed struct {
 	Quorum    bool      // its pods are members of a quorum
 	Replaced  bool      // changing its size replaces its pods
 	PodsOnly  bool      // another operator owns its pod template, whose size is Initial
-	Resizable bool      // although Replaced, its running pods can get a CPU boost
-	Packed    bool      // all pods run on nodes that a NodeGroup relieves when they get hot
+	Resizable bool      // its running pods can get a CPU boost in place even if Replaced is set
+	Packed    bool      // all pods run on packed nodes, whose NodeGroup relieves them when they are overloaded
 	Replicas  int       // desired number of pods; zero if unknown
 	Asked     int       // spec.replicas, the minimum for replica autoscaling
 	Extra     bool      // it has more replicas than both Asked and Policy.Replicas.Min
@@ -35,7 +35,7 @@ type Observed struct {
 	Causes map[string]time.Time // start time of each diagnosed cause, by type
 	Boosts []Boost
 
-	// History; see Remember.
+	// Earlier decisions and their times; see Remember.
 	Last            Decided     // last recorded decision other than a scale-down
 	LastDown        Decided     // last recorded scale-down, including dry runs
 	Carried         Decided     // last applied change of the size
@@ -52,9 +52,9 @@ type Observed struct {
 	Restarted       time.Time   // last request for a rolling restart
 	Restarting      bool        // that restart is in progress
 
-	// Constraints.
+	// Constraints on changing the size.
 	Foreign   string    // another field manager that writes the size, or ""
-	Yields    time.Time // until when the scaler defers to it; zero means for as long as it owns the size
+	Yields    time.Time // until when Foreign's size is kept; zero means for as long as Foreign owns the field
 	Stuck     string    // why the target cannot be changed, or ""
 	Drift     Drift
 	Override  Override
@@ -70,7 +70,7 @@ type Observed struct {
 	Moves        []time.Time // disruptions in the whole fleet, oldest first
 	GroupMoves   []time.Time // disruptions in the group, oldest first
 	Turn         Turn
-	Owed         string // why the budget delays a replica that only Policy.Replicas.Min requires, or ""
+	Owed         string // why the fleet's budget delays a replica that only Policy.Replicas.Min requires, or ""
 	RequestsWait string // why the budget delays a larger request, or ""
 
 	// Deprecated: these are neither set nor read.
@@ -79,8 +79,8 @@ type Observed struct {
 	OnPackingGroup bool
 }
 
-// Peer is the component at the other end of a component's lists: the most enlarged etcd for an API server, and the API
-// server for the main etcd. It is zero unless that component was rescued.
+// Peer is the component that shares a component's LIST load: for an API server the etcd that has grown most, and for
+// the main etcd the API server. It is zero unless the peer got an emergency memory scale-up, at the time Rescued.
 type Peer struct {
 	Name         string
 	Rescued      time.Time
@@ -131,7 +131,7 @@ type Pod struct {
 	Started time.Time // of the running container; zero if it is not known
 	CPUWait int64     // percent of the time in which a task waited for a CPU (PSI); zero if that is not known
 	NodeCPU NodeCPU
-	// BoostRoom is the CPU that its node can lend it. It is loaded only for pods that have or need a boost.
+	// BoostRoom is the spare CPU that its node has for a boost. It is loaded only for pods that have or need one.
 	BoostRoom int64
 }
 

@@ -10,18 +10,18 @@ type Plan struct {
 	Wants     Size     // To plus the changes that guards have blocked
 	Held      *Verdict // the first verdict that blocked a change, or nil
 	Reason    string
-	Stalled   string      // why admission blocks a rescue or an override; empty if it does not
-	Blocked   string      // why bounds.max or the nodes block a rescue; empty if they do not
+	Stalled   string      // why admission blocks an emergency scale-up or an override, or ""
+	Blocked   string      // why bounds.max or node capacity blocks an emergency scale-up, or ""
 	Source    string      // the source that triggered the decision, if any
 	Signal    time.Time   // when the triggering event happened
-	Smaller   string      // the possible scale-down, or why there is none
+	Smaller   string      // a message about the possible scale-down, or why there is none
 	Lower     Size        // target of a scale-down that has passed all guards before the fleet's queue, or zero
 	Debt      string      // why the pods need a restart, or ""
 	Idle      IdlePeriods // input of the next reconcile
 	Proposals []Proposal
 	Causes    []Cause       // highest confidence first
 	Verdicts  []Verdict     // for each resource, up to the guard that blocked it
-	News      bool          // no similar decision has been recorded recently
+	News      bool          // the plan differs from the recently recorded decisions
 	Recheck   time.Duration // when the block ends; zero if unknown
 
 	ReturnsCPU bool // Lower only returns CPU that the scaler added, so it applies even if mode.down is DryRun

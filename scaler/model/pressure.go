@@ -46,7 +46,7 @@ type Reclaim struct {
 	WorkingSet     int64     // bytes
 	MajorFaults    int64     // per second
 	LimitHits      int64     // allocations per second that had to reclaim memory first; cgroup v1 only
-	StalledPercent int64     // of the time in which a task waited for memory (PSI); cgroup v2 only
+	StalledPercent int64     // share of the time in which a task waited for memory (PSI); cgroup v2 only
 }
 
 // Rates above which a container near its limit counts as thrashing. A container that has its working set in memory
@@ -71,7 +71,7 @@ func NearLimit(used, limit, percent int64) bool {
 // every limit with mapped files or its heap, and is never killed, would otherwise double up to the size of its node.
 const MaxPressureRescues = 3
 
-// PressurePolicy configures rescues from memory pressure.
+// PressurePolicy configures emergency scale-ups for memory pressure.
 type PressurePolicy struct {
 	Enabled bool
 	Above   int64 // percent of the memory limit from which a container is near it
@@ -86,7 +86,7 @@ func (p PressurePolicy) Threshold() int64 {
 	return p.Above
 }
 
-// Sources of decisions that rescue a component which has run out of memory.
+// Values of Plan.Source for a rescue: an emergency scale-up of a component that has run out of memory.
 const (
 	OOMSource      = "oom"
 	PressureSource = "pressure"

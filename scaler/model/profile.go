@@ -22,9 +22,9 @@ type Recommendation struct {
 	Lower    int64         // lower bound of the recommended range
 	Upper    int64         // upper bound of the recommended range
 	Uncapped int64         // the target without the profile's own bounds
-	Peak     int64         // of the last week; for CPU, without startup spikes
-	Mean     int64         // of a replica's CPU usage over about a week; zero if it is not known
-	StdDev   int64         // of the usage that Mean is the mean of
+	Peak     int64         // highest usage of the last week; for CPU, without startup spikes
+	Mean     int64         // mean CPU usage of a replica over about a week; zero if it is not known
+	StdDev   int64         // standard deviation of the same usage
 	Usual    int64         // the memory usage that recurs or lasts, without a margin; zero if it is not known
 	Since    time.Time     // the first sample
 	Asleep   time.Duration // for how long the workload has had no pods since then

@@ -2,7 +2,7 @@ package model
 
 import "time"
 
-// Freeze holds the change freezes that are in effect. The zero value means none.
+// Freeze holds the change freezes (spec.freezes of ScalingPolicies) that are in effect. The zero value means none.
 type Freeze struct {
 	Choices Wait   // blocks routine scale-ups, restarts and scale-downs
 	Rescues Wait   // blocks emergency scale-ups, rollbacks, and in-place scale-ups of memory and of CPU under follow

@@ -107,7 +107,7 @@ func (s Size) With(r Resource, amount, minRequest int64) Size {
 // mib is the unit of memory requests, and their minimum distance from a higher limit.
 const mib = 1 << 20
 
-// scaledLimit returns the limit that keeps its ratio to a request which changes to next.
+// scaledLimit returns the new limit for a request that changes to next, keeping the ratio of limit to request.
 func scaledLimit(request, limit, next int64) int64 {
 	if limit == 0 || request == 0 {
 		return limit

@@ -10,22 +10,23 @@ import (
 
 // admissionCheck checks sizes against a component's constraints, as the ResourceQuota and LimitRanger plugins would.
 type admissionCheck struct {
-	o       *model.Observed
-	from    model.Size // what the pods have
+	obs     *model.Observed
+	from    model.Size // the size that the pods have now
 	surge   bool       // quotas must leave room for the surge pod of a rolling update
 	newPods bool       // new pods are created, so quotas also count amounts that do not grow
 }
 
-// violated returns the first constraint that rejects the size, or nil.
+// violated returns the first ResourceQuota or LimitRange constraint that rejects the size, or nil.
 func (a admissionCheck) violated(size model.Size) *model.Constraint {
-	for i := range a.o.Admission.Constraints {
-		if c := &a.o.Admission.Constraints[i]; !a.admits(c, size) {
+	for i := range a.obs.Admission.Constraints {
+		if c := &a.obs.Admission.Constraints[i]; !a.admits(c, size) {
 			return c
 		}
 	}
 	return nil
 }
 
+// admits reports whether a constraint accepts the size. An exceeded quota still accepts a resize that does not grow.
 func (a admissionCheck) admits(c *model.Constraint, size model.Size) bool {
 	need := a.need(c, size)
 	if c.Kind == model.MinRequest {
@@ -34,7 +35,7 @@ func (a admissionCheck) admits(c *model.Constraint, size model.Size) bool {
 	return need <= c.Amount || c.Quota && !a.newPods && need <= a.need(c, a.from)
 }
 
-// need is the value that the constraint compares with its amount.
+// need returns the value that is compared with c.Amount: a ratio, one pod's amount, or the namespace's quota usage.
 func (a admissionCheck) need(c *model.Constraint, size model.Size) int64 {
 	request, limit := a.perPod(c, size)
 	perPod := request
@@ -55,27 +56,27 @@ func (a admissionCheck) need(c *model.Constraint, size model.Size) int64 {
 
 // perPod returns the request and limit of one pod or container, as the constraint counts them.
 func (a admissionCheck) perPod(c *model.Constraint, size model.Size) (request, limit int64) {
-	r, defaults := c.Resource, &a.o.Admission.Defaults
+	r, defaults := c.Resource, &a.obs.Admission.Defaults
 	request = cmp.Or(size.Requests.Of(r), defaults.Requests.Of(r)) + c.Others.Requests.Of(r)
 	limit = cmp.Or(size.Limits.Of(r), defaults.Limits.Of(r)) + c.Others.Limits.Of(r)
 	return max(request, c.Init.Requests.Of(r)), max(limit, c.Init.Limits.Of(r))
 }
 
-// pods is how many pods get the size. Pods that are resized in place may be more than the replicas during a rollout.
+// pods returns how many pods get the size. During a rollout, an in-place resize may reach more pods than replicas.
 func (a admissionCheck) pods(size model.Size) int64 {
-	n := cmp.Or(size.Replicas, int64(a.o.Replicas))
+	n := cmp.Or(size.Replicas, int64(a.obs.Replicas))
 	if !a.newPods {
-		n = max(n, int64(a.o.Live()))
+		n = max(n, int64(a.obs.Live()))
 	}
 	return max(n, 1)
 }
 
-// headroom is the quota that stays free for one surge pod.
+// headroom returns how much of a quota must stay free for the surge pod of a rolling update.
 func (a admissionCheck) headroom(c *model.Constraint, perPod int64) int64 {
 	switch {
 	case !a.surge:
 		return 0
-	case a.o.Admission.Surge:
+	case a.obs.Admission.Surge:
 		return max(perPod, c.Reserve)
 	}
 	return c.Reserve
@@ -84,8 +85,8 @@ func (a admissionCheck) headroom(c *model.Constraint, perPod int64) int64 {
 // requestRange returns the memory requests that are admitted together with the size's memory limit.
 func (a admissionCheck) requestRange(size model.Size) (low, high int64) {
 	high = size.Limits.Memory - memoryUnit
-	for i := range a.o.Admission.Constraints {
-		c := &a.o.Admission.Constraints[i]
+	for i := range a.obs.Admission.Constraints {
+		c := &a.obs.Admission.Constraints[i]
 		if c.Resource != model.Memory {
 			continue
 		}
@@ -97,7 +98,7 @@ func (a admissionCheck) requestRange(size model.Size) (low, high int64) {
 			_, limit := a.perPod(c, size)
 			low = max(low, int64(math.Ceil(float64(limit)*1000/float64(c.Amount)))-others)
 		case model.MaxRequest:
-			high = min(high, furthest(0, high, memoryUnit, func(request int64) bool {
+			high = min(high, closestAllowed(0, high, memoryUnit, func(request int64) bool {
 				size.Requests.Memory = request
 				return a.admits(c, size)
 			}))
@@ -107,16 +108,16 @@ func (a admissionCheck) requestRange(size model.Size) (low, high int64) {
 	return roundUp(model.Memory, low), high
 }
 
-// furthest returns the value closest to want, on the way there from start, for which ok holds; start if there is none.
-// Once ok is false on that way, it must stay false. Values between the two ends are multiples of grain.
-func furthest(start, want, grain int64, ok func(int64) bool) int64 {
+// closestAllowed searches from start towards want for the value closest to want for which ok holds, or else returns
+// start. Once ok is false, it must stay false up to want. Values between the two ends are multiples of unit.
+func closestAllowed(start, want, unit int64, ok func(int64) bool) int64 {
 	if ok(want) {
 		return want
 	}
 	good, bad := start, want
 	for {
 		low, high := min(good, bad), max(good, bad)
-		middle := max((low+(high-low)/2)/grain, low/grain+1) * grain
+		middle := max((low+(high-low)/2)/unit, low/unit+1) * unit
 		switch {
 		case middle >= high:
 			return good

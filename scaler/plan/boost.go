@@ -11,12 +11,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// boostGuards are the guards that apply to a boost. It is short and replaces no pod, so it waits for nothing else.
+// boostGuards are the guards that apply to a boost, which is a temporary CPU request for one running pod. A boost is
+// short and replaces no pod, so it skips the other guards.
 var boostGuards = map[string]bool{
 	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, Bounds: true, admission: true,
 }
 
-// boostLease is by how much a needed boost is extended. It expires by itself if the scaler stops.
+// boostLease is how far a needed boost is extended at a time, so that it expires by itself if the scaler stops.
 const boostLease = 4 * time.Minute
 
 // NeedsBoosts reports whether a pod has or needs a boost. Only then does Boosts need Pod.BoostRoom and the quotas.
@@ -24,7 +25,8 @@ func NeedsBoosts(o *model.Observed, p *model.Policy) bool {
 	return len(o.Boosts) > 0 || slices.ContainsFunc(o.Pods, func(pod model.Pod) bool { return draftBoosts(o, p, &pod) != nil })
 }
 
-// Boosts returns the CPU boosts that a component's pods are to have. Each ends in one step, cooldown.boost after its need.
+// Boosts returns the CPU boosts that a component's pods should have. A boost ends cooldown.boost after it was last
+// needed.
 func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []model.Boost) {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -41,7 +43,7 @@ func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []mod
 	return all
 }
 
-// nextBoost extends a boost that the draft still calls for, and otherwise lets it run out.
+// nextBoost updates and extends boost b if a draft still calls for it. If d is nil, it lets the boost expire.
 func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, maxCPU int64) model.Boost {
 	end := o.Now.Add(p.BoostCooldown)
 	b.CPU, b.DryRun = min(b.CPU, maxCPU), p.Up == model.DryRun
@@ -49,7 +51,7 @@ func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, maxC
 		b.Until = timeutil.Earlier(b.Until, end)
 		return b
 	}
-	// Usage differs with every sample, so only a clear change of the need resizes the pod.
+	// Usage differs with every sample, so resize the pod only if the need has risen clearly, halved or changed source.
 	cpu := min(d.value, maxCPU)
 	clearlyMore := cpu*100 >= max(b.CPU, o.Size.Requests.CPU)*(100+p.Tolerance)
 	if clearlyMore || 2*cpu <= b.CPU || b.Source != d.source && b.CPU > 0 {
@@ -61,7 +63,7 @@ func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, maxC
 	return b
 }
 
-// draftBoosts drafts each request above the size that one pod needs now.
+// draftBoosts returns a draft for each proposed boost that exceeds the component's regular CPU request.
 func draftBoosts(o *model.Observed, p *model.Policy, pod *model.Pod) (all []*draft) {
 	if !p.CPU.Enabled || !boost.Possible(o) || !pod.Running || pod.Terminating {
 		return nil
@@ -72,7 +74,7 @@ func draftBoosts(o *model.Observed, p *model.Policy, pod *model.Pod) (all []*dra
 		if need.Temporary && need.Value > o.Size.Requests.CPU {
 			evidence, _, _ := strings.Cut(need.Says, targetClause)
 			all = append(all, &draft{
-				o: o, p: p, base: o.Size, decision: model.Up, resource: model.CPU, value: roundUp(model.CPU, need.Value),
+				obs: o, policy: p, base: o.Size, decision: model.Up, resource: model.CPU, value: roundUp(model.CPU, need.Value),
 				reason: evidence, source: need.Source, boost: true,
 			})
 		}
@@ -92,7 +94,7 @@ func largestAllowed(drafts []*draft, causes []model.Cause) (largest *draft) {
 	return largest
 }
 
-// endStoredBoost drafts the end of a boost that release 0.2 stored as a tenant's size.
+// endStoredBoost drafts the return to the regular CPU request, if release 0.2 stored a boost as the tenant's size.
 func endStoredBoost(o *model.Observed) *draft {
 	last, request := &o.Carried, o.Size.Requests.CPU
 	from := max(last.BoostedFrom, o.Override.Of(model.CPU))

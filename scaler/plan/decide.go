@@ -17,7 +17,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	causes := cause.Find(o, p)
 	idle := nextIdlePeriods(o, p, causes)
 	all := propose(o, p, &idle)
-	b := builder{o: o, p: p, plan: model.Plan{
+	b := builder{obs: o, policy: p, plan: model.Plan{
 		From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: idle, Proposals: all, Causes: causes,
 	}}
 	scaleDowns := map[model.Decision][]*draft{}
@@ -42,7 +42,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 		for _, d := range stage {
 			b.add(d)
 		}
-		if b.plan.Decision != model.Stay || b.plan.ReturnsCPU { // a dry run must not take its place in the queue
+		if b.plan.Decision != model.Stay || b.plan.ReturnsCPU { // a later dry run must not displace a queued CPU return
 			break
 		}
 	}
@@ -50,6 +50,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	return b.plan
 }
 
+// nextIdlePeriods updates for how long each resource has been oversized.
 func nextIdlePeriods(o *model.Observed, p *model.Policy, causes []model.Cause) model.IdlePeriods {
 	var s model.IdlePeriods
 	for _, r := range containerResources {
@@ -61,7 +62,7 @@ func nextIdlePeriods(o *model.Observed, p *model.Policy, causes []model.Cause) m
 	return s
 }
 
-// The resources of a container, and all that a decision can change.
+// containerResources are the resources of one container; resources adds the replica count.
 var (
 	containerResources = [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU}
 	resources          = [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas}
@@ -70,9 +71,9 @@ var (
 // builder combines drafts into a plan.
 type builder struct {
 	plan              model.Plan
-	o                 *model.Observed
-	p                 *model.Policy
-	accepted, blocked *draft                    // the drafts that give the plan its source
+	obs               *model.Observed
+	policy            *model.Policy
+	accepted, blocked *draft                    // the drafts from which the plan takes its Source and Signal
 	downMessages      map[model.Resource]string // the result of each drafted scale-down
 }
 
@@ -81,11 +82,11 @@ func (b *builder) add(d *draft) {
 	if d == nil || b.superfluous(d) {
 		return
 	}
-	d.o, d.p, d.causes, d.base = b.o, b.p, b.plan.Causes, b.plan.To
+	d.obs, d.policy, d.causes, d.base = b.obs, b.policy, b.plan.Causes, b.plan.To
 	wants := d.applyTo(b.plan.Wants)
 	b.plan.Verdicts = d.runGuards(b.plan.Verdicts)
 	last := &b.plan.Verdicts[len(b.plan.Verdicts)-1]
-	b.noteStalled(d, last)
+	b.noteBlockedEmergency(d, last)
 	if d.isScaleDown() {
 		b.noteScaleDown(d, last)
 		if step := d.applyTo(b.plan.Wants); step != b.plan.Wants {
@@ -113,10 +114,10 @@ func (b *builder) add(d *draft) {
 // superfluous reports whether the earlier drafts leave no need for this one.
 func (b *builder) superfluous(d *draft) bool {
 	switch {
-	case d.isScaleDown(): // each resource once; and smaller API servers come before fewer
+	case d.isScaleDown(): // one scale-down per resource, and shrink API servers before removing one
 		return b.downMessages[d.resource] != "" || d.resource == model.Replicas && b.plan.Lower != (model.Size{})
-	case d.resource == model.MemoryRequest: // a larger limit has brought it, or it would be the only reason to replace pods
-		return d.value <= b.plan.To.Requests.Memory || b.o.Replaced && !d.urgent && b.accepted == nil
+	case d.resource == model.MemoryRequest: // already raised with the limit, or not worth replacing pods for
+		return d.value <= b.plan.To.Requests.Memory || b.obs.Replaced && !d.urgent && b.accepted == nil
 	}
 	return false
 }
@@ -126,7 +127,7 @@ func (b *builder) finish() {
 	p := &b.plan
 	p.Smaller = b.scaleDownSummary()
 	if p.Held != nil {
-		p.Recheck, p.Source, p.Signal = recheckAfter(b.o.Now, p.Held.Until), b.blocked.source, b.blocked.signal
+		p.Recheck, p.Source, p.Signal = recheckAfter(b.obs.Now, p.Held.Until), b.blocked.source, b.blocked.signal
 	}
 	if b.accepted != nil {
 		p.Source, p.Signal = b.accepted.source, b.accepted.signal
@@ -139,7 +140,7 @@ func (b *builder) finish() {
 		p.Reason = "no resize is needed"
 		return
 	}
-	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && isNew(b.o, p)
+	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && isNew(b.obs, p)
 }
 
 // blockIsRoutine reports whether the blocked change is not worth a record: a scale-down, or a non-urgent increase that
@@ -149,7 +150,8 @@ func (b *builder) blockIsRoutine() bool {
 	return d.isScaleDown() || (d.onlyForMinReplicas() || d.raisesRequest()) && b.plan.Held.Guard == fleetBudget
 }
 
-func propose(o *model.Observed, p *model.Policy, now *model.IdlePeriods) []model.Proposal {
+// propose collects the proposals of all estimators, of a rollback, and of manual overrides.
+func propose(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) []model.Proposal {
 	all := make([]model.Proposal, 0, len(estimator.All)+1)
 	for _, e := range estimator.All {
 		proposal := e.Propose(o, p)
@@ -157,12 +159,12 @@ func propose(o *model.Observed, p *model.Policy, now *model.IdlePeriods) []model
 		all = append(all, proposal)
 	}
 	if o.Size.Replicas > 0 {
-		proposal := estimator.Replicas(o, p, now, all)
+		proposal := estimator.Replicas(o, p, periods, all)
 		proposal.Estimator = string(model.Replicas)
 		all = append(all, proposal)
 	}
-	all = append(all, estimator.Rollback(o, p, now)...)
-	return append(append(all, regrow(o, all)...), floors(o)...)
+	all = append(all, estimator.Rollback(o, p, periods)...)
+	return append(append(all, proposeLimitBeforeReset(o, all)...), overrideFloors(o)...)
 }
 
 // Sizes are rounded up to these units.

@@ -7,14 +7,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// DownRecordInterval is how often an unchanged dry-run scale-down is recorded. Most components have one, so it is long,
-// but below the day for which the scale-down queue remembers dry runs.
+// DownRecordInterval is how often an unchanged dry-run scale-down gets a new ScalingRecord. It is long because most
+// components have one, but shorter than the day for which the scale-down queue remembers dry runs.
 const DownRecordInterval = 20 * time.Hour
 
 // transientGuards block only briefly, which is not worth a record.
 var transientGuards = map[string]bool{"cooldown": true, underWay: true}
 
-// isNew reports whether a plan differs from the last recorded one, or that record is old enough to be repeated.
+// isNew reports whether a plan needs a ScalingRecord: it differs from the last recorded one, or that record is old.
 func isNew(o *model.Observed, plan *model.Plan) bool {
 	last, guard, to, interval := o.Last, "", plan.To, model.RecordInterval
 	switch plan.Decision {
@@ -30,7 +30,7 @@ func isNew(o *model.Observed, plan *model.Plan) bool {
 		interval = DownRecordInterval
 	case model.Up, model.Restart, model.Revert, model.Stay:
 	}
-	if onlyRequestGrows(plan.From, to) { // most components of a fleet in a dry run would get one
+	if onlyRequestGrows(plan.From, to) { // as common as dry-run scale-downs, so recorded as rarely
 		interval = DownRecordInterval
 	}
 	same := last.Decision == plan.Decision && last.DryRun == plan.DryRun && last.Guard == guard &&
@@ -71,7 +71,7 @@ func SimilarSizes(a, b, current model.Size) bool {
 	return true
 }
 
-// withinNoise allows one rounding unit, a tenth for memory, and a factor of two for CPU, which fluctuates more.
+// withinNoise reports whether x and y differ by at most a rounding unit, 10% for memory, or a factor of two for CPU.
 func withinNoise(x, y int64, r model.Resource) bool {
 	if r == model.Replicas {
 		return x == y

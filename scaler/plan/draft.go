@@ -7,47 +7,48 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// draft is a tentative change of one resource, a revert or a restart. Guards may modify it.
+// draft is a tentative change of one resource, a revert or a restart. Guards may reduce it before it enters the plan.
 type draft struct {
-	o          *model.Observed
-	p          *model.Policy
-	causes     []model.Cause
-	decision   model.Decision
-	resource   model.Resource
-	value      int64      // the new amount; see model.Size.Amount
-	proven     int64      // the amount that was observed to be needed
-	maxRequest int64      // upper bound of the memory request; zero for none
-	minRequest int64      // lower bound of the memory request
-	revertTo   model.Size // only for a revert
-	base       model.Size // the size after the earlier drafts
-	manual     bool       // it applies or reverts an override
-	urgent     bool       // an emergency scale-up, a rollback, an override or a forced revert
-	maxStep    int64      // in percent of the current amount
-	reason     string
-	source     string
-	signal     time.Time
+	obs          *model.Observed
+	policy       *model.Policy
+	causes       []model.Cause
+	decision     model.Decision
+	resource     model.Resource
+	value        int64      // the new amount; see model.Size.Amount
+	observedNeed int64      // the amount that was observed to be needed
+	maxRequest   int64      // upper bound of the memory request; zero for none
+	minRequest   int64      // lower bound of the memory request
+	revertTo     model.Size // only for a revert
+	base         model.Size // the size after the earlier drafts
+	manual       bool       // it applies or reverts a manual override (spec.overrides)
+	urgent       bool       // an emergency scale-up, a rollback, an override or a forced revert
+	maxStep      int64      // the largest allowed change, in percent of the current amount
+	reason       string
+	source       string
+	signal       time.Time // when the triggering event happened
 
 	request    int64 // the memory request that comes with a larger limit
-	returnsCPU bool  // it returns CPU that the scaler added
+	returnsCPU bool  // it lowers a CPU request that the scaler had raised above the declared one
 	boost      bool  // it begins or ends a CPU boost, and passes only the boostGuards
 }
 
-// immediate reports whether the draft must not wait for cooldowns, healthy pods or earlier changes. That includes
-// precautions, which unlike urgent drafts leave quota for rollouts and never stall the ClusterScaler.
+// immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. Urgent
+// drafts do, and so do precautions, which however leave quota for rollouts and never make the ClusterScaler Stalled.
 func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
+// isPrecaution reports whether a source scales up before a shortage has been observed in the component itself.
 func isPrecaution(source string) bool {
 	return source == "peer" || source == "startup" || source == "saturation"
 }
 
-// raisesRequest reports whether the draft only corrects a reservation: the memory request, or CPU on a packed node.
+// raisesRequest reports whether the draft is a routine increase of the memory request, or of CPU on a packed node.
 func (d *draft) raisesRequest() bool {
 	return d.decision == model.Up && !d.urgent && (d.resource == model.MemoryRequest || d.source == model.SourcePacking)
 }
 
 // replacesPods reports whether applying the draft causes a rollout.
 func (d *draft) replacesPods() bool {
-	return d.decision == model.Restart || d.o.Replaced && !d.boost
+	return d.decision == model.Restart || d.obs.Replaced && !d.boost
 }
 
 // applyTo returns a size with the draft's change.
@@ -75,16 +76,16 @@ func (d *draft) mode() model.Mode {
 	switch {
 	case d.manual:
 		return model.Auto
-	case !d.isScaleDown() || d.returnsCPU || d.p.Up == model.Off || d.p.Down == model.Auto:
-		return d.p.Up
-	case d.p.Down == model.Off || d.p.Up == model.Auto:
-		return d.p.Down
+	case !d.isScaleDown() || d.returnsCPU || d.policy.Up == model.Off || d.policy.Down == model.Auto:
+		return d.policy.Up
+	case d.policy.Down == model.Off || d.policy.Up == model.Auto:
+		return d.policy.Down
 	}
 	return model.DryRun
 }
 
 // requestIsLimit reports whether the memory request cannot be sized separately: it equals the limit, or there is none.
-func (d *draft) requestIsLimit() bool { return d.o.Size.Limits.Memory <= d.o.Size.Requests.Memory }
+func (d *draft) requestIsLimit() bool { return d.obs.Size.Limits.Memory <= d.obs.Size.Requests.Memory }
 
 // capRequest lowers the upper bound of the memory request.
 func (d *draft) capRequest(limit int64) { d.maxRequest = min(cmp.Or(d.maxRequest, limit), limit) }

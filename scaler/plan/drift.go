@@ -6,8 +6,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// restore drafts the decided size for a plain workload whose resources were removed from its template, as happens
-// when a user takes them out of the manifest to hand them over to the scaler.
+// restore drafts putting the last autoscaled size back into a plain workload's template. The size goes missing when a
+// user removes the resources from the manifest to hand them over to the scaler.
 func restore(o *model.Observed) *draft {
 	if o.Drift.Restore == (model.Size{}) {
 		return nil
@@ -18,9 +18,9 @@ func restore(o *model.Observed) *draft {
 	}
 }
 
-// regrow proposes the memory that was decided before, when a workload needs a rescue again after its size was reset.
-// That spares it the kills on the way there.
-func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
+// proposeLimitBeforeReset proposes the last autoscaled memory limit if another writer has reset the size and the
+// workload runs out of memory again. Going there in one step avoids the OOM kills of growing step by step.
+func proposeLimitBeforeReset(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && isIncrease(o, &p, model.Memory) })
 	before := &o.LastChange().To
 	if i < 0 || o.Yields.IsZero() || o.Size.Limits.Memory == 0 || before.Limits.Memory <= proposals[i].Value {
@@ -32,10 +32,10 @@ func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	return []model.Proposal{again}
 }
 
-// yield leaves the size that another writer gave a plain workload alone for a while. A new need for a rescue, an
-// override and a restore end that, subject to a backoff in case the other writer keeps resetting the size.
-func (d *draft) yield() model.Verdict {
-	o, until := d.o, d.o.Yields
+// deferToOtherWriter blocks changes until Observed.Yields, after another writer has changed a plain workload's size. A
+// new memory emergency, an override and a restore wait only for a backoff, in case that writer keeps resetting it.
+func (d *draft) deferToOtherWriter() model.Verdict {
+	o, until := d.obs, d.obs.Yields
 	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.LastChange().At)
 	if rescue || d.manual || d.source == model.SourceRestore {
 		until = o.Drift.Backoff

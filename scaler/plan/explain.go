@@ -14,13 +14,13 @@ func (b *builder) noteScaleDown(d *draft, last *model.Verdict) {
 	if b.downMessages == nil {
 		b.downMessages = map[model.Resource]string{}
 	}
-	next := d.applyTo(b.o.Size)
-	if next == b.o.Size || last.Guard == tolerance {
+	next := d.applyTo(b.obs.Size)
+	if next == b.obs.Size || last.Guard == tolerance {
 		b.downMessages[d.resource] = last.Says
 		return
 	}
-	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.o.Size.Amount(d.resource)),
-		model.Short(d.resource, next.Amount(d.resource)), SavingOf(b.o, b.o.Size, next))
+	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.obs.Size.Amount(d.resource)),
+		model.Short(d.resource, next.Amount(d.resource)), SavingOf(b.obs, b.obs.Size, next))
 	if last.Held {
 		b.downMessages[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, last.Guard, last.Says)
 		return
@@ -30,26 +30,27 @@ func (b *builder) noteScaleDown(d *draft, last *model.Verdict) {
 
 // scaleDownSummary describes, for each resource, the possible scale-down or why there is none.
 func (b *builder) scaleDownSummary() string {
-	if b.p.Down == model.Off {
+	if b.policy.Down == model.Off {
 		return "mode.down is Off"
 	}
 	memoryResource, memory := model.Memory, b.scaleDownMessage(model.Memory)
 	cpu, others := b.scaleDownMessage(model.CPU), ""
-	if b.o.Size.Amount(model.MemoryRequest) > 0 {
-		if initial := b.o.Initial.Limits.Memory; initial > 0 && b.o.Size.Limits.Memory > initial {
+	if b.obs.Size.Amount(model.MemoryRequest) > 0 {
+		if initial := b.obs.Initial.Limits.Memory; initial > 0 && b.obs.Size.Limits.Memory > initial {
 			others = "; memory limit: " + memory
 		}
 		memoryResource, memory = model.MemoryRequest, b.scaleDownMessage(model.MemoryRequest)
 	}
-	if b.o.Size.Replicas > 0 {
+	if b.obs.Size.Replicas > 0 {
 		others += "; replicas: " + b.scaleDownMessage(model.Replicas)
 	}
 	if memory == cpu && others == "" {
 		return memory
 	}
-	return amountName(memoryResource, b.o.Size) + ": " + memory + "; cpu request: " + cpu + others
+	return amountName(memoryResource, b.obs.Size) + ": " + memory + "; cpu request: " + cpu + others
 }
 
+// scaleDownMessage describes the drafted scale-down of a resource, or else the proposal that explains its absence.
 func (b *builder) scaleDownMessage(r model.Resource) string {
 	if step := b.downMessages[r]; step != "" {
 		return step
@@ -58,12 +59,12 @@ func (b *builder) scaleDownMessage(r model.Resource) string {
 	for i := range b.plan.Proposals {
 		switch proposal := &b.plan.Proposals[i]; {
 		case proposal.Resource != r:
-		case proposal.Floor && proposal.Value >= b.o.Size.Amount(r):
+		case proposal.Floor && proposal.Value >= b.obs.Size.Amount(r):
 			return proposal.Says
 		case proposal.Temporary && proposal.Value > 0:
 			return "a pod is short of CPU at the moment"
-		case proposal.Value > b.o.Size.Amount(r):
-			return b.tooSmall(r)
+		case proposal.Value > b.obs.Size.Amount(r):
+			return b.scaleUpProposedMessage(r)
 		case proposal.Less:
 			message = "another change takes priority"
 		case strings.HasSuffix(proposal.Estimator, "-profile"), proposal.Estimator == "memory-request", r == model.Replicas:
@@ -73,9 +74,9 @@ func (b *builder) scaleDownMessage(r model.Resource) string {
 	return message
 }
 
-// tooSmall explains why a resource for which more is proposed is not scaled down.
-func (b *builder) tooSmall(r model.Resource) string {
-	if r == model.MemoryRequest && b.o.Replaced {
+// scaleUpProposedMessage explains why a resource is not scaled down while an increase is proposed for it.
+func (b *builder) scaleUpProposedMessage(r model.Resource) string {
+	if r == model.MemoryRequest && b.obs.Replaced {
 		return "the request is below the usual usage, and is raised with the next scale-up that replaces the pods"
 	}
 	return "a scale-up is proposed"

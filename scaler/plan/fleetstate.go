@@ -6,8 +6,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// NeedsFleetState reports whether a plan that was decided without Observed.Nodes, Moves and GroupMoves could be different
-// with them. They are expensive to load, so the controller does that only if this is true, and then decides again.
+// NeedsFleetState reports whether a plan could change once the nodes and the fleet's recent disruptions are known
+// (Observed.Nodes, Moves and GroupMoves). They are expensive to load, so the controller loads them only in that case.
 //
 // Their readers are the guards node-capacity and fleet-budget and the replicas estimator. A new reader must be covered
 // here; TestFleetStateChangesNoOtherPlan checks that.

@@ -6,20 +6,20 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// admission is the guard that knows ResourceQuotas, LimitRanges, pod-level resources and past refusals.
+// admission names the guard that checks ResourceQuotas, LimitRanges, pod-level resources and past rejections.
 const admission = "admission"
 
-// guardAdmission trims a change to what the API server admits, and holds it if nothing is left. It runs after every
-// other guard that trims, so that the size it passes is the one that is written.
+// guardAdmission reduces a change to what the API server will admit, and blocks it if nothing is left. It runs after
+// every other guard that reduces changes, so that the size it passes is the one that is written.
 func guardAdmission(d *draft) model.Verdict {
 	if d.base == (model.Size{}) {
-		d.base = d.o.Size
+		d.base = d.obs.Size
 	}
 	if d.decision == model.Revert && d.source != model.SourceRestore {
 		return passed
 	}
 	refused := d.avoidRefusals()
-	if refused.Held || len(d.o.Admission.Constraints) == 0 {
+	if refused.Held || len(d.obs.Admission.Constraints) == 0 {
 		return refused
 	}
 	v := d.fitConstraints(d.newAdmissionCheck())
@@ -29,11 +29,11 @@ func guardAdmission(d *draft) model.Verdict {
 	return v
 }
 
-// newAdmissionCheck chooses how much of a quota the draft may use. Space for a surge pod is required if the change
-// replaces pods. An in-place change leaves that space for later rollouts, unless it is gone already or a rescue needs
-// it.
+// newAdmissionCheck decides whether the draft must leave quota for a surge pod. A change that replaces pods must. An
+// in-place scale-up keeps that quota for later rollouts, unless it is used up already, or an override or an emergency
+// needs it.
 func (d *draft) newAdmissionCheck() admissionCheck {
-	check := admissionCheck{o: d.o, from: d.base, surge: true, newPods: d.replacesPods()}
+	check := admissionCheck{obs: d.obs, from: d.base, surge: true, newPods: d.replacesPods()}
 	if check.newPods {
 		return check
 	}
@@ -42,16 +42,16 @@ func (d *draft) newAdmissionCheck() admissionCheck {
 	} else if d.urgent {
 		trial, from := *d, d.base.Amount(d.resource)
 		trial.fitConstraints(check)
-		check.surge = trial.value >= min(d.value, max(from+from/10, d.proven+1))
+		check.surge = trial.value >= min(d.value, max(from+from/10, d.observedNeed+1))
 	}
 	return check
 }
 
 // surgeFits reports whether the quotas on the draft's resource have room for a surge pod at the present size.
 func (d *draft) surgeFits() bool {
-	check := admissionCheck{o: d.o, surge: true, newPods: true}
-	for i := range d.o.Admission.Constraints {
-		c := &d.o.Admission.Constraints[i]
+	check := admissionCheck{obs: d.obs, surge: true, newPods: true}
+	for i := range d.obs.Admission.Constraints {
+		c := &d.obs.Admission.Constraints[i]
 		if c.Quota && (c.Resource == d.resource || d.resource == model.Replicas) && !check.admits(c, d.base) {
 			return false
 		}
@@ -59,7 +59,7 @@ func (d *draft) surgeFits() bool {
 	return true
 }
 
-// fitConstraints moves the draft's value towards the present one until the size is admitted.
+// fitConstraints moves the draft's value back towards the current amount until all constraints admit the size.
 func (d *draft) fitConstraints(check admissionCheck) model.Verdict {
 	wanted, size := d.value, d.applyTo(d.base)
 	rule := check.violated(size)
@@ -81,9 +81,9 @@ func (d *draft) fitConstraints(check admissionCheck) model.Verdict {
 		rule = check.violated(size)
 	}
 	why := check.explain(rule, size)
-	value := furthest(from, wanted, unitOf(d.resource), try)
+	value := closestAllowed(from, wanted, unitOf(d.resource), try)
 	try(value) // leaves the draft at that value
-	negligible := !d.urgent && value != wanted && max(value-from, from-value)*100 < from*d.p.Tolerance
+	negligible := !d.urgent && value != wanted && max(value-from, from-value)*100 < from*d.policy.Tolerance
 	if value == from || negligible {
 		d.value, d.maxRequest, d.minRequest = from, original.maxRequest, 0
 		return block(why + remedy(rule))
@@ -119,11 +119,11 @@ func remedy(c *model.Constraint) string {
 	return "; raise that maximum"
 }
 
-// avoidRefusals keeps the draft from asking again for what was refused a short while ago.
+// avoidRefusals reduces or blocks a draft that repeats a change which admission recently rejected or rewrote.
 func (d *draft) avoidRefusals() (v model.Verdict) {
-	for i := range d.o.Admission.Refusals {
-		r := &d.o.Admission.Refusals[i]
-		if !d.o.Now.Before(r.Until) || !d.repeats(r) {
+	for i := range d.obs.Admission.Refusals {
+		r := &d.obs.Admission.Refusals[i]
+		if !d.obs.Now.Before(r.Until) || !d.repeatsRefusal(r) {
 			continue
 		}
 		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); {
@@ -139,9 +139,9 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 	return v
 }
 
-// repeats reports whether the draft asks for what the refusal was about. A rescue or an override that asks for less
-// is worth a try, and so is memory without the CPU that was refused along with it.
-func (d *draft) repeats(r *model.Refusal) bool {
+// repeatsRefusal reports whether the draft repeats the refused change. An urgent draft does not if it is smaller, or if
+// it raises memory and the refused change also included CPU.
+func (d *draft) repeatsRefusal(r *model.Refusal) bool {
 	switch {
 	case d.decision == model.Revert:
 		return d.revertTo.Pod() == r.To.Pod()
@@ -154,7 +154,8 @@ func (d *draft) repeats(r *model.Refusal) bool {
 			d.sameDirection(next.Requests.Of(d.resource), r.From.Requests.Of(d.resource), r.To.Requests.Of(d.resource))
 }
 
-// sameDirection reports whether an amount goes where the refused change from one amount to another went.
+// sameDirection reports whether amount moves the same way as the refused change from -> to. An urgent increase counts
+// only if it is at least as large.
 func (d *draft) sameDirection(amount, from, to int64) bool {
 	switch {
 	case to < from:
@@ -165,9 +166,9 @@ func (d *draft) sameDirection(amount, from, to int64) bool {
 	return to > from && amount > from
 }
 
-// noteStalled records that admission, bounds.max or the nodes block memory that is needed now, or an override. A person
-// has to act then.
-func (b *builder) noteStalled(d *draft, last *model.Verdict) {
+// noteBlockedEmergency sets Plan.Stalled if admission blocks urgently needed memory or an override, and Plan.Blocked if
+// bounds.max or node capacity blocks urgently needed memory. Both need a person to act.
+func (b *builder) noteBlockedEmergency(d *draft, last *model.Verdict) {
 	switch {
 	case b.plan.Stalled != "":
 	case d.source == model.SourceAdmission:
@@ -179,7 +180,7 @@ func (b *builder) noteStalled(d *draft, last *model.Verdict) {
 	}
 }
 
-// capacityRemedy is what unblocks a rescue that a guard holds, by the guard's name.
+// capacityRemedy tells the user, by guard name, how to unblock an emergency scale-up.
 var capacityRemedy = map[string]string{
 	Bounds:          "raise bounds.max.memory or reduce the load",
 	"node-capacity": "free memory on the node or move the pod to a larger node",

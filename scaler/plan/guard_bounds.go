@@ -19,17 +19,18 @@ func guardBounds(d *draft) model.Verdict {
 		return passed
 	case d.resource != model.Replicas:
 		return d.clampToBounds()
-	case d.decision == model.Up && d.value > d.p.Replicas.Max: // estimator.Replicas enforces the minimum
-		return block(fmt.Sprintf("another API server is needed, but replicas.max is %d; raise it to allow more", d.p.Replicas.Max))
+	case d.decision == model.Up && d.value > d.policy.Replicas.Max: // estimator.Replicas enforces the minimum
+		return block(fmt.Sprintf("another API server is needed, but replicas.max is %d; raise it to allow more",
+			d.policy.Replicas.Max))
 	}
 	return passed
 }
 
-// clampToBounds never reverses the direction of a change, and blocks it if nothing is left. The maximum wins over the
-// minimum. It applies only to scale-ups, so a size above it still shrinks in normal steps.
+// clampToBounds limits the draft to bounds.min and bounds.max, and blocks it if no change is left. It never reverses a
+// change. The maximum wins over the minimum, but applies only to scale-ups: a larger size shrinks in normal steps.
 func (d *draft) clampToBounds() model.Verdict {
-	from, wanted, which := d.o.Size.Amount(d.resource), d.value, ""
-	low, high := d.p.Min.Of(d.resource), d.p.Max.Of(d.resource)
+	from, wanted, which := d.obs.Size.Amount(d.resource), d.value, ""
+	low, high := d.policy.Min.Of(d.resource), d.policy.Max.Of(d.resource)
 	if high > 0 {
 		low = min(low, high)
 	}
@@ -51,7 +52,7 @@ func (d *draft) clampToBounds() model.Verdict {
 		return passed
 	}
 	rule := fmt.Sprintf("bounds.%s.%s", which, d.resource)
-	if which == "min" && d.p.Min.Of(d.resource) < low {
+	if which == "min" && d.policy.Min.Of(d.resource) < low {
 		rule = "the built-in minimum"
 	}
 	return model.Verdict{Held: d.value == from, Says: fmt.Sprintf("the proposed %s is %s, but %s keeps it at %s",
@@ -63,7 +64,7 @@ func guardStep(d *draft) model.Verdict {
 	if d.resource == model.Replicas || d.resource == model.MemoryRequest && !d.isScaleDown() {
 		return passed
 	}
-	from, wanted := d.o.Size.Amount(d.resource), d.value
+	from, wanted := d.obs.Size.Amount(d.resource), d.value
 	if from == 0 { // a first request
 		return passed
 	}
@@ -86,12 +87,12 @@ const tolerance = "tolerance"
 
 // guardTolerance drops a change that is too small to be worth applying, unless it is urgent.
 func guardTolerance(d *draft) model.Verdict {
-	from := d.o.Size.Amount(d.resource)
-	exempt := d.urgent || d.raisesRequest() || // its estimator applies the tolerance
-		d.returnsCPU && d.value == roundUp(model.CPU, d.o.Initial.Requests.CPU)
-	largeEnough := d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.p.Tolerance
+	from := d.obs.Size.Amount(d.resource)
+	exempt := d.urgent || d.raisesRequest() || // the estimator has already applied the tolerance
+		d.returnsCPU && d.value == roundUp(model.CPU, d.obs.Initial.Requests.CPU)
+	largeEnough := d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.policy.Tolerance
 	if exempt || largeEnough || d.decision == model.Restart {
 		return passed
 	}
-	return block(fmt.Sprintf("the %s change is smaller than %d%% (tolerancePercent)", d.resource, d.p.Tolerance))
+	return block(fmt.Sprintf("the %s change is smaller than %d%% (tolerancePercent)", d.resource, d.policy.Tolerance))
 }

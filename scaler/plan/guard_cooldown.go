@@ -17,21 +17,21 @@ func guardCooldown(d *draft) model.Verdict {
 	if v := d.replicaCooldown(); v.Held {
 		return v
 	}
-	wait, why := d.p.UpCooldown, "the last scale-up was less than %s ago (cooldown.up)"
+	wait, why := d.policy.UpCooldown, "the last scale-up was less than %s ago (cooldown.up)"
 	switch {
 	case d.repeatsRevertedScaleDown():
 		wait, why = retryRevertedAfter, "an earlier scale-down to this size or a larger one was reverted because the kubelet did "+
 			"not apply it; the retry waits %s"
 	case d.decision == model.Down:
-		wait, why = d.p.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
+		wait, why = d.policy.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
 	case d.decision == model.Follow:
-		wait, why = d.p.FollowWindow, "the last request change, scale-up, OOM kill or rollback was less than %s ago "+
+		wait, why = d.policy.FollowWindow, "the last request change, scale-up, OOM kill or rollback was less than %s ago "+
 			"(follow.window)"
 	case d.decision == model.Restart:
-		wait, why = d.p.QuietBeforeDebts, "the last resize, OOM kill or restart was less than %s ago (restarts.quietFor)"
+		wait, why = d.policy.QuietBeforeDebts, "the last resize, OOM kill or restart was less than %s ago (restarts.quietFor)"
 	}
 	since := d.cooldownStart()
-	if end := since.Add(wait); !since.IsZero() && d.o.Now.Before(end) {
+	if end := since.Add(wait); !since.IsZero() && d.obs.Now.Before(end) {
 		return model.Verdict{Held: true, Says: fmt.Sprintf(why, model.ShortDuration(wait)), Until: end}
 	}
 	return passed
@@ -41,33 +41,33 @@ func guardCooldown(d *draft) model.Verdict {
 func (d *draft) cooldownStart() time.Time {
 	switch d.decision {
 	case model.Restart:
-		return latest(d.o.Grown, d.o.Shrunk, d.o.LastKill(), d.o.Restarted)
+		return latest(d.obs.Grown, d.obs.Shrunk, d.obs.LastKill(), d.obs.Restarted)
 	case model.Follow:
-		return latest(d.o.Grown, d.o.Reverted.At, d.o.LastKill(), d.lastFollow())
+		return latest(d.obs.Grown, d.obs.Reverted.At, d.obs.LastKill(), d.lastFollow())
 	case model.Down:
-		return latest(d.o.Grown, d.o.Reverted.At, d.o.LastKill())
+		return latest(d.obs.Grown, d.obs.Reverted.At, d.obs.LastKill())
 	case model.Up, model.Revert, model.Stay, model.Hold:
 	}
 	if d.unrelatedToLastScaleUp() {
 		return time.Time{}
 	}
-	return d.o.Grown
+	return d.obs.Grown
 }
 
-// unrelatedToLastScaleUp reports whether the last scale-up cannot affect the reason for the draft: a memory request
-// changes no usage, and CPU does nothing for a memory limit that is running out.
+// unrelatedToLastScaleUp reports whether the last scale-up cannot have relieved what the draft responds to. A larger
+// memory request changes no usage, and more CPU does not help a container that is close to its memory limit.
 func (d *draft) unrelatedToLastScaleUp() bool {
-	last := d.o.LastChange()
-	if last.Decision != model.Up || d.o.Grown.After(last.At) || d.resource == model.MemoryRequest {
+	last := d.obs.LastChange()
+	if last.Decision != model.Up || d.obs.Grown.After(last.At) || d.resource == model.MemoryRequest {
 		return false
 	}
 	sameLimit := last.From.Limits.Memory == last.To.Limits.Memory && last.From.Replicas == last.To.Replicas
 	return onlyRequestGrows(last.From, last.To) || d.resource == model.Memory && sameLimit
 }
 
-// lastFollow returns the time of the last change if it was a Follow of the same resource, and otherwise zero.
+// lastFollow returns when the follow policy last lowered this resource, if that was the last change, and else zero.
 func (d *draft) lastFollow() time.Time {
-	if last := &d.o.Carried; last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
+	if last := &d.obs.Carried; last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
 		return last.At
 	}
 	return time.Time{}
@@ -82,26 +82,27 @@ func (d *draft) replicaCooldown() model.Verdict {
 	if v := d.backoffAfterRemoval(); v.Held {
 		return v
 	}
-	last := &d.o.Added
-	end := last.At.Add(d.p.LateCheck)
-	switch checked := last.EffectiveAt().Add(d.p.EarlyCheck); {
-	case last.At.IsZero() || !d.o.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
+	last := &d.obs.Added
+	end := last.At.Add(d.policy.LateCheck)
+	switch checked := last.EffectiveAt().Add(d.policy.EarlyCheck); {
+	case last.At.IsZero() || !d.obs.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
 		return passed
 	case last.Checked:
 		return model.Verdict{Held: true, Until: end, Says: "the API server added at " +
 			last.At.UTC().Format(time.DateTime) + " did not help, so no other is added until outcome.late has passed"}
-	case d.o.Now.Before(checked):
+	case d.obs.Now.Before(checked):
 		return model.Verdict{Held: true, Until: checked, Says: "waiting to see whether the last added API server helps " +
 			"(outcome.early)"}
 	}
 	return block("waiting for the outcome check of the last added API server")
 }
 
-// backoffAfterRemoval blocks another API server for APF seats after one did not help and was removed.
+// backoffAfterRemoval blocks adding an API server for queued or rejected requests, if the last one did not help and was
+// removed. The block lasts until outcome.late has passed and that overload has ended.
 func (d *draft) backoffAfterRemoval() model.Verdict {
-	removedAt, overloadedSince := d.o.Useless, d.o.Idle.Crowded
-	end := removedAt.Add(d.p.LateCheck)
-	expired := !d.o.Now.Before(end)
+	removedAt, overloadedSince := d.obs.Useless, d.obs.Idle.Crowded
+	end := removedAt.Add(d.policy.LateCheck)
+	expired := !d.obs.Now.Before(end)
 	overloadEnded := overloadedSince.IsZero() || overloadedSince.After(removedAt)
 	if removedAt.IsZero() || d.source != estimator.Seats || expired && overloadEnded {
 		return passed
@@ -115,42 +116,42 @@ func (d *draft) backoffAfterRemoval() model.Verdict {
 }
 
 func (d *draft) belowMinReplicas() bool {
-	return d.resource == model.Replicas && d.o.Size.Replicas < d.p.Replicas.Min
+	return d.resource == model.Replicas && d.obs.Size.Replicas < d.policy.Replicas.Min
 }
 
-// retryRevertedAfter is long, because memory that the kubelet could not take back tends to stay in use.
+// retryRevertedAfter is the wait before a reverted scale-down is retried. Memory that was in use tends to stay in use.
 const retryRevertedAfter = 24 * time.Hour
 
-// repeatsRevertedScaleDown reports whether a scale-down to this amount or a larger one was reverted recently. If that
-// also lowered memory, CPU is assumed not to be the reason.
+// repeatsRevertedScaleDown reports whether a scale-down to this amount or a larger one was reverted recently. If the
+// reverted change also lowered memory, memory is taken to be the reason, and CPU may be lowered again.
 func (d *draft) repeatsRevertedScaleDown() bool {
-	reverted := &d.o.Reverted
+	reverted := &d.obs.Reverted
 	restoredMemory := reverted.From.Amount(model.Memory) < reverted.To.Amount(model.Memory)
 	if d.decision != model.Down || reverted.At.IsZero() || d.resource == model.CPU && restoredMemory {
 		return false
 	}
-	tried, step := reverted.From.Amount(d.resource), d.o.Size.Amount(d.resource)*(100-d.p.DownStep)/100
+	tried, step := reverted.From.Amount(d.resource), d.obs.Size.Amount(d.resource)*(100-d.policy.DownStep)/100
 	return tried < reverted.To.Amount(d.resource) && max(d.value, step) <= tried &&
-		d.o.Now.Before(reverted.At.Add(retryRevertedAfter))
+		d.obs.Now.Before(reverted.At.Add(retryRevertedAfter))
 }
 
 func latest(times ...time.Time) time.Time {
 	return slices.MaxFunc(times, time.Time.Compare)
 }
 
-// guardWatch delays a scale-down until the observation period of the previous one has ended.
+// guardWatch delays a scale-down until the previous one can no longer be rolled back (scaleDown.watch).
 func guardWatch(d *draft) model.Verdict {
 	if !d.isScaleDown() {
 		return passed
 	}
-	until, watched := estimator.Watched(d.o, d.p)
-	last := d.o.Shrunk // in case the record is pruned or not in the cache yet
-	if end := last.Add(d.p.Watch); !watched && !last.IsZero() && d.o.Now.Before(end) {
+	until, watched := estimator.Watched(d.obs, d.policy)
+	last := d.obs.Shrunk // from the status, in case the ScalingRecord is pruned or not in the cache yet
+	if end := last.Add(d.policy.Watch); !watched && !last.IsZero() && d.obs.Now.Before(end) {
 		until, watched = end, true
 	}
 	if !watched {
 		return passed
 	}
 	return model.Verdict{Held: true, Until: until, Says: "the previous scale-down is still in its " +
-		model.ShortDuration(d.p.Watch) + " observation period (scaleDown.watch)"}
+		model.ShortDuration(d.policy.Watch) + " observation period (scaleDown.watch)"}
 }

@@ -10,14 +10,14 @@ import (
 
 const fleetBudget = "fleet-budget"
 
-// guardFleetBudget rate-limits changes across the fleet and within each group: those that replace pods, raised
-// requests, and replicas that only replicas.min requires. Urgent changes are exempt.
+// guardFleetBudget rate-limits non-urgent changes across the fleet and within each group: changes that replace pods,
+// routine request increases, and replicas that only replicas.min requires.
 func guardFleetBudget(d *draft) model.Verdict {
-	if !d.urgent && d.decision == model.Up && d.onlyForMinReplicas() && d.o.Owed != "" {
-		return block(d.o.Owed)
+	if !d.urgent && d.decision == model.Up && d.onlyForMinReplicas() && d.obs.Owed != "" {
+		return block(d.obs.Owed) // the budget for added replicas is used up
 	}
-	if d.raisesRequest() && d.o.RequestsWait != "" {
-		return block(d.o.RequestsWait)
+	if d.raisesRequest() && d.obs.RequestsWait != "" {
+		return block(d.obs.RequestsWait) // the budget for request increases is used up
 	}
 	if d.urgent || !d.replacesPods() {
 		return passed
@@ -25,14 +25,15 @@ func guardFleetBudget(d *draft) model.Verdict {
 	return checkDisruptionBudget(d)
 }
 
+// checkDisruptionBudget blocks the draft if the fleet or its group has had too many pod replacements ("moves").
 func checkDisruptionBudget(d *draft) model.Verdict {
-	budget := fleet.Budget{Count: d.p.FleetMoves, Within: d.p.FleetWithin}
-	if until, spent := budget.Spent(d.o.Moves, d.o.Now); spent {
+	budget := fleet.Budget{Count: d.policy.FleetMoves, Within: d.policy.FleetWithin}
+	if until, spent := budget.Spent(d.obs.Moves, d.obs.Now); spent {
 		return budgetExhausted("the fleet", "spec.fleet.moves", budget, until)
 	}
-	budget = fleet.Budget{Count: d.p.GroupMoves, Within: d.p.GroupWithin}
-	if until, spent := budget.Spent(d.o.GroupMoves, d.o.Now); spent && budget.Within > 0 {
-		return budgetExhausted("group "+d.o.Group, "moves in spec.fleet.perGroup or spec.fleet.groups", budget, until)
+	budget = fleet.Budget{Count: d.policy.GroupMoves, Within: d.policy.GroupWithin}
+	if until, spent := budget.Spent(d.obs.GroupMoves, d.obs.Now); spent && budget.Within > 0 {
+		return budgetExhausted("group "+d.obs.Group, "moves in spec.fleet.perGroup or spec.fleet.groups", budget, until)
 	}
 	return passed
 }
@@ -47,9 +48,9 @@ func budgetExhausted(scope, field string, b fleet.Budget, until time.Time) model
 
 const fleetDowns = "fleet-downs"
 
-// guardFleetDowns blocks a scale-down until the fleet's queue admits it; see package fleet.
+// guardFleetDowns blocks a scale-down until it is the component's turn in the fleet's queue; see package fleet.
 func guardFleetDowns(d *draft) model.Verdict {
-	turn := &d.o.Turn
+	turn := &d.obs.Turn
 	switch {
 	case d.decision != model.Down || turn.Open && (!turn.DryRun || d.mode() == model.DryRun):
 		return passed
@@ -59,21 +60,21 @@ func guardFleetDowns(d *draft) model.Verdict {
 	return model.Verdict{Held: true, Says: turn.Says, Until: turn.Until}
 }
 
-// noteQueued adds a scale-down that has passed all other guards to Plan.Lower, from which it enters the queue.
+// noteQueued enters a scale-down that has passed all other guards into Plan.Lower, which feeds the fleet's queue.
 func (b *builder) noteQueued(d *draft, last *model.Verdict) {
 	if last.Guard != fleetDowns || d.decision != model.Down {
 		return
 	}
 	if b.plan.Lower == (model.Size{}) {
-		b.plan.Lower = b.o.Size
+		b.plan.Lower = b.obs.Size
 	}
 	b.plan.Lower, b.plan.ReturnsCPU = d.applyTo(b.plan.Lower), d.returnsCPU
 }
 
 // guardFleetHealth blocks all scale-downs while many tenants fail their probes, because usage is then misleading.
 func guardFleetHealth(d *draft) model.Verdict {
-	if why := d.o.Fleet.Stopped(); why != "" && d.isScaleDown() {
-		return model.Verdict{Held: true, Says: why, Until: d.o.Fleet.Resumes()}
+	if why := d.obs.Fleet.Stopped(); why != "" && d.isScaleDown() {
+		return model.Verdict{Held: true, Says: why, Until: d.obs.Fleet.Resumes()}
 	}
 	return passed
 }

@@ -7,11 +7,10 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardNodeCapacity caps a scale-up to what the pods' nodes can hold, and blocks it if nothing is left. A memory limit
-// grows even if its request cannot. Placing another replica is left to the scheduler, because a node may be added for
-// it.
+// guardNodeCapacity caps a scale-up to the capacity of the pods' nodes, and blocks it if nothing is left. A memory
+// limit grows even if its request cannot. A new replica is left to the scheduler, because a node may be added for it.
 func guardNodeCapacity(d *draft) model.Verdict {
-	if from := d.o.Size.Amount(d.resource); d.decision != model.Up && d.value <= from {
+	if from := d.obs.Size.Amount(d.resource); d.decision != model.Up && d.value <= from {
 		return passed
 	}
 	v := d.avoidRevertedSize()
@@ -19,9 +18,9 @@ func guardNodeCapacity(d *draft) model.Verdict {
 		return v
 	}
 	placed := false
-	for i := range d.o.Pods {
-		pod := &d.o.Pods[i]
-		node := nodeOf(d.o.Nodes, pod.Node)
+	for i := range d.obs.Pods {
+		pod := &d.obs.Pods[i]
+		node := nodeOf(d.obs.Nodes, pod.Node)
 		if v.Held {
 			return v
 		}
@@ -30,7 +29,7 @@ func guardNodeCapacity(d *draft) model.Verdict {
 			d.fitToNode(pod, node, &v)
 		}
 	}
-	if largest := largestAllocatable(d.o.Nodes, d.resource); !placed && len(d.o.Nodes) > 0 && d.value > largest {
+	if largest := largestAllocatable(d.obs.Nodes, d.resource); !placed && len(d.obs.Nodes) > 0 && d.value > largest {
 		return block(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.Short(d.resource, d.value), d.resource))
 	}
 	return v
@@ -40,15 +39,15 @@ func guardNodeCapacity(d *draft) model.Verdict {
 // limit, or to half of an urgent increase, and otherwise blocks the draft.
 func (d *draft) avoidRevertedSize() model.Verdict {
 	message, until := d.recentlyReverted()
-	reverted := &d.o.Reverted
+	reverted := &d.obs.Reverted
 	onlyRequestReverted := reverted.From.Limits.Memory == reverted.To.Limits.Memory
-	halfway := roundDown(model.Memory, (d.o.Size.Amount(model.Memory)+reverted.From.Amount(model.Memory))/2)
+	halfway := roundDown(model.Memory, (d.obs.Size.Amount(model.Memory)+reverted.From.Amount(model.Memory))/2)
 	switch {
 	case message == "":
 		return passed
 	case d.resource != model.Memory:
 	case !d.requestIsLimit() && onlyRequestReverted:
-		d.maxRequest = d.o.Size.Requests.Memory
+		d.maxRequest = d.obs.Size.Requests.Memory
 		return model.Verdict{Says: message + "; only the limit is raised"}
 	case d.requestIsLimit() && d.stillUseful(halfway):
 		d.value = min(d.value, halfway)
@@ -57,20 +56,20 @@ func (d *draft) avoidRevertedSize() model.Verdict {
 	return model.Verdict{Held: true, Says: message, Until: until}
 }
 
-// stillUseful reports whether the scale-up is worth applying if it is capped to an amount. For the memory limit, that
-// is only the case in an emergency, and above what is known to be too little.
+// stillUseful reports whether the scale-up is worth applying if it is capped to amount. A capped memory limit is only
+// useful in an emergency, and must exceed both the current limit by 10% and the amount that was observed to be needed.
 func (d *draft) stillUseful(amount int64) bool {
-	from := d.o.Size.Amount(d.resource)
+	from := d.obs.Size.Amount(d.resource)
 	if d.resource == model.Memory {
-		return d.urgent && amount > max(from+from/10, d.proven)
+		return d.urgent && amount > max(from+from/10, d.observedNeed)
 	}
-	return !d.manual && amount > from && (amount-from)*100 >= from*d.p.Tolerance
+	return !d.manual && amount > from && (amount-from)*100 >= from*d.policy.Tolerance
 }
 
-// recentlyReverted describes the revert of the same or a smaller increase, if any, and when it may be retried.
+// recentlyReverted returns a message and a retry time if the same or a smaller increase was reverted recently.
 func (d *draft) recentlyReverted() (message string, until time.Time) {
-	tried, next := &d.o.Reverted, d.applyTo(d.o.Size)
-	if tried.At.IsZero() || tried.Source == model.SourceAdmission || d.o.Now.Sub(tried.At) >= retryInfeasibleAfter {
+	tried, next := &d.obs.Reverted, d.applyTo(d.obs.Size)
+	if tried.At.IsZero() || tried.Source == model.SourceAdmission || d.obs.Now.Sub(tried.At) >= retryInfeasibleAfter {
 		return "", time.Time{}
 	}
 	for _, amount := range [...]func(model.Size) int64{
@@ -89,7 +88,7 @@ const retryInfeasibleAfter = time.Hour
 
 // fitToNode caps the draft to the capacity of one pod's node, and updates the verdict.
 func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
-	from, bounding := d.o.Size.Amount(d.resource), d.boundingNode(node)
+	from, bounding := d.obs.Size.Amount(d.resource), d.boundingNode(node)
 	if allocatable := roundDown(d.resource, bounding.Allocatable.Of(d.resource)); d.value > allocatable {
 		if allocatable <= from {
 			*v = block(fmt.Sprintf("%s of %s exceeds the allocatable capacity of node %s (%s)",
@@ -100,12 +99,12 @@ func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
 			model.Short(d.resource, d.value), bounding.Name))
 		d.value = allocatable
 	}
-	have, want := pod.Size.Requests.Of(d.resource), d.applyTo(d.o.Size).Requests.Of(d.resource)
+	have, want := pod.Size.Requests.Of(d.resource), d.applyTo(d.obs.Size).Requests.Of(d.resource)
 	available := have + max(node.Free.Of(d.resource), 0)/d.podsOn(node.Name)
 	switch {
 	case want <= available || want <= have:
 	case d.resource == model.Memory && !d.requestIsLimit():
-		d.capRequest(max(d.o.Size.Requests.Memory, roundDown(d.resource, available)))
+		d.capRequest(max(d.obs.Size.Requests.Memory, roundDown(d.resource, available)))
 		v.Says = joinMessages(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
 			"of node %s", model.Short(d.resource, d.maxRequest), node.Name))
 	case d.stillUseful(roundDown(d.resource, available)):
@@ -124,9 +123,9 @@ func (d *draft) boundingNode(own *model.Node) *model.Node {
 	if d.resource != model.Memory || d.requestIsLimit() {
 		return own
 	}
-	for i := range d.o.Pods {
-		pod := &d.o.Pods[i]
-		if n := nodeOf(d.o.Nodes, pod.Node); n != nil && !pod.Terminating && n.Allocatable.Memory > own.Allocatable.Memory {
+	for i := range d.obs.Pods {
+		pod := &d.obs.Pods[i]
+		if n := nodeOf(d.obs.Nodes, pod.Node); n != nil && !pod.Terminating && n.Allocatable.Memory > own.Allocatable.Memory {
 			own = n
 		}
 	}
@@ -135,8 +134,8 @@ func (d *draft) boundingNode(own *model.Node) *model.Node {
 
 // podsOn counts the component's pods that share a node's free capacity.
 func (d *draft) podsOn(node string) (n int64) {
-	for i := range d.o.Pods {
-		if pod := &d.o.Pods[i]; pod.Node == node && !pod.Terminating {
+	for i := range d.obs.Pods {
+		if pod := &d.obs.Pods[i]; pod.Node == node && !pod.Terminating {
 			n++
 		}
 	}
@@ -152,7 +151,7 @@ func nodeOf(nodes []model.Node, name string) *model.Node {
 	return nil
 }
 
-// largestAllocatable considers only schedulable nodes.
+// largestAllocatable returns the largest allocatable amount of a resource on any schedulable node.
 func largestAllocatable(nodes []model.Node, r model.Resource) (largest int64) {
 	for i := range nodes {
 		if !nodes[i].Closed {

@@ -6,31 +6,33 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardOwner blocks changes to a target that is being deleted, or whose size another field manager writes.
+// guardOwner blocks changes that the scaler has no right to make: the target is being deleted, or another field manager
+// (Observed.Foreign), such as a GitOps tool, sets the component's size.
 func guardOwner(d *draft) model.Verdict {
 	switch {
-	case d.o.Stuck != "":
-		return block(d.o.Stuck)
-	case d.o.Foreign != "" && !d.o.Yields.IsZero():
-		return d.yield()
-	case d.o.Foreign != "":
-		return block(d.o.Foreign + " manages this component's spec.sizing, which disables its autoscaling, " +
+	case d.obs.Stuck != "": // The target cannot be changed, and Stuck has the reason.
+		return block(d.obs.Stuck)
+	case d.obs.Foreign != "" && !d.obs.Yields.IsZero(): // The size was overwritten; back off for a limited time.
+		return d.deferToOtherWriter()
+	case d.obs.Foreign != "": // The other manager owns spec.sizing, until a user removes the field.
+		return block(d.obs.Foreign + " manages this component's spec.sizing, which disables its autoscaling, " +
 			"including OOM recovery; remove the field from the manifest and from the TenantCluster " +
 			"(kubectl patch --type=json, op remove), and use metapilot override to set a size manually")
 	}
 	return passed
 }
 
-// guardHPA leaves a request alone that a HorizontalPodAutoscaler measures utilization against: the two would answer
-// the same load twice, and undo each other. A memory rescue passes, because more pods do not prevent an OOM kill.
+// guardHPA blocks changes to a request if a HorizontalPodAutoscaler scales on its utilization. Both autoscalers would
+// react to the same load and undo each other's changes. A memory limit may still grow without its request, and urgent
+// changes pass, because more pods do not prevent an OOM kill.
 func guardHPA(d *draft) model.Verdict {
-	hpa := d.o.HPA.Of(d.resource)
+	hpa := d.obs.HPA.Of(d.resource)
 	if hpa == "" || d.urgent {
 		return passed
 	}
 	why := fmt.Sprintf("HorizontalPodAutoscaler %s scales on the utilization of the %s request", hpa, d.resource)
 	if d.decision == model.Up && d.resource == model.Memory && !d.requestIsLimit() {
-		d.maxRequest = d.o.Size.Requests.Memory
+		d.maxRequest = d.obs.Size.Requests.Memory
 		return model.Verdict{Says: why + ", so only the limit is raised"}
 	}
 	return block(why + ", so the request is not changed; give the HPA an AverageValue target to use both autoscalers")

@@ -12,7 +12,7 @@ func guardMode(d *draft) model.Verdict {
 		return passed
 	case !d.isScaleDown():
 		return block("mode.up is Off; set it to Auto to allow scale-ups and restarts")
-	case d.p.Down == model.Off:
+	case d.policy.Down == model.Off:
 		return block("mode.down is Off; set it to Auto to allow scale-downs")
 	}
 	return block("mode.up is Off, so a scale-down could not be rolled back; set mode.up to Auto")
@@ -20,20 +20,20 @@ func guardMode(d *draft) model.Verdict {
 
 // guardPause blocks all changes during spec.pause.
 func guardPause(d *draft) model.Verdict {
-	if !d.p.IsPaused(d.o.Now) {
+	if !d.policy.IsPaused(d.obs.Now) {
 		return passed
 	}
-	return model.Verdict{Held: true, Until: d.p.PausedUntil,
-		Says: "autoscaling is paused: " + d.p.Paused + "; remove spec.pause to resume"}
+	return model.Verdict{Held: true, Until: d.policy.PausedUntil,
+		Says: "autoscaling is paused: " + d.policy.Paused + "; remove spec.pause to resume"}
 }
 
-// guardFreeze enforces change freezes. Unless a freeze includes rescues, it lets through urgent changes, in-place
-// memory increases, and CPU increases under follow, which would otherwise be stuck at the night's level. An invalid
-// freeze blocks only scale-downs and restarts.
+// guardFreeze blocks changes during a change freeze. Urgent changes, in-place memory increases and CPU increases under
+// the follow policy (whose request would stay at its night-time low) are blocked only by a freeze that also covers
+// emergencies. An invalid freeze blocks only scale-downs and restarts.
 func guardFreeze(d *draft) model.Verdict {
-	f, wait := &d.o.Freeze, d.o.Freeze.Choices
+	f, wait := &d.obs.Freeze, d.obs.Freeze.Choices
 	memory := d.resource == model.Memory || d.resource == model.MemoryRequest
-	inPlace := memory && !d.o.Replaced || d.resource == model.CPU && estimator.Follows(d.o, d.p)
+	inPlace := memory && !d.obs.Replaced || d.resource == model.CPU && estimator.Follows(d.obs, d.policy)
 	if d.immediate() || d.decision == model.Up && inPlace {
 		wait = f.Rescues
 	}

@@ -14,17 +14,17 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 	switch {
 	case d.immediate():
 		return passed
-	case d.o.Restarting:
+	case d.obs.Restarting:
 		return block("waiting for the rolling restart to finish")
 	}
-	for i := range d.o.Pods {
-		pod := &d.o.Pods[i]
-		switch why := pendingResize(pod, d.o.Size.Pod()); {
-		case why == "", d.independentOf(pod):
+	for i := range d.obs.Pods {
+		pod := &d.obs.Pods[i]
+		switch why := pendingResize(pod, d.obs.Size.Pod()); {
+		case why == "", d.canOvertakeCPUResize(pod):
 		case pod.Placed || pod.Pending == "" || !d.protectsRunningPods():
 			return block(why)
 		case !d.requestIsLimit():
-			d.maxRequest = d.o.Size.Requests.Memory
+			d.maxRequest = d.obs.Size.Requests.Memory
 			v.Says = fmt.Sprintf("only the limit is raised, and the request stays at %s because %s is unschedulable",
 				model.Short(model.Memory, d.maxRequest), pod.Name)
 		}
@@ -32,11 +32,11 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 	return v
 }
 
-// independentOf reports whether the draft grows memory in place while the pod only waits for its CPU. If the kubelet
-// has deferred that resize, it would defer this one too: see revertDeferred.
-func (d *draft) independentOf(pod *model.Pod) bool {
-	return d.decision == model.Up && d.resource == model.Memory && !d.o.Replaced && pod.Placed && pod.Pending == "" &&
-		pod.Actual.Limits.Memory == d.o.Size.Limits.Memory && pod.Actual.Requests.Memory == d.o.Size.Requests.Memory
+// canOvertakeCPUResize reports whether the draft raises memory in place while only the pod's CPU resize is outstanding.
+// A deferred resize does not qualify, because the kubelet would defer this one too; see revertDeferred.
+func (d *draft) canOvertakeCPUResize(pod *model.Pod) bool {
+	return d.decision == model.Up && d.resource == model.Memory && !d.obs.Replaced && pod.Placed && pod.Pending == "" &&
+		pod.Actual.Limits.Memory == d.obs.Size.Limits.Memory && pod.Actual.Requests.Memory == d.obs.Size.Requests.Memory
 }
 
 // pendingResize returns why a pod does not have the desired size yet, or "".
@@ -52,11 +52,11 @@ func pendingResize(pod *model.Pod, desired model.Size) string {
 	return "waiting for the last resize to be applied to " + pod.Name
 }
 
-// protectsRunningPods reports whether the draft raises the memory limit of running pods in place, and so should not
-// wait for an unhealthy pod. If the request grows too, an unschedulable pod would cause a revert, unless it is a new
-// replica.
+// protectsRunningPods reports whether the draft raises the memory limit of running pods in place, and so need not wait
+// for an unhealthy pod. If the request has to grow with the limit, an unschedulable pod would get the change reverted,
+// so that case qualifies only while a new replica is starting.
 func (d *draft) protectsRunningPods() bool {
 	runs := func(pod model.Pod) bool { return pod.Running && !pod.Terminating }
-	return d.decision == model.Up && d.resource == model.Memory && !d.o.Replaced &&
-		(!d.requestIsLimit() || replicaStarting(d.o)) && slices.ContainsFunc(d.o.Pods, runs)
+	return d.decision == model.Up && d.resource == model.Memory && !d.obs.Replaced &&
+		(!d.requestIsLimit() || replicaStarting(d.obs)) && slices.ContainsFunc(d.obs.Pods, runs)
 }

@@ -70,14 +70,16 @@ func (d *draft) runGuards(verdicts []model.Verdict) []model.Verdict {
 	return verdicts
 }
 
+// passed is the verdict of a guard that has no objection.
 var passed = model.Verdict{}
 
 func block(message string) model.Verdict { return model.Verdict{Held: true, Says: message} }
 
-// targetClause ends an estimator's message with the size that it aims at, as in ": scaling to 300% of 96Mi".
+// targetClause separates the evidence from the target size in an estimator's message, as in ": scaling to 300% of
+// 96Mi".
 const targetClause = ": scaling to "
 
-// runGuard runs one guard. If that reduces a scale-up, its message replaces the estimator's target in the reason.
+// runGuard runs one guard. If the guard reduces a scale-up, its message replaces the outdated target in d.reason.
 func (d *draft) runGuard(g guard) model.Verdict {
 	value, size := d.value, d.applyTo(d.base)
 	v := g.check(d)

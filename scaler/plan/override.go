@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// override drafts the growth of a resource to its manual override, if it is below that.
+// override drafts a scale-up to the minimum that spec.overrides sets for a resource, or returns nil if it is met.
 func override(o *model.Observed, r model.Resource) *draft {
 	floor := o.Override.Of(r)
 	if floor <= o.Size.Amount(r) {
@@ -18,8 +18,8 @@ func override(o *model.Observed, r model.Resource) *draft {
 	}
 }
 
-// floors proposes the overrides as amounts that no scale-down goes below.
-func floors(o *model.Observed) (all []model.Proposal) {
+// overrideFloors proposes the amounts in spec.overrides as lower bounds for scale-downs.
+func overrideFloors(o *model.Observed) (all []model.Proposal) {
 	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
 		if floor := o.Override.Of(r); floor > 0 {
 			all = append(all, model.Proposal{
@@ -42,7 +42,7 @@ func overridden(o *model.Observed) bool {
 	return at(model.Memory) || at(model.CPU)
 }
 
-// unlessManual exempts overrides from a guard that only restrains the autopilot.
+// unlessManual wraps a guard that restricts only automatic changes, so that manual overrides pass it.
 func unlessManual(check func(*draft) model.Verdict) func(*draft) model.Verdict {
 	return func(d *draft) model.Verdict {
 		if d.manual {

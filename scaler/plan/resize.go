@@ -25,27 +25,28 @@ func scaleUp(o *model.Observed, p *model.Policy, r model.Resource, proposals []m
 		if d.source == "" || proposal.Urgent || urgent == nil && isPrecaution(proposal.Source) {
 			d.source, d.signal = proposal.Source, proposal.Signal
 		}
-		d.proven, d.maxStep = max(d.proven, proposal.Proven), max(d.maxStep, maxStepFor(o, p, proposal))
-		d.request = max(d.request, roundUp(r, requestWith(o, p, proposal)))
+		d.observedNeed, d.maxStep = max(d.observedNeed, proposal.Proven), max(d.maxStep, maxStepFor(o, p, proposal))
+		d.request = max(d.request, roundUp(r, requestForNewLimit(o, p, proposal)))
 	}
 	if largest == nil {
 		return nil
 	}
-	d.value, d.proven = roundUp(r, largest.Value), roundUp(r, d.proven)
+	d.value, d.observedNeed = roundUp(r, largest.Value), roundUp(r, d.observedNeed)
 	d.urgent, d.reason = urgent != nil, growthReason(largest, urgent)
 	return d
 }
 
-// requestWith is the memory request that a larger limit brings with it. Where a profile maintains the request, a storm
-// is no reason to raise it; only a rollback or an eviction is.
-func requestWith(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
+// requestForNewLimit returns the memory request to set along with a larger limit, or zero to keep it. If a
+// WorkloadProfile maintains the request in place, only a rollback or an eviction raises it here, not a usage spike.
+func requestForNewLimit(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
 	if p.Profile && o.Profile.Name != "" && !o.Replaced && !proposal.Back && proposal.Estimator != "eviction" {
 		return 0
 	}
 	return proposal.Proven
 }
 
-// growthReason is that of the largest proposal, preceded by that of a rollback, or of an emergency that a precaution exceeds.
+// growthReason returns the largest proposal's message. That of a rollback comes first, as does that of an emergency
+// which a precaution exceeds.
 func growthReason(largest, urgent *model.Proposal) string {
 	if urgent != nil && (urgent.Back || !largest.Urgent && isPrecaution(largest.Source)) {
 		return joinMessages(urgent.Says, largest.Says)
@@ -53,8 +54,8 @@ func growthReason(largest, urgent *model.Proposal) string {
 	return largest.Says
 }
 
-// returnAddedCPU drafts the return of CPU that the scaler added, where other scale-downs are dry runs. Otherwise every
-// peak would raise the request for good.
+// returnAddedCPU drafts lowering a CPU request that the scaler has raised, at most to the declared request. It is
+// applied even though mode.down is DryRun, because every peak would otherwise raise the request permanently.
 func returnAddedCPU(o *model.Observed, p *model.Policy, proposals []model.Proposal) *draft {
 	declared := o.Initial.Requests.CPU
 	if p.Down != model.DryRun || p.Up != model.Auto || declared == 0 || declared >= o.Size.Requests.CPU {
@@ -114,7 +115,7 @@ func scaleDown(o *model.Observed, p *model.Policy, r model.Resource, proposals [
 	return d
 }
 
-// applyFloors raises the draft to the proposed floors. One that limits this very step is added to the reason.
+// applyFloors raises a scale-down's target to the proposed lower bounds, and mentions those that limit this step.
 func (d *draft) applyFloors(from int64, proposals []model.Proposal) {
 	for i := range proposals {
 		proposal := &proposals[i]

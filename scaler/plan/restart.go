@@ -16,7 +16,7 @@ func restart(why string) *draft {
 	return &draft{decision: model.Restart, reason: why}
 }
 
-// Debt returns why the component's pods need a restart to benefit from their size, or "".
+// Debt returns why the component's pods need a restart to use their memory limit (an outdated GOMEMLIMIT), or "".
 func Debt(o *model.Observed, p *model.Policy) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -28,8 +28,8 @@ func Debt(o *model.Observed, p *model.Policy) string {
 	return ""
 }
 
-// needsHigherGoMemLimit reports whether a process runs with a GOMEMLIMIT that is too low for its limit, and has a use
-// for more. One that is too high is left alone, because a saving is worth no restart.
+// needsHigherGoMemLimit reports whether a process runs with a GOMEMLIMIT that is too low for its limit, and needs more
+// memory. A GOMEMLIMIT that is too high is left alone, because saving memory does not justify a restart.
 func needsHigherGoMemLimit(o *model.Observed, p *model.Policy, pod *model.Pod) bool {
 	if pod.GoMemLimit >= units.GoMemLimit(pod.Size.Limits.Memory) {
 		return false
@@ -38,6 +38,6 @@ func needsHigherGoMemLimit(o *model.Observed, p *model.Policy, pod *model.Pod) b
 	return needed && !p.Follow || len(pod.Usage) == 0 || estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*gcPressurePercent
 }
 
-// gcPressurePercent of GOMEMLIMIT is the usage from which Go collects garbage more often, because with GOGC=100 the
-// heap doubles between collections.
+// gcPressurePercent is the usage, in percent of GOMEMLIMIT, from which Go collects garbage more often than usual. With
+// GOGC=100 the heap doubles between collections.
 const gcPressurePercent = 50

@@ -10,7 +10,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// revert drafts the undoing of a size that pods cannot get, or of a replica that did not help. It may return nil.
+// revert drafts undoing a size that the pods cannot get, or a replica that did not help. It returns nil if neither
+// applies.
 func revert(o *model.Observed, p *model.Policy, causes []model.Cause, proposals []model.Proposal) *draft {
 	d := cmp.Or(restoreLimit(o), revertStuckScaleDown(o), revertInfeasible(o), revertInadmissible(o), revertUnschedulable(o))
 	if deferred := revertDeferred(o); d == nil && deferred != nil && deferralBlocksMemory(o, p, causes, proposals) {
@@ -78,8 +79,8 @@ func revertRequests(o *model.Observed, pod *model.Pod) *draft {
 // deferralTimeout is how long a deferred resize may wait for free capacity on its node.
 const deferralTimeout = time.Minute
 
-// revertDeferred restores the pods' actual requests if the kubelet defers larger ones, so that it can apply the memory
-// limit. That is unnecessary if pods are replaced, because they can move to another node.
+// revertDeferred restores the pods' actual requests if the kubelet defers larger ones, so that the kubelet can apply
+// the new memory limit. That is unnecessary if pods are replaced, because they can move to another node.
 func revertDeferred(o *model.Observed) *draft {
 	size, why := o.Size, ""
 	for i := range o.Pods {
@@ -94,8 +95,8 @@ func revertDeferred(o *model.Observed) *draft {
 	return urgentRevert(size, why)
 }
 
-// deferralBlocksMemory reports whether a deferred resize holds up more memory, or is just a corrected memory request. A
-// deferred CPU increase alone is not reverted, because the other pods would lose theirs.
+// deferralBlocksMemory reports whether a deferred resize should be reverted: it delays a needed memory increase, or it
+// only raised the memory request. A deferred CPU increase alone stays, because the other pods would lose theirs.
 func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cause, proposals []model.Proposal) bool {
 	limitWaits := func(pod model.Pod) bool {
 		return pod.Pending == "Deferred" && pod.Actual.Limits.Memory < o.Size.Limits.Memory
@@ -116,7 +117,7 @@ func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cau
 	if d == nil {
 		return false
 	}
-	d.o, d.p, d.causes = o, p, causes
+	d.obs, d.policy, d.causes = o, p, causes
 	verdicts := d.runGuards(nil)
 	return verdicts[len(verdicts)-1].Guard == underWay
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// rolloutGrace is how long the rollout of a plain workload has to produce a pod with the new size before a failed
-// in-place resize counts.
+// rolloutGrace is how long a plain workload's rollout may take to create a pod with the new size. Until then, a
+// rejected in-place resize is not reverted.
 const rolloutGrace = time.Minute
 
 // rollingOut reports whether a plain workload's controller is replacing the pods, which makes a resize unnecessary.
@@ -19,20 +19,21 @@ func rollingOut(o *model.Observed) bool {
 	return o.Replaced && (o.Now.Sub(o.LastChange().At) < rolloutGrace || slices.ContainsFunc(o.Pods, sized))
 }
 
-// revertInfeasible undoes a size that the kubelet or admission refuses for a pod. If requests were changed along with a
-// higher memory limit, only they are reverted at first: with swap, the kubelet refuses every change of the memory
-// request, and accepts the limit alone.
+// revertInfeasible undoes a size that the kubelet or admission rejects for a pod. If requests were changed along with a
+// higher memory limit, it first reverts only the requests: on a node with swap, the kubelet rejects every change of the
+// memory request, but accepts a new limit.
 func revertInfeasible(o *model.Observed) *draft {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		if pod.Pending != "Infeasible" || pod.Actual == o.Size.Pod() || !causedByUs(o, pod) || pod.Refused && rollingOut(o) {
+		if pod.Pending != "Infeasible" || pod.Actual == o.Size.Pod() || !causedByLastChange(o, pod) ||
+			pod.Refused && rollingOut(o) {
 			continue
 		}
 		d := urgentRevert(pod.Actual.ComparableTo(o.Size), pod.Name+" cannot be resized on node "+pod.Node+": "+pod.Says)
 		if pod.Refused {
 			d.source, d.reason = model.SourceAdmission, "admission rejected the new size of "+pod.Name+": "+pod.Says
 		}
-		if alone, possible := limitAlone(o, pod); possible {
+		if alone, possible := withOnlyLimitRaised(o, pod); possible {
 			d.revertTo, d.reason = alone, d.reason+"; retrying with only the memory limit raised"
 		}
 		return d
@@ -40,8 +41,8 @@ func revertInfeasible(o *model.Observed) *draft {
 	return nil
 }
 
-// causedByUs reports whether the size that a pod cannot get is the result of the scaler's last change.
-func causedByUs(o *model.Observed, pod *model.Pod) bool {
+// causedByLastChange reports whether the size that a pod cannot get is the result of the scaler's last change.
+func causedByLastChange(o *model.Observed, pod *model.Pod) bool {
 	last := o.LastChange()
 	if last.To.Pod() != o.Size.Pod() {
 		return revertInterrupted(o) || overridden(o)
@@ -51,25 +52,25 @@ func causedByUs(o *model.Observed, pod *model.Pod) bool {
 		return true
 	case model.Follow:
 		return pod.Refused
-	case model.Revert: // the limit alone; the kubelet's answer may still be about the size before it
+	case model.Revert: // a retry with only the limit raised; the pod's condition may predate it
 		return pod.Actual.Limits.Memory < o.Size.Limits.Memory && (pod.Refused || pod.Size == o.Size.Pod())
 	case model.Down, model.Restart, model.Stay, model.Hold:
 	}
 	return false
 }
 
-// limitAlone returns the pod's present size with the decided memory limit, and whether that is worth trying.
-func limitAlone(o *model.Observed, pod *model.Pod) (model.Size, bool) {
+// withOnlyLimitRaised returns the pod's actual size with the decided memory limit, and whether that is worth trying.
+func withOnlyLimitRaised(o *model.Observed, pod *model.Pod) (model.Size, bool) {
 	size := pod.Actual.ComparableTo(o.Size)
 	if guaranteed(size) || size.Limits.Memory == 0 || size.Limits.Memory >= o.Size.Limits.Memory {
 		return size, false
 	}
 	size.Limits.Memory = o.Size.Limits.Memory
-	return size, size != o.Size && (admissionCheck{o: o, from: pod.Actual}).violated(size) == nil
+	return size, size != o.Size && (admissionCheck{obs: o, from: pod.Actual}).violated(size) == nil
 }
 
-// revertInadmissible drafts the revert of growth that a quota or LimitRange no longer admits, while pods are missing.
-// No pod exists then that could report the refusal.
+// revertInadmissible reverts a scale-up if pods are missing and a ResourceQuota or LimitRange no longer admits the new
+// size. It checks the constraints itself, because a pod that was never created cannot report the rejection.
 func revertInadmissible(o *model.Observed) *draft {
 	last := o.LastChange()
 	if last.Decision != model.Up || last.To.Pod() != o.Size.Pod() || last.From.Pod() == last.To.Pod() || o.Live() >= o.Replicas {
@@ -77,14 +78,14 @@ func revertInadmissible(o *model.Observed) *draft {
 	}
 	size := last.From
 	size.Replicas = o.Size.Replicas
-	f := admissionCheck{o: o, newPods: true}
-	rule := f.violated(o.Size)
-	if rule == nil || f.violated(size) != nil {
+	check := admissionCheck{obs: o, newPods: true}
+	rule := check.violated(o.Size)
+	if rule == nil || check.violated(size) != nil {
 		return nil
 	}
 	return &draft{
 		decision: model.Revert, revertTo: size, urgent: true, source: model.SourceAdmission,
-		reason: fmt.Sprintf("only %d of %d pods exist: %s", o.Live(), o.Replicas, f.explain(rule, o.Size)),
+		reason: fmt.Sprintf("only %d of %d pods exist: %s", o.Live(), o.Replicas, check.explain(rule, o.Size)),
 	}
 }
 

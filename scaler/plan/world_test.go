@@ -83,7 +83,7 @@ func (w *world) look() *model.Observed {
 			o.Pods[i].Reading.At = o.Now
 		}
 		if node := nodeOf(o.Nodes, o.Pods[i].Node); node != nil {
-			o.Pods[i].BoostRoom = boost.Lendable(node.Free.CPU, nil) / (&draft{o: &o}).podsOn(node.Name)
+			o.Pods[i].BoostRoom = boost.Lendable(node.Free.CPU, nil) / (&draft{obs: &o}).podsOn(node.Name)
 		}
 		usage := w.usage[o.Pods[i].Name]
 		usage = usage[max(0, len(usage)-keptSamples):]
