@@ -13,8 +13,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// Blocked reports whether a guard denies a component resources that it needs. Other held changes are routine, and only
-// wait: a scale-down, a restart, a change that is too small or too soon, and a larger memory request without a kill.
+// Blocked reports whether a guard denies a component resources that it needs. Routine waits do not count: those of a
+// scale-down, a restart, a change within the tolerance or cooldown, or a larger memory request without an OOM kill.
 func Blocked(c *v1alpha1.ScaledComponent) bool {
 	if c.Held == nil || c.Held.Guard == "tolerance" || c.Held.Guard == "cooldown" {
 		return false
@@ -45,10 +45,10 @@ func (e *Explanation) scaleUpBlocked(c *v1alpha1.ScaledComponent) *Headline {
 	return nil
 }
 
-// rescueLimited finds a recent emergency scale-up that a quota, a LimitRange or a node cut short.
+// rescueLimited reports a recent emergency scale-up that a quota, a LimitRange or node capacity reduced.
 func (e *Explanation) rescueLimited(c *v1alpha1.ScaledComponent) *Headline {
 	r := e.lastChange(c)
-	if r == nil || !model.IsRescue(r.Spec.Source) || e.Now.Sub(r.Spec.DecidedAt.Time) > killAttention {
+	if r == nil || !model.IsRescue(r.Spec.Source) || e.Now.Sub(r.Spec.DecidedAt.Time) > recentKillWindow {
 		return nil
 	}
 	for _, v := range slices.Backward(r.Spec.Guards) {

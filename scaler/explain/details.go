@@ -90,14 +90,14 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 		field("Report only", c.DryRunReason),
 		field("Override", FormatOverrideOf(e.Scaler, FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
-		e.waitsField(c),
+		e.pendingPodsField(c),
 		field("Last change", e.formatLastChange(c)),
 		field("Status", e.formatStatus(c)),
 		heldField(c),
 	}
 	for i := range c.Causes {
 		name := "Root cause"
-		if e.besideKill(c, &c.Causes[i]) {
+		if e.unrelatedToKill(c, &c.Causes[i]) {
 			name = "Also found"
 		}
 		fields = append(fields, e.causeFields(name, &c.Causes[i])...)
@@ -115,8 +115,8 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	return fields
 }
 
-// waitsField speaks of a resize only if there was one. Otherwise the pods are merely missing or starting.
-func (e *Explanation) waitsField(c *v1alpha1.ScaledComponent) render.Field {
+// pendingPodsField shows what the pods wait for. It is labeled as a resize only if the scaler has made one.
+func (e *Explanation) pendingPodsField(c *v1alpha1.ScaledComponent) render.Field {
 	if e.lastChange(c) == nil {
 		return field("Pods", c.Waits)
 	}
@@ -238,7 +238,7 @@ func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 	return fmt.Sprintf("%s (%s ago; %s; record %s)", r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), outcome, r.Name)
 }
 
-// formatDryRun describes the scale-down that the modes leave out.
+// formatDryRun describes a scale-down that is not applied because a mode is DryRun.
 func (e *Explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
 	mode := e.Mode(c.Name)
 	dryRun := mode.Down == v1alpha1.ModeDryRun || mode.Up == v1alpha1.ModeDryRun
@@ -248,7 +248,7 @@ func (e *Explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
 	return formatChange(c, c.Would.To) + "; scale-downs are applied if mode.up and mode.down are Auto"
 }
 
-// heldField omits the part of the guard's message that repeats a root cause, which has its own line.
+// heldField describes the change that a guard blocks. It omits any root cause from the message, which has its own line.
 func heldField(c *v1alpha1.ScaledComponent) render.Field {
 	name := "Waiting"
 	if c.Held == nil {
@@ -276,12 +276,12 @@ func (e *Explanation) causeFields(name string, c *v1alpha1.Cause) []render.Field
 	}
 }
 
-// minOversized is the shortest period that says anything about a component's needs.
+// minOversized is how long a resource must have been oversized before that is shown.
 const minOversized = 15 * time.Minute
 
 // formatIdle describes for how long each resource has been larger than needed.
 func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
-	if c.Idle == nil || c.Hibernated { // The time asleep is deducted from the periods only when the tenant wakes.
+	if c.Idle == nil || c.Hibernated { // Time in hibernation is deducted only when the tenant wakes.
 		return ""
 	}
 	var parts []string
@@ -293,7 +293,7 @@ func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
 	}
 	add("CPU request", model.CPU, c.Idle.CPU)
 	add("memory request", model.Memory, c.Idle.MemoryRequest)
-	if e.lastKill(c) == nil { // Samples miss the peak that has just killed the container.
+	if e.lastKill(c) == nil { // Usage samples miss the peak that caused a recent OOM kill.
 		add(scaledMemory(c), model.Memory, c.Idle.Memory)
 	}
 	add("replicas", model.Replicas, c.Idle.Replicas)

@@ -20,17 +20,17 @@ type Explanation struct {
 	Scaler   *v1alpha1.ClusterScaler  // Only Headline and Write accept nil, for a tenant without autoscaling.
 	Tenant   *v1alpha1.TenantCluster  // Nil for plain workloads, or if it cannot be read.
 	Records  []v1alpha1.ScalingRecord // Newest first.
-	Downtime time.Duration            // Of the tenant's shard of the cluster-scaler; zero if it is running.
-	Warnings []string                 // About optional inputs that could not be read.
+	Downtime time.Duration            // How long the tenant's cluster-scaler shard has been down, or zero.
+	Warnings []string                 // Messages about optional inputs that could not be read.
 	Now      time.Time
-	Pods     []corev1.Pod // Of plain workloads; empty if they were not read.
+	Pods     []corev1.Pod // The pods of plain workloads; empty if they were not read.
 }
 
 // TargetName is the name that users pass for a ClusterScaler: its tenant's, or its own if it manages plain workloads.
 func TargetName(cs *v1alpha1.ClusterScaler) string { return cmp.Or(target.TenantOf(cs), cs.Name) }
 
-// TakesPrecedence chooses between ClusterScalers with the same target name. That of a tenant wins, and then the older
-// one, because only it acts.
+// TakesPrecedence reports whether cs is shown instead of other, which has the same target name. A tenant's
+// ClusterScaler wins over one for plain workloads. Otherwise the older one wins, because only that one is active.
 func TakesPrecedence(cs, other *v1alpha1.ClusterScaler) bool {
 	if a, b := target.TenantOf(cs) != "", target.TenantOf(other) != ""; a != b {
 		return a

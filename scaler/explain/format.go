@@ -23,7 +23,7 @@ const TenantNotReconciled = "not reconciled yet; check that the master-operator 
 // firstReconcileDelay is how long a running master-operator may take to write the status of a new tenant.
 const firstReconcileDelay = time.Minute
 
-// NotReconciledMessage describes a TenantCluster without conditions. It suggests a fault only once they are overdue.
+// NotReconciledMessage describes a TenantCluster without conditions. It suggests a fault only after the first minute.
 func NotReconciledMessage(tc *v1alpha1.TenantCluster, now time.Time) string {
 	if now.Sub(tc.CreationTimestamp.Time) < firstReconcileDelay {
 		return "just created; it has no status yet"
@@ -156,8 +156,8 @@ func FindOverride(cs *v1alpha1.ClusterScaler, component string) *v1alpha1.SizeOv
 	return &cs.Spec.Overrides[i]
 }
 
-// FormatOverrideOf describes an override of a ClusterScaler, which may be nil. Its memory is the request of a container
-// that has no limit.
+// FormatOverrideOf describes an override of a ClusterScaler, or returns "" for nil. It calls the memory amount a
+// request if the container has no limit.
 func FormatOverrideOf(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride, now time.Time) string {
 	for i := range cs.Status.Components {
 		if c := &cs.Status.Components[i]; o != nil && c.Name == o.Name {
@@ -167,7 +167,7 @@ func FormatOverrideOf(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride, now 
 	return FormatOverride(o, now)
 }
 
-// scaledMemory names the amount of memory that is scaled.
+// scaledMemory returns the name of the memory amount that is scaled: the limit, or the request if there is no limit.
 func scaledMemory(c *v1alpha1.ScaledComponent) string {
 	if c.Size.Limits.Memory == nil {
 		return "memory request"

@@ -20,7 +20,7 @@ func (e *Explanation) ruleExpired(rule *v1alpha1.APIGatewayRule) bool {
 	return rule.ExpiresAt != nil && !e.Now.Before(rule.ExpiresAt.Time)
 }
 
-// stormRecords returns the newest record of each rule that is proposed or in force.
+// stormRecords returns the newest ScalingRecord of each proposed or active API gateway rule against a flood of LISTs.
 func (e *Explanation) stormRecords() (current []*v1alpha1.ScalingRecord) {
 	seen := map[string]bool{}
 	for i := range e.Records {
@@ -37,6 +37,7 @@ func (e *Explanation) stormRecords() (current []*v1alpha1.ScalingRecord) {
 	return current
 }
 
+// listStorm reports that an API gateway rule is active, or proposed, against a client that sends too many LISTs.
 func (e *Explanation) listStorm() *Headline {
 	records := e.stormRecords()
 	if len(records) == 0 {

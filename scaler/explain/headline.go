@@ -38,12 +38,13 @@ const (
 	Critical
 )
 
-// Headline is the one thing that matters most about a tenant now. Reason, Change and Remedy may be empty.
+// Headline is the most urgent finding about a tenant. Reason, Change and Remedy may be empty.
 type Headline struct {
 	Severity                        Severity
 	Summary, Reason, Change, Remedy string
 }
 
+// check looks for one kind of finding. find returns nil if there is none.
 type check struct {
 	severity Severity
 	find     func() *Headline
@@ -67,19 +68,19 @@ func (e *Explanation) Headline() *Headline {
 func (e *Explanation) checks() []check {
 	if e.Scaler == nil {
 		return []check{
-			{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady}, {Warning, e.tenantWarning(lastingWarnings)},
-			{InProgress, e.tenantNotReconciled}, {InProgress, e.tenantInProgress}, {Warning, e.tenantWarning(passingWarnings)},
-			{Info, notAutoscaled},
+			{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady},
+			{Warning, e.tenantWarning(persistentWarnings)}, {InProgress, e.tenantNotReconciled},
+			{InProgress, e.tenantInProgress}, {Warning, e.tenantWarning(transientWarnings)}, {Info, notAutoscaled},
 		}
 	}
 	return []check{
 		{Critical, e.controllerDown}, {Critical, e.rescueStalled}, {Critical, e.tenantStalled}, {Info, e.hibernated},
 		{Critical, e.tenantNotReady}, {Critical, e.probeFailing},
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
-		{Warning, e.tenantWarning(lastingWarnings)}, e.recentKill(InProgress),
+		{Warning, e.tenantWarning(persistentWarnings)}, e.recentKill(InProgress),
 		{Warning, e.eachPod(e.podNotReady)}, {Warning, e.eachComponent(replacementPending)},
 		{InProgress, e.inProgress}, {InProgress, e.eachComponent(podsPending)}, {InProgress, e.eachPod(e.podStarting)},
-		{Warning, e.tenantWarning(passingWarnings)},
+		{Warning, e.tenantWarning(transientWarnings)},
 		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(e.needsManualFix)},
 		{Warning, e.eachComponent(e.rescueLimited)}, e.recentKill(Warning), e.recentKill(Info),
 		{Warning, e.eachPod(e.podRestarted)}, {Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
@@ -127,7 +128,7 @@ func conditionHeadline(summary string, c *metav1.Condition) *Headline {
 	return &Headline{Summary: fmt.Sprintf("%s (%s)", summary, c.Reason), Reason: c.Message}
 }
 
-// rescueStalled is the only stall of a ClusterScaler that outranks an outage, because it is the likely cause.
+// rescueStalled reports a blocked emergency scale-up. It takes precedence over an outage, which it probably causes.
 func (e *Explanation) rescueStalled() *Headline {
 	c := TrueCondition(e.Scaler.Status.Conditions, v1alpha1.StalledCondition)
 	if c == nil || c.Reason != rescueBlockedReason && c.Reason != admissionRefusedReason {
@@ -218,7 +219,7 @@ func (e *Explanation) inProgress() *Headline {
 	return nil
 }
 
-// replacementPending finds a size that waits for a new pod, which nothing creates by itself.
+// replacementPending reports a size that only a new pod can get. Nothing replaces that pod automatically.
 func replacementPending(c *v1alpha1.ScaledComponent) *Headline {
 	if !record.AwaitsReplacement(c.Waits) {
 		return nil
@@ -229,7 +230,7 @@ func replacementPending(c *v1alpha1.ScaledComponent) *Headline {
 	}
 }
 
-// podsPending does not speak of a resize, because inProgress reports those that the cluster-scaler made.
+// podsPending reports pods that are missing or starting. Resizes by the cluster-scaler are reported by inProgress.
 func podsPending(c *v1alpha1.ScaledComponent) *Headline {
 	if c.Waits == "" {
 		return nil
@@ -250,15 +251,15 @@ func (e *Explanation) degraded() *Headline {
 	return conditionHeadline(fmt.Sprintf("Degraded: %s is %s", abnormal[0].Type, abnormal[0].Status), &abnormal[0])
 }
 
-// besideKill reports whether a cause coincides with a recent OOM kill that it does not explain.
-func (e *Explanation) besideKill(c *v1alpha1.ScaledComponent, cause *v1alpha1.Cause) bool {
+// unrelatedToKill reports whether a cause coincides with a recent OOM kill that it does not explain.
+func (e *Explanation) unrelatedToKill(c *v1alpha1.ScaledComponent, cause *v1alpha1.Cause) bool {
 	return cause.Type == "SlowDisk" && e.lastKill(c) != nil
 }
 
 // needsManualFix finds a root cause that scaling does not address.
 func (e *Explanation) needsManualFix(c *v1alpha1.ScaledComponent) *Headline {
 	for _, cause := range c.Causes {
-		if !cause.Mends && !e.besideKill(c, &cause) {
+		if !cause.Mends && !e.unrelatedToKill(c, &cause) {
 			reason := cause.Says
 			if len(cause.Evidence) > 0 {
 				reason += "; " + cause.Evidence[0]

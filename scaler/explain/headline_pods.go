@@ -12,8 +12,8 @@ import (
 const (
 	// podStartDelay is how long a new pod may be unready without needing attention.
 	podStartDelay = 2 * time.Minute
-	// restartAttention is how long a restart is reported. It exceeds the longest back-off of a crash loop.
-	restartAttention = 10 * time.Minute
+	// recentRestartWindow is how long a restart is reported. It exceeds the longest back-off of a crash loop.
+	recentRestartWindow = 10 * time.Minute
 )
 
 // eachPod makes a check that returns the finding of the first pod that has one. It skips pods that are going away.
@@ -63,7 +63,7 @@ func (e *Explanation) podHeadline(summary string, pod *corev1.Pod) *Headline {
 
 func (e *Explanation) recentRestarts(pod *corev1.Pod) (restarts []string) {
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-		if end := s.LastTerminationState.Terminated; end != nil && e.Now.Sub(end.FinishedAt.Time) < restartAttention {
+		if end := s.LastTerminationState.Terminated; end != nil && e.Now.Sub(end.FinishedAt.Time) < recentRestartWindow {
 			restarts = append(restarts, fmt.Sprintf("%s exited %s ago (%s, exit code %d, restart count %d)",
 				s.Name, FormatAge(end.FinishedAt.Time, e.Now), end.Reason, end.ExitCode, s.RestartCount))
 		}

@@ -13,18 +13,18 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// killAttention is how long an OOM kill is a tenant's headline.
-const killAttention = time.Hour
+// recentKillWindow is how long an OOM kill is reported in a tenant's headline.
+const recentKillWindow = time.Hour
 
-// warning is a condition that may be false while a tenant is Ready.
+// warning is a TenantCluster condition that is reported when it is False, even if the tenant is Ready.
 type warning struct {
 	condition, summary string
 	reasons            []string // If empty, any reason counts.
 }
 
-// lastingWarnings are not explained by a change in progress, as passingWarnings may be.
+// A rollout in progress can explain transientWarnings, so it is reported before them, but after persistentWarnings.
 var (
-	lastingWarnings = []warning{
+	persistentWarnings = []warning{
 		{condition: v1alpha1.EtcdFeaturesHealthyCondition, summary: "an etcd backup or inspection is failing"},
 		{condition: v1alpha1.HostNodesReadyCondition, summary: "a node of the control plane is not Ready"},
 		{condition: v1alpha1.BackupConfiguredCondition, summary: "a backup that the spec relies on is missing"},
@@ -35,7 +35,7 @@ var (
 		{condition: v1alpha1.ProberAdmittedCondition, summary: "the cluster-scaler cannot probe the tenant"},
 		{condition: v1alpha1.CanaryAdmittedCondition, summary: "the tenant's admission refuses the canary"},
 	}
-	passingWarnings = []warning{{condition: v1alpha1.EtcdClusterHealthyCondition, summary: "etcd is not healthy"}}
+	transientWarnings = []warning{{condition: v1alpha1.EtcdClusterHealthyCondition, summary: "etcd is not healthy"}}
 )
 
 func (e *Explanation) tenantWarning(warnings []warning) func() *Headline {
@@ -64,7 +64,7 @@ func (e *Explanation) tenantInProgress() *Headline {
 	return nil
 }
 
-// recentKill finds a component's last OOM kill, if the response to it so far has the given severity.
+// recentKill returns a check that reports a component's last OOM kill if killHeadline gives it this severity.
 func (e *Explanation) recentKill(severity Severity) check {
 	return check{severity, e.eachComponent(func(c *v1alpha1.ScaledComponent) *Headline {
 		if kill := e.lastKill(c); kill != nil {
@@ -79,20 +79,22 @@ func (e *Explanation) recentKill(severity Severity) check {
 // lastKill returns a component's latest OOM kill if that is recent, and otherwise nil.
 func (e *Explanation) lastKill(c *v1alpha1.ScaledComponent) *v1alpha1.OOMKill {
 	for i := range slices.Backward(c.Kills) {
-		if kill := &c.Kills[i]; kill.OOMKilled() && e.Now.Sub(kill.Time.Time) < killAttention {
+		if kill := &c.Kills[i]; kill.OOMKilled() && e.Now.Sub(kill.Time.Time) < recentKillWindow {
 			return kill
 		}
 	}
 	return nil
 }
 
+// killHeadline describes an OOM kill as unhandled (Warning), being handled (InProgress) or handled (Info).
 func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.OOMKill) *Headline {
 	size, what := plan.SizeOf(c.Size), fmt.Sprintf("OOM kill: %s, %s ago", c.Name, FormatAge(kill.Time.Time, e.Now))
-	number, from, to := "limit", kill.Limit, size.Limits.Memory
+	setting, from, to := "limit", kill.Limit, size.Limits.Memory
 	if kill.Cause == v1alpha1.KillCauseNodeOOM { // Only the request protects a container on a full node.
-		number, from, to = "request", kill.Used, size.Requests.Memory
+		setting, from, to = "request", kill.Used, size.Requests.Memory
 	}
-	reason := fmt.Sprintf("killed at %s; the memory %s is %s now", model.Short(model.Memory, from), number, model.Short(model.Memory, to))
+	reason := fmt.Sprintf("killed at %s; the memory %s is %s now",
+		model.Short(model.Memory, from), setting, model.Short(model.Memory, to))
 	switch {
 	case to <= from:
 		return &Headline{Severity: Warning, Summary: what, Reason: reason, Remedy: "raise it with metapilot override"}

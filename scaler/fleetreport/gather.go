@@ -35,7 +35,11 @@ func (r Reader) Gather(ctx context.Context, o report.Options) (*v1alpha1.FleetRe
 	for _, source := range []struct {
 		kind string
 		list client.ObjectList
-	}{{"TenantClusters", &v1alpha1.TenantClusterList{}}, {"ClusterScalers", &v1alpha1.ClusterScalerList{}}, {"ScalingRecords", &v1alpha1.ScalingRecordList{}}} {
+	}{
+		{"TenantClusters", &v1alpha1.TenantClusterList{}},
+		{"ClusterScalers", &v1alpha1.ClusterScalerList{}},
+		{"ScalingRecords", &v1alpha1.ScalingRecordList{}},
+	} {
 		if err := r.Each(ctx, source.list, func() { addPage(b, &fleet, source.list) }, client.InNamespace(o.Namespace)); err != nil {
 			return nil, ListError(source.kind, err)
 		}
@@ -50,7 +54,7 @@ func (r Reader) Gather(ctx context.Context, o report.Options) (*v1alpha1.FleetRe
 	return result, r.addNodeGroups(ctx, &result.Status, o.Namespace)
 }
 
-// addNodeGroups tolerates a cluster without their CRD, and a user who may read only tenants and their scaling.
+// addNodeGroups adds the NodeGroups to a report. It tolerates a missing CRD and a user who may not list them.
 func (r Reader) addNodeGroups(ctx context.Context, status *v1alpha1.FleetReportStatus, namespace string) error {
 	var list v1alpha1.NodeGroupList
 	err := r.Each(ctx, &list, func() {

@@ -51,8 +51,8 @@ func (r Reader) Charts(ctx context.Context, result *v1alpha1.FleetReport, m Meas
 	return charts, nil
 }
 
-// Histories returns those of a ClusterScaler's components, and when its tenant was created. There are none if the
-// ClusterScaler is gone, or if the tenant is newer than the report.
+// Histories returns the size and usage history of each component of a ClusterScaler, and its tenant's creation time. It
+// returns no histories if the ClusterScaler is gone, or if the tenant is newer than the report.
 func (r Reader) Histories(
 	ctx context.Context, key client.ObjectKey, result *v1alpha1.FleetReport, m Measurer,
 ) (all []report.History, created time.Time, err error) {
@@ -102,7 +102,7 @@ func (r Reader) Histories(
 	return all, created, nil
 }
 
-// tenantOf returns an empty TenantCluster if the ClusterScaler has none.
+// tenantOf returns a ClusterScaler's TenantCluster, or an empty one if it has none.
 func (r Reader) tenantOf(ctx context.Context, cs *v1alpha1.ClusterScaler) (*v1alpha1.TenantCluster, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if len(cs.Spec.Workloads) > 0 {

@@ -36,7 +36,7 @@ var ErrNoUsage = errors.New("no usage data in Prometheus; check that it scrapes 
 type PrometheusOptions struct {
 	URL               string
 	TokenFile, CAFile string        // Optional.
-	Timeout           time.Duration // Of one query.
+	Timeout           time.Duration // The timeout of one query.
 }
 
 // maxResponseBytes is far above what one tenant's pods need.
@@ -88,7 +88,7 @@ func metricQueries(namespace string, step time.Duration) []metricQuery {
 // chartPoints is the number of points in a chart.
 const chartPoints = 300
 
-// Measure queries the report's period. After an error, the histories keep what was read before it.
+// Measure adds usage, requests and limits for the report's period. After an error, the data read so far is kept.
 func (p Prometheus) Measure(ctx context.Context, namespace string, spec *v1alpha1.FleetReportSpec, all []report.History) error {
 	step := max(spec.To.Sub(spec.From.Time)/chartPoints, 15*time.Second).Truncate(time.Second)
 	return p.measure(ctx, metricQueries(namespace, step), queryRange{Start: spec.From.Time, End: spec.To.Time, Step: step}, all)
@@ -97,8 +97,8 @@ func (p Prometheus) Measure(ctx context.Context, namespace string, spec *v1alpha
 // maxQueryPoints stays below Prometheus's limit of 11,000 points for a series.
 const maxQueryPoints = 8640
 
-// Used queries only usage, at the end of each step. A long period is split into several queries. Some of them may be
-// empty, because the period may exceed Prometheus's retention.
+// Used adds only the usage to the histories, sampled at the end of each step. A long period is split into several
+// queries. Some of them may be empty, because the period may exceed Prometheus's retention.
 func (p Prometheus) Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error {
 	found := false
 	var partial error

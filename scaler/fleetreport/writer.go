@@ -26,10 +26,10 @@ import (
 )
 
 const (
-	managedBy  = "app.kubernetes.io/managed-by" // marks the reports that are pruned
-	warmUp     = 2 * time.Minute                // after a start, until the ClusterScalers' statuses are current
+	managedBy  = "app.kubernetes.io/managed-by" // label that marks the reports which may be pruned
+	warmUp     = 2 * time.Minute                // wait after startup, so that statuses are current
 	lateAfter  = 10 * time.Minute               // a report that is written later gets a caveat
-	listLength = 20                             // of each list
+	listLength = 20                             // maximum entries of each list in a report
 	pageSize   = 500                            // objects that are listed at a time
 )
 
@@ -52,18 +52,18 @@ type Writer struct {
 	Live     client.Reader // uncached, so that lists can be paginated
 	Clock    clock.Clock
 	Recorder events.EventRecorder
-	Lease    client.Object // the object of Events; reports are created in its namespace
+	Lease    client.Object // Events refer to it, and reports are created in its namespace
 	Options  ScheduleOptions
 
 	schedule   cron.Schedule
 	retry      wait.Backoff
 	lastFailed time.Time // the scheduled time of the last report whose failure has an Event
-	crdMissing bool      // already logged
+	crdMissing bool      // the missing CRD has already been logged
 }
 
 var retryBackoff = wait.Backoff{Duration: time.Minute, Factor: 2, Jitter: 0.1, Steps: 20, Cap: time.Hour}
 
-// Start writes reports until the context ends. Only the default shard does.
+// Start writes reports until the context ends. It returns at once on any shard but the default one.
 func (w *Writer) Start(ctx context.Context) (err error) {
 	if !shard.From(ctx).IsDefault() {
 		return nil

@@ -15,8 +15,8 @@ type Component struct {
 	Packed     bool // its pods run on packed nodes
 	Replicas   int  // at least one
 	Size       model.Size
-	Initial    model.Size   // without any decision of the scaler; Size if it is zero
-	Scale      model.Scale  // of the tenant's cluster, if it is known
+	Initial    model.Size   // the size without autoscaling; defaults to Size
+	Scale      model.Scale  // the scale of the tenant's cluster, if it is known
 	BySize     model.BySize // the usual size for this scale; may be empty
 }
 
@@ -57,7 +57,7 @@ type Demand struct {
 // Step is the result of one replay interval.
 type Step struct {
 	At       time.Time  // when it ended
-	Size     model.Size // at the end
+	Size     model.Size // the size at the end of the step
 	Kills    int
 	Up, Down int            // applied scale-ups and scale-downs
 	Restarts int            // rolling restarts

@@ -11,7 +11,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// cheapEstimators allocate nothing when they abstain. The others format a message, so needsScaleUp stands in for them.
+// The fast path skips plan.Decide, which is expensive, while its inputs do not change. cheapEstimators are those that
+// it can still call, because they allocate nothing when they abstain. needsScaleUp stands in for the others.
 var cheapEstimators = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Estimator) bool {
 	return slices.Contains([]string{
 		"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request",
@@ -19,8 +20,8 @@ var cheapEstimators = slices.DeleteFunc(slices.Clone(estimator.All), func(e esti
 	}, e.Name)
 })
 
-// steadyKey returns the decision key, or the zero key if a full decision is needed. The busiest pod stands for all if it
-// has samples, because the others have only its latest one.
+// steadyKey returns the inputs of the next decision, or the zero key if plan.Decide must run. It looks only at the
+// busiest pod if that has samples, because the other pods have only a copy of its latest sample.
 func (r *Run) steadyKey() (key decisionKey) {
 	pods := r.observed.Pods
 	if len(pods[0].Usage) > 0 {
@@ -33,8 +34,7 @@ func (r *Run) steadyKey() (key decisionKey) {
 	return key
 }
 
-// isSteady reports whether no scale-up, restart or rollback is due, so that a decision can only be to stay or scale
-// down.
+// isSteady reports whether no scale-up, restart or rollback is due, so that at most a scale-down can be decided.
 func (r *Run) isSteady() bool {
 	o, p := &r.observed, &r.policy
 	if o.Metrics != "" || !r.crash.restartAt.IsZero() || r.needsScaleUp() {
@@ -73,8 +73,8 @@ type decisionKey struct {
 	size        model.Size
 	killCount   int
 	cpu, memory scaleDown
-	request     scaleDown // of the memory request
-	headroom    int64     // for list requests; the memory limit stays above it
+	request     scaleDown // the scale-down of the memory request
+	headroom    int64     // lower bound of the memory limit, for LIST requests
 	windows     model.Maintenance
 	freeze      model.Freeze
 	turn        model.Turn
@@ -82,7 +82,7 @@ type decisionKey struct {
 
 // scaleDown is the proposed reduction of one resource.
 type scaleDown struct {
-	to          int64  // zero for none, or stepLimited if the step size decides
+	to          int64  // the target; zero for none, or stepLimited if the maximum step determines it
 	missingData string // why there is too little data to apply it
 }
 

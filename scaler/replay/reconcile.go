@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// The utilization source keeps 16 minutes of samples. Usage is constant within a step, so one sample a minute is
-// enough.
+// Like the real utilization source, a replay keeps 16 minutes of samples. Usage is constant within a step, so one
+// sample a minute is enough.
 const (
 	usageWindow  = 16 * time.Minute
 	maxSampleAge = 2 * time.Minute
@@ -177,7 +177,7 @@ func (r *Run) refreshTimestamps() {
 	}
 }
 
-// recordDecision keeps what a ScalingRecord would.
+// recordDecision adds a plan to the history and the totals, in place of writing a ScalingRecord.
 func (r *Run) recordDecision(p *model.Plan) {
 	r.recheck = p.Recheck
 	r.queuedSize, r.dryRun = p.Lower, model.Stay

@@ -23,7 +23,7 @@ type Run struct {
 	policy        model.Policy // a copy of configured, without root-cause analysis
 	demand        Demand
 	usage         []model.Sample    // of the busiest pod, since its container started
-	usageBuffer   [128]model.Sample // usage slides over it, to avoid allocations
+	usageBuffer   [128]model.Sample // backing array of usage, to avoid allocations
 	latest        []model.Sample    // the latest sample, which the other pods share
 	throttled     []model.Throttle
 	peaks         peaks
@@ -35,8 +35,8 @@ type Run struct {
 	dryRun        model.Decision
 	queuedSize    model.Size
 	lastKey       decisionKey
-	expiry        time.Time // of the last decision
-	blockedUntil  time.Time // zero if unknown
+	expiry        time.Time // until when the last decision can be reused
+	blockedUntil  time.Time // when the guard's block ends; zero if unknown
 	nextIdle      model.IdlePeriods
 	step          Step
 	totals        Totals
@@ -46,7 +46,7 @@ type Run struct {
 type crashLoop struct {
 	restartAt time.Time // when the kubelet starts it again; zero if it runs
 	backOff   time.Duration
-	startedAt time.Time // of the last start after a kill
+	startedAt time.Time // when it last started after a kill
 }
 
 // idleNode always has spare CPU, because recorded usage does not show contention.
@@ -57,7 +57,8 @@ func New(c Component, config Config) *Run {
 	c.Replicas, c.Size = max(c.Replicas, 1), c.Size.Pod() // The replica count is fixed.
 	r := &Run{config: config, component: c}
 	r.observed = model.Observed{
-		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Resizable: true, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
+		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Resizable: true,
+		Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
 		Pods: make([]model.Pod, c.Replicas), Packed: c.Packed,
 	}
 	r.observed.Initial = cmp.Or(c.Initial, c.Size)
@@ -69,7 +70,10 @@ func New(c Component, config Config) *Run {
 	}
 	r.observed.Profile.Unknown = "it has no WorkloadProfile"
 	for i := range r.observed.Pods {
-		r.observed.Pods[i] = model.Pod{Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i), Placed: true, Running: true, Ready: true, Throttled: -1, NodeCPU: idleNode}
+		r.observed.Pods[i] = model.Pod{
+			Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i),
+			Placed: true, Running: true, Ready: true, Throttled: -1, NodeCPU: idleNode,
+		}
 	}
 	r.resize(c.Size)
 	r.restartPods()
@@ -178,6 +182,7 @@ const (
 // maxHistory is the number of OOM kills that a ClusterScaler's status holds. It also bounds the other histories.
 const maxHistory = 16
 
+// kill simulates an OOM kill of the busiest pod's container, and schedules its restart.
 func (r *Run) kill() {
 	pod, now := &r.observed.Pods[0], r.observed.Now
 	r.killCount++

@@ -8,9 +8,9 @@ import (
 
 // Totals sums up one or more replays.
 type Totals struct {
-	Time     time.Duration // replayed
+	Time     time.Duration // the replayed time
 	Unseen   time.Duration // the part of Time without usage data
-	Requests Sum           // over all replicas
+	Requests Sum           // requested resources over time, for all replicas
 	Kills    int
 	Short    Shortage
 	Up, Down int

@@ -20,7 +20,7 @@ import (
 
 // Options select what a report covers.
 type Options struct {
-	Namespace string // of the ClusterScalers; all if empty
+	Namespace string // namespace of the ClusterScalers; empty for all
 	From, To  time.Time
 	By        []string // groupings; see CheckBy
 	Top       int      // maximum length of each list
@@ -30,34 +30,34 @@ type Options struct {
 type Builder struct {
 	options         Options
 	groupings       []grouping
-	labels          map[name]map[string]string // of TenantClusters
-	tenants         map[name]*tenant           // by ClusterScaler
+	labels          map[objectKey]map[string]string // labels of each TenantCluster
+	tenants         map[objectKey]*tenant           // by ClusterScaler
 	total           *line
-	lines           []map[string]*line // for each grouping
+	lines           []map[string]*line // for each grouping, its rows by name
 	guards          map[string]*guardCount
 	latencies       map[string]*latencies
 	causes          map[string]*v1alpha1.ReportCause
 	onSaving        func(Item)
-	unknownPods     int // changes
-	unknownReplicas int // components
-	orphanedRecords int // of deleted ClusterScalers
-	legacyStatuses  int // from a cluster-scaler that did not report pending changes
+	unknownPods     int // changes whose pod count is unknown
+	unknownReplicas int // components whose replica count is unknown
+	orphanedRecords int // records of deleted ClusterScalers
+	legacyStatuses  int // statuses of a cluster-scaler that did not report pending changes
 
-	awake      map[name]bool // TenantClusters for which mayHibernate holds
+	awake      map[objectKey]bool // TenantClusters for which mayHibernate holds
 	candidates []v1alpha1.ReportHibernationCandidate
 }
 
-type name struct{ namespace, name string }
+type objectKey struct{ namespace, name string }
 
 // tenant is the target of one ClusterScaler.
 type tenant struct {
-	name
+	objectKey
 	scaler     string
 	labels     map[string]string
 	components map[string]*component
 	risks      []risk
 	pending    change
-	steps      []string
+	steps      []string // descriptions of its pending changes
 	retention  v1alpha1.RecordRetention
 }
 
@@ -66,15 +66,16 @@ type component struct {
 	tenant   *tenant
 	name     string
 	replicas int32
-	lines    []*line // that count it; nil if it has only records from before the period
+	lines    []*line // the rows that include it; nil if all its records precede the period
 	retained [record.Categories]retained
 }
 
 // New returns an empty Builder.
 func New(o Options) (*Builder, error) {
 	b := &Builder{
-		options: o, labels: map[name]map[string]string{}, tenants: map[name]*tenant{}, total: newLine(""),
-		guards: map[string]*guardCount{}, latencies: map[string]*latencies{}, causes: map[string]*v1alpha1.ReportCause{}, awake: map[name]bool{},
+		options: o, labels: map[objectKey]map[string]string{}, tenants: map[objectKey]*tenant{}, total: newLine(""),
+		guards: map[string]*guardCount{}, latencies: map[string]*latencies{},
+		causes: map[string]*v1alpha1.ReportCause{}, awake: map[objectKey]bool{},
 	}
 	if o.To.Before(o.From) {
 		return nil, errors.New("the end of the report period is before its start")
@@ -92,27 +93,30 @@ func New(o Options) (*Builder, error) {
 // Tenant adds a TenantCluster.
 func (b *Builder) Tenant(tc *v1alpha1.TenantCluster) {
 	if b.mayHibernate(tc) {
-		b.awake[name{tc.Namespace, tc.Name}] = true
+		b.awake[objectKey{tc.Namespace, tc.Name}] = true
 	}
 	if len(tc.Labels) > 0 {
-		b.labels[name{tc.Namespace, tc.Name}] = tc.Labels
+		b.labels[objectKey{tc.Namespace, tc.Name}] = tc.Labels
 	}
 }
 
 // Scaler adds a ClusterScaler's status. Target is the name of its TenantCluster. It is empty for plain workloads, which
 // are grouped by the ClusterScaler's labels.
 func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
-	t := &tenant{name: name{cs.Namespace, cmp.Or(target, cs.Name)}, scaler: cs.Name, components: map[string]*component{}, labels: cs.Labels, retention: cs.Spec.Records}
-	if target != "" {
-		t.labels = b.labels[t.name]
-		b.addCandidate(t.name, cs)
+	t := &tenant{
+		objectKey: objectKey{cs.Namespace, cmp.Or(target, cs.Name)}, scaler: cs.Name,
+		components: map[string]*component{}, labels: cs.Labels, retention: cs.Spec.Records,
 	}
-	b.tenants[name{cs.Namespace, cs.Name}] = t
+	if target != "" {
+		t.labels = b.labels[t.objectKey]
+		b.addCandidate(t.objectKey, cs)
+	}
+	b.tenants[objectKey{cs.Namespace, cs.Name}] = t
 	t.risks = b.risksOf(cs)
 	hibernated := slices.ContainsFunc(cs.Status.Conditions, func(c metav1.Condition) bool {
 		return c.Type == v1alpha1.ReadyCondition && c.Reason == v1alpha1.HibernatedReason
 	})
-	if len(cs.Status.Components) == 0 || hibernated { // It requests nothing.
+	if len(cs.Status.Components) == 0 || hibernated { // A hibernated tenant requests no resources.
 		b.countedComponent(t, "")
 		return
 	}
@@ -123,22 +127,22 @@ func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
 
 // countedComponent returns a component, and on first use counts it in the total and in one line of each grouping.
 func (b *Builder) countedComponent(t *tenant, name string) *component {
-	p := t.component(name)
-	if p.lines != nil {
-		return p
+	comp := t.component(name)
+	if comp.lines != nil {
+		return comp
 	}
-	p.lines = []*line{b.total}
+	comp.lines = []*line{b.total}
 	for i, g := range b.groupings {
-		key := g.lineName(p)
+		key := g.lineName(comp)
 		if b.lines[i][key] == nil {
 			b.lines[i][key] = newLine(key)
 		}
-		p.lines = append(p.lines, b.lines[i][key])
+		comp.lines = append(comp.lines, b.lines[i][key])
 	}
-	for _, l := range p.lines {
-		l.count(p)
+	for _, l := range comp.lines {
+		l.count(comp)
 	}
-	return p
+	return comp
 }
 
 func (t *tenant) component(name string) *component {
@@ -149,42 +153,42 @@ func (t *tenant) component(name string) *component {
 }
 
 func (b *Builder) addComponent(t *tenant, c *v1alpha1.ScaledComponent) {
-	p := b.countedComponent(t, c.Name)
-	p.replicas = c.Replicas
+	comp := b.countedComponent(t, c.Name)
+	comp.replicas = c.Replicas
 	b.unknownReplicas += oneIf(c.Replicas == 0)
 	size := plan.SizeOf(c.Size)
 	kills := b.countKills(c.Kills)
-	for _, l := range p.lines {
+	for _, l := range comp.lines {
 		l.requested = addPods(l.requested, size, int64(c.Replicas))
 		l.kills += kills
 	}
-	b.addPending(p, c)
+	b.addPending(comp, c)
 	b.addCauses(c)
 }
 
 // addPending counts a component's pending, dry-run or blocked change.
-func (b *Builder) addPending(p *component, c *v1alpha1.ScaledComponent) {
-	w := c.Would
+func (b *Builder) addPending(comp *component, c *v1alpha1.ScaledComponent) {
+	pending := c.Would
 	switch {
-	case w == nil && c.Held != nil: // A blocked restart, or the status of an older cluster-scaler.
+	case pending == nil && c.Held != nil: // A blocked restart, or the status of an older cluster-scaler.
 		b.legacyStatuses += oneIf(plan.SizeOf(c.Held.Wants) != plan.SizeOf(c.Size))
-		w = &v1alpha1.Rehearsal{Decision: v1alpha1.DecisionHold, To: c.Held.Wants, Guard: c.Held.Guard}
-	case w == nil:
+		pending = &v1alpha1.Rehearsal{Decision: v1alpha1.DecisionHold, To: c.Held.Wants, Guard: c.Held.Guard}
+	case pending == nil:
 		return
 	}
-	entry := b.changeOf(w.Decision, plan.SizeOf(c.Size), plan.SizeOf(w.To), c.Replicas)
-	for _, l := range p.lines {
-		if w.Decision == v1alpha1.DecisionHold {
+	entry := b.changeOf(pending.Decision, plan.SizeOf(c.Size), plan.SizeOf(pending.To), c.Replicas)
+	for _, l := range comp.lines {
+		if pending.Decision == v1alpha1.DecisionHold {
 			l.blocked.add(entry)
 		} else {
 			l.pending.add(entry)
 		}
 	}
-	b.itemize(p, entry, Item{Status: c, Next: w})
-	p.tenant.pending.add(entry)
-	p.tenant.steps = append(p.tenant.steps, truncate(formatPending(c, w)))
-	if w.Decision == v1alpha1.DecisionHold {
-		b.guardCount(w.Guard).add(entry, c.Held)
+	b.reportSaving(comp, entry, Item{Status: c, Next: pending})
+	comp.tenant.pending.add(entry)
+	comp.tenant.steps = append(comp.tenant.steps, truncate(formatPending(c, pending)))
+	if pending.Decision == v1alpha1.DecisionHold {
+		b.guardCount(pending.Guard).add(entry, c.Held)
 	}
 }
 
@@ -201,7 +205,7 @@ func (b *Builder) inPeriod(at time.Time) bool {
 	return !at.Before(b.options.From) && !at.After(b.options.To)
 }
 
-// Record adds a ScalingRecord. Records from before the period only show that none within it was pruned.
+// Record adds a ScalingRecord. Older records are not counted; they only show that none in the period was pruned.
 func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
 	if r.Spec.Decision != v1alpha1.DecisionProtect { // a gateway rule changes no size
 		b.sizingRecord(r)
@@ -209,7 +213,7 @@ func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
 }
 
 func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
-	t := b.tenants[name{r.Namespace, r.Spec.Scaler}]
+	t := b.tenants[objectKey{r.Namespace, r.Spec.Scaler}]
 	if t != nil {
 		t.component(r.Spec.Component).retained[record.CategoryOf(r)].add(r, &b.options)
 	}
@@ -220,28 +224,28 @@ func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 		b.orphanedRecords++
 		return
 	}
-	p := b.countedComponent(t, r.Spec.Component)
+	comp := b.countedComponent(t, r.Spec.Component)
 	t.risks = append(t.risks, risksOfRecord(r)...)
 	switch s := &r.Spec; {
 	case r.Status.Phase == v1alpha1.PhaseFailed:
-		p.eachLine(func(l *line) { l.failed++ })
+		comp.eachLine(func(l *line) { l.failed++ })
 	case s.Decision == v1alpha1.DecisionHold:
 		b.guardCount(guardOf(r)).records++
 	case s.DryRun && model.IsRescue(s.Source):
-		p.eachLine(func(l *line) { l.dryRunRescues++ })
+		comp.eachLine(func(l *line) { l.dryRunRescues++ })
 	case s.DryRun, r.Status.Phase == "", r.Status.Phase == v1alpha1.PhaseDecided: // Not applied.
 	default:
-		b.addApplied(p, r)
+		b.addApplied(comp, r)
 	}
 }
 
 // addApplied counts an applied change and its outcome.
-func (b *Builder) addApplied(p *component, r *v1alpha1.ScalingRecord) {
+func (b *Builder) addApplied(comp *component, r *v1alpha1.ScalingRecord) {
 	from, to := plan.SizeOf(r.Spec.From), plan.SizeOf(r.Spec.To)
-	entry := b.changeOf(r.Spec.Decision, from, withoutBoost(&r.Spec, from, to), podsOf(r, p.replicas))
-	entry.up = oneIf(grows(from, to)) // a boost is a scale-up, although it adds nothing that lasts
-	b.itemize(p, entry, Item{Record: r})
-	p.eachLine(func(l *line) {
+	entry := b.changeOf(r.Spec.Decision, from, withoutBoost(&r.Spec, from, to), podsOf(r, comp.replicas))
+	entry.up = oneIf(grows(from, to)) // a CPU boost counts as a scale-up, but adds no lasting resources
+	b.reportSaving(comp, entry, Item{Record: r})
+	comp.eachLine(func(l *line) {
 		l.applied.add(entry)
 		switch r.Status.Phase {
 		case v1alpha1.PhaseRegretted:
@@ -271,8 +275,8 @@ func withoutBoost(s *v1alpha1.ScalingRecordSpec, from, to model.Size) model.Size
 	return to
 }
 
-func (p *component) eachLine(do func(*line)) {
-	for _, l := range p.lines {
+func (comp *component) eachLine(do func(*line)) {
+	for _, l := range comp.lines {
 		do(l)
 	}
 }
@@ -316,7 +320,8 @@ func (b *Builder) Report() *v1alpha1.FleetReport {
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "FleetReport"},
 		Spec:     v1alpha1.FleetReportSpec{Namespace: o.Namespace, From: metav1.NewTime(o.From), To: metav1.NewTime(o.To), By: o.By, Top: int32(o.Top)},
 		Status: v1alpha1.FleetReportStatus{
-			Total: b.total.toAPI(), Holds: b.topGuards(), Reactions: b.latencySummaries(), Causes: b.topCauses(), Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.caveats(),
+			Total: b.total.toAPI(), Holds: b.topGuards(), Reactions: b.latencySummaries(), Causes: b.topCauses(),
+			Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.caveats(),
 			Hibernation: b.hibernation(),
 		},
 	}
@@ -331,6 +336,7 @@ func (b *Builder) Report() *v1alpha1.FleetReport {
 	return r
 }
 
+// caveats lists what is missing from the report's totals, and why.
 func (b *Builder) caveats() (all []string) {
 	applied, unapplied := b.countPruned()
 	for _, entry := range []struct {

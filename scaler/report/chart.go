@@ -69,7 +69,7 @@ const (
 	markRowHeight = 26.0 // height of the row of decision marks below the panels
 )
 
-// More points in a line, or marks in a chart, could not be told apart.
+// Upper limits for the points of a line and the marks of a chart. More could not be told apart.
 const (
 	maxPoints = 320
 	maxMarks  = 150
@@ -107,6 +107,7 @@ type plot struct {
 	dots   bool // the points must not be joined
 }
 
+// panelOf draws the usage, request and limit of one resource, in a panel whose top edge is at y.
 func panelOf(h *History, r model.Resource, y float64, from, to time.Time, toX func(time.Time) float64) panel {
 	all := []plot{h.usagePlot(r), h.sizePlot("request", r, h.Request, from, to), h.sizePlot("limit", r, h.Limit, from, to)}
 	highest := int64(1)
@@ -135,7 +136,7 @@ func panelOf(h *History, r model.Resource, y float64, from, to time.Time, toX fu
 	return p
 }
 
-// usagePlot uses measurements, or else the samples in the ScalingRecords.
+// usagePlot returns the usage from Prometheus, or else the samples in the ScalingRecords as unconnected dots.
 func (h *History) usagePlot(r model.Resource) plot {
 	if measured := h.Usage[r]; len(measured) > 0 {
 		return plot{class: "usage", name: "used", points: measured}
@@ -179,6 +180,7 @@ func downsample(all []Point) []Point {
 	return peaks
 }
 
+// curve converts the points to SVG paths. A usage line is interrupted where samples are missing.
 func (d *plot) curve(toX func(time.Time) float64, toY func(int64) float64, bottom float64) curve {
 	c := curve{Class: d.class}
 	if d.dots {

@@ -35,7 +35,7 @@ type Difference struct {
 	Unknown  []string `json:"unknown,omitempty"`
 }
 
-// Side has the totals under one policy. Regrets are rollbacks.
+// Side has the totals of a simulation under one policy, the old or the new. Regrets counts rollbacks.
 type Side struct {
 	CoreHours          float64         `json:"coreHours"` // requested, over all replicas
 	GiBHours           float64         `json:"gibHours"`
@@ -59,8 +59,9 @@ type Hold struct {
 // SideOf converts the totals of a replay.
 func SideOf(t *replay.Totals) Side {
 	s := Side{
-		CoreHours: t.Requests.CoreHours(), GiBHours: t.Requests.GiBHours(), Kills: t.Kills, ShortMemorySeconds: int64(t.Short.Memory.Seconds()),
-		ShortCPUSeconds: int64(t.Short.CPU.Seconds()), Up: t.Up, Down: t.Down, Restarts: t.Restarts, Regrets: t.Regrets, DryRuns: t.Would, Holds: map[string]Hold{},
+		CoreHours: t.Requests.CoreHours(), GiBHours: t.Requests.GiBHours(), Kills: t.Kills,
+		ShortMemorySeconds: int64(t.Short.Memory.Seconds()), ShortCPUSeconds: int64(t.Short.CPU.Seconds()),
+		Up: t.Up, Down: t.Down, Restarts: t.Restarts, Regrets: t.Regrets, DryRuns: t.Would, Holds: map[string]Hold{},
 	}
 	for guard, h := range t.Holds {
 		s.Holds[guard] = Hold{h.Times, int64(h.For.Seconds())}
@@ -75,7 +76,7 @@ type Outcome struct {
 	To     v1alpha1.Size  `json:"to"`
 	Lowest model.Amounts  `json:"-"` // the smallest size during the replay
 	Killed time.Time      `json:"firstKill,omitzero"`
-	Held   *BlockedChange `json:"held,omitempty"` // at the end
+	Held   *BlockedChange `json:"held,omitempty"` // the change that is blocked at the end
 	Says   string         `json:"says"`
 }
 
@@ -103,7 +104,8 @@ func (d *ComponentDifference) Describe() {
 		more int64
 		noun string
 	}{
-		{int64(d.New.Kills - d.Old.Kills), "OOM kill"}, {int64(d.New.Regrets - d.Old.Regrets), "rollback"}, {int64(d.New.Restarts - d.Old.Restarts), "restart"},
+		{int64(d.New.Kills - d.Old.Kills), "OOM kill"},
+		{int64(d.New.Regrets - d.Old.Regrets), "rollback"}, {int64(d.New.Restarts - d.Old.Restarts), "restart"},
 	} {
 		if regression.more > 0 {
 			d.Risks = append(d.Risks, render.Count(regression.more, "more "+regression.noun))
@@ -153,14 +155,16 @@ func Riskier(a, b *ComponentDifference) int {
 		return max(metric(&d.New.Side)-metric(&d.Old.Side), 0)
 	}
 	for _, metric := range [...]func(*Side) int64{
-		func(s *Side) int64 { return int64(s.Kills) }, func(s *Side) int64 { return s.ShortMemorySeconds }, func(s *Side) int64 { return int64(s.Regrets) },
+		func(s *Side) int64 { return int64(s.Kills) }, func(s *Side) int64 { return s.ShortMemorySeconds },
+		func(s *Side) int64 { return int64(s.Regrets) },
 		func(s *Side) int64 { return s.ShortCPUSeconds }, func(s *Side) int64 { return int64(s.Restarts) },
 	} {
 		if order := cmp.Compare(increase(b, metric), increase(a, metric)); order != 0 {
 			return order
 		}
 	}
-	return cmp.Or(cmp.Compare(b.magnitude(), a.magnitude()), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Scaler, b.Scaler), cmp.Compare(a.Component, b.Component))
+	return cmp.Or(cmp.Compare(b.magnitude(), a.magnitude()), cmp.Compare(a.Namespace, b.Namespace),
+		cmp.Compare(a.Scaler, b.Scaler), cmp.Compare(a.Component, b.Component))
 }
 
 // magnitude returns the absolute change in requests, in core-hours.

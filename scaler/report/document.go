@@ -117,8 +117,8 @@ func groupColumn(by string) render.Column {
 	return wrapped(strings.TrimPrefix(by, byLabel))
 }
 
-// withOmitted counts the groups beyond the limit. They are sorted by the size of their changes, so if no group is
-// shown, the omitted ones have no changes either.
+// withOmitted sets how many groups exceed the list limit. Groups are sorted by the size of their changes, so if the
+// table is empty, the omitted groups have no changes either and are not mentioned.
 func withOmitted(t render.Table, s *v1alpha1.ReportSummary) render.Table {
 	if len(t.Rows) > 0 {
 		t.Omitted = int(s.More)

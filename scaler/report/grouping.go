@@ -12,11 +12,11 @@ type grouping struct {
 	lineName func(*component) string
 }
 
-// groupings are those without a parameter.
+// groupings are the fixed values of Options.By. parseBy also accepts label=<key>.
 var groupings = []grouping{
-	{"owner", func(p *component) string { return p.tenant.namespace }},
-	{"namespace", func(p *component) string { return p.tenant.namespace }},
-	{"component", func(p *component) string { return cmp.Or(p.name, "(not yet reconciled)") }},
+	{"owner", func(comp *component) string { return comp.tenant.namespace }},
+	{"namespace", func(comp *component) string { return comp.tenant.namespace }},
+	{"component", func(comp *component) string { return cmp.Or(comp.name, "(not yet reconciled)") }},
 }
 
 // byLabel is the prefix of a grouping by label.
@@ -35,7 +35,7 @@ func parseBy(by string) (grouping, error) {
 		}
 	}
 	if key, ok := strings.CutPrefix(by, byLabel); ok && key != "" {
-		return grouping{by, func(p *component) string { return cmp.Or(p.tenant.labels[key], "(no "+key+" label)") }}, nil
+		return grouping{by, func(comp *component) string { return cmp.Or(comp.tenant.labels[key], "(no "+key+" label)") }}, nil
 	}
 	return grouping{}, fmt.Errorf("cannot group by %q: use namespace (or owner), component, or label=<TenantCluster label key>", by)
 }

@@ -8,11 +8,12 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// guardCount counts the changes that one guard blocks now, and its records in the period.
+// guardCount is one row of the report's table "Blocked changes by guard".
 type guardCount struct {
-	guard                  string
-	now, scaleUps, records int
-	example                string
+	guard             string
+	blocked, scaleUps int    // changes that the guard blocks now, and the scale-ups among them
+	records           int    // ScalingRecords of blocked changes in the report's period
+	example           string // one of the guard's messages
 }
 
 func (b *Builder) guardCount(guard string) *guardCount {
@@ -22,18 +23,22 @@ func (b *Builder) guardCount(guard string) *guardCount {
 	return b.guards[guard]
 }
 
-// add counts a blocked change. It keeps the alphabetically first reason, to be independent of input order.
-func (h *guardCount) add(c change, held *v1alpha1.HeldChange) {
-	h.now++
-	h.scaleUps += c.up
-	if held != nil && held.Guard == h.guard && (h.example == "" || held.Reason < h.example) {
-		h.example = held.Reason
+// add counts a blocked change. The example is the alphabetically first reason, so that input order does not matter.
+func (count *guardCount) add(c change, held *v1alpha1.HeldChange) {
+	count.blocked++
+	count.scaleUps += c.up
+	if held != nil && held.Guard == count.guard && (count.example == "" || held.Reason < count.example) {
+		count.example = held.Reason
 	}
 }
 
+// topGuards returns the guards that block the most changes, up to Options.Top.
 func (b *Builder) topGuards() (all []v1alpha1.ReportHold) {
-	for _, h := range b.guards {
-		all = append(all, v1alpha1.ReportHold{Guard: truncate(h.guard), Now: int32(h.now), Growth: int32(h.scaleUps), WrittenDown: int32(h.records), Example: truncate(h.example)})
+	for _, count := range b.guards {
+		all = append(all, v1alpha1.ReportHold{
+			Guard: truncate(count.guard), Example: truncate(count.example),
+			Now: int32(count.blocked), Growth: int32(count.scaleUps), WrittenDown: int32(count.records),
+		})
 	}
 	slices.SortFunc(all, func(a, b v1alpha1.ReportHold) int {
 		return cmp.Or(cmp.Compare(b.Now, a.Now), cmp.Compare(b.WrittenDown, a.WrittenDown), cmp.Compare(a.Guard, b.Guard))
@@ -41,7 +46,7 @@ func (b *Builder) topGuards() (all []v1alpha1.ReportHold) {
 	return all[:min(len(all), b.options.Top)]
 }
 
-// latencies holds the milliseconds from the signal of each scale-up to its decision and to its effect.
+// latencies holds, for the scale-ups of one source, the milliseconds from trigger to decision and to resized pods.
 type latencies struct{ decision, effect []int64 }
 
 func (b *Builder) latenciesOf(source string) *latencies {
@@ -51,24 +56,27 @@ func (b *Builder) latenciesOf(source string) *latencies {
 	return b.latencies[source]
 }
 
-func (r *latencies) add(s *v1alpha1.ScalingRecordStatus) {
+func (latency *latencies) add(s *v1alpha1.ScalingRecordStatus) {
 	if ms := s.SignalToDecisionMilliseconds; ms != nil {
-		r.decision = append(r.decision, *ms)
+		latency.decision = append(latency.decision, *ms)
 	}
 	if ms := s.SignalToEffectMilliseconds; ms != nil {
-		r.effect = append(r.effect, *ms)
+		latency.effect = append(latency.effect, *ms)
 	}
 }
 
+// latencySummaries returns the percentiles of the scale-up latency for each source, such as oom or cpu.
 func (b *Builder) latencySummaries() (all []v1alpha1.ReportReaction) {
 	for _, source := range slices.Sorted(maps.Keys(b.latencies)) {
-		r := b.latencies[source]
-		all = append(all, v1alpha1.ReportReaction{Source: truncate(source), ToDecision: percentiles(r.decision), ToEffect: percentiles(r.effect)})
+		latency := b.latencies[source]
+		all = append(all, v1alpha1.ReportReaction{
+			Source: truncate(source), ToDecision: percentiles(latency.decision), ToEffect: percentiles(latency.effect),
+		})
 	}
 	return all[:min(len(all), b.options.Top)]
 }
 
-// percentiles uses the nearest-rank method.
+// percentiles returns the median and the 99th percentile of durations in milliseconds, by the nearest-rank method.
 func percentiles(ms []int64) v1alpha1.ReportTimes {
 	if len(ms) == 0 {
 		return v1alpha1.ReportTimes{}

@@ -21,13 +21,13 @@ type pageData struct {
 	*render.Document
 	Figures []figure
 	Lists   []tenantList
-	Drawn   bool
+	Drawn   bool // the page has charts
 }
 
 // figure is a headline number.
 type figure struct{ Value, Unit, Caption string }
 
-// tenantList is the riskiest or the most saving tenants, with their charts.
+// tenantList is one ranking of tenants on the page, by risk or by potential saving, with their charts.
 type tenantList struct {
 	Title, More string
 	Tenants     []tenantCard
@@ -45,13 +45,13 @@ type tenantCard struct {
 // HTML writes a self-contained page, without scripts or external resources.
 func HTML(out io.Writer, r *v1alpha1.FleetReport, charts []Chart) error {
 	s := pageData{Document: fleetDocument(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
-	byScaler := map[name][]Chart{}
+	byScaler := map[objectKey][]Chart{}
 	for i, c := range charts {
 		c.ID = fmt.Sprintf("chart-%d", i)
-		key := name{c.Namespace, c.Scaler}
+		key := objectKey{c.Namespace, c.Scaler}
 		byScaler[key] = append(byScaler[key], c)
 	}
-	drawn := map[name]bool{}
+	drawn := map[objectKey]bool{}
 	s.Lists = []tenantList{
 		listOf("Tenants at highest risk", &r.Status.Riskiest, byScaler, drawn),
 		listOf("Largest potential savings", &r.Status.Saving, byScaler, drawn),
@@ -84,12 +84,15 @@ func addedSuffix(added string) string {
 }
 
 // listOf builds a list of tenants. It links to the charts of those that were already drawn.
-func listOf(title string, list *v1alpha1.ReportTenants, charts map[name][]Chart, drawn map[name]bool) tenantList {
+func listOf(title string, list *v1alpha1.ReportTenants, charts map[objectKey][]Chart, drawn map[objectKey]bool) tenantList {
 	l := tenantList{Title: title, More: render.More(list.More)}
 	for i := range list.Tenants {
 		entry := &list.Tenants[i]
-		key := name{entry.Namespace, entry.Scaler}
-		t := tenantCard{Name: entry.Namespace + "/" + entry.Name, Badge: fmt.Sprint("risk ", entry.Risk), Risk: grade(entry.Risk), Lines: slices.Concat(entry.Risks, entry.Steps)}
+		key := objectKey{entry.Namespace, entry.Scaler}
+		t := tenantCard{
+			Name: entry.Namespace + "/" + entry.Name, Lines: slices.Concat(entry.Risks, entry.Steps),
+			Badge: fmt.Sprint("risk ", entry.Risk), Risk: riskLevel(entry.Risk),
+		}
 		if coreEquivalent(plan.SizeOf(entry.Saved)) > 0 {
 			t.Lines = append(t.Lines, "saves "+formatSize(entry.Saved))
 		}
@@ -104,7 +107,7 @@ func listOf(title string, list *v1alpha1.ReportTenants, charts map[name][]Chart,
 	return l
 }
 
-func grade(risk int32) string {
+func riskLevel(risk int32) string {
 	switch {
 	case risk >= 40:
 		return "high"

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// firstNodeWithin is how long a new tenant may be waiting for its first node.
+// firstNodeWithin is how long a new tenant may be without nodes before it is suggested for hibernation.
 const firstNodeWithin = 24 * time.Hour
 
 // mayHibernate reports whether a tenant runs, and is not yet set to hibernate when it is idle.
@@ -26,8 +26,8 @@ func (b *Builder) mayHibernate(tc *v1alpha1.TenantCluster) bool {
 		b.options.To.Sub(tc.CreationTimestamp.Time) >= firstNodeWithin
 }
 
-// addCandidate notes a tenant without nodes.
-func (b *Builder) addCandidate(tenant name, cs *v1alpha1.ClusterScaler) {
+// addCandidate adds a running tenant that has no nodes to the candidates for hibernation.
+func (b *Builder) addCandidate(tenant objectKey, cs *v1alpha1.ClusterScaler) {
 	if scale := cs.Status.Scale; !b.awake[tenant] || scale == nil || scale.Nodes > 0 {
 		return
 	}
@@ -48,7 +48,7 @@ func quantities(a model.Amounts) v1alpha1.Quantities {
 	return v1alpha1.Quantities{CPU: resource.NewMilliQuantity(a.CPU, resource.DecimalSI), Memory: resource.NewQuantity(a.Memory, resource.BinarySI)}
 }
 
-// hibernation returns nil if there is no candidate.
+// hibernation sums up what hibernating all candidates would free. It returns nil if there are no candidates.
 func (b *Builder) hibernation() *v1alpha1.ReportHibernation {
 	if len(b.candidates) == 0 {
 		return nil

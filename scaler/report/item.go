@@ -24,14 +24,15 @@ type Item struct {
 // OnSaving makes the Builder call visit for each change that frees resources.
 func (b *Builder) OnSaving(visit func(Item)) { b.onSaving = visit }
 
-func (b *Builder) itemize(p *component, c change, item Item) {
+// reportSaving completes the item and passes it to the OnSaving callback, if the change frees resources.
+func (b *Builder) reportSaving(comp *component, c change, item Item) {
 	item.Worth = coreEquivalent(c.saved)
 	if b.onSaving == nil || item.Worth == 0 {
 		return
 	}
-	item.Namespace, item.Tenant, item.Scaler = p.tenant.namespace, p.tenant.name.name, p.tenant.scaler
-	item.Component, item.Saved = p.name, plan.InAPI(c.saved)
-	for _, l := range p.lines[1:] {
+	item.Namespace, item.Tenant, item.Scaler = comp.tenant.namespace, comp.tenant.name, comp.tenant.scaler
+	item.Component, item.Saved = comp.name, plan.InAPI(c.saved)
+	for _, l := range comp.lines[1:] {
 		item.Groups = append(item.Groups, truncate(l.name))
 	}
 	b.onSaving(item)

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// line is one row of a summary.
+// line is one row of a summary table. It sums up the components of one namespace, component name or label value.
 type line struct {
 	name                                          string
 	seen                                          map[*tenant]bool
@@ -22,9 +22,9 @@ type line struct {
 
 func newLine(name string) *line { return &line{name: name, seen: map[*tenant]bool{}} }
 
-func (l *line) count(p *component) {
-	l.seen[p.tenant] = true
-	if p.name != "" {
+func (l *line) count(comp *component) {
+	l.seen[comp.tenant] = true
+	if comp.name != "" {
 		l.components++
 	}
 }
@@ -33,8 +33,8 @@ func (l *line) toAPI() v1alpha1.ReportLine {
 	return v1alpha1.ReportLine{
 		Name: truncate(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.InAPI(l.requested),
 		Done: l.applied.toAPI(), Would: l.pending.toAPI(), Held: l.blocked.toAPI(),
-		Regrets: int32(l.rollbacks), Escalated: int32(l.escalated), Degraded: int32(l.degraded), Failed: int32(l.failed), OOMKills: int32(l.kills),
-		DryRunRescues: int32(l.dryRunRescues),
+		Regrets: int32(l.rollbacks), Escalated: int32(l.escalated), Degraded: int32(l.degraded),
+		Failed: int32(l.failed), OOMKills: int32(l.kills), DryRunRescues: int32(l.dryRunRescues),
 	}
 }
 
@@ -72,8 +72,8 @@ func (c *change) add(o change) {
 	c.added, c.saved = addPods(c.added, o.added, 1), addPods(c.saved, o.saved, 1)
 }
 
-// setResize records a resize of all pods. A first request counts in full. Otherwise an amount that is unset on either
-// side is ignored: a first limit adds nothing.
+// setResize sets what a resize of all pods adds and saves. A request that was unset before counts in full. A limit that
+// was unset before is ignored, as is any amount that is unset afterwards.
 func (c *change) setResize(from, to model.Size, pods int64) {
 	before, after := amounts(&from), amounts(&to)
 	added, saved := amounts(&c.added), amounts(&c.saved)
@@ -100,7 +100,8 @@ func (c *change) addReplicaChange(from, to model.Size) {
 
 func (c *change) toAPI() v1alpha1.ReportChange {
 	return v1alpha1.ReportChange{
-		Changes: int32(c.up + c.down + c.restarts), Up: int32(c.up), Down: int32(c.down), Restarts: int32(c.restarts), Added: plan.InAPI(c.added), Saved: plan.InAPI(c.saved),
+		Changes: int32(c.up + c.down + c.restarts), Up: int32(c.up), Down: int32(c.down), Restarts: int32(c.restarts),
+		Added: plan.InAPI(c.added), Saved: plan.InAPI(c.saved),
 	}
 }
 
@@ -113,6 +114,7 @@ func amounts(s *model.Size) [4]*int64 {
 	return [...]*int64{&s.Requests.CPU, &s.Requests.Memory, &s.Limits.CPU, &s.Limits.Memory}
 }
 
+// addPods returns sum plus size times pods, without overflowing.
 func addPods(sum, size model.Size, pods int64) model.Size {
 	into, more := amounts(&sum), amounts(&size)
 	for i := range into {

@@ -55,7 +55,7 @@ func nodeGroupTable(groups []v1alpha1.ReportNodeGroup) render.Table {
 	return t
 }
 
-// nodeCosts returns no field unless a group has a price.
+// nodeCosts returns the field with the monthly cost of the nodes, or nil if no NodeGroup has a price.
 func nodeCosts(groups []v1alpha1.ReportNodeGroup) []render.Field {
 	var cost, saving int64
 	unpriced := 0
@@ -76,7 +76,7 @@ func nodeCosts(groups []v1alpha1.ReportNodeGroup) []render.Field {
 	return []render.Field{{Name: "Node cost", Value: value}}
 }
 
-// packingFields returns no field unless packing would free a node.
+// packingFields returns the field with the nodes that denser packing would free, or nil if it would free none.
 func packingFields(groups []v1alpha1.ReportNodeGroup) []render.Field {
 	var nodes, saving int64
 	for i := range groups {
@@ -92,7 +92,7 @@ func packingFields(groups []v1alpha1.ReportNodeGroup) []render.Field {
 	return []render.Field{{Name: "Packing", Value: value}}
 }
 
-// nodeUsageTables returns no table unless a group has measured its nodes.
+// nodeUsageTables returns the table of the resources that limit each NodeGroup, or nil if none has measured usage.
 func nodeUsageTables(groups []v1alpha1.ReportNodeGroup) []render.Table {
 	t := render.Table{Title: "What limits the nodes", Columns: []render.Column{
 		{Name: "Group"}, {Name: "Limit"}, numeric("CPU"), numeric("Memory"), numeric("Pods"), numeric("Volumes"),

@@ -15,19 +15,19 @@ const (
 	defaultMaxAge     = 30 * 24 * time.Hour
 )
 
-// retained describes a component's remaining records of one category.
+// retained describes a component's remaining ScalingRecords of one category, to detect that others were pruned.
 type retained struct {
 	exists   bool
-	records  int32 // since the start of the period
+	records  int32 // number of records since the start of the period
 	complete bool  // an older record remains, so none in the period was pruned
 }
 
-func (p *retained) add(r *v1alpha1.ScalingRecord, o *Options) {
-	p.exists = true
+func (kept *retained) add(r *v1alpha1.ScalingRecord, o *Options) {
+	kept.exists = true
 	if r.Spec.DecidedAt.Time.Before(o.From) {
-		p.complete = p.complete || !record.Lingers(r, o.To.Sub(r.Spec.DecidedAt.Time))
+		kept.complete = kept.complete || !record.Lingers(r, o.To.Sub(r.Spec.DecidedAt.Time))
 	} else {
-		p.records++
+		kept.records++
 	}
 }
 
@@ -36,13 +36,13 @@ func (b *Builder) countPruned() (applied, unapplied int) {
 	span := b.options.To.Sub(b.options.From)
 	for _, t := range b.tenants {
 		kept := b.retention(t)
-		for _, p := range t.components {
+		for _, comp := range t.components {
 			categories := 0
-			for _, remaining := range p.retained {
+			for _, remaining := range comp.retained {
 				categories += oneIf(remaining.exists)
 			}
 			pruned := func(category record.Category) bool {
-				remaining := p.retained[category]
+				remaining := comp.retained[category]
 				return remaining.records > 0 && !remaining.complete && (span > kept.MaxAge || int(remaining.records) >= kept.Limit(categories, span))
 			}
 			applied += oneIf(pruned(record.Resize) || pruned(record.StepDown) || pruned(record.Restart))

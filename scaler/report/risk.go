@@ -14,15 +14,17 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// risk is one reason why a tenant needs attention.
+// risk is one reason why a tenant needs attention. Tenants are ranked by the sum of their risks' points.
 type risk struct {
 	points  int
 	message string
 }
 
-// componentChecks find risks in a component's status. Points only rank tenants: blocked help weighs most, then past
-// harm, then missing data.
-var componentChecks = []func(*Builder, *v1alpha1.ScaledComponent) risk{scaleUpBlocked, resizePending, needsManualFix, killed, usageUnknown, restartDue}
+// componentChecks find risks in a component's status. Blocked scale-ups get the most points, then past failures, then
+// missing data.
+var componentChecks = []func(*Builder, *v1alpha1.ScaledComponent) risk{
+	scaleUpBlocked, resizePending, needsManualFix, recentKills, usageUnknown, restartDue,
+}
 
 func scaleUpBlocked(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) && !requestIsQueued(c) {
@@ -31,7 +33,7 @@ func scaleUpBlocked(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	return risk{}
 }
 
-// requestIsQueued reports whether only a larger memory request waits for the fleet's budget, which ends by itself.
+// requestIsQueued reports whether the blocked change is only a larger memory request that waits for the fleet's budget.
 func requestIsQueued(c *v1alpha1.ScaledComponent) bool {
 	have, want := plan.SizeOf(c.Size), plan.SizeOf(c.Held.Wants)
 	want.Requests.Memory = have.Requests.Memory
@@ -52,7 +54,7 @@ func needsManualFix(_ *Builder, c *v1alpha1.ScaledComponent) risk {
 	return risk{}
 }
 
-func killed(b *Builder, c *v1alpha1.ScaledComponent) risk {
+func recentKills(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	n := b.countKills(c.Kills)
 	if n == 0 {
 		return risk{}
@@ -100,7 +102,9 @@ func (b *Builder) risksOf(cs *v1alpha1.ClusterScaler) (all []risk) {
 }
 
 // outcomePoints weighs the bad outcomes of a decision.
-var outcomePoints = map[v1alpha1.RecordPhase]int{v1alpha1.PhaseFailed: 25, v1alpha1.PhaseEscalated: 20, v1alpha1.PhaseRegretted: 20, v1alpha1.PhaseDegraded: 15}
+var outcomePoints = map[v1alpha1.RecordPhase]int{
+	v1alpha1.PhaseFailed: 25, v1alpha1.PhaseEscalated: 20, v1alpha1.PhaseRegretted: 20, v1alpha1.PhaseDegraded: 15,
+}
 
 func risksOfRecord(r *v1alpha1.ScalingRecord) []risk {
 	points := outcomePoints[r.Status.Phase]
@@ -163,7 +167,7 @@ func (b *Builder) topTenants(score func(*tenant) float64) (found v1alpha1.Report
 
 func (t *tenant) toAPI() v1alpha1.ReportTenant {
 	result := v1alpha1.ReportTenant{
-		Namespace: t.namespace, Name: t.name.name, Scaler: t.scaler, Risk: t.risk(), Risks: t.topReasons(),
+		Namespace: t.namespace, Name: t.name, Scaler: t.scaler, Risk: t.risk(), Risks: t.topReasons(),
 		Added: plan.InAPI(t.pending.added), Saved: plan.InAPI(t.pending.saved),
 	}
 	for _, s := range slices.Sorted(slices.Values(t.steps))[:min(len(t.steps), 6)] {

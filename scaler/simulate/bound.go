@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// Bound is one bound of a component's policy, at the end of a replay.
+// Bound is one of bounds.min and bounds.max of a component's policy, with the change that it blocks after a replay.
 type Bound struct {
 	Namespace, Scaler, Component string
 	Which                        string // min or max
@@ -20,10 +20,9 @@ type Bound struct {
 	From                         string // the object that sets it
 }
 
-// Bounds replays a snapshot under a revision, and calls visit for every bound of every component, the blocking ones
-// first.
+// Bounds replays a snapshot under a revision, and calls visit for each bound of each component, blocking ones first.
 func (s *Simulation) Bounds(ctx context.Context, r *snapshot.Reader, revision *Revision, visit func(*Bound)) error {
-	policies := append(withoutNamed(policiesIn(r.Policies), revision.Policies), revision.Policies...)
+	policies := append(withoutSameName(policiesIn(r.Policies), revision.Policies), revision.Policies...)
 	scalers := byName(revision.Scalers)
 	_, err := forEachScaler(ctx, s, r, func(scaler *snapshot.Scaler) (all []Bound) {
 		cs := cmp.Or(scalers[scaler.Namespace+"/"+scaler.Name], scalerIn(scaler))
@@ -48,14 +47,17 @@ func (s *Simulation) Bounds(ctx context.Context, r *snapshot.Reader, revision *R
 }
 
 // blockingBounds returns the bounds that block a change at the end of the replay.
-func (c *replayResult) blockingBounds(scaler *snapshot.Scaler, component string, config *rules) (all []Bound) {
-	for i := range c.finalPlan.Verdicts {
-		v := &c.finalPlan.Verdicts[i]
+func (result *replayResult) blockingBounds(scaler *snapshot.Scaler, component string, config *rules) (all []Bound) {
+	for i := range result.finalPlan.Verdicts {
+		v := &result.finalPlan.Verdicts[i]
 		if !v.Held || v.Guard != plan.Bounds || v.Resource == model.Replicas {
 			continue
 		}
-		b := Bound{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component, Which: "max", Resource: v.Resource, Has: config.policy.Max.Of(v.Resource), Wants: c.finalPlan.Wants.Amount(v.Resource)}
-		if b.Wants < c.to.Amount(v.Resource) {
+		b := Bound{
+			Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component, Which: "max", Resource: v.Resource,
+			Has: config.policy.Max.Of(v.Resource), Wants: result.finalPlan.Wants.Amount(v.Resource),
+		}
+		if b.Wants < result.to.Amount(v.Resource) {
 			b.Which, b.Has = "min", config.policy.Min.Of(v.Resource)
 		}
 		if b.Has > 0 { // Otherwise the built-in minimum blocks it.
@@ -69,8 +71,10 @@ func (c *replayResult) blockingBounds(scaler *snapshot.Scaler, component string,
 // otherBounds returns the bounds that are not among the blocking ones.
 func otherBounds(scaler *snapshot.Scaler, component string, config *rules, blocking []Bound) (all []Bound) {
 	for _, b := range [...]Bound{
-		{Which: "min", Resource: model.CPU, Has: config.policy.Min.CPU}, {Which: "min", Resource: model.Memory, Has: config.policy.Min.Memory},
-		{Which: "max", Resource: model.CPU, Has: config.policy.Max.CPU}, {Which: "max", Resource: model.Memory, Has: config.policy.Max.Memory},
+		{Which: "min", Resource: model.CPU, Has: config.policy.Min.CPU},
+		{Which: "min", Resource: model.Memory, Has: config.policy.Min.Memory},
+		{Which: "max", Resource: model.CPU, Has: config.policy.Max.CPU},
+		{Which: "max", Resource: model.Memory, Has: config.policy.Max.Memory},
 	} {
 		if !slices.ContainsFunc(blocking, func(h Bound) bool { return h.Which == b.Which && h.Resource == b.Resource }) {
 			b.Namespace, b.Scaler, b.Component = scaler.Namespace, scaler.Name, component

@@ -31,8 +31,8 @@ func componentCaveats(component string, before, after *policy.Layers) (result []
 	return result
 }
 
-// pauseCaveats notes that pauses are ignored. A pause has no start time, so it would block the whole replay before its
-// end.
+// pauseCaveats returns a caveat if either revision has a pause. Pauses are not simulated: they have no start time, so
+// they would block the whole replay up to their end.
 func pauseCaveats(from time.Time, before, after *policy.Layers) (result []string) {
 	for _, l := range [...]*policy.Layers{before, after} {
 		if p := l.Of(""); p.Paused != "" && (p.PausedUntil.IsZero() || p.PausedUntil.After(from)) {

@@ -19,10 +19,10 @@ type Change struct {
 
 // apply returns a snapshot's policies after the change.
 func (c *Change) apply(before []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy {
-	return append(withoutNamed(before, c.Policies), c.Policies...)
+	return append(withoutSameName(before, c.Policies), c.Policies...)
 }
 
-// unmatchedWarnings returns a warning for each object of the change that is not among those that applied to a ClusterScaler.
+// unmatchedWarnings returns a warning for each object of the change that affected no ClusterScaler in the snapshot.
 func (c *Change) unmatchedWarnings(applied map[objectKey]bool) (all []string) {
 	for i := range c.Policies {
 		if p := &c.Policies[i]; !applied[objectKey{"ScalingPolicy", p.Namespace, p.Name}] {

@@ -39,8 +39,8 @@ func (r *rules) equal(o *rules) bool {
 	return reflect.DeepEqual(r.policy, o.policy) && reflect.DeepEqual(r.windows, o.windows) && reflect.DeepEqual(r.freezes, o.freezes)
 }
 
-// schedules returns the state of freezes and maintenance windows by time. Without any, it is constant, and the policies
-// are not searched at each decision.
+// schedules returns functions that give the state of the freezes and of the maintenance windows at a time. If none are
+// configured, they return a constant, so that the policies are not searched at each decision.
 func (r *rules) schedules(from time.Time) (freeze func(time.Time) model.Freeze, windows func(time.Time) model.Maintenance) {
 	cal := calendar.New()
 	initial, _ := cal.Maintenance(r.layers, from)
@@ -65,7 +65,7 @@ type replayResult struct {
 	lowest    model.Amounts
 	firstKill time.Time
 	downs     []time.Time
-	finalPlan model.Plan // at the end
+	finalPlan model.Plan // the plan at the end of the replay
 	totals    replay.Totals
 }
 
@@ -81,7 +81,8 @@ func (c *replayResult) toReport() report.Outcome {
 func (s *Simulation) compare(h *snapshot.Header, c *snapshot.Component, before, after rules) (old, next replayResult) {
 	demand := demandOf(h, c)
 	if from, to := before.policy.TargetExceedance, after.policy.TargetExceedance; from != to {
-		return s.run(h, s.calibrated(h, c, from), demand, before), s.run(h, s.calibrated(h, c, to), demand, after)
+		return s.run(h, s.recalibrated(h, c, from), demand, before),
+			s.run(h, s.recalibrated(h, c, to), demand, after)
 	}
 	old = s.run(h, c, demand, before)
 	if before.equal(&after) {
@@ -91,7 +92,7 @@ func (s *Simulation) compare(h *snapshot.Header, c *snapshot.Component, before, 
 }
 
 // calibrated returns the component with the CPU recommendations that another target exceedance would have given.
-func (s *Simulation) calibrated(h *snapshot.Header, c *snapshot.Component, targetExceedance string) *snapshot.Component {
+func (s *Simulation) recalibrated(h *snapshot.Header, c *snapshot.Component, targetExceedance string) *snapshot.Component {
 	if s.Recommender == nil {
 		return c
 	}
@@ -115,6 +116,7 @@ func demandOf(h *snapshot.Header, c *snapshot.Component) []replay.Demand {
 	return demand
 }
 
+// run replays the recorded demand of one component under one set of rules.
 func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []replay.Demand, config rules) replayResult {
 	result := replayResult{from: plan.SizeOf(c.Began)}
 	freeze, windows := config.schedules(h.From)

@@ -19,7 +19,7 @@ type Revision struct {
 
 // ScalerDifference is the effect of a new revision on one ClusterScaler.
 type ScalerDifference struct {
-	Of        *snapshot.Scaler             // as the snapshot has it
+	Of        *snapshot.Scaler             // the ClusterScaler as the snapshot recorded it
 	Abandoned bool                         // the new revision removes it, so its sizes stay fixed
 	Ruled     []report.ComponentDifference // the components whose settings change, even without an effect
 	Unknown   []string                     // the components whose settings change, but that have no usage data
@@ -39,7 +39,7 @@ func (s *Simulation) CompareRevisions(ctx context.Context, r *snapshot.Reader, o
 	if r.Steps() == 0 {
 		return nil, errors.New("the snapshot covers no time; take one with a longer --since")
 	}
-	others := withoutNamed(policiesIn(r.Policies), slices.Concat(old.Policies, next.Policies))
+	others := withoutSameName(policiesIn(r.Policies), slices.Concat(old.Policies, next.Policies))
 	before, after := slices.Concat(others, old.Policies), slices.Concat(others, next.Policies)
 	var all notes
 	all.addPolicies(before, after, r.From)
@@ -78,7 +78,8 @@ func (s *Simulation) compareScaler(
 			diff.Unknown = append(diff.Unknown, component.Name+": "+component.Unknown)
 		default:
 			a, b := s.compare(h, component, oldRules, newRules)
-			d := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name, Old: a.toReport(), New: b.toReport()}
+			d := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name}
+			d.Old, d.New = a.toReport(), b.toReport()
 			d.Describe()
 			diff.Ruled = append(diff.Ruled, d)
 		}
@@ -104,8 +105,8 @@ func byName(all []v1alpha1.ClusterScaler) map[string]*v1alpha1.ClusterScaler {
 	return named
 }
 
-// withoutNamed returns the policies that have no namesake among the others.
-func withoutNamed(all, others []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy {
+// withoutSameName returns the policies in all whose namespace and name do not occur in others.
+func withoutSameName(all, others []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy {
 	named := make(map[[2]string]bool, len(others))
 	for i := range others {
 		named[[2]string{others[i].Namespace, others[i].Name}] = true

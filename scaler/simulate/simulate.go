@@ -21,11 +21,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// Simulation replays snapshots.
+// Simulation replays the usage in a fleet's snapshot under different policies, and compares the results.
 type Simulation struct {
 	Lessons  func() OOMFloor // creates the OOM floor of a component at its first kill
 	Workers  int             // ClusterScalers that are replayed at the same time
-	Top      int             // components to list
+	Top      int             // how many of the differing components the report lists
 	Progress func(scalers int)
 	// Recommender recalculates recommendations for another target exceedance. Without it the recorded ones are used.
 	Recommender snapshot.Recommender

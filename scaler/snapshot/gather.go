@@ -33,10 +33,10 @@ type Usage interface {
 	Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error
 }
 
-// Gatherer takes snapshots. It reads page by page, and keeps of each object only what is in the snapshot.
+// Gatherer reads a fleet and writes a snapshot of it. It reads page by page, and keeps only the fields that it needs.
 type Gatherer struct {
 	Reader      fleetreport.Reader
-	Namespace   string // of the ClusterScalers; all if empty
+	Namespace   string // namespace of the ClusterScalers; empty for all
 	Recommender Recommender
 	Usage       Usage // nil to use the workload-recommender's checkpoints
 	Workers     int   // concurrent usage queries
@@ -46,7 +46,7 @@ type Gatherer struct {
 // Summary counts what a snapshot contains.
 type Summary struct {
 	Scalers, Components, Unknown int    // Unknown counts the components without usage data
-	Why                          string // the reason, for one of those
+	Why                          string // why one of those components has no usage data
 	Partial                      int    // ClusterScalers whose usage came from a partial response
 }
 
@@ -67,12 +67,12 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	if err := g.writePolicies(ctx, w); err != nil {
 		return s, err
 	}
-	list, pageErr, fleets := &v1alpha1.ClusterScalerList{}, error(nil), map[string]*fleetNamespace{}
+	list, pageErr, byNamespace := &v1alpha1.ClusterScalerList{}, error(nil), map[string]*scalerNamespace{}
 	err = g.Reader.Each(ctx, list, func() {
 		if pageErr == nil {
-			fleets, pageErr = g.loadFleets(ctx, &h, fleets, list.Items)
+			byNamespace, pageErr = g.loadNamespaces(ctx, &h, byNamespace, list.Items)
 			if pageErr == nil {
-				pageErr = g.writePage(ctx, w, &h, fleets, list.Items, &s)
+				pageErr = g.writePage(ctx, w, &h, byNamespace, list.Items, &s)
 			}
 		}
 	}, client.InNamespace(g.Namespace))
@@ -85,7 +85,7 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	return s, w.Close()
 }
 
-// nodeGroups returns nil also if they may not be listed, and for a snapshot of one namespace.
+// nodeGroups summarizes the NodeGroups. It returns nil if there are none, listing is forbidden, or Namespace is set.
 func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup, error) {
 	if g.Namespace != "" {
 		return nil, nil
@@ -95,7 +95,7 @@ func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup,
 	err := g.list(ctx, "NodeGroups", "", list, func() {
 		for i := range list.Items {
 			line := report.NodeGroupLine(&list.Items[i])
-			line.State = "" // It is free text.
+			line.State = "" // Snapshots contain no free text.
 			all = append(all, line)
 		}
 	})
@@ -142,10 +142,13 @@ func (g *Gatherer) list(ctx context.Context, kind, namespace string, list client
 }
 
 // writePage gathers a page of ClusterScalers concurrently, and writes them in order.
-func (g *Gatherer) writePage(ctx context.Context, w *Writer, h *Header, fleets map[string]*fleetNamespace, all []v1alpha1.ClusterScaler, s *Summary) error {
-	found, errs, namespaces := make([]*Scaler, len(all)), make([]error, len(all)), g.podNamespaces(ctx, fleets, all)
+func (g *Gatherer) writePage(
+	ctx context.Context, w *Writer, h *Header, byNamespace map[string]*scalerNamespace,
+	all []v1alpha1.ClusterScaler, s *Summary,
+) error {
+	found, errs, namespaces := make([]*Scaler, len(all)), make([]error, len(all)), g.podNamespaces(ctx, byNamespace, all)
 	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(all), func(i int) {
-		found[i], errs[i] = g.gatherScaler(ctx, h, fleets[all[i].Namespace], namespaces[i], &all[i])
+		found[i], errs[i] = g.gatherScaler(ctx, h, byNamespace[all[i].Namespace], namespaces[i], &all[i])
 		namespaces[i] = nil // Release the checkpoints after the namespace's last ClusterScaler.
 	})
 	if err := cmp.Or(errs...); err != nil {
@@ -176,11 +179,13 @@ func (s *Summary) count(scaler *Scaler) {
 	}
 }
 
-// gatherScaler collects the data of one ClusterScaler. A failed query is fatal, because every other one would wait for
-// the same timeout.
-func (g *Gatherer) gatherScaler(ctx context.Context, h *Header, fleet *fleetNamespace, pods *podNamespace, cs *v1alpha1.ClusterScaler) (*Scaler, error) {
+// gatherScaler collects the data of one ClusterScaler. A failed usage query aborts the snapshot, because every other
+// query would wait for the same timeout.
+func (g *Gatherer) gatherScaler(
+	ctx context.Context, h *Header, scalerNS *scalerNamespace, pods *podNamespace, cs *v1alpha1.ClusterScaler,
+) (*Scaler, error) {
 	s := scalerOf(cs)
-	owner := fleet.tenants[s.Tenant]
+	owner := scalerNS.tenants[s.Tenant]
 	s.Created = owner.created
 	profiles, err := pods.profiles()
 	if err != nil {
@@ -190,7 +195,7 @@ func (g *Gatherer) gatherScaler(ctx context.Context, h *Header, fleet *fleetName
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(cs, c.Name).Container}
-		s.Components = append(s.Components, componentOf(h, cs, c, fleet.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
+		s.Components = append(s.Components, componentOf(h, cs, c, scalerNS.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
 		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), owner.initial[c.Name])
 	}
 	if g.Usage != nil && pods.namespace != "" && len(histories) > 0 {

@@ -15,7 +15,8 @@ import (
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
 	part := target.PartOf(cs, c.Name)
 	component := Component{
-		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
+		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told,
+		Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
 	}
 	kills := slices.Clone(c.Kills)
 	if records != nil {
@@ -23,12 +24,13 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 		component.Changes = slices.SortedStableFunc(slices.Values(records.changes), func(a, b Change) int { return a.At.Compare(b.At) })
 	}
 	if len(component.Changes) > 0 {
-		component.Began = component.Changes[0].From // Even if that change is after the end of the period.
+		component.Began = component.Changes[0].From // The size before the first change, even one after the period.
 		component.Changes = slices.DeleteFunc(component.Changes, func(c Change) bool { return c.At.After(h.To) })
 	}
 	seen := map[string]bool{}
 	for _, k := range kills {
-		atLimit := k.Cause == "" || k.Cause == v1alpha1.KillCauseExitAtLimit // a replay takes the limit as a lower bound of what was needed
+		// Only kills at the limit count, because a replay takes that limit as a lower bound of the demand.
+		atLimit := k.Cause == "" || k.Cause == v1alpha1.KillCauseExitAtLimit
 		if atLimit && !seen[k.Container] && !k.Time.Time.Before(h.From) && !k.Time.After(h.To) {
 			component.Kills = append(component.Kills, Kill{At: k.Time.UTC(), Limit: k.Limit})
 		}
@@ -84,7 +86,8 @@ func (p *profile) checkpointOf(container string) ([]byte, string) {
 	return nil, container
 }
 
-// resample assigns each point to the step that it ends. Steps without a point are -1.
+// resample returns the highest value of each step, in the given unit. A point belongs to the step that ends at its
+// time, and a step without a point is -1.
 func resample(h *Header, points []report.Point, unit int64) []int32 {
 	all := slices.Repeat([]int32{-1}, h.Steps())
 	for _, p := range points {

@@ -15,7 +15,7 @@ func TestRescueAfterTheEndIsNotBackdated(t *testing.T) {
 	end := time.Date(2026, 12, 7, 10, 0, 0, 0, time.UTC)
 	h := &Header{From: end.AddDate(0, 0, -7), To: end}
 	was, is := model.Size{Limits: model.Amounts{Memory: 1 << 30}}, model.Size{Limits: model.Amounts{Memory: 2 << 30}}
-	p := fleetNamespace{histories: map[historyKey]*recordHistory{}}
+	p := scalerNamespace{histories: map[historyKey]*recordHistory{}}
 	p.addRecords([]v1alpha1.ScalingRecord{{
 		Spec:   v1alpha1.ScalingRecordSpec{Component: "etcd", DecidedAt: metav1.NewMicroTime(end.Add(10 * time.Minute)), From: plan.InAPI(was), To: plan.InAPI(is)},
 		Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEffective},

@@ -16,15 +16,16 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// fleetNamespace holds what the TenantClusters and ScalingRecords of one namespace add to its ClusterScalers.
-type fleetNamespace struct {
+// scalerNamespace holds what a snapshot needs from the TenantClusters and ScalingRecords in a ClusterScaler's
+// namespace.
+type scalerNamespace struct {
 	tenants   map[string]tenant
 	histories map[historyKey]*recordHistory
 }
 
 // tenant is what a snapshot needs of a TenantCluster.
 type tenant struct {
-	namespace    string // of its pods; empty unless it is verified
+	namespace    string // where its pods run; empty unless the tenant is verified to own that namespace
 	namespaceErr error
 	created      time.Time
 	initial      map[string]v1alpha1.Size // by component
@@ -41,27 +42,29 @@ type recordHistory struct {
 	kills   []v1alpha1.OOMKill
 }
 
-// loadFleets returns the namespaces of a page of ClusterScalers. Pages are sorted by namespace, so only those of the
-// previous page are worth keeping.
-func (g *Gatherer) loadFleets(ctx context.Context, h *Header, before map[string]*fleetNamespace, all []v1alpha1.ClusterScaler) (map[string]*fleetNamespace, error) {
-	fleets := map[string]*fleetNamespace{}
+// loadNamespaces loads the namespaces of a page of ClusterScalers, reusing those of the previous page (before). Pages
+// are sorted by namespace, so earlier ones are not needed again.
+func (g *Gatherer) loadNamespaces(
+	ctx context.Context, h *Header, before map[string]*scalerNamespace, all []v1alpha1.ClusterScaler,
+) (map[string]*scalerNamespace, error) {
+	byNamespace := map[string]*scalerNamespace{}
 	var missing []string
 	for i := range all {
 		namespace := all[i].Namespace
-		fleets[namespace] = cmp.Or(fleets[namespace], before[namespace])
-		if fleets[namespace] == nil {
-			fleets[namespace] = &fleetNamespace{tenants: map[string]tenant{}, histories: map[historyKey]*recordHistory{}}
+		byNamespace[namespace] = cmp.Or(byNamespace[namespace], before[namespace])
+		if byNamespace[namespace] == nil {
+			byNamespace[namespace] = &scalerNamespace{tenants: map[string]tenant{}, histories: map[historyKey]*recordHistory{}}
 			missing = append(missing, namespace)
 		}
 	}
 	errs := make([]error, len(missing))
 	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(missing), func(i int) {
-		errs[i] = g.loadFleet(ctx, h, fleets[missing[i]], missing[i])
+		errs[i] = g.loadNamespace(ctx, h, byNamespace[missing[i]], missing[i])
 	})
-	return fleets, cmp.Or(errs...)
+	return byNamespace, cmp.Or(errs...)
 }
 
-func (g *Gatherer) loadFleet(ctx context.Context, h *Header, p *fleetNamespace, namespace string) error {
+func (g *Gatherer) loadNamespace(ctx context.Context, h *Header, p *scalerNamespace, namespace string) error {
 	tenants, records := &v1alpha1.TenantClusterList{}, &v1alpha1.ScalingRecordList{}
 	if err := g.list(ctx, "TenantClusters", namespace, tenants, func() {
 		for i := range tenants.Items {
@@ -80,7 +83,7 @@ func (g *Gatherer) loadFleet(ctx context.Context, h *Header, p *fleetNamespace, 
 }
 
 // addRecords collects the applied resizes and the OOM kills.
-func (p *fleetNamespace) addRecords(all []v1alpha1.ScalingRecord, h *Header) {
+func (p *scalerNamespace) addRecords(all []v1alpha1.ScalingRecord, h *Header) {
 	for i := range all {
 		r := &all[i]
 		if r.Spec.DecidedAt.Time.Before(h.From) {
@@ -122,13 +125,15 @@ type profile struct {
 }
 
 // podNamespaces returns the namespace of each ClusterScaler's pods. Equal namespaces share one value.
-func (g *Gatherer) podNamespaces(ctx context.Context, fleets map[string]*fleetNamespace, all []v1alpha1.ClusterScaler) []*podNamespace {
+func (g *Gatherer) podNamespaces(
+	ctx context.Context, byNamespace map[string]*scalerNamespace, all []v1alpha1.ClusterScaler,
+) []*podNamespace {
 	result, named := make([]*podNamespace, len(all)), map[string]*podNamespace{}
 	for i := range all {
 		cs := &all[i]
 		namespace := cs.Namespace
 		if tenant := target.TenantOf(cs); tenant != "" {
-			namespace = fleets[cs.Namespace].tenants[tenant].namespace
+			namespace = byNamespace[cs.Namespace].tenants[tenant].namespace
 		}
 		if named[namespace] == nil {
 			entry := &podNamespace{namespace: namespace, wanted: map[workload]bool{}}

@@ -59,7 +59,8 @@ func (r *Reader) checkHeader() error {
 	case h.Version != Version:
 		return fmt.Errorf("snapshot format version %d is not supported, only version %d; take a new snapshot, "+
 			"or use the metapilot version that wrote it", h.Version, Version)
-	case h.StepSeconds < 1 || h.AdviceSeconds < h.StepSeconds || h.AdviceSeconds%h.StepSeconds != 0 || h.To.Before(h.From) || h.To.Sub(h.From) > maxPeriod || h.Steps() > MaxSteps:
+	case h.StepSeconds < 1 || h.AdviceSeconds < h.StepSeconds || h.AdviceSeconds%h.StepSeconds != 0 ||
+		h.To.Before(h.From) || h.To.Sub(h.From) > maxPeriod || h.Steps() > MaxSteps:
 		return fmt.Errorf("invalid time range in the snapshot (%s to %s, step %ds); take a new snapshot",
 			h.From.Format(time.RFC3339), h.To.Format(time.RFC3339), h.StepSeconds)
 	}
@@ -116,8 +117,10 @@ func (r *Reader) checkSeries(s *Scaler) error {
 			want int
 		}{
 			{"cpu", len(c.CPU), steps}, {"memory", len(c.Memory), steps},
-			{"advice.cpu.target", len(c.Advice.CPU.Target), advice}, {"advice.cpu.upper", len(c.Advice.CPU.Upper), advice}, {"advice.cpu.peak", len(c.Advice.CPU.Peak), advice},
-			{"advice.memory.target", len(c.Advice.Memory.Target), advice}, {"advice.memory.upper", len(c.Advice.Memory.Upper), advice}, {"advice.memory.peak", len(c.Advice.Memory.Peak), advice},
+			{"advice.cpu.target", len(c.Advice.CPU.Target), advice}, {"advice.cpu.upper", len(c.Advice.CPU.Upper), advice},
+			{"advice.cpu.peak", len(c.Advice.CPU.Peak), advice},
+			{"advice.memory.target", len(c.Advice.Memory.Target), advice}, {"advice.memory.upper", len(c.Advice.Memory.Upper), advice},
+			{"advice.memory.peak", len(c.Advice.Memory.Peak), advice},
 		} {
 			if series.have != series.want {
 				return fmt.Errorf("corrupt snapshot: %s/%s: %s of %s has %d values, expected %d",
@@ -157,7 +160,7 @@ func (r *Reader) readLine() ([]byte, error) {
 	}
 }
 
-// readError adds a remedy to a read error. Nil stands for data after the end marker.
+// readError adds a remedy to a read error. A nil err means that there was data after the end marker.
 func readError(err error) error {
 	switch {
 	case err == nil:

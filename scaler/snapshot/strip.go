@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
-// redactedReason replaces the free text of a reason. Decisions depend only on whether there is one.
+// redactedReason replaces the free-text reason of a pause or a freeze. Decisions depend only on whether one is set.
 const redactedReason = "paused"
 
 func scalerOf(cs *v1alpha1.ClusterScaler) *Scaler {
@@ -20,7 +20,7 @@ func scalerOf(cs *v1alpha1.ClusterScaler) *Scaler {
 func policyOf(p *v1alpha1.ScalingPolicy) Policy {
 	policy := Policy{Namespace: p.Namespace, Name: p.Name, Spec: *p.Spec.DeepCopy()}
 	redactPause(policy.Spec.Pause)
-	policy.Spec.Discovery = nil // the snapshot has the ClusterScalers that it created
+	policy.Spec.Discovery = nil // the snapshot already has the ClusterScalers that discovery created
 	for i := range policy.Spec.Freezes {
 		policy.Spec.Freezes[i].Reason = redactedReason
 	}

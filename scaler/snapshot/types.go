@@ -68,9 +68,9 @@ type Component struct {
 	Replaced   bool          `json:"replaced,omitempty"`   // a resize replaces its pods
 	GoMemLimit bool          `json:"goMemLimit,omitempty"` // GOMEMLIMIT is set when a pod starts
 	Replicas   int32         `json:"replicas"`
-	Size       v1alpha1.Size `json:"size"`             // now
+	Size       v1alpha1.Size `json:"size"`             // when the snapshot was taken
 	Began      v1alpha1.Size `json:"began"`            // at the start of the period
-	Initial    v1alpha1.Size `json:"initial,omitzero"` // without any decision of the scaler; Began stands in if it is missing
+	Initial    v1alpha1.Size `json:"initial,omitzero"` // without autoscaling; defaults to Began
 	Kills      []Kill        `json:"kills,omitempty"`
 	Changes    []Change      `json:"changes,omitempty"`
 	// Unknown says why there is no usage.
@@ -109,11 +109,11 @@ type AdviceSeries struct {
 	Upper    []int32 `json:"upper"`
 	Uncapped []int32 `json:"uncapped,omitempty"` // omitted if equal to Target
 	Peak     []int32 `json:"peak"`               // weekly peak
-	Gaps     []int32 `json:"gaps,omitempty"`     // percent of the last day; left out if there are none
-	// Older snapshots lack these three.
-	Mean   []int32 `json:"mean,omitempty"`   // of CPU
-	StdDev []int32 `json:"stdDev,omitempty"` // of CPU
-	Usual  []int32 `json:"usual,omitempty"`  // of memory
+	Gaps     []int32 `json:"gaps,omitempty"`     // percent of the last day without samples; omitted if zero
+	// Older snapshots lack the next three. See model.Recommendation for their meaning.
+	Mean   []int32 `json:"mean,omitempty"`   // CPU only
+	StdDev []int32 `json:"stdDev,omitempty"` // CPU only
+	Usual  []int32 `json:"usual,omitempty"`  // memory only
 }
 
 // line is any line after the header. Exactly one field is set.
