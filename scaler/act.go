@@ -27,22 +27,21 @@ import (
 	"github.com/metapilot/metapilot/scaler/record"
 )
 
-// ledgerRetryDelay is the least time until a decision that found the budget ledger busy is made again.
+// ledgerRetryDelay is the shortest wait before a decision is retried because the shards' shared budget was busy.
 const ledgerRetryDelay = 250 * time.Millisecond
 
 // result is the outcome of executing one decision.
 type result struct {
-	state   model.Observed // the component afterwards; the same as the decision's input if nothing was changed
-	record  string         // name of the decision's ScalingRecord, if it has one
-	recheck time.Duration  // when a resize in progress needs attention; zero for never
-	// deferred is true if the decision was not executed because the budget ledger was busy.
-	deferred bool
+	state    model.Observed // the component afterwards; the same as the decision's input if nothing was changed
+	record   string         // name of the decision's ScalingRecord, if it has one
+	recheck  time.Duration  // when to look at a resize in progress again; zero for never
+	deferred bool           // not executed, because the budget that the shards share was busy
 }
 
 // act executes the decisions. A failure of one component does not stop the others.
 func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation) ([]result, error) {
 	results := make([]result, len(e.decisions))
-	disrupted := map[string]*bool{} // by workload
+	disrupted := map[string]*bool{} // by workload name: whether this reconcile has deleted one of its pods
 	var errs []error
 	for _, i := range executionOrder(ctx, e.decisions) {
 		d, res := &e.decisions[i], &results[i]
@@ -73,7 +72,7 @@ func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *eva
 	return results, errors.Join(errs...)
 }
 
-// executionOrder puts the decisions that need the budget ledger last, so that no rescue waits for it.
+// executionOrder puts last the decisions that need the budget shared by all shards, so emergencies do not wait for it.
 func executionOrder(ctx context.Context, decisions []decision) []int {
 	var first, last []int
 	for i := range decisions {
@@ -182,14 +181,14 @@ func stateAfter(d *decision) model.Observed {
 	return state
 }
 
-// resizePods brings the pods of a plain workload to the size that the scaler gave it, and boosts them. It
-// also gives up the field ownership that earlier releases took.
+// resizePods resizes the running pods of a plain workload to the decided size, and applies their CPU boosts. It also
+// gives up the server-side apply ownership of containers that earlier releases took.
 func (r *Reconciler) resizePods(
 	ctx context.Context, c *target.Component, state *model.Observed, disrupted *bool,
 ) (recheck time.Duration, err error) {
 	workloads, size := r.workloadActuator(c), convert.ResourcesToAPI(state.Size)
 	want, sized := size, observe.SizedByScaler(state)
-	if c.Stored != nil { // The owner rolls out the other amounts.
+	if c.Stored != nil { // Only the stored amounts are ours; the workload's owner rolls out the others.
 		stored, keys := c.Stored.Of(c.Container)
 		want, sized = convert.ResourcesToAPI(convert.SizeFromRequirements(&stored)), len(keys) > 0
 	}
@@ -202,7 +201,7 @@ func (r *Reconciler) resizePods(
 		_, boostErr := podresize.Boost(ctx, r.Client, pod, c.Container, convert.Requirements(size), boosts, state.Now)
 		err = errors.Join(err, boostErr)
 	}
-	// A conflict is followed by another event, and a namespace may have revoked the permission.
+	// Ignore a conflict, which is followed by another event, and a permission that the namespace has revoked.
 	releaseErr := workloads.ReleaseContainers(ctx, r.Live, c.Workload)
 	if apierrors.IsConflict(releaseErr) || apierrors.IsForbidden(releaseErr) {
 		return recheck, err

@@ -15,23 +15,24 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// purpose is what an evaluation is made for.
+// purpose says who called evaluate: a reconcile, which goes on to write, or the periodic read-only check.
 type purpose int
 
 const (
 	forReconcile purpose = iota
-	forCheck             // ends with errNotAtRest instead of reserving a budget or a boost
+	forCheck             // evaluate returns errNeedsReconcile instead of reserving a budget or a CPU boost
 )
 
-var errNotAtRest = errors.New("a component needs a reconcile")
+var errNeedsReconcile = errors.New("a component needs a reconcile")
 
-// check is an enqueue.CheckFunc. It reads only from memory, and leaves errors for the reconcile to report.
+// check is the periodic, read-only test of whether a ClusterScaler needs a reconcile; see enqueue.CheckFunc. It reads
+// only from memory. Plain workloads always need a reconcile, and so does any error, which the reconcile then reports.
 func (r *Reconciler) check(ctx context.Context, key client.ObjectKey) (atRest, active bool) {
 	cs := &v1alpha1.ClusterScaler{}
 	if err := r.Client.Get(ctx, key, cs, client.UnsafeDisableDeepCopy); err != nil || target.TenantOf(cs) == "" {
 		return false, false
 	}
-	leave, ok := target.Enter(ctx, cs)
+	leave, ok := target.Enter(ctx, cs) // ok is false if this shard may not write for the ClusterScaler
 	if !ok {
 		return false, false
 	}
@@ -40,30 +41,32 @@ func (r *Reconciler) check(ctx context.Context, key client.ObjectKey) (atRest, a
 	if err != nil || e.target.CacheStale {
 		return false, false
 	}
-	return r.nothingToWrite(cs, e), e.active(r.Clock.Now())
+	return r.upToDate(cs, e), e.needsFrequentChecks(r.Clock.Now())
 }
 
-// active reports whether the target may need a reaction soon: it is new, or a component is boosted, is being or was
-// recently resized, was recently killed, or fails its probe.
-func (e *evaluation) active(now time.Time) bool {
+// needsFrequentChecks reports whether the target may need scaling soon: it is new, or a component fails its API probe,
+// has a CPU boost or a planned change, or was recently resized or OOM-killed.
+func (e *evaluation) needsFrequentChecks(now time.Time) bool {
 	recent := func(t time.Time) bool { return now.Sub(t) < enqueue.RecentWindow }
 	for i := range e.decisions {
 		d := &e.decisions[i]
 		o := &d.input
-		if o.Probe.Failing || len(d.boosts) > 0 || d.plan.Acts() || recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk) {
+		recentEvent := recent(o.LastKill()) || recent(o.Grown) || recent(o.Shrunk)
+		if o.Probe.Failing || len(d.boosts) > 0 || d.plan.Acts() || recentEvent {
 			return true
 		}
 	}
 	return e.target.Age(now) < enqueue.RecentWindow
 }
 
-// needsAction is always true for a plain workload, whose pods the reconcile itself keeps at their size.
-func (d *decision) needsAction() bool {
+// needsWrite reports whether the decision calls for a ScalingRecord or a CPU boost. It is always true for a plain
+// workload (a Deployment or StatefulSet outside a tenant), because the scaler itself resizes those pods.
+func (d *decision) needsWrite() bool {
 	return d.plan.Record() || plan.NeedsBoosts(&d.input, &d.policy) || d.observation.Component.Workload != nil
 }
 
-// nothingToWrite reports whether the records, the profiles and the status already match an evaluation.
-func (r *Reconciler) nothingToWrite(cs *v1alpha1.ClusterScaler, e *evaluation) bool {
+// upToDate reports whether the ScalingRecords, the WorkloadProfiles and the status already match an evaluation.
+func (r *Reconciler) upToDate(cs *v1alpha1.ClusterScaler, e *evaluation) bool {
 	results := make([]result, len(e.decisions))
 	for i := range e.decisions {
 		d := &e.decisions[i]

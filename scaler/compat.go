@@ -15,15 +15,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/telemetry"
 )
 
-// This file exports the parts of the internal packages that other programs use. Packages below scaler/ import the
-// internal packages directly.
+// This file re-exports, for programs outside scaler/, the parts of the internal packages that they need.
 
 // Fleet holds the API objects that determine the scale-down queue.
 type Fleet struct {
 	Scalers  []v1alpha1.ClusterScaler
 	Tenants  []v1alpha1.TenantCluster
 	Policies []v1alpha1.ScalingPolicy
-	Records  []v1alpha1.ScalingRecord // of the last 24 hours, the longest window of a budget
+	Records  []v1alpha1.ScalingRecord // the records of the last 24 hours, which is the longest window of a budget
 }
 
 // Part holds the static properties of a component, for tools that evaluate decisions outside the controller.

@@ -27,7 +27,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// cacheSyncDelay is the time for a write to come back through the watch.
+// cacheSyncDelay is how long a write takes to appear in the informer cache.
 const cacheSyncDelay = 20 * time.Millisecond
 
 // Reconciler scales the components of every ClusterScaler. Set its exported fields, then call SetupWithManager.
@@ -43,8 +43,8 @@ type Reconciler struct {
 	Records  int             // approximate limit on ScalingRecords in the fleet; it overrides spec.records.keep
 	// SizeInTemplate is true if the master-operator replaces the pods of tenants to resize them.
 	SizeInTemplate bool
-	// LeaseNamespace is where the Lease with the scaler's uptime is kept. If it is empty, there is none, and the status of
-	// each oversized target is written several times an hour instead.
+	// LeaseNamespace holds the Lease that records the scaler's uptime. If it is empty, no Lease is kept, and the status
+	// of each oversized target is written several times an hour instead.
 	LeaseNamespace string
 
 	checkPeriod time.Duration // set only by tests
@@ -55,7 +55,7 @@ type Reconciler struct {
 	targets  *target.Resolver
 	writes   *target.Writes
 	observer *observe.Observer
-	lender   *observe.Lender
+	booster  *observe.Lender
 	budgets  *budget.Tracker
 	ledger   *budget.Ledger
 	history  *history.Store
@@ -64,7 +64,7 @@ type Reconciler struct {
 	uptime   *uptime.Tracker
 }
 
-// Budget is the fleet's disruption budget where no ScalingPolicy sets one: at most Moves disruptions in Within.
+// Budget allows Moves disruptive changes across the fleet per period Within. A ScalingPolicy can override it.
 type Budget struct {
 	Moves  int
 	Within time.Duration
@@ -87,7 +87,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if !cs.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
-	leave, ok := target.Enter(ctx, cs)
+	leave, ok := target.Enter(ctx, cs) // ok is false if this shard may not write for the ClusterScaler
 	if !ok {
 		return reconcile.Result{}, nil
 	}
@@ -100,17 +100,18 @@ func (r *Reconciler) scale(
 ) (reconcile.Result, error) {
 	e, err := r.evaluate(ctx, cs, forReconcile)
 	if err != nil {
-		r.checker.Schedule(request, r.Clock.Since(cs.CreationTimestamp.Time) < enqueue.RecentWindow) // bounds the backoff
+		isNew := r.Clock.Since(cs.CreationTimestamp.Time) < enqueue.RecentWindow
+		r.checker.Schedule(request, isNew) // the periodic check also retries, which limits the backoff
 		return reconcile.Result{}, err
 	}
-	r.checker.Schedule(request, e.active(r.Clock.Now()))
+	r.checker.Schedule(request, e.needsFrequentChecks(r.Clock.Now()))
 	if e.target.CacheStale {
 		return reconcile.Result{RequeueAfter: cacheSyncDelay}, nil
 	}
 
 	var requeue enqueue.Requeue
 	results, actErr := r.act(ctx, cs, e)
-	followErr := r.followRecords(ctx, cs, e, results, &requeue)
+	followErr := r.updateRecords(ctx, cs, e, results, &requeue)
 	pruneErr := r.history.Prune(ctx, cs, e.records)
 	statusErr := r.report(ctx, cs, e, results, actErr)
 	if apierrors.IsConflict(statusErr) { // the cached ClusterScaler is stale
@@ -127,10 +128,10 @@ func (r *Reconciler) scale(
 	return requeue.Result(), nil
 }
 
-// evaluate resolves, observes and decides. It reads only from memory, so it is bound by CPU.
+// evaluate resolves the target, observes its components and plans their sizes. It reads only from memory.
 func (r *Reconciler) evaluate(ctx context.Context, cs *v1alpha1.ClusterScaler, purpose purpose) (*evaluation, error) {
 	key := client.ObjectKeyFromObject(cs)
-	if purpose == forReconcile { // the Checker limits its own CPU
+	if purpose == forReconcile { // evaluation is CPU-bound; the Checker limits its own concurrency
 		release := r.cpu.Acquire(reconcile.Request{NamespacedName: key})
 		defer release()
 	}
@@ -157,11 +158,11 @@ func (r *Reconciler) evaluate(ctx context.Context, cs *v1alpha1.ClusterScaler, p
 	return &evaluation{target: t, records: records, uptime: up, decisions: decisions}, nil
 }
 
-// followRecords updates earlier ScalingRecords with what has come of their decisions.
-func (r *Reconciler) followRecords(
+// updateRecords updates the status of earlier ScalingRecords with the outcome of their decisions.
+func (r *Reconciler) updateRecords(
 	ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, requeue *enqueue.Requeue,
 ) error {
-	if tc := e.target.Tenant; tc != nil && !tc.Awake() { // Pods that are starting say nothing about a size.
+	if tc := e.target.Tenant; tc != nil && !tc.Awake() { // Starting pods cannot show whether a size is right.
 		return nil
 	}
 	onChange := func(rec *v1alpha1.ScalingRecord, next *v1alpha1.ScalingRecordStatus) {

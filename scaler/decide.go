@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// maxPreflights bounds the dry runs of one reconcile: both resources, memory alone, its limit alone, and one more.
+// maxPreflights limits the admission dry runs per decision: CPU and memory, memory only, its limit only, and a spare.
 const maxPreflights = 4
 
 // decision is the plan for one component. Every call of plan.Decide in the controller is in this file.
@@ -73,8 +73,8 @@ func (r *Reconciler) decide(
 				return nil, err
 			}
 		}
-		if purpose == forCheck && d.needsAction() {
-			return nil, errNotAtRest
+		if purpose == forCheck && d.needsWrite() {
+			return nil, errNeedsReconcile
 		}
 		r.reserve(ctx, d)
 		nodes = observe.NodesAfter(nodes, d.input.Pods, &d.plan)
@@ -90,7 +90,7 @@ func (r *Reconciler) decide(
 	return decisions, nil
 }
 
-// decideBoosts gives component i's pods their boosts, from what the planned sizes leave of the nodes and the quotas.
+// decideBoosts plans temporary CPU requests for component i's pods, within the node capacity and quota that is left.
 func (r *Reconciler) decideBoosts(
 	ctx context.Context, d *decision, observations []observe.Observation, sizes []model.Size, i int,
 ) (err error) {
@@ -103,7 +103,7 @@ func (r *Reconciler) decideBoosts(
 	if err != nil {
 		return err
 	}
-	d.boosts, err = r.lender.Lend(ctx, &o, d.observation.Component.Container, func() []model.Boost {
+	d.boosts, err = r.booster.Lend(ctx, &o, d.observation.Component.Container, func() []model.Boost {
 		return plan.Boosts(&o, &d.policy, d.plan.Causes)
 	})
 	for _, b := range d.boosts {
@@ -147,8 +147,8 @@ func (r *Reconciler) replanWithFleetState(
 	return nodes, nil
 }
 
-// reserve finalizes a plan. One that uses a budget is decided again under the tracker's lock, so that concurrent
-// reconciles cannot exceed the budget together. With shards that takes API requests, so it is left to reserveInLedger.
+// reserve takes a plan's share of the fleet's budgets. It decides again under the tracker's lock, so that concurrent
+// reconciles cannot exceed a budget together. With shards, that takes API requests and is left to reserveInLedger.
 func (r *Reconciler) reserve(ctx context.Context, d *decision) {
 	if usage := d.usage(); usage.NeedsReservation() && !usage.NeedsLedger(ctx) {
 		r.budgets.Reserve(d.request, d.replanWith)
@@ -156,7 +156,7 @@ func (r *Reconciler) reserve(ctx context.Context, d *decision) {
 	d.preview = preview(d)
 }
 
-// reserveInLedger finalizes a plan that competes with other shards for a budget.
+// reserveInLedger takes a plan's share of a budget that is shared with other shards, and decides again.
 func (r *Reconciler) reserveInLedger(ctx context.Context, d *decision) error {
 	if !d.usage().NeedsLedger(ctx) {
 		return nil
@@ -192,8 +192,8 @@ func offToDryRun(m model.Mode) model.Mode {
 	return m
 }
 
-// preflight checks the size planned for a plain workload with a server-side dry run, and decides again for as long as
-// admission rejects it. Webhooks, which no cache can predict, then reject a dry run instead of a replacement pod.
+// preflight tests a plain workload's planned size with a server-side dry run, and replans while admission rejects it. A
+// webhook, whose answer cannot be predicted, then rejects a dry run instead of a replacement pod.
 func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 	c := d.observation.Component
 	for range maxPreflights {
@@ -202,7 +202,7 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 			return nil
 		}
 		rejected, err := r.workloadActuator(c).Preflight(ctx, c.SizedWorkload(), c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
-		if err != nil { // quotas and LimitRanges are accounted for, and each pod deletion has its own check
+		if err != nil { // safe to go on: the plan respects quotas and LimitRanges, and each pod deletion is checked
 			ctrl.LoggerFrom(ctx).Error(err, "Admission dry run failed; applying the size without it", "component", c.Name)
 		}
 		if rejected == nil {

@@ -9,7 +9,7 @@
 //	act      act.go, actuator, internal/history   a result for each component
 //	report   internal/status, internal/telemetry  the status, events and metrics
 //
-// A tenant at rest is not reconciled. check.go repeats the steps that only read, and starts a reconcile when needed.
+// A tenant is reconciled only when needed: check.go periodically runs the read-only steps to find that out.
 //
 // Around it, internal/cache trims the cached objects, internal/enqueue decides when to reconcile, internal/convert
 // translates between API and model, internal/sizemodel trains in the background, and internal/policystatus is a second

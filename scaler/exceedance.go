@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
-// publishTargetExceedance passes the policy's target to the workload-recommender, through the component's profile.
+// publishTargetExceedance copies the policy's targetExceedance to the WorkloadProfile, for the workload-recommender.
 func (r *Reconciler) publishTargetExceedance(ctx context.Context, t *target.Target, obs *observe.Observation) error {
 	if !targetExceedanceDiffers(t, obs) {
 		return nil

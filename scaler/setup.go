@@ -78,7 +78,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.history = history.NewStore(r.Client, r.Clock, r.Records, alarms.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)
 	r.reporter = telemetry.NewReporter(r.Recorder)
-	r.lender, err = observe.NewLender(ctx, m.GetCache())
+	r.booster, err = observe.NewLender(ctx, m.GetCache())
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
 }
 
-// ShardRules say what a shard caches of other shards' tenants.
+// ShardRules returns the rules for what a shard caches of the tenants of other shards.
 func ShardRules() []shard.CacheRule { return cache.ShardRules() }
 
 // watches lists the objects whose changes trigger a reconcile or a check.

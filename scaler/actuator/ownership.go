@@ -18,9 +18,9 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
-// ReleaseContainers gives up the containers that an earlier release owns through its field managers
-// "cluster-scaler/<container>", so that they can be renamed or removed by server-side apply. The managers keep the
-// resources. It makes no request unless the given workload, which may come from a cache, lists such a manager.
+// ReleaseContainers gives up server-side apply ownership of the containers that an earlier release took with the field
+// managers "cluster-scaler/<container>", so that users can rename or remove them. The managers keep owning the
+// resources. It makes no request unless the cached workload lists such a manager.
 func (a Workload) ReleaseContainers(ctx context.Context, live client.Reader, cached client.Object) error {
 	if !slices.ContainsFunc(cached.GetManagedFields(), ownsContainer) {
 		return nil
@@ -58,14 +58,14 @@ func ownsContainer(entry metav1.ManagedFieldsEntry) bool {
 	return entry.Operation == metav1.ManagedFieldsOperationApply && strings.HasPrefix(entry.Manager, Owner+"/")
 }
 
-// dropItems removes list items ("k:...") and their names from a field set, and keeps the fields below them.
+// dropItems removes ownership of list items ("k:...") and their names from a field set, but not of their other fields.
 func dropItems(set map[string]any) {
 	for key, value := range set {
 		below, _ := value.(map[string]any)
 		if strings.HasPrefix(key, "k:") {
 			delete(below, ".")
 			delete(below, "f:name")
-			if len(below) == 0 { // an empty set would name the item itself
+			if len(below) == 0 { // an empty set would still own the item itself
 				delete(set, key)
 			}
 		}

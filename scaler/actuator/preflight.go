@@ -18,11 +18,11 @@ import (
 // Refusal is admission's answer to a size that it rejects or rewrites.
 type Refusal struct {
 	Message string
-	Granted corev1.ResourceRequirements // what it makes of the size; empty if it rejects it
+	Granted corev1.ResourceRequirements // the size after mutating admission; empty if it was rejected
 }
 
-// Preflight finds out by dry runs whether admission accepts a size, in the workload's template and in a pod made from
-// it. It returns nil if it does, and an error if that is unknown.
+// Preflight uses server-side dry runs to test whether admission accepts a size, both in the workload's template and in
+// a pod made from it. It returns a nil Refusal if so, and an error if the answer is unknown.
 func (a Workload) Preflight(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources,
 ) (*Refusal, error) {
@@ -49,7 +49,7 @@ func (a Workload) preflightPod(ctx context.Context, pods []*corev1.Pod, next pod
 	} else if err != nil {
 		return nil, err
 	}
-	// Other requests are harmless, and some platforms set them in every pod. A lower memory limit defeats a rescue.
+	// Some platforms rewrite the requests of every pod, which is harmless. A lowered memory limit is not.
 	admitted, err := podresize.AdmittedSize(ctx, a.Client, next)
 	if admitted != nil && admitted.Limits.Memory().Cmp(*next.Size.Limits.Memory()) < 0 {
 		return rewritten("pod", *admitted), nil

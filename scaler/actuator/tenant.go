@@ -21,7 +21,7 @@ import (
 // Owner is the field manager of everything that the scaler writes.
 const Owner = "cluster-scaler"
 
-// Tenant writes spec.sizing.
+// Tenant writes the size of a tenant's components to TenantCluster.spec.sizing, with server-side apply.
 type Tenant struct {
 	Client client.Client
 	Live   client.Reader // reads from the API server

@@ -30,19 +30,19 @@ type Workload struct {
 	Clock  clock.PassiveClock
 	// Rescue allows Resize to shorten the grace period of a pod that hangs at its old memory limit.
 	Rescue bool
-	// BoostedFrom is the template's CPU request while Resize gives the pods a larger one. No pod is replaced for that.
+	// BoostedFrom is the template's CPU request while Resize gives the pods a larger one. A boost replaces no pod.
 	BoostedFrom *resource.Quantity
-	// PodsOnly is set if admission gives new pods their size, and the template has another one.
+	// PodsOnly is set if new pods get their size at admission, because another operator owns the template.
 	PodsOnly bool
 	// Disrupted, if set, is shared by the containers of a workload, so that only one of them has a pod deleted.
 	Disrupted *bool
 }
 
-// Apply writes the size into the template and returns the generation that has it. The workload's controller replaces
-// the pods by its own strategy; Resize helps those that run meanwhile.
+// Apply writes the size into the pod template and returns the new generation. The workload's controller then replaces
+// the pods by its own strategy; Resize updates the pods that are running in the meantime.
 //
-// It sends a strategic merge patch and no server-side apply. An apply would make the scaler an owner of the container's
-// list item, and nobody could rename or remove the container by their own apply any more.
+// It uses a strategic merge patch. Server-side apply would make the scaler an owner of the container's list item, and
+// users could then no longer rename or remove the container with their own apply.
 func (a Workload) Apply(ctx context.Context, workload client.Object, container string, size v1alpha1.Resources) (int64, error) {
 	written, err := a.patch(ctx, workload, container, size)
 	if apierrors.IsForbidden(err) && refusal(err) == "" {
@@ -76,9 +76,9 @@ func (a Workload) patch(
 	return written, a.Client.Patch(ctx, written, client.RawPatch(types.StrategicMergePatchType, raw), options...)
 }
 
-// Resize gives pods the size that new ones have been getting since the given time: in place where that works, and otherwise
-// by deleting them, one at a time, never a member that the others need, and only if the replacement is admitted. It
-// returns when to call it again; zero if only a change of a pod matters.
+// Resize gives existing pods the size that new pods have been getting since the given time. It resizes them in place if
+// possible. Otherwise it deletes one pod at a time, if the others can spare it and its replacement would be admitted.
+// recheck is when to call it again, or zero to wait for a pod event.
 func (a Workload) Resize(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources, since time.Time,
 ) (recheck time.Duration, errs error) {
@@ -95,14 +95,14 @@ func (a Workload) Resize(
 		progress, err := podresize.Advance(ctx, a.Client, pod, container, Requirements(size), now)
 		errs = errors.Join(errs, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
 		recheck = podresize.Sooner(recheck, progress.RequeueAfter)
-		outdated := progress.Step == podresize.Recreate && benefits(pod, next, now)
+		outdated := progress.Step == podresize.Recreate && replacementHelps(pod, next, now)
 		members = append(members, member(workload, pod, container, outdated))
 	}
 	if l := workload.GetLabels(); l[v1alpha1.EtcdClusterLabel] != "" && l["app.kubernetes.io/name"] == "etcd" {
 		return recheck, errs // The master-operator restarts the members of an EtcdCluster.
 	}
 	for range Replicas(workload) - len(members) {
-		members = append(members, disruption.Member{Ending: true}) // until its pod is there
+		members = append(members, disruption.Member{Ending: true}) // a missing pod counts as being replaced
 	}
 	restart, disrupted := disruption.Next(members).Restart, cmp.Or(a.Disrupted, new(false))
 	if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.Name == restart }); i >= 0 && !*disrupted {
@@ -112,8 +112,8 @@ func (a Workload) Resize(
 	return recheck, errs
 }
 
-// benefits reports whether a pod lacks something that its replacement would have.
-func benefits(pod *corev1.Pod, next podresize.Replacement, now time.Time) bool {
+// replacementHelps reports whether a pod lacks resources that its replacement would have.
+func replacementHelps(pod *corev1.Pod, next podresize.Replacement, now time.Time) bool {
 	return !next.Covers(pod) && podresize.Assess(pod, next.Container, next.Size, now).Step != podresize.Done
 }
 

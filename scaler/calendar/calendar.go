@@ -37,8 +37,8 @@ func (c *Calendar) At(w v1alpha1.MaintenanceWindow, now time.Time) State {
 	return known.(*cronspec.Window).At(now)
 }
 
-// Maintenance returns whether an effective maintenance window is open, and when the next one opens. Invalid windows are
-// skipped. Problem describes one that is in the ClusterScaler's own spec.
+// Maintenance returns whether a maintenance window is open, and when the next one opens. It skips invalid windows, and
+// describes one in problem if the windows come from the ClusterScaler's own spec.
 func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Maintenance, problem string) {
 	all, owner := l.Maintenance()
 	if len(all) == 0 {
@@ -55,7 +55,7 @@ func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Mainten
 			m.Next = s.Next
 		}
 	}
-	if owner != nil && problem != "" { // The ScalingPolicy's status reports it.
+	if owner != nil && problem != "" { // The ScalingPolicy's own status reports the problem.
 		problem, m.Says = "", policy.Name(owner)+", "+problem
 	} else {
 		m.Says = problem
@@ -73,7 +73,7 @@ func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 		for i := range p.Spec.Freezes {
 			freeze := &p.Spec.Freezes[i]
 			switch s := c.At(Window(freeze), now); {
-			case s.Unread:
+			case s.Unread: // The schedule cannot be parsed.
 				f.Doubt = fmt.Sprintf("%s has an invalid freeze (%s), which blocks scale-downs and restarts: %s",
 					policy.Name(p), freeze.Reason, s.Wrong)
 			case s.Open:
@@ -83,7 +83,7 @@ func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 					wait.Says += "; it never ends"
 				}
 				f.Choices = f.Choices.Longer(wait)
-				if freeze.Rescues != nil && !*freeze.Rescues {
+				if freeze.Rescues != nil && !*freeze.Rescues { // This freeze also blocks emergency scale-ups.
 					f.Rescues = f.Rescues.Longer(wait)
 				}
 			}

@@ -76,8 +76,8 @@ func crossValidate(tenants []Tenant) int64 {
 }
 
 const (
-	rounds  = 8   // of reweighting the samples
-	sweeps  = 200 // of coordinate descent in each round
+	rounds  = 8   // rounds of reweighting the samples
+	sweeps  = 200 // passes of coordinate descent in each round
 	epsilon = 1e-9
 	// huberConstant gives 95% of the efficiency of least squares if there are no outliers.
 	huberConstant = 1.345

@@ -51,8 +51,8 @@ func (b Budget) Spent(times []time.Time, now time.Time) (until time.Time, spent 
 	return recent[len(recent)-b.Count].Add(b.Within), true
 }
 
-// burst limits a budget to a tenth of its count, but at least two, in a tenth of its window. That way the first
-// scale-downs can fail before the rest are applied.
+// burst returns a second, short-term budget: a tenth of the count, but at least two, in a tenth of the window. It
+// spreads scale-downs out, so that problems with the first ones show before the rest are applied.
 func (b Budget) burst() Budget {
 	return Budget{min(b.Count, max(2, (b.Count+9)/10)), b.Within / 10}
 }
@@ -64,7 +64,7 @@ type limiter struct {
 	projected []time.Time // earliest admission of each waiting scale-down, in queue order
 }
 
-// newLimiter treats times in the future as now.
+// newLimiter returns a limiter that has been used at the given times. Times in the future count as now.
 func newLimiter(b Budget, times []time.Time, now time.Time) *limiter {
 	times = slices.Clone(times)
 	for i := range times {

@@ -24,7 +24,7 @@ type Candidate struct {
 	Key
 	Group  string
 	Since  time.Time     // when it entered the queue
-	Saving model.Amounts // of requests, over all its pods
+	Saving model.Amounts // the requests that it frees, summed over all pods
 	Risk   int64         // see RiskOf
 	DryRun bool
 	Told   bool      // the dry run has already been recorded

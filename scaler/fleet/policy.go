@@ -18,7 +18,8 @@ type Policy struct {
 	Groups   map[string]Budgets // overrides PerGroup
 }
 
-// Budgets limits disruptions, added API servers, scale-downs, rollbacks and raised requests, in that order.
+// Budgets limits changes that replace pods (Moves), added API servers (Servers), scale-downs (Downs), rollbacks
+// (Regrets) and routine request increases (Requests).
 type Budgets struct{ Moves, Servers, Downs, Regrets, Requests Budget }
 
 // Budget allows Count events in any period of length Within.

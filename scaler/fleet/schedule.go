@@ -109,7 +109,7 @@ func suspensions(now time.Time, p *Policy, rollbacks []Event) []Stop {
 	return append(p.Fleet.Regrets.suspendIfExceeded(fleet, now, Stop{Fleet: true}), found...)
 }
 
-// suspendIfExceeded completes and returns s if the rollbacks at the given times exceed the budget.
+// suspendIfExceeded returns s with its reason and period filled in if the rollbacks exceed the budget, and else nil.
 func (b Budget) suspendIfExceeded(times []time.Time, now time.Time, s Stop) []Stop {
 	recent := b.recent(times, now)
 	over := len(recent) - b.Count
@@ -181,9 +181,9 @@ func (q *queue) admit(ordered []*Candidate) []Place {
 	return places
 }
 
-// tryAdmit returns the zero Turn if the candidate only has to wait for a budget.
+// tryAdmit admits a candidate or returns why it is blocked. The zero Turn means that it only waits for a budget.
 func (q *queue) tryAdmit(c *Candidate) (turn model.Turn, stopped bool) {
-	if c.DryRun && c.Told {
+	if c.DryRun && c.Told { // A dry run that is already recorded uses no more budget.
 		return model.Turn{Open: true}, false
 	}
 	for i := range q.stops {
@@ -243,7 +243,7 @@ func roundTime(now, at time.Time) time.Time {
 	return at.Add(unit - 1).Truncate(unit)
 }
 
-// roundPosition rounds a distant position up to 1, 2 or 5 times a power of ten, for the same reason.
+// roundPosition rounds a distant position up to 1, 2 or 5 times a power of ten, which also saves status writes.
 func roundPosition(n int) int {
 	if n <= exactPositions {
 		return n

@@ -21,14 +21,14 @@ type breaker struct {
 
 	mu      sync.Mutex
 	tripped bool
-	paused  bool      // at the receiver's request
+	paused  bool      // the receiver has requested a pause
 	until   time.Time // the time of the next attempt
 	backoff wait.Backoff
 }
 
 func newBreaker(c clock.PassiveClock) *breaker { return &breaker{clock: c, backoff: retryBackoff} }
 
-// reserve returns how long a delivery must wait. If that is zero although the breaker is tripped, the next one waits.
+// reserve returns how long a delivery must wait. While tripped, it lets one through and then delays the next.
 func (b *breaker) reserve(firstAttempt bool) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -43,7 +43,7 @@ func (b *breaker) reserve(firstAttempt bool) time.Duration {
 	return 0
 }
 
-// trip trips the breaker for at least the requested pause, and reports whether it was not tripped before.
+// trip marks the receiver as unavailable for at least the given pause, and reports whether it was available before.
 func (b *breaker) trip(pause time.Duration) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -56,7 +56,7 @@ func (b *breaker) trip(pause time.Duration) (first bool) {
 	return first
 }
 
-// reset reports whether the breaker was tripped.
+// reset marks the receiver as available, and reports whether the breaker was tripped.
 func (b *breaker) reset() (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

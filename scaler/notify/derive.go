@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
-// recordEvents derives all events of a ScalingRecord. They depend only on the record, so they survive a restart.
+// recordEvents returns all CloudEvents for a ScalingRecord. They depend only on the record, so they survive a restart.
 func recordEvents(r *v1alpha1.ScalingRecord) (all []Event) {
 	s, status := &r.Spec, &r.Status
 	if s.DryRun {
@@ -19,7 +19,8 @@ func recordEvents(r *v1alpha1.ScalingRecord) (all []Event) {
 	add := func(t Type, suffix string, at time.Time, severity Severity, message string) {
 		all = append(all, Event{
 			ID: r.Namespace + "/" + r.Name + "/" + suffix, Type: t, Subject: r.Namespace + "/" + s.Scaler + "/" + s.Component, Time: at,
-			Data: Data{Severity: severity, Says: message, Namespace: r.Namespace, Scaler: s.Scaler, Component: s.Component, Decision: decisionOf(r)},
+			Data: Data{Severity: severity, Says: message, Namespace: r.Namespace,
+				Scaler: s.Scaler, Component: s.Component, Decision: decisionOf(r)},
 		})
 	}
 	switch {
@@ -29,8 +30,8 @@ func recordEvents(r *v1alpha1.ScalingRecord) (all []Event) {
 	case status.Phase == v1alpha1.PhaseFailed:
 		add(Failed, "failed", s.DecidedAt.Time, Warning, status.Message)
 		return all
-	case status.Phase == "", status.Phase == v1alpha1.PhaseDecided, s.Decision == v1alpha1.DecisionFollow: // Follow is routine.
-		return nil
+	case status.Phase == "", status.Phase == v1alpha1.PhaseDecided, s.Decision == v1alpha1.DecisionFollow:
+		return nil // Not applied yet, or a routine adjustment of a request to the daily load.
 	}
 	done := s.DecidedAt.Time
 	if status.AppliedAt != nil {
@@ -60,7 +61,8 @@ func badOutcomeType(d v1alpha1.Decision, o *v1alpha1.Outcome) (Type, string) {
 func decisionOf(r *v1alpha1.ScalingRecord) *Decision {
 	s := &r.Spec
 	d := &Decision{
-		Record: r.Name, Decision: s.Decision, Reason: s.Reason, Source: s.Source, From: s.From, To: s.To, Pods: s.Pods, SignalAt: s.SignalAt, DecidedAt: s.DecidedAt,
+		Record: r.Name, Decision: s.Decision, Reason: s.Reason, Source: s.Source, From: s.From, To: s.To,
+		Pods: s.Pods, SignalAt: s.SignalAt, DecidedAt: s.DecidedAt,
 	}
 	if i := slices.IndexFunc(s.Guards, func(g v1alpha1.GuardVerdict) bool { return g.Held }); i >= 0 && s.Decision == v1alpha1.DecisionHold {
 		d.Guard = s.Guards[i].Guard
@@ -88,16 +90,17 @@ func scalerEvents(cs *v1alpha1.ClusterScaler) (all []Event) {
 	return all
 }
 
-// causeEvent uses one ID for each hour, so that a flapping cause is sent once an hour.
+// causeEvent returns the event for a root cause. Its ID changes hourly, so a flapping cause is sent once an hour.
 func causeEvent(data Data, component string, c *v1alpha1.Cause) Event {
 	data.Component, data.Says = component, c.Says
 	data.Cause = &Cause{Type: c.Type, ConfidencePercent: c.ConfidencePercent, Helps: c.Helps}
-	if c.Mends {
+	if c.Mends { // Scaling resolves this cause.
 		data.Severity = Info
 	}
 	subject := data.Namespace + "/" + data.Scaler + "/" + component
 	return Event{
-		ID: fmt.Sprintf("%s/%s/%d", subject, c.Type, c.Since.Truncate(time.Hour).Unix()), Type: CauseSeen, Subject: subject, Time: c.Since.Time, Data: data,
+		ID: fmt.Sprintf("%s/%s/%d", subject, c.Type, c.Since.Truncate(time.Hour).Unix()), Type: CauseSeen,
+		Subject: subject, Time: c.Since.Time, Data: data,
 	}
 }
 

@@ -33,8 +33,9 @@ var kinds = []struct {
 	{&v1alpha1.ClusterScaler{}, func(o client.Object) []Event { return scalerEvents(o.(*v1alpha1.ClusterScaler)) }},
 }
 
-// Start follows the objects, and delivers, until the context ends. The default shard follows the objects of the whole
-// fleet, so that a tenant's move neither drops nor repeats an event. The others deliver only what their Recorder gets.
+// Start watches the objects and delivers their events until the context ends. Only the default shard watches, for the
+// whole fleet, so that moving a tenant between shards neither drops nor repeats an event. The other shards deliver only
+// the events from their Recorder.
 func (f Follower) Start(ctx context.Context) error {
 	if !shard.From(ctx).IsDefault() {
 		f.Sender.Run(ctx)
@@ -69,12 +70,12 @@ func (f Follower) Start(ctx context.Context) error {
 func (f Follower) handlers(ctx context.Context, kind int, missed *backlog) toolscache.ResourceEventHandler {
 	eventsOf := kinds[kind].eventsOf
 	return toolscache.ResourceEventHandlerDetailedFuncs{
-		AddFunc: func(o any, before bool) {
+		AddFunc: func(o any, inInitialList bool) {
 			object := o.(client.Object)
 			for _, e := range eventsOf(object) {
 				switch {
 				case !e.Time.After(missed.since):
-				case before:
+				case inInitialList:
 					missed.add(eventRef{e.ID, e.Time, kind, object.GetNamespace(), object.GetName()})
 				default:
 					f.enqueue(ctx, e)
@@ -101,7 +102,7 @@ type backlog struct {
 type eventRef struct {
 	id              string
 	at              time.Time
-	kind            int
+	kind            int    // index into kinds
 	namespace, name string // of the source object
 }
 
@@ -111,7 +112,7 @@ func (p *backlog) add(e eventRef) {
 	p.all = append(p.all, e)
 }
 
-// replay enqueues the backlog in order, whenever the queue is short.
+// replay sends the backlog again, oldest first. It waits while the queue is long, so that new events are not delayed.
 func (f Follower) replay(ctx context.Context, missed *backlog) {
 	slices.SortStableFunc(missed.all, func(a, b eventRef) int { return a.at.Compare(b.at) })
 	for _, ref := range missed.all {

@@ -18,8 +18,8 @@ type Options struct {
 	Source string // the source attribute, which identifies the meta cluster
 	// The files are optional, and are reloaded when they change.
 	TokenFile, CAFile, CertificateFile, KeyFile string
-	PlainHTTP                                   bool          // the receiver's URL may be http
-	Timeout                                     time.Duration // of one attempt
+	PlainHTTP                                   bool          // allow a URL with the scheme http
+	Timeout                                     time.Duration // timeout of one delivery attempt
 	Replay                                      time.Duration // the age up to which events are sent again after a start
 }
 

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	maxResponseBytes = 64 << 10 // the body is discarded
+	maxResponseBytes = 64 << 10 // how much of a response is read and discarded
 	maxRetryAfter    = time.Hour
-	gonePause        = time.Hour // after 410 Gone
+	gonePause        = time.Hour // how long delivery pauses after 410 Gone
 )
 
 // attempt is the result of one POST.
 type attempt struct {
 	result  string
-	pause   time.Duration // requested by the receiver, for all events
+	pause   time.Duration // how long the receiver wants all deliveries to pause
 	message string
 }
 

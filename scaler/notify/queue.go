@@ -14,12 +14,12 @@ import (
 // delivery is a queued event.
 type delivery struct {
 	id, subject string
-	at          time.Time // when it happened
+	at          time.Time // when the event happened
 	body        []byte
 	queued      time.Time
 	retryAt     time.Time // the earliest retry; zero before the first attempt
 	backoff     wait.Backoff
-	index       int // in the heap
+	index       int // position in the deliveryHeap; -1 once removed
 }
 
 // queue is a bounded queue that drops its oldest event. Events are ordered within a subject, and subjects are
@@ -37,7 +37,7 @@ func newQueue(capacity int) *queue {
 	return &queue{capacity: capacity, seen: lru.New(capacity), subjects: map[string][]*delivery{}}
 }
 
-// add reports whether the event is new, and whether another one was dropped for it.
+// add queues an event. It reports whether the event is new, and whether the oldest one was dropped to make space.
 func (q *queue) add(d *delivery) (added, dropped bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -93,7 +93,7 @@ func (q *queue) size() int {
 	return len(q.all)
 }
 
-// remove reports whether the delivery was still queued.
+// remove takes a delivery out of the queue, and reports whether it was still queued.
 func (q *queue) remove(d *delivery) (queued bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -29,7 +29,7 @@ type Sender struct {
 	clock        clock.WithTicker
 	log          logr.Logger
 	queue        *queue
-	subjects     workqueue.TypedDelayingInterface[string] // those with a queued event
+	subjects     workqueue.TypedDelayingInterface[string] // the subjects that have a queued event
 	breaker      *breaker
 	rejectionLog rate.Sometimes
 }
@@ -88,7 +88,7 @@ func (s *Sender) countLost() {
 	}
 }
 
-// waitForShortQueue keeps replayed events from delaying new ones.
+// waitForShortQueue blocks until the queue is short, which keeps replayed events from delaying new ones.
 func (s *Sender) waitForShortQueue(ctx context.Context) error {
 	for s.queue.size() >= shortQueue {
 		select {
@@ -135,7 +135,8 @@ func (s *Sender) deliver(ctx context.Context, subject string) {
 func (s *Sender) handleResult(d *delivery, a attempt) {
 	switch {
 	case a.result == retried && s.clock.Since(d.queued) < maxRetryAge:
-		if (d.retryAt.IsZero() || a.pause > 0) && s.breaker.trip(a.pause) { // A failed retry may be the event's fault.
+		// A failed retry may be caused by the event itself, so it trips the breaker only if a pause was requested.
+		if (d.retryAt.IsZero() || a.pause > 0) && s.breaker.trip(a.pause) {
 			s.log.Info("CloudEvents receiver is unavailable; queuing events", "answer", a.message)
 		}
 		eventsTotal.WithLabelValues(retried).Inc()

@@ -38,16 +38,16 @@ func (e *Effective) boundsConflict(r model.Resource) []Conflict {
 		", or raise the maximum", minField, maxField)
 }
 
-// oscillations detects thresholds at which one change would trigger the next.
+// oscillations detects combinations of thresholds and targets with which one resize would trigger the next.
 func (e *Effective) oscillations(r model.Resource) (all []Conflict) {
 	source, target := e.CPU, e.CPUTarget
 	aboveField, targetField := cpuAbove, cpuTarget
 	if r == model.Memory {
 		source, target, aboveField, targetField = e.Memory, e.MemoryTarget, memoryAbove, memoryTarget
 	}
-	source.Above = cmp.Or(source.Above, 100) // an unset threshold is never higher
+	source.Above = cmp.Or(source.Above, 100) // an unset CPU threshold is at most 100%
 	belowPercent := e.Below
-	if r == model.Memory { // a limit has a threshold even if none is set
+	if r == model.Memory { // a memory limit has a default scale-down threshold
 		belowPercent = estimator.ScaleDownRuleFor(&model.Observed{}, &e.Policy, r).Below
 	}
 	if grows := source.Enabled && e.Estimate; grows && target > source.Above {
@@ -57,7 +57,7 @@ func (e *Effective) oscillations(r model.Resource) (all []Conflict) {
 		all = e.conflict(fmt.Sprintf("%%s is below %%s, so every scale-up would trigger a scale-down; "+
 			"set the target to at least %d", belowPercent), targetField, below)
 	}
-	// A scale-down raises the utilization.
+	// A scale-down raises the utilization, which must stay below the scale-up threshold.
 	if left := 100 - e.DownStep; source.Enabled && e.Profile && belowPercent*100 > source.Above*left {
 		all = append(all, e.conflict(fmt.Sprintf("%%s with a step of %%s leaves %d%%%% utilization, above %%s, "+
 			"so a scale-down would trigger a scale-up; set belowPercent to at most %d",

@@ -26,7 +26,7 @@ type field struct {
 type (
 	cpuBound    int64
 	memoryBound int64
-	downWindow  model.Policy // a window that a user sets also replaces the shorter default for CPU
+	downWindow  model.Policy // scaleDown.window, which also replaces the shorter default window for CPU
 )
 
 // fieldsOf lists all settings of a component in the order of the API. A test checks that none is missing.
@@ -88,7 +88,7 @@ func fieldsOf(s *settings, p *model.Policy) []field {
 
 var (
 	noSettings = &settings{ComponentPolicy: &v1alpha1.ComponentPolicy{}}
-	allFields  = fieldsOf(noSettings, &model.Policy{}) // for their names
+	allFields  = fieldsOf(noSettings, &model.Policy{}) // only the names are used
 )
 
 // Names of the fields that can conflict with each other.

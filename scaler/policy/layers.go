@@ -73,7 +73,7 @@ func (l *Layers) settingsFor(component string) []settings {
 	return appendNamed(all, nil, spec.Components, l.entryName(spec.Components, component))
 }
 
-// entryName lets a dedicated etcd use the entry for etcd, in a list that has none for it.
+// entryName returns which entry of spec.components applies. A dedicated etcd without its own uses the one for etcd.
 func (l *Layers) entryName(named []v1alpha1.NamedComponentPolicy, component string) string {
 	resource, _ := v1alpha1.EtcdComponent(component)
 	withoutRole := func(w v1alpha1.WorkloadRef) bool { return w.Name == component && w.Containers == nil }
@@ -84,7 +84,7 @@ func (l *Layers) entryName(named []v1alpha1.NamedComponentPolicy, component stri
 	return "etcd"
 }
 
-// appendNamed appends the entries of spec.components that have a name.
+// appendNamed appends the entries of spec.components that belong to the given component.
 func appendNamed(all []settings, p *v1alpha1.ScalingPolicy, named []v1alpha1.NamedComponentPolicy, component string) []settings {
 	for i := range named {
 		if c := &named[i]; c.Name == component {
@@ -99,7 +99,7 @@ type Effective struct {
 	model.Policy
 	layers   *Layers
 	settings []settings
-	setBy    []*settings // by index in fieldsOf; nil for a default
+	setBy    []*settings // the layer that set each field, by index in fieldsOf; nil for a default
 }
 
 // Of returns the policy of a component. Callers must not modify it.
@@ -155,7 +155,7 @@ func (l *Layers) merge(all []settings) *Effective {
 	return e
 }
 
-// pause returns the pause that ends last, because no layer may shorten that of another.
+// pause returns the pause that ends last and the policy that sets it. No layer may shorten another layer's pause.
 func (l *Layers) pause() (longest *v1alpha1.Pause, by *v1alpha1.ScalingPolicy) {
 	longest = l.cs.Spec.Pause
 	for _, p := range slices.Backward(l.policies) {
@@ -186,5 +186,5 @@ func (l *Layers) Maintenance() (windows []v1alpha1.MaintenanceWindow, by *v1alph
 	return nil, nil
 }
 
-// Policies returns those that apply, lowest precedence first.
+// Policies returns the ScalingPolicies that apply, lowest precedence first.
 func (l *Layers) Policies() []*v1alpha1.ScalingPolicy { return l.policies }

@@ -13,11 +13,11 @@ import (
 type Finding struct {
 	Reaches   int // number of ClusterScalers that it applies to
 	Conflicts []string
-	Unknown   []string // components that it names and none of those ClusterScalers has
-	Known     []string // their components, sorted; set only together with Unknown
+	Unknown   []string // components that it names but that none of those ClusterScalers has
+	Known     []string // the components that they do have, sorted; set only together with Unknown
 }
 
-// Survey returns a finding for each policy, in order. components are those that every tenant has.
+// Survey checks ScalingPolicies against a fleet, and returns one Finding for each. Every tenant has the components.
 func Survey(
 	defaults model.Policy, policies []v1alpha1.ScalingPolicy, scalers []v1alpha1.ClusterScaler, components []string,
 ) []Finding {

@@ -10,8 +10,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// maxCompared is the number of highest-precedence policies of a rank with which each other one is compared. The winner
-// is among them, so every overridden value is reported, and the cost stays linear.
+// A tie is two ScalingPolicies of the same rank (specificity and priority) that set a field to different values. Each
+// policy is compared only with the maxCompared of its rank that have the highest precedence. The winner is among them,
+// so every overridden value is reported, and the cost stays linear.
 const maxCompared = 4
 
 // indexedValue is the value that the layer at an index gives to a field.
@@ -26,7 +27,7 @@ type indexedConflict struct {
 	Conflict
 }
 
-// compareEqualRanks calls compare for pairs of values of the same rank. They must be sorted by precedence.
+// compareEqualRanks calls compare for pairs of values of the same rank. The values must be sorted by precedence.
 func compareEqualRanks(values []indexedValue, sameRank func(i, j int) bool, compare func(weaker, stronger indexedValue)) {
 	for start, end := 0, 0; start < len(values); start = end {
 		for end < len(values) && sameRank(values[start].index, values[end].index) {
@@ -40,7 +41,7 @@ func compareEqualRanks(values []indexedValue, sameRank func(i, j int) bool, comp
 	}
 }
 
-func inPairOrder(found []indexedConflict) (all []Conflict) {
+func sortedConflicts(found []indexedConflict) (all []Conflict) {
 	slices.SortStableFunc(found, func(a, b indexedConflict) int {
 		return cmp.Or(cmp.Compare(a.weaker, b.weaker), cmp.Compare(a.stronger, b.stronger))
 	})
@@ -78,7 +79,7 @@ func (e *Effective) ties() []Conflict {
 			}
 		})
 	}
-	return inPairOrder(found)
+	return sortedConflicts(found)
 }
 
 func (l *Layers) hasEqualRanks() bool {
@@ -111,7 +112,7 @@ func (l *Layers) sectionTies() []Conflict {
 		func(a, b *v1alpha1.ScalingPolicySpec) bool { return slices.Equal(a.Maintenance, b.Maintenance) })
 	check("fleet", func(p *v1alpha1.ScalingPolicy) bool { return specificity(p) == 0 && p.Spec.Fleet != nil },
 		func(a, b *v1alpha1.ScalingPolicySpec) bool { return reflect.DeepEqual(a.Fleet, b.Fleet) })
-	return inPairOrder(found)
+	return sortedConflicts(found)
 }
 
 func tie(a, b *v1alpha1.ScalingPolicy, what string) Conflict {

@@ -45,7 +45,7 @@ func (e *Effective) ExplicitValues() (values []Value) {
 	return values
 }
 
-// overruled returns the values of field i that lost against the effective one.
+// overruled returns the values of field i that a higher layer overrides, ending with the default.
 func (e *Effective) overruled(i int) (all []Value) {
 	for _, s := range slices.Backward(e.settings) {
 		var p model.Policy

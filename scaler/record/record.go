@@ -48,7 +48,7 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 		r.Spec.Saving = Saving(o, p.From, p.To)
 	}
 	if estimator.AddedForSeats(p) {
-		if n, rec := o.Unserved(); rec {
+		if n, known := o.Unserved(); known {
 			r.Spec.Unserved = resource.NewMilliQuantity(n, resource.DecimalSI)
 		}
 	}
@@ -83,8 +83,8 @@ func truncateName(name string, length int) string {
 	return strings.TrimRight(name[:min(len(name), length)], "-.")
 }
 
-// recordName hashes what identifies a decision. Decisions that can recur with the same sizes include a time bucket. The
-// hashed text must not change between releases.
+// recordName returns a name with a hash of what identifies a decision. A decision that can recur with the same sizes
+// includes a time bucket. The hashed text must not change between releases.
 func recordName(scaler string, o *model.Observed, p *model.Plan) string {
 	timeBucket := time.Time{}
 	switch {
@@ -120,6 +120,7 @@ func hashedFields(s model.Size) any {
 // Kills converts the observed OOM kills to their API form.
 func Kills(o *model.Observed) []v1alpha1.OOMKill { return convert.KillsToAPI(o.Kills) }
 
+// evidence lists the measurements behind a decision: OOM kills, usage, recommendations and missing data.
 func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	for _, k := range o.Kills {
 		at := metav1.NewTime(k.At)

@@ -10,16 +10,16 @@ import (
 
 const day = 24 * time.Hour
 
-// Retention limits the records of one component.
+// Retention limits how many ScalingRecords of one component are kept, and for how long.
 type Retention struct {
 	Keep   int // maximum per category
 	Share  int // maximum for all categories together: the component's share of the fleet's limit
 	MaxAge time.Duration
 }
 
-// Limit returns how many records of one category and age are kept, if the component has records in that many
-// categories. The fleet's limit leaves at least two for a day: a blocked change and a dry run share a category, and
-// would otherwise keep evicting and recreating each other.
+// Limit returns how many records of one category and age are kept, given the number of categories in which the
+// component has records. Share never lowers it below two on the first day, because a blocked change and a dry run share
+// a category, and would otherwise keep evicting and recreating each other.
 func (k Retention) Limit(categories int, age time.Duration) int {
 	minimum := 1
 	if age <= day {
@@ -39,7 +39,7 @@ type bucket struct {
 func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time) (expired []*v1alpha1.ScalingRecord) {
 	counts, categories := map[bucket]int{}, countCategories(newestFirst)
 	replicas := map[string]replicaHistory{} // by component
-	newerIsPending := map[bucket]bool{}     // it may still fail, which moves it to another category
+	newerIsPending := map[bucket]bool{}     // a pending record may fail and change its category
 	for _, r := range newestFirst {
 		b, age := bucket{r.Spec.Component, CategoryOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
 		counts[b]++
@@ -51,7 +51,7 @@ func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time)
 		switch {
 		case isRecentRescue(r, age):
 			limit = k.Keep
-		case newerIsPending[b] || isOpen(r, age):
+		case newerIsPending[b] || isStillTracked(r, age):
 			limit = k.Limit(categories[b.component], 0)
 		}
 		newerIsPending[b] = r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
@@ -74,7 +74,7 @@ func countCategories(all []*v1alpha1.ScalingRecord) map[string]int {
 	return categories
 }
 
-// Lingers reports whether a record of that age may outlive newer ones of its category.
+// Lingers reports whether a record of the given age may be kept while newer ones of its category are pruned.
 func Lingers(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return neededByDecisions(r, age) || isRecentRescue(r, age)
 }
@@ -85,14 +85,14 @@ func neededByDecisions(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != Nothing && downOrRevert
 }
 
-// isRecentRescue selects the emergency scale-ups of the last day, which are exempt from the fleet's limit.
+// isRecentRescue reports whether a record is an emergency scale-up of the last day, which Retention.Share exempts.
 func isRecentRescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return age < day && CategoryOf(r) == Resize && model.IsRescue(r.Spec.Source)
 }
 
-// isOpen reports whether a record is retained like a new one: its late check is pending, it added a replica that may be
-// removed again, or its rollback still counts as a risk in the scale-down queue.
-func isOpen(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+// isStillTracked reports whether a record is retained as if it were new: its late check is pending, it added a replica
+// that may be removed again, or its rollback still counts as a risk in the scale-down queue.
+func isStillTracked(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	switch r.Status.Phase {
 	case v1alpha1.PhaseApplied, v1alpha1.PhaseEffective, v1alpha1.PhaseVerified, v1alpha1.PhaseDegraded:
 		return !hasOutcome(&r.Status, lateCheck) || addedReplicas(r) > 0
@@ -123,7 +123,7 @@ func (h *replicaHistory) visit(r *v1alpha1.ScalingRecord) (needed bool) {
 	return *h != before
 }
 
-// addedReplicas is negative for a revert that removed replicas.
+// addedReplicas returns how many replicas an applied change added. It is negative for a revert that removed some.
 func addedReplicas(r *v1alpha1.ScalingRecord) int32 {
 	if CategoryOf(r) != Resize {
 		return 0

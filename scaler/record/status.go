@@ -23,7 +23,7 @@ const (
 // NextStatus returns the record's status given the current state of its component, and when to call it again. Zero
 // means that only a change of that state matters.
 func NextStatus(r *v1alpha1.ScalingRecord, o *model.Observed, p *model.Policy) (v1alpha1.ScalingRecordStatus, time.Duration) {
-	t := tracker{spec: &r.Spec, status: *r.Status.DeepCopy(), o: o, p: p}
+	t := tracker{spec: &r.Spec, status: *r.Status.DeepCopy(), obs: o, policy: p}
 	t.from = convert.SizeFromAPI(r.Spec.From).ComparableTo(o.Size)
 	t.to = convert.SizeFromAPI(r.Spec.To).ComparableTo(o.Size)
 	switch t.status.Phase {
@@ -42,17 +42,17 @@ func NextStatus(r *v1alpha1.ScalingRecord, o *model.Observed, p *model.Policy) (
 	return t.status, t.recheck
 }
 
-// tracker advances the status of one record.
+// tracker computes the next status of one ScalingRecord from the current state of its component.
 type tracker struct {
 	spec     *v1alpha1.ScalingRecordSpec
 	status   v1alpha1.ScalingRecordStatus
 	from, to model.Size
-	o        *model.Observed
-	p        *model.Policy
+	obs      *model.Observed
+	policy   *model.Policy
 	recheck  time.Duration
 }
 
-// checkApplied handles a record whose writer stopped before it could set the status.
+// checkApplied sets the phase of a record that has none yet, because the scaler stopped before it wrote the status.
 func (t *tracker) checkApplied() {
 	switch {
 	case t.spec.DryRun:
@@ -64,7 +64,7 @@ func (t *tracker) checkApplied() {
 	case t.isApplied():
 		t.status.Phase, t.status.Message = v1alpha1.PhaseApplied, "the size was written; waiting for the pods to be resized"
 		t.checkEffective()
-	case t.o.Now.Sub(t.spec.DecidedAt.Time) > applyTimeout:
+	case t.obs.Now.Sub(t.spec.DecidedAt.Time) > applyTimeout:
 		t.status.Phase, t.status.Message = v1alpha1.PhaseFailed, "the decision was not applied within a minute"
 	default:
 		t.recheck = applyTimeout
@@ -73,13 +73,13 @@ func (t *tracker) checkApplied() {
 
 // repeated reports whether a later decision started from the same size, which shows that this one never changed it.
 func (t *tracker) repeated() bool {
-	later := t.o.LastChange()
+	later := t.obs.LastChange()
 	return t.spec.Decision != v1alpha1.DecisionRestart && later.At.Sub(t.spec.DecidedAt.Time) > time.Second && later.From == t.from
 }
 
 func (t *tracker) isApplied() bool {
 	if t.spec.Decision == v1alpha1.DecisionRestart {
-		return !t.o.Restarted.Before(t.spec.DecidedAt.Truncate(time.Second))
+		return !t.obs.Restarted.Before(t.spec.DecidedAt.Truncate(time.Second))
 	}
 	return t.isCurrent()
 }
@@ -87,12 +87,12 @@ func (t *tracker) isApplied() bool {
 // isCurrent reports whether the decided size still applies. Replica count and resources are judged separately.
 func (t *tracker) isCurrent() bool {
 	from, to := t.from, t.to
-	if from.Requests.CPU == to.Requests.CPU && t.changesMemoryLimit() { // A later change of CPU does not undo it.
-		from.Requests.CPU, to.Requests.CPU = t.o.Size.Requests.CPU, t.o.Size.Requests.CPU
+	if from.Requests.CPU == to.Requests.CPU && t.changesMemoryLimit() { // Ignore a later change of CPU.
+		from.Requests.CPU, to.Requests.CPU = t.obs.Size.Requests.CPU, t.obs.Size.Requests.CPU
 	}
 	changesReplicas := from.Replicas != to.Replicas
 	changesResources := !changesReplicas || from.Pod() != to.Pod()
-	return (!changesReplicas || to.Replicas == t.o.Size.Replicas) && (!changesResources || to.Pod() == t.o.Size.Pod())
+	return (!changesReplicas || to.Replicas == t.obs.Size.Replicas) && (!changesResources || to.Pod() == t.obs.Size.Pod())
 }
 
 // applyTimeout is how long a recorded decision may take to be applied.
@@ -104,15 +104,15 @@ func (t *tracker) checkEffective() {
 		t.status.Phase, t.status.Message = v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect"
 		return
 	}
-	if why := PendingReason(t.o); why != "" {
+	if why := PendingReason(t.obs); why != "" {
 		t.status.Message = why
 		return
 	}
-	if t.spec.Decision == v1alpha1.DecisionRestart && t.o.Restarting {
+	if t.spec.Decision == v1alpha1.DecisionRestart && t.obs.Restarting {
 		t.status.Message = "waiting for the rolling restart to finish"
 		return
 	}
-	now := metav1.NewMicroTime(t.o.Now)
+	now := metav1.NewMicroTime(t.obs.Now)
 	t.status.Phase, t.status.EffectiveAt, t.status.Message = v1alpha1.PhaseEffective, &now, "all pods are running with the new size"
 	if t.resizedSinceAdded() {
 		t.status.Message = "all pods are running, with the size from a later decision"
@@ -131,18 +131,19 @@ func (t *tracker) superseded() bool {
 
 // resizedSinceAdded reports whether the decision added a replica that still exists, but has been resized since.
 func (t *tracker) resizedSinceAdded() bool {
-	return t.spec.Decision == v1alpha1.DecisionUp && t.addsPod() && t.to.Replicas == t.o.Size.Replicas && !t.isCurrent()
+	return t.spec.Decision == v1alpha1.DecisionUp && t.addsPod() && t.to.Replicas == t.obs.Size.Replicas && !t.isCurrent()
 }
 
-// unlessRolledBack ends a scale-down that has been rolled back, and otherwise calls next.
+// unlessRolledBack sets the final phase Regretted if this scale-down has been rolled back, and otherwise calls next.
 func (t *tracker) unlessRolledBack(next func()) {
 	if !t.isRolledBack() {
 		next()
 		return
 	}
-	message := "rolled back at " + t.o.LastChange().At.UTC().Format(time.TimeOnly) + "; the rollback's ScalingRecord has the reason"
-	outcome := v1alpha1.Outcome{Check: rollbackCheck, At: metav1.NewTime(t.o.Now), Says: message}
-	for _, k := range t.o.Kills {
+	message := "rolled back at " + t.obs.LastChange().At.UTC().Format(time.TimeOnly) +
+		"; the rollback's ScalingRecord has the reason"
+	outcome := v1alpha1.Outcome{Check: rollbackCheck, At: metav1.NewTime(t.obs.Now), Says: message}
+	for _, k := range t.obs.Kills {
 		if !k.At.Before(t.spec.DecidedAt.Truncate(time.Second)) {
 			outcome.OOMKills++
 		}
@@ -153,17 +154,17 @@ func (t *tracker) unlessRolledBack(next func()) {
 
 // isRolledBack reports whether the last change undid this scale-down within its observation period.
 func (t *tracker) isRolledBack() bool {
-	lastChange := t.o.LastChange()
+	lastChange := t.obs.LastChange()
 	this := model.Decided{Decision: model.Decision(t.spec.Decision), From: t.from, To: t.to}
-	if !lastChange.Undoes(&this) || lastChange.To != t.o.Size || lastChange.At.Before(t.spec.DecidedAt.Time) {
+	if !lastChange.Undoes(&this) || lastChange.To != t.obs.Size || lastChange.At.Before(t.spec.DecidedAt.Time) {
 		return false
 	}
 	if t.status.EffectiveAt == nil {
 		return true
 	}
-	period := t.p.Watch
+	period := t.policy.Watch
 	if t.killsAtLimit() > 0 { // the load that needs the memory may come only the next day
-		period = max(period, t.p.LateCheck)
+		period = max(period, t.policy.LateCheck)
 	}
 	return !lastChange.At.After(t.status.EffectiveAt.Add(period))
 }
@@ -201,8 +202,8 @@ const replacementReason = " cannot be resized in place, because its first reques
 // AwaitsReplacement reports whether a result of PendingReason means that only a new pod can get the size.
 func AwaitsReplacement(reason string) bool { return strings.HasSuffix(reason, replacementReason) }
 
-// needsReplacement reports whether another operator's pod is BestEffort, judging by its scaled containers, and should
-// get requests.
+// needsReplacement reports whether a pod of another operator should get requests but has none in any scaled container.
+// Such a BestEffort pod cannot be resized in place, because that would change its QoS class.
 func needsReplacement(o *model.Observed, pod *model.Pod) bool {
 	var none model.Size
 	if !o.PodsOnly || !pod.Placed || pod.Size != none || o.Size.Pod() == none {

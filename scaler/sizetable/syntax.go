@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// components are those of a tenant. Other workloads have no cluster size, so a table cannot apply to them.
+// components are a tenant's components. Other workloads have no cluster size, so a table cannot apply to them.
 var components = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"}
 
 // dedicatedEtcds are the components that only some tenants have.
@@ -43,7 +43,8 @@ func checkSingleDocument(text []byte) error {
 	return nil
 }
 
-// invalidQuantities reports the place and the remedy of each invalid quantity, which the parser's error does not.
+// invalidQuantities returns an error with the path of each invalid quantity and a remedy. The parser's error has
+// neither.
 func invalidQuantities(text []byte) (err error) {
 	var loose struct {
 		Components map[string][]struct{ UpTo, Floor map[string]any }

@@ -193,7 +193,7 @@ func countLimit(name string, value *int64, actual func(*model.Scale) int64) limi
 // component.
 func (t *Table) Floor(component string, s *model.Scale) (model.Amounts, string) {
 	rows := t.Components[component]
-	if rows == nil && component == "etcd-pods" { // Pods are most of what the rows of etcd were measured with.
+	if rows == nil && component == "etcd-pods" { // The rows of etcd were measured mostly with Pod objects.
 		rows = t.Components["etcd"]
 	}
 	reason := ""
