@@ -38,19 +38,19 @@ type Alarm interface {
 
 // Component identifies the pods and the container to observe.
 type Component struct {
-	Name      string               // etcd, kube-apiserver, ..., or the workload's
+	Name      string               // etcd, kube-apiserver, ..., or the name of a plain workload
 	Tenant    types.NamespacedName // the TenantCluster that it belongs to; empty for a plain workload
 	Home      string               // namespace of its pods
 	Container string               // name of the container in those pods
 	Pods      []*corev1.Pod
-	Bears     model.Amounts // usage above this makes a pod Pressing
+	Bears     model.Amounts // usage above this threshold makes Alarm.Pressing list the pod
 	Follows   bool          // its CPU request tracks usage, so using all of it is normal
 
-	Selector         labels.Selector // of its pods, including those that have ended; nil selects none
-	NearLimitPercent int64           // of the memory limit, from which memory pressure counts; zero if that is disabled
+	Selector         labels.Selector // selects its pods, including terminated ones; nil selects none
+	NearLimitPercent int64           // percent of the memory limit from which pressure counts; zero disables that
 }
 
-// Started is when the running container was started, or else when its pod was created. Earlier samples are not about it.
+// Started returns when the running container started, or else when its pod was created. Older samples do not apply.
 func Started(pod *corev1.Pod, container string) time.Time {
 	if status := podresize.Status(pod, container); status != nil && status.State.Running != nil {
 		return status.State.Running.StartedAt.Time
@@ -58,7 +58,7 @@ func Started(pod *corev1.Pod, container string) time.Time {
 	return pod.CreationTimestamp.Time
 }
 
-// OOMKill describes the end of a container for lack of memory.
+// OOMKill converts a container's OOM kill to a model.Kill. Without a memory limit, it records the request instead.
 func OOMKill(pod *corev1.Pod, container string, k podresize.Kill) model.Kill {
 	kill := model.Kill{Pod: pod.Name, Container: k.Container, At: k.At, Limit: k.Limit}
 	if c := podresize.Container(pod, container); c != nil && k.Limit == 0 {

@@ -20,7 +20,7 @@ type Budget struct {
 
 	mu          sync.Mutex
 	availableAt time.Time
-	totalWeight float64 // of all targets
+	totalWeight float64 // sum of the weights of all targets; see target.weight
 }
 
 // NewBudget returns a budget with the given rate.

@@ -21,14 +21,14 @@ const maxLabels = 3
 // Labels are values of the labels of Family.By, in its order.
 type Labels [maxLabels]string
 
-// Family selects a metric, and says how to aggregate it.
+// Family selects a metric by name and defines how its series are aggregated.
 type Family struct {
 	Name string // for a histogram, including _bucket, _sum or _count
 	Kind Kind
 	By   []string                             // labels to sum by, at most three
 	Skip func(label func(string) string) bool // optional filter; its result is cached for each series
 
-	bit   uint64       // in Scrape.seen
+	bit   uint64       // the family's bit in Scrape.seen
 	cache *seriesCache // shared by all families of a Wanted
 }
 
@@ -62,7 +62,7 @@ func Histogram(name string, by ...string) []Family {
 // isBucket reports whether the family has histogram buckets, whose zeros are needed for percentiles.
 func (f *Family) isBucket() bool { return len(f.By) > 0 && f.By[len(f.By)-1] == "le" }
 
-// key identifies a sum.
+// key identifies one aggregated series: a family and the values of its Family.By labels.
 type key struct {
 	family string
 	labels Labels

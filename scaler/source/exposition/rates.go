@@ -26,7 +26,8 @@ func (r *Rates) Total(family string) float64 { return r.values.Total(family) }
 // Has reports whether the newer scrape had any sample of a family.
 func (r *Rates) Has(family string) bool { return r.values.Has(family) }
 
-// Latencies summarizes a Histogram by its label, or under "" if it has none. Labels without observations are omitted.
+// Latencies summarizes a Histogram for each value of its label. If labelled is false, the only key is "". Label values
+// without observations are omitted.
 func (r *Rates) Latencies(histogram string, labelled bool) map[string]model.Latency {
 	buckets, total, count := map[string][]bucket{}, map[string]float64{}, map[string]float64{}
 	for labels, rate := range r.Of(histogram + "_bucket") {

@@ -140,6 +140,7 @@ func seriesOf(line []byte) []byte {
 	return nameOf(line)
 }
 
+// add adds a sample to the sum of its series. It fails on an invalid value, or if there are too many sums.
 func (a *aggregator) add(f *Family, s *series, value float64) error {
 	k := s.key
 	if s.skipped || value == 0 && !f.isBucket() { // Most counters are zero, so omitting them saves memory.

@@ -15,9 +15,9 @@ import (
 
 const (
 	urgentSpeedup        = 20                    // urgent targets are scraped this many times as often
-	pairedAbove          = maxRateWindow * 4 / 5 // a longer interval may give no rates, so scrapes come in pairs
+	pairedAbove          = maxRateWindow * 4 / 5 // above this interval, scrapes come in pairs so that they yield rates
 	pairInterval         = 30 * time.Second
-	targetTTL            = 10 * time.Minute // since the last Want
+	targetTTL            = 10 * time.Minute // a target expires this long after the last Want
 	initialBytes         = 5 << 20          // assumed response size of a new target
 	maxConcurrent        = 16
 	maxConcurrentRetries = maxConcurrent / 2 // so that hanging targets cannot block the healthy ones
@@ -38,6 +38,7 @@ type Scheduler[T any] struct {
 	targets map[string]*target[T]
 }
 
+// target is the scheduling state of one scrape target.
 type target[T any] struct {
 	id                                   string
 	value                                T
@@ -154,8 +155,8 @@ func (s *Scheduler[T]) finish(t *target[T], size int64, err error) {
 	}
 	s.backoff.Forget(t.id)
 
-	// A scrape without a recent predecessor gives no rates, so a second one follows soon. Only a new routine target
-	// with a short interval waits for its regular one.
+	// Rates need two scrapes within maxRateWindow. If this scrape had no recent predecessor, a second one follows soon,
+	// except for a new routine target whose regular interval is short enough.
 	delay, gaveNoRates := s.interval(t), now.Sub(t.lastSuccess) > maxRateWindow
 	t.midPair = gaveNoRates && !t.midPair && (delay > pairedAbove || t.urgent || !t.lastSuccess.IsZero())
 	if t.midPair {

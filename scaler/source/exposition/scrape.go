@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Scrape holds the sums of the wanted families in one response. Labels are interned, because one is kept per target.
+// Scrape holds the sums of the wanted families in one response. One Scrape is kept per target, so labels are interned.
 type Scrape struct {
 	At     time.Time
 	wanted Wanted
@@ -20,6 +20,7 @@ type Scrape struct {
 	sums   []sum  // sorted; zeros are omitted, except in histogram buckets
 }
 
+// sum is the value of one aggregated series.
 type sum struct {
 	key   unique.Handle[key]
 	value float64

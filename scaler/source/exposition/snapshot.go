@@ -2,8 +2,8 @@ package exposition
 
 import "github.com/metapilot/metapilot/scaler/source/internal/feed"
 
-// FromSnapshot returns a Scrape that Prometheus made, under the limits of a direct scrape. Family.Skip
-// is not applied: the query must leave those series out.
+// FromSnapshot converts a snapshot read from Prometheus to a Scrape, under the same limits as a direct scrape.
+// Family.Skip is not applied, so the query must leave those series out.
 func (w Wanted) FromSnapshot(snapshot feed.Snapshot) (*Scrape, error) {
 	r := &aggregator{wanted: w, sums: map[key]float64{}}
 	for _, sample := range snapshot.Samples {

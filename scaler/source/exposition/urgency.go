@@ -31,8 +31,9 @@ func hadRecentIncident(o *model.Observed) bool {
 	return n > 0 && recent(o.Kills[n-1].At) || recent(o.Grown) || o.Last.Guard != "" && recent(o.Last.At)
 }
 
-// cpuIsHigh reports usage near the request (above it, if the request follows usage), or far above the week's peak. The
-// latter matters because clients can flood an API server that still has spare CPU.
+// cpuIsHigh reports whether the latest CPU usage is above two thirds of the request (above all of it, if the request
+// follows usage), or above both 1.5 times the weekly peak and a tenth of the request. The peak matters because clients
+// can flood an API server that still has spare CPU.
 func cpuIsHigh(usage []model.Sample, request, weekPeak int64, follows bool) bool {
 	n := len(usage)
 	if n == 0 || request == 0 {

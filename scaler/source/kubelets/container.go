@@ -8,16 +8,16 @@ import (
 
 // container holds the throttling and memory reclaim data of one container.
 type container struct {
-	last       cfsCounters
+	lastCFS    cfsCounters
 	throttling []model.Throttle
 	lastUsed   time.Time
-	memory     memory
+	memory     reclaimTracker
 
-	limited   bool      // it has a CPU limit
-	queriedAt time.Time // of the last sample if that came from Prometheus, or else zero
+	hasCPULimit bool
+	queriedAt   time.Time // time of the last sample from Prometheus; zero while the kubelet is scraped directly
 }
 
-// addScrape takes what one scrape has about the container. Either part may be missing.
+// addScrape records the container's CPU counters and memory sample from one scrape. Either may be missing.
 func (c *container) addScrape(counters cfsCounters, sample *memorySample, at time.Time) {
 	if counters.periods > 0 {
 		c.addCFSCounters(counters)
@@ -41,11 +41,11 @@ const (
 
 // addCFSCounters appends the throttling since the previous counters.
 func (c *container) addCFSCounters(counters cfsCounters) {
-	over := counters.at.Sub(c.last.at)
-	newPeriods, newThrottled := counters.periods-c.last.periods, counters.throttled-c.last.throttled
+	over := counters.at.Sub(c.lastCFS.at)
+	newPeriods, newThrottled := counters.periods-c.lastCFS.periods, counters.throttled-c.lastCFS.throttled
 	switch {
-	case c.last.at.IsZero() || over > maxRateWindow || newPeriods < 0 || newThrottled < 0 || newThrottled > newPeriods:
-		c.last = counters // There is no recent baseline, or the container restarted.
+	case c.lastCFS.at.IsZero() || over > maxRateWindow || newPeriods < 0 || newThrottled < 0 || newThrottled > newPeriods:
+		c.lastCFS = counters // There is no recent baseline, or the container restarted.
 		return
 	case newPeriods == 0 && over < minIdleWindow:
 		return
@@ -54,7 +54,7 @@ func (c *container) addCFSCounters(counters cfsCounters) {
 	if newPeriods > 0 {
 		sample.Percent = int64(newThrottled * 100 / newPeriods)
 	}
-	c.last = counters
+	c.lastCFS = counters
 	if len(c.throttling) == maxSamples {
 		c.throttling = append(c.throttling[:0:0], c.throttling[1:]...)
 	}

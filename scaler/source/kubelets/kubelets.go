@@ -88,24 +88,25 @@ func (s *Source) pruneLoop(ctx context.Context) {
 	}
 }
 
-// Look adds how much the containers were throttled, and their memory reclaim. A container without a CPU limit is not throttled.
+// Look adds the containers' CPU throttling, CPU wait and memory reclaim to o, and schedules their next scrape. A
+// container without a CPU limit is reported as not throttled.
 func (s *Source) Look(c source.Component, o *model.Observed) {
 	urgent := exposition.IsUrgent(&c, o)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, pod := range c.Pods {
 		observed := &o.Pods[i]
-		limited, alarmAt := observed.Actual.Limits.CPU > 0, observed.Actual.Limits.Memory*c.NearLimitPercent/100
+		limited, alarmBytes := observed.Actual.Limits.CPU > 0, observed.Actual.Limits.Memory*c.NearLimitPercent/100
 		if !limited {
 			observed.Throttled = 0
 		}
-		if !observed.Running || observed.Node == "" || !limited && alarmAt == 0 {
+		if !observed.Running || observed.Node == "" || !limited && alarmBytes == 0 {
 			continue
 		}
 		started := source.Started(pod, c.Container)
 		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, observed.Node, urgent, started, o.Now)
-		tracked.limited, tracked.memory.alarmAt = limited, alarmAt
-		observed.Reclaim = tracked.memory.since(started, o.Now)
+		tracked.hasCPULimit, tracked.memory.alarmBytes = limited, alarmBytes
+		observed.Reclaim = tracked.memory.ratesSince(started, o.Now)
 		if !observed.Reclaim.At.IsZero() {
 			observed.CPUWait = tracked.memory.cpuWait
 		}
@@ -116,7 +117,8 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	}
 }
 
-// track returns what is known of a container, and has it queried or its node scraped. The caller holds the lock.
+// track returns a container's state, and registers it with the Prometheus feed or, failing that, schedules a scrape of
+// its node. The caller holds the lock.
 func (s *Source) track(k key, node string, urgent bool, started, now time.Time) *container {
 	c := s.containers[k]
 	if c == nil {
@@ -155,7 +157,7 @@ func (s *Source) requestFor(ctx context.Context, name string) (request expositio
 	if err := s.nodes.Get(ctx, client.ObjectKey{Name: name}, &node); err != nil {
 		return request, exposition.Faultf(exposition.NotConfigured, "reading Node %s: %v", name, err)
 	}
-	address := addressOf(&node)
+	address := kubeletAddress(&node)
 	if address == "" {
 		return request, exposition.Faultf(exposition.NotConfigured, "Node %s has no InternalIP address", name)
 	}
@@ -170,17 +172,17 @@ func (s *Source) requestFor(ctx context.Context, name string) (request expositio
 // defaultPort applies if the Node reports no kubelet port.
 const defaultPort = 10250
 
-func addressOf(node *corev1.Node) string {
+func kubeletAddress(node *corev1.Node) string {
 	port := cmp.Or(node.Status.DaemonEndpoints.KubeletEndpoint.Port, defaultPort)
-	for _, scrape := range node.Status.Addresses {
-		if scrape.Type == corev1.NodeInternalIP {
-			return net.JoinHostPort(scrape.Address, strconv.Itoa(int(port)))
+	for _, address := range node.Status.Addresses {
+		if address.Type == corev1.NodeInternalIP {
+			return net.JoinHostPort(address.Address, strconv.Itoa(int(port)))
 		}
 	}
 	return ""
 }
 
-// Families of cAdvisor (github.com/google/cadvisor/lib/metrics).
+// CFS metrics of cAdvisor (github.com/google/cadvisor/lib/metrics).
 const (
 	periods   = "container_cpu_cfs_periods_total"
 	throttled = "container_cpu_cfs_throttled_periods_total"
@@ -234,14 +236,14 @@ func (s *Source) record(scrape *exposition.Scrape) {
 			continue
 		}
 		if !c.queriedAt.IsZero() {
-			c.rebase(scrape.At)
+			c.resetBaseline(scrape.At)
 		}
 		c.addScrape(n, samples[k], scrape.At)
-		if c.memory.pressing(scrape.At) {
+		if c.memory.thrashingNearLimit(scrape.At) {
 			s.wake()
 		}
 	}
 }
 
-// key is namespace, pod and container.
+// key identifies a container by namespace, pod name and container name.
 type key [3]string

@@ -188,8 +188,8 @@ func TestKubeletAccessProblemsAreReported(t *testing.T) {
 		token *Token
 		want  string
 	}{
-		"no node":    {nil, &Token{text: "t", issuedAt: noon}, "reading Node node-1: there is none"},
-		"no address": {&corev1.Node{}, &Token{text: "t", issuedAt: noon}, "Node node-1 has no InternalIP address"},
+		"no node":    {nil, &Token{bearer: "t", issuedAt: noon}, "reading Node node-1: there is none"},
+		"no address": {&corev1.Node{}, &Token{bearer: "t", issuedAt: noon}, "Node node-1 has no InternalIP address"},
 		"no token":   {at("10.0.0.1", 0), &Token{client: refusing{}, account: types.NamespacedName{Namespace: "a", Name: "b"}}, "requesting a token for ServiceAccount a/b: no"},
 	} {
 		s := &Source{nodes: fixed{node: tc.node}, token: tc.token, clock: clock.RealClock{}}
@@ -198,7 +198,7 @@ func TestKubeletAccessProblemsAreReported(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", name, err, tc.want)
 		}
 	}
-	s := &Source{nodes: fixed{node: at("10.0.0.1", 0)}, token: &Token{text: "t", issuedAt: time.Now()}, clock: clock.RealClock{}}
+	s := &Source{nodes: fixed{node: at("10.0.0.1", 0)}, token: &Token{bearer: "t", issuedAt: time.Now()}, clock: clock.RealClock{}}
 	if q, err := s.requestFor(t.Context(), "node-1"); err != nil || q.URL != "https://10.0.0.1:10250/metrics/cadvisor" || q.Bearer != "t" {
 		t.Errorf("got %+v, %v", q, err)
 	}
@@ -230,7 +230,7 @@ func TestUntrustedServerInPlaceOfAKubelet(t *testing.T) {
 	host, port, _ := net.SplitHostPort(server.Listener.Addr().String())
 	n, _ := strconv.Atoi(port)
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
-	s := &Source{nodes: fixed{node: at(host, int32(n))}, token: &Token{text: "t", issuedAt: time.Now()}, tlsConfig: trust, clock: clock.RealClock{}}
+	s := &Source{nodes: fixed{node: at(host, int32(n))}, token: &Token{bearer: "t", issuedAt: time.Now()}, tlsConfig: trust, clock: clock.RealClock{}}
 	if _, err := s.scrapeNode(t.Context(), "node-1"); exposition.ResultOf(err) != exposition.Untrusted {
 		t.Errorf("got %v", err)
 	}

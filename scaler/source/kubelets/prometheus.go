@@ -34,7 +34,7 @@ func (s *Source) WithPrometheus(polling promclient.Polling) source.Source {
 			{Name: throttled, KeepZeros: true},
 			{Name: limitHits}, {Name: stallTime}, {Name: cpuWaitTime},
 		},
-		Alarms: alarms, Window: 30 * time.Second, MaxAge: reclaimAge,
+		Alarms: alarms, Window: 30 * time.Second, MaxAge: maxReclaimAge,
 		Count: func(err error) { exposition.Count("prometheus", err) },
 		Keep:  func(t feed.Target, snapshots []feed.Snapshot) bool { return s.keepQueried(wanted, t, snapshots) },
 	}, polling, s.clock)
@@ -57,7 +57,8 @@ func (s queriedSource) Pressing() (pods, tenants []types.NamespacedName) {
 
 const majorFaults = `failure_type="pgmajfault",scope="container"`
 
-// alarms find the containers to read at once. The thresholds for memory are those of model.Reclaim.Thrashing.
+// alarms returns the PromQL expressions that find containers under CPU or memory pressure, which are read at once. The
+// memory thresholds are those of model.Reclaim.Thrashing.
 func alarms(selector func(name, matchers string) string) []string {
 	rate := func(name, matchers string) string { return fmt.Sprintf("irate(%s[90s])", selector(name, matchers)) }
 	return []string{
@@ -71,7 +72,7 @@ func alarms(selector func(name, matchers string) string) []string {
 
 func (k key) target() feed.Target { return feed.Target{Namespace: k[0], Pod: k[1], Container: k[2]} }
 
-// keepQueried adds the snapshots that are new, and reports whether they have all that is needed of the container.
+// keepQueried records the new snapshots from Prometheus. It returns false if they lack metrics that are needed.
 func (s *Source) keepQueried(wanted exposition.Wanted, t feed.Target, snapshots []feed.Snapshot) bool {
 	k := key{t.Namespace, t.Pod, t.Container}
 	s.mu.Lock()
@@ -83,16 +84,16 @@ func (s *Source) keepQueried(wanted exposition.Wanted, t feed.Target, snapshots 
 	var scrapes []*exposition.Scrape
 	for _, snapshot := range snapshots {
 		scrape, err := wanted.FromSnapshot(snapshot)
-		if err != nil || c.limited && (!scrape.Has(periods) || !scrape.Has(throttled)) {
+		if err != nil || c.hasCPULimit && (!scrape.Has(periods) || !scrape.Has(throttled)) {
 			return false
 		}
 		scrapes = append(scrapes, scrape)
 	}
 	if c.queriedAt.IsZero() && len(scrapes) < 2 {
-		return false // direct scrapes go on until Prometheus has a rate
+		return false // Direct scrapes continue until Prometheus has two samples for a rate.
 	}
 	if c.queriedAt.IsZero() {
-		c.rebase(scrapes[0].At)
+		c.resetBaseline(scrapes[0].At)
 	}
 	for _, scrape := range scrapes {
 		if scrape.At.After(c.queriedAt) {
@@ -103,10 +104,10 @@ func (s *Source) keepQueried(wanted exposition.Wanted, t feed.Target, snapshots 
 	return true
 }
 
-// rebase prepares a container for samples from the other path, which begin at the given time. Prometheus has cAdvisor's
-// sample times and a direct scrape has its own, so a rate between the two would be wrong.
-func (c *container) rebase(at time.Time) {
-	c.last, c.memory.last, c.queriedAt = cfsCounters{}, memorySample{}, time.Time{}
+// resetBaseline prepares a switch between Prometheus and direct scrapes at the given time. Prometheus uses cAdvisor's
+// timestamps and a direct scrape uses its own, so a rate between samples of both would be wrong.
+func (c *container) resetBaseline(at time.Time) {
+	c.lastCFS, c.memory.last, c.queriedAt = cfsCounters{}, memorySample{}, time.Time{}
 	if i := slices.IndexFunc(c.throttling, func(t model.Throttle) bool { return t.At.After(at) }); i >= 0 {
 		c.throttling = c.throttling[:i:i]
 	}

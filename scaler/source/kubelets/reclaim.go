@@ -10,8 +10,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// cAdvisor's families about memory. Stall time needs cgroup v2 and the kubelet's feature KubeletPSI; limit hits are
-// counted on cgroup v1 only.
+// Memory metrics of cAdvisor. Stall time needs cgroup v2 and the KubeletPSI feature gate; limit hits are counted on
+// cgroup v1 only.
 const (
 	startTime  = "container_start_time_seconds"
 	workingSet = "container_memory_working_set_bytes"
@@ -22,10 +22,10 @@ const (
 	cpuWaitTime = "container_pressure_cpu_waiting_seconds_total"
 )
 
-// reclaimAge is how long a rate describes the present.
-const reclaimAge = time.Minute
+// maxReclaimAge is how long measured reclaim rates count as current.
+const maxReclaimAge = time.Minute
 
-// memoryFamilies selects them for the containers that skip does not reject.
+// memoryFamilies returns the metrics above, for the containers that skip does not reject.
 func memoryFamilies(by []string, skip func(func(string) string) bool) []exposition.Family {
 	notMajor := func(label func(string) string) bool {
 		return label("failure_type") != "pgmajfault" || label("scope") != "container" || skip(label)
@@ -40,14 +40,14 @@ func memoryFamilies(by []string, skip func(func(string) string) bool) []expositi
 	}
 }
 
-// memorySample is what one scrape says about a container's memory.
+// memorySample holds a container's raw memory and CPU wait metrics from one scrape.
 type memorySample struct{ started, workingSet, majorFaults, limitHits, stalled, cpuWait float64 }
 
-// memorySamples reads them from a scrape.
+// memorySamples returns the sample of each container in a scrape.
 func memorySamples(scrape *exposition.Scrape) map[key]*memorySample {
 	all := map[key]*memorySample{}
 	for labels, started := range scrape.Of(startTime) {
-		// While a container restarts, cAdvisor can list both instances, and their values are added up.
+		// During a restart, cAdvisor can list both instances. Skip those: their summed start time is in the future.
 		if started < 1.5*float64(scrape.At.Unix()) {
 			all[key(labels)] = &memorySample{started: started}
 		}
@@ -68,17 +68,17 @@ func memorySamples(scrape *exposition.Scrape) map[key]*memorySample {
 	return all
 }
 
-// memory tracks the reclaim rates of one container.
-type memory struct {
-	last    memorySample
-	at      time.Time
-	reclaim model.Reclaim
-	cpuWait int64 // percent of the interval of reclaim
-	alarmAt int64 // working set in bytes from which thrashing needs a reconcile; zero for never
+// reclaimTracker computes the memory reclaim rates of one container from consecutive samples.
+type reclaimTracker struct {
+	last       memorySample
+	at         time.Time // time of the last sample
+	reclaim    model.Reclaim
+	cpuWait    int64 // percent of the time between the last two samples
+	alarmBytes int64 // working set from which thrashing triggers a reconcile; zero for never
 }
 
 // add takes a new sample. cAdvisor refreshes its values every 10 to 15 seconds, so a repeated sample is skipped.
-func (m *memory) add(next memorySample, at time.Time) {
+func (m *reclaimTracker) add(next memorySample, at time.Time) {
 	if next == m.last {
 		return
 	}
@@ -97,17 +97,17 @@ func (m *memory) add(next memorySample, at time.Time) {
 	m.last, m.at = next, at
 }
 
-// since returns the rates if they are fresh and were measured after the container's start.
-func (m *memory) since(started, now time.Time) model.Reclaim {
-	if now.Sub(m.reclaim.At) > reclaimAge || !m.reclaim.At.After(started) {
+// ratesSince returns the rates if they are current and were measured after the container started.
+func (m *reclaimTracker) ratesSince(started, now time.Time) model.Reclaim {
+	if now.Sub(m.reclaim.At) > maxReclaimAge || !m.reclaim.At.After(started) {
 		return model.Reclaim{}
 	}
 	return m.reclaim
 }
 
-func (m *memory) pressing(now time.Time) bool {
-	r := m.since(time.Time{}, now)
-	return m.alarmAt > 0 && r.WorkingSet >= m.alarmAt && r.Thrashing()
+func (m *reclaimTracker) thrashingNearLimit(now time.Time) bool {
+	r := m.ratesSince(time.Time{}, now)
+	return m.alarmBytes > 0 && r.WorkingSet >= m.alarmBytes && r.Thrashing()
 }
 
 // Pressing lists the pods that are thrashing near their memory limit.
@@ -116,7 +116,7 @@ func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 	defer s.mu.RUnlock()
 	now := s.clock.Now()
 	for k, c := range s.containers {
-		if c.memory.pressing(now) {
+		if c.memory.thrashingNearLimit(now) {
 			pods = append(pods, types.NamespacedName{Namespace: k[0], Name: k[1]})
 		}
 	}

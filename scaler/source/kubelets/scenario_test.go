@@ -35,7 +35,7 @@ func newStage(t *testing.T) *stage {
 	address := server.Listener.Addr().(*net.TCPAddr)
 	trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: x509.NewCertPool()}
 	trust.RootCAs.AddCert(server.Certificate())
-	token := &Token{text: "t", issuedAt: noon.Add(24 * time.Hour)} // good until after the end
+	token := &Token{bearer: "t", issuedAt: noon.Add(24 * time.Hour)} // good until after the end
 	st.Source = New(fixed{node: at(address.IP.String(), int32(address.Port))}, token, trust, st.clock, exposition.NewBudget(1<<30))
 	return st
 }

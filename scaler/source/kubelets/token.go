@@ -26,13 +26,13 @@ const (
 	renewAfter    = 7 * time.Minute
 )
 
-// Token is a token of a ServiceAccount that can only read node metrics, which limits what a rogue kubelet can do with it.
+// Token caches a token of a ServiceAccount that can only read node metrics, so that a rogue kubelet gains little.
 type Token struct {
 	client  client.Client
 	account types.NamespacedName
 
 	mu       sync.Mutex
-	text     string
+	bearer   string
 	issuedAt time.Time
 }
 
@@ -44,8 +44,8 @@ func TokenOf(c client.Client, account types.NamespacedName) *Token {
 func (t *Token) get(ctx context.Context, now time.Time) (string, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.text != "" && now.Sub(t.issuedAt) < renewAfter {
-		return t.text, nil
+	if t.bearer != "" && now.Sub(t.issuedAt) < renewAfter {
+		return t.bearer, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -56,8 +56,8 @@ func (t *Token) get(ctx context.Context, now time.Time) (string, error) {
 	if err := t.client.SubResource("token").Create(ctx, account, request); err != nil {
 		return "", fmt.Errorf("requesting a token for ServiceAccount %s: %w", t.account, err)
 	}
-	t.text, t.issuedAt = request.Status.Token, now
-	return t.text, nil
+	t.bearer, t.issuedAt = request.Status.Token, now
+	return t.bearer, nil
 }
 
 // Account parses a ServiceAccount reference of the form NAMESPACE/NAME.

@@ -20,7 +20,7 @@ func (Source) Start(ctx context.Context, _ func()) error {
 	return nil
 }
 
-// Look adds the kills that are not in o yet.
+// Look adds the OOM kills from the pods' container statuses that o does not list yet.
 func (Source) Look(c source.Component, o *model.Observed) {
 	known := map[string]bool{}
 	for _, k := range o.Kills {

@@ -13,18 +13,20 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// eviction is a pod that the kubelet evicted for memory. It is remembered because a StatefulSet deletes it at once.
+// eviction records a pod that the kubelet evicted because its node was short of memory. The Source keeps this record
+// because the StatefulSet controller deletes an evicted pod at once, often before the next reconcile.
 type eviction struct {
-	pod  *corev1.Pod
-	at   time.Time
-	used map[string]int64 // bytes, by container that exceeded its request
+	pod              *corev1.Pod
+	at               time.Time
+	usageByContainer map[string]int64 // memory usage in bytes of each container that exceeded its request
 }
 
-// exceeded matches the kubelet's sentence about one container (k8s.io/kubernetes/pkg/kubelet/eviction, containerMessageFmt).
-var exceeded = regexp.MustCompile(`Container (\S+) was using (\S+), request is \S+, has larger consumption of memory\.`)
+// usagePattern extracts a container's name and memory usage from the kubelet's eviction message. The format is
+// containerMessageFmt in k8s.io/kubernetes/pkg/kubelet/eviction.
+var usagePattern = regexp.MustCompile(`Container (\S+) was using (\S+), request is \S+, has larger consumption of memory\.`)
 
-// disruption is the condition that announces the end of the whole pod; nil if there is none.
-func disruption(pod *corev1.Pod) *corev1.PodCondition {
+// disruptionCondition returns the pod's DisruptionTarget condition if it is true, and nil otherwise.
+func disruptionCondition(pod *corev1.Pod) *corev1.PodCondition {
 	for i := range pod.Status.Conditions {
 		if c := &pod.Status.Conditions[i]; c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue {
 			return c
@@ -33,27 +35,31 @@ func disruption(pod *corev1.Pod) *corev1.PodCondition {
 	return nil
 }
 
-// evictionOf reads a memory eviction from the pod's DisruptionTarget condition.
-func evictionOf(pod *corev1.Pod) (eviction, bool) {
-	c := disruption(pod)
-	if c == nil || c.Reason != corev1.PodReasonTerminationByKubelet {
+// parseEviction reads a memory eviction from the pod's DisruptionTarget condition. It returns false unless the kubelet
+// evicted the pod and named a container that used more memory than it requested.
+func parseEviction(pod *corev1.Pod) (eviction, bool) {
+	condition := disruptionCondition(pod)
+	if condition == nil || condition.Reason != corev1.PodReasonTerminationByKubelet {
 		return eviction{}, false
 	}
-	e := eviction{pod: pod, at: c.LastTransitionTime.Time, used: map[string]int64{}}
-	for _, match := range exceeded.FindAllStringSubmatch(c.Message, -1) {
+	e := eviction{pod: pod, at: condition.LastTransitionTime.Time, usageByContainer: map[string]int64{}}
+	for _, match := range usagePattern.FindAllStringSubmatch(condition.Message, -1) {
 		if used, err := resource.ParseQuantity(match[2]); err == nil {
-			e.used[match[1]] = used.Value()
+			e.usageByContainer[match[1]] = used.Value()
 		}
 	}
-	return e, len(e.used) > 0
+	return e, len(e.usageByContainer) > 0
 }
 
-// killOf is the eviction as a kill of the component, if the pod is one of its own and its container exceeded its request.
-func (e *eviction) killOf(c *source.Component) (model.Kill, bool) {
-	used, container := e.used[c.Container], podresize.Container(e.pod, c.Container)
-	if used <= 0 || container == nil || c.Selector == nil || !c.Selector.Matches(labels.Set(e.pod.Labels)) {
+// asKill converts the eviction to a model.Kill, so that it is handled like an OOM kill. It returns false unless the pod
+// belongs to the component and the component's container exceeded its memory request.
+func (e *eviction) asKill(component *source.Component) (model.Kill, bool) {
+	used, container := e.usageByContainer[component.Container], podresize.Container(e.pod, component.Container)
+	ownsPod := component.Selector != nil && component.Selector.Matches(labels.Set(e.pod.Labels))
+	if !ownsPod || container == nil || used <= 0 {
 		return model.Kill{}, false
 	}
+	// Kills are deduplicated by container ID. An eviction ends the whole pod, so the pod's UID stands in for the ID.
 	return model.Kill{
 		Pod: e.pod.Name, Container: "evicted://" + string(e.pod.UID), At: e.at,
 		Limit: container.Resources.Limits.Memory().Value(), Cause: model.Evicted, Used: used,

@@ -1,8 +1,8 @@
-// Package pressure finds the memory failures that a container's status does not call an OOM kill (exits near the limit,
-// unexplained exits with code 137, evictions), and marks the OOM kills that the node caused and not the container's limit.
+// Package pressure detects memory failures that the container status does not report as OOMKilled: exits near the
+// memory limit, unexplained exits with code 137, and evictions. It also marks the OOM kills that their node caused.
 //
-// It runs after the sources oom and utilization, whose kills and samples it needs. Pressure on a running container is
-// judged by the estimator, from the samples of the sources utilization and kubelets.
+// It runs after the oom and utilization sources, whose kills and samples it needs. Memory pressure on a running
+// container is judged by the estimator, from the samples of the utilization and kubelets sources.
 package pressure
 
 import (
@@ -23,27 +23,27 @@ import (
 
 // Source remembers recent evictions, container stops and memory shortages of nodes.
 type Source struct {
-	// Stops supplies the events of ContainerStops. Without it, exit code 137 alone is no kill. Set it before Start.
+	// Stops supplies the events of ContainerStops; set it before Start. If nil, exit code 137 alone is not a kill.
 	Stops toolscache.ListerWatcher
 
 	informers  cache.Informers
 	systemOOMs toolscache.ListerWatcher
 	clock      clock.WithTicker
 
-	mu         sync.RWMutex
-	evictions  map[string]map[types.UID]eviction // by namespace and pod
-	nodes      map[string]*node
-	stops      map[containerKey]stops
-	stopsKnown bool // the events have been listed
+	mu          sync.RWMutex
+	evictions   map[string]map[types.UID]eviction // by namespace and pod
+	nodes       map[string]*nodeEvidence
+	stops       map[containerKey]stopRecord
+	stopsSynced bool // the informer for Stops has synced
 }
 
 var _ source.Source = (*Source)(nil)
 
-// New makes the source. The informers supply pods and nodes; systemOOMs supplies events, see SystemOOMs.
+// New returns the source. informers supplies pods and nodes, and systemOOMs supplies the events of SystemOOMs.
 func New(informers cache.Informers, systemOOMs toolscache.ListerWatcher, clock clock.WithTicker) *Source {
 	return &Source{
 		informers: informers, systemOOMs: systemOOMs, clock: clock,
-		evictions: map[string]map[types.UID]eviction{}, nodes: map[string]*node{}, stops: map[containerKey]stops{},
+		evictions: map[string]map[types.UID]eviction{}, nodes: map[string]*nodeEvidence{}, stops: map[containerKey]stopRecord{},
 	}
 }
 
@@ -60,33 +60,34 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		return
 	}
 	for _, e := range s.evictions[c.Home] {
-		if k, ok := e.killOf(&c); ok && indexOf(o.Kills, k.Container) < 0 {
+		if k, ok := e.asKill(&c); ok && indexOfKill(o.Kills, k.Container) < 0 {
 			o.Kills = append(o.Kills, k)
 		}
 	}
 }
 
-// classify judges one termination by the container's last sample before it; used is zero if there is none.
-func (s *Source) classify(c *source.Component, o *model.Observed, pod *corev1.Pod, end *corev1.ContainerStateTerminated, used int64) {
-	if indexOf(o.Kills, end.ContainerID) < 0 && end.Reason != oomKilled && !stopping(pod) {
-		limit := podresize.LimitAt(pod, c.Container, end)
-		k := source.OOMKill(pod, c.Container, podresize.Kill{Container: end.ContainerID, At: end.FinishedAt.Time, Limit: limit})
+// classify adds a termination to o.Kills if lack of memory is its likely cause, and then checks whether the node was to
+// blame. used is the container's last memory sample before the termination, or zero if there is none.
+func (s *Source) classify(c *source.Component, o *model.Observed, pod *corev1.Pod, terminated *corev1.ContainerStateTerminated, used int64) {
+	if indexOfKill(o.Kills, terminated.ContainerID) < 0 && terminated.Reason != oomKilled && !isShuttingDown(pod) {
+		limit := podresize.LimitAt(pod, c.Container, terminated)
+		k := source.OOMKill(pod, c.Container, podresize.Kill{Container: terminated.ContainerID, At: terminated.FinishedAt.Time, Limit: limit})
 		switch {
-		// Any exit code counts: after a failed liveness probe a container ends with 137 only if it outlasts its grace period.
+		// Any exit code counts: after a failed liveness probe, the code is 137 only if the grace period ran out.
 		case model.NearLimit(used, limit, c.NearLimitPercent):
 			k.Cause, k.Used = model.ExitAtLimit, used
-		case s.unexplainedKill(pod, c.Container, end, o.Now):
+		case s.unexplainedKill(pod, c.Container, terminated, o.Now):
 			k.Unlabeled = true
 		default:
 			return
 		}
 		o.Kills = append(o.Kills, k)
 	}
-	if i := indexOf(o.Kills, end.ContainerID); i >= 0 {
+	if i := indexOfKill(o.Kills, terminated.ContainerID); i >= 0 {
 		switch k := &o.Kills[i]; {
 		case k.Limit == 0:
 			k.Used = max(k.Used, used)
-		case k.Cause == "" && s.nodes[pod.Spec.NodeName].killed(k, used):
+		case k.Cause == "" && s.nodes[pod.Spec.NodeName].causedKill(k, used):
 			k.Cause, k.Used = model.NodeOOM, used
 		}
 	}
@@ -94,11 +95,11 @@ func (s *Source) classify(c *source.Component, o *model.Observed, pod *corev1.Po
 
 const oomKilled = "OOMKilled"
 
-func indexOf(kills []model.Kill, container string) int {
-	return slices.IndexFunc(kills, func(k model.Kill) bool { return k.Container == container })
+func indexOfKill(kills []model.Kill, containerID string) int {
+	return slices.IndexFunc(kills, func(k model.Kill) bool { return k.Container == containerID })
 }
 
-// terminations are those that the container's status still shows.
+// terminations returns the previous and the current termination in the container's status, where present.
 func terminations(pod *corev1.Pod, container string) (all []*corev1.ContainerStateTerminated) {
 	status := podresize.Status(pod, container)
 	if status == nil {
@@ -112,19 +113,19 @@ func terminations(pod *corev1.Pod, container string) (all []*corev1.ContainerSta
 	return all
 }
 
-// stopping reports whether the whole pod is being shut down, so that its containers are meant to exit.
-func stopping(pod *corev1.Pod) bool {
-	return pod.DeletionTimestamp != nil || disruption(pod) != nil
+// isShuttingDown reports whether the whole pod is being shut down, so that its containers are expected to exit.
+func isShuttingDown(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp != nil || disruptionCondition(pod) != nil
 }
 
-// sampleAge is how long before a termination a sample still describes it. metrics-server's resolution may be a minute.
-const sampleAge = 2 * time.Minute
+// maxSampleAge is the longest gap between a sample and a termination. metrics-server may sample only once a minute.
+const maxSampleAge = 2 * time.Minute
 
-// lastSample is the working set that the terminated container was last seen with; zero if it was not seen.
+// lastSample returns the container's last working set before the termination, or zero if there is no recent sample.
 func lastSample(pod *model.Pod, end *corev1.ContainerStateTerminated) int64 {
 	for _, sample := range slices.Backward(slices.Concat(pod.EarlierUsage, pod.Usage)) {
 		during := sample.At.After(end.StartedAt.Time) && !sample.At.After(end.FinishedAt.Time)
-		if during && end.FinishedAt.Sub(sample.At) <= sampleAge {
+		if during && end.FinishedAt.Sub(sample.At) <= maxSampleAge {
 			return sample.Memory
 		}
 	}

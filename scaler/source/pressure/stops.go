@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// reasonKilling is the kubelet's event for a container that it stops, such as after a failed probe. It precedes a
-	// SIGKILL by the grace period.
+	// reasonKilling is the reason of the event that the kubelet emits when it stops a container, for example after a
+	// failed probe. The event precedes the SIGKILL by the grace period.
 	reasonKilling = "Killing"
 	exitSIGKILL   = 137
-	// chronicStops is the count from which further stops are assumed: the kubelet rate-limits a pod's events after about
-	// five restarts.
-	chronicStops = 3
+	// After repeatedStops Killing events, later SIGKILLs are attributed to the kubelet even without an event, because
+	// the kubelet rate-limits a pod's events after about five restarts.
+	repeatedStops = 3
 )
 
 type containerKey struct {
@@ -28,11 +28,11 @@ type containerKey struct {
 	name string
 }
 
-// stops records that the kubelet has stopped a container.
-type stops struct {
-	last   time.Time
-	count  int32
-	exited time.Time // the container's last exit, which keeps the record from being pruned
+// stopRecord summarizes the kubelet's Killing events for one container.
+type stopRecord struct {
+	lastEvent time.Time
+	count     int32
+	lastExit  time.Time // a recent exit keeps the record from being pruned
 }
 
 func (s *Source) watchStops(ctx context.Context, h toolscache.ResourceEventHandler) {
@@ -43,20 +43,20 @@ func (s *Source) watchStops(ctx context.Context, h toolscache.ResourceEventHandl
 	synced := toolscache.WaitForCacheSync(ctx.Done(), informer.HasSynced)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stopsKnown = synced
+	s.stopsSynced = synced
 }
 
 func (s *Source) observeStop(e *corev1.Event) {
 	_, name, _ := strings.Cut(strings.TrimSuffix(e.InvolvedObject.FieldPath, "}"), "{") // spec.containers{etcd}
 	key := containerKey{e.InvolvedObject.UID, name}
 	known := s.stops[key]
-	known.last, known.count = timeutil.Later(known.last, e.LastTimestamp.Time), max(known.count, e.Count)
+	known.lastEvent, known.count = timeutil.Later(known.lastEvent, e.LastTimestamp.Time), max(known.count, e.Count)
 	s.stops[key] = known
 }
 
 func (s *Source) observeExit(key containerKey, end *corev1.ContainerStateTerminated) {
 	if known, found := s.stops[key]; found {
-		known.exited = end.FinishedAt.Time
+		known.lastExit = end.FinishedAt.Time
 		s.stops[key] = known
 	}
 }
@@ -64,9 +64,9 @@ func (s *Source) observeExit(key containerKey, end *corev1.ContainerStateTermina
 // unexplainedKill reports whether a container got a SIGKILL that its kubelet did not send. With the systemd cgroup driver
 // an OOM kill can look like that, because systemd may remove the cgroup before the runtime has read its counters.
 func (s *Source) unexplainedKill(pod *corev1.Pod, container string, end *corev1.ContainerStateTerminated, now time.Time) bool {
-	if !s.stopsKnown || end.ExitCode != exitSIGKILL || end.Reason != "Error" || now.Sub(end.FinishedAt.Time) > retention {
+	if !s.stopsSynced || end.ExitCode != exitSIGKILL || end.Reason != "Error" || now.Sub(end.FinishedAt.Time) > retention {
 		return false
 	}
 	known, stopped := s.stops[containerKey{pod.UID, container}]
-	return !stopped || known.last.Before(end.StartedAt.Time) && known.count < chronicStops
+	return !stopped || known.lastEvent.Before(end.StartedAt.Time) && known.count < repeatedStops
 }

@@ -27,7 +27,7 @@ func TestUnexplainedKill(t *testing.T) {
 		"a container that the node lost": {reason: "ContainerStatusUnknown"},
 	} {
 		s := New(nil, nil, nil)
-		s.stopsKnown = !tc.unlisted
+		s.stopsSynced = !tc.unlisted
 		if tc.stops > 0 {
 			s.observe(&corev1.Event{
 				Reason: reasonKilling, Count: tc.stops, LastTimestamp: metav1.NewTime(noon.Add(-tc.stopAge)),

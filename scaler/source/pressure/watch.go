@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// retention is how long evidence is kept. A kill that was classified by it stays so in the ClusterScaler's status.
+// retention is how long evidence is kept. A kill keeps its classification in the ClusterScaler's status afterwards.
 const retention = 30 * time.Minute
 
 // SystemOOMs lists and watches the events by which kubelets report the kernel's global OOM killer. Events about nodes
@@ -42,7 +42,7 @@ func events(config *rest.Config, namespace, kind, reason string) (toolscache.Lis
 	return toolscache.NewListWatchFromClient(c.RESTClient(), "events", namespace, selector), nil
 }
 
-// Start collects evidence until the context ends. The pod changes that it sees trigger a reconcile by themselves.
+// Start watches pods, nodes and events until ctx ends. It never calls wake, because pod changes trigger a reconcile.
 func (s *Source) Start(ctx context.Context, _ func()) error {
 	handler := toolscache.ResourceEventHandlerFuncs{AddFunc: s.observe, UpdateFunc: func(_, o any) { s.observe(o) }}
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Node{}} {
@@ -86,13 +86,13 @@ func (s *Source) observe(object any) {
 			s.observeStop(o)
 			return
 		}
-		n := s.node(o.InvolvedObject.Name)
+		n := s.ensureNode(o.InvolvedObject.Name)
 		n.systemOOMs = append(n.systemOOMs, o.LastTimestamp.Time)
 	}
 }
 
 func (s *Source) observePod(pod *corev1.Pod) {
-	if e, evicted := evictionOf(pod); evicted {
+	if e, evicted := parseEviction(pod); evicted {
 		if s.evictions[pod.Namespace] == nil {
 			s.evictions[pod.Namespace] = map[types.UID]eviction{}
 		}
@@ -110,7 +110,7 @@ func (s *Source) observeNode(o *corev1.Node) {
 		switch n := s.nodes[o.Name]; {
 		case c.Type != corev1.NodeMemoryPressure:
 		case c.Status == corev1.ConditionTrue:
-			n = s.node(o.Name)
+			n = s.ensureNode(o.Name)
 			n.pressureFrom, n.pressureTo = c.LastTransitionTime.Time, time.Time{}
 		case n != nil && n.pressureTo.IsZero():
 			n.pressureTo = c.LastTransitionTime.Time
@@ -118,14 +118,14 @@ func (s *Source) observeNode(o *corev1.Node) {
 	}
 }
 
-func (s *Source) node(name string) *node {
+func (s *Source) ensureNode(name string) *nodeEvidence {
 	if s.nodes[name] == nil {
-		s.nodes[name] = &node{}
+		s.nodes[name] = &nodeEvidence{}
 	}
 	return s.nodes[name]
 }
 
-// prune drops the evidence from before a time.
+// prune drops the evidence that is older than the given time.
 func (s *Source) prune(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,8 +133,10 @@ func (s *Source) prune(before time.Time) {
 		maps.DeleteFunc(byPod, func(_ types.UID, e eviction) bool { return e.at.Before(before) })
 		return len(byPod) == 0
 	})
-	maps.DeleteFunc(s.stops, func(_ containerKey, known stops) bool { return timeutil.Later(known.last, known.exited).Before(before) })
-	maps.DeleteFunc(s.nodes, func(_ string, n *node) bool {
+	maps.DeleteFunc(s.stops, func(_ containerKey, known stopRecord) bool {
+		return timeutil.Later(known.lastEvent, known.lastExit).Before(before)
+	})
+	maps.DeleteFunc(s.nodes, func(_ string, n *nodeEvidence) bool {
 		n.systemOOMs = slices.DeleteFunc(n.systemOOMs, before.After)
 		return len(n.systemOOMs) == 0 && !n.underPressure(before) && n.pressureFrom.Before(before)
 	})

@@ -88,7 +88,7 @@ func New(tenants Tenants, secrets client.Reader, clock clock.WithTicker, config 
 	return &Source{
 		tenants: tenants, secrets: secrets, clock: clock, config: config, onOutage: onOutage,
 		queue: duequeue.New[*tenant](clock), known: map[types.NamespacedName]*tenant{},
-		fleet:     model.Fleet{Asked: true, New: true, Tenants: 1, Unknown: 1}, // until they are counted
+		fleet:     model.Fleet{Asked: true, New: true, Tenants: 1, Unknown: 1}, // unknown until the first evaluateFleet
 		announced: model.Fleet{Outage: true},
 	}
 }

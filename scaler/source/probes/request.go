@@ -28,8 +28,8 @@ type probeRequest struct {
 
 const configMaps = "/api/v1/namespaces/" + v1alpha1.ProbesNamespace + "/configmaps"
 
-// allRequests check the API server, reads from etcd, admission, and that the watch cache is current. They share one
-// connection, so the watch, which never ends, comes last.
+// allRequests check the API server's readiness, reads from etcd, admission, and that the watch cache is current. They
+// share one connection, so the watch, which never ends, comes last.
 var allRequests = []probeRequest{
 	{"readyz", http.MethodGet, "/readyz", "", drainBody, false},
 	{"list", http.MethodGet, configMaps + "?limit=1", "", drainBody, true},
@@ -39,8 +39,8 @@ var allRequests = []probeRequest{
 		"&resourceVersionMatch=NotOlderThan", "", awaitInitialEvents, false},
 }
 
-// endpointRequests are enough for a tenant at rest, whose writes and watches the master-operator checks. That check
-// does not pass the public endpoint, and does not judge latency.
+// endpointRequests suffice for a tenant that has been healthy for a while, because the master-operator checks its
+// writes and watches. That check neither uses the public endpoint nor measures latency.
 var endpointRequests = allRequests[:2]
 
 // result is the outcome of a probe. The zero value is success.

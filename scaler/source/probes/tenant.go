@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/internal/duequeue"
 )
 
-// identity is what a probe needs of a TenantCluster. If any of it changes, earlier results no longer apply.
+// identity holds the fields of a TenantCluster that a probe needs. If one changes, earlier results are discarded.
 type identity struct {
 	key       types.NamespacedName
 	uid       types.UID
@@ -38,8 +38,8 @@ type tenant struct {
 	watchUntil    time.Time // end of the frequent probes after a scale-down
 	lastFull      time.Time // last probe with allRequests
 	probe         model.Probe
-	changed       bool // it started failing or recovered since its last Look
-	failedRequest string
+	changed       bool   // the tenant started failing or recovered since its last Look
+	failedRequest string // name of the request that failed in the last probe
 }
 
 // credentials are the cached PEM data of a tenant's probe Secret.
@@ -90,14 +90,14 @@ func (s *Source) setTenants(all map[types.NamespacedName]identity) {
 	}
 }
 
-// A tenant that has been healthy for restAfter gets allRequests only once per fullProbePeriod.
-const restAfter, fullProbePeriod = 2 * time.Minute, 5 * time.Minute
+// A tenant that has been healthy for stableAfter gets allRequests only once per fullProbePeriod.
+const stableAfter, fullProbePeriod = 2 * time.Minute, 5 * time.Minute
 
 // nextRequests returns the requests of a probe that starts now, and updates lastFull.
 func (t *tenant) nextRequests(now time.Time) []probeRequest {
 	p := &t.probe
-	atRest := p.Problem() == "" && !p.Slow && now.Sub(p.Since) >= restAfter && !t.watchUntil.After(now)
-	if atRest && now.Sub(t.lastFull) < fullProbePeriod {
+	stable := p.Problem() == "" && !p.Slow && now.Sub(p.Since) >= stableAfter && !t.watchUntil.After(now)
+	if stable && now.Sub(t.lastFull) < fullProbePeriod {
 		return endpointRequests
 	}
 	t.lastFull = now

@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-// apiServerOf converts an API server's metrics. If r is nil, it returns only the object counts.
+// apiServerOf converts an API server's metrics to the model. If r is nil, it returns only the object counts.
 func apiServerOf(scrape *exposition.Scrape, r *exposition.Rates) *model.APIServer {
 	s := &model.APIServer{Objects: objectsOf(scrape)}
 	if r == nil {
@@ -47,6 +47,7 @@ func objectsOf(scrape *exposition.Scrape) map[string]int64 {
 	return all
 }
 
+// levelsOf returns the seats, queue length and rejections of each API Priority and Fairness level, sorted by name.
 func levelsOf(r *exposition.Rates) []model.PriorityLevel {
 	all := map[string]*model.PriorityLevel{}
 	level := func(labels exposition.Labels) *model.PriorityLevel {
@@ -100,7 +101,8 @@ const (
 	maxSeats        = 10
 )
 
-// flowsOf returns the active flows, most work first. Work excludes the seats charged for notifying watchers.
+// flowsOf returns the load of each active FlowSchema, highest first. Work, in seats per second, excludes the seats that
+// are charged for notifying watchers.
 func flowsOf(r *exposition.Rates) []model.Flow {
 	all := map[exposition.Labels]*model.Flow{}
 	flow := func(labels exposition.Labels) *model.Flow {
@@ -116,10 +118,10 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 	for labels, rate := range r.Of(work) {
 		flow(labels).Work = rate
 	}
-	changed := maps.Collect(r.Of(watchedWrites))
+	writeRates := maps.Collect(r.Of(watchedWrites))
 	for labels, rate := range r.Of(watchers) {
 		f := flow(labels)
-		f.Work = max(f.Work-min(rate/watchersPerSeat, changed[labels]*(maxSeats-1)), min(f.Work, f.Requests))
+		f.Work = max(f.Work-min(rate/watchersPerSeat, writeRates[labels]*(maxSeats-1)), min(f.Work, f.Requests))
 	}
 	for labels, rate := range r.Of(rejectedRequests) {
 		flow(labels).Rejected += rate

@@ -22,6 +22,7 @@ const (
 	credentialsTTL       = 10 * time.Minute
 )
 
+// credentials loads and caches the TLS configuration for scraping each tenant's API server.
 type credentials struct {
 	reader     client.Reader
 	cache      *cache.LRUExpireCache

@@ -33,7 +33,7 @@ const (
 // Name is the source's label in metrics.
 const Name = "programs"
 
-// program is a component whose metrics are read.
+// program describes how to scrape one kind of component.
 type program struct {
 	wanted exposition.Wanted
 	port   int
@@ -61,7 +61,7 @@ type Source struct {
 
 	mu      sync.Mutex
 	scraped map[types.UID]*podMetrics
-	queried map[feed.Target]*podMetrics // from Prometheus, which knows pods by name
+	queried map[feed.Target]*podMetrics // read from Prometheus, which identifies pods by name
 }
 
 // target is a component's pod to scrape.
@@ -73,13 +73,13 @@ type target struct {
 
 // podMetrics holds the latest metrics of one pod.
 type podMetrics struct {
-	pod      string             // its name
-	fault    string             // error of the last scrape
-	at       time.Time          // time of the last successful scrape, if any
-	baseline *exposition.Scrape // that scrape, until it is too old for rates
-	rates    model.Reading      // from the last two scrapes
-	gauges   model.Reading      // from the last scrape alone
-	lastUsed time.Time
+	podName   string
+	lastError string             // empty if the last scrape succeeded
+	at        time.Time          // time of the last successful scrape, if any
+	baseline  *exposition.Scrape // the last successful scrape; nil once it is too old for rates
+	rates     model.Reading      // from the last two scrapes
+	gauges    model.Reading      // from the last scrape alone
+	lastUsed  time.Time
 }
 
 var _ source.Source = (*Source)(nil)
@@ -150,7 +150,7 @@ func (s *Source) nameOf(t target) feed.Target {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r := s.scraped[t.pod]; r != nil {
-		return feed.Target{Namespace: t.namespace, Pod: r.pod}
+		return feed.Target{Namespace: t.namespace, Pod: r.podName}
 	}
 	return feed.Target{}
 }
@@ -163,45 +163,45 @@ func (s *Source) record(t target, scrape *exposition.Scrape, err error) {
 		return // The pod was pruned.
 	}
 	if err != nil {
-		r.fault = err.Error()
+		r.lastError = err.Error()
 		return
 	}
 	r.add(t.component, s.programs[t.component].wanted, scrape)
 }
 
 // add updates the readings with a newer scrape.
-func (r *podMetrics) add(component string, wanted exposition.Wanted, scrape *exposition.Scrape) {
-	baseline, last := r.baseline, r.at
-	r.baseline, r.at, r.fault, r.rates = scrape, scrape.At, "", model.Reading{At: scrape.At}
-	r.gauges = toReading(component, scrape, nil)
+func (m *podMetrics) add(component string, wanted exposition.Wanted, scrape *exposition.Scrape) {
+	baseline, last := m.baseline, m.at
+	m.baseline, m.at, m.lastError, m.rates = scrape, scrape.At, "", model.Reading{At: scrape.At}
+	m.gauges = toReading(component, scrape, nil)
 	switch {
 	case last.IsZero():
-		r.rates.Unknown = "scraped only once so far; rates need two scrapes"
+		m.rates.Unknown = "scraped only once so far; rates need two scrapes"
 		return
 	case baseline == nil:
-		r.rates.Unknown = exposition.RateWindowError(scrape.At.Sub(last)).Error()
+		m.rates.Unknown = exposition.RateWindowError(scrape.At.Sub(last)).Error()
 		return
 	}
 	rates, err := wanted.Compare(baseline, scrape)
 	if err != nil {
-		r.rates.Unknown = err.Error()
+		m.rates.Unknown = err.Error()
 		return
 	}
-	r.rates = toReading(component, scrape, rates)
-	if r.rates.APIServer != nil {
-		r.rates.APIServer.Objects = r.gauges.APIServer.Objects // Share the map to save memory.
+	m.rates = toReading(component, scrape, rates)
+	if m.rates.APIServer != nil {
+		m.rates.APIServer.Objects = m.gauges.APIServer.Objects // Share the map to save memory.
 	}
 }
 
-func toReading(component string, a *exposition.Scrape, r *exposition.Rates) model.Reading {
-	reading := model.Reading{At: a.At}
+func toReading(component string, scrape *exposition.Scrape, r *exposition.Rates) model.Reading {
+	reading := model.Reading{At: scrape.At}
 	if r != nil {
 		reading.Over = r.Over
 	}
 	if _, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
-		reading.Etcd = etcdOf(a, r)
+		reading.Etcd = etcdOf(scrape, r)
 	} else {
-		reading.APIServer = apiServerOf(a, r)
+		reading.APIServer = apiServerOf(scrape, r)
 	}
 	return reading
 }
@@ -228,12 +228,12 @@ func (s *Source) observePod(t target, pod *corev1.Pod, c *source.Component, o *m
 	defer s.mu.Unlock()
 	r := s.scraped[t.pod]
 	if r == nil {
-		r = &podMetrics{pod: pod.Name}
+		r = &podMetrics{podName: pod.Name}
 		s.scraped[t.pod] = r
 	}
 	r.lastUsed = o.Now
 	name, startedAt := feed.Target{Namespace: t.namespace, Pod: pod.Name}, source.Started(pod, c.Container)
-	reading := best(r, s.queried[name], startedAt, o.Now).readingAt(o.Now)
+	reading := preferredMetrics(r, s.queried[name], startedAt, o.Now).readingAt(o.Now)
 	// Removing an extra API server requires continuous seat metrics.
 	urgent := exposition.IsUrgent(c, o) || o.Extra || isSaturated(reading.APIServer)
 	if !s.feedOf(t.component).Want(name, startedAt, urgent) {
@@ -248,23 +248,23 @@ func isSaturated(a *model.APIServer) bool {
 }
 
 // readingAt returns the rates if they are current, and otherwise the gauges that are still valid.
-func (r *podMetrics) readingAt(now time.Time) model.Reading {
-	if r.at.IsZero() {
-		return model.Reading{Unknown: cmp.Or(r.fault, "not scraped yet")}
+func (m *podMetrics) readingAt(now time.Time) model.Reading {
+	if m.at.IsZero() {
+		return model.Reading{Unknown: cmp.Or(m.lastError, "not scraped yet")}
 	}
-	if r.isCurrent(now) {
-		return r.rates
+	if m.isCurrent(now) {
+		return m.rates
 	}
-	age := now.Sub(r.at)
-	reading := model.Reading{At: r.at}
+	age := now.Sub(m.at)
+	reading := model.Reading{At: m.at}
 	if age <= maxGaugeAge {
-		reading = r.gauges
+		reading = m.gauges
 	}
-	reading.Unknown = cmp.Or(r.fault, r.rates.Unknown, "last scraped "+model.ShortDuration(age.Round(time.Second))+" ago")
+	reading.Unknown = cmp.Or(m.lastError, m.rates.Unknown, "last scraped "+model.ShortDuration(age.Round(time.Second))+" ago")
 	return reading
 }
 
 // isCurrent reports whether the reading has rates that may be acted on.
-func (r *podMetrics) isCurrent(now time.Time) bool {
-	return now.Sub(r.at) <= maxRateAge && r.rates.Unknown == ""
+func (m *podMetrics) isCurrent(now time.Time) bool {
+	return now.Sub(m.at) <= maxRateAge && m.rates.Unknown == ""
 }

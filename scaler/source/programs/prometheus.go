@@ -22,8 +22,8 @@ type queriedSource struct{ *Source }
 
 var _ source.Alarm = queriedSource{}
 
-// WithPrometheus returns the source to run in place of s. It reads the series that kvass/tenants has Prometheus
-// scrape, and falls back to direct scrapes for each pod whose series are missing or stale.
+// WithPrometheus returns the source to run in place of s. It reads the series that Prometheus scrapes with the
+// configuration from kvass/tenants, and falls back to direct scrapes for each pod whose series are missing or stale.
 func (s *Source) WithPrometheus(polling promclient.Polling) source.Source {
 	s.queried = map[feed.Target]*podMetrics{}
 	s.apiServerFeed = feed.New(s.apiServerSpec(), polling, s.clock)
@@ -85,7 +85,7 @@ func (s *Source) etcdSpec() feed.Spec {
 	return spec
 }
 
-// spec returns a query for the families that a direct scrape of the component reads.
+// spec returns a feed.Spec for the same families that a direct scrape of the component reads.
 func (s *Source) spec(component string, wanted exposition.Wanted, required ...string) feed.Spec {
 	spec := feed.Spec{
 		Name: component, Window: time.Minute, MaxAge: 90 * time.Second, CalmInterval: time.Minute,
@@ -101,7 +101,7 @@ func (s *Source) spec(component string, wanted exposition.Wanted, required ...st
 	return spec
 }
 
-// keepQueried stores the reading between two snapshots, and reports whether they gave one.
+// keepQueried stores the rates between two snapshots from Prometheus. It returns false if they yield no rates.
 func (s *Source) keepQueried(component string, t feed.Target, snapshots []feed.Snapshot) bool {
 	wanted := s.programs[component].wanted
 	var r podMetrics
@@ -115,16 +115,16 @@ func (s *Source) keepQueried(component string, t feed.Target, snapshots []feed.S
 	if r.rates.Unknown != "" {
 		return false
 	}
-	r.baseline, r.lastUsed = nil, s.clock.Now() // the next query brings its own pair
+	r.baseline, r.lastUsed = nil, s.clock.Now() // Each query returns both snapshots, so no baseline is needed.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.queried[t] = &r
 	return true
 }
 
-// best returns the reading to use: the one with current rates, or else the newer one. A queried reading from before
-// the container started belongs to an earlier container or pod of the same name.
-func best(scraped, queried *podMetrics, started, now time.Time) *podMetrics {
+// preferredMetrics picks the metrics that have current rates, or else the newer ones. Queried metrics from before the
+// container started are ignored: they belong to an earlier container or pod of the same name.
+func preferredMetrics(scraped, queried *podMetrics, started, now time.Time) *podMetrics {
 	if queried == nil || !queried.at.After(started) {
 		return scraped
 	}

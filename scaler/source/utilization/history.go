@@ -17,7 +17,7 @@ type history struct {
 	next uint8               // index of the next write
 	size uint8
 
-	alarmCPU    uint32
+	alarmCPU    uint32 // usage above either threshold is reported by Source.Pressing
 	alarmMemory int64
 }
 
@@ -58,7 +58,7 @@ func (h *history) aboveAlarm() bool {
 	return s.cpu > h.alarmCPU || s.memory() > h.alarmMemory
 }
 
-// last is the time of the newest sample; 0 if there is none.
+// last returns the time of the newest sample in Unix seconds, or 0 if there is none.
 func (h *history) last() uint32 {
 	if h.size == 0 {
 		return 0

@@ -9,7 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// nodeReader is an API that also reports what nodes use.
+// nodeReader is implemented by an API that also reports the usage of nodes.
 type nodeReader interface {
 	readNodes(ctx context.Context) (map[string]nodeUsage, error)
 }
@@ -48,7 +48,7 @@ func (s Stream) readNodes(ctx context.Context) (map[string]nodeUsage, error) {
 	return nodes, nil
 }
 
-// refreshNodes keeps the last samples if the request fails. They expire like those of pods.
+// refreshNodes reads the nodes' CPU usage. If the request fails, the last samples are kept until they expire.
 func (s *Source) refreshNodes(ctx context.Context) {
 	reader, ok := s.api.(nodeReader)
 	if !ok {

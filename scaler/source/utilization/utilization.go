@@ -34,7 +34,7 @@ type Source struct {
 	mu          sync.Mutex
 	histories   map[key]*history
 	nodes       map[string]nodeUsage
-	fault       string    // error of the last request
+	lastError   string    // empty if the last request succeeded
 	lastSuccess time.Time // time of the last complete response
 }
 
@@ -47,7 +47,7 @@ var (
 
 // New returns a source that polls all pods once per period.
 func New(api API, clock clock.WithTicker, period time.Duration) *Source {
-	return &Source{api: api, clock: clock, period: period, histories: map[key]*history{}, fault: "the metrics API has not " +
+	return &Source{api: api, clock: clock, period: period, histories: map[key]*history{}, lastError: "the metrics API has not " +
 		"been queried yet"}
 }
 
@@ -84,11 +84,11 @@ func (s *Source) refreshPods(ctx context.Context) {
 	defer s.mu.Unlock()
 	s.prune(s.clock.Now().Add(-time.Duration(maxSamples) * s.period)) // A failed request can add containers too.
 	if err != nil {
-		s.fault = fmt.Sprintf("the metrics API request failed: %v", err)
+		s.lastError = fmt.Sprintf("the metrics API request failed: %v", err)
 		ctrl.LoggerFrom(ctx).Info("Metrics API request failed", "error", err.Error())
 		return
 	}
-	s.fault, s.lastSuccess = "", s.clock.Now()
+	s.lastError, s.lastSuccess = "", s.clock.Now()
 }
 
 func (s *Source) recordBatch(batch []Reading) {
@@ -99,7 +99,8 @@ func (s *Source) recordBatch(batch []Reading) {
 	}
 }
 
-// record caps the timestamp at now. Otherwise a node whose clock was ahead would have its later samples ignored.
+// record stores a pod's samples. It caps the timestamp at the current time, because otherwise a node whose clock was
+// ahead would have its later samples ignored.
 func (s *Source) record(r *Reading) {
 	at := uint32(min(r.Timestamp.Unix(), s.clock.Now().Unix())) //nolint:gosec // until 2106
 	for i := range r.Containers {
@@ -144,8 +145,8 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		}
 	}
 	switch {
-	case s.fault != "" && o.Now.Sub(s.lastSuccess) > toleratedFailures*s.period:
-		o.Metrics = s.fault
+	case s.lastError != "" && o.Now.Sub(s.lastSuccess) > toleratedFailures*s.period:
+		o.Metrics = s.lastError
 	case !fresh:
 		o.Metrics = "the metrics API has no samples for these pods yet"
 	}

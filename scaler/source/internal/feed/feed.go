@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// expiry is the age at which the sources stop using a reading. A target whose turn takes longer is scraped directly.
+	// expiry is the age at which the sources stop using a reading. A target with older data is scraped directly.
 	expiry = 5 * time.Minute
 	// retention is how long a target is read after the last call of Want.
 	retention = 10 * time.Minute
 )
 
-// path is where the metrics of a target come from.
+// path is the route by which a target's metrics arrive: from Prometheus, by a direct scrape, or not decided yet.
 type path string
 
 const (
@@ -35,34 +35,34 @@ type Feed struct {
 	clock   clock.WithTicker
 
 	partial bool   // the last snapshot query had a partial response
-	lastErr string // of the last round
+	lastErr string // error of the last round, to log only changes
 
-	mu       sync.Mutex
-	targets  map[Target]*state
-	failing  bool // the last round had an error
-	pressing map[types.NamespacedName]struct{}
+	mu            sync.Mutex
+	targets       map[Target]*targetState
+	failing       bool                              // the last round had an error
+	underPressure map[types.NamespacedName]struct{} // pods for the next call of Pressing
 }
 
-// state is what the feed knows about a target.
-type state struct {
-	started   time.Time // of its container
+// targetState is what the feed knows about a target.
+type targetState struct {
+	started   time.Time // when the target's container started
 	wantedAt  time.Time
 	queriedAt time.Time // zero if never
-	scrapedAt time.Time // of the newest snapshot; zero if the last query had none
-	urgent    bool
-	alarmed   bool
+	scrapedAt time.Time // time of the newest snapshot; zero if the last query returned none
+	urgent    bool      // set by the caller of Want
+	alarmed   bool      // returned by the last alarm query
 }
 
 // New returns a Feed without targets.
 func New(spec Spec, polling promclient.Polling, clock clock.WithTicker) *Feed {
 	return &Feed{
 		spec: spec, polling: polling, clock: clock,
-		targets: map[Target]*state{}, pressing: map[types.NamespacedName]struct{}{},
+		targets: map[Target]*targetState{}, underPressure: map[types.NamespacedName]struct{}{},
 	}
 }
 
-// Want has a target read for the next minutes, in every round if it is urgent. Samples from before its container
-// started are ignored. It returns false if the caller must scrape the target directly, as it does for a nil Feed.
+// Want registers a target for the next ten minutes. An urgent target is read in every round. Samples from before
+// started are ignored. Want returns false if the caller must scrape the target directly, or if the Feed is nil.
 func (f *Feed) Want(t Target, started time.Time, urgent bool) bool {
 	if f == nil {
 		return false
@@ -71,7 +71,7 @@ func (f *Feed) Want(t Target, started time.Time, urgent bool) bool {
 	defer f.mu.Unlock()
 	s := f.targets[t]
 	if s == nil {
-		s = &state{}
+		s = &targetState{}
 		f.targets[t] = s
 	}
 	if s.scrapedAt.Before(started) {
@@ -92,7 +92,7 @@ func (f *Feed) Covers(t Target) bool {
 	return s != nil && f.pathOf(s, f.clock.Now()) == pathPrometheus
 }
 
-func (f *Feed) pathOf(s *state, now time.Time) path {
+func (f *Feed) pathOf(s *targetState, now time.Time) path {
 	switch {
 	case f.failing:
 		return pathDirect
@@ -108,7 +108,7 @@ func (f *Feed) pathOf(s *state, now time.Time) path {
 func (f *Feed) Pressing() (pods []types.NamespacedName) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	pods = slices.Collect(maps.Keys(f.pressing))
-	clear(f.pressing)
+	pods = slices.Collect(maps.Keys(f.underPressure))
+	clear(f.underPressure)
 	return pods
 }

@@ -37,8 +37,8 @@ func (s *Spec) alarmQuery(matchers string) string {
 	return strings.Join(terms, " or ")
 }
 
-// snapshotQuery returns the sums of all targets in the namespaces. A target with too many gets one more than
-// maxSeries, which shows that they are incomplete.
+// snapshotQuery returns the PromQL query for the summed series of all targets in the namespaces. It returns at most
+// maxSeries+1 series per target, so that a truncated target can be detected.
 func (s *Spec) snapshotQuery(matchers string, namespaces []string, urgent bool) string {
 	scope := oneOf("namespace", namespaces)
 	identity := s.targetLabels()
@@ -50,7 +50,8 @@ func (s *Spec) snapshotQuery(matchers string, namespaces []string, urgent bool) 
 		return fmt.Sprintf(`label_replace(sum by (%s) (%s), %q, %q, "", "")`,
 			strings.Join(slices.Concat(identity, by), ","), expr, familyLabel, family)
 	}
-	// If a target is scraped twice, all its sums are doubled. So is this one, which then lies in the future.
+	// If Prometheus scrapes a target twice, all sums are doubled. The doubled timestamp lies in the future, so the
+	// snapshot is discarded.
 	terms := []string{sum(timestampFamily, "timestamp("+selector(s.Timestamp, s.Matchers, matchers, scope)+")", nil)}
 	for _, f := range s.Families {
 		if f.UrgentOnly && !urgent {

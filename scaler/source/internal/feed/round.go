@@ -23,7 +23,7 @@ const (
 	urgentShare = 5
 )
 
-// Run makes a round in every period until the context ends. It calls wake when Pressing has new pods.
+// Run calls Round once per polling period until the context ends. It calls wake when Pressing has new pods.
 func (f *Feed) Run(ctx context.Context, wake func()) {
 	ticker := f.clock.NewTicker(f.polling.Period)
 	defer ticker.Stop()
@@ -51,7 +51,7 @@ func (f *Feed) logChange(ctx context.Context, err error) {
 	}
 }
 
-// Round makes the queries of one round. After an error, all targets are scraped directly until a round succeeds.
+// Round runs the alarm, urgent and routine queries. After an error, all targets are scraped directly until it succeeds.
 func (f *Feed) Round(ctx context.Context, wake func()) error {
 	began := f.clock.Now()
 	err := f.readAlarms(ctx)
@@ -71,7 +71,7 @@ func (f *Feed) finish(err error) {
 	defer f.mu.Unlock()
 	now := f.clock.Now()
 	f.failing = err != nil
-	maps.DeleteFunc(f.targets, func(_ Target, s *state) bool { return now.Sub(s.wantedAt) > retention })
+	maps.DeleteFunc(f.targets, func(_ Target, s *targetState) bool { return now.Sub(s.wantedAt) > retention })
 	counts := map[path]int{pathPending: 0, pathPrometheus: 0, pathDirect: 0}
 	for _, s := range f.targets {
 		counts[f.pathOf(s, now)]++
@@ -81,10 +81,10 @@ func (f *Feed) finish(err error) {
 	}
 }
 
-// query evaluates an expression now, and also the given time earlier unless that is zero.
-func (f *Feed) query(ctx context.Context, expr string, earlier time.Duration) ([]promclient.Series, error) {
+// query evaluates an expression at the current time and, unless lookback is zero, also that much earlier.
+func (f *Feed) query(ctx context.Context, expr string, lookback time.Duration) ([]promclient.Series, error) {
 	end := f.clock.Now().Add(-queryOffset)
-	result, err := f.polling.Client.QueryRange(ctx, expr, end.Add(-earlier), end, f.spec.Window)
+	result, err := f.polling.Client.QueryRange(ctx, expr, end.Add(-lookback), end, f.spec.Window)
 	f.spec.Count(err)
 	return result, err
 }
@@ -113,8 +113,8 @@ func (f *Feed) readAlarms(ctx context.Context) error {
 	return nil
 }
 
-// due returns the namespaces for the urgent or the other query of the round that began at the given time. Those that
-// have waited longest come first, and urgent ones that do not fit are left to the other query.
+// due returns the namespaces for the urgent or the routine query of the round that began at the given time. Those that
+// have waited longest come first. Urgent ones that do not fit into the batch are left to the routine query.
 func (f *Feed) due(began time.Time, urgentOnly bool) []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -135,12 +135,12 @@ func (f *Feed) due(began time.Time, urgentOnly bool) []string {
 	return namespaces[:min(len(namespaces), limit)]
 }
 
-// read queries the targets in the namespaces and passes their snapshots on.
+// read queries the targets in the namespaces and passes their snapshots to Spec.Keep.
 func (f *Feed) read(ctx context.Context, namespaces []string, urgent bool, wake func()) error {
 	if len(namespaces) == 0 {
 		return nil
 	}
-	targets := f.startsIn(namespaces)
+	targets := f.startTimesIn(namespaces)
 	result, err := f.query(ctx, f.spec.snapshotQuery(f.polling.Matchers, namespaces, urgent), f.spec.Window)
 	// A shard that fails during a query may have sent only some series of a target, so the first partial response is
 	// discarded. While it stays down, its targets are missing altogether, and the others are complete.
@@ -150,7 +150,7 @@ func (f *Feed) read(ctx context.Context, namespaces []string, urgent bool, wake 
 		err = nil
 	}
 	if err != nil {
-		result = nil // The turn is used up all the same, so that one failing batch cannot block the others.
+		result = nil // The targets still count as queried, so that one failing batch cannot block the others.
 	}
 	found, now, pressing := group(result), f.clock.Now(), false
 	for t, started := range targets {
@@ -166,8 +166,8 @@ func (f *Feed) read(ctx context.Context, namespaces []string, urgent bool, wake 
 	return err
 }
 
-// startsIn returns the targets in the namespaces, with the start times of their containers.
-func (f *Feed) startsIn(namespaces []string) map[Target]time.Time {
+// startTimesIn returns the targets in the namespaces, with the start times of their containers.
+func (f *Feed) startTimesIn(namespaces []string) map[Target]time.Time {
 	selected := sets.New(namespaces...)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -187,7 +187,7 @@ func (f *Feed) record(t Target, scrapedAt, now time.Time) bool {
 	s := f.targets[t]
 	pressing := s.alarmed && scrapedAt.After(s.scrapedAt)
 	if pressing {
-		f.pressing[types.NamespacedName{Namespace: t.Namespace, Name: t.Pod}] = struct{}{}
+		f.underPressure[types.NamespacedName{Namespace: t.Namespace, Name: t.Pod}] = struct{}{}
 	}
 	s.queriedAt, s.scrapedAt = now, scrapedAt
 	return pressing

@@ -14,7 +14,7 @@ const maxClockSkew = time.Second
 
 // snapshotKey is one step of a range query for one instance of a target.
 type snapshotKey struct {
-	id   string // of the container's cgroup
+	id   string // the container's cgroup
 	step int64
 }
 
@@ -25,7 +25,7 @@ func targetOf(labels map[string]string) Target {
 	return Target{labels["namespace"], labels["pod"], labels["container"]}
 }
 
-// group sorts the result of a snapshot query by target.
+// group splits the result of a snapshot query by target.
 func group(result []promclient.Series) map[Target]candidates {
 	all := map[Target]candidates{}
 	for _, series := range result {
@@ -69,7 +69,7 @@ func (s *Spec) usable(all candidates, started, now time.Time) []Snapshot {
 }
 
 func (s *Spec) isComplete(snapshot *Snapshot) bool {
-	if len(snapshot.Samples) >= maxSeries { // with the timestamp, that is one too many
+	if len(snapshot.Samples) >= maxSeries { // with the timestamp series, the query's limit was reached
 		return false
 	}
 	return !slices.ContainsFunc(s.Families, func(f Family) bool { return f.Required && !snapshot.Has(f.Name) })

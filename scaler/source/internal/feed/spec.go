@@ -21,15 +21,15 @@ type Family struct {
 	Name       string
 	By         []string // labels to keep; series that differ in others are summed
 	Matchers   string   // PromQL label matchers
-	Required   bool     // a target without it is scraped directly
+	Required   bool     // a target that lacks this family is scraped directly
 	KeepZeros  bool     // return sums of zero too, as is done for required families
-	UrgentOnly bool     // it has too many series to be read for every target
+	UrgentOnly bool     // read only by the urgent query, because the family has many series
 }
 
 // Spec describes one kind of target. Its strings are PromQL and must not come from users.
 type Spec struct {
-	Name       string // in metrics and logs
-	Matchers   string // select the series of this kind
+	Name       string // kind of target, for metrics and logs
+	Matchers   string // PromQL label matchers that select this kind of target
 	Containers bool   // targets are cAdvisor's containers, not pods
 	Families   []Family
 	// Timestamp names a metric with exactly one series per target, whose sample time is the time of the scrape.
@@ -37,8 +37,8 @@ type Spec struct {
 	// Alarms are expressions that return the series of targets under pressure. selector renders a metric's selector.
 	Alarms func(selector func(name, matchers string) string) []string
 
-	Window       time.Duration // between the two snapshots of a query
-	MaxAge       time.Duration // of the newer snapshot when it is read
+	Window       time.Duration // time between the two snapshots of a query
+	MaxAge       time.Duration // maximum age of the newer snapshot when it is read
 	CalmInterval time.Duration // shortest time between two reads of a target that is not urgent
 
 	// Keep receives one or two snapshots of a target, oldest first; they may have been passed before. It returns false
@@ -50,7 +50,7 @@ type Spec struct {
 
 // Snapshot is one scrape of a target by Prometheus.
 type Snapshot struct {
-	At      time.Time // of the scrape, not of the query
+	At      time.Time // time of the scrape, not of the query
 	Samples []Sample
 }
 
