@@ -1,5 +1,5 @@
-// Package access finds out whether RBAC lets the cluster-scaler resize plain workloads, so that a missing RoleBinding is
-// reported before a rescue needs it. The result only changes the status: a resize is attempted in any case.
+// Package access checks whether RBAC lets the cluster-scaler resize plain workloads, so that a missing RoleBinding is
+// reported before an emergency scale-up needs it. The result only affects the status: a resize is always attempted.
 package access
 
 import (
@@ -37,7 +37,7 @@ const (
 	workloadsRole = "cluster-scaler-workloads"
 )
 
-// binding is one of the chart's ClusterRoles in a namespace.
+// binding stands for the RoleBinding that grants one of the chart's ClusterRoles in a namespace.
 type binding struct{ namespace, role string }
 
 // attributes returns a request that the role allows.
@@ -49,8 +49,8 @@ func (b binding) attributes() *authorizationv1.ResourceAttributes {
 }
 
 type entry struct {
-	missing        bool
-	used, reviewed time.Time
+	missing                bool
+	lastUsed, lastReviewed time.Time
 }
 
 // Reviewer caches a SelfSubjectAccessReview for each binding that is needed. It is safe for concurrent use.
@@ -68,7 +68,8 @@ func NewReviewer(config *rest.Config, index target.Index) *Reviewer {
 	return &Reviewer{config: config, index: index, added: make(chan struct{}, 1), entries: map[binding]*entry{}}
 }
 
-// SetFault gives a target without another fault one if its binding is missing. It reads only from memory.
+// SetFault sets t.Fault if the RoleBinding that the target needs is missing, unless the target already has a fault. It
+// reads only from memory.
 func (r *Reviewer) SetFault(cs *v1alpha1.ClusterScaler, t *target.Target) {
 	b := binding{cs.Namespace, neededRole(t)}
 	if b.role == "" || t.Fault.Reason != "" {
@@ -83,7 +84,8 @@ func (r *Reviewer) SetFault(cs *v1alpha1.ClusterScaler, t *target.Target) {
 	}
 }
 
-// neededRole is empty for a tenant and for a dry run. Scale-downs also need mode.up.
+// neededRole returns the ClusterRole that resizing the target requires, or "" for a tenant or a dry run. Only mode.up
+// is checked, because scale-downs are not applied unless it is Auto either.
 func neededRole(t *target.Target) (role string) {
 	for i := range t.Components {
 		c := &t.Components[i]
@@ -98,8 +100,8 @@ func neededRole(t *target.Target) (role string) {
 	return role
 }
 
-// isMissing returns the cached result. Until the first review that is the reported one, so that a restart of the scaler
-// does not change any status.
+// isMissing returns the cached review result. Until the first review it returns reported, the value in the current
+// status, so that a restart of the scaler does not change any status.
 func (r *Reviewer) isMissing(b binding, reported bool, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -112,22 +114,22 @@ func (r *Reviewer) isMissing(b binding, reported bool, now time.Time) bool {
 		default:
 		}
 	}
-	e.used = now
-	e.missing = e.missing || reported && e.reviewed.IsZero()
+	e.lastUsed = now
+	e.missing = e.missing || reported && e.lastReviewed.IsZero()
 	return e.missing
 }
 
-// due returns the bindings that are new. A periodic round adds those that are missing, and the one other binding whose
-// review is oldest: that notices a revoked binding at a cost that does not grow with the fleet.
+// due returns the bindings to review: always the new ones, and in a periodic round also the missing ones and the
+// granted one with the oldest review. That detects a revoked binding at a cost that does not grow with the fleet.
 func (r *Reviewer) due(periodic bool, now time.Time) (due []binding) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var granted []binding
 	for b, e := range r.entries {
 		switch {
-		case now.Sub(e.used) > unusedExpiry:
+		case now.Sub(e.lastUsed) > unusedExpiry:
 			delete(r.entries, b)
-		case e.reviewed.IsZero(), periodic && e.missing:
+		case e.lastReviewed.IsZero(), periodic && e.missing:
 			due = append(due, b)
 		case periodic:
 			granted = append(granted, b)
@@ -137,7 +139,7 @@ func (r *Reviewer) due(periodic bool, now time.Time) (due []binding) {
 		return due
 	}
 	return append(due, slices.MinFunc(granted, func(a, b binding) int {
-		return r.entries[a].reviewed.Compare(r.entries[b].reviewed)
+		return r.entries[a].lastReviewed.Compare(r.entries[b].lastReviewed)
 	}))
 }
 
@@ -147,7 +149,7 @@ func (r *Reviewer) record(b binding, missing bool, now time.Time) (changed bool)
 	defer r.mu.Unlock()
 	e := r.entries[b]
 	changed = e.missing != missing
-	e.missing, e.reviewed = missing, now
+	e.missing, e.lastReviewed = missing, now
 	return changed
 }
 

@@ -21,9 +21,9 @@ type Namespace struct {
 
 // Component is a container that the scaler sizes.
 type Component struct {
-	Workload  string // components with the same name here share their pods; may be empty
+	Workload  string // components with the same workload share their pods; may be empty
 	Container string
-	Size      model.Size // decided, whether or not the pods have it
+	Size      model.Size // the decided size, whether or not the pods have it yet
 	Replicas  int
 	Pods      []*corev1.Pod
 	Template  *corev1.PodSpec // of a plain workload; nil for a component of a tenant
@@ -65,7 +65,7 @@ func (c *Component) spec() *corev1.PodSpec {
 		spec = newest.Spec
 	}
 	if c.Template != nil {
-		spec.Resources = c.Template.Resources // pods have defaults here that follow their containers
+		spec.Resources = c.Template.Resources // a pod's own values include defaults derived from its containers
 	}
 	return &spec
 }

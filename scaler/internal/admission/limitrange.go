@@ -10,8 +10,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// defaults returns what LimitRanges give a container that leaves an amount out. If several do, the order in which
-// they are applied is undefined, so the largest counts.
+// defaults returns the requests and limits that LimitRanges give a container without its own. The order in which
+// several LimitRanges apply is undefined, so the largest value counts.
 func (n *Namespace) defaults() (size model.Size) {
 	for i := range n.LimitRanges {
 		for _, item := range n.LimitRanges[i].Spec.Limits {
@@ -24,6 +24,7 @@ func (n *Namespace) defaults() (size model.Size) {
 	return size
 }
 
+// limitRanges returns the constraints that the namespace's LimitRanges put on the component's container.
 func (n *Namespace) limitRanges(c *Component, spec *corev1.PodSpec) (all []model.Constraint) {
 	for i := range n.LimitRanges {
 		lr := &n.LimitRanges[i]

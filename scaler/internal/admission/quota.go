@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// dimension is an entry of a quota's spec.hard that sizes or replicas count against.
+// dimension is a key of a ResourceQuota's spec.hard that container sizes or replicas count against.
 type dimension struct {
 	name     corev1.ResourceName
 	kind     model.ConstraintKind
@@ -33,7 +33,7 @@ var dimensions = [...]dimension{
 }
 
 // quota returns the constraints of one quota on components[i]. Usage is summed from the pods and not taken from
-// status.used: the two come through different watches, and their difference would be wrong after every pod change.
+// status.used, because the two arrive through different watches and would disagree after every pod change.
 func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i int) (all []model.Constraint) {
 	c := &components[i]
 	spec := c.spec()
@@ -65,7 +65,7 @@ func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i
 	return all
 }
 
-// hard returns the quota's amount. Admission enforces status.hard, which follows the spec after a moment.
+// hard returns the lower of spec.hard and status.hard. Admission enforces the status, which lags behind the spec.
 func (d dimension) hard(quota *corev1.ResourceQuota) (int64, bool) {
 	hard, set := quota.Spec.Hard[d.name]
 	if enforced, known := quota.Status.Hard[d.name]; known && (!set || enforced.Cmp(hard) < 0) {
@@ -106,7 +106,7 @@ func (d dimension) usage(pod *corev1.Pod) int64 {
 	return d.value(resourcehelper.PodRequests(pod, options)[corev1.ResourceName(d.resource)])
 }
 
-// growth is what a component's decided size adds to its container in all replicas.
+// growth returns the quota that a component's decided size needs beyond its current one, over all replicas.
 func (d dimension) growth(c *Component) int64 {
 	have := podresize.Container(&corev1.Pod{Spec: *c.spec()}, c.Container).Resources
 	var each int64
@@ -118,8 +118,8 @@ func (d dimension) growth(c *Component) int64 {
 	return max(each, 0) * cmp.Or(c.Size.Replicas, int64(c.Replicas))
 }
 
-// reserve adds what another component will use beyond its present pods: its decided size in all replicas, and, in a
-// tenant, its surge pod.
+// reserve adds to rule the quota that another component will need beyond its current pods: its decided size in all
+// replicas and, for a tenant's component, its surge pod.
 func (n *Namespace) reserve(rule *model.Constraint, d dimension, other *Component) {
 	others, _ := otherContainers(other.spec(), other.Container)
 	each, defaults := int64(1), n.defaults()
@@ -128,11 +128,11 @@ func (n *Namespace) reserve(rule *model.Constraint, d dimension, other *Componen
 	} else if d.kind == model.MaxRequest {
 		each = cmp.Or(other.Size.Requests.Of(r), defaults.Requests.Of(r)) + others.Requests.Of(r)
 	}
-	coming := each * cmp.Or(other.Size.Replicas, int64(other.Replicas))
+	pending := each * cmp.Or(other.Size.Replicas, int64(other.Replicas))
 	for _, pod := range other.Pods {
-		coming -= d.usage(pod)
+		pending -= d.usage(pod)
 	}
-	rule.Used += max(coming, 0)
+	rule.Used += max(pending, 0)
 	if other.Surge && other.Template == nil {
 		rule.Reserve = max(rule.Reserve, each)
 	}

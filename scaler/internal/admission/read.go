@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 )
 
-// Read returns what the cache has of a namespace.
+// Read loads a namespace's ResourceQuotas and LimitRanges from the cache, and its pods if there is a quota.
 func Read(ctx context.Context, cache client.Reader, namespace string) (*Namespace, error) {
 	var quotas corev1.ResourceQuotaList
 	var ranges corev1.LimitRangeList
@@ -27,7 +27,7 @@ func Read(ctx context.Context, cache client.Reader, namespace string) (*Namespac
 	return &Namespace{Quotas: quotas.Items, LimitRanges: ranges.Items, Pods: pods.Items}, nil
 }
 
-// Changed passes the events that can change a constraint. A quota's status.used changes with every pod.
+// Changed passes the events that can change a constraint. It ignores status.used, which changes with every pod.
 var Changed = predicate.Funcs{
 	CreateFunc: func(e event.CreateEvent) bool { return !e.IsInInitialList },
 	UpdateFunc: func(e event.UpdateEvent) bool {

@@ -11,30 +11,30 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Refusals remembers refused dry runs by component until they may be retried. Losing them in a restart costs one more
-// dry run. The zero value is ready for concurrent use.
+// Refusals remembers, by component, the sizes that admission rejected in a dry run, until they may be retried. Losing
+// them in a restart costs one more dry run. The zero value is ready for concurrent use.
 type Refusals struct {
-	mu sync.Mutex
-	by map[types.UID][]model.Refusal
+	mu          sync.Mutex
+	byComponent map[types.UID][]model.Refusal
 }
 
 // Add remembers a refusal, and forgets those that have expired.
 func (r *Refusals) Add(component types.UID, refusal model.Refusal, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.by == nil {
-		r.by = map[types.UID][]model.Refusal{}
+	if r.byComponent == nil {
+		r.byComponent = map[types.UID][]model.Refusal{}
 	}
-	for uid, all := range r.by {
-		r.by[uid] = slices.DeleteFunc(all, func(old model.Refusal) bool { return !now.Before(old.Until) })
+	for uid, all := range r.byComponent {
+		r.byComponent[uid] = slices.DeleteFunc(all, func(old model.Refusal) bool { return !now.Before(old.Until) })
 	}
-	maps.DeleteFunc(r.by, func(_ types.UID, all []model.Refusal) bool { return len(all) == 0 })
-	r.by[component] = append(r.by[component], refusal)
+	maps.DeleteFunc(r.byComponent, func(_ types.UID, all []model.Refusal) bool { return len(all) == 0 })
+	r.byComponent[component] = append(r.byComponent[component], refusal)
 }
 
 // Of returns a copy of a component's refusals, oldest first.
 func (r *Refusals) Of(component types.UID) []model.Refusal {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.by[component])
+	return slices.Clone(r.byComponent[component])
 }

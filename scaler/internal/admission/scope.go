@@ -27,9 +27,9 @@ func matches(r corev1.ScopedResourceSelectorRequirement, spec *corev1.PodSpec) b
 	case corev1.ResourceQuotaScopeNotTerminating:
 		return spec.ActiveDeadlineSeconds == nil
 	case corev1.ResourceQuotaScopeBestEffort:
-		return false // a sized pod is not in it, and such a quota bounds no CPU or memory
+		return false // A pod with requests is not BestEffort, and such a quota limits no CPU or memory.
 	case corev1.ResourceQuotaScopeNotBestEffort:
-		return true // the other pods use no CPU or memory
+		return true // BestEffort pods request no CPU or memory, so counting them changes nothing.
 	case corev1.ResourceQuotaScopePriorityClass:
 		return podresize.MatchesClass(spec.PriorityClassName, r)
 	case corev1.ResourceQuotaScopeCrossNamespacePodAffinity:

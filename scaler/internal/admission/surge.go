@@ -5,8 +5,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// NeedsSurge reports whether a Deployment's rollout cannot proceed without an additional pod. One that may take a pod
-// away first gets through a full quota.
+// NeedsSurge reports whether a Deployment's rollout cannot proceed without an additional pod. A rollout that may delete
+// a pod first can proceed even if the quota is used up.
 func NeedsSurge(d *appsv1.Deployment, replicas int) bool {
 	rolling := d.Spec.Strategy.RollingUpdate
 	if d.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType || rolling == nil {

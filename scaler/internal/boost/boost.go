@@ -23,24 +23,24 @@ func Possible(o *model.Observed) bool {
 	return o.Size.Requests.CPU > 0 && o.Size.Limits.CPU == 0 && (!o.Replaced || o.Resizable)
 }
 
-// Packable reports whether a component's CPU request may leave its peaks to a packed node. Usage above the request is
-// then normal. A CPU limit or a threshold of the user's would turn it into harm or a boost.
+// Packable reports whether a component's CPU request may be lower than its peaks on a packed node, where usage above
+// the request is normal. A CPU limit would throttle those peaks, and a user's threshold would trigger a boost.
 func Packable(o *model.Observed, p *model.Policy) bool {
 	return p.Profile && !o.Replaced && o.Size.Limits.CPU == 0 && p.CPU.Above == 0 &&
 		o.Profile.CPU.Mean > 0 && o.Profile.HistoryProblem(model.CPU, o.Now, p.History) == ""
 }
 
 const (
-	// busyNodePercent of a node's allocatable CPU leaves too little for a burst of one of its pods.
+	// A node that uses busyNodePercent of its allocatable CPU has too little left for a burst of one of its pods.
 	busyNodePercent = 80
 	// waitPercent is the share of time that a container's tasks may wait for a CPU before it counts as starved.
 	waitPercent = 10
-	// Usage in percent of the request that calls for a boost: a starved container may not even get its whole request.
+	// Usage thresholds for a boost, in percent of the request. A starved container may not even get its whole request.
 	starvedPercent, contendedPercent = 80, 100
 )
 
-// Trigger returns when a pod's usage calls for a boost, and the evidence of contention. It is disabled for a pod that
-// gets all the CPU that it wants.
+// Trigger returns the usage threshold above which a pod needs a boost, and a description of the CPU contention. The
+// threshold is disabled if the pod's node shows no contention.
 func Trigger(o *model.Observed, p *model.Policy, pod *model.Pod) (trigger model.Utilization, evidence string) {
 	trigger = UsageTrigger(o, p)
 	if p.CPU.Above > 0 || o.Size.Limits.CPU > 0 {
@@ -50,20 +50,20 @@ func Trigger(o *model.Observed, p *model.Policy, pod *model.Pod) (trigger model.
 		trigger.Above = starvedPercent
 		return trigger, evidence
 	}
-	if o.Packed && Packable(o, p) { // the node is meant to be busy at its peak
-		evidence = saturated(pod)
+	if o.Packed && Packable(o, p) { // a packed node is expected to be busy at its peak
+		evidence = describeSaturatedNode(pod)
 		trigger.Enabled = trigger.Enabled && evidence != ""
 		return trigger, evidence
 	}
 	if pod.NodeCPU.Used == 0 || pod.NodeCPU.Allocatable == 0 {
 		return trigger, "its node's CPU usage is unknown"
 	}
-	evidence = busyNode(pod)
+	evidence = describeBusyNode(pod)
 	trigger.Enabled = trigger.Enabled && evidence != ""
 	return trigger, evidence
 }
 
-// UsageTrigger is the threshold for a pod that shows no symptom.
+// UsageTrigger returns the usage threshold for a pod that shows no symptom of CPU starvation.
 func UsageTrigger(o *model.Observed, p *model.Policy) model.Utilization {
 	trigger := p.CPU
 	switch {
@@ -76,11 +76,12 @@ func UsageTrigger(o *model.Observed, p *model.Policy) model.Utilization {
 	return trigger
 }
 
+// starvationSymptom describes a sign that the pod lacks CPU, or returns "".
 func starvationSymptom(o *model.Observed, p *model.Policy, pod *model.Pod) string {
 	servesRequests := o.Quorum || o.Component == "kube-apiserver"
 	switch {
 	case pod.CPUWait >= waitPercent:
-		return waiting(pod)
+		return describeCPUWait(pod)
 	case pod.Running && !pod.Ready && !pod.Terminating:
 		return "it is not ready"
 	case !p.Probe || !servesRequests:
@@ -92,11 +93,11 @@ func starvationSymptom(o *model.Observed, p *model.Policy, pod *model.Pod) strin
 	return ""
 }
 
-func waiting(pod *model.Pod) string {
+func describeCPUWait(pod *model.Pod) string {
 	return fmt.Sprintf("it waits for CPU %d%% of the time", pod.CPUWait)
 }
 
-func busyNode(pod *model.Pod) string {
+func describeBusyNode(pod *model.Pod) string {
 	node := pod.NodeCPU
 	if node.Allocatable == 0 || node.Used*100 < node.Allocatable*busyNodePercent {
 		return ""
@@ -114,40 +115,40 @@ const (
 	maxStartTime = 10 * time.Minute
 )
 
-// slowStartOf describes why a starting pod needs a boost; empty if it does not.
-func slowStartOf(pod *model.Pod, now time.Time) string {
+// slowStartReason describes why a starting pod needs a boost, or returns "".
+func slowStartReason(pod *model.Pod, now time.Time) string {
 	age := now.Sub(pod.Started)
 	switch {
 	case age >= maxStartTime || pod.Ready && age >= warmUp:
 		return ""
 	case pod.CPUWait >= waitPercent:
-		return waiting(pod)
+		return describeCPUWait(pod)
 	case pod.NodeCPU.Used == 0 && !pod.Ready && age >= slowStart:
 		return "it is not ready after " + model.ShortDuration(slowStart)
 	}
-	return busyNode(pod)
+	return describeBusyNode(pod)
 }
 
 const (
-	// saturatedPercent of a node's allocatable CPU makes every pod wait for its turn.
+	// On a node that uses saturatedPercent of its allocatable CPU, every pod has to wait for CPU time.
 	saturatedPercent = 95
-	// responsiveRequest is a weight, in millicores, with which a pod gets its turn in time. With a request that only
-	// covers its mean, an idle component waits for seconds after each short burst, which is enough to lose a Lease.
+	// responsiveRequest is the CPU request, in millicores, that gets a pod scheduled promptly. If its request only
+	// covers the mean, a mostly idle component waits for seconds after each burst, long enough to lose a Lease.
 	responsiveRequest = 200
 )
 
-// saturated describes the pod's node if it has no idle CPU; empty otherwise.
-func saturated(pod *model.Pod) string {
+// describeSaturatedNode describes the pod's node if it has no idle CPU, and returns "" otherwise.
+func describeSaturatedNode(pod *model.Pod) string {
 	if pod.NodeCPU.Used*100 < pod.NodeCPU.Allocatable*saturatedPercent {
 		return ""
 	}
-	return busyNode(pod)
+	return describeBusyNode(pod)
 }
 
 // Precaution proposes a boost for a running pod that starts on a busy node, or has a small request on a saturated one.
 // It does not wait for usage samples: they come too late, and a starved container uses little.
 func Precaution(o *model.Observed, pod *model.Pod) model.Proposal {
-	if why := slowStartOf(pod, o.Now); why != "" {
+	if why := slowStartReason(pod, o.Now); why != "" {
 		request := int64(100)
 		switch {
 		case o.Component == "kube-apiserver": // its start takes several CPU-seconds, and everything else waits for it
@@ -160,7 +161,7 @@ func Precaution(o *model.Observed, pod *model.Pod) model.Proposal {
 			Says: pod.Name + " is starting and " + why,
 		}
 	}
-	if why := saturated(pod); why != "" {
+	if why := describeSaturatedNode(pod); why != "" {
 		return model.Proposal{
 			Value: min(o.Initial.Requests.CPU, responsiveRequest), Temporary: true, Source: "saturation",
 			Says: why + ", so " + pod.Name + " would wait too long for its turn",
@@ -169,14 +170,14 @@ func Precaution(o *model.Observed, pod *model.Pod) model.Proposal {
 	return model.Proposal{}
 }
 
-// newTenant is about what the pods of a small production tenant request together, in millicores.
-const newTenant = 500
+// newTenantCPU is roughly the total CPU request of a small production tenant, in millicores.
+const newTenantCPU = 500
 
-// Lendable returns how much of a node's unrequested CPU its boosts may hold together. The scheduler preempts, or gives up
-// a preferred spread, before a boost could be taken back. So the node keeps half of that CPU, enough for a new tenant,
-// and enough for each of the given requests that would fit without boosts.
+// Lendable returns how much of a node's unrequested CPU all boosts together may take. kube-scheduler would preempt pods
+// or give up a preferred spread before a boost could be ended. So the node keeps the largest of: half of the free CPU,
+// enough for a new tenant, and each of the given requests that would fit without boosts.
 func Lendable(free int64, requests []int64) int64 {
-	kept := max(free/2, newTenant)
+	kept := max(free/2, newTenantCPU)
 	for _, request := range requests {
 		if request <= free {
 			kept = max(kept, request)

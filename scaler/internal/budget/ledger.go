@@ -28,23 +28,23 @@ const (
 // ErrBusy means that another decision was using the ledger. Nothing has been reserved; decide again shortly.
 var ErrBusy = errors.New("the budget ledger is busy")
 
-// Ledger keeps the budgets across shards. It is a Lease that lists the reservations of the last few minutes, whose
-// ScalingRecords may not have reached every Tracker. Nobody holds it: a shard reads it, decides, and adds its
-// reservation with the resource version as a precondition. So a shard that crashes blocks no other.
+// Ledger enforces the budgets across shards. It stores the reservations of the last few minutes in a Lease, because
+// their ScalingRecords may not have reached every Tracker yet. The Lease is not a lock: a shard reads it, decides, and
+// adds its reservation with the resource version as a precondition, so a shard that crashes blocks no other.
 type Ledger struct {
 	tracker *Tracker
 	client  client.Writer
 	live    client.Reader
-	mu      sync.Mutex // at most one worker waits for the Lease, so the others are free for rescues
+	mu      sync.Mutex // only one worker waits for the Lease; the others stay free for emergency scale-ups
 }
 
-// NewLedger returns a Ledger. It makes no request in a program without shards.
+// NewLedger returns a Ledger. It sends no requests unless the cluster-scaler is sharded.
 func NewLedger(t *Tracker, c client.Writer, live client.Reader) *Ledger {
 	return &Ledger{tracker: t, client: c, live: live}
 }
 
-// NeedsLedger reports whether the usage must be reserved with Ledger.Reserve instead of Tracker.Reserve. Rescues and
-// rollbacks never wait for the ledger; other shards count them when their records arrive.
+// NeedsLedger reports whether the usage must be reserved with Ledger.Reserve instead of Tracker.Reserve. Emergency
+// scale-ups and rollbacks never wait for the ledger; other shards count them when their records arrive.
 func (u Usage) NeedsLedger(ctx context.Context) bool {
 	return shard.From(ctx) != nil && u.NeedsReservation() && !u.urgent && !u.entry.dryRun
 }
@@ -90,7 +90,7 @@ func (l *Ledger) Release(ctx context.Context, r Request, usage Usage) {
 	}
 }
 
-// update passes the unexpired reservations to change, and stores the result if change asks for that.
+// update passes the unexpired reservations to change, and writes the result to the Lease if change returns true.
 func (l *Ledger) update(
 	ctx context.Context, now time.Time, change func([]reservation) (_ []reservation, store bool),
 ) error {

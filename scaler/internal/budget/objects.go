@@ -24,8 +24,8 @@ type Objects struct {
 	Records  []v1alpha1.ScalingRecord // of the last 24 hours, the longest window of a budget
 }
 
-// Queue computes the scale-down queue as a cluster-scaler that has just started would. Only a running one knows which
-// components have missed their place.
+// Queue computes the scale-down queue as a newly started cluster-scaler would. It cannot know which components were
+// admitted earlier and then failed or timed out, because only the running process remembers that.
 func Queue(now time.Time, objects *Objects) fleet.Schedule {
 	t := NewTracker(fleet.Defaults())
 	for i := range objects.Policies {

@@ -17,7 +17,7 @@ func raisesRequest(d *model.Decided) bool {
 	return d.Decision == model.Up && !d.DryRun && (memory || d.Source == model.SourcePacking)
 }
 
-// requestsBlocked returns why a larger request has to wait, or "". The caller holds the lock.
+// requestsBlocked returns why raising a request must wait for the budget, or "". The caller holds the lock.
 func (t *Tracker) requestsBlocked(group string, now time.Time) string {
 	if !t.scheduled {
 		return "the fleet's budget for larger requests is still being loaded"
@@ -31,7 +31,8 @@ func (t *Tracker) requestsBlocked(group string, now time.Time) string {
 		scope, b.Count, model.ShortDuration(b.Within))
 }
 
-// expireRequests keeps only what a budget counts, because a whole fleet may be waiting. The caller holds the lock.
+// expireRequests drops the raised requests that are older than every budget window. They expire sooner than other
+// entries, because the whole fleet may be waiting to raise its requests. The caller holds the lock.
 func (t *Tracker) expireRequests(now time.Time) {
 	longest := max(t.policy.Fleet.Requests.Within, t.policy.PerGroup.Requests.Within)
 	for _, group := range t.policy.Groups {

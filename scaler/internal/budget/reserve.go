@@ -10,9 +10,9 @@ import (
 // Usage is what executing a plan takes from the budgets.
 type Usage struct {
 	entry    entry
-	from     model.Size
-	recorded bool
-	urgent   bool // a rescue or a rollback
+	from     model.Size // the size before the plan
+	recorded bool       // the plan gets a ScalingRecord
+	urgent   bool       // an emergency scale-up or a rollback
 }
 
 // UsageOf returns the usage of a plan.
@@ -57,7 +57,7 @@ func (t *Tracker) Reserve(r Request, decide func(State) Usage) {
 		return
 	}
 	t.reserved = append(t.reserved, e)
-	t.reservations++
+	t.reservationCount++
 	t.dirty = true
 	delete(t.admittedAt, e.key)
 	if !e.dryRun { // a dry run stays admitted, so that it keeps being reported

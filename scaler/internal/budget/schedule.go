@@ -33,7 +33,7 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 		return nil, nil
 	}
 	past, reserved, candidateCount := t.past(now), slices.Clone(t.reserved), len(t.candidates)
-	policy, reservations := t.policy, t.reservations
+	policy, reservations := t.policy, t.reservationCount
 	t.dirty = false
 	t.mu.Unlock()
 
@@ -41,7 +41,7 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 	turns, open := turnsOf(&schedule)
 
 	t.mu.Lock()
-	if t.reservations != reservations || t.policy.GroupBy != policy.GroupBy {
+	if t.reservationCount != reservations || t.policy.GroupBy != policy.GroupBy {
 		t.dirty = true
 		t.mu.Unlock()
 		return nil, nil
@@ -57,7 +57,7 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 	return admitted, suspensions
 }
 
-// expire drops what no budget counts any longer. The caller holds the lock.
+// expire drops the entries that no budget counts any longer, and times out admissions. The caller holds the lock.
 func (t *Tracker) expire(now time.Time) {
 	t.lastExpiry = now
 	old := func(at time.Time) bool { return !at.IsZero() && now.Sub(at) > maxWindow }
@@ -137,7 +137,7 @@ func (t *Tracker) copyCandidates(now time.Time, reservations []entry, sizeHint i
 	return candidates
 }
 
-// turnsOf returns every candidate's turn, and the places that may scale down now.
+// turnsOf returns every candidate's queue state, and the queue positions that may scale down now.
 func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, open []*fleet.Place) {
 	turns = make(map[fleet.Key]model.Turn, len(s.Places))
 	for i := range s.Places {
@@ -151,11 +151,11 @@ func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, open []*fleet.P
 	return turns, open
 }
 
-// admit starts the timeout of each open place, and returns those that were not open before. The caller holds the lock.
+// admit starts admissionTimeout for each open position, and returns the newly open ones. The caller holds the lock.
 func (t *Tracker) admit(now time.Time, open []*fleet.Place) (admitted []fleet.Key) {
 	admittedAt := map[fleet.Key]time.Time{}
 	for _, place := range open {
-		if !place.Told {
+		if !place.Told { // Told marks a dry run that has already been recorded.
 			admittedAt[place.Key] = cmp.Or(t.admittedAt[place.Key], now)
 		}
 		if old := t.turns[place.Key]; !old.Open || old.DryRun != place.DryRun {

@@ -112,6 +112,7 @@ func (s *Scheduler) Start(ctx context.Context) error {
 	}
 }
 
+// publish emits an event for each new suspension, and enqueues the ClusterScalers whose scale-downs were admitted.
 func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensions []fleet.Stop) {
 	for _, stop := range suspensions {
 		ctrl.Log.WithName("fleet").Info("Scale-down suspended", "scope", stop.About(), "until", stop.Until, "reason", stop.Says)
@@ -127,7 +128,7 @@ func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensio
 	}
 }
 
-// dropPlaces frees the places of the schedule, which the controller needs only as turns.
+// dropPlaces frees the schedule's list of queue positions. The controller reads only Tracker.turns.
 func (t *Tracker) dropPlaces() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

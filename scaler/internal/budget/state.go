@@ -27,14 +27,14 @@ func RequestFor(scaler types.NamespacedName, o *model.Observed, p *model.Policy)
 	}
 }
 
-// State is what the budgets mean for one decision.
+// State is the part of the budgets and of the scale-down queue that affects one decision.
 type State struct {
-	turn                     model.Turn
+	turn                     model.Turn // the component's state in the scale-down queue
 	group                    string
-	replicaBlocked           string
-	requestsBlocked          string // Tracker.State leaves it out
+	replicaBlocked           string // why an added API server must wait, or ""
+	requestsBlocked          string // why a larger request must wait, or ""; set only by FullState
 	fleetBudget, groupBudget fleet.Budget
-	// Times of disruptions, oldest first. Tracker.State leaves them out.
+	// Times of disruptions, oldest first. Only FullState sets them.
 	fleetDisruptions, groupDisruptions []time.Time
 }
 
@@ -114,7 +114,8 @@ func (t *Tracker) replicaBlocked(group string, now time.Time) string {
 		scope, b.Count, model.ShortDuration(b.Within))
 }
 
-// exhausted returns the fleet's or the group's budget of one type if it is used up, and whose it is.
+// exhausted returns the budget that is used up, checking the fleet's before the group's, and its scope for a message.
+// counts selects the entries and budget the type of budget. scope is empty if neither is used up.
 func (t *Tracker) exhausted(
 	confirmed map[types.NamespacedName]entry, group string, now time.Time,
 	counts func(entry) bool, budget func(fleet.Budgets) fleet.Budget,

@@ -14,7 +14,7 @@ import (
 // maxWindow is the longest window that a budget can have (see FleetBudget in api/v1alpha1).
 const maxWindow = 24 * time.Hour
 
-// Tracker knows how much of each budget is used, and who waits for a scale-down. It is safe for concurrent use.
+// Tracker tracks each budget's usage and the components that wait for a scale-down. It is safe for concurrent use.
 type Tracker struct {
 	mu sync.Mutex
 
@@ -37,15 +37,15 @@ type Tracker struct {
 	failed         []entry // scale-downs that recently could not be written
 	lastExpiry     time.Time
 
-	schedule     fleet.Schedule
-	turns        map[fleet.Key]model.Turn
-	admittedAt   map[fleet.Key]time.Time // when the queue admitted a scale-down that has not happened yet
-	missedAt     map[fleet.Key]time.Time // when an admitted scale-down failed or timed out
-	scheduled    bool                    // the first schedule has been computed
-	dirty        bool                    // the schedule is out of date
-	reservations int                     // counts them, to detect one that was made while a schedule was computed
+	schedule         fleet.Schedule
+	turns            map[fleet.Key]model.Turn // each candidate's state in the schedule
+	admittedAt       map[fleet.Key]time.Time  // when the queue admitted a scale-down that has not happened yet
+	missedAt         map[fleet.Key]time.Time  // when an admitted scale-down failed or timed out
+	scheduled        bool                     // the first schedule has been computed
+	dirty            bool                     // the schedule is out of date
+	reservationCount int                      // detects a reservation made while a schedule was computed
 
-	silent bool // another shard exports the metrics and events of the queue; only the Scheduler uses it
+	silent bool // set by the Scheduler if another shard exports the queue's metrics and events
 }
 
 type scalerInfo struct {
@@ -84,7 +84,7 @@ func (e entry) expired(now time.Time) bool {
 	return now.Sub(e.at) > maxWindow && now.Sub(e.rolledBackAt) > maxWindow
 }
 
-// dryRun is a scale-down in DryRun mode. It is recorded again and again, but takes its place in the queue only once.
+// dryRun is a scale-down in DryRun mode. It is recorded repeatedly, but passes through the queue only once.
 type dryRun struct {
 	from        model.Size
 	first, last time.Time
@@ -124,8 +124,8 @@ func (t *Tracker) groupOf(key fleet.Key) string {
 	return t.tenants[types.NamespacedName{Namespace: key.Namespace, Name: scaler.tenant}].labels[t.policy.GroupBy]
 }
 
-// dryRunReported reports whether the dry run of a scale-down from a size has already had its place in the queue. The
-// caller holds the lock.
+// dryRunReported reports whether the dry run of a scale-down from the given size has already passed through the queue.
+// The caller holds the lock.
 func (t *Tracker) dryRunReported(key fleet.Key, from model.Size, now time.Time) bool {
 	run, found := t.dryRuns[key]
 	return found && run.from == from && now.Sub(run.last) < maxWindow

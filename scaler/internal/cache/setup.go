@@ -43,7 +43,7 @@ func ProfilesOf(workload string) client.ListOption {
 	return client.MatchingFields{indexByTarget: workload}
 }
 
-// Installed says which optional CRDs the cluster had at startup.
+// Installed lists which optional CRDs the cluster had at startup.
 type Installed struct{ WorkloadProfile, ScalingPolicy bool }
 
 // Discover finds out which optional CRDs are installed.

@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// ShardRules reduce the objects of other shards' tenants. None is dropped: their pods take up nodes, their
-// ClusterScalers and ScalingRecords count against budgets, and their WorkloadProfiles train the size model.
+// ShardRules returns the rules that shrink the cached objects of other shards' tenants. No object is dropped: pods use
+// node capacity, ClusterScalers and ScalingRecords count against budgets, and WorkloadProfiles train the size model.
 func ShardRules() []shard.CacheRule {
 	return []shard.CacheRule{
 		{Kind: &corev1.Pod{}, Summarize: summarizePod},
@@ -21,8 +21,8 @@ func ShardRules() []shard.CacheRule {
 	}
 }
 
-// summarizePod keeps what a pod takes from its node and its quota. The status stays if it shows a termination, an
-// eviction or a resize, which are evidence about the node.
+// summarizePod reduces a pod to the fields needed for node and quota accounting. It keeps the status only if that shows
+// a termination, an eviction or a resize, which are evidence about the node.
 func summarizePod(o client.Object) {
 	pod := trimPod(o.(*corev1.Pod))
 	terminated := func(s corev1.ContainerStatus) bool {
@@ -33,7 +33,7 @@ func summarizePod(o client.Object) {
 		!slices.ContainsFunc(slices.Concat(s.ContainerStatuses, s.InitContainerStatuses), terminated) {
 		pod.Status = corev1.PodStatus{Phase: s.Phase}
 	}
-	shared, _ := dedupe.Transform(pod) // It never fails. Most of what is left are equal maps of resources.
+	shared, _ := dedupe.Transform(pod) // Shares equal resource maps between pods. It never fails.
 	*o.(*corev1.Pod) = *shared.(*corev1.Pod)
 }
 

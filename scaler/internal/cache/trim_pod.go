@@ -29,7 +29,7 @@ func trimPod(pod *corev1.Pod) *corev1.Pod {
 		Spec: trimPodSpec(&pod.Spec),
 		Status: corev1.PodStatus{
 			Phase: pod.Status.Phase, ObservedGeneration: pod.Status.ObservedGeneration, PodIP: pod.Status.PodIP,
-			Conditions:        filter(pod.Status.Conditions, isRelevant),
+			Conditions:        filter(pod.Status.Conditions, isRelevantCondition),
 			ContainerStatuses: trimContainerStatuses(pod.Status.ContainerStatuses),
 		},
 	}
@@ -81,7 +81,7 @@ func trimAnnotations(annotations map[string]string) map[string]string {
 	return kept
 }
 
-func isRelevant(c corev1.PodCondition) bool {
+func isRelevantCondition(c corev1.PodCondition) bool {
 	switch c.Type {
 	case corev1.PodInitialized, corev1.ContainersReady, corev1.PodReadyToStartContainers:
 		return false

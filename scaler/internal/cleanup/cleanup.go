@@ -68,7 +68,8 @@ func componentsOf(cs client.Object) sets.Set[types.UID] {
 	return uids
 }
 
-// reconciler runs in the default shard. It skips a terminating namespace, whose RoleBindings may be gone already.
+// reconciler wraps clean so that it runs only in the default shard, and not in a terminating namespace, whose
+// RoleBindings may be gone already.
 func (c *cleaner) reconciler(clean func(ctx context.Context, namespace string) error) reconcile.Func {
 	return func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 		if !shard.From(ctx).IsDefault() {
@@ -82,11 +83,12 @@ func (c *cleaner) reconciler(clean func(ctx context.Context, namespace string) e
 	}
 }
 
-// removeSizes also keeps the label by which the admission policy selects the namespace. Running pods keep their sizes.
+// removeSizes deletes the namespace's size annotations that no component uses, and maintains the label by which the
+// admission policy selects the namespace. Running pods keep their sizes.
 func (c *cleaner) removeSizes(ctx context.Context, namespace string) error {
 	var before corev1.Namespace
 	err := c.client.Get(ctx, client.ObjectKey{Name: namespace}, &before)
-	if err != nil || len(before.Annotations) == 0 { // The cache keeps only those with sizes.
+	if err != nil || len(before.Annotations) == 0 { // The cache keeps only size annotations.
 		return err
 	}
 	keep, err := c.targets.StoredKeys(ctx, &before)
@@ -106,7 +108,7 @@ func (c *cleaner) removeSizes(ctx context.Context, namespace string) error {
 	if len(obsolete) == 0 && (label == nil || before.Labels[podresize.WorkloadsLabel] == *label) {
 		return nil
 	}
-	// A diff of the trimmed object would remove everybody's annotations together with the last size.
+	// A patch computed from the trimmed object would remove all other annotations together with the last size.
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
 		"resourceVersion": before.ResourceVersion, "annotations": obsolete, "labels": map[string]any{podresize.WorkloadsLabel: label},
 	}})
@@ -116,6 +118,7 @@ func (c *cleaner) removeSizes(ctx context.Context, namespace string) error {
 	return c.client.Patch(ctx, &before, client.RawPatch(types.MergePatchType, patch))
 }
 
+// endBoosts ends the CPU boosts in a namespace that no ClusterScaler lists in its status.
 func (c *cleaner) endBoosts(ctx context.Context, namespace string) error {
 	var pods corev1.PodList
 	err := c.client.List(ctx, &pods, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
@@ -125,7 +128,7 @@ func (c *cleaner) endBoosts(ctx context.Context, namespace string) error {
 			continue // The master-operator ends these boosts.
 		}
 		for container := range podresize.Boosts(pod) {
-			if !c.isGranted(pod, container) {
+			if !c.isBoostInStatus(pod, container) {
 				err = errors.Join(err, podresize.EndBoost(ctx, c.client, pod, container))
 			}
 		}
@@ -133,7 +136,7 @@ func (c *cleaner) endBoosts(ctx context.Context, namespace string) error {
 	return err
 }
 
-func (c *cleaner) isGranted(pod *corev1.Pod, container string) bool {
+func (c *cleaner) isBoostInStatus(pod *corev1.Pod, container string) bool {
 	grants := func(s v1alpha1.ScaledComponent) bool {
 		return strings.HasSuffix(string(s.TargetUID), "/"+container) &&
 			slices.ContainsFunc(s.Boosts, func(b v1alpha1.Boost) bool { return b.Pod == pod.Name })

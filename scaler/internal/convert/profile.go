@@ -45,7 +45,7 @@ func FreezesProfile(c metav1.Condition) bool {
 	return false
 }
 
-// whyNotReady returns why a profile is no longer being updated, or else which first samples it lacks.
+// whyNotReady returns why a profile is no longer being updated, or else which first samples it is still waiting for.
 func whyNotReady(p *v1alpha1.WorkloadProfile) (frozen, collecting string) {
 	for _, c := range p.Status.Conditions {
 		switch {

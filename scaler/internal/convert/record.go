@@ -33,7 +33,7 @@ func VerdictsToAPI(verdicts []model.Verdict) (out []v1alpha1.GuardVerdict) {
 	return out
 }
 
-// DecisionFromRecord returns what later decisions need to know about a recorded one.
+// DecisionFromRecord converts a ScalingRecord to the history entry that later decisions read.
 func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
 	spec := &r.Spec
 	d := model.Decided{
@@ -65,7 +65,7 @@ func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {
 	if status.EffectiveAt != nil {
 		d.Had = status.EffectiveAt.Time
 	}
-	if status.Phase == v1alpha1.PhaseSuperseded { // it will never be checked
+	if status.Phase == v1alpha1.PhaseSuperseded { // A superseded decision is never checked, so it counts as good.
 		d.Checked, d.Good = true, true
 	}
 	if n := len(status.Outcomes); n > 0 {

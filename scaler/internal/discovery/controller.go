@@ -58,7 +58,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	return b.Complete(r)
 }
 
-// namespacesOf returns the namespaces in which an object can make a difference.
+// namespacesOf returns the namespaces whose discovery result an object can affect.
 func (r *Reconciler) namespacesOf(ctx context.Context, o client.Object) (requests []reconcile.Request) {
 	if cs, ok := o.(*v1alpha1.ClusterScaler); ok && len(cs.Spec.Workloads) == 0 {
 		return nil
@@ -112,8 +112,9 @@ func isInvalid(p v1alpha1.ScalingPolicy) bool {
 	return reason == "BadSelector"
 }
 
-// partition returns the ClusterScalers that discovery may change, by name, and the workloads of the others: those that
-// users wrote, and those of an invalid policy, so that a mistake in it deletes no history.
+// partition returns the ClusterScalers that discovery may change, by name, and the workloads that the other
+// ClusterScalers have taken. The others are those that users wrote, and those of a policy with an invalid selector, so
+// that a mistake in the policy deletes no history.
 func partition(
 	scalers []v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy,
 ) (discovered map[string]*v1alpha1.ClusterScaler, taken sets.Set[string]) {
@@ -157,7 +158,8 @@ func (r *Reconciler) ensure(
 	return err
 }
 
-// ensureProfile uses the name that the workload-recommender would choose, so that a workload never gets two profiles.
+// ensureProfile creates a workload's WorkloadProfile if it has none. It uses the name that the workload-recommender
+// would choose, so that a workload never gets two profiles.
 func (r *Reconciler) ensureProfile(ctx context.Context, cs *v1alpha1.ClusterScaler, ref v1alpha1.WorkloadRef) error {
 	var profiles v1alpha1.WorkloadProfileList
 	err := r.client.List(ctx, &profiles, client.InNamespace(cs.Namespace), cache.ProfilesOf(ref.Name), client.UnsafeDisableDeepCopy)
@@ -171,7 +173,8 @@ func (r *Reconciler) ensureProfile(ctx context.Context, cs *v1alpha1.ClusterScal
 	}))
 }
 
-// policies returns those that discover in a namespace, oldest first. A workload belongs to the first that selects it.
+// policies returns the ScalingPolicies whose spec.discovery applies to a namespace, oldest first. A workload belongs to
+// the first policy that selects it.
 func (r *Reconciler) policies(ctx context.Context, namespace string) ([]v1alpha1.ScalingPolicy, error) {
 	var list v1alpha1.ScalingPolicyList
 	err := r.client.List(ctx, &list, client.UnsafeDisableDeepCopy)
@@ -184,7 +187,7 @@ func (r *Reconciler) policies(ctx context.Context, namespace string) ([]v1alpha1
 	return found, err
 }
 
-// workloads returns the cache's own objects, sorted by name.
+// workloads returns the Deployments and StatefulSets of a namespace, sorted by name. Callers must not modify them.
 func (r *Reconciler) workloads(ctx context.Context, namespace string) (all []client.Object, err error) {
 	for _, list := range []client.ObjectList{&appsv1.DeploymentList{}, &appsv1.StatefulSetList{}} {
 		if err := r.client.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {

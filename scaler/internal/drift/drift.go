@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// The scaler overwrites another writer's size at once so many times within window, and then once per backoff. Every
-// such write replaces pods, and a GitOps controller may reset the size each time.
+// The scaler may overwrite another writer's size freeOverwrites times within window without delay, and after that once
+// per backoff. Every such write replaces pods, and a GitOps controller may reset the size each time.
 const (
 	freeOverwrites = 3
 	window         = time.Hour
@@ -40,8 +40,8 @@ func restored(template, decided model.Size) model.Size {
 	return size
 }
 
-// nextOverwrite returns when the backoff ends, or zero. A change overwrote another writer if it did not start from the
-// size at which the change before it ended.
+// nextOverwrite returns when the backoff ends, or zero if there is none. A record counts as an overwrite if its From
+// size differs from the To size of the record before it, because someone else changed the size in between.
 func nextOverwrite(newestFirst []*v1alpha1.ScalingRecord, now time.Time) time.Time {
 	var overwrites []time.Time
 	var newer *v1alpha1.ScalingRecordSpec

@@ -15,8 +15,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Alarms passes on the alarms of sources. A changed probe result starts a reconcile. High usage starts a check, because
-// it is often harmless and lasts, as for a pod above its CPU request on an idle node.
+// Alarms turns the alarms of sources into work. A changed probe result enqueues a reconcile. High usage only requests
+// an in-memory check, because it is often harmless and long-lasting, such as CPU above the request on an idle node.
 type Alarms struct {
 	mapper  *Mapper
 	checker *Checker

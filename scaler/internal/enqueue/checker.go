@@ -23,13 +23,13 @@ const (
 	maxCheckRate = 50
 )
 
-// CheckFunc reports whether reconciling a ClusterScaler would change nothing, and if so, whether its target
-// may need a reaction soon.
+// CheckFunc reports whether a ClusterScaler is at rest, meaning that a reconcile would change nothing, and if so,
+// whether it is active, meaning that its target may need a reaction soon.
 type CheckFunc func(ctx context.Context, key client.ObjectKey) (atRest, active bool)
 
-// Checker evaluates ClusterScalers in memory, outside the controller's workers, and enqueues those that are not at rest.
-// It does so periodically, for what nothing reports, such as the end of a stabilization window. It also does so after
-// the events that a tenant at rest keeps causing: new recommendations, and usage above a request.
+// Checker evaluates ClusterScalers in memory, outside the controller's workers, and enqueues those that need a
+// reconcile. It checks periodically, to notice changes that cause no event, such as the end of a stabilization window.
+// It also checks after frequent events that rarely matter: new recommendations, and usage above a request.
 type Checker struct {
 	check  CheckFunc
 	period time.Duration

@@ -48,10 +48,10 @@ func (m *Mapper) ForWorkload(_ context.Context, o client.Object) []reconcile.Req
 	return requestsFor(m.index.ForWorkloads(o.GetNamespace()))
 }
 
-// ForNamed is ForWorkload for a workload, and for its pods and profile, which are named after it. It skips the discovered
-// ClusterScalers of other workloads, because one namespace may have hundreds.
+// ForNamed is like ForWorkload for an object whose name contains its workload's: the workload, its pods or its profile.
+// It skips the discovered ClusterScalers of other workloads, because one namespace may have hundreds.
 func (m *Mapper) ForNamed(_ context.Context, o client.Object) []reconcile.Request {
-	const keptLength = 58 // of the prefix of a generated name
+	const keptLength = 58 // the API server truncates generateName to this length
 	named := func(w v1alpha1.WorkloadRef) bool {
 		return strings.Contains(o.GetName(), w.Name[:min(len(w.Name), keptLength)])
 	}
@@ -141,7 +141,7 @@ var ProfileChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool 
 	return !reflect.DeepEqual(recommendations(before), recommendations(after))
 }}
 
-// recommendations returns what decisions read of a profile, without the parts that can wait for the next check.
+// recommendations returns the profile data that decisions read, without the fields that can wait for the next check.
 func recommendations(p *v1alpha1.WorkloadProfile) (all []model.Profile) {
 	for i := range p.Status.Containers {
 		profile := convert.ProfileFromAPI(p, p.Status.Containers[i].Name)

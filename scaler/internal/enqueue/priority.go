@@ -23,7 +23,7 @@ const (
 	batchSize     = 20
 	batchInterval = 50 * time.Millisecond
 
-	// activePeriod is the check interval of a component that may need a reaction. Usage is read as often.
+	// activePeriod is the check interval of a component that may need a reaction soon. It matches the usage polling.
 	activePeriod = 15 * time.Second
 	// RecentWindow is for how long a creation, a size change or an OOM kill makes a component active.
 	RecentWindow = 30 * time.Minute

@@ -86,8 +86,8 @@ func (s *Store) SetStatus(ctx context.Context, r *v1alpha1.ScalingRecord, status
 	return nil
 }
 
-// Follow updates a component's records to match its state, and calls onChange before each update. It returns when they
-// need another check; zero means never.
+// Follow updates the statuses of a component's records to match its observed state, and calls onChange before each
+// update. It returns the time until they need another check; zero means never.
 func (s *Store) Follow(
 	ctx context.Context, records []*v1alpha1.ScalingRecord, state *model.Observed, p *model.Policy,
 	onChange func(*v1alpha1.ScalingRecord, *v1alpha1.ScalingRecordStatus),

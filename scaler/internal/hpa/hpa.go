@@ -23,7 +23,7 @@ func Find(all []autoscalingv2.HorizontalPodAutoscaler, kind, name, container str
 		}
 		for j := range hpa.Spec.Metrics {
 			if r := utilizationOf(&hpa.Spec.Metrics[j], container); r == corev1.ResourceCPU {
-				found.CPU = max(found.CPU, hpa.Name) // the same one in whatever order they are listed
+				found.CPU = max(found.CPU, hpa.Name) // max makes the result independent of list order
 			} else if r == corev1.ResourceMemory {
 				found.Memory = max(found.Memory, hpa.Name)
 			}
@@ -32,7 +32,7 @@ func Find(all []autoscalingv2.HorizontalPodAutoscaler, kind, name, container str
 	return found
 }
 
-// utilizationOf returns the resource whose request of this container the metric divides by, or "".
+// utilizationOf returns the resource whose utilization the metric measures against this container's request, or "".
 func utilizationOf(m *autoscalingv2.MetricSpec, container string) corev1.ResourceName {
 	if r := m.Resource; r != nil && r.Target.AverageUtilization != nil {
 		return r.Name
@@ -43,7 +43,7 @@ func utilizationOf(m *autoscalingv2.MetricSpec, container string) corev1.Resourc
 	return ""
 }
 
-// Describe says for the status which requests are left alone; "" if none are.
+// Describe returns a status message about the requests that are not changed because of an HPA, or "".
 func Describe(a model.Autoscalers) string {
 	var parts []string
 	const text = "HorizontalPodAutoscaler %s scales on %s utilization, so the %[2]s request is not changed"

@@ -69,7 +69,7 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 	}
 }
 
-// declaredCPU returns the CPU request that a plain workload last got from another writer than the scaler.
+// declaredCPU returns the CPU request that a plain workload last got from a writer other than the scaler.
 func (obs *Observation) declaredCPU() int64 {
 	request := obs.Observed.Size.Requests.CPU
 	if declared := obs.Previous.DeclaredCPU; declared != nil {
@@ -78,6 +78,7 @@ func (obs *Observation) declaredCPU() int64 {
 		}
 		return request
 	}
+	// The status has no value yet, so undo the scaler's applied changes, newest first.
 	for _, r := range obs.Records {
 		if r.Status.AppliedAt != nil && convert.SizeFromAPI(r.Spec.To).Requests.CPU == request {
 			request = convert.SizeFromAPI(r.Spec.From).Requests.CPU
@@ -86,7 +87,7 @@ func (obs *Observation) declaredCPU() int64 {
 	return request
 }
 
-// yieldToOtherManager marks the size as foreign for yieldPeriod from when it was first seen.
+// yieldToOtherManager makes the scaler defer to another field manager's size for yieldPeriod after it was first seen.
 func (obs *Observation) yieldToOtherManager() {
 	o := &obs.Observed
 	obs.YieldUntil = convert.TimeFromAPI(obs.Previous.Yields)

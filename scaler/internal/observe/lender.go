@@ -23,13 +23,13 @@ import (
 )
 
 const (
-	// requestIndex lists the distinct CPU requests that may need a node at any moment.
+	// requestIndex indexes pods and TenantClusters by the values of protectedRequests.
 	requestIndex = "cpu-request"
-	// loanTimeout is how long a boost counts although its pod does not show it yet.
+	// loanTimeout is how long a granted boost is counted even if the cached pod does not show it yet.
 	loanTimeout = 30 * time.Second
 )
 
-// Lender shares the nodes' spare CPU among boosts. It is safe for concurrent use.
+// Lender divides the nodes' unrequested CPU among CPU boosts. It is safe for concurrent use.
 type Lender struct {
 	cache    client.Reader
 	indexers []toolscache.Indexer
@@ -40,6 +40,7 @@ type Lender struct {
 
 type containerID struct{ pod, container string }
 
+// loan is the additional CPU, in millicores, of a recently granted boost.
 type loan struct {
 	node string
 	cpu  int64
@@ -62,8 +63,9 @@ func NewLender(ctx context.Context, c ctrlcache.Cache) (*Lender, error) {
 	return l, nil
 }
 
-// protectedRequests returns the CPU requests that no boost may keep off a node: those of a tenant's components, also
-// while it starts or hibernates, and those of pods that wait for a node, or whose replacements could preempt.
+// protectedRequests returns the CPU requests that must remain schedulable despite boosts: those of a tenant's
+// components, even while it starts or hibernates, those of unscheduled pods, and those of pods with a priority, whose
+// replacements could preempt others.
 func protectedRequests(object any) (values []string, _ error) {
 	switch o := object.(type) {
 	case *corev1.Pod:
@@ -78,7 +80,7 @@ func protectedRequests(object any) (values []string, _ error) {
 	return values, nil
 }
 
-// Lend sets the BoostRoom of a component's pods, and reserves the boosts that decide then returns, as one atomic step.
+// Lend sets BoostRoom on a component's pods, calls decide, and reserves the boosts that it returns, all atomically.
 func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, decide func() []model.Boost) ([]model.Boost, error) {
 	var protected []int64
 	for _, indexer := range l.indexers {
@@ -91,7 +93,7 @@ func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, 
 	defer l.mu.Unlock()
 	maps.DeleteFunc(l.loans, func(_ containerID, old loan) bool { return o.Now.Sub(old.at) > loanTimeout })
 	for i := range o.Pods {
-		room, err := l.room(ctx, o, container, o.Pods[i].Node, protected)
+		room, err := l.boostHeadroom(ctx, o, container, o.Pods[i].Node, protected)
 		if err != nil {
 			return nil, err
 		}
@@ -106,13 +108,13 @@ func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, 
 	return boosts, nil
 }
 
-// room returns what each of the component's pods on a node may borrow.
-func (l *Lender) room(ctx context.Context, o *model.Observed, container, name string, protected []int64) (int64, error) {
-	node, err := getNode(ctx, l.cache, name)
+// boostHeadroom returns the additional CPU, in millicores, that each of the component's pods on a node may get.
+func (l *Lender) boostHeadroom(ctx context.Context, o *model.Observed, container, nodeName string, protected []int64) (int64, error) {
+	node, err := getNode(ctx, l.cache, nodeName)
 	if err != nil {
 		return 0, client.IgnoreNotFound(err)
 	}
-	pods, requested, err := podsOn(ctx, l.cache, name)
+	pods, requested, err := podsOn(ctx, l.cache, nodeName)
 	lent := map[containerID]int64{}
 	for i := range pods {
 		for boosted, cpu := range podresize.Boosts(&pods[i]) {
@@ -120,20 +122,20 @@ func (l *Lender) room(ctx context.Context, o *model.Observed, container, name st
 		}
 	}
 	for id, recent := range l.loans {
-		if recent.node == name {
+		if recent.node == nodeName {
 			lent[id] = max(lent[id], recent.cpu)
 		}
 	}
-	var own int64
+	var ownPods int64
 	for i := range o.Pods {
-		if pod := &o.Pods[i]; pod.Node == name && !pod.Terminating {
+		if pod := &o.Pods[i]; pod.Node == nodeName && !pod.Terminating {
 			delete(lent, containerID{pod.UID, container})
-			own++
+			ownPods++
 		}
 	}
 	room := boost.Lendable(node.Status.Allocatable.Cpu().MilliValue()-requested.CPU, protected)
 	for _, cpu := range lent {
 		room -= cpu
 	}
-	return max(room, 0) / max(own, 1), err
+	return max(room, 0) / max(ownPods, 1), err
 }

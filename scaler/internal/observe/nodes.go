@@ -104,11 +104,11 @@ func NodesAfter(nodes []model.Node, pods []model.Pod, p *model.Plan) []model.Nod
 	return nodes
 }
 
-// markDelay is how long after a pod's start its NodeGroup may take to mark a new node.
+// markDelay is how long after a pod's start the NodeGroup may take to annotate a new node as packed.
 const markDelay = 5 * time.Minute
 
-// addPacking sets whether all of the component's pods run on packed nodes. If no pod gives evidence, as during a move
-// or hibernation, the previous value stays.
+// addPacking sets Observed.Packed if all of the component's pods run on packed nodes. If no pod is on a node, as during
+// a move or hibernation, the previous value stays.
 func (r *Observer) addPacking(ctx context.Context, obs *Observation) {
 	o := &obs.Observed
 	o.Packed = obs.Previous.Packed

@@ -147,7 +147,8 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 	}
 }
 
-// addIdlePeriods continues the periods in the status, which is not written for as long as the uptime covers them.
+// addIdlePeriods loads the idle periods from the status, and extends them by the time that the scaler has been
+// observing since then. The status is not rewritten merely because a period continues.
 func (obs *Observation) addIdlePeriods(up *uptime.History) {
 	idle := &obs.Observed.Idle
 	*idle = convert.IdleFromAPI(obs.Previous.Idle)
@@ -178,7 +179,7 @@ func (obs *Observation) addSources(sources []source.Source, tenant types.Namespa
 	o.Kills = o.Kills[max(0, len(o.Kills)-maxKills):]
 }
 
-// addSiblingPods gives each component the pods of the others: an API server may be slow because of etcd.
+// addSiblingPods gives each component the pods of the other components, because an API server may be slow due to etcd.
 func addSiblingPods(all []Observation) {
 	for i := range all {
 		siblings := map[string][]model.Pod{}
@@ -208,7 +209,8 @@ func (r *Observer) addAutoscalers(ctx context.Context, all []Observation) error 
 	return nil
 }
 
-// addPeers sets Observed.Peer: a rescued etcd for an API server, and a rescued API server for the main etcd.
+// addPeers sets Observed.Peer to the component at the other end of LIST requests, if that recently had an emergency
+// memory scale-up: an etcd for an API server, and the API server for the main etcd. The most enlarged one is chosen.
 func addPeers(all []Observation) {
 	for i := range all {
 		o := &all[i].Observed

@@ -35,8 +35,8 @@ func (obs *Observation) addPods() {
 	}
 }
 
-// goMemLimitFollowsSize reports whether a restart would set GOMEMLIMIT by the usual rule. A plain workload has the user's
-// value, and the tunnel server one of its own at its initial limit.
+// goMemLimitFollowsSize reports whether a restart would derive GOMEMLIMIT from the memory limit. That is not so for a
+// plain workload, which has the user's value, or for the tunnel server at its initial limit, which has its own.
 func goMemLimitFollowsSize(c *target.Component, pod *model.Pod) bool {
 	if aux, limit := c.Auxiliary, pod.Size.Limits.Memory; aux != nil {
 		return aux.NeedsRestart() && (limit != c.Initial.Limits.Memory || pod.GoMemLimit > limit)
@@ -59,7 +59,7 @@ func maskUnset(size, template model.Size) model.Size {
 	return size
 }
 
-// Pod returns the state of one container of a pod that should have the desired size.
+// Pod converts one container of a pod to a model.Pod. desired is the size that the container should have.
 func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) model.Pod {
 	pod := model.Pod{
 		Name: p.Name, UID: string(p.UID), Node: p.Spec.NodeName, Placed: p.Spec.NodeName != "",

@@ -31,8 +31,8 @@ func clusterScale(stored *v1alpha1.ClusterScale, all []Observation, now time.Tim
 	return previous
 }
 
-// measureScale combines the metrics of API servers and etcd members. Each stores everything but serves only a part of
-// the requests. Requests is negative unless all rates are known: they expire long before object counts do.
+// measureScale combines the metrics of API servers and etcd members. Counts are maximized and request rates summed,
+// because each replica sees all objects but only some requests. Requests is negative unless all rates are known.
 func measureScale(all []Observation) (scale model.Scale, measured bool) {
 	ratesKnown := true
 	for i := range all {

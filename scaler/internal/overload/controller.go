@@ -1,5 +1,6 @@
-// Package overload responds to list storms on tenants that have API gateways. It reads the gateways' client rankings,
-// records a rule against the client, applies it in mode Auto, and records its effect.
+// Package overload protects tenants that have API gateways from list storms, in which one client overloads the API
+// servers with expensive requests. It reads the gateways' client statistics, records a rule against the client, applies
+// the rule in mode Auto, and records its effect.
 //
 // It is a controller of its own because it waits for the network, which the sizing controller never does. It owns
 // TenantCluster.spec.apiGateway.automaticRules and the ScalingRecords with the decision Protect.
@@ -44,14 +45,14 @@ const (
 	// The gateways' list budget contains a storm from its first request, so polling at rest can be slow.
 	idlePeriod   = 25 * time.Second
 	activePeriod = 3 * time.Second
-	// The least times over which the load is measured.
+	// The shortest intervals over which the load is measured before and after a rule.
 	beforeSpan = 2 * time.Second
 	afterSpan  = 20 * time.Second
 	// drainTime lets the requests that were queued before a rule finish, so that they do not count as load under it.
 	drainTime = 10 * time.Second
-	// baselineValid is how long the first snapshot of a measurement is kept.
-	baselineValid = 45 * time.Second
-	workers       = 32
+	// baselineTTL is how long the first snapshot of a measurement is kept.
+	baselineTTL = 45 * time.Second
+	workers     = 32
 )
 
 // Reconciler handles the list storms of each ClusterScaler's tenant.
@@ -106,6 +107,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	return r.protect(ctx, cs)
 }
 
+// protect observes a tenant's gateways and acts on the result. It requeues sooner while a storm is being handled.
 func (r *Reconciler) protect(ctx context.Context, cs *v1alpha1.ClusterScaler) (reconcile.Result, error) {
 	idle := reconcile.Result{RequeueAfter: wait.Jitter(idlePeriod, 0.2)}
 	active := reconcile.Result{RequeueAfter: activePeriod}
@@ -163,8 +165,8 @@ func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t 
 	return o, err
 }
 
-// act records a new rule before it stores it, so that a restart in between loses nothing. It reports whether the
-// tenant needs another reconcile soon.
+// act records new rules, writes the desired rules to the TenantCluster, and updates the records' statuses. Recording
+// comes first, so that a restart in between loses nothing. busy is true if the tenant needs another reconcile soon.
 func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (busy bool, err error) {
 	suspicious := slices.ContainsFunc(o.suspects, o.needsRule)
 	if !suspicious {
@@ -176,13 +178,14 @@ func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (bu
 		return false, err
 	}
 	for _, rec := range o.records {
-		open, followErr := r.follow(ctx, o, t, rec)
+		open, followErr := r.updateRecord(ctx, o, t, rec)
 		busy, err = busy || open, errors.Join(err, followErr)
 	}
 	return busy || suspicious, err
 }
 
-// measure returns the interval since an earlier call with the same key, or nil until that is at least span ago.
+// measure returns the load between the snapshot stored under key and a new one, which replaces it. It returns nil on
+// the first call, and until the stored snapshot is at least span old.
 func (r *Reconciler) measure(
 	ctx context.Context, o *observed, t *target.Target, key any, span time.Duration,
 ) (*interval, error) {
@@ -195,7 +198,7 @@ func (r *Reconciler) measure(
 		return nil, err
 	}
 	current.reports = o.reports
-	r.baselines.Add(key, current, baselineValid)
+	r.baselines.Add(key, current, baselineTTL)
 	if !found {
 		return nil, nil
 	}
@@ -225,7 +228,8 @@ func (r *Reconciler) recordStorm(ctx context.Context, o *observed, t *target.Tar
 	return r.history.SetStatus(ctx, rec, rec.Status)
 }
 
-// storeRules has the resource version as a precondition, so that it never brings back a removed spec.apiGateway.
+// storeRules writes spec.apiGateway.automaticRules. The resource version is a precondition, so that the write never
+// brings back a removed spec.apiGateway.
 func (r *Reconciler) storeRules(ctx context.Context, tc *v1alpha1.TenantCluster, rules []v1alpha1.APIGatewayRule) error {
 	if equality.Semantic.DeepEqual(rules, tc.Spec.APIGateway.AutomaticRules) {
 		return nil
@@ -255,8 +259,8 @@ func (r *Reconciler) storeRules(ctx context.Context, tc *v1alpha1.TenantCluster,
 	return nil
 }
 
-// follow updates a record's status, and reports whether more is to come soon.
-func (r *Reconciler) follow(
+// updateRecord advances a record's status and measures its rule's effect. open is true if it will change again soon.
+func (r *Reconciler) updateRecord(
 	ctx context.Context, o *observed, t *target.Target, rec *v1alpha1.ScalingRecord,
 ) (open bool, err error) {
 	status := rec.Status.DeepCopy()

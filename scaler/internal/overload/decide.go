@@ -17,7 +17,7 @@ const (
 	listStormCause = "ListStorm"
 	// maxRules is the capacity of spec.apiGateway.automaticRules.
 	maxRules = 8
-	// settleTime is how long the gateways' figures still include the time before a rule.
+	// settleTime is how long the gateways' statistics still include requests from before a rule.
 	settleTime = 90 * time.Second
 	// recoveryTime is how long other clients may still be slow after a storm got its rule.
 	recoveryTime = 30 * time.Second
@@ -25,23 +25,24 @@ const (
 	applyTimeout = time.Minute
 )
 
-// observed is what the decisions of this file are made from. They do no I/O.
+// observed is the state of one tenant from which its rules are decided. Its methods do no I/O.
 type observed struct {
 	now      time.Time
 	scaler   *v1alpha1.ClusterScaler
 	tenant   *v1alpha1.TenantCluster
 	policy   *model.Policy
 	records  []*v1alpha1.ScalingRecord // the tenant's Protect decisions
-	reports  reports                   // of the gateways that responded
+	reports  reports                   // from the gateways that responded
 	merged   gatewayapi.Report
-	suspects []storm // of the last minute, worst first; they may have stopped
+	suspects []storm // storms in the last minute, worst first; they may have stopped
 }
 
-func (o *observed) applies(r *v1alpha1.APIGatewayRule) bool {
-	return o.policy.ListStorms == model.Auto && !o.policy.IsPaused(o.now) && !limitsSystem(r)
+// mayEnforce reports whether a rule may be applied. Otherwise it is only recorded as a dry run.
+func (o *observed) mayEnforce(r *v1alpha1.APIGatewayRule) bool {
+	return o.policy.ListStorms == model.Auto && !o.policy.IsPaused(o.now) && !limitsSystemUser(r)
 }
 
-func limitsSystem(r *v1alpha1.APIGatewayRule) bool {
+func limitsSystemUser(r *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(r.Users, gatewayapi.IsSystemUser)
 }
 
@@ -55,20 +56,20 @@ func hasListStormCause(cs *v1alpha1.ClusterScaler) bool {
 	})
 }
 
-// needsRule reports whether there is room for a rule against a suspect, and it is neither in force nor proposed.
+// needsRule reports whether a storm's rule is neither applied nor recorded as a dry run, and maxRules allows another.
 func (o *observed) needsRule(s storm) bool {
 	rule, rules := s.rule(o.now), o.desiredRules()
 	proposed := func(r *v1alpha1.ScalingRecord) bool {
-		return r.Spec.DryRun && !o.applies(&rule) && r.Spec.Rule.Name == rule.Name && !o.expired(r.Spec.Rule)
+		return r.Spec.DryRun && !o.mayEnforce(&rule) && r.Spec.Rule.Name == rule.Name && !o.expired(r.Spec.Rule)
 	}
 	return len(rules) < maxRules && !hasRule(rules, rule.Name) && !slices.ContainsFunc(o.records, proposed)
 }
 
-// propose returns the record of a rule against the worst storm that went on during the latest interval, or nil.
-// A storm makes the requests of others slow too, so they are judged only after its rule has had time to work.
+// propose returns the record of a rule against the worst storm that continued during the latest interval, or nil. A
+// storm also slows down other clients, so those are judged only after its rule has had time to work.
 func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
 	threshold := stormSeconds
-	if hasListStormCause(o.scaler) && len(o.desiredRules()) == 0 { // The cause outlasts a storm that has its rule.
+	if hasListStormCause(o.scaler) && len(o.desiredRules()) == 0 { // The cause remains for a while after a rule.
 		threshold = suspectSeconds
 	}
 	for _, s := range o.suspects {
@@ -78,14 +79,14 @@ func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
 			return nil
 		case o.needsRule(s):
 			return o.newRecord(&s, &rule, o.merged.WindowSeconds)
-		case !o.applies(&rule) && !limitsSystem(&rule): // Its rule is only proposed, so it still slows the others.
+		case !o.mayEnforce(&rule) && !limitsSystemUser(&rule): // A dry run leaves the others slow.
 			return nil
 		}
 	}
 	return nil
 }
 
-// settling reports whether an earlier rule is too new to judge. That takes longer if it is against the same client.
+// settling reports whether an earlier rule is too new to judge, for recoveryTime, or settleTime for the same client.
 func (o *observed) settling(rule *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
 		tooNew := o.now.Sub(r.Spec.DecidedAt.Time) < recoveryTime || !o.settled(r) && sameClient(r.Spec.Rule, rule)
@@ -118,7 +119,7 @@ func hasRule(rules []v1alpha1.APIGatewayRule, name string) bool {
 }
 
 func (o *observed) newRecord(s *storm, rule *v1alpha1.APIGatewayRule, windowSeconds float64) *v1alpha1.ScalingRecord {
-	cs, now, dryRun := o.scaler, metav1.NewMicroTime(o.now), !o.applies(rule)
+	cs, now, dryRun := o.scaler, metav1.NewMicroTime(o.now), !o.mayEnforce(rule)
 	id := shortHash(o.tenant.UID, rule.Name, dryRun, o.now.Truncate(time.Minute).Unix())
 	return &v1alpha1.ScalingRecord{
 		ObjectMeta: metav1.ObjectMeta{
@@ -145,7 +146,7 @@ func pending(r *v1alpha1.ScalingRecord) bool {
 	return r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
 }
 
-// desiredRules are the automatic rules that are still needed, and those that are recorded but not stored yet.
+// desiredRules returns the automatic rules that are still needed, plus those that are recorded but not written yet.
 func (o *observed) desiredRules() (rules []v1alpha1.APIGatewayRule) {
 	if o.policy.ListStorms != model.Auto {
 		return nil
@@ -182,7 +183,7 @@ func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordS
 	now, rule := metav1.NewMicroTime(o.now), r.Spec.Rule
 	switch {
 	case pending(r):
-		o.leaveDecided(r, s)
+		o.advancePending(r, s)
 	case s.Phase != v1alpha1.PhaseApplied && s.Phase != v1alpha1.PhaseEffective:
 	case o.policy.ListStorms != model.Auto || o.expired(rule):
 		s.Phase, s.Message = v1alpha1.PhaseSuperseded, "the rule was removed before its effect was measured"
@@ -194,9 +195,10 @@ func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordS
 	}
 }
 
-func (o *observed) leaveDecided(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
+// advancePending moves a new record to the phase DryRun, Applied or Failed.
+func (o *observed) advancePending(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
 	switch {
-	case r.Spec.DryRun && limitsSystem(r.Spec.Rule):
+	case r.Spec.DryRun && limitsSystemUser(r.Spec.Rule):
 		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because these are system clients; to limit them, add the "+
 			"rule to spec.apiGateway.rules"
 	case r.Spec.DryRun && o.policy.IsPaused(o.now):

@@ -18,38 +18,38 @@ import (
 	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
-// A storm is one client's lists of one resource, within the gateways' window of about a minute. It repeats, unlike an
-// informer's first list; it keeps the API servers busy; it is much of all list work; and each list is expensive.
+// One client's LIST requests for one resource, within the gateways' window of about a minute, are a storm if they pass
+// all of these thresholds.
 const (
-	stormLists   = 10
-	stormSeconds = 10.0
+	stormLists   = 10   // number of lists; an informer's initial list does not repeat
+	stormSeconds = 10.0 // time that the API servers spent on them
 	// suspectSeconds replaces stormSeconds if API Priority and Fairness has shown a list storm too.
 	suspectSeconds = 2.0
-	stormShare     = 0.3
-	largeBytes     = 200 << 10
-	slowSeconds    = 0.1
+	stormShare     = 0.3       // their share of the time spent on all lists
+	largeBytes     = 200 << 10 // each list is either this large on average,
+	slowSeconds    = 0.1       // or this slow
 )
 
-// Watches and writes are cheap, so their storms consist of many. Several users are one culprit only if they run the
-// same program and together cost more than one would have to.
+// Watches and writes are cheap, so a storm of them needs stormRequests. alikeUsers or more users with the same user
+// agent count as one client, but only if together they cost alikeSeconds.
 const (
 	stormRequests            = 600
 	alikeUsers, alikeSeconds = 4, 3 * stormSeconds
 )
 
-// A Limit rule leaves the client about allowedBytes and allowedSeconds per minute on each API server, in minRate to
-// maxRate lists, or in at least maxRate other requests.
+// A Limit rule allows the client about allowedBytes and allowedSeconds per minute on each API server. The rate is
+// minRate to maxRate per minute for lists, and at least maxRate for other requests.
 const (
 	allowedBytes     = 300 << 20
 	allowedSeconds   = 6
 	minRate, maxRate = 2, 60
 )
 
-// storm is a client that overloads a tenant. Its user agent is the product, without the version, or empty for
-// all of a user's. Its user may be a pattern.
+// storm is a client that overloads a tenant. Verb is empty for lists. UserAgent is the product without its version, or
+// empty for all of the user's agents. User may be a pattern that matches several users.
 type storm struct {
 	listcost.Usage
-	share float64 // of the time spent on all lists, or on all requests if it does not list
+	share float64 // of the time spent on all lists, or on all requests for other verbs
 }
 
 func (s *storm) lists() int64    { return max(1, s.Requests-s.Pages) }
@@ -85,7 +85,7 @@ func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
 	return storms
 }
 
-// secondsPerMinute returns the pace of the storm during an interval. It is zero if the client has stopped.
+// secondsPerMinute returns the API server time that the storm used per minute of an interval; zero if it has stopped.
 func (s *storm) secondsPerMinute(during *interval) (pace float64) {
 	prefix, many := strings.CutSuffix(s.User, "*")
 	for k, seconds := range during.spent {
@@ -106,6 +106,7 @@ func byUserAgent(clients []listcost.Usage, name func(string) string) []listcost.
 	return listcost.Rank(renamed)
 }
 
+// overloads reports whether the client passes the thresholds of a storm.
 func (s *storm) overloads(minSeconds float64) bool {
 	switch {
 	case !(s.share >= stormShare), listcost.IsPattern(s.User) && s.Seconds < alikeSeconds:
@@ -117,14 +118,15 @@ func (s *storm) overloads(minSeconds float64) bool {
 	return s.Seconds >= minSeconds && s.lists()+s.Rejected >= stormLists && expensive
 }
 
-// canBeNamed excludes single system clients. A rule against many of them is proposed, but never applied.
+// canBeNamed reports whether a rule can select the client. It excludes single system users. A rule against a pattern of
+// system users is recorded, but never applied.
 func canBeNamed(k listcost.Key) bool {
 	return k.User != listcost.Unverified && k.User != listcost.Other &&
 		(!gatewayapi.IsSystemUser(k.User) || listcost.IsPattern(k.User)) && len(validation.IsDNS1123Label(k.Resource)) == 0
 }
 
-// rule chooses what helps. ReadCache saves only the scan of etcd: the API server still encodes every response, and that
-// is what large lists cost in memory. So it is for small, slow lists, and everything else gets a Limit.
+// rule returns the gateway rule against the storm. ReadCache only saves the scan of etcd; the API server still encodes
+// every response, which is what makes large lists cost memory. So small, slow lists get ReadCache, and the rest Limit.
 func (s *storm) rule(expires time.Time) v1alpha1.APIGatewayRule {
 	r := v1alpha1.APIGatewayRule{
 		Action: v1alpha1.ActionReadCache, Resource: s.Resource, Users: []string{s.User},

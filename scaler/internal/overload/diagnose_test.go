@@ -86,7 +86,7 @@ func TestStormOfManyClients(t *testing.T) {
 		}
 		for _, s := range storms {
 			rule, o := s.rule(time.Now()), observed{policy: &model.Policy{ListStorms: model.Auto}}
-			if got := gatewayapi.Describe(&rule); !strings.Contains(got, test.want) || o.applies(&rule) != test.applied {
+			if got := gatewayapi.Describe(&rule); !strings.Contains(got, test.want) || o.mayEnforce(&rule) != test.applied {
 				t.Errorf("%+v: got %s", test, got)
 			}
 		}

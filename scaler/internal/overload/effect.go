@@ -45,7 +45,7 @@ type interval struct {
 	spent  map[listcost.Key]float64 // seconds, by client
 }
 
-// counters are by pod. The entry of a pod that could not be scraped is nil.
+// counters holds one scrape per pod. The entry of a pod that could not be scraped is nil.
 type counters map[types.UID]*exposition.Scrape
 
 // takeSnapshot scrapes the processes themselves, because the metrics API lags by more than a storm may last.
@@ -55,10 +55,10 @@ func takeSnapshot(ctx context.Context, t *target.Target, trust *tls.Config, now 
 	var scrapes sync.WaitGroup
 	scrape := func(into counters, pod *corev1.Pod, scheme, port string) {
 		url := scheme + "://" + net.JoinHostPort(pod.Status.PodIP, port) + "/metrics"
-		answer, _, _ := families.Fetch(ctx, exposition.Request{URL: url, Trust: trust, Within: requestTimeout}, time.Now)
+		result, _, _ := families.Fetch(ctx, exposition.Request{URL: url, Trust: trust, Within: requestTimeout}, time.Now)
 		mu.Lock()
 		defer mu.Unlock()
-		into[pod.UID] = answer
+		into[pod.UID] = result
 	}
 	for _, c := range t.Components {
 		for _, pod := range c.Pods {
@@ -96,11 +96,11 @@ func (c counters) rate(earlier counters, family string) *resource.Quantity {
 
 func (c counters) memory() *resource.Quantity {
 	var sum int64
-	for _, answer := range c {
-		if answer == nil {
+	for _, scrape := range c {
+		if scrape == nil {
 			return nil
 		}
-		sum += int64(answer.Total(residentBytes))
+		sum += int64(scrape.Total(residentBytes))
 	}
 	if sum == 0 {
 		return nil
@@ -124,7 +124,7 @@ func (o *observed) measurable(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingReco
 		(o.hasHits(r.Spec.Rule) || o.settled(r))
 }
 
-// unit is how a figure is printed. A difference of up to noise units is neither a rise nor a fall.
+// unit defines how a measured value is printed. A difference of up to noise units is neither a rise nor a fall.
 type unit struct {
 	symbol       string
 	scale, noise float64
@@ -134,7 +134,7 @@ var cores, megabytesPerSecond, gibibytes = unit{"cores", 1, 0.02}, unit{"MB/s", 
 
 func (u unit) of(q *resource.Quantity) float64 { return q.AsApproximateFloat64() / u.scale }
 
-// change is one figure before and after a rule. Either may be nil.
+// change is one measured value before and after a rule. Either may be nil if it is unknown.
 type change struct {
 	name string
 	unit
@@ -156,9 +156,9 @@ func (c change) String() string {
 	return fmt.Sprintf("%s %.2f -> %.2f %s", c.name, c.of(c.before), c.of(c.after), c.symbol)
 }
 
-// conclude records the effect of a rule. It has helped if CPU usage or etcd's traffic fell by a fifth, and none of them
-// rose. Memory does not count, because Go returns it to the system only minutes later. An outage lowers the load too,
-// so a measurement that lost a pod is left to be repeated, unless it is the last.
+// conclude records the effect of a rule. The rule has helped if CPU usage or etcd's traffic fell by a fifth and none of
+// them rose. Memory does not count, because Go releases it only minutes later. An outage lowers the load too, so if a
+// pod could not be scraped, the status is left for another measurement, unless last is true.
 func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, last bool) {
 	before := &v1alpha1.ControlPlaneLoad{}
 	if s.Effect != nil && s.Effect.Before != nil {

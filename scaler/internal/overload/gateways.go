@@ -24,12 +24,12 @@ const (
 	apiServer = "kube-apiserver"
 	// credentialsSecret in a tenant's namespace has a client certificate in the group system:monitoring.
 	credentialsSecret = "cluster-scaler"
-	credentialsValid  = 10 * time.Minute
+	credentialsTTL    = 10 * time.Minute
 	maxTenants        = 16384
 	requestTimeout    = 5 * time.Second
 )
 
-// reports are those of a tenant's gateways, by pod.
+// reports holds the client statistics of a tenant's API gateways, by pod.
 type reports map[types.UID]gatewayapi.Report
 
 func (r reports) merged() gatewayapi.Report { return gatewayapi.Merge(slices.Collect(maps.Values(r))) }
@@ -52,12 +52,12 @@ func (r reports) since(earlier reports) map[listcost.Key]float64 {
 
 // tenantReader reads from a tenant's pods.
 type tenantReader interface {
-	// reports returns those of the gateways that respond.
+	// reports returns the statistics of the gateways that respond.
 	reports(ctx context.Context, t *target.Target) (reports, error)
 	snapshot(ctx context.Context, t *target.Target, now time.Time) (*snapshot, error)
 }
 
-// podReader reaches pods by their addresses.
+// podReader implements tenantReader by connecting to pod IPs.
 type podReader struct {
 	secrets client.Reader // not a cache, which would hold all Secrets
 	clients *utilcache.LRUExpireCache
@@ -73,7 +73,7 @@ func (p *podReader) client(ctx context.Context, namespace string) (*http.Client,
 	}
 	c, err := gatewayapi.NewClient(&secret)
 	if err == nil {
-		p.clients.Add(namespace, c, credentialsValid)
+		p.clients.Add(namespace, c, credentialsTTL)
 	}
 	return c, err
 }

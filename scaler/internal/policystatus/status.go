@@ -58,7 +58,7 @@ func readyMessage(p *v1alpha1.ScalingPolicy, selected int) string {
 	return fmt.Sprintf("applies to %d ClusterScalers", selected)
 }
 
-// problem returns what a user has to fix in the policy. The reason is empty if there is nothing.
+// problem returns the Stalled reason and message for a mistake in the policy. The reason is empty if there is none.
 func (r *Reconciler) problem(p *v1alpha1.ScalingPolicy, finding *policy.Finding, now time.Time) (reason, message string) {
 	reason, message = policy.Validate(p)
 	conflicts := finding.Conflicts

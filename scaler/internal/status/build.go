@@ -31,7 +31,7 @@ type Input struct {
 type Component struct {
 	Observation *observe.Observation
 	Plan        *model.Plan
-	Preview     *v1alpha1.Rehearsal // what would be done if no mode were Off and no guard blocked it
+	Preview     *v1alpha1.Rehearsal // the decision if no mode were Off and no guard blocked it
 	State       *model.Observed     // after the plan was executed
 	Record      string              // the ScalingRecord of this reconcile, if any
 }
@@ -86,7 +86,7 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 	// A mistake in the spec must not erase cooldowns and OOM kills of the components that it hides.
 	for _, old := range in.Scaler.Status.Components {
 		if !slices.ContainsFunc(components, func(c v1alpha1.ScaledComponent) bool { return c.Name == old.Name }) {
-			old.Turn, old.Boosts, old.BoostedFrom = nil, nil, nil // nothing would follow them up
+			old.Turn, old.Boosts, old.BoostedFrom = nil, nil, nil // Nothing would update these fields.
 			old.Idle = editIdle(old.Idle, func(p *v1alpha1.IdleResource) { p.Unknown = cmp.Or(p.Unknown, convert.TimeToAPI(in.Now)) })
 			components = append(components, old)
 		}
@@ -94,13 +94,13 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 	return components
 }
 
-// hibernatedComponents keep their sizes, cooldowns, idle periods and OOM kills. What was pending, boosted or
-// diagnosed ends with the pods.
+// hibernatedComponents returns the previous component statuses with their sizes, cooldowns, idle periods and OOM kills.
+// Pending changes, boosts and diagnosed causes are cleared, because the pods are gone.
 func hibernatedComponents(in *Input) []v1alpha1.ScaledComponent {
 	components := slices.Clone(in.Scaler.Status.Components)
 	for i := range components {
 		c := &components[i]
-		if !c.Hibernated { // the time asleep counts from Seen
+		if !c.Hibernated { // Seen marks the start of the hibernation.
 			c.Idle = editIdle(c.Idle, func(p *v1alpha1.IdleResource) {
 				p.Seen = *convert.TimeToAPI(in.Uptime.ObservedUntil(p.Seen.Time))
 			})
@@ -134,8 +134,8 @@ func withOutage(old, probe *v1alpha1.ProbeStatus) *v1alpha1.ProbeStatus {
 	return probe
 }
 
-// probesWarmingUp reports whether the scaler has just started and knows less than its predecessor: this tenant has not
-// been probed yet, or most of the fleet has not and this tenant's result is unchanged.
+// probesWarmingUp reports whether the scaler has just started and lacks probe results that the previous leader had:
+// this tenant has not been probed yet, or most of the fleet has not and this tenant's result is unchanged.
 func probesWarmingUp(o *model.Observed, old, probe *v1alpha1.ProbeStatus) bool {
 	unchanged := (old == nil) == (probe == nil) && (old == nil || old.State == probe.State)
 	return o.Probe.New || o.Fleet.New && unchanged

@@ -28,6 +28,7 @@ const (
 	evidenceRefresh = 30 * time.Minute
 )
 
+// build returns the component's entry in status.components.
 func (c *Component) build() v1alpha1.ScaledComponent {
 	obs, state, p := c.Observation, c.State, c.Plan
 	least, oldLeast := convert.AmountsToAPI(estimator.LeastRequests(state, &obs.Policy)), obs.Previous.LeastRequests
@@ -36,8 +37,8 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		TargetUID:     obs.Component.UID,
 		Size:          convert.SizeToAPI(state.Size),
 		Boosts:        convert.BoostsToAPI(state.Boosts),
-		MeanCPU:       stable(obs.Previous.MeanCPU, resource.NewMilliQuantity(state.Profile.CPU.Mean, resource.DecimalSI)),
-		LeastRequests: v1alpha1.Quantities{CPU: stable(oldLeast.CPU, least.CPU), Memory: stable(oldLeast.Memory, least.Memory)},
+		MeanCPU:       stableQuantity(obs.Previous.MeanCPU, resource.NewMilliQuantity(state.Profile.CPU.Mean, resource.DecimalSI)),
+		LeastRequests: v1alpha1.Quantities{CPU: stableQuantity(oldLeast.CPU, least.CPU), Memory: stableQuantity(oldLeast.Memory, least.Memory)},
 		Packed:        state.Packed,
 		Replicas:      int32(state.Replicas),
 		Says:          c.message(),
@@ -72,8 +73,8 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 	return s
 }
 
-// stable keeps a reported amount while it is within 10% or 2m of the next one, because each change is a write.
-func stable(old, next *resource.Quantity) *resource.Quantity {
+// stableQuantity returns old while it is within 10% or 2m of next, because each change costs a status write.
+func stableQuantity(old, next *resource.Quantity) *resource.Quantity {
 	if next == nil || next.IsZero() {
 		return nil
 	}
@@ -102,7 +103,8 @@ func (c *Component) whyNotSmaller() string {
 	return why
 }
 
-// blockedChange keeps the start time and the desired size stable for as long as the same guard blocks a similar change.
+// blockedChange returns the change that a guard blocks, or nil. Its start time and desired size stay the same for as
+// long as the same guard blocks a similar change.
 func (c *Component) blockedChange() *v1alpha1.HeldChange {
 	verdict := c.Plan.Held
 	if verdict == nil {

@@ -94,7 +94,7 @@ func abnormalCondition(in *Input) (c metav1.Condition, found bool) {
 	return metav1.Condition{}, false
 }
 
-// blockedEmergency describes the emergency scale-ups and overrides that are blocked. The reason is empty if none is.
+// blockedEmergency describes the blocked emergency scale-ups and overrides. The reason is empty if there are none.
 func blockedEmergency(components []Component) (reason, message string) {
 	var messages []string
 	for _, c := range components {
@@ -160,7 +160,7 @@ func usageKnown(components []Component) metav1.Condition {
 	return conditions.Is(v1alpha1.UsageKnownCondition, reasonKnown, "usage metrics are available")
 }
 
-// nodesFit is true if the nodes have capacity for every current and every desired size.
+// nodesFit returns the NodesFit condition, which is true if the nodes have capacity for all current and desired sizes.
 func nodesFit(components []Component) metav1.Condition {
 	var shortages []string
 	for i := range components {

@@ -8,17 +8,17 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// needNoisePercent is the rise of an idle period's highest need that is not worth a write of its own. A scale-down
-// covers the present need in any case.
+// needNoisePercent is by how much an idle period's highest recommendation may rise without causing a status write. This
+// is safe, because a scale-down also covers the current recommendation.
 const needNoisePercent = 5
 
-// unlessOnlyIdleContinues returns the old status if the next one says only that its idle periods continue, which the
-// uptime already shows. Whenever the status is written for another reason, it gets the exact figures.
+// unlessOnlyIdleContinues returns the old status if the only change is that its idle periods continue, which the uptime
+// Lease already shows. Whenever the status is written for another reason, it gets the exact values.
 func unlessOnlyIdleContinues(in *Input, next *v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScalerStatus {
 	old, kept := &in.Scaler.Status, *next
 	kept.Components = slices.Clone(next.Components)
 	for i := range min(len(old.Components), len(kept.Components)) {
-		if before := old.Components[i].Idle; before != nil && continues(in, before, kept.Components[i].Idle) {
+		if before := old.Components[i].Idle; before != nil && idleContinues(in, before, kept.Components[i].Idle) {
 			kept.Components[i].Idle = before
 		}
 	}
@@ -28,8 +28,8 @@ func unlessOnlyIdleContinues(in *Input, next *v1alpha1.ClusterScalerStatus) v1al
 	return *next
 }
 
-// continues reports whether next has the same idle periods as old, with about the same needs.
-func continues(in *Input, old, next *v1alpha1.Idle) bool {
+// idleContinues reports whether next has the same idle periods as old, with about the same recommendations.
+func idleContinues(in *Input, old, next *v1alpha1.Idle) bool {
 	same := func(a, b *v1alpha1.IdleResource, noisePercent int64) bool {
 		if a == nil || b == nil {
 			return a == b
@@ -41,7 +41,7 @@ func continues(in *Input, old, next *v1alpha1.Idle) bool {
 		same(old.MemoryRequest, next.MemoryRequest, needNoisePercent) && same(old.Replicas, next.Replicas, 0)
 }
 
-// editIdle returns a copy of the idle periods, with a change made to each.
+// editIdle returns a copy of the idle periods with edit applied to each.
 func editIdle(idle *v1alpha1.Idle, edit func(*v1alpha1.IdleResource)) *v1alpha1.Idle {
 	if idle == nil {
 		return nil

@@ -80,7 +80,7 @@ func (w *Writer) shouldWrite(old, next *v1alpha1.ClusterScalerStatus) bool {
 	return true
 }
 
-// withoutInformational clears the fields whose update can wait: no OOM kill, size or blocked scale-up is among them.
+// withoutInformational clears the fields whose update can wait. OOM kills, sizes and blocked scale-ups are kept.
 func withoutInformational(s v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScalerStatus {
 	s.Components, s.Conditions = slices.Clone(s.Components), slices.Clone(s.Conditions)
 	apimeta.RemoveStatusCondition(&s.Conditions, v1alpha1.UsageKnownCondition)

@@ -12,7 +12,7 @@ import (
 
 const (
 	indexByTarget = "metapilot.io/target"
-	// anyWorkload stands for the tenant of ClusterScalers that manage plain workloads. No object has this name.
+	// anyWorkload replaces the tenant name in the index key of ClusterScalers for plain workloads. It is no valid name.
 	anyWorkload = "*"
 )
 

@@ -24,9 +24,10 @@ func podsOnly(workload client.Object, ref v1alpha1.WorkloadComponent) bool {
 	return ref.PodsOnly || owner != nil && !strings.HasPrefix(owner.APIVersion, v1alpha1.GroupVersion.Group+"/")
 }
 
-// addOwnership adjusts a component to the operator that owns its template and to a VPA that owns its size.
+// addOwnership sets DryRunReason, Stored and Size for a workload whose pod template belongs to another operator, or
+// whose container a VerticalPodAutoscaler resizes.
 func (r *Resolver) addOwnership(c *Component, ref v1alpha1.WorkloadComponent, ns *corev1.Namespace) (err error) {
-	c.DryRunReason, err = r.whyReportOnly(c.Workload, c.Container, ref)
+	c.DryRunReason, err = r.dryRunReason(c.Workload, c.Container, ref)
 	if err != nil {
 		return err
 	}
@@ -59,7 +60,8 @@ func (c *Component) runningSize() (size model.Size) {
 	return size
 }
 
-func (r *Resolver) whyReportOnly(workload client.Object, container string, ref v1alpha1.WorkloadComponent) (string, error) {
+// dryRunReason returns why the scaler must not resize a container, or "" if it may.
+func (r *Resolver) dryRunReason(workload client.Object, container string, ref v1alpha1.WorkloadComponent) (string, error) {
 	restarts := func(p corev1.ContainerResizePolicy) bool { return p.RestartPolicy == corev1.RestartContainer }
 	switch name, err := r.vpas.Active(workload, container); {
 	case name != "":
@@ -74,7 +76,7 @@ func (r *Resolver) whyReportOnly(workload client.Object, container string, ref v
 	return "", nil
 }
 
-// StoredKeys returns the namespace's annotations with sizes that still apply to a component of a ClusterScaler.
+// StoredKeys returns the keys of the namespace's size annotations that a component of a ClusterScaler still uses.
 func (r *Resolver) StoredKeys(ctx context.Context, ns *corev1.Namespace) (sets.Set[string], error) {
 	all := sets.New[string]()
 	for _, cs := range r.index.ForWorkloads(ns.Name) {
@@ -87,7 +89,7 @@ func (r *Resolver) StoredKeys(ctx context.Context, ns *corev1.Namespace) (sets.S
 			if container == nil || !podsOnly(workload, ref) {
 				continue
 			}
-			if why, err := r.whyReportOnly(workload, container.Name, ref); err != nil {
+			if why, err := r.dryRunReason(workload, container.Name, ref); err != nil {
 				return nil, err
 			} else if why == "" {
 				_, keys := (&podresize.StoredSizes{Workload: workload, Annotations: ns.Annotations}).Of(container.Name)

@@ -49,7 +49,7 @@ func (r *Resolver) Resolve(ctx context.Context, cs *v1alpha1.ClusterScaler) (*Ta
 	if err != nil {
 		return nil, fmt.Errorf("listing ScalingPolicies: %w", err)
 	}
-	if fault := orphaned(cs, policies); fault.Reason != "" {
+	if fault := orphanFault(cs, policies); fault.Reason != "" {
 		t = &Target{Fault: fault}
 	}
 	t.Layers = policy.For(plan.Defaults(), cs, policies)
@@ -73,8 +73,9 @@ func (r *Resolver) find(ctx context.Context, cs *v1alpha1.ClusterScaler, now tim
 	return r.findTenant(ctx, cs, now)
 }
 
-// orphaned stops a discovered ClusterScaler that has lost its policy, and with it a mode such as DryRun.
-func orphaned(cs *v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy) Fault {
+// orphanFault returns a fault for a discovered ClusterScaler that its policy no longer selects. It must stop scaling,
+// because it may have lost a mode such as DryRun together with the policy.
+func orphanFault(cs *v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy) Fault {
 	creator := cs.Annotations[v1alpha1.DiscoveredByAnnotation]
 	applies := func(p v1alpha1.ScalingPolicy) bool {
 		return p.Namespace+"/"+p.Name == creator && policy.Reaches(&p, cs)

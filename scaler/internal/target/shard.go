@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// NewGate returns the gate for a controller of ClusterScalers. Its reconciler must also call Enter.
+// NewGate returns a gate that passes only the ClusterScalers of this shard. The reconciler must also call Enter.
 func NewGate(cache client.Reader) *shard.Gate {
 	return &shard.Gate{TenantOf: func(ctx context.Context, key client.ObjectKey) client.ObjectKey {
 		cs := &v1alpha1.ClusterScaler{}

@@ -80,7 +80,7 @@ type Component struct {
 	// UID identifies the TenantCluster, or the workload and container. History under another UID does not apply.
 	UID     types.UID
 	Created time.Time // of the TenantCluster or workload
-	Quorum  bool
+	Quorum  bool      // its pods are members of a quorum, as in etcd
 
 	Size     model.Size
 	Replicas int           // desired number of pods
@@ -88,8 +88,8 @@ type Component struct {
 	Selector labels.Selector
 
 	// These are set only for a component of a tenant.
-	Initial        model.Size           // without spec.sizing; zero until the master-operator has reported it
-	Auxiliary      *auxiliary.Component // nil for etcd and Kubernetes
+	Initial        model.Size           // size without spec.sizing; zero until the master-operator reports it
+	Auxiliary      *auxiliary.Component // nil for etcd and the kube-* components
 	ForeignManager string               // another field manager that owns its spec.sizing
 	RestartedAt    time.Time            // when a restart was last requested
 
@@ -98,7 +98,8 @@ type Component struct {
 	TemplateSize model.Size // as written in the pod template, without defaults
 	Resizable    bool       // its container keeps running when its CPU is resized
 	DryRunReason string     // why nothing may be changed, whatever the mode; or ""
-	// Stored is set if the template must not be written. Initial is then the template's size.
+	// Stored is set if the pod template must not be written, so sizes are stored in namespace annotations instead.
+	// Initial is then the template's size.
 	Stored *podresize.StoredSizes
 }
 

@@ -122,8 +122,8 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 	return components, nil
 }
 
-// followMigration replaces an etcd by the standalone cluster to which it was migrated, which is scaled like a plain
-// workload. An imported cluster has none.
+// followMigration replaces an etcd component with the standalone EtcdCluster to which it was migrated, which is scaled
+// like a plain workload. An imported cluster has no StatefulSet, so the component stays as it is.
 func (r *Resolver) followMigration(ctx context.Context, c *Component, tc *v1alpha1.TenantCluster) error {
 	resource, isEtcd := v1alpha1.EtcdComponent(c.Name)
 	name := tc.ServingEtcdCluster(resource)

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// staleCacheTimeout is how long to wait for a write to show up in the cache. After that it never will: the API server
-// was restored from a backup.
+// staleCacheTimeout is how long to wait for a write to show up in the cache. A write that takes longer is assumed lost,
+// as after the API server was restored from a backup.
 const staleCacheTimeout = time.Minute
 
 // Writes remembers the generations that the scaler wrote, so that stale cache reads can be detected. It is safe for
@@ -40,10 +40,10 @@ func (w *Writes) CacheIsStale(cached client.Object) bool {
 	return w.isStale(cached.GetUID(), cached.GetGeneration())
 }
 
-// RecordStored remembers the namespace as it was after a component's size was stored in it.
+// RecordStored remembers the namespace's resource version after a component's size was stored in its annotations.
 func (w *Writes) RecordStored(c *Component, ns *corev1.Namespace) { w.Record(c.UID, versionOf(ns)) }
 
-// versionOf stands in for the generation that a namespace lacks.
+// versionOf returns a namespace's resource version as a number, in place of the generation that namespaces lack.
 func versionOf(ns *corev1.Namespace) int64 {
 	version, err := strconv.ParseInt(ns.ResourceVersion, 10, 64)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// A cause that comes and goes gets one event per causeEventInterval. The last maxRememberedCauses are tracked.
+	// A recurring cause gets one event per causeEventInterval. The last maxRememberedCauses are tracked.
 	causeEventInterval  = time.Hour
 	maxRememberedCauses = 10_000
 	// maxNoteBytes leaves a margin below the 1 KiB that events.k8s.io accepts.

@@ -1,7 +1,7 @@
 // Package uptime records since when the cluster-scaler has been observing its targets without a gap.
 //
-// An idle period counts only observed time. One Lease per shard shows that for all targets, across restarts, so that no
-// ClusterScaler needs a status write just to say that its period continues.
+// Only observed time counts towards a component's idle period. One Lease per shard records the observed time for all
+// targets, across restarts, so that no ClusterScaler needs a status write merely because its idle period continues.
 package uptime
 
 import (
@@ -25,7 +25,7 @@ const (
 	maxGap = 3 * time.Minute
 	// saveInterval is the shortest interval between two writes of the Lease.
 	saveInterval = time.Minute
-	// maxUnsaved is for how long writes of the Lease may fail before the statuses take over.
+	// If the Lease could not be written for maxUnsaved, idle periods are renewed in each status instead.
 	maxUnsaved = 5 * time.Minute
 	// requestTimeout is short, because a new leader reads the Lease before its first reconcile.
 	requestTimeout = 5 * time.Second
@@ -34,13 +34,13 @@ const (
 // span is a time of uninterrupted observation.
 type span struct{ since, until time.Time }
 
-// History is the uptime as of one observation. The zero value knows of none.
+// History is a snapshot of the current and the previous span of observation. The zero value has none.
 type History struct {
 	current, previous span
 	saved             time.Time // the end of the current span according to the Lease
 }
 
-// ObservedUntil returns when the observation that was going on at the given time ended, or that time if it is not known.
+// ObservedUntil returns the end of the span that contains seen, or seen itself if no known span does.
 func (h *History) ObservedUntil(seen time.Time) time.Time {
 	for _, s := range [...]span{h.current, h.previous} {
 		if !seen.Before(s.since) && seen.Before(s.until) {
@@ -73,7 +73,7 @@ func NewTracker(c client.Writer, live client.Reader, namespace string) *Tracker 
 	return &Tracker{client: c, live: live, namespace: namespace, saveDue: make(chan struct{}, 1)}
 }
 
-// Observe notes an observation at the given time. It does not block.
+// Observe extends the current span to now, or starts a new one after a gap. It does not block.
 func (t *Tracker) Observe(now time.Time) History {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -95,8 +95,8 @@ func (t *Tracker) Observe(now time.Time) History {
 	return *h
 }
 
-// Start reads the last leader's Lease, and then saves the History in the background. The Tracker is a source of the
-// controller, although it enqueues nothing, because the workers start only after the sources.
+// Start reads the previous leader's Lease, and then saves the History in the background. The Tracker enqueues nothing;
+// it is registered as a source of the controller only because workers start after all sources have started.
 func (t *Tracker) Start(ctx context.Context, _ workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 	if t.namespace == "" {
 		return nil

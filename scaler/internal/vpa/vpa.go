@@ -27,7 +27,7 @@ import (
 // Watcher caches VerticalPodAutoscalers. Their CRD may be installed or removed at any time.
 type Watcher struct {
 	informer toolscache.SharedIndexInformer
-	failure  atomic.Pointer[error] // of the last list or watch that failed
+	failure  atomic.Pointer[error] // error of the last failed list or watch
 }
 
 // NewWatcher returns a Watcher, which must be added to a manager.
@@ -52,7 +52,7 @@ func trim(o any) (any, error) {
 }
 
 func (w *Watcher) onError(ctx context.Context, r *toolscache.Reflector, err error) {
-	if !w.absent() {
+	if !w.crdMissing() {
 		w.failure.Store(&err)
 	}
 	if !apierrors.IsNotFound(err) {
@@ -60,8 +60,8 @@ func (w *Watcher) onError(ctx context.Context, r *toolscache.Reflector, err erro
 	}
 }
 
-// absent reports whether the CRD was ever found missing.
-func (w *Watcher) absent() bool {
+// crdMissing reports whether the VerticalPodAutoscaler CRD was ever found missing.
+func (w *Watcher) crdMissing() bool {
 	err := w.failure.Load()
 	return err != nil && apierrors.IsNotFound(*err)
 }
@@ -83,39 +83,40 @@ func (w *Watcher) Source(requests handler.MapFunc) source.Source {
 	}
 }
 
-// Active returns the name of a VerticalPodAutoscaler that resizes a workload's container, or "". It fails until the
-// first list has been answered.
+// Active returns the name of a VerticalPodAutoscaler that resizes a workload's container, or "". It returns an error
+// until the informer has synced or the CRD was found missing.
 func (w *Watcher) Active(workload client.Object, container string) (name string, err error) {
-	if !w.informer.HasSynced() && !w.absent() {
+	if !w.informer.HasSynced() && !w.crdMissing() {
 		return "", fmt.Errorf("listing VerticalPodAutoscalers: %w", *cmp.Or(w.failure.Load(), new(errors.New("no answer yet"))))
 	}
 	all, err := w.informer.GetIndexer().ByIndex(toolscache.NamespaceIndex, workload.GetNamespace())
 	for _, o := range all {
-		if u := o.(*unstructured.Unstructured); targets(u, workload) && resizes(u, container) {
-			name = max(name, u.GetName()) // the same one in any order
+		if u := o.(*unstructured.Unstructured); targetsWorkload(u, workload) && resizesContainer(u, container) {
+			name = max(name, u.GetName()) // max makes the result independent of list order
 		}
 	}
 	return name, err
 }
 
-// targets also accepts the workload's controller, because a VPA must name the topmost one that can be scaled.
-func targets(u *unstructured.Unstructured, workload client.Object) bool {
-	kind, name := text(u.Object, "spec", "targetRef", "kind"), text(u.Object, "spec", "targetRef", "name")
+// targetsWorkload reports whether a VPA's targetRef names the workload or its controller. A VPA must name the topmost
+// controller that can be scaled.
+func targetsWorkload(u *unstructured.Unstructured, workload client.Object) bool {
+	kind, name := nestedString(u.Object, "spec", "targetRef", "kind"), nestedString(u.Object, "spec", "targetRef", "name")
 	owner := metav1.GetControllerOfNoCopy(workload)
 	return kind == podresize.Kind(workload) && name == workload.GetName() || owner != nil && kind == owner.Kind && name == owner.Name
 }
 
-func resizes(u *unstructured.Unstructured, container string) bool {
+func resizesContainer(u *unstructured.Unstructured, container string) bool {
 	policies, _, _ := unstructured.NestedSlice(u.Object, "spec", "resourcePolicy", "containerPolicies")
 	modes := map[string]string{}
 	for _, item := range policies {
 		policy, _ := item.(map[string]any)
-		modes[text(policy, "containerName")] = cmp.Or(text(policy, "mode"), "Auto")
+		modes[nestedString(policy, "containerName")] = cmp.Or(nestedString(policy, "mode"), "Auto")
 	}
-	return text(u.Object, "spec", "updatePolicy", "updateMode") != "Off" && cmp.Or(modes[container], modes["*"]) != "Off"
+	return nestedString(u.Object, "spec", "updatePolicy", "updateMode") != "Off" && cmp.Or(modes[container], modes["*"]) != "Off"
 }
 
-func text(object map[string]any, path ...string) string {
+func nestedString(object map[string]any, path ...string) string {
 	value, _, _ := unstructured.NestedString(object, path...)
 	return value
 }
