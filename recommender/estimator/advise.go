@@ -19,7 +19,7 @@ func Advise(
 	return MemoryPolicy{}.Advise(c, a, spec, name, now, previous)
 }
 
-// Advise is like the function Advise, with the policy applied to memory.
+// Advise is like the package's Advise function, but applies the MemoryPolicy to memory.
 func (p MemoryPolicy) Advise(
 	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
 	previous [model.Resources]Published,

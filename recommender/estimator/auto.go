@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// scoreWindowSlots is the window of the scores' moving averages. It is long so that one bad hour does not decide.
+	// scoreWindowSlots is the window of the scores' moving averages. It is long, to outweigh one bad hour.
 	scoreWindowSlots = 3 * model.Day
 	// changeCost is the cost of one in-place resize. The unit of cost is a whole request left idle for one slot.
 	changeCost = 6
@@ -19,28 +19,28 @@ const (
 	minAppliedChange = 0.1
 )
 
-// decreaseThreshold is the share of the current recommendation below which a lower target is followed. On service traces,
-// 0.65 halves the CPU resizes and costs at most three points of slack.
+// decreaseThreshold is the share of the current recommendation below which a lower target is followed. On service
+// traces, 0.65 halves the CPU resizes and adds at most three percentage points of unused capacity.
 var decreaseThreshold = [model.Resources]float64{0.65, 0.9}
 
-// Auto recommends CPU with a margin that is calibrated to the target exceedance, and memory by the algorithm that has
-// scored best on this container. Call Learn first, once a pass.
+// Auto is the default algorithm. It recommends CPU with a margin that is calibrated to the target exceedance, and
+// memory by the algorithm that has scored best on this container. Call Learn first, once per pass.
 func Auto(c *model.Container, r model.Resource) Recommendation {
-	l, u := &c.Learned[r], c.Usage(r)
+	learned, u := &c.Learned[r], c.Usage(r)
 	if u.Samples() == 0 {
 		return abstain(reasonNoSamples)
 	}
 	if r == model.CPU {
 		return calibrated(c)
 	}
-	a := All[l.Chosen]
+	a := All[learned.Chosen]
 	rec := a.Recommend(c, r)
 	rec.Reason = a.Name + " scores best: " + rec.Reason
 	if grown := projectedMemory(u, r); grown > rec.Target { // The best algorithm for flat usage reacts too late to growth.
 		rec = withBounds(grown, "1h peak plus 3h of projected growth")
 	}
 	rec = atLeastCurrentUsage(c, r, rec.Target, rec.Reason)
-	if held := float64(l.Held); rec.Target < held && rec.Target > held*decreaseThreshold[r] {
+	if held := float64(learned.Held); rec.Target < held && rec.Target > held*decreaseThreshold[r] {
 		return withBounds(held, rec.Reason)
 	}
 	return rec
@@ -51,8 +51,8 @@ func Loss(r model.Resource, s model.Score) float64 {
 	return float64(s.Over + shortageCost[r]*s.Under + changeCost*s.Changes)
 }
 
-// shortageCost is the cost of one slot with usage above the request, in the unit of changeCost. For CPU, VPA trades 10 to 20
-// points of slack for one point of exceedance on service traces. For memory, a shortage is an OOM kill.
+// shortageCost is the cost of one slot with usage above the request, in the unit of changeCost. On service traces, VPA
+// accepts 10 to 20 points of unused CPU to avoid one point of exceedance. For memory, a shortage is an OOM kill.
 var shortageCost = [model.Resources]float32{13, 200}
 
 // Learn is Settings.Learn with the default settings.
@@ -64,51 +64,51 @@ func Learn(c *model.Container) {
 // Learn updates what Auto recommends, and scores all algorithms on the slots since the last call.
 func (s *Settings) Learn(c *model.Container) {
 	if c.Usage(model.CPU).Samples() > 0 {
-		elapsed := advance(c, model.CPU)
+		elapsed := advanceSlot(c, model.CPU)
 		if elapsed > 0 && !s.SkipBacktest {
 			backtest(c, model.CPU)
 		}
 		s.calibrate(c, elapsed)
 	}
 	if c.Usage(model.Memory).Samples() > 0 {
-		if advance(c, model.Memory) > 0 {
+		if advanceSlot(c, model.Memory) > 0 {
 			backtest(c, model.Memory)
 		}
 		c.Learned[model.Memory].Held = float32(Auto(c, model.Memory).Target)
 	}
 }
 
-// advance returns the number of slots that began since the last call, modulo 256.
-func advance(c *model.Container, r model.Resource) int {
-	l := &c.Learned[r]
-	elapsed := uint8(c.Usage(r).Newest()) - l.Slot
-	l.Slot += elapsed
-	l.Raised += min(elapsed, math.MaxUint8-l.Raised)
+// advanceSlot moves Learned to the newest slot, and returns the number of slots since the last call, modulo 256.
+func advanceSlot(c *model.Container, r model.Resource) int {
+	learned := &c.Learned[r]
+	elapsed := uint8(c.Usage(r).Newest()) - learned.Slot
+	learned.Slot += elapsed
+	learned.Raised += min(elapsed, math.MaxUint8-learned.Raised)
 	return int(elapsed)
 }
 
 // backtest scores each algorithm's simulated request against the previous slot and the first sample of the new one.
 func backtest(c *model.Container, r model.Resource) {
-	u, l := c.Usage(r), &c.Learned[r]
+	u, learned := c.Usage(r), &c.Learned[r]
 	var buffer [2]float64
 	used := u.Recent(len(buffer), buffer[:0])
 	scoredSpan := u.Span() - 24*time.Hour
 	cost := 1 / float32(samplesPerSlot(c, u))
 	rate := float32(1 / min(scoreWindowSlots, max(1, float64(scoredSpan/model.Slot))))
 	for i, a := range All {
-		s := &l.Scores[i]
+		s := &learned.Scores[i]
 		if scoredSpan >= 0 && s.Held > 0 {
 			updateScore(s, float32(used[0]), float32(used[1]), cost, rate)
 		}
 		target := float32(a.Recommend(c, r).Target)
 		if s.Held == 0 && target > 0 {
-			*s = l.Scores[l.Chosen] // An algorithm that abstained so far starts with the selected one's score.
+			*s = learned.Scores[learned.Chosen] // A newly active algorithm starts with the selected one's score.
 			s.Held = target
 		}
 		simulateResize(s, r, target, rate)
 	}
 	if scoredSpan >= 0 && r == model.Memory {
-		selectAlgorithm(l, r)
+		selectAlgorithm(learned, r)
 	}
 }
 
@@ -125,7 +125,8 @@ func updateScore(s *model.Score, previousPeak, firstSample, cost, rate float32) 
 	s.Changes -= s.Changes * rate
 }
 
-// samplesPerSlot is per replica. In a slot whose peak exceeds the request, the backtest counts one sample as above it.
+// samplesPerSlot returns the mean number of samples per slot and replica. If a slot's peak exceeds the request, the
+// backtest assumes that one of its samples did.
 func samplesPerSlot(c *model.Container, u *model.Usage) float64 {
 	slots := float64(max(1, u.Span()/model.Slot) * time.Duration(max(1, c.Replicas())))
 	return max(1, float64(u.Samples())/slots)
@@ -142,19 +143,19 @@ func simulateResize(s *model.Score, r model.Resource, target, rate float32) {
 }
 
 // selectAlgorithm switches to the best algorithm once it has been clearly better for long enough.
-func selectAlgorithm(l *model.Learned, r model.Resource) {
-	best := l.Chosen
+func selectAlgorithm(learned *model.Learned, r model.Resource) {
+	best := learned.Chosen
 	for i := range All {
-		if l.Scores[i].Held > 0 && Loss(r, l.Scores[i]) < Loss(r, l.Scores[best]) {
+		if learned.Scores[i].Held > 0 && Loss(r, learned.Scores[i]) < Loss(r, learned.Scores[best]) {
 			best = uint8(i)
 		}
 	}
 	switch {
-	case best == l.Chosen || Loss(r, l.Scores[best]) > switchLossRatio*Loss(r, l.Scores[l.Chosen]):
-		l.Slots = 0
-	case l.Slots >= switchAfterSlots:
-		l.Chosen, l.Slots = best, 0
+	case best == learned.Chosen || Loss(r, learned.Scores[best]) > switchLossRatio*Loss(r, learned.Scores[learned.Chosen]):
+		learned.Slots = 0
+	case learned.Slots >= switchAfterSlots:
+		learned.Chosen, learned.Slots = best, 0
 	default:
-		l.Slots++
+		learned.Slots++
 	}
 }

@@ -71,8 +71,8 @@ func (p MemoryPolicy) limit(
 	return l
 }
 
-// withStartup recommends the CPU of its starts to a container that has never got past one. That is provisional: the
-// first real samples replace it, although a young history otherwise decreases nothing.
+// withStartup recommends the startup CPU peak for a container that has never got past its startup. That value is
+// provisional: the first regular samples replace it, even though a short history normally blocks decreases.
 func withStartup(c *model.Container, b Bounds, rec Recommendation, previous Published) (Recommendation, Published) {
 	switch u, startup := c.Usage(model.CPU), c.StartupCPU(); {
 	case startup == 0:

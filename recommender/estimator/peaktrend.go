@@ -3,14 +3,15 @@ package estimator
 import "github.com/metapilot/metapilot/recommender/model"
 
 const (
-	// projectionSlots is how far growth is projected: three hours. Six add a third to the slack and prevent no more kills.
+	// projectionSlots is how far growth is projected: three hours. Six hours would add a third to the unused memory
+	// without preventing more OOM kills.
 	projectionSlots = 36
 	// trendSlots is the window over which growth is measured.
 	trendSlots = 72
 	// twoDayPeriods is two days of 3-hour periods, which always include the last daily peak.
 	twoDayPeriods = 16
-	// currentRise is the number of 3-hour periods that may belong to the rise in progress.
-	currentRise = 4
+	// currentRisePeriods is the number of recent 3-hour periods that may belong to the rise in progress.
+	currentRisePeriods = 4
 	// cycleTolerance is how far periodic usage may exceed its earlier peak. It is half of the margin for memory.
 	cycleTolerance = 1.1
 )
@@ -43,7 +44,7 @@ func projectedMemory(u *model.Usage, r model.Resource) float64 {
 	projected := min(current+growth, 2*current)
 	// A rise within the range of earlier days is a daily or weekly rhythm, and is expected to end where it did before.
 	var buffer [model.Week]float64
-	if earlier := highest(u.Weekly(model.Week, buffer[:0])[:model.Week-currentRise]); current <= earlier*cycleTolerance {
+	if earlier := highest(u.Weekly(model.Week, buffer[:0])[:model.Week-currentRisePeriods]); current <= earlier*cycleTolerance {
 		projected = min(projected, max(current, earlier))
 	}
 	return projected * peakMargin[model.Memory]

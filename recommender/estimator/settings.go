@@ -18,14 +18,15 @@ const DefaultTargetExceedance = "0.25%"
 type Settings struct {
 	// TargetExceedance is the share of time in which CPU usage may be above the recommendation.
 	TargetExceedance float64
-	// TailFactor is the share of samples above the percentile that is measured, in multiples of TargetExceedance. The
-	// target's own percentile would rest on one or two samples, so it is extrapolated from this one.
+	// TailFactor selects the percentile that is measured: the share of samples above it is TailFactor times
+	// TargetExceedance. The target's own percentile would rest on one or two samples, so it is extrapolated instead.
 	TailFactor float64
 	// InitialMargin multiplies the estimate while the exceedance is exactly on target.
 	InitialMargin float64
 	// Gain is the relative change of the margin for each day's budget that is overspent or saved.
 	Gain float64
-	// LowSaving is the minimum saving for which a daily low gets its own recommendation, in slots of the full one.
+	// LowSaving is the minimum saving for which a daily low gets its own recommendation. One unit is the normal
+	// recommendation for one slot.
 	LowSaving float64
 	// SkipBacktest skips scoring the other algorithms on CPU usage. Only a WorkloadProfile's status shows those scores.
 	SkipBacktest bool

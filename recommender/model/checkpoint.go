@@ -64,6 +64,7 @@ func Restore(state []byte) (*Container, error) {
 	return c, rd.err
 }
 
+// writer encodes a checkpoint. Each method has a counterpart of the same name in reader.
 type writer struct{ buffer []byte }
 
 func (w *writer) uvarint(n uint64) { w.buffer = binary.AppendUvarint(w.buffer, n) }
@@ -200,7 +201,7 @@ func (r *reader) float32() float32 {
 	return f
 }
 
-func (r *reader) unix() uint32 { return uint32(r.uvarint(math.MaxUint32)) }
+func (r *reader) unixSeconds() uint32 { return uint32(r.uvarint(math.MaxUint32)) }
 
 func (r *reader) ring(length uint32) (got ring) {
 	// The bound keeps the ring's slot arithmetic from overflowing.
@@ -230,7 +231,7 @@ func (r *reader) usage(u *Usage, resource Resource) {
 	copy(u.recent[:], r.bytes(Day))
 	u.weekRing = r.ring(Week)
 	copy(u.week[:], r.bytes(Week))
-	u.first, u.end, u.samples = r.unix(), r.unix(), r.unix()
+	u.first, u.end, u.samples = r.unixSeconds(), r.unixSeconds(), r.unixSeconds()
 }
 
 func (r *reader) layer() (l layer) {
@@ -262,8 +263,8 @@ func (r *reader) replicas() []replica {
 	for range r.uvarint(maxReplicas) {
 		var p replica
 		p.name = string(r.bytes(int(r.uvarint(maxNameLength))))
-		p.lastSample = [Resources]uint32{r.unix(), r.unix()}
-		p.windowEnd = r.unix()
+		p.lastSample = [Resources]uint32{r.unixSeconds(), r.unixSeconds()}
+		p.windowEnd = r.unixSeconds()
 		p.peak, p.oomPeak = r.varint(0, maxMemory*2), r.varint(0, maxMemory*2)
 		for _, e := range []*int16{&p.latestCPU, &p.sustainedCPU, &p.latestMemory} {
 			*e = int16(r.varint(0, maxExponent))
@@ -284,7 +285,7 @@ func (r *reader) peek() uint64 {
 
 func (r *reader) floor(f *Floor) {
 	f.Need, f.Limit = r.float64(), r.float64()
-	f.At, f.Slots = r.unix(), uint16(r.uvarint(math.MaxUint16))
+	f.At, f.Slots = r.unixSeconds(), uint16(r.uvarint(math.MaxUint16))
 	counts := r.bytes(2)
 	f.Level, f.Kills = counts[0], counts[1]
 	if int(f.Level) > len(bumpFactors) || f.Level == 0 && f.Need > 0 {

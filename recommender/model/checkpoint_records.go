@@ -5,25 +5,26 @@ import (
 	"slices"
 )
 
-// A checkpoint stores some values in replica records with these names, which no pod can have. Format 2 has no other room
-// for them, and a new format would cost all history and OOM floors in a rollback. Release 0.1.0 takes such a record for
-// a replica that is long gone, and drops it when it sees a new one.
+// Values that checkpoint format 2 has no field for are stored as fake replicas with these names, which no pod can have.
+// With a new format, a rollback of the recommender would lose all history and OOM floors. Release 0.1.0 treats such a
+// record as a replica that is long gone, and drops it when it sees a new one.
 const (
-	// calibrationRecord has the bits of Usage.Excess in peak, and 1 in oomPeak during a daily low.
+	// calibrationRecord stores the float bits of Usage.Excess in peak, and 1 in oomPeak during a daily low.
 	calibrationRecord = "/calibration"
-	// meanRecord has the bits of the mean of CPU in peak, and those of its weight in oomPeak.
+	// meanRecord stores the float bits of the CPU mean in peak, and those of its weight in oomPeak.
 	meanRecord = "/mean"
-	// varianceRecord has the bits of the variance of CPU in peak. oomPeak repeats the weight of the mean, which differs
-	// if an older release has added samples since.
+	// varianceRecord stores the float bits of the CPU variance in peak. oomPeak repeats the weight of the mean; a
+	// mismatch shows that an older release has added samples without updating the variance.
 	varianceRecord = "/variance"
-	// startupRecord has the bits of Container.startupCPU in peak.
+	// startupRecord stores the float bits of Container.startupCPU in peak.
 	startupRecord = "/startup"
-	// sleptRecord, followed by a resource, has its sleepTime in peak, oomPeak and windowEnd.
+	// sleptRecord is followed by a resource name, and stores its sleepTime in peak, oomPeak and windowEnd.
 	sleptRecord = "/slept/"
 	// sleepRecord occurs once for each remembered sleep, with its start in peak and its end in oomPeak.
 	sleepRecord = "/sleep"
 )
 
+// replicasWithRecords returns the container's replicas, followed by the records above that are not empty.
 func (c *Container) replicasWithRecords() []replica {
 	calibration := replica{name: calibrationRecord, peak: int64(math.Float32bits(c.usage[CPU].Excess))}
 	if c.DailyLow {
@@ -49,13 +50,13 @@ func (c *Container) replicasWithRecords() []replica {
 	return slices.Concat(c.replicas, slices.DeleteFunc(records, func(p replica) bool { return p == replica{name: p.name} }))
 }
 
-// records moves the records out of the container's replicas.
+// records decodes the records above into the container's fields, and removes them from its replicas.
 func (r *reader) records(c *Container) {
 	if record, found := c.takeRecord(calibrationRecord); found {
-		c.usage[CPU].Excess, c.DailyLow = r.finite(record.peak), record.oomPeak == 1
+		c.usage[CPU].Excess, c.DailyLow = r.finiteFloat(record.peak), record.oomPeak == 1
 	}
 	startup, _ := c.takeRecord(startupRecord)
-	c.startupCPU = max(0, r.finite(startup.peak))
+	c.startupCPU = max(0, r.finiteFloat(startup.peak))
 	r.meanRecords(c)
 	r.sleepRecords(c)
 }
@@ -63,7 +64,7 @@ func (r *reader) records(c *Container) {
 func (r *reader) meanRecords(c *Container) {
 	mean, hasMean := c.takeRecord(meanRecord)
 	variance, hasVariance := c.takeRecord(varianceRecord)
-	c.meanCPU = decayingMean{value: r.finite(mean.peak), variance: r.finite(variance.peak), weight: r.finite(mean.oomPeak)}
+	c.meanCPU = decayingMean{value: r.finiteFloat(mean.peak), variance: r.finiteFloat(variance.peak), weight: r.finiteFloat(mean.oomPeak)}
 	if min(c.meanCPU.value, c.meanCPU.variance, c.meanCPU.weight) < 0 {
 		r.fail("invalid mean %v", c.meanCPU)
 	}
@@ -106,7 +107,7 @@ func (c *Container) takeRecord(name string) (record replica, found bool) {
 	return record, true
 }
 
-func (r *reader) finite(bits int64) float32 {
+func (r *reader) finiteFloat(bits int64) float32 {
 	value := math.Float32frombits(uint32(bits))
 	if math.IsNaN(float64(value)) || math.IsInf(float64(value), 0) {
 		r.fail("invalid value %v", value)

@@ -14,16 +14,16 @@ type Container struct {
 	floor      Floor
 	meanCPU    decayingMean
 	startupCPU float32
-	sleeps     []sleep // the latest, oldest first
+	sleeps     []sleep // the latest periods without pods, oldest first
 	faults     [faultCount]uint8
-	// MatchVPA makes the histograms age during a sleep, as VPA's do. It is a setting, and is not saved.
+	// MatchVPA makes the histograms keep decaying while the workload has no pods, as VPA's do. It is not checkpointed.
 	MatchVPA bool
 	// DailyLow is true while the CPU recommendation is lowered for the quiet hours of the day.
 	DailyLow bool
 	Learned  [Resources]Learned
 }
 
-// replica is the per-pod state. Times are Unix seconds, and exponents are those of ring.
+// replica is the per-pod state. Times are Unix seconds, and exponents are logarithmic amounts; see exponent.
 type replica struct {
 	name         string
 	lastSample   [Resources]uint32

@@ -11,8 +11,9 @@ import (
 	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util"
 )
 
-// VPA's checkpoint rounds bucket weights to 1/10,000 of the largest. With a checkpoint every few minutes, that loses small
-// weights and stops others from decaying. So we save several layers, each with the remainder of those before it.
+// VPA's checkpoint format rounds bucket weights to 1/10,000 of the largest. With a checkpoint every few minutes, that
+// loses small weights and stops others from decaying. So a histogram is saved as several layers, each of which holds
+// the rounding remainder of the layers before it.
 const (
 	maxLayers = 3
 	// layerShare is the part of each rounded weight that goes into a layer. It keeps the remainder from being negative.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// meanAge is the time constant of the mean. Its samples are then as old, on average, as those of a whole week.
+// meanAge is the decay time constant of the mean: half a week, which is the average age of one week's samples.
 const meanAge = 84 * time.Hour
 
 // decayingMean is an exponentially decaying mean and variance. Each sample is weighted by its duration in seconds.
@@ -32,7 +32,7 @@ func (m *decayingMean) add(amount float64, interval uint32, at, newest int64) {
 // MeanCPU returns the mean usage of a replica over about a week, in millicores, or 0 if there is no sample.
 func (c *Container) MeanCPU() float64 { return float64(c.meanCPU.value) }
 
-// meanFromHistogram stands in for the mean that an older checkpoint lacks. The histogram covers about a day.
+// meanFromHistogram estimates the mean for an older checkpoint that lacks it. The histogram covers about a day.
 func meanFromHistogram(u *Usage) decayingMean {
 	const quantiles = 50
 	if u.histogram == nil || u.histogram.IsEmpty() {
@@ -45,8 +45,8 @@ func meanFromHistogram(u *Usage) decayingMean {
 	return decayingMean{value: float32(1000 * cores), weight: float32(max(time.Second, min(u.Span(), halfLife)).Seconds())}
 }
 
-// varianceFromHistogram stands in for the variance that an older checkpoint lacks. It errs on the high side: each sample
-// counts at the far edge of its bucket, and the result is doubled, because the last day may have been a quiet one.
+// varianceFromHistogram estimates the variance for an older checkpoint that lacks it. It errs on the high side: each
+// sample counts at the far edge of its bucket, and the result is doubled, because the last day may have been quiet.
 func varianceFromHistogram(u *Usage, mean float64) float32 {
 	options, weights := histogramOptions[CPU], u.Histogram().BucketWeights
 	var squares, total float64

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// ring describes a ring buffer of peaks, one byte (a code) per slot. Codes are logarithmic in steps of 2%, rounded up: 255
-// is the highest peak, 1 is 1/156 of it or less, and 0 is a slot without samples. The caller stores the codes.
+// ring is the header of a ring buffer that stores one usage peak per time slot in a single byte, called a code. Codes
+// are logarithmic in steps of 2%, rounded up: 255 is the highest peak, 1 is 1/156 of it or less, and 0 is a slot
+// without samples. The caller stores the codes and passes them to each method.
 type ring struct {
 	newest uint32 // newest slot, counted from the Unix epoch; 0 if the ring is empty
 	top    int16  // exponent of the code 255

@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// A workload without pods is asleep, and its history does not age. When it wakes, the history moves forward by the
-// length of the sleep, so that every window covers time awake.
+// This file handles workloads that are scaled to zero, such as a hibernated tenant's. A period without pods is called a
+// sleep, and the history does not age during it. When pods return, the history is shifted forward by the length of the
+// sleep, so that every window covers only time with pods.
 
-// maxSleeps is how many sleeps are remembered: two a day for a week, and some to spare.
+// maxSleeps is how many sleeps are remembered: two a day for a week, plus two.
 const maxSleeps = 16
 
 // sleep is a period without pods, in Unix seconds.
@@ -20,7 +21,7 @@ func (s sleep) slots(length time.Duration) uint32 {
 	return max(1, slotOf(int64(s.to), length)-slotOf(int64(s.from), length)) - 1
 }
 
-// sleepTime is the time asleep since the first sample of a resource, in seconds.
+// sleepTime is the time without pods since the first sample of a resource, in seconds.
 type sleepTime struct {
 	beforeEnd, afterEnd uint32 // of finished sleeps, before and after the last sample
 	since               uint32 // Unix time at which the current sleep began; 0 while awake
@@ -32,7 +33,7 @@ func (c *Container) Sleep(at time.Time) {
 		return
 	}
 	since := uint32(at.Unix())
-	if since <= c.end()+uint32(Slot/time.Second) { // No sample is missing: pods end between two of them.
+	if since <= c.end()+uint32(Slot/time.Second) { // Pods end between two samples, so this is no gap.
 		since = c.end()
 	}
 	for r := range c.usage {
@@ -67,7 +68,7 @@ func (c *Container) Wake(at time.Time) {
 	c.sleeps = append(slices.Delete(c.sleeps, 0, max(0, len(c.sleeps)+1-maxSleeps)), s)
 }
 
-// postponeHistograms makes every sample weigh as if it had been taken so many seconds later.
+// postponeHistograms reweights the histograms as if every sample had been taken the given number of seconds later.
 func (c *Container) postponeHistograms(seconds uint32) {
 	by := time.Duration(seconds) * time.Second
 	whole := by.Truncate(halfLife) // VPA requires the reference time to be a multiple of the half-life.
@@ -99,8 +100,8 @@ func (c *Container) lastSleep() sleep {
 // Woke returns when the last sleep ended, or the Unix epoch if there was none.
 func (c *Container) Woke() time.Time { return time.Unix(int64(c.lastSleep().to), 0) }
 
-// WarmingUp reports whether caches may still be filling and clients returning: for as long after a sleep as it lasted,
-// and at most an hour.
+// WarmingUp reports whether the workload has woken so recently that caches may still be filling and clients returning.
+// That lasts as long as the sleep did, and at most an hour.
 func (c *Container) WarmingUp(now time.Time) bool {
 	s := c.lastSleep()
 	return now.Sub(c.Woke()) < min(time.Hour, time.Duration(s.to-s.from)*time.Second)

@@ -5,16 +5,17 @@ import "time"
 const (
 	// Startup is how long after each start a container's CPU usage is left out of the history.
 	Startup = 2 * time.Minute
-	// crashLoop is how long a container must have shown nothing but starts before those are taken for its usage.
+	// crashLoop is how long a container must have only restarted before its startup CPU usage is recommended.
 	crashLoop = 10 * time.Minute
 )
 
-// DuringStartup reports whether a CPU sample, which is the mean over a window that ends at a time, includes startup.
+// DuringStartup reports whether a CPU sample, averaged over the window that ends at the time at, includes the startup
+// of a container that started at the time started.
 func DuringStartup(started, at time.Time, window time.Duration) bool {
 	return at.Add(-window).Before(started.Add(Startup))
 }
 
-// AddStartup takes a CPU sample from the container's startup, which does not enter the history.
+// AddStartup records a CPU sample from the container's startup. It only affects StartupCPU, not the history.
 func (c *Container) AddStartup(s Sample) {
 	if s.valid(CPU) && c.usage[CPU].samples == 0 && c.usage[Memory].Span() >= crashLoop {
 		c.startupCPU = max(c.startupCPU, float32(s.Amount), 1)

@@ -10,7 +10,7 @@ import (
 // 0 if they are unknown. The controller, forecasts and simulations all use it, so that they cannot disagree.
 type Summary struct {
 	Since        time.Time     // the first sample; zero if there is none
-	Asleep       time.Duration // since then
+	Asleep       time.Duration // time without pods since the first sample
 	GapsPercent  int32
 	Peak         float64 // of the week's 3-hour peaks: the highest of memory, the 95th percentile of CPU
 	Mean, StdDev float64 // of a replica's CPU usage over about a week
@@ -19,8 +19,8 @@ type Summary struct {
 
 const (
 	slotsPerHour = int(time.Hour / Slot)
-	// recurring is in how many 3-hour periods usage must be reached. A single storm can straddle two.
-	recurring = 3
+	// recurringPeriods is in how many 3-hour periods a usage must occur to count as usual. One spike can span two.
+	recurringPeriods = 3
 )
 
 // Summary returns the statistics of a resource.
@@ -40,8 +40,8 @@ func (c *Container) Summary(r Resource, now time.Time) Summary {
 		return s
 	}
 	s.Peak, s.Usual = peaks[len(peaks)-1], c.lastingMemory()
-	if len(peaks) >= recurring {
-		s.Usual = max(s.Usual, peaks[len(peaks)-recurring])
+	if len(peaks) >= recurringPeriods {
+		s.Usual = max(s.Usual, peaks[len(peaks)-recurringPeriods])
 	}
 	return s
 }
@@ -60,7 +60,7 @@ func (c *Container) lastingMemory() float64 {
 	return lasting
 }
 
-// lowestOfLastHour skips gaps, and returns 0 if the peaks cover less than an hour.
+// lowestOfLastHour returns the lowest of the last hour's worth of peaks, skipping gaps; 0 if there are fewer.
 func lowestOfLastHour(peaks []float64) float64 {
 	lowest, seen := math.Inf(1), 0
 	for _, peak := range slices.Backward(peaks) {

@@ -71,7 +71,7 @@ const (
 	memoryDrift, minMemoryDrift = 0.05, 1 << 20 // share, and bytes
 )
 
-// statisticsChanged reports whether a statistic that sets requests has moved away from its value in the status.
+// statisticsChanged reports whether a statistic from which requests are derived has drifted from its status value.
 func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.Time, advice []containerAdvice) bool {
 	for i := range s.Containers {
 		stored := &s.Containers[i]
@@ -82,7 +82,7 @@ func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.
 		cpu, memory := c.Summary(model.CPU, now), c.Summary(model.Memory, now)
 		storedCPU := fromQuantity(model.CPU, stored.CPU.Mean) + fromQuantity(model.CPU, stored.CPU.StdDev)
 		storedMemory := fromQuantity(model.Memory, stored.Memory.Usual)
-		// A field that is unset waits too, so that an upgrade does not write all profiles in every pass until the CRD has it.
+		// Unset fields are skipped. Otherwise every pass would write all profiles while the CRD lacks the field.
 		if stored.CPU.StdDev != nil && math.Abs(cpu.Mean+cpu.StdDev-storedCPU) > max(cpuDrift*storedCPU, minCPUDrift) ||
 			stored.Memory.Usual != nil && math.Abs(memory.Usual-storedMemory) > max(memoryDrift*storedMemory, minMemoryDrift) {
 			return true

@@ -26,8 +26,8 @@ func CacheOptions(selector labels.Selector) cache.Options {
 	}
 }
 
-// ShardRules drop the objects of other shards' tenants. The default shard keeps their workloads: it would otherwise take
-// a user's profile or VerticalPodAutoscaler for one of them as its own.
+// ShardRules returns the rules that drop the cached objects of other shards' tenants. The default shard keeps their
+// workloads, because it would otherwise claim a user's profile or VerticalPodAutoscaler that targets one of them.
 func ShardRules() []shard.CacheRule {
 	rules := []shard.CacheRule{{Kind: &corev1.Pod{}}, {Kind: &v1alpha1.WorkloadProfile{}}}
 	for _, k := range Kinds {

@@ -30,7 +30,8 @@ type checkpointState struct {
 // pageSize is the limit of uncached list requests.
 const pageSize = 200
 
-// restore loads the wanted profiles' checkpoints. It must come first, or an empty history could replace a saved one.
+// restore loads the checkpoints of the wanted profiles. It must run before any save, or an empty history could replace
+// a saved one.
 func (r *Recommender) restore(ctx context.Context, wanted func(profile types.UID) bool) error {
 	next := ""
 	for {

@@ -14,7 +14,8 @@ import (
 	"github.com/metapilot/metapilot/recommender/source/oom"
 )
 
-// loadMissedEvictions finds evictions from before this process took over. Their pods may be gone, but events last an hour.
+// loadMissedEvictions finds the memory evictions from before this process became responsible. Their pods may be gone,
+// but the events last an hour.
 func (r *Recommender) loadMissedEvictions(ctx context.Context, profiles []*v1alpha1.WorkloadProfile) {
 	if r.evictionAttempts >= maxAttempts {
 		return

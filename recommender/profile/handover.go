@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// maxReleaseRetries bounds how long a checkpoint that cannot be written keeps its tenant from moving: about a minute.
+// maxReleaseRetries limits how long failing checkpoint writes delay a tenant's move to another shard: about a minute.
 const maxReleaseRetries = 9
 
 // acquire returns the profiles that this shard may work on, with their histories in memory. Their tenants stay in the
@@ -32,7 +32,7 @@ func (r *Recommender) acquire(
 		tenant := r.tenantOf(ctx, p)
 		if leave, ok := r.gate.Enter(ctx, tenant); ok {
 			own, leaves, tenants[p.UID] = append(own, p), append(leaves, leave), tenant
-		} else if h := r.histories[p.UID]; h != nil && h.tenant != tenant { // relabeled, so no release will follow
+		} else if h := r.histories[p.UID]; h != nil && h.tenant != tenant { // Relabeled, so no release will follow.
 			delete(r.histories, p.UID)
 		}
 	}
@@ -59,7 +59,7 @@ func (r *Recommender) load(ctx context.Context, profiles []*v1alpha1.WorkloadPro
 			missing[p.UID] = client.ObjectKeyFromObject(p)
 		}
 	}
-	if len(missing) > pageSize { // as after a start
+	if len(missing) > pageSize { // One list is cheaper than so many reads, as after a restart.
 		r.evictionAttempts = 0
 		return r.restore(ctx, func(uid types.UID) bool { return missing[uid].Name != "" })
 	}
@@ -80,15 +80,15 @@ func (r *Recommender) load(ctx context.Context, profiles []*v1alpha1.WorkloadPro
 	return nil
 }
 
-// release asks the loop to give up a tenant.
-type release struct {
+// releaseRequest asks the loop to hand a tenant over to another shard.
+type releaseRequest struct {
 	tenant client.ObjectKey
 	done   chan error
 }
 
-// requestRelease passes a release to the loop, which alone touches the histories, and waits for the result.
+// requestRelease sends a releaseRequest to the loop, which owns the histories, and waits for the result.
 func (r *Recommender) requestRelease(ctx context.Context, tenant client.ObjectKey) error {
-	request := release{tenant, make(chan error, 1)}
+	request := releaseRequest{tenant, make(chan error, 1)}
 	select {
 	case r.releases <- request:
 		return <-request.done
@@ -112,6 +112,7 @@ func (r *Recommender) release(ctx context.Context, tenant client.ObjectKey) erro
 	return nil
 }
 
+// saveForRelease saves one checkpoint. It returns an error if the release should be retried.
 func (r *Recommender) saveForRelease(ctx context.Context, uid types.UID, h *history) error {
 	r.heartbeat()
 	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
@@ -122,7 +123,7 @@ func (r *Recommender) saveForRelease(ctx context.Context, uid types.UID, h *hist
 	}
 	c := &h.checkpoint
 	r.save(ctx, p, h)
-	if c.fault.reason != "NotSaved" { // no retry helps with the other reasons
+	if c.fault.reason != "NotSaved" { // A retry cannot fix the other faults.
 		return nil
 	}
 	err := fmt.Errorf("WorkloadProfile %s: %s", h.profile, c.fault.message)

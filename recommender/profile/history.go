@@ -26,7 +26,7 @@ type history struct {
 	profile          types.NamespacedName // set only with shards
 	statusWritten    time.Time
 	unsavedKills     int
-	published        containerTargets        // nil until the status was read
+	published        containerTargets        // nil until loaded from the status
 	vpaCheckpointed  map[types.UID]time.Time // by VerticalPodAutoscaler
 }
 

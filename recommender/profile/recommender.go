@@ -23,7 +23,7 @@ import (
 	"github.com/metapilot/metapilot/recommender/source/oom"
 )
 
-// Recommender is the loop that updates all profiles. It runs on the leader, and only its goroutine owns the histories.
+// Recommender is the loop that updates all profiles. It runs on the leader, and its goroutine owns the histories.
 type Recommender struct {
 	Client   client.Client // reads come from the cache
 	Live     client.Reader
@@ -37,8 +37,8 @@ type Recommender struct {
 	sourceFaults     map[string]string      // from the last pass, by source name
 	killedPods       chan *corev1.Pod       // pods that may have been OOM-killed
 	requests         chan client.ObjectKey  // profiles with a pending reconcile request
-	gate             *shard.Gate            // its objects are TenantClusters
-	releases         chan release           // tenants that leave the shard
+	gate             *shard.Gate            // admits the tenants of this shard
+	releases         chan releaseRequest    // tenants that leave the shard
 	backfills        backfillState
 	eventCache       map[types.UID]cachedEvents // by pod
 	evictionAttempts int                        // attempts to load missedEvictions
@@ -69,7 +69,7 @@ type Options struct {
 func (r *Recommender) SetupWithManager(m ctrl.Manager) error {
 	r.histories, r.sourceFaults = map[types.UID]*history{}, map[string]string{}
 	r.killedPods, r.eventCache = make(chan *corev1.Pod, 1024), map[types.UID]cachedEvents{}
-	r.gate, r.releases = &shard.Gate{Release: r.requestRelease}, make(chan release)
+	r.gate, r.releases = &shard.Gate{Release: r.requestRelease}, make(chan releaseRequest)
 	pods, err := m.GetCache().GetInformer(context.Background(), &corev1.Pod{})
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (r *Recommender) NeedLeaderElection() bool { return true }
 // Start runs the loop until ctx is canceled, and then saves all checkpoints.
 func (r *Recommender) Start(ctx context.Context) error {
 	defer r.lastHeartbeat.Store(nil)
-	for shard.From(ctx) == nil { // a shard restores the checkpoints of each tenant that it gets
+	for shard.From(ctx) == nil { // With shards, acquire restores the checkpoints tenant by tenant.
 		r.heartbeat()
 		err := r.restore(ctx, func(types.UID) bool { return true })
 		if err == nil {

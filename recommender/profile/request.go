@@ -30,8 +30,8 @@ func (r *Recommender) enqueueRequest(_, updated any) {
 	}
 }
 
-// handleRequest recomputes one profile from its current spec and history. Usage is sampled only by the periodic pass,
-// which also takes the profiles that have no history yet.
+// handleRequest recomputes one profile from its current spec and history. It samples no usage and skips a profile
+// without a history; both are left to the periodic pass.
 func (r *Recommender) handleRequest(ctx context.Context, key client.ObjectKey) {
 	ctx, cancel := context.WithTimeout(ctx, 2*apiTimeout)
 	defer cancel()

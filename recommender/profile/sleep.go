@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// awakeSince returns when the oldest of the target's unfinished pods started, and false if it has none. The pods decide,
-// not the usage sources, so that an outage of metrics is never taken for sleep.
+// awakeSince returns when the oldest of the target's unfinished pods started, and false if it has none. It checks pods
+// and not usage samples, so that a metrics outage is never mistaken for a workload that was scaled to zero.
 func (t target) awakeSince(now time.Time) (since time.Time, awake bool) {
 	since = now
 	for _, pod := range t.pods {
@@ -36,7 +36,7 @@ func (h *history) wake(at time.Time) {
 	}
 }
 
-// missingSince returns the time from which samples may be missing. None are missing from a sleep.
+// missingSince returns the time from which samples may be missing. A period without pods has no missing samples.
 func (h *history) missingSince(now time.Time) time.Time {
 	since := h.lastSample
 	for _, c := range h.containers {

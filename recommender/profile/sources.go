@@ -53,7 +53,7 @@ const (
 	maxReadingAgePeriods = 2
 )
 
-// backfillQuery is what the profiles that share one backfill have in common.
+// backfillQuery identifies a history query. Profiles with the same one share its result.
 type backfillQuery struct {
 	namespace   string
 	withStartup bool

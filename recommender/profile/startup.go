@@ -9,12 +9,13 @@ import (
 	"github.com/metapilot/metapilot/recommender/source"
 )
 
-// matchesVPA reports whether the profile's algorithm must give VPA's results, and so needs the history that VPA has.
+// matchesVPA reports whether the profile uses the vpa algorithm, whose history must be recorded exactly as VPA does.
 func (r *Recommender) matchesVPA(p *v1alpha1.WorkloadProfile, t target) bool {
 	return r.chooseAlgorithm(p, t).algorithm.Name == "vpa"
 }
 
-// countsStartup reports whether CPU usage during startup is history. For a Job it is part of the work, or all of it.
+// countsStartup reports whether CPU usage during startup is added to the history. That is so for the vpa algorithm, and
+// for a Job, where startup may be all of the work.
 func (r *Recommender) countsStartup(p *v1alpha1.WorkloadProfile, t target) bool {
 	for _, pod := range t.pods {
 		if owner := metav1.GetControllerOf(pod); owner != nil && owner.Kind == "Job" {
@@ -24,8 +25,8 @@ func (r *Recommender) countsStartup(p *v1alpha1.WorkloadProfile, t target) bool 
 	return p.Spec.TargetRef.Kind == "Job" || r.matchesVPA(p, t)
 }
 
-// duringStartup reports whether a reading may include the CPU usage of its container's startup. That is also so between
-// two runs, when a source still reports the last one.
+// duringStartup reports whether a reading may include the CPU usage of its container's startup. That is also assumed
+// while the container is not running, because a source may still report its previous run.
 func duringStartup(pod *corev1.Pod, reading source.Reading) bool {
 	if reading.Resource != model.CPU {
 		return false

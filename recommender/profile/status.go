@@ -17,10 +17,9 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// report writes the status if a recommendation, a statistic that sets requests or a condition has changed, a reconcile
-// was requested, or the figures are due.
-// While the target is missing, only the conditions change. It runs for every profile in every pass, so it sends one
-// patch instead of using conditions.Patch.
+// report writes the status if a recommendation, a condition or a statistic used for requests has changed, if a
+// reconcile was requested, or if the periodic update is due. While the target is missing, only the conditions change.
+// It runs for every profile in every pass, so it sends one patch instead of using conditions.Patch.
 func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
 	now := r.Clock.Now()
 	after := p.DeepCopy()
@@ -167,7 +166,7 @@ func readiness(t target, advice []containerAdvice) metav1.Condition {
 	return conditions.Is(v1alpha1.ReadyCondition, "Recommends", "every container has a recommendation")
 }
 
-// progress explains why a profile is not ready: it is Stalled if a user must change it, and otherwise Reconciling.
+// progress returns the Stalled condition if a user must change the profile, and otherwise the Reconciling condition.
 func progress(ready metav1.Condition) metav1.Condition {
 	switch {
 	case ready.Status == metav1.ConditionTrue:

@@ -120,7 +120,7 @@ func selectorOf(o client.Object) *metav1.LabelSelector {
 	return nil // selects nothing
 }
 
-// owns excludes pods that match the workload's selector but belong to another workload.
+// owns reports whether a pod that matches the workload's selector really belongs to it, and not to another workload.
 func owns(workload client.Object, pod *corev1.Pod) bool {
 	owner := metav1.GetControllerOf(pod)
 	switch w := workload.(type) {
@@ -139,7 +139,7 @@ func owns(workload client.Object, pod *corev1.Pod) bool {
 	return !slices.ContainsFunc(Kinds, func(k Kind) bool { return k.Name == owner.Kind })
 }
 
-// podNameMatches reports whether the workload could have generated a pod name. It attributes pods that no longer exist.
+// podNameMatches reports whether the workload could have generated a pod name. This identifies deleted pods.
 func podNameMatches(ref v1alpha1.ProfileTarget, pod string) bool {
 	rest, ok := strings.CutPrefix(pod, ref.Name+"-")
 	if !ok {

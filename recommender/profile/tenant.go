@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// noTenant stands for the workloads of no TenantCluster, which belong to the default shard.
+// noTenant is the tenant key of workloads that belong to no TenantCluster. The default shard handles them.
 var noTenant client.ObjectKey
 
 // tenantInLabels returns the TenantCluster that an object's labels name.
@@ -20,7 +20,7 @@ func tenantInLabels(o client.Object) client.ObjectKey {
 	return tenant
 }
 
-// tenantOfCached is tenantInLabels for an object in the cache, which is read into empty.
+// tenantOfCached reads an object from the cache into empty, and returns the TenantCluster that its labels name.
 func tenantOfCached(ctx context.Context, cache client.Reader, key client.ObjectKey, empty client.Object) client.ObjectKey {
 	if empty == nil || cache.Get(ctx, key, empty, client.UnsafeDisableDeepCopy) != nil {
 		return noTenant
@@ -32,7 +32,8 @@ func tenantOfWorkload(ctx context.Context, cache client.Reader, namespace string
 	return tenantOfCached(ctx, cache, client.ObjectKey{Namespace: namespace, Name: ref.Name}, newBuiltinObject(ref))
 }
 
-// tenantOf prefers the labels that the WorkloadReconciler copied to the profile, because they outlast the workload's.
+// tenantOf returns a profile's TenantCluster. It prefers the labels that the WorkloadReconciler copied to the profile,
+// because they remain after the workload is deleted.
 func (r *Recommender) tenantOf(ctx context.Context, p *v1alpha1.WorkloadProfile) client.ObjectKey {
 	if tenant := tenantInLabels(p); tenant != noTenant {
 		return tenant

@@ -118,7 +118,8 @@ func isGenerated(p *v1alpha1.WorkloadProfile) bool {
 	return p.Labels[managedBy] == Owner && p.Labels[profileLabel] != "" && p.Name == NameFor(ref.Kind, ref.Name)
 }
 
-// manages also compares the API group, because two groups can have kinds of the same name.
+// manages reports whether the profile was generated for this reconciler's kind. It also compares the API group, because
+// two groups can have kinds of the same name.
 func (k *WorkloadReconciler) manages(p *v1alpha1.WorkloadProfile) bool {
 	target := schema.FromAPIVersionAndKind(p.Spec.TargetRef.APIVersion, p.Spec.TargetRef.Kind)
 	return isGenerated(p) && target.GroupKind() == schema.FromAPIVersionAndKind(k.Kind.APIVersion, k.Kind.Name).GroupKind()
@@ -159,8 +160,8 @@ const (
 	orphanGracePeriod  = 24 * time.Hour
 )
 
-// setOrphanedSince writes or removes the annotation. It also removes the owner reference that earlier releases set, with which the
-// garbage collector would delete the profile together with its workload.
+// setOrphanedSince writes or removes the annotation. It also removes any owner reference to the workload, as set by
+// earlier releases, so that the garbage collector does not delete the profile together with its workload.
 func (k *WorkloadReconciler) setOrphanedSince(ctx context.Context, p *v1alpha1.WorkloadProfile, since string) error {
 	isWorkload := func(o metav1.OwnerReference) bool { return o.Kind == k.Kind.Name && o.Name == p.Spec.TargetRef.Name }
 	if p.Annotations[orphanedAnnotation] == since && !slices.ContainsFunc(p.OwnerReferences, isWorkload) {

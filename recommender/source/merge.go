@@ -45,7 +45,7 @@ func Merge(now time.Time, maxAge time.Duration, results []NamedResult) []MergedR
 	return merged
 }
 
-// isInvalid does not check for implausibly large amounts; the model does.
+// isInvalid reports a NaN, infinite or negative amount. Implausibly large amounts are left to the model.
 func isInvalid(amount float64) bool {
 	return math.IsNaN(amount) || math.IsInf(amount, 0) || amount < 0
 }

@@ -36,9 +36,9 @@ type HistoryReader interface {
 	History(ctx context.Context, namespace string, from, to time.Time) Result
 }
 
-// StartupFilter is a HistoryReader that knows when containers started. Pods show only their latest start.
+// StartupFilter is a HistoryReader that can leave out past container startups. A pod's status shows only the latest.
 type StartupFilter interface {
-	// HistoryWithoutStartup is History without the CPU usage in the model.Startup after each start and restart.
+	// HistoryWithoutStartup is History without the CPU usage during model.Startup after each start and restart.
 	HistoryWithoutStartup(ctx context.Context, namespace string, from, to time.Time) Result
 }
 

@@ -60,7 +60,7 @@ func OfPod(pod *corev1.Pod, lastMemory func(container string) model.Sample, even
 	return all
 }
 
-// killFromTermination uses the limit at the time of the kill, because it may have been raised since.
+// killFromTermination returns a Kill with the memory limit at the time of the kill, which may have been raised since.
 func killFromTermination(pod *corev1.Pod, container string, terminated *corev1.ContainerStateTerminated, cause Cause) Kill {
 	return Kill{
 		Namespace: pod.Namespace, Container: container, Cause: cause,

@@ -56,7 +56,7 @@ func (o Options) complete() (Options, error) {
 	return o, errors.Join(o.checkURL(), o.checkLabels(), o.checkWindow())
 }
 
-// checkURL is stricter than the client, because a controller's flags are visible in its pod spec.
+// checkURL is stricter than the Prometheus client, because a controller's flags are visible in its pod spec.
 func (o Options) checkURL() error {
 	u, err := url.Parse(o.URL)
 	switch {

@@ -22,7 +22,7 @@ type queryBuilder struct {
 	labels      Labels
 	matchers    string
 	window      time.Duration
-	skipStartup bool // in past CPU usage
+	skipStartup bool // leave startups out of past CPU usage
 }
 
 // current queries the current usage. cAdvisor sets its own timestamps, so Prometheus returns deleted containers for five
@@ -44,9 +44,10 @@ func (b queryBuilder) history(r model.Resource, namespace string) string {
 	return b.withoutVolatileLabels(fmt.Sprintf("max_over_time(%s[%s])", b.selector(r, only), inner))
 }
 
-// historyRate is the rate of a CPU counter. Each run of a container has its own series, so one that did not exist a startup
-// and a window ago is still starting. Where relabeling drops the labels id and name, a restart resets the counter
-// instead, possibly after a pause of up to a step in which Prometheus still returns the last value.
+// historyRate returns the query for the rate of a CPU counter, without startups if skipStartup is set. Each run of a
+// container has its own series, so a series that did not exist model.Startup plus one window ago is still starting.
+// Where relabeling drops the labels id and name, a restart resets the counter instead, possibly after a pause of up to
+// one step in which Prometheus still returns the last value.
 func (b queryBuilder) historyRate(series string) string {
 	rate, age := fmt.Sprintf("rate(%s[%s])", series, seconds(b.window)), model.Startup+b.window
 	if !b.skipStartup {
