@@ -20,22 +20,22 @@ func (f *comparison) addBackupSecretChanges(t *transition) {
 	case old == nil:
 	case next == nil:
 		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{report.Disrupted, "backups stop, and those that are stored cannot be decrypted"})
-	case slices.ContainsFunc(identities(old), func(key string) bool { return !slices.Contains(identities(next), key) }):
+	case slices.ContainsFunc(ageIdentities(old), func(key string) bool { return !slices.Contains(ageIdentities(next), key) }):
 		f.addOutcome(t, "changes a key in Secret "+old.GetName(), outcome{report.Disrupted, "stored backups cannot be decrypted without the old key"})
-	case !slices.Equal(identities(old), identities(next)):
+	case !slices.Equal(ageIdentities(old), ageIdentities(next)):
 		f.addOutcome(t, "changes the keys in Secret "+old.GetName(), outcome{report.Changed, "the old keys still decrypt stored backups"})
 	}
 }
 
-// storageSecret returns the Secret that a field of spec.storage names. Old is nil unless the old revision renders it,
-// and next is nil if the change deletes it.
+// storageSecret returns the Secret that a field of spec.storage names, before and after the change. old is nil unless
+// the old revision renders the Secret, and next is nil if the change deletes it.
 func (f *comparison) storageSecret(t *transition, field ...string) (old, next *rendered.Object) {
 	name, _, _ := unstructured.NestedString(specOf(t.next), slices.Concat([]string{"storage"}, field, []string{"name"})...)
 	for i := range f.cells[0] {
 		if name == "" || f.cells[0][i].Namespace != t.key.namespace {
 			continue
 		}
-		for _, o := range describeAll(f.cells[0][i : i+1])[0].Objects {
+		for _, o := range cellDetails(f.cells[0][i : i+1])[0].Objects {
 			if o.GetKind() != "Secret" || o.GetName() != name || o.Namespace != t.key.namespace {
 				continue
 			}
@@ -49,8 +49,8 @@ func (f *comparison) storageSecret(t *transition, field ...string) (old, next *r
 	return nil, nil
 }
 
-// identities returns the age identities of a Secret. An encrypted value counts as one.
-func identities(secret *rendered.Object) (keys []string) {
+// ageIdentities returns the age private keys in a Secret. A value that is itself encrypted counts as one key.
+func ageIdentities(secret *rendered.Object) (keys []string) {
 	text, found, _ := unstructured.NestedString(secret.Object, "stringData", "key")
 	if !found {
 		text, _, _ = unstructured.NestedString(secret.Object, "data", "key")

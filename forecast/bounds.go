@@ -14,9 +14,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
-// BlockingBounds returns, by cell, the policy bounds that keep components from their desired sizes. Skipped explains
-// the blocking bounds that a policy for the whole cell cannot change. If some snapshots are unusable, it returns the
-// results of the others together with the error.
+// BlockingBounds returns, by gitops.Cell name, the policy bounds that keep components from their desired sizes. skipped
+// explains the blocking bounds that a policy for the whole cell cannot change. If some snapshots are unusable, it
+// returns the results of the others together with the error.
 func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds map[string][]proposal.Bound, skipped []string, err error) {
 	files, err := c.listSnapshots(regionNames(cells))
 	if err != nil {
@@ -28,12 +28,12 @@ func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds
 	}
 	bounds, matches := map[string][]proposal.Bound{}, snapshotMatches{}
 	for _, group := range groupRegions(nil, cells) {
-		some := group.cells(cells)
-		current, invalid := inventoryOf(some)
+		groupCells := group.cells(cells)
+		current, invalid := inventoryOf(groupCells)
 		if invalid != nil {
 			return nil, nil, invalid
 		}
-		search := newBoundSearch(c, &current.Revision, some)
+		search := newBoundSearch(c, &current.Revision, groupCells)
 		for _, file := range filesFor(files, group) {
 			matches.record(file.name, search.replay(ctx, &file))
 		}
@@ -53,10 +53,10 @@ func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds
 type boundSearch struct {
 	*Config
 	revision      *simulate.Revision
-	regions       map[string]string // By namespace.
-	cells         map[string]string // Names of the cells that render, by namespace.
-	brokenRegions []string          // Regions with a cell that fails to render.
-	values        map[boundKey]map[int64]bool
+	regions       map[string]string           // By namespace.
+	cells         map[string]string           // Names of the cells that render, by namespace.
+	brokenRegions []string                    // Regions with a cell that fails to render.
+	values        map[boundKey]map[int64]bool // The distinct values that the cell's tenants have for each bound.
 	blocking      map[string][]proposal.Bound // By cell.
 	skipped       []string
 }
@@ -115,6 +115,7 @@ func (s *boundSearch) replay(ctx context.Context, file *snapshotFile) error {
 	return err
 }
 
+// add records the value of one tenant's bound, and whether it blocks a desired size.
 func (s *boundSearch) add(b *simulate.Bound) {
 	cell, blocks := s.cells[b.Namespace], b.Wants != 0
 	if cell == "" {

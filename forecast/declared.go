@@ -11,25 +11,28 @@ import (
 	"github.com/metapilot/metapilot/gitops/report"
 )
 
-// kindEffects declares what a change to the objects of a kind does. A change without a declaration is not assessed.
+// kindEffects declares the effects of creating, deleting or changing an object of one kind. A change without a rule is
+// reported as not assessed.
 type kindEffects struct {
 	created, deleted rule
-	// fields are by their path below spec. One covers all that is below it, unless that has declarations of its own; it
-	// then applies only if the field is added or removed.
+	// fields has the rules for changed fields, by their path below spec. A rule also covers nested fields, unless some
+	// of them have rules of their own; then it applies only if the whole field is added or removed.
 	fields map[string]rule
 }
 
-// change is what a rule decides about.
+// change is the input of a rule.
 type change struct {
 	spec      map[string]any // The object's new spec, or the old one if it is deleted.
-	old, next any            // The field.
+	old, next any            // The field's value before and after; nil if it is not set.
 }
 
+// outcome is the effect that a rule reports.
 type outcome struct {
-	kind report.Kind
-	says string // Empty if another part of the forecast reports the effect.
+	kind    report.Kind
+	message string // Empty if another part of the forecast reports the effect.
 }
 
+// rule returns the effect of a change. The functions below build and combine rules.
 type rule func(change) outcome
 
 func always(kind report.Kind, says string) rule {
@@ -47,7 +50,7 @@ func either(condition func(change) bool, then, otherwise rule) rule {
 	}
 }
 
-// specHas is true if a field of the spec has a value.
+// specHas returns a condition that is true if the spec's field at path equals value.
 func specHas(value any, path ...string) func(change) bool {
 	return func(c change) bool {
 		actual, _, _ := unstructured.NestedFieldNoCopy(c.spec, path...)
@@ -73,7 +76,7 @@ func addsItems(c change) bool {
 	})
 }
 
-// each gives several fields the same rule.
+// each returns a map that gives rule r to each of the space-separated fields, merged with the maps in more.
 func each(r rule, fields string, more ...map[string]rule) map[string]rule {
 	rules := map[string]rule{}
 	for field := range strings.FieldsSeq(fields) {
@@ -86,12 +89,12 @@ func each(r rule, fields string, more ...map[string]rule) map[string]rule {
 }
 
 var (
-	// planned effects come from the master-operator's plan: the pods that it replaces, adds or removes.
+	// planned marks effects that the master-operator's plan reports: the pods that it replaces, adds or removes.
 	planned = always(report.Changed, "")
-	// replayed effects come from snapshots.
-	replayed  = harmless("the cluster-scaler applies it over time")
-	immutable = always(report.NotAssessed, "the field is not meant to change")
-	output    = harmless("Metapilot writes this kind; it does not belong in Git")
+	// replayed marks effects that the replay of snapshots reports.
+	replayed          = harmless("the cluster-scaler applies it over time")
+	immutable         = always(report.NotAssessed, "the field is not meant to change")
+	controllerWritten = harmless("Metapilot writes this kind; it does not belong in Git")
 
 	restore = either(specHas(true, "dryRun"), harmless("it only verifies its source"),
 		disrupts("the etcd cluster stops, and its data is replaced"))
@@ -109,7 +112,8 @@ var (
 	addon              = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
 )
 
-var declared = map[string]kindEffects{
+// effectsByKind has the rules for each of Metapilot's kinds, in the order: created, deleted, changed fields.
+var effectsByKind = map[string]kindEffects{
 	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
 		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler standbyControllers version
 		etcd.env etcd.extraArgs etcd.files etcd.image etcd.members etcd.probes etcd.version`, tenantFields)},
@@ -176,12 +180,12 @@ var declared = map[string]kindEffects{
 	"WorkloadProfile": {harmless("it only recommends"), harmless("its usage history is lost"),
 		each(harmless("recommendations follow it over time"), "algorithm containers policyTargetExceedance targetExceedance targetRef")},
 	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), each(harmless("it only reports"), "by from namespace to top")},
-	"WorkloadProfileCheckpoint": {output, output, each(output, "containers samples saved")},
-	"ScalingRecord": {output, output, each(output, `boostedFrom causes component decidedAt decision disruptive dryRun evidence from guards kills
+	"WorkloadProfileCheckpoint": {controllerWritten, controllerWritten, each(controllerWritten, "containers samples saved")},
+	"ScalingRecord": {controllerWritten, controllerWritten, each(controllerWritten, `boostedFrom causes component decidedAt decision disruptive dryRun evidence from guards kills
 		pods proposals reason rule saving scaler seenAt signalAt source targetUID to unserved`)},
 }
 
-// tenantFields are those whose effect the plan of pod templates does not show, or not all of it.
+// tenantFields has the rules for the TenantCluster fields whose effect the master-operator's plan does not fully show.
 var tenantFields = map[string]rule{
 	"allowUnsupportedVersion": harmless("it decides whether a minor newer than Metapilot knows may run"),
 	"certificates":            harmless("it applies to certificates at their renewal"),

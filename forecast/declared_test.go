@@ -18,8 +18,8 @@ const ruleChoices = "planned (the operator's plan shows it), replayed (sizing se
 func TestEveryKindAndSpecFieldHasADeclaredEffect(t *testing.T) {
 	files, err := filepath.Glob("../internal/manifest/kinds/*.yaml")
 	must(t, err)
-	if len(files) < len(declared) {
-		t.Errorf("there are %d CRDs for %d kinds; remove the obsolete kinds from declared in forecast/declared.go", len(files), len(declared))
+	if len(files) < len(effectsByKind) {
+		t.Errorf("there are %d CRDs for %d kinds; remove the obsolete kinds from declared in forecast/declared.go", len(files), len(effectsByKind))
 	}
 	for _, file := range files {
 		var crd apiextensionsv1.CustomResourceDefinition
@@ -27,7 +27,7 @@ func TestEveryKindAndSpecFieldHasADeclaredEffect(t *testing.T) {
 		must(t, err)
 		must(t, yaml.Unmarshal(text, &crd))
 		kind := crd.Spec.Names.Kind
-		effects := declared[kind]
+		effects := effectsByKind[kind]
 		if effects.created == nil || effects.deleted == nil {
 			t.Errorf("add the kind %q to declared in forecast/declared.go, with rules for its creation, its deletion and its fields: %s", kind, ruleChoices)
 		}
@@ -58,7 +58,7 @@ func declarableFields(rules map[string]rule, prefix string, schema apiextensions
 func TestUndeclaredFieldIsNotAssessed(t *testing.T) {
 	var got []string
 	next := map[string]any{"future": true, "etcd": map[string]any{"future": 1, "members": 3}}
-	compareFields(declared[tenantKind].fields, "", change{spec: next, next: next}, func(field string, o outcome) {
+	compareFields(effectsByKind[tenantKind].fields, "", change{spec: next, next: next}, func(field string, o outcome) {
 		if o.kind == report.NotAssessed {
 			got = append(got, field)
 		}
@@ -86,7 +86,7 @@ func TestLosingAProtectionIsARisk(t *testing.T) {
 		must(t, yaml.Unmarshal([]byte(c.old), &old))
 		must(t, yaml.Unmarshal([]byte(c.next), &next))
 		var got []outcome
-		compareFields(declared[c.kind].fields, "", change{spec: next, old: old, next: next}, func(_ string, o outcome) { got = append(got, o) })
+		compareFields(effectsByKind[c.kind].fields, "", change{spec: next, old: old, next: next}, func(_ string, o outcome) { got = append(got, o) })
 		if len(got) != 1 || (got[0].kind == report.Disrupted) != c.risk {
 			t.Errorf("%s from %s to %s gives %v; want one effect, with risk %t", c.kind, c.old, c.next, got, c.risk)
 		}

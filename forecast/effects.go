@@ -91,14 +91,15 @@ func newlyBlocked(d *scalerreport.ComponentDifference) string {
 	return message
 }
 
-// isScaleUp nets CPU against memory, with one core equal to 4 GiB. The memory limit counts only if the request stays.
+// isScaleUp reports whether a size grows on balance, counting one core as 4 GiB. The memory limit counts only if the
+// request is unchanged.
 func isScaleUp(old, next model.Size) bool {
 	millicores := next.Amount(model.CPU) - old.Amount(model.CPU)
 	memory := cmp.Or(next.Requests.Memory-old.Requests.Memory, next.Limits.Memory-old.Limits.Memory)
 	return millicores+memory>>22 > 0
 }
 
-// formatSize shows the amounts that the cluster-scaler controls, and the memory request if that of other differs.
+// formatSize prints the amounts that the cluster-scaler controls. It adds the memory request if other's differs.
 func formatSize(s, other model.Size) string {
 	var parts []string
 	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {

@@ -11,7 +11,7 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// componentsByField are the fields of a tenant's spec that mount keys of ConfigMaps and Secrets into a component.
+// componentsByField maps each field of a tenant's spec that can mount ConfigMap and Secret keys to its component.
 var componentsByField = map[string]string{
 	"apiServer": tenantplan.APIServer, "audit": tenantplan.APIServer, "authentication": tenantplan.APIServer,
 	"controllerManager": tenantplan.ControllerManager, "scheduler": tenantplan.Scheduler, "etcd": tenantplan.Etcd,
@@ -20,6 +20,7 @@ var componentsByField = map[string]string{
 // fileRef is a key of a ConfigMap or Secret.
 type fileRef struct{ kind, name, key string }
 
+// fileRefs returns the ConfigMap and Secret references anywhere in a part of a spec.
 func fileRefs(value any) (refs []fileRef) {
 	switch v := value.(type) {
 	case []any:
@@ -39,7 +40,7 @@ func fileRefs(value any) (refs []fileRef) {
 	return refs
 }
 
-// fileRefsByWorkload takes a tenant and its spec as it was written.
+// fileRefsByWorkload returns the files that each workload of a tenant mounts. spec is the tenant's unstructured spec.
 func fileRefsByWorkload(t *v1alpha1.TenantCluster, spec map[string]any) map[string][]fileRef {
 	refs := map[string][]fileRef{}
 	for field, component := range componentsByField {
@@ -53,7 +54,7 @@ func fileRefsByWorkload(t *v1alpha1.TenantCluster, spec map[string]any) map[stri
 	return refs
 }
 
-// content returns the file in a revision, or nil if that does not render it.
+// content returns the key's value in a revision, or nil if the revision does not render it.
 func (r fileRef) content(cells []gitops.Cell, namespace string) any {
 	for i := range cells {
 		for j := 0; cells[i].Namespace == namespace && j < len(cells[i].Objects); j++ {

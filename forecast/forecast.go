@@ -32,18 +32,19 @@ type Config struct {
 	Stale      time.Duration
 	Simulation simulate.Simulation
 
-	// Review has the parts of the change that are not rendered. It is for use within this module.
+	// Review lists the parts of the change that could not be rendered. It is for use within this module only.
 	Review rendered.Review
 }
 
-// Compare adds the effects of changing the old cells to the next ones to the report.
+// Compare adds to the report the effects of changing the repository from the old cells to the next ones. A cell is what
+// one region puts into one namespace.
 func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {
 	files, err := c.listSnapshots(regionNames(old, next))
 	if err != nil {
 		return err
 	}
 	all := &forecast{
-		Config: c, report: r, owners: rendered.Compare(describeAll(old), describeAll(next)),
+		Config: c, report: r, owners: rendered.Compare(cellDetails(old), cellDetails(next)),
 		matches: snapshotMatches{}, tenants: tenantKeys(slices.Concat(old, next)), unrendered: map[string]string{},
 		nodeGroups: map[string][]v1alpha1.ReportNodeGroup{},
 	}
@@ -64,19 +65,19 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	return nil
 }
 
-// forecast is the state for all regions.
+// forecast is the state of Compare that all groups of regions share.
 type forecast struct {
 	*Config
 	report     *report.Report
-	owners     *rendered.Comparison
+	owners     *rendered.Comparison // Matches objects between the revisions, and knows which are deleted.
 	matches    snapshotMatches
-	tenants    map[objectKey]bool // Those of either revision.
-	unrendered map[string]string  // By namespace, another tenant that a snapshot has.
+	tenants    map[objectKey]bool // The tenants of both revisions.
+	unrendered map[string]string  // By namespace, a tenant that a snapshot has but neither revision.
 
 	nodeGroups map[string][]v1alpha1.ReportNodeGroup // By the name of their snapshot.
 }
 
-// reportMismatches names the snapshots that fit no region. They cannot be expected to if tenants may be unrendered.
+// reportMismatches reports the snapshots that match no region. That is an error only if all tenants were rendered.
 func (f *forecast) reportMismatches(files []snapshotFile, cells []gitops.Cell) {
 	failed := regionNames(slices.DeleteFunc(cells, func(c gitops.Cell) bool { return c.Err == nil }))
 	for _, file := range files {
@@ -104,11 +105,11 @@ func (f *comparison) compare(ctx context.Context, old, next []gitops.Cell) error
 	return nil
 }
 
-// comparison is the state for one group of regions.
+// comparison compares the two revisions for one group of regions, which share a meta cluster.
 type comparison struct {
 	*forecast
 	files         []snapshotFile
-	cells         [2][]gitops.Cell
+	cells         [2][]gitops.Cell // The old and the new revision.
 	transitions   []*transition
 	before, after *inventory
 	regions       map[string]string                      // By namespace.

@@ -33,17 +33,17 @@ type inventory struct {
 
 const tenantKind = "TenantCluster"
 
-// transition is what becomes of one of Metapilot's objects. The objects have their defaults.
+// transition is one of Metapilot's objects before and after the change, with API defaults applied.
 type transition struct {
 	kind        string
 	key         objectKey
 	old, next   *unstructured.Unstructured // Nil if the revision lacks it.
 	deletion    string                     // Why it is deleted from the cluster, even if the new revision has it.
-	relocatedBy *rendered.Object           // The owner that leaves it behind for another cluster.
-	kept        bool                       // It leaves Git, but stays in the cluster.
+	relocatedBy *rendered.Object           // The Flux or Argo CD owner that now targets another cluster.
+	kept        bool                       // It is removed from Git, but stays in the cluster.
 }
 
-// buildInventories finds what the cluster holds before and after the change.
+// buildInventories fills before, after and transitions with the objects that the cluster holds around the change.
 func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 	f.before, f.after = newInventory(), newInventory()
 	oldObjects, newObjects := metapilotObjects(old), metapilotObjects(next)
@@ -94,13 +94,13 @@ func forcedRecreation(old, next []*rendered.Object) string {
 	return ""
 }
 
-// resolve returns the object in the cluster before and after, and corrects the transition to match. An object that is
-// not deleted stays as it was if it is missing or invalid.
+// resolve returns the object as the cluster holds it before and after the change, and updates the transition to match.
+// If the new revision lacks the object or has an invalid one, it stays as it was, unless it is deleted.
 func (f *comparison) resolve(t *transition, old, next *rendered.Object) (before, after *unstructured.Unstructured) {
 	if next != nil && next.Invalid {
 		t.next = nil
 	}
-	unknownBefore := f.isUnknown(old, next)
+	unknownBefore := f.isUnknownBefore(old, next)
 	switch {
 	case t.deletion != "" && unknownBefore:
 		return nil, t.next
@@ -113,15 +113,16 @@ func (f *comparison) resolve(t *transition, old, next *rendered.Object) (before,
 	return t.old, t.next
 }
 
-func (f *comparison) isUnknown(old, next *rendered.Object) bool {
+// isUnknownBefore reports whether the object's old state is unknown, because it was invalid or could not be rendered.
+func (f *comparison) isUnknownBefore(old, next *rendered.Object) bool {
 	if old == nil {
 		return f.owners.RevealedBy(next) != nil
 	}
 	return old.Invalid
 }
 
-// resolveUnknown is for an object whose old revision fails to render. A tenant and its scaling are taken to be
-// unchanged. Anything else counts as created, because it may start an operation.
+// resolveUnknown returns the old state to assume for an object whose old revision fails to render. A tenant and its
+// scaling objects are assumed unchanged. Anything else counts as created, because it may start an operation.
 func (f *comparison) resolveUnknown(t *transition) *unstructured.Unstructured {
 	t.old = nil
 	if t.next != nil && slices.Contains([]string{tenantKind, "ClusterScaler", "ScalingPolicy"}, t.kind) {
@@ -183,8 +184,8 @@ func newInventory() *inventory {
 	return &inventory{tenants: map[objectKey]*v1alpha1.TenantCluster{}, objects: map[string]*unstructured.Unstructured{}}
 }
 
-// describeAll returns the owners and gaps of cells.
-func describeAll(cells []gitops.Cell) []*rendered.Cell {
+// cellDetails returns, for each cell, who applies its objects and which of its parts could not be rendered.
+func cellDetails(cells []gitops.Cell) []*rendered.Cell {
 	all := make([]*rendered.Cell, len(cells))
 	for i := range cells {
 		all[i] = cells[i].Details()
@@ -195,7 +196,7 @@ func describeAll(cells []gitops.Cell) []*rendered.Cell {
 // metapilotObjects returns the definitions of each object. There are several if meta clusters share a cell.
 func metapilotObjects(cells []gitops.Cell) map[string][]*rendered.Object {
 	all := map[string][]*rendered.Object{}
-	for _, c := range describeAll(cells) {
+	for _, c := range cellDetails(cells) {
 		for _, o := range c.Objects {
 			if o.IsMetapilot() {
 				all[o.String()] = append(all[o.String()], o)
@@ -260,8 +261,8 @@ func namespacesWithPolicyChanges(before, after *inventory) map[string]bool {
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// addCounterparts completes one revision with the objects that it has in the same cluster, but in a cell of another
-// group. That happens when the copies of a cell in several clusters begin or cease to differ.
+// addCounterparts completes one revision (to) with the objects of the other (from) that it has in the same cluster but
+// in a cell of another group. That happens when the copies of a cell in several clusters start or stop differing.
 func addCounterparts(from, to map[string][]*rendered.Object, counterpart func(*rendered.Object) *rendered.Object) {
 	for key, definitions := range from {
 		if other := counterpart(definitions[0]); to[key] == nil && other != nil {

@@ -8,11 +8,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// packedPercent is how full a well-packed node is.
+// packedPercent is the utilization at which a node is assumed to be full.
 const packedPercent = 90
 
-// boundRemedies are for a limit that binds only after the change.
-var boundRemedies = map[v1alpha1.NodeLimit]string{
+// remediesByLimit has the advice for a node limit that becomes the bottleneck only after the change.
+var remediesByLimit = map[v1alpha1.NodeLimit]string{
 	v1alpha1.NodeLimitPods:    "smaller requests free no further node: raise the kubelets' maxPods",
 	v1alpha1.NodeLimitVolumes: "smaller requests free no further node: use machines that attach more volumes",
 }
@@ -48,7 +48,8 @@ func nodeSize(g *v1alpha1.ReportNodeGroup) (milliCPU, bytes float64) {
 	return float64(size.CPU), float64(size.Memory)
 }
 
-// shareOf is a group's part of all requested memory. A snapshot does not say where each pod runs.
+// shareOf returns a group's share of all requested memory. Changes are split among groups by this share, because a
+// snapshot does not record where each pod runs.
 func shareOf(g *v1alpha1.ReportNodeGroup, all []v1alpha1.ReportNodeGroup) float64 {
 	requested := func(g *v1alpha1.ReportNodeGroup) float64 {
 		if g.NodeUsage == nil {
@@ -64,12 +65,13 @@ func shareOf(g *v1alpha1.ReportNodeGroup, all []v1alpha1.ReportNodeGroup) float6
 	return requested(g) / max(total, 1)
 }
 
+// estimateNodes returns the nodes that a group needs before and after it gets its share of the added requests.
 func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amounts) (estimate report.NodeGroup, known bool) {
 	milliCPU, bytes := nodeSize(g)
 	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
 		return estimate, false
 	}
-	if g.Packed { // Its requests are near the mean already, whereas those of a new tenant are not.
+	if g.Packed { // Existing CPU requests are already near the mean and cannot fall, but new tenants add theirs.
 		adds.MilliCPU = max(adds.MilliCPU, 0)
 	}
 	estimate = report.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}
@@ -77,14 +79,15 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amoun
 	after, limit := neededNodes(g, share*float64(adds.MilliCPU)/milliCPU, share*float64(adds.Bytes)/bytes)
 	estimate.After, estimate.LimitedBy = after, string(limit)
 	estimate.MonthlyCostChange = (estimate.After - estimate.Before) * (g.MonthlyCost / int64(g.Nodes))
-	estimate.Remedy = boundRemedies[limit]
+	estimate.Remedy = remediesByLimit[limit]
 	if limit == g.NodeUsage.LimitedBy {
 		estimate.Remedy = g.NodeUsage.Remedy
 	}
 	return estimate, true
 }
 
-// neededNodes takes the further CPU and memory in whole nodes.
+// neededNodes returns how many nodes a group needs, and the resource that determines this. cpu and memory are the
+// additional requests, in units of one node.
 func neededNodes(g *v1alpha1.ReportNodeGroup, cpu, memory float64) (int64, v1alpha1.NodeLimit) {
 	u, limit, most := g.NodeUsage, v1alpha1.NodeLimitCPU, 0.0
 	for _, one := range []struct {

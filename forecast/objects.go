@@ -22,7 +22,7 @@ func (f *comparison) compareObjects() {
 			f.addOutcome(t, "moves to another cluster with "+t.relocatedBy.String(),
 				outcome{report.Disrupted, "it starts there without its data, and keeps running unmanaged in the old one"})
 		case t.kept:
-			f.addKept(t)
+			f.addRemovedFromGit(t)
 		case t.old == nil:
 			f.addCreation(t)
 		default:
@@ -37,11 +37,11 @@ func specOf(o *unstructured.Unstructured) map[string]any {
 	return spec
 }
 
-// undeclared is the rule for what has none.
+// undeclared is the rule for a kind or field that effectsByKind does not list.
 var undeclared = always(report.NotAssessed, "its effect is not known")
 
-// decide applies a rule, which may be nil.
-func decide(r rule, c change) outcome {
+// applyRule returns the outcome of r, or of undeclared if r is nil.
+func applyRule(r rule, c change) outcome {
 	if r == nil {
 		r = undeclared
 	}
@@ -51,9 +51,9 @@ func decide(r rule, c change) outcome {
 // addOutcome reports what happens to an object. A change to one of Metapilot's objects that is not assessed is an error.
 func (f *comparison) addOutcome(t *transition, what string, o outcome) {
 	if o.kind == report.NotAssessed {
-		f.report.Red = append(f.report.Red, fmt.Sprintf("not assessed: %s %s: %s: %s", t.kind, t.key, what, o.says))
+		f.report.Red = append(f.report.Red, fmt.Sprintf("not assessed: %s %s: %s: %s", t.kind, t.key, what, o.message))
 	}
-	f.addEffect(t.key, report.Effect{Kind: o.kind, Says: fmt.Sprintf("%s %s: %s", t.kind, what, o.says)})
+	f.addEffect(t.key, report.Effect{Kind: o.kind, Says: fmt.Sprintf("%s %s: %s", t.kind, what, o.message)})
 }
 
 func (f *comparison) addCreation(t *transition) {
@@ -61,16 +61,18 @@ func (f *comparison) addCreation(t *transition) {
 		f.addEffect(t.key, f.tenantEffect(t.key, f.after.tenants[t.key], report.Created, 1))
 		return
 	}
-	f.addOutcome(t, "is created", decide(declared[t.kind].created, change{spec: specOf(t.next)}))
+	f.addOutcome(t, "is created", applyRule(effectsByKind[t.kind].created, change{spec: specOf(t.next)}))
 }
 
-// addDeletion also reports the creation of an object that comes back, because a restore or a drain then runs again.
+// addDeletion reports a deleted object. If the new revision creates it again, that is reported too, because a restore
+// or a drain then runs again.
 func (f *comparison) addDeletion(t *transition) {
-	switch o := decide(declared[t.kind].deleted, change{spec: specOf(t.old)}); {
+	switch o := applyRule(effectsByKind[t.kind].deleted, change{spec: specOf(t.old)}); {
 	case t.kind == tenantKind:
 		f.addTenantDeletion(t)
 	case t.next != nil:
-		if created := decide(declared[t.kind].created, change{spec: specOf(t.next)}); created.kind == report.Disrupted || t.kind != "EtcdCluster" {
+		// A re-created EtcdCluster keeps the outcome of its deletion, which is the riskier one.
+		if created := applyRule(effectsByKind[t.kind].created, change{spec: specOf(t.next)}); created.kind == report.Disrupted || t.kind != "EtcdCluster" {
 			o = created
 		}
 		f.addOutcome(t, "is deleted ("+t.deletion+") and created again", o)
@@ -79,7 +81,7 @@ func (f *comparison) addDeletion(t *transition) {
 	}
 }
 
-func (f *comparison) addKept(t *transition) {
+func (f *comparison) addRemovedFromGit(t *transition) {
 	f.addOutcome(t, "leaves Git", outcome{report.Changed, "it stays in the cluster until it is deleted by hand"})
 }
 
@@ -99,7 +101,7 @@ func (f *comparison) warnOfKeptTenants() {
 // addUpdate reports the changed fields of an object, one row for each outcome.
 func (f *comparison) addUpdate(t *transition) {
 	fields, reported := map[outcome][]string{}, len(f.report.Effects)+len(f.report.Red)
-	compareFields(declared[t.kind].fields, "", change{specOf(t.next), specOf(t.old), specOf(t.next)}, func(field string, o outcome) {
+	compareFields(effectsByKind[t.kind].fields, "", change{specOf(t.next), specOf(t.old), specOf(t.next)}, func(field string, o outcome) {
 		fields[o] = append(fields[o], "spec."+field)
 	})
 	if t.kind == tenantKind {
@@ -110,16 +112,16 @@ func (f *comparison) addUpdate(t *transition) {
 	}
 	explained := len(f.report.Effects)+len(f.report.Red) > reported
 	for o, names := range fields {
-		if o.says == "" && !explained {
-			o.says = "no pod is replaced"
+		if o.message == "" && !explained {
+			o.message = "no pod is replaced"
 		}
-		if o.says != "" {
+		if o.message != "" {
 			f.addOutcome(t, "changes "+strings.Join(names, ", "), o)
 		}
 	}
 }
 
-// compareFields visits the fields below a prefix that differ.
+// compareFields calls visit with the outcome for each field below prefix that differs.
 func compareFields(rules map[string]rule, prefix string, c change, visit func(field string, o outcome)) {
 	old, _ := c.old.(map[string]any)
 	next, _ := c.next.(map[string]any)
@@ -132,7 +134,7 @@ func compareFields(rules map[string]rule, prefix string, c change, visit func(fi
 		case hasChildren(rules, field) && (rules[field] == nil || inner.old != nil && inner.next != nil):
 			compareFields(rules, field+".", inner, visit)
 		default:
-			visit(field, decide(rules[field], inner))
+			visit(field, applyRule(rules[field], inner))
 		}
 	}
 }

@@ -13,21 +13,21 @@ import (
 // regionGroup is a set of regions that can be on the same meta cluster.
 type regionGroup []string
 
-// cells returns those of the group's regions, and those that all regions share.
+// cells returns the cells of the group's regions, and the cells that all regions share.
 func (g regionGroup) cells(all []gitops.Cell) []gitops.Cell {
 	return slices.DeleteFunc(slices.Clone(all), func(c gitops.Cell) bool { return c.Region != "" && !slices.Contains(g, c.Region) })
 }
 
-// groupRegions separates regions that define the same object, such as the overlays staging and prod of one base. They
-// must be meant for different meta clusters, as are those of a move that changes the cluster. Most repositories are
-// one group.
+// groupRegions divides regions into groups that can share a meta cluster. Regions that define the same object, such as
+// the overlays staging and prod of one base, must be meant for different clusters, and so must the two ends of a move
+// that changes the cluster. Most repositories are one group.
 func groupRegions(moves []gitops.Move, revisions ...[]gitops.Cell) []regionGroup {
 	conflicts := regionConflicts(revisions, moves)
 	groups := []regionGroup{nil}
-	var rest []string
+	var unconflicted []string
 	for _, region := range regionNames(revisions...) {
 		if len(conflicts[region]) == 0 {
-			rest = append(rest, region)
+			unconflicted = append(unconflicted, region)
 			continue
 		}
 		best := closestGroups(groups, region, conflicts[region])
@@ -37,7 +37,7 @@ func groupRegions(moves []gitops.Move, revisions ...[]gitops.Cell) []regionGroup
 		groups[best[0]] = append(groups[best[0]], region)
 	}
 	anchors := slices.Clone(groups)
-	for _, region := range rest {
+	for _, region := range unconflicted {
 		best := closestGroups(anchors, region, nil)
 		if hasTenants(revisions, region) { // Policies alone may be shared, but a tenant must be counted once.
 			best = best[:1]
@@ -58,8 +58,8 @@ func regionNames(revisions ...[]gitops.Cell) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// regionConflicts returns, for each region, those that define one of its objects in the same revision, or
-// that an object moves to or from with a change of cluster.
+// regionConflicts returns, for each region, the regions that cannot share its meta cluster: those that define one of
+// its objects in the same revision, and those that an object moves to or from with a change of cluster.
 func regionConflicts(revisions [][]gitops.Cell, moves []gitops.Move) map[string]map[string]bool {
 	conflicts := map[string]map[string]bool{}
 	for _, cells := range revisions {
@@ -84,7 +84,7 @@ func regionConflicts(revisions [][]gitops.Cell, moves []gitops.Move) map[string]
 	return conflicts
 }
 
-// moveWarnings names the moves that are taken to stay within one meta cluster, and so have no effect in the report.
+// moveWarnings lists the moves that are assumed to stay within one meta cluster, and so have no effect in the report.
 func moveWarnings(moves []gitops.Move) (warnings []string) {
 	objects := map[string][]string{}
 	for _, m := range moves {
@@ -109,8 +109,8 @@ func objectKeys(c *gitops.Cell) (keys []string) {
 	return keys
 }
 
-// closestGroups returns the groups without a conflict whose regions have the most words in common with a region's
-// name. That puts prod/policies together with prod/tenants.
+// closestGroups returns the indexes of the groups that do not conflict with a region and whose region names share the
+// most words with its name. That puts prod/policies together with prod/tenants.
 func closestGroups(groups []regionGroup, region string, conflicts map[string]bool) (best []int) {
 	most := 0
 	for i, g := range groups {
@@ -142,7 +142,7 @@ func holdsTenants(c *gitops.Cell) bool {
 	return false
 }
 
-// cellsByNamespace returns the cell of a region that stands for each namespace: one with tenants, if there is one.
+// cellsByNamespace returns one regional cell for each namespace, preferring a cell with tenants.
 func cellsByNamespace(revisions ...[]gitops.Cell) map[string]*gitops.Cell {
 	cells := map[string]*gitops.Cell{}
 	for _, c := range slices.Concat(revisions...) {
@@ -168,7 +168,7 @@ func regionsByNamespace(revisions ...[]gitops.Cell) map[string]string {
 	return regions
 }
 
-// snapshotMatches records, by file, why a snapshot has matched no group of regions. It is nil once one has matched.
+// snapshotMatches maps a snapshot file to the reason why it matches no group of regions, or to nil once one matches.
 type snapshotMatches map[string]error
 
 func (m snapshotMatches) record(file string, mismatch error) {

@@ -18,7 +18,7 @@ const mi = 1 << 20
 // snapshotUnits converts the model's amounts to a snapshot's, which are millicores and MiB.
 var snapshotUnits = [model.Resources]float64{model.CPU: 1, model.Memory: mi}
 
-// replica names the only replica of a replay. Snapshots hold the maximum across replicas.
+// replica is the pod name used for all samples of a replay. Snapshots hold only the maximum across replicas.
 const replica = "x"
 
 // Recommender runs the workload-recommender's algorithms on recorded usage. It is safe for concurrent use.

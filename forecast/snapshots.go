@@ -50,12 +50,12 @@ func filesFor(files []snapshotFile, group regionGroup) []snapshotFile {
 	return slices.DeleteFunc(slices.Clone(files), func(f snapshotFile) bool { return f.region != "" && !slices.Contains(group, f.region) })
 }
 
-// SampleUsage is the source of usage in the header of a snapshot that holds generated data.
+// SampleUsage is the value of snapshot.Header.Usage for a snapshot with generated sample data.
 const SampleUsage = "sample"
 
 const sampleWarning = "this is sample data, not recorded usage; replace it with the output of metapilot snapshot"
 
-// mismatchError explains a snapshot without any ClusterScaler of its regions. Example names one that it has instead.
+// mismatchError explains that a snapshot has no ClusterScaler of its regions. example is one that it has instead.
 func (s *snapshotFile) mismatchError(example string) error {
 	if example == "" {
 		return errors.New("the snapshot contains no ClusterScalers; take it in a cluster that has some")
@@ -111,7 +111,7 @@ func (f *comparison) reportMissingSnapshots(files []snapshotFile) {
 	}
 }
 
-// snapshotReplay collects the results of one snapshot. They reach the report only if all of it can be read.
+// snapshotReplay collects the results of one snapshot. They reach the report only if the whole file can be read.
 type snapshotReplay struct {
 	*comparison
 	file      snapshotFile

@@ -10,6 +10,7 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
+// addTenantDeletion reports a deleted TenantCluster, and what its deletionPolicy does to its data.
 func (f *comparison) addTenantDeletion(t *transition) {
 	e := report.Effect{Kind: report.Deleted}
 	if old := f.before.tenants[t.key]; old != nil {
@@ -30,7 +31,7 @@ func (f *comparison) addTenantDeletion(t *transition) {
 	f.addEffect(t.key, e)
 }
 
-// isHook is true for an object that exists only when its hook has run, if at all.
+// isHook reports whether an object is a Helm or Argo CD hook, which exists only if and when that hook runs.
 func isHook(annotations map[string]string) bool {
 	return annotations["helm.sh/hook"] != "" || annotations["argocd.argoproj.io/hook"] != ""
 }
@@ -60,7 +61,7 @@ func (f *comparison) addEffect(tenant objectKey, e report.Effect) {
 	f.report.Effects = append(f.report.Effects, e)
 }
 
-// tenantEffect adds (sign 1) or removes (sign -1) the requests of a whole tenant.
+// tenantEffect returns an effect that adds (sign 1) or removes (sign -1) the requests of a whole tenant.
 func (f *comparison) tenantEffect(key objectKey, t *v1alpha1.TenantCluster, kind report.Kind, sign int64) report.Effect {
 	e := report.Effect{Kind: kind, Says: "Kubernetes " + t.Spec.Version}
 	if t.Spec.Hibernate {
@@ -86,6 +87,7 @@ func (f *comparison) currentSize(key objectKey, t *v1alpha1.TenantCluster, compo
 	}
 }
 
+// addRestarts reports the pods that the master-operator would replace, and the changes that it would refuse.
 func (f *comparison) addRestarts(key objectKey, old, next *v1alpha1.TenantCluster) {
 	replacements, err := tenantplan.Replacements(old, next)
 	for _, message := range errorMessages(err) {
