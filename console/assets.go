@@ -17,5 +17,5 @@ func assets() http.Handler {
 	})
 }
 
-// index answers every other path, because the UI does its own routing.
+// index serves the UI's page for every path outside /api and /assets, because the UI does its own routing.
 func index(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, dist, "dist/index.html") }

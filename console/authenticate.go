@@ -20,11 +20,11 @@ const (
 )
 
 type authenticator interface {
-	// authenticate returns a nil viewer for a user who may see all that the console can read.
+	// authenticate checks a token. A nil viewer stands for a user who may see everything that the console can read.
 	authenticate(ctx context.Context, token string) (*viewer, error)
 }
 
-// runToken is the token of one run on loopback. It keeps out other users of the machine, and web pages.
+// runToken is the random token of a local console. It keeps out other users of the machine, and web pages.
 type runToken string
 
 func (t runToken) authenticate(_ context.Context, token string) (*viewer, error) {

@@ -20,8 +20,8 @@ type enablement struct {
 	Values string `json:"values,omitempty"`
 }
 
-// enable returns nil if the modes already allow scale-downs. It sets them on the component, which overrides every
-// ScalingPolicy and affects nothing else. mode.up is needed too, for rollbacks.
+// enable returns the change that sets both scaling modes of a component to Auto, or nil if they already are. Setting
+// them on the component overrides every ScalingPolicy and affects nothing else. Rollbacks need mode.up.
 func enable(e *explain.Explanation, component string) *enablement {
 	if e.Mode(component) == (v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}) {
 		return nil

@@ -17,7 +17,7 @@ func etcdClusters(r *request) (any, error) {
 
 func isFailing(f v1alpha1.EtcdFeature) bool { return f.State == "Failing" }
 
-// withFailingFeature raises a headline for a failing backup or inspection, which a cluster's conditions do not report.
+// withFailingFeature turns the headline into a warning if a backup or inspection fails, which no condition reports.
 func withFailingFeature(h headline, cluster *v1alpha1.EtcdCluster) headline {
 	i := slices.IndexFunc(cluster.Status.Features, isFailing)
 	if i < 0 || h.Severity >= explain.Warning {
@@ -27,7 +27,7 @@ func withFailingFeature(h headline, cluster *v1alpha1.EtcdCluster) headline {
 	return headline{Severity: explain.Warning, Summary: feature.Name + " failing", Reason: feature.Message}
 }
 
-// etcdView has a null list for a kind that could not be read.
+// etcdView is the detail page of an EtcdCluster. A list is null if its kind could not be read.
 type etcdView struct {
 	listed[*v1alpha1.EtcdCluster]
 	Mode        string                             `json:"mode"`

@@ -51,6 +51,7 @@ func compareVersions(a, b string) int {
 	return strings.Compare(a, b)
 }
 
+// fleet serves a filtered and sorted page of the tenants of all regions.
 func fleet(r *request) (any, error) {
 	selected, err := r.rowFilter()
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // profileSlot is the length of each peak in a WorkloadProfile's recent usage.
 const profileSlot = 30 * time.Minute
 
-// historyView has times in Unix seconds.
+// historyView is the usage, requests and limits of a tenant's components over time. Times are Unix seconds.
 type historyView struct {
 	From       int64              `json:"from"`
 	To         int64              `json:"to"`
@@ -27,7 +27,7 @@ type historyView struct {
 
 type componentHistory struct {
 	Name   string `json:"name"`
-	Source string `json:"source"` // Of the usage: prometheus, profile or records.
+	Source string `json:"source"` // Where the usage comes from: prometheus, profile or records.
 	CPU    series `json:"cpu"`
 	Memory series `json:"memory"`
 }
@@ -86,7 +86,7 @@ func seriesOf(s report.Series) series {
 	return series{pairs(s.Usage), pairs(s.Request), pairs(s.Limit), s.Sparse}
 }
 
-// usageReader reads one tenant's usage from Prometheus, and from WorkloadProfiles where that has none.
+// usageReader reads one tenant's usage from Prometheus, and falls back to WorkloadProfiles for each component.
 type usageReader struct {
 	*request
 	sources map[string]string // By component.

@@ -13,8 +13,8 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 )
 
-// connectEtcd uses the console's credentials, not the viewer's: a viewer who could connect could also read Secrets.
-// It logs what a viewer is about to read, because the tenant's audit log does not see reads from etcd.
+// connectEtcd authorizes the viewer and connects to etcd. It uses the console's credentials, because a viewer who could
+// connect could also read Secrets. It logs the access, because the tenant's audit log does not see it.
 func (r *request) connectEtcd(field, value string) (*etcdops.Session, error) {
 	if err := r.authorizeKeys(); err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
-// listed is an object with what its conditions report.
+// listed is an object in a list, with a headline that summarizes its conditions.
 type listed[T any] struct {
 	Region   string   `json:"region"`
 	Object   T        `json:"object"`
@@ -32,7 +32,7 @@ func describe[T conditioned](in *region, object T) listed[T] {
 	return listed[T]{in.Name, object, h}
 }
 
-// conditionsHeadline reads the conditions that all kinds share.
+// conditionsHeadline summarizes an object's status from the conditions that all of Metapilot's kinds share.
 func conditionsHeadline(conditions []metav1.Condition) headline {
 	of := func(severity explain.Severity, c *metav1.Condition) headline {
 		return headline{Severity: severity, Summary: c.Reason, Reason: c.Message}

@@ -50,6 +50,7 @@ const (
 
 const leaseInterval = 10 * time.Second
 
+// region is a Region with its client and its informer caches.
 type region struct {
 	Region
 	client                     client.WithWatch // With the console's own credentials.
@@ -58,7 +59,7 @@ type region struct {
 	etcdRelated                map[string]*store // By kind.
 	nodeGroups, nodeOperations *store
 	rows                       rowCache
-	downtimes                  atomic.Pointer[map[string]time.Duration] // Of the cluster-scaler, by shard.
+	downtimes                  atomic.Pointer[map[string]time.Duration] // How long each cluster-scaler shard has been down.
 }
 
 func newRegion(ctx context.Context, o Region) (*region, error) {
@@ -94,7 +95,7 @@ func newRegion(ctx context.Context, o Region) (*region, error) {
 	r.downtimes.Store(&map[string]time.Duration{})
 	r.tenants.start()
 	r.scalers.start()
-	go func() { // The first page does not need records, so it does not compete with them.
+	go func() { // The first page needs no ScalingRecords, so they are listed after tenants and scalers.
 		if toolscache.WaitForCacheSync(ctx.Done(), r.tenants.informer.HasSynced, r.scalers.informer.HasSynced) {
 			r.records.start()
 		}
@@ -114,7 +115,8 @@ func scalerOfRule(r *v1alpha1.ScalingRecord) string {
 	return r.Spec.Scaler
 }
 
-// checkScalerLease treats an unreadable Lease as no downtime: many users may not read the system namespace.
+// checkScalerLease updates the downtime of each cluster-scaler shard from its Lease. An unreadable Lease counts as no
+// downtime, because many users may not read the system namespace.
 func (r *region) checkScalerLease(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, leaseInterval)
 	defer cancel()

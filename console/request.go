@@ -44,7 +44,7 @@ type response struct {
 	Error    *problem `json:"error,omitempty"`
 }
 
-// problem is an error that the UI shows as a state of its own.
+// problem is an API error with an HTTP status and a reason, by which the UI chooses what to show.
 type problem struct {
 	status  int
 	Reason  string `json:"reason"`
@@ -151,7 +151,7 @@ func (r *request) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
-// eachRegion fails only if visit fails for every region. Other failures become warnings.
+// eachRegion calls visit for each region. It fails only if all calls fail; other failures become warnings.
 func (r *request) eachRegion(visit func(*region) error) error {
 	var first error
 	failed := 0

@@ -72,7 +72,7 @@ func (r *region) currentRows(now time.Time) []*row {
 	return c.rows
 }
 
-// explanation returns nil if neither a tenant nor a ClusterScaler has the key.
+// explanation collects the TenantCluster, ClusterScaler and records of a key. It is nil if the first two are missing.
 func (r *region) explanation(key, recordIndex string, now time.Time) *explain.Explanation {
 	e := &explain.Explanation{Now: now}
 	for _, cs := range lookup[*v1alpha1.ClusterScaler](r.scalers, byName, key) {
@@ -83,7 +83,7 @@ func (r *region) explanation(key, recordIndex string, now time.Time) *explain.Ex
 	for _, tc := range lookup[*v1alpha1.TenantCluster](r.tenants, byName, key) {
 		e.Tenant = tc
 		if e.Scaler != nil && len(e.Scaler.Spec.Workloads) > 0 {
-			e.Scaler = nil // It only has the tenant's name.
+			e.Scaler = nil // It scales plain workloads, and only shares the tenant's name.
 		}
 	}
 	if e.Scaler == nil {

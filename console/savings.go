@@ -82,7 +82,7 @@ type savingView struct {
 	Enable    *enablement `json:"enable,omitempty"`
 }
 
-// savings uses the builder of metapilot report, and gives it only what the viewer may see.
+// savings serves the savings page. It gives the builder of metapilot report only the objects that the viewer may see.
 func savings(r *request) (any, error) {
 	from, err := r.since(7 * 24 * time.Hour)
 	if err != nil {

@@ -23,8 +23,8 @@ import (
 
 const listPageSize = 500
 
-// errListExpired makes the reflector start again. After the API server's own error it would send one request without a
-// limit, and take the page that it gets for the whole list.
+// errListExpired replaces the API server's Expired error, and makes the reflector restart the list. On Expired, the
+// reflector would send one request without a limit, and mistake the single page that it gets for the whole list.
 var errListExpired = errors.New("the list expired before its last page; retrying")
 
 // store is a cache of one kind, shared by all viewers. Its objects are trimmed and must not be modified.
@@ -32,7 +32,7 @@ type store struct {
 	kind, resource string
 	informer       toolscache.SharedIndexInformer
 	start          func()                // Idempotent.
-	failure        atomic.Pointer[error] // Of the last list or watch request; nil after a success.
+	failure        atomic.Pointer[error] // The error of the last list or watch request; nil after a success.
 	version        atomic.Int64          // Counts changes.
 }
 
@@ -109,7 +109,7 @@ func (s *store) ready() error {
 	return fmt.Errorf("listing %ss: %w", s.kind, *failure)
 }
 
-// await fails until all stores are ready, and warns if one has lost its watch.
+// await starts the stores and returns an error until all have synced. It warns if one has lost its watch.
 func (r *request) await(in *region, stores ...*store) error {
 	for _, s := range stores {
 		s.start()

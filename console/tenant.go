@@ -39,7 +39,7 @@ type field struct {
 
 type killView struct {
 	v1alpha1.OOMKill
-	// Record is the first decision that knew of the kill.
+	// Record is the oldest ScalingRecord that lists the OOM kill.
 	Record string `json:"record,omitempty"`
 }
 
@@ -105,7 +105,7 @@ func tenant(r *request) (any, error) {
 }
 
 func componentOf(e *explain.Explanation, c *v1alpha1.ScaledComponent) componentView {
-	withoutKills := *c // They have a list of their own, with links.
+	withoutKills := *c // OOM kills are shown in a separate list, with links.
 	withoutKills.Kills = nil
 	view := componentView{Name: c.Name, Blocked: explain.Blocked(c), Fields: fieldsOf(e.ComponentFields(&withoutKills))}
 	if view.Blocked {
@@ -150,7 +150,7 @@ func activeRules(gateway *v1alpha1.APIGateway, now time.Time) (rules []ruleView)
 	return rules
 }
 
-// clients forwards ports with the viewer's own credentials, as metapilot top clients does.
+// clients serves a tenant's busiest API clients. It forwards ports with the viewer's own credentials, like the CLI.
 func clients(r *request) (any, error) {
 	var tc v1alpha1.TenantCluster
 	if err := r.client().Get(r.ctx, r.key, &tc); err != nil {
@@ -183,7 +183,7 @@ func scalingRecord(r *request) (any, error) {
 	view := recordView{record, record.Spec.Scaler}
 	key, cs := r.key, &v1alpha1.ClusterScaler{}
 	key.Name = record.Spec.Scaler
-	if r.client().Get(r.ctx, key, cs) == nil { // Only the link back needs it.
+	if r.client().Get(r.ctx, key, cs) == nil { // The ClusterScaler is only needed for the link to the tenant.
 		view.Tenant = explain.TargetName(cs)
 	}
 	return view, nil

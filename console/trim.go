@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// trim drops what no page shows from a cached object. It is idempotent.
+// trim removes the fields that no page shows from an object before it is cached. It is idempotent.
 func trim(object any) {
 	if o, ok := object.(client.Object); ok {
 		trimMetadata(o)
@@ -23,7 +23,7 @@ func trim(object any) {
 	case *v1alpha1.ScalingRecord:
 		s := &o.Spec
 		o.Labels, s.Evidence, s.Causes, s.Proposals = nil, nil, nil, nil
-		if !model.IsRescue(s.Source) { // Only a response to a kill is linked from it.
+		if !model.IsRescue(s.Source) { // Pages link an OOM kill only to the record that responded to it.
 			s.Kills = nil
 		}
 		s.Guards = filter(s.Guards, func(g v1alpha1.GuardVerdict) bool { return g.Held })

@@ -14,7 +14,7 @@ type unusedView struct {
 	Region string `json:"region"`
 }
 
-// unusedSavings returns, for each region, what it costs that scale-down or packing is off for the viewer's tenants.
+// unusedSavings serves, for each region, the savings that are missed because scale-down or node packing is off.
 func unusedSavings(r *request) (any, error) {
 	views := []unusedView{}
 	err := r.eachRegion(func(in *region) error {

@@ -57,8 +57,8 @@ func (b *Branch) Write(ctx context.Context, folder string) error {
 	return g.err
 }
 
-// currentCommit returns the branch's commit, or the empty string if it does not exist. It refuses one without the
-// trailer.
+// currentCommit returns the branch's commit, or the empty string if the branch does not exist. It fails if that commit
+// lacks the trailer, so that a person's work is never overwritten.
 func (b *Branch) currentCommit(ctx context.Context, top string) (string, error) {
 	out, err := source.Git(ctx, top, "for-each-ref", "--format=%(objectname) %(contents)", "refs/heads/"+b.Name)
 	if err != nil {

@@ -9,18 +9,18 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// assumptions settle what the files of a revision leave open. A revision is rendered without any. A comparison gives
-// both of its sides the same ones, so that only a change of the files makes them differ.
+// assumptions are rendering choices that the files of a revision leave open. A single revision is rendered without any.
+// A comparison renders both revisions with the same ones, so that only changed files make them differ.
 type assumptions struct {
 	excludes  func(name string, isDir bool) bool // If set, it replaces .metapilotignore.
 	unskipped map[string]bool                    // The scopes of owners whose skip annotation is ignored.
-	qualified bool                               // The name of a kubeconfig's cluster starts with that of its hub.
-	omits     func(folder, entry string) bool    // If set, it selects what is not applied by itself.
-	adopted   map[string]bool                    // Roots that may go to the cluster of any other.
-	aliases   map[string]string                  // Destinations that are another name for a cluster.
+	qualified bool                               // Prefix a remote cluster's name with the Flux cluster that manages it.
+	omits     func(folder, entry string) bool    // If set, it selects the entries that must not be treated as roots.
+	adopted   map[string]bool                    // Root folders that may share a cluster with any other root.
+	aliases   map[string]string                  // Maps a destination to the canonical name of its cluster.
 }
 
-// Comparison is two revisions under the same assumptions.
+// Comparison holds two revisions that are rendered under the same assumptions.
 type Comparison struct {
 	Before, After *Fleet
 
@@ -28,13 +28,13 @@ type Comparison struct {
 	err      error
 }
 
-// CompareWith aligns the fleet with an earlier revision.
+// CompareWith pairs the fleet with an earlier revision, and renders either again if their assumptions differ.
 func (f *Fleet) CompareWith(before *Fleet) *Comparison {
 	if before.standalone == nil || f.standalone == nil {
 		return &Comparison{Before: before, After: f}
 	}
 	c := &Comparison{Before: before.standalone, After: f.standalone}
-	if len(c.Before.Cells) > 0 { // The first manifests may bring their exclusions with them.
+	if len(c.Before.Cells) > 0 { // A change that adds the first manifests may also add exclusions.
 		c.alignSettings()
 		c.alignRoots()
 	}
@@ -53,7 +53,7 @@ func (c *Comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
 	return again
 }
 
-// alignSettings keeps only the exclusions that both revisions have, so that a change cannot exclude itself.
+// alignSettings applies only the exclusions that both revisions have, so that a change cannot hide itself from review.
 func (c *Comparison) alignSettings() {
 	old, next := c.Before.repo, c.After.repo
 	assumed := assumptions{
@@ -98,8 +98,8 @@ func toggledSkips(before, after *Fleet) map[string]bool {
 	return toggled
 }
 
-// alignRoots drops a root if the other revision shows that it is not applied by itself, such as a base that loses or
-// gets its only overlay.
+// alignRoots stops treating a folder as a root if the other revision shows that the folder is not applied by itself. An
+// example is a kustomize base whose only overlay is added or removed by the change.
 func (c *Comparison) alignRoots() {
 	old, next := c.Before.repo, c.After.repo
 	if folders := next.rootsDeniedBy(old); len(folders) > 0 {
@@ -118,6 +118,7 @@ func (c *Comparison) alignRoots() {
 	}
 }
 
+// deniesRoot reports whether this revision knows the entry, but does not render its folder as a root.
 func (r *renderer) deniesRoot(folder, entry string) bool {
 	_, isRoot := r.roots[folder]
 	return !isRoot && (r.IsUsed(entry) || r.candidates[entry])
@@ -132,8 +133,8 @@ func (r *renderer) rootsDeniedBy(other *renderer) (folders []string) {
 	return folders
 }
 
-// isOnlyEnabled reports whether an existing root starts to apply the unchanged files of another one. Otherwise that
-// one may have been applied by hand until now, and the changes to its objects count.
+// isOnlyEnabled reports whether the change merely makes an existing root apply the folder's unchanged files. Otherwise
+// the folder may have been applied by hand until now, and the changes to its objects must be reported.
 func (c *Comparison) isOnlyEnabled(folder string) bool {
 	old, next := c.Before.repo, c.After.repo
 	applied := map[string]bool{}

@@ -15,13 +15,14 @@ import (
 // maxNesting limits Kustomizations and Applications that apply further ones.
 const maxNesting = 20
 
-// deployment is everything that one root folder leads to.
+// deployment is everything that one root folder applies, directly or through deployers, which are Flux Kustomizations
+// and Argo CD Applications and ApplicationSets. It is not a Kubernetes Deployment.
 type deployment struct {
 	repo     *renderer
 	folder   string
 	entries  []string // See root.entries.
 	files    []string // See entryFiles.
-	prefix   string   // For the names of its destinations, if it is one of several guesses.
+	prefix   string   // Prefixes its destinations if the root is a chart with one of several values files.
 	clusters map[string]*build.Cluster
 	pending  []pendingDeployer
 	seen     map[string]bool
@@ -47,7 +48,7 @@ func (r *renderer) deployRoot(k root) *deployment {
 	return d.follow(r.buildRoot(k))
 }
 
-// deployCluster follows a folder that Flux is bootstrapped with.
+// deployCluster renders a folder that Flux is bootstrapped with, and everything that the folder applies.
 func (r *renderer) deployCluster(folder string) *deployment {
 	d := r.newDeployment(folder)
 	d.cluster(regionName(folder)).Bootstrapped = true
@@ -68,8 +69,8 @@ func (d *deployment) follow(built build.Result) *deployment {
 	return d
 }
 
-// applyPending reports whether it made progress. Until the clusters are settled, a Kustomization whose variables are
-// missing is put back.
+// applyPending applies the queued deployers, and reports whether it made progress. Unless settled is true, a
+// Kustomization whose variables are missing is queued again, because another deployer may still apply them.
 func (d *deployment) applyPending(settled bool) (progress bool) {
 	pending := d.pending
 	d.pending = nil
@@ -84,7 +85,7 @@ func (d *deployment) applyPending(settled bool) (progress bool) {
 	return progress
 }
 
-// selfManaged returns the root folder as its own Flux Kustomization builds it, if it has one.
+// selfManaged rebuilds the root folder through the Flux Kustomization that points at that folder, if there is one.
 func (d *deployment) selfManaged(home *build.Cluster, built build.Result) build.Result {
 	for _, o := range built.Objects {
 		if !build.IsFluxKustomization(&o) || d.repo.FromRoot(build.StringAt(&o, "spec", "path")) != d.folder {
@@ -116,7 +117,8 @@ func deployerKey(c *build.Cluster, o *build.Object) string {
 	return fmt.Sprint(c.Name, o.GetKind(), o.GetName(), o.Object["spec"])
 }
 
-// add gives a cluster what the last scope of via applies. The name is for the cell of its failures.
+// add adds a build's objects and failures to a cluster, and queues the deployers among the objects. via lists the
+// scopes that apply them, outermost first. name is used for the cell that reports the failures.
 func (d *deployment) add(c *build.Cluster, built build.Result, via []string, name string) {
 	for i := range built.Failures {
 		built.Failures[i].Assign(via[len(via)-1])
@@ -131,13 +133,13 @@ func (d *deployment) add(c *build.Cluster, built build.Result, via []string, nam
 			d.seen[deployerKey(c, o)], d.pending = true, append(d.pending, pendingDeployer{*o, c})
 		}
 	}
-	// The root folder's own objects only bootstrap a deployer that applies the same manifests.
+	// If a deployer applies the root folder's own manifests, keep only the deployer's copy.
 	home := d.cluster(regionName(d.folder))
 	home.Objects = slices.DeleteFunc(home.Objects, func(o build.Object) bool { return len(o.Via) == 1 && applied[o.Place] })
 	c.AddResult(built)
 }
 
-// apply returns false if the deployer has to wait for others.
+// apply renders what a deployer applies. It returns false if the deployer needs an object that is not applied yet.
 func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
 	built, destination, err := d.build(c, o)
 	if errors.Is(err, flux.ErrNotAppliedYet) && !c.Settled {

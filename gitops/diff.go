@@ -22,7 +22,7 @@ type Change struct {
 	Cell, Region, Kind, Namespace, Name string
 	Old, New                            *unstructured.Unstructured // nil if it is not there; Secrets are masked
 
-	kept bool // It leaves Git, but stays in the cluster.
+	kept bool // The object is removed from Git, but stays in the cluster.
 }
 
 // Diff compares two fleets by cell, kind and name. It omits an object that may be missing from one of them only because
@@ -51,7 +51,7 @@ func Diff(before, after *Fleet) (all []Change) {
 	return all
 }
 
-// knownChanges returns those of a cell that no gap explains.
+// knownChanges returns the changes of a cell, except for objects that seem added or removed only because of a gap.
 func knownChanges(comparison *rendered.Comparison, before, after *Cell) (known []Change) {
 	old, next := byManifest(before), byManifest(after)
 	for _, c := range changes(*before, *after) {
@@ -191,8 +191,8 @@ func lines(text string) []string {
 	return slices.Collect(strings.Lines(text))
 }
 
-// Retained reports whether an object is marked to stay in the cluster when it is removed from Git. Only the tool that
-// a mark belongs to honours it.
+// Retained reports whether a label or annotation keeps an object in the cluster when it is removed from Git. Helm, Flux
+// and Argo CD each honour only their own marker.
 func Retained(o *unstructured.Unstructured) bool {
 	const fluxPrune = "kustomize.toolkit.fluxcd.io/prune"
 	annotations := o.GetAnnotations()

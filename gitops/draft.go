@@ -17,11 +17,11 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// draft is a cell of one meta cluster, before its HelmReleases are rendered.
+// draft is a cell that is still being built for one meta cluster. It starts with the objects as written in Git.
 type draft struct {
 	Cell
 	cluster  *build.Cluster
-	layered  bool // It follows the fleet layout's rules for layers of values.
+	layered  bool // The cell follows the fleet layout's rules for layers of Helm values.
 	written  []build.Object
 	releases []*flux.Release
 	details  rendered.Cell
@@ -86,6 +86,7 @@ func (r *renderer) draftsOf(c *build.Cluster) (all []*draft) {
 	return all
 }
 
+// cellOf returns the cell that an object belongs to, and whether that cell is part of the fleet layout.
 func (r *renderer) cellOf(c *build.Cluster, o *build.Object) (cell Cell, layered bool) {
 	namespace := o.GetNamespace()
 	if build.IsRelease(o) {
@@ -135,7 +136,7 @@ func (d *draft) render(r *renderer) {
 	}
 }
 
-// check validates an object. One with unknown values is not at fault, but may be impossible to assess.
+// check validates an object. If some of its values are unknown, a failure is recorded as a gap, not as a mistake.
 func (d *draft) check(r *renderer, index int) {
 	o := &d.origins[index]
 	err := r.Check(o)
@@ -157,7 +158,7 @@ func (d *draft) check(r *renderer, index int) {
 	d.addGap(f)
 }
 
-// unknownAsWritten is for an object that a tool outside the repository decrypts or fills in.
+// unknownAsWritten returns why an object's values are unknown if a tool outside Git decrypts or fills them in.
 func unknownAsWritten(o *build.Object, invalid error) *build.UnknownValues {
 	switch {
 	case build.IsEncrypted(o):
@@ -168,7 +169,7 @@ func unknownAsWritten(o *build.Object, invalid error) *build.UnknownValues {
 	return nil
 }
 
-// install adds a release and its objects. A release that is rendered is shown without its values, which show in those.
+// install adds a HelmRelease and its chart's objects. A rendered release is shown without its values.
 func (d *draft) install(r *renderer, o *build.Object) {
 	built, err := d.buildRelease(r, o)
 	if err != nil {
@@ -211,8 +212,8 @@ func (d *draft) buildRelease(r *renderer, o *build.Object) (build.Result, error)
 	return flux.Install(r.Repository, o.Cluster, &flux.Release{HelmRelease: hr, Origin: o})
 }
 
-// claimObjects fills in the cells of one cluster. Two definitions of an object would overwrite each other, which is
-// harmless only for equal copies of a foreign kind, such as a Namespace.
+// claimObjects adds the rendered objects to the cells of one cluster, and reports objects that are defined twice. They
+// would overwrite each other, which is harmless only for equal copies of a non-Metapilot kind, such as a Namespace.
 func claimObjects(drafts []*draft) {
 	type claim struct {
 		*build.Object
@@ -252,8 +253,8 @@ func (d *draft) describe(index int) {
 	d.details.Objects = append(d.details.Objects, described)
 }
 
-// claimReleases requires a Helm release for each HelmRelease of one cluster. Two that share one would take turns in
-// removing what the other has installed.
+// claimReleases reports HelmReleases of one cluster that share a Helm release name and storage namespace. Each would
+// repeatedly remove what the other has installed.
 func claimReleases(drafts []*draft) {
 	claims := map[string]*flux.Release{}
 	for _, d := range drafts {

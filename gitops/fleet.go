@@ -21,19 +21,19 @@ type Cell struct {
 	// eu-1/general, and has base/NAMESPACE and clusters/NAME for what is in no region. A region whose files cannot be
 	// read is one cell with the region's name.
 	Name string
-	// Region is empty for what all regions share. The others are set only in the fleet layout.
+	// Region is empty for objects that all regions share. The other three are set only in the fleet layout.
 	Region, Product, Environment, Version string
 	Namespace                             string
 	// Objects are in Helm's order, each release after its HelmRelease. A rendered HelmRelease is shown without values.
 	Objects []*unstructured.Unstructured
-	// Err joins the mistakes in the cell. Objects lacks those that they affect.
+	// Err joins the errors in the cell's files. The objects that they affect are missing from Objects.
 	Err error
 
 	placement    build.Placement
 	origins      []build.Object
 	files        *source.Files
 	scopes       []string       // The root folders, Kustomizations and Applications that apply its objects.
-	failedScopes []string       // Those whose failure it stands for.
+	failedScopes []string       // The scopes whose rendering failure this cell reports.
 	details      *rendered.Cell // Nil for a cell that was not rendered from a repository.
 }
 
@@ -56,9 +56,9 @@ func describeAll(cells []Cell) []*rendered.Cell {
 // Fleet is all cells of a repository, ordered by name.
 type Fleet struct {
 	Cells []Cell
-	// Warnings name what is not rendered although it has no mistake, such as remote charts.
+	// Warnings name the parts that are valid but not rendered, such as remote charts.
 	Warnings []string
-	// OtherFiles are the YAML and JSON files that are no manifests, and that nothing refers to.
+	// OtherFiles are the YAML and JSON files that are not manifests, and that nothing refers to.
 	OtherFiles []string
 
 	repo       *renderer

@@ -7,12 +7,12 @@ import (
 	"sync"
 )
 
-// Home is a place where a policy for a cell can be added. It has either Values or Folder.
+// Home is a place in the repository where a ScalingPolicy for a cell can be added. Either Values or Folder is set.
 type Home struct {
-	// Values is a file with Helm values that define tenants. Their first key is in Line.
+	// Values is a file with Helm values that define tenants. Line is the line of their first key.
 	Values string
 	Line   int
-	// Folder is where a new manifest is applied, once it is listed in Kustomization if that is not empty.
+	// Folder is where a new manifest belongs. If Kustomization is set, that file must also list the manifest.
 	Folder, Kustomization string
 }
 
@@ -31,8 +31,8 @@ func (c *Cell) Homes() (homes []Home) {
 	return homes
 }
 
-// Editable returns a file by the name that a [Home] has for it, which may lead out of the tree's folder to the rest of
-// its Git repository. It also returns the name of the file itself, if the name is that of a link. A missing file is nil.
+// Editable reads a file that a [Home] names, which may be anywhere in the tree's Git repository. target is the name
+// with symbolic links resolved. text is nil if the file does not exist.
 func (t *Tree) Editable(name string) (target string, text []byte, err error) {
 	s := sourceFor(t)
 	target = s.Resolve(name)

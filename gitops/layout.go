@@ -25,8 +25,8 @@ const (
 	regionsFolder = "regions"
 )
 
-// hasFleetLayout distinguishes it from a kustomize base whose overlays are in a folder named regions, and from a
-// repository for Argo CD.
+// hasFleetLayout reports whether the repository has the fleet layout, as opposed to a kustomize base whose overlays are
+// in a folder named regions, or a repository for Argo CD.
 func (r *renderer) hasFleetLayout() bool {
 	if !r.IsDir(baseFolder) || r.IsUsed(baseFolder) || r.AnyObject(r.Manifests, build.IsApplication) {
 		return false
@@ -50,7 +50,7 @@ func partOf(name string) (folder, part string) {
 	return folder, part
 }
 
-// partOfObject goes by the folder that was built, or by the object's own file if that folder has several regions.
+// partOfObject is partOf for the folder that produced an object, or for its file if that folder has several regions.
 func partOfObject(o *build.Object) (folder, part string) {
 	folder, part = partOf(o.Entry)
 	if folder != "" || o.Entry != regionsFolder && o.Entry != "." {
@@ -59,7 +59,7 @@ func partOfObject(o *build.Object) (folder, part string) {
 	return partOf(o.File)
 }
 
-// deployFleet follows each meta cluster's folder. Without any, it builds base and regions as Flux would.
+// deployFleet renders each folder in clusters/. If none has a deployer, it builds base and regions as Flux would.
 func (r *renderer) deployFleet() (deployments []*deployment) {
 	s := r.WithSourceIgnore("")
 	folders, _ := r.List(clusterFolder) // The folder is optional.
@@ -79,8 +79,8 @@ func (r *renderer) deployFleet() (deployments []*deployment) {
 	return append(deployments, r.newDeployment(".").follow(built))
 }
 
-// unappliedParts returns a cluster with the regions, or the base, that no other one gets. Flux prunes those, so they
-// are an error, unless a failure may be the cause.
+// unappliedParts returns a placeholder cluster with the regions, and the base, that no meta cluster applies. pruned is
+// true if Flux would prune them, and false if they may be missing only because something failed to render.
 func (r *renderer) unappliedParts(clusters []*build.Cluster) (rest *build.Cluster, pruned bool) {
 	rest, pruned = build.NewCluster(""), true
 	rest.Fallback = build.NewCluster("")
@@ -139,7 +139,7 @@ func (r *renderer) prunedError(d *draft) error {
 		clusterFolder, folder, folder)
 }
 
-// fleetCell returns the cell of an object by the layout. It has no name for an object from any other folder.
+// fleetCell returns an object's cell in the fleet layout. The name is empty for an object from any other folder.
 func fleetCell(o *build.Object, namespace string) Cell {
 	switch folder, part := partOfObject(o); folder {
 	case baseFolder, regionsFolder:
@@ -150,7 +150,7 @@ func fleetCell(o *build.Object, namespace string) Cell {
 	return Cell{}
 }
 
-// failedFleetCells returns the cells that stand for a failure by the layout.
+// failedFleetCells returns the cells of the fleet layout that report a failure.
 func (r *renderer) failedFleetCells(f build.Failure) (cells []Cell) {
 	entries := []string{f.Entry}
 	if f.Entry == regionsFolder {
@@ -170,6 +170,7 @@ func (r *renderer) failedFleetCells(f build.Failure) (cells []Cell) {
 // errNoBase is the error of all regions if their layers of values are unknown.
 var errNoBase = fmt.Errorf("%s cannot be read", baseFolder)
 
+// withoutBase fails and empties the regions' cells that need Helm values from base, which could not be read.
 func withoutBase(drafts []*draft) {
 	for _, d := range drafts {
 		if d.Region == "" || !slices.ContainsFunc(d.written, func(o build.Object) bool { return build.IsRelease(&o) || isLayer(&o) }) {
@@ -182,12 +183,12 @@ func withoutBase(drafts []*draft) {
 	}
 }
 
-// hasOnlyLayers reports whether the draft has only layers of values, which make no cell.
+// hasOnlyLayers reports whether the draft holds only ConfigMaps with Helm values, which do not form a cell.
 func (d *draft) hasOnlyLayers() bool {
 	return d.Err == nil && !slices.ContainsFunc(d.written, func(o build.Object) bool { return !isLayer(&o) })
 }
 
-// layerKinds are in the order of increasing precedence.
+// layerKinds are the name prefixes of the ConfigMaps that hold Helm values, in the order of increasing precedence.
 var layerKinds = []string{"product", "version", "environment", "region"}
 
 func isLayer(o *build.Object) bool { return o.GetKind() == "ConfigMap" && layerKind(o.GetName()) >= 0 }
@@ -225,7 +226,7 @@ func (d *draft) identifyLayers() {
 	}
 }
 
-// mergeCopies keeps one of the equal cells that several meta clusters get. A copy that differs is named after its cluster.
+// mergeCopies merges equal cells that several meta clusters apply. A copy that differs is renamed to NAME@CLUSTER.
 func mergeCopies(drafts []*draft) (kept []*draft) {
 	first := map[string]*draft{}
 	for _, d := range drafts {

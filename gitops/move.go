@@ -46,7 +46,7 @@ func regionsByObject(cells []Cell) map[string][]string {
 	return regions
 }
 
-// regionPlacements holds the regions of two revisions.
+// regionPlacements holds the placement of each region by name, first for the old revision and then for the new one.
 type regionPlacements [2]map[string]build.Placement
 
 func compareRegions(before, after []Cell) (p regionPlacements) {
@@ -60,7 +60,7 @@ func compareRegions(before, after []Cell) (p regionPlacements) {
 }
 
 // separate reports whether a region of the old revision and one of the new are evidently different meta clusters. Two
-// folders are if they exist side by side, which rules out a rename.
+// folders count as different clusters if both exist in the same revision, which rules out a rename.
 func (p regionPlacements) separate(from, to string) bool {
 	old, next := p[0][from], p[1][to]
 	if from == to || old == build.AnyCluster || next == build.AnyCluster {

@@ -28,8 +28,8 @@ func Render(tree fs.FS) (*Fleet, error) {
 	return renderSource(sourceFor(tree), builds, assumptions{})
 }
 
-// RenderAfter returns a revision as [Diff] compares it with an earlier one: without the bases that are no longer used.
-// Diff does not need it, and gives the same for the result of [Render].
+// RenderAfter renders a revision as [Diff] compares it with an earlier one, without the kustomize bases that are no
+// longer used. Calling it is optional: Diff gives the same result for the output of [Render].
 func RenderAfter(tree fs.FS, previous *Fleet) (*Fleet, error) {
 	f, err := Render(tree)
 	if err != nil {
@@ -46,9 +46,9 @@ type renderer struct {
 	assumed assumptions
 
 	referred   map[string]bool     // Files and folders that any kustomization refers to, whether or not it is applied.
-	candidates map[string]bool     // The entries of all that may be a root.
+	candidates map[string]bool     // The entries of all possible roots, whether or not they are rendered.
 	roots      map[string][]string // The entries of the roots that are rendered, by folder.
-	hubs       map[string]string   // For each kubeconfig, a Flux cluster that has it.
+	hubs       map[string]string   // For each kubeconfig name, a Flux cluster that uses it.
 	ambiguous  bool                // Several Flux clusters have a kubeconfig of the same name.
 	warnings   []string
 }
@@ -92,7 +92,7 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 	return f, nil
 }
 
-// finish turns clusters into cells.
+// finish groups the clusters' objects into cells, renders their HelmReleases and validates the result.
 func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
 	var drafts [][]*draft
 	clusters = r.withReleaseTargets(clusters)
@@ -120,7 +120,7 @@ func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
 	return r.fleetOf(mergeCopies(slices.Concat(drafts...)))
 }
 
-// renderDrafts works concurrently. Drafts share only what they read.
+// renderDrafts renders the drafts concurrently, which is safe because they do not modify what they share.
 func (r *renderer) renderDrafts(drafts []*draft) {
 	var all sync.WaitGroup
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
@@ -145,7 +145,7 @@ func (r *renderer) fleetOf(drafts []*draft) *Fleet {
 				f.Warnings = append(f.Warnings, build.Messages(g.Err)...)
 			}
 		}
-		if !hasContent(d) && i != first { // Gaps or layers of values alone are no cell, unless there is no other.
+		if !hasContent(d) && i != first { // A draft without objects or errors passes its gaps to another cell.
 			drafts[first].details.Gaps = append(drafts[first].details.Gaps, d.details.Gaps...)
 			d.details.Gaps = nil
 		}

@@ -12,16 +12,16 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// ReviewedChange is a change with the verdict on what rendering does not cover.
+// ReviewedChange is a change, with an assessment of the parts that could not be rendered.
 type ReviewedChange struct {
 	review.Verdict
-	// Before and After are the two revisions with the strays that the change touches.
+	// Before and After are the two revisions, including the changed files that nothing is known to apply.
 	Before, After *Fleet
 	// Mask hides the values that rendering has taken from Secrets.
 	Mask func(string) string
 }
 
-// Review judges the change.
+// Review assesses whether the parts of the change that are not rendered may affect Metapilot's objects.
 func (c *Comparison) Review(ctx context.Context) (*ReviewedChange, error) {
 	before, after := c.Before, c.After
 	if before.repo == nil {

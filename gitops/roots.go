@@ -35,7 +35,7 @@ func (k root) entries() []string {
 	return k.files
 }
 
-// name is its folder. Each values file of a chart stands for a cluster of its own.
+// name returns the root's folder, or the name of its values file, because each values file stands for its own cluster.
 func (k root) name() string {
 	return cmp.Or(strings.TrimSuffix(k.values, path.Ext(k.values)), k.folder)
 }
@@ -65,6 +65,7 @@ func (r *renderer) findRoots() []root {
 	return r.withoutOmitted(roots)
 }
 
+// withoutOmitted drops the roots and files that the assumptions omit.
 func (r *renderer) withoutOmitted(roots []root) (kept []root) {
 	if r.assumed.omits == nil {
 		return roots
@@ -132,7 +133,7 @@ func (r *renderer) bootstrapFolder(k root) string {
 	return ""
 }
 
-// deployRoots follows the roots that have deployers, and drops those that another one applies.
+// deployRoots renders the roots that contain deployers, and drops any root that another root applies.
 func (r *renderer) deployRoots(roots []root) (deployments []*deployment) {
 	all, reaches := r.Used, map[*deployment]*sync.Map{}
 	for _, k := range roots {
@@ -155,7 +156,7 @@ func (r *renderer) deployRoots(roots []root) (deployments []*deployment) {
 	return outermost(deployments, reaches)
 }
 
-// entryFiles returns the files by which another deployment would apply a root. The resources of a kustomization are
+// entryFiles returns the files that another deployment must read to apply a root. The resources of a kustomization are
 // not among them, because the overlays of several clusters share those.
 func (r *renderer) entryFiles(k root) []string {
 	if k.kustomized {
@@ -164,7 +165,7 @@ func (r *renderer) entryFiles(k root) []string {
 	return slices.DeleteFunc(slices.Clone(k.files), func(name string) bool { return !r.AnyObject([]string{name}, build.IsDeployer) })
 }
 
-// outermost returns the deployments that no other one applies. Of two that apply each other, the first stays.
+// outermost returns the deployments that no other deployment applies. If two apply each other, the first is kept.
 func outermost(deployments []*deployment, reaches map[*deployment]*sync.Map) (kept []*deployment) {
 	applies := func(outer, inner *deployment) bool {
 		return slices.ContainsFunc(inner.files, func(name string) bool {
@@ -185,7 +186,7 @@ func outermost(deployments []*deployment, reaches map[*deployment]*sync.Map) (ke
 }
 
 // deployAll renders a repository without the fleet layout. If Flux or Argo CD apply any of its folders, only what they
-// apply counts. Otherwise each root does.
+// apply is rendered. Otherwise every root is rendered.
 func (r *renderer) deployAll(roots []root) []*deployment {
 	var deployers, others []root
 	for _, k := range roots {
@@ -210,7 +211,7 @@ func (r *renderer) deployAll(roots []root) []*deployment {
 	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true })))
 }
 
-// deployEach follows roots that no deployer is known to apply.
+// deployEach renders roots that no deployer is known to apply.
 func (r *renderer) deployEach(roots []root) (deployments []*deployment) {
 	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {
@@ -239,7 +240,7 @@ func (r *renderer) clustersOf(deployments []*deployment) (all []*build.Cluster) 
 				all, byName[name] = append(all, c), c
 			} else {
 				byName[name].AddResult(c.Result)
-				c.Configs = byName[name].Configs // Its objects still refer to it.
+				c.Configs = byName[name].Configs // The objects of c still look up their configs through c.
 			}
 		}
 	}

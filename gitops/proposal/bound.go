@@ -11,7 +11,7 @@ type Bound struct {
 	Component string
 	Which     string // min or max
 	Resource  string // cpu or memory
-	Has       int64  // millicores or bytes
+	Has       int64  // the current value, in millicores or bytes; Wants is the desired value
 	Wants     int64
 }
 
@@ -21,7 +21,8 @@ type Limits struct {
 	Most  int64 // largest change, in percent of the bound
 }
 
-// Choose picks the highest desired maximum and the lowest desired minimum of each bound, within the limits.
+// Choose returns one change for each bound: the highest desired maximum, or the lowest desired minimum. It drops
+// changes below l.Least, and caps those above l.Most.
 func Choose(all []Bound, l Limits) (chosen []Bound) {
 	slices.SortFunc(all, func(a, b Bound) int {
 		return cmp.Or(cmp.Compare(a.Component, b.Component), cmp.Compare(a.Which, b.Which), cmp.Compare(a.Resource, b.Resource), mostExtremeFirst(&a, &b))

@@ -15,8 +15,8 @@ import (
 // FileName is the name of the manifest that holds the proposal for a namespace.
 func FileName(namespace string) string { return "proposed-bounds-" + namespace + ".yaml" }
 
-// Manifest returns a proposal as a ScalingPolicy for all ClusterScalers of a namespace. It keeps the other bounds of the
-// previous manifest, which may be empty.
+// Manifest returns a proposal as a ScalingPolicy for all ClusterScalers of a namespace. It keeps the other bounds of
+// the previous manifest, which may be empty.
 func Manifest(previous []byte, namespace string, bounds []Bound, until time.Time) ([]byte, error) {
 	roots, err := documents(previous)
 	if err != nil {

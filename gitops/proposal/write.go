@@ -17,7 +17,7 @@ import (
 var ErrNoCell = errors.New("no HelmRelease defines tenants in that namespace")
 
 // Write adds a proposal to the policies of a namespace's HelmRelease. It replaces earlier proposals but keeps their
-// bounds, which would otherwise block again.
+// bounds, because the original bounds would otherwise block the cluster-scaler again.
 func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]byte, error) {
 	values, err := valuesOf(file, namespace)
 	if err != nil {
@@ -26,7 +26,7 @@ func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]by
 	return writeInto(file, values, bounds, until)
 }
 
-// WriteValues is like [Write] for any values of the region chart: the mapping with tenants that starts in a line.
+// WriteValues is like [Write] for values of the region chart in any file. line is where their YAML mapping starts.
 func WriteValues(file []byte, line int, bounds []Bound, until time.Time) ([]byte, error) {
 	roots, err := documents(file)
 	for _, root := range roots {

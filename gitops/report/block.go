@@ -15,7 +15,7 @@ type block struct {
 	top   int // maximum number of rows
 }
 
-// stub replaces a block that does not fit.
+// stub returns the one-line notice that replaces a block which does not fit.
 func (b *block) stub() string {
 	return "\n**" + b.title + "**: " + render.Count(len(b.rows), "line") + " omitted to fit the size limit.\n"
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Kind is the type of an effect.
+// Kind is the type of an [Effect], which is one consequence of a change for a tenant.
 type Kind int
 
 // Values of Kind.
@@ -25,7 +25,7 @@ const (
 	kinds       = Unaffected + 1
 )
 
-// byRisk is the order of a report.
+// byRisk lists the kinds in the order of a report, the riskiest first.
 var byRisk = []Kind{Deleted, Disrupted, Restarted, Starved, NotAssessed, Held, Abandoned, Grown, Shrunk, Created, Changed, Unaffected}
 
 // kindNames are the names in JSON.
@@ -56,7 +56,7 @@ const bytesPerMilliCPU = 4 << 30 / 1000
 
 func (a Amounts) milliCPUEquivalent() int64 { return a.MilliCPU + a.Bytes/bytesPerMilliCPU }
 
-// Effect is what a change does to one component of a tenant, or to the tenant if it names none.
+// Effect is what a change does to one component of a tenant, or to the whole tenant if Component is empty.
 type Effect struct {
 	Kind      Kind    `json:"kind"`
 	Region    string  `json:"region,omitempty"` // empty if the tenant is not in the repository
@@ -66,9 +66,9 @@ type Effect struct {
 	Pods      int     `json:"pods,omitempty"`
 	Old       string  `json:"old,omitempty"` // the size without the change
 	New       string  `json:"new,omitempty"`
-	Adds      Amounts `json:"adds"`           // negative for what is saved
+	Adds      Amounts `json:"adds"`           // the change in requests; negative for a saving
 	Says      string  `json:"says,omitempty"` // the message
-	// Replayed is true for a result of replaying a snapshot, as opposed to what happens at the merge.
+	// Replayed is true if the effect shows when recorded usage is replayed, and false if it happens at the merge.
 	Replayed bool `json:"replayed,omitempty"`
 	// DataKept is true for a deleted tenant whose data is retained or backed up.
 	DataKept bool `json:"dataKept,omitempty"`
@@ -105,7 +105,7 @@ func riskier(a, b Effect) int {
 
 func abs(x int64) int64 { return max(x, -x) }
 
-// mergeEffects combines sorted effects on the same component into the riskiest one.
+// mergeEffects merges the effects on each component into the riskiest of them. The input must be sorted by risk.
 func mergeEffects(all []Effect) (merged []Effect) {
 	known := map[[5]any]int{}
 	merged = make([]Effect, 0, len(all)) // JSON must have [] instead of null.

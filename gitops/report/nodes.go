@@ -11,7 +11,7 @@ type NodeGroup struct {
 	// Snapshot is the file that describes the group.
 	Snapshot string `json:"snapshot"`
 	Name     string `json:"name"`
-	// Nodes is what the group had. Before and After are how many its pods need, if they are well packed.
+	// Nodes is the current count. Before and After are the nodes that well-packed pods need in each revision.
 	Nodes  int64 `json:"nodes"`
 	Before int64 `json:"neededBefore"`
 	After  int64 `json:"neededAfter"`

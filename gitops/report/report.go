@@ -14,7 +14,7 @@ import (
 type Report struct {
 	Old Revision `json:"old"`
 	New Revision `json:"new"`
-	// Expected and Rendered are cells of the new revision.
+	// Expected is the number of cells in the new revision, and Rendered the number of those without errors.
 	Expected int `json:"cellsExpected"`
 	Rendered int `json:"cellsRendered"`
 	// Red lists the errors. With any of them, the report may be incomplete.
@@ -22,7 +22,7 @@ type Report struct {
 	Warnings []string `json:"warnings,omitempty"`
 	Fleet    Fleet    `json:"fleet"`
 	Unknown  []string `json:"unknown,omitempty"`
-	// Manifests are what changes, object by object.
+	// Manifests has the diff of each changed object.
 	Manifests  []Manifest  `json:"manifests"`
 	Effects    []Effect    `json:"effects"`
 	NodeGroups []NodeGroup `json:"nodeGroups,omitempty"`
@@ -39,7 +39,7 @@ type Revision struct {
 type Fleet struct {
 	Scalers   int     `json:"clusterScalers"` // ClusterScalers found in a snapshot
 	Pods      int     `json:"pods"`
-	Requested Amounts `json:"requested"` // now
+	Requested Amounts `json:"requested"` // the current requests
 	Node      Amounts `json:"node"`      // the allocatable resources of one node
 }
 
@@ -75,7 +75,7 @@ func (r *Report) Risky() bool {
 	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind <= Starved || e.Kind == Disrupted })
 }
 
-// risks returns the findings that head the report.
+// risks returns the messages about deletions, disruptions, restarts and shortages that open the report.
 func (r *Report) risks() (all []string) {
 	var lost, kept []Effect
 	for _, e := range r.effectsOf(atMerge, Deleted) {
@@ -190,7 +190,7 @@ func (r Revision) label() string {
 	return r.Name + " (" + short + ")"
 }
 
-// counts summarizes the effects by kind. A report with errors cannot say that there are none.
+// counts summarizes the effects by kind. A report with errors never claims that there is no impact.
 func (r *Report) counts(when timing) string {
 	var parts []string
 	for _, kind := range byRisk {

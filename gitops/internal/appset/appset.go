@@ -150,7 +150,7 @@ func (e *expansion) matrix(config any) (all []params, err error) {
 	return all, nil
 }
 
-// interpolate renders a generator. The values of a Git generator wait for its own parameters.
+// interpolate fills parameters into a generator. A Git generator's values are kept for later: they may use its own.
 func (e *expansion) interpolate(generator map[string]any, p params) (map[string]any, error) {
 	generator = runtime.DeepCopyJSON(generator)
 	git, _ := generator["git"].(map[string]any)
@@ -191,8 +191,8 @@ func (e *expansion) application(template map[string]any, p params) (*unstructure
 	return application, nil
 }
 
-// withDefaults fills a generator's template from that of its set. Argo CD takes an empty value for a missing one, so
-// that prune: false does not override prune: true.
+// withDefaults fills a generator's template from that of its ApplicationSet. Argo CD treats an empty value as a missing
+// one, so prune: false does not override prune: true.
 func withDefaults(own, defaults map[string]any) map[string]any {
 	all := build.Merged(own, nil)
 	for key, fallback := range defaults {

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// functions are Argo CD's, without those whose result varies.
+// functions are Argo CD's template functions, without the nondeterministic ones.
 var functions = func() template.FuncMap {
 	f := sprig.HermeticTxtFuncMap()
 	f["normalize"] = normalize

@@ -51,7 +51,7 @@ func Apply(r *build.Repository, o *build.Object) (built build.Result, destinatio
 	return built, b.spec.cluster(), nil
 }
 
-// buildSource gives each failure the inputs of its own source.
+// buildSource builds one source of the Application, and records on each failure what that source depends on.
 func (b *argoBuild) buildSource(s *argoSource) build.Result {
 	built, err := b.build(s)
 	if err != nil {

@@ -20,7 +20,7 @@ const secretTypeLabel = "argocd.argoproj.io/secret-type" //nolint:gosec // It is
 // Config is the part of Argo CD's own configuration that a repository shows: clusters and plugins.
 type Config struct {
 	clusters []cluster
-	// plugins are all definitions, and discovering those that claim a source by its files.
+	// plugins has all config management plugin definitions. discovering has those with a discover rule.
 	plugins, discovering []string
 }
 
@@ -28,7 +28,7 @@ type Config struct {
 type cluster struct {
 	Name, Server, Project string
 	Labels, Annotations   map[string]string
-	opaque                bool // Its name is unknown, and Server is only a value that changes with it.
+	opaque                bool // The name is unknown. Server is then not an address, but a value that changes with the cluster.
 }
 
 // Add collects the configuration in a manifest or in Helm values.
@@ -50,7 +50,7 @@ func (c *Config) Add(document map[string]any) {
 	})
 }
 
-// addCluster is for a Secret, or for its template in a document such as a SealedSecret.
+// addCluster records a cluster Secret. The secret is the document itself, or a template in it, as in a SealedSecret.
 func (c *Config) addCluster(document *build.Object, secret *unstructured.Unstructured) {
 	if secret.GetLabels()[secretTypeLabel] != "cluster" {
 		return
@@ -67,7 +67,7 @@ func (c *Config) addCluster(document *build.Object, secret *unstructured.Unstruc
 	c.clusters = append(c.clusters, found)
 }
 
-// addChartClusters is for the values of Argo CD's chart, which has them in a list or by name.
+// addChartClusters records the clusterCredentials in the values of Argo CD's chart, which are a list or a map.
 func (c *Config) addChartClusters(value any) {
 	if value == nil {
 		return
@@ -116,7 +116,7 @@ func (c *Config) Server(o *build.Object) string {
 	return strings.TrimRight(build.StringAt(o, "spec", "destination", "server"), "/")
 }
 
-// serversNamed returns the clusters that a destination may mean. Its name may have placeholders.
+// serversNamed returns the addresses of the clusters that a destination name may mean. It may have placeholders.
 func (c *Config) serversNamed(name string) []string {
 	if name == "" || name == "in-cluster" || len(c.clusters) == 0 {
 		return nil
@@ -138,7 +138,7 @@ func (c *Config) serversNamed(name string) []string {
 
 var metadataParameter = regexp.MustCompile(`\.metadata\b|\bmetadata\.|"metadata"`)
 
-// generated returns the parameters that a set's cluster generators take from Secrets, and whether it has any such generator.
+// generated returns the parameters that an ApplicationSet's cluster generators yield, and whether it has any of those.
 func (c *Config) generated(spec map[string]any) (parameters []string, found bool) {
 	visitMaps(spec["generators"], func(generator map[string]any) {
 		if generator["clusters"] == nil && generator["clusterDecisionResource"] == nil {
@@ -181,7 +181,7 @@ func (c *Config) pluginsOf(spec *application) (definitions []string) {
 	return sortedSet(definitions)
 }
 
-// ChangeFor returns how the next configuration differs for an Application or ApplicationSet, or the empty string.
+// ChangeFor describes how the next configuration affects an Application or ApplicationSet. It is empty for no effect.
 func (c *Config) ChangeFor(o *build.Object, next *Config) string {
 	fields, _ := o.Object["spec"].(map[string]any)
 	before, generates := c.generated(fields)

@@ -1,2 +1,2 @@
-// Package argocd renders what Applications and ApplicationSets apply, and finds what they would read if it cannot.
+// Package argocd renders what Argo CD Applications and ApplicationSets apply, or else finds the files they would read.
 package argocd

@@ -16,14 +16,14 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
-// sourceInputs returns a source as it is written, with the revisions of those that it may take values from.
+// sourceInputs returns what determines a source's output: its fields, and the revisions of the $ref sources.
 func (b *argoBuild) sourceInputs(s *argoSource) map[string]any {
 	written, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...)
 	if all, isList := written.([]any); isList {
 		index, _ := strconv.Atoi(s.field[2])
 		written = all[index]
 	}
-	refs := sha256.New() // Their URLs say nothing about what this source holds.
+	refs := sha256.New() // Hashed, so that their URLs are not taken as a sign of Metapilot's objects.
 	for _, other := range b.spec.Sources {
 		if other.Ref != "" {
 			fmt.Fprintln(refs, other.Ref, source.NormalURL(other.RepoURL), other.TargetRevision)
@@ -32,7 +32,7 @@ func (b *argoBuild) sourceInputs(s *argoSource) map[string]any {
 	return map[string]any{"name": b.owner.GetName(), "source": written, "destination": b.spec.Destination, "refs": refs.Sum(nil)}
 }
 
-// Footprint returns what an Application would read, or those that an ApplicationSet may generate.
+// Footprint returns the files that an Application, or the Applications of an ApplicationSet, would read.
 func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 	spec, _ := o.Object["spec"].(map[string]any)
 	b := argoBuild{Repository: r, owner: o}
@@ -52,7 +52,7 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 	return p
 }
 
-// generatorFootprint returns the files of Git generators, and what a set deploys instead of its template's path.
+// generatorFootprint returns the files that Git generators read, and the paths that override the template's path.
 func generatorFootprint(r *build.Repository, spec map[string]any) (p build.Footprint) {
 	build.VisitStrings("", spec["generators"], func(field, value string) {
 		switch overrides := strings.Contains(field, ".template.spec.source"); {
@@ -131,7 +131,7 @@ func (b *argoBuild) mayBeOwn(url string) bool { return build.ToPattern(url) != u
 
 var relativePath = regexp.MustCompile(`\.\./[\w./*-]+`)
 
-// pluginInputs returns the folder of a plugin, of which it may read anything, and what its parameters name outside it.
+// pluginInputs returns the files that a plugin may read: its whole folder, and the ../ paths in its parameters.
 func (b *argoBuild) pluginInputs(s *argoSource, folder string) (patterns []string) {
 	if s.Plugin != nil && !strings.Contains(folder, "*") {
 		patterns = append(patterns, folder)
@@ -147,7 +147,7 @@ func (b *argoBuild) pluginInputs(s *argoSource, folder string) (patterns []strin
 // secretsScheme is what helm-secrets puts before the name of a file. It may include the name of a key.
 var secretsScheme = regexp.MustCompile(`^secrets[\w+-]*://(.*\?)?`)
 
-// valuePatterns returns the values files in a source's own repository, and those that it takes from other sources here.
+// valuePatterns returns a source's values files: those in its own repository, and the $ref files in this repository.
 func (b *argoBuild) valuePatterns(s *argoSource, folder string) (local, referenced []string) {
 	h := cmp.Or(s.Helm, &argoHelm{})
 	names := slices.Clone(h.ValueFiles)
@@ -164,7 +164,7 @@ func (b *argoBuild) valuePatterns(s *argoSource, folder string) (local, referenc
 			}
 		case first == "":
 			local = append(local, b.FromRoot(build.ToPattern(rest)))
-		case strings.Contains(name, "../") || !strings.Contains(folder, "*"): // Any other affects only the chart that it is in.
+		case strings.Contains(name, "../") || !strings.Contains(folder, "*"): // Other files affect only their own chart.
 			local = append(local, b.joinPattern(folder, build.ToPattern(name)))
 		}
 	}

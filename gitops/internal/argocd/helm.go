@@ -136,7 +136,7 @@ func (b *argoBuild) addParameters(in *helm.Installation, s *argoSource, h *argoH
 	return nil
 }
 
-// expand replaces the variables of Argo CD's build environment. Those of the commit stay, so that revisions compare.
+// expand replaces Argo CD's build environment variables. It keeps ARGOCD_APP_REVISION*, which differ in every commit.
 func (b *argoBuild) expand(s *argoSource, text string) string {
 	environment := map[string]string{
 		"$": "$", "ARGOCD_APP_NAME": b.owner.GetName(), "ARGOCD_APP_NAMESPACE": b.spec.Destination.Namespace,

@@ -15,7 +15,7 @@ import (
 // ApplySet returns the Applications that an ApplicationSet generates.
 func ApplySet(r *build.Repository, o *build.Object) (built build.Result) {
 	applications, err := appset.Expand(o.Unstructured, generatorFiles{r})
-	built.Local = err == nil && len(applications) == 0 // Otherwise its Applications decide.
+	built.Local = err == nil && len(applications) == 0 // Otherwise each Application reports whether it is local.
 	for _, u := range applications {
 		built.Objects = append(built.Objects, build.Object{Unstructured: u, Place: build.Place{File: o.File}, Entry: o.Entry, Unknown: o.Unknown})
 	}

@@ -48,7 +48,7 @@ type argoDirectory struct {
 	Include                string `json:"include"`
 	Exclude                string `json:"exclude"`
 	DisableExtensionFilter bool   `json:"disableExtensionFilter"`
-	// Jsonnet only selects the tool.
+	// Jsonnet is not rendered. It is decoded because setting it makes Argo CD treat the source as a directory.
 	Jsonnet struct {
 		ExtVars []any    `json:"extVars"`
 		TLAs    []any    `json:"tlas"`
@@ -77,7 +77,7 @@ type argoHelm struct {
 		Path string `json:"path"`
 	} `json:"fileParameters"`
 
-	// These only select the tool.
+	// These do not affect the output, but setting one makes Argo CD treat the source as a Helm chart.
 	Version         string `json:"version"`
 	PassCredentials bool   `json:"passCredentials"`
 	SkipTests       bool   `json:"skipTests"`
@@ -149,7 +149,7 @@ func isEmpty(v reflect.Value) bool {
 	return true
 }
 
-// tools returns those for which a source has options.
+// tools returns the names of the tools that a source has options for.
 func (s *argoSource) tools() (names []string) {
 	for name, given := range map[string]bool{
 		"directory": s.Directory != nil, "helm": s.Helm != nil, "kustomize": s.Kustomize != nil, "plugin": s.Plugin != nil,
@@ -168,7 +168,7 @@ func Destination(o *build.Object) string {
 	return spec.cluster()
 }
 
-// VisitGitSources visits the repository and path of each source of an Application that is no remote chart.
+// VisitGitSources calls visit with the repository URL and path of each source that is not a remote chart.
 func VisitGitSources(o *build.Object, visit func(url, path string)) {
 	var spec application
 	_ = o.DecodeSpec(&spec) // Apply reports an invalid spec.

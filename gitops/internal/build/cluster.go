@@ -16,7 +16,7 @@ type Cluster struct {
 	Placement Placement
 	Configs   map[string]Object // ConfigMaps, Secrets and Flux sources, by kind, namespace and name.
 	Fallback  *Cluster          // Searched after Configs. It indexes the parts of the repository whose cluster is unknown.
-	Settled   bool              // Configs is complete, so a missing one is an error and no longer a reason to retry.
+	Settled   bool              // Configs is complete, so a missing entry is an error and not a reason to retry.
 
 	Bootstrapped bool // Flux applies its root folder.
 }
@@ -24,7 +24,7 @@ type Cluster struct {
 // NewCluster returns an empty cluster.
 func NewCluster(name string) *Cluster { return &Cluster{Name: name, Configs: map[string]Object{}} }
 
-// Index records the objects that others may refer to.
+// Index records the objects that owners may refer to, such as ConfigMaps, Secrets and Flux sources.
 func (c *Cluster) Index(objects []Object) {
 	for _, o := range objects {
 		if kind := o.GetKind(); kind == "ConfigMap" || kind == "Secret" || o.is("source.toolkit.fluxcd.io", kind) {
@@ -54,8 +54,8 @@ func (c *Cluster) Config(kind, namespace, name string) (Object, bool) {
 	return o, found
 }
 
-// Alternatives returns the hint for an error about a missing config. It lists the configs of that kind and namespace whose
-// name starts with the same word, or else all of them.
+// Alternatives returns a hint for an error about a missing ConfigMap or Secret. It lists the objects of that kind and
+// namespace whose name starts with the same word, or else all of them.
 func (c *Cluster) Alternatives(kind, namespace, name string) string {
 	word, _, _ := strings.Cut(name, "-")
 	var all, similar []string
@@ -115,8 +115,8 @@ const (
 // ExternalArtifact is the kind of source that an ArtifactGenerator produces.
 const ExternalArtifact = "ExternalArtifact"
 
-// SecretProducer is the pseudo-kind under which Configs lists a SealedSecret or ExternalSecret, by the name of the Secret
-// that it produces.
+// SecretProducer is the pseudo-kind under which Configs lists a SealedSecret or ExternalSecret, by the name of the
+// Secret that it produces.
 const SecretProducer = "SecretProducer"
 
 // ArtifactNames returns the ExternalArtifacts that an object generates.

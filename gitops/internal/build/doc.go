@@ -1,3 +1,3 @@
-// Package build has what all renderers share: objects with their origins, the clusters that they go to, the failures that
-// stand for what is not rendered, and the record of the files that are read.
+// Package build has the types that all renderers share: objects with their origins, target clusters, failures for the
+// parts that are not rendered, and the record of which files were read. Package gitops defines the terms.
 package build

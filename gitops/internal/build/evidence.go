@@ -9,11 +9,11 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// What an unrendered part holds cannot be known, so these patterns decide whether it may hold Metapilot's objects.
+// These patterns guess whether a part that cannot be rendered contains Metapilot's objects.
 var (
-	// mentionsMetapilot is for the manifest and values of something that is installed from elsewhere.
+	// mentionsMetapilot is matched against the manifest and values of something installed from a remote source.
 	mentionsMetapilot = regexp.MustCompile(`(?i:metapilot)|` + ownKinds)
-	// DefinesMetapilot is for files, in which the name alone may be a command or a comment.
+	// DefinesMetapilot is matched against files. It is stricter, because a command or comment may name Metapilot.
 	DefinesMetapilot = regexp.MustCompile(ownType.String() + `|(?m:^[\s{-]*"?(tenants|etcdClusters)"?\s*[:=])`)
 	ownType          = regexp.MustCompile(`metapilot\.io/v\d|` + ownKinds)
 	tenantKey        = regexp.MustCompile(`\b(tenants|etcdClusters)"?\s*[:=]`)
@@ -23,7 +23,7 @@ var (
 
 const ownKinds = `\b(TenantCluster|ClusterScaler|ScalingPolicy|EtcdRestore)\b`
 
-// signIn returns why the inputs of an unrendered part suggest Metapilot's objects, or the empty string. Text is their JSON.
+// signIn returns why the inputs of an unrendered part suggest Metapilot's objects, if they do. text is inputs as JSON.
 func signIn(inputs any, text string) string {
 	var decoded any
 	switch word := mentionsMetapilot.FindString(text); {
@@ -37,12 +37,12 @@ func signIn(inputs any, text string) string {
 	return ""
 }
 
-// HoldsMetapilot is like [DefinesMetapilot], but leaves out the tenants of other products.
+// HoldsMetapilot reports whether a text matches [DefinesMetapilot], ignoring the tenants keys of unrelated software.
 func HoldsMetapilot(text []byte) bool {
 	return DefinesMetapilot.Match(text) && (ownType.Match(text) || textListsTenants(string(text)))
 }
 
-// listsTenants looks for the values of the region chart. Top is true at the top level of a chart's values.
+// listsTenants reports whether a value has the region chart's tenants or etcdClusters. top marks top-level values.
 func listsTenants(value any, top bool) bool {
 	switch v := value.(type) {
 	case string:
@@ -67,7 +67,7 @@ func describesClusters(value any) bool {
 	return found
 }
 
-// textListsTenants goes by the key alone in a text that is no YAML map.
+// textListsTenants is listsTenants for YAML text. If a document is not a YAML map, finding the key is enough.
 func textListsTenants(text string) bool {
 	return tenantKey.MatchString(text) && slices.ContainsFunc(documentStart.Split(text, -1), func(document string) bool {
 		var values map[string]any

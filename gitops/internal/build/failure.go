@@ -11,14 +11,14 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Unrendered marks an error as no mistake in the repository.
+// Unrendered wraps the error of a part that is valid but is not rendered, such as a remote chart.
 type Unrendered struct {
 	error
 	class  rendered.Class
 	remedy rendered.Remedy
 }
 
-// What a user can do to have something reviewed.
+// Remedies tell the user how to make an unrendered part reviewable.
 const (
 	FetchRemote  rendered.Remedy = "run with --fetch-remote"
 	CommitValues rendered.Remedy = "commit the values that tenants need unencrypted, and apply the others separately"
@@ -27,7 +27,7 @@ const (
 	ListTargets  rendered.Remedy = "generate its Applications from a list or from this repository"
 )
 
-// Opaque returns the error for a part that needs more than the repository.
+// Opaque marks an error as that of a part which cannot be rendered from the repository alone.
 func Opaque(remedy rendered.Remedy, err error) error { return Unrendered{err, rendered.Opaque, remedy} }
 
 // Skipped returns the error for an owner that has the skip annotation.
@@ -38,15 +38,15 @@ func (o *Object) OpaqueAt(remedy rendered.Remedy, field, format string, args ...
 	return Opaque(remedy, o.ErrorAt(field, "%s %s is not rendered, because %s", o.GetKind(), o.GetName(), fmt.Sprintf(format, args...)))
 }
 
-// Failure is a part of a repository whose objects are unknown.
+// Failure is a part of a repository that was not rendered, so that its objects are unknown.
 type Failure struct {
 	rendered.Gap
-	Owner *Object // What would apply its objects, if that is known.
+	Owner *Object // The owner that would apply the objects, if it is known.
 	Entry string  // The file or folder that cannot be built, if that is the cause.
 	Name  string  // Distinguishes the failure's cell from the others of its region.
 }
 
-// NewFailure returns a mistake if any of the joined errors is one.
+// NewFailure converts an error. The failure is a mistake in the files unless all joined errors are [Unrendered].
 func NewFailure(err error) (f Failure) {
 	f.Err = withoutQuotedInput(err)
 	for _, one := range SplitErrors(err) {
@@ -77,7 +77,7 @@ func subjectOf(o *Object) string {
 // IsMistake reports whether the files are wrong, as opposed to incomplete.
 func (f Failure) IsMistake() bool { return f.Class == rendered.Mistake }
 
-// SetInputs records the values that determine the failure's objects.
+// SetInputs records the values that determine the unrendered objects, and whether they suggest Metapilot's objects.
 func (f *Failure) SetInputs(inputs any) {
 	text, _ := json.Marshal(inputs) // They were decoded from YAML.
 	f.Inputs = strings.ReplaceAll(string(text), SkipAnnotation, "")
@@ -85,7 +85,7 @@ func (f *Failure) SetInputs(inputs any) {
 	f.Suspect = f.Sign != ""
 }
 
-// Assign makes the failure one of a scope.
+// Assign records the scope in which the failure occurred, and makes its key unique to that scope.
 func (f *Failure) Assign(scope string) {
 	f.Key, f.Scopes = strings.TrimSpace(scope+" "+f.Entry+" "+f.Key), []string{scope}
 	f.Subject, f.File = cmp.Or(f.Subject, f.Entry), cmp.Or(f.File, f.Entry)
@@ -98,7 +98,7 @@ func (f *Failure) Assign(scope string) {
 type Result struct {
 	Objects  []Object
 	Failures []Failure
-	Local    bool // It comes from files of this repository.
+	Local    bool // The objects come from files of this repository.
 }
 
 // Add adds the objects of a file or folder, or its failure.
@@ -126,7 +126,7 @@ func (b *Result) SetSource(folder, branch string) {
 	}
 }
 
-// TolerateTemplates takes the files that do not parse and have placeholders for the templates of another tool.
+// TolerateTemplates marks unparsable files that contain {{ or {% as another tool's templates, instead of as mistakes.
 func (b *Result) TolerateTemplates(r *Repository) {
 	for i := range b.Failures {
 		if text, _ := r.ReadBytes(b.Failures[i].Entry); bytes.Contains(text, []byte("{{ ")) || bytes.Contains(text, []byte("{% ")) {
@@ -150,7 +150,7 @@ func SplitErrors(err error) (all []error) {
 	return all
 }
 
-// Messages returns one for each of the joined errors.
+// Messages returns the message of each of the joined errors.
 func Messages(err error) (all []string) {
 	for _, one := range SplitErrors(err) {
 		all = append(all, one.Error())
@@ -166,7 +166,7 @@ func (o *Object) MissingFolder(field, folder, branch string) error {
 	return o.ErrorAt(field, "%s %s: %s is not a directory in this repository", o.GetKind(), o.GetName(), folder)
 }
 
-// Attribute records the owner of what has failed.
+// Attribute records the owner on each failure. If the owner has unknown values, its failures are not mistakes.
 func (b *Result) Attribute(owner *Object) {
 	for i := range b.Failures {
 		f := &b.Failures[i]

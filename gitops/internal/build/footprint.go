@@ -9,22 +9,22 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Footprint is what an owner would read, as far as its manifest shows without rendering it. Its names are patterns, in
-// which * stands for any text.
+// Footprint lists the files that an owner (a Kustomization, HelmRelease or Application) would read, judging by its
+// manifest alone. The names are patterns, in which * stands for any text.
 type Footprint struct {
 	Reads      []string // Files that may affect all of its objects, such as values.
 	Deploys    []string // Folders and charts that it applies from this revision.
-	Resembles  []string // Those that it applies from another revision or repository, which they may be a copy of.
+	Resembles  []string // Local folders and charts that may be copies of what it applies from a remote source.
 	Transforms bool     // It passes values, patches or variables to what it deploys.
 }
 
-// Unowned is the pattern for all tenants' files that no known owner applies.
+// Unowned is a special pattern that matches all files which define tenants, but which no known owner applies.
 const Unowned = "(unowned)"
 
-// Names returns all of its patterns.
+// Names returns all patterns of the footprint.
 func (p Footprint) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.Resembles) }
 
-// AddFootprint adds what the failure's owner would have read.
+// AddFootprint records on a failure the files that its owner would have read.
 func (f *Failure) AddFootprint(p Footprint) {
 	f.Evidence = slices.Concat(f.Evidence, p.Names())
 	if f.Class != rendered.Skipped {
@@ -62,12 +62,12 @@ func (r *Repository) FootprintAt(p Footprint, own, pinned bool) Footprint {
 	return p
 }
 
-// WithoutTop drops the patterns that any repository matches.
+// WithoutTop drops the patterns that match the whole repository, because they would match any other repository too.
 func (r *Repository) WithoutTop(patterns []string) []string {
 	return slices.DeleteFunc(patterns, func(name string) bool { return name == r.FromRoot(".") || strings.Trim(name, "*/") == "" })
 }
 
-// ChartsNamed returns the charts here that a remote one may be a release of.
+// ChartsNamed returns the local chart folders with the name of a remote chart, which may be published from them.
 func (r *Repository) ChartsNamed(name string) []string {
 	return slices.DeleteFunc(slices.Clone(r.ChartFolders), func(folder string) bool { return path.Base(folder) != path.Base(name) })
 }

@@ -38,7 +38,7 @@ func IsDeployer(o *Object) bool {
 	return IsFluxKustomization(o) || IsApplication(o) || IsApplicationSet(o) || o.is("fluxcd.controlplane.io", "ResourceSet")
 }
 
-// SkipAnnotation with the value "true" leaves out what a Kustomization, HelmRelease or Application applies.
+// SkipAnnotation set to "true" on a Kustomization, HelmRelease or Application stops its objects from being rendered.
 const SkipAnnotation = "metapilot.io/skip-render"
 
 // IsEncrypted reports whether SOPS has encrypted an object.
@@ -49,7 +49,7 @@ var deployerKinds = map[string][]string{
 	"kustomize.toolkit.fluxcd.io": {"Kustomization"}, "helm.toolkit.fluxcd.io": {"HelmRelease"}, "argoproj.io": {"Application", "ApplicationSet"},
 }
 
-// checkDeployerKind refuses a misspelt kind of Flux or Argo CD, which would otherwise pass as a foreign object.
+// checkDeployerKind rejects a misspelt Flux or Argo CD kind, which would otherwise pass as an unrelated object.
 func checkDeployerKind(o *Object) error {
 	group := o.GroupVersionKind().Group
 	kinds := deployerKinds[group]
@@ -63,7 +63,7 @@ func checkDeployerKind(o *Object) error {
 // DefaultNamespace is where kubectl puts an object that has none.
 const DefaultNamespace = "default"
 
-// Identity distinguishes the objects of one cluster. The namespace is for an object that has none.
+// Identity returns a key that is unique within a cluster. namespace is the default for an object that has none.
 func Identity(o *unstructured.Unstructured, namespace string) string {
 	namespace = cmp.Or(o.GetNamespace(), namespace)
 	if Unnamespaced[o.GetKind()] {
@@ -88,7 +88,7 @@ const (
 	sourceFields = "accessFrom interval provider secretRef suspend timeout "
 )
 
-// ownerFields has the valid fields at the places to which a wrong indentation moves a block, by kind and path.
+// ownerFields lists the valid fields by kind and path, for the paths where a wrongly indented block tends to end up.
 var ownerFields = map[string]map[string]string{
 	"Kustomization":  {"": objectFields, "spec.sourceRef": "apiVersion kind name namespace", "spec.postBuild": "substitute substituteFrom substituteStrategy"},
 	"ApplicationSet": {"": objectFields},

@@ -76,7 +76,8 @@ func Locate(s *source.Files, o *Object, field string) string {
 	return where
 }
 
-// locatePatch prefers the last file that names the object, and a line that has both the field and its value.
+// locatePatch returns the FILE:LINE of the patch that sets a field. It prefers the last file that names the object, and
+// a line that has both the field and its value.
 func locatePatch(s *source.Files, o *Object, steps []string, value string) string {
 	if len(steps) == 0 {
 		return ""
@@ -98,8 +99,8 @@ func locatePatch(s *source.Files, o *Object, steps []string, value string) strin
 	return ""
 }
 
-// locateValue finds a field of a chart's output. Charts mostly copy values into objects, so it is the last value whose
-// path ends like the field's, preferably below a key that is the object's name.
+// locateValue returns the FILE:LINE of the Helm value behind a field. Charts mostly copy values into objects, so it
+// picks the last value whose path ends like the field's, preferably below a key that is the object's name.
 func locateValue(o *Object, steps []string, value string) string {
 	var paths [][]string
 	switch {
@@ -134,7 +135,7 @@ func searchLayers(layers []Layer, find func(*yamlv3.Node) int) string {
 	return ""
 }
 
-// search returns the line of the last match of a path below any node, with the value unless that is empty.
+// search returns the line of the last match of a path at any depth. Unless value is empty, it must match too.
 func search(n *yamlv3.Node, steps []string, value string) (line int) {
 	if at, l, found := Descend(n, steps...); found == len(steps) && (at.Value == value || value == "") {
 		line = l
@@ -160,7 +161,7 @@ func (r *Repository) Check(o *Object) error {
 	if !IsOurs(o) || !manifest.HasValidMetadata(o.Unstructured) {
 		return Validate(&r.Files, o)
 	}
-	// Of the metadata, rules see only the name.
+	// CRD validation rules see only the name in the metadata, so the cache key omits the rest.
 	key := sha256.Sum256(fmt.Appendf(nil, "valid %#v", Merged(o.Object, map[string]any{"metadata": o.GetName()})))
 	if _, valid := r.Builds.Load(key); valid {
 		return nil

@@ -73,7 +73,7 @@ type Object struct {
 	Entry     string            // The file or kustomization folder that was built to produce it.
 	Cluster   *Cluster          // Where it is applied.
 	Target    *Cluster          // For a HelmRelease with a kubeConfig, where its objects are.
-	Via       []string          // The scopes that apply it, outermost first.
+	Via       []string          // The scopes of the root and the owners that apply it, outermost first.
 	Patches   []string          // Files that may have changed it since it was read, in the order of their application.
 	Generated map[string]string // For a generated ConfigMap or Secret, the file of each key.
 	Layers    []Layer           // For the output of a chart, its values.
@@ -82,7 +82,7 @@ type Object struct {
 	Unknown   *UnknownValues // Nil unless some of its values are encrypted or not in the repository.
 }
 
-// Scope is that of the object itself, and of what it applies.
+// Scope returns a key for the object within its root. An owner's scope also labels everything that the owner applies.
 func (o *Object) Scope() string {
 	where := o.RootFolder()
 	if o.Cluster != nil && o.Cluster.Placement == NamedCluster {
@@ -99,7 +99,7 @@ func (o *Object) RootFolder() string {
 	return o.Via[0]
 }
 
-// Inner returns the scopes of what the object applies.
+// Inner returns the Via of the objects that this object applies: its own Via, followed by its scope.
 func (o *Object) Inner() []string { return append(slices.Clip(o.Via), o.Scope()) }
 
 // Parse returns the objects of a file.
@@ -158,7 +158,7 @@ func StringAt(o *Object, path ...string) string {
 // UnknownField matches the error of a strict decoder, and captures the field.
 var UnknownField = regexp.MustCompile(`unknown field "(.*)"`)
 
-// Home is a place where a policy can be added beside an object. See gitops.Home.
+// Home is a place where a ScalingPolicy can be added beside an object. See gitops.Home.
 type Home struct {
 	Values                string
 	Line                  int

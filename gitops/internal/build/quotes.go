@@ -5,8 +5,8 @@ import (
 	"regexp"
 )
 
-// quotedInput matches the messages in which YAML parsers, kustomize and Helm quote their input. What does not parse
-// cannot be recognized as a Secret, so the quotes are removed from all errors.
+// quotedInput matches the messages in which YAML parsers, kustomize and Helm quote their input. Unparsable input may be
+// a Secret, so the quoted text is removed from all errors.
 var quotedInput = []struct {
 	pattern     *regexp.Regexp
 	replacement string
@@ -21,7 +21,7 @@ var quotedInput = []struct {
 	{regexp.MustCompile(`key (map )?".*" has no value`), "a key has no value; escape the commas in values"},
 }
 
-// withoutQuotedInput returns the error itself unless one of the joined errors quotes its input.
+// withoutQuotedInput removes quoted input from the joined errors. If there is none, it returns err unchanged.
 func withoutQuotedInput(err error) error {
 	all, changed := SplitErrors(err), false
 	for i := range all {

@@ -10,30 +10,30 @@ import (
 	"github.com/metapilot/metapilot/internal/manifest"
 )
 
-// Repository has the files of one revision, and records what rendering reads. Only its sync.Maps may be changed
-// concurrently.
+// Repository is one revision of a GitOps repository while it is rendered. It caches parsed files and build results, and
+// records which files are referenced and rendered. Only its sync.Map fields may be changed concurrently.
 type Repository struct {
 	source.Files
 	FleetLayout bool
 	Excludes    func(name string, isDir bool) bool
 	files       map[string]*ParsedFile
-	Builds      *sync.Map // The results of kustomize, Helm and validation, by a digest of all their inputs.
+	Builds      *sync.Map // Results of kustomize, Helm and validation, by a digest of their inputs.
 	Charts      sync.Map  // Functions that load a chart once, by folder and filter.
 
 	Used        *sync.Map         // Files and folders that a kustomization, Flux or Argo CD refers to.
-	Read        sync.Map          // Those of them that rendering has built.
+	Read        sync.Map          // The subset of Referenced that was actually rendered.
 	UsedSecrets sync.Map          // The Secrets and ConfigMaps that values or variables come from.
-	Guessed     map[string]string // The output of each chart whose values are guessed, because nothing installs it.
+	Guessed     map[string]string // By folder, the output of charts that no owner installs, from guessed values.
 
-	// The results of Scan.
+	// Scan fills these lists. OtherFiles are YAML and JSON files that are not manifests.
 	Manifests, Kustomizations, ChartFolders, OtherFiles []string
 
-	OwnURLs         []string // The repository URLs in manifests that mean this repository.
+	OwnURLs         []string // The normalized URLs by which manifests refer to this repository.
 	GitRepositories []Object
 	UnsetVariables  []string
 }
 
-// NewRepository returns a repository of which nothing has been read. Revisions may share their builds.
+// NewRepository returns a Repository that has not been scanned yet. Revisions may share the cache of builds.
 func NewRepository(s source.Files, builds *sync.Map) *Repository {
 	return &Repository{
 		Files: s, Excludes: s.Exclusions(), files: map[string]*ParsedFile{}, Builds: builds, Used: &sync.Map{},
@@ -41,7 +41,7 @@ func NewRepository(s source.Files, builds *sync.Map) *Repository {
 	}
 }
 
-// Fork returns a repository for rendering more of the same revision, with its own record of what is read.
+// Fork returns a Repository for the same revision that shares the caches, but tracks rendered files separately.
 func (r *Repository) Fork() *Repository {
 	other := NewRepository(r.Files, r.Builds)
 	other.files, other.Excludes, other.OwnURLs, other.GitRepositories = r.files, r.Excludes, r.OwnURLs, r.GitRepositories
@@ -49,7 +49,7 @@ func (r *Repository) Fork() *Repository {
 	return other
 }
 
-// ParsedFile is a file that may hold manifests.
+// ParsedFile is the result of parsing a YAML or JSON file as Kubernetes manifests.
 type ParsedFile struct {
 	Objects []Object
 	Err     error
@@ -62,7 +62,7 @@ var (
 	knownGroup   = regexp.MustCompile(`metapilot\.io|toolkit\.fluxcd\.io|argoproj\.io|kind"?\s*:\s*"?(TenantCluster|ClusterScaler|ScalingPolicy)`)
 )
 
-// File parses a file once. Callers must not modify the objects.
+// File returns the parsed content of a file, from the cache if possible. Callers must not modify the objects.
 func (r *Repository) File(name string) *ParsedFile {
 	name = r.Original(name)
 	if f := r.files[name]; f != nil {
@@ -79,14 +79,15 @@ func (r *Repository) File(name string) *ParsedFile {
 	}
 	f.Err = err
 	if err != nil {
-		f.IsManifest = source.IsYAML(name) || !r.Exists(name) // JSON that is too large is data.
+		f.IsManifest = source.IsYAML(name) || !r.Exists(name) // An oversized JSON file is taken for data, not a manifest.
 		return f
 	}
 	f.Err = source.Unfinished(name, text)
 	if f.Err == nil {
 		f.Objects, f.Err = Parse(name, text)
 	}
-	// Configuration files of other tools have an apiVersion and a kind too, but no name.
+	// Other tools' configuration files also have an apiVersion and a kind, but no metadata. Such a file only counts as
+	// a manifest if it names Metapilot, Flux or Argo CD, or if it is not a Chart.yaml and no object could be parsed.
 	named := slices.ContainsFunc(f.Objects, func(o Object) bool { return o.Object["metadata"] != nil })
 	f.IsManifest = named || topLevelType.Match(text) && (knownGroup.Match(text) || len(f.Objects) == 0 && !IsChartFile(name))
 	return f
@@ -95,6 +96,7 @@ func (r *Repository) File(name string) *ParsedFile {
 // toolGroups are the API groups of configuration files that have a name, but are never applied to a cluster.
 var toolGroups = []string{"backstage.io", "scaffolder.backstage.io", "skaffold", "k3d.io", "eksctl.io", "kind.x-k8s.io"}
 
+// configuresTool reports whether all objects in the file belong to toolGroups.
 func (f *ParsedFile) configuresTool() bool {
 	return len(f.Objects) > 0 && f.Err == nil && !slices.ContainsFunc(f.Objects, func(o Object) bool {
 		return !slices.Contains(toolGroups, o.GroupVersionKind().Group)
@@ -126,10 +128,10 @@ func (r *Repository) Scan() error {
 	return r.Walk(".", visit)
 }
 
-// scanFolder reports whether the folder's files may be manifests.
+// scanFolder records a folder that is a chart or a kustomization, and reports whether to scan its files too.
 func (r *Repository) scanFolder(folder string) bool {
 	if target := r.Resolve(folder); target != folder && source.Within(target, ".") && !source.IsHidden(target) {
-		return false // It is scanned under its own name.
+		return false // This is a symbolic link to a folder that is scanned under its real name.
 	}
 	if r.Exists(path.Join(folder, "Chart.yaml")) {
 		r.ChartFolders = append(r.ChartFolders, folder)
@@ -141,7 +143,7 @@ func (r *Repository) scanFolder(folder string) bool {
 	return true
 }
 
-// Use records that files or folders are built, so they are not applied by themselves.
+// Use marks files or folders as referenced and rendered, so that they are not also treated as roots.
 func (r *Repository) Use(names ...string) {
 	for _, name := range names {
 		for _, alias := range []string{name, r.Resolve(name), r.Original(name)} {
@@ -151,19 +153,19 @@ func (r *Repository) Use(names ...string) {
 	}
 }
 
-// IsRead reports whether a file or folder has been built.
+// IsRead reports whether a file or folder has been rendered.
 func (r *Repository) IsRead(name string) bool {
 	_, read := r.Read.Load(name)
 	return read
 }
 
-// IsUsed reports whether anything refers to a file or folder.
+// IsUsed reports whether a kustomization, Flux or Argo CD refers to a file or folder.
 func (r *Repository) IsUsed(name string) bool {
 	_, used := r.Used.Load(name)
 	return used
 }
 
-// AddFile adds the objects of a file, for which new files belong in the given folder.
+// AddFile adds the objects of a file to the result. folder is where a new manifest beside them would belong.
 func (b *Result) AddFile(r *Repository, name, folder string) {
 	f := r.File(name)
 	objects := slices.Clone(f.Objects)
@@ -176,7 +178,7 @@ func (b *Result) AddFile(r *Repository, name, folder string) {
 	b.Add(r.Original(name), objects, f.Err)
 }
 
-// IsExcluded is for a name that may be a file or a folder.
+// IsExcluded reports whether .metapilotignore excludes a file or folder.
 func (r *Repository) IsExcluded(name string) bool { return r.Excludes(name, r.IsDir(name)) }
 
 // ChartOf returns the chart that a file belongs to, or the empty string.
@@ -187,12 +189,12 @@ func (r *Repository) ChartOf(name string) string {
 	return ""
 }
 
-// IsOwnURL reports whether a URL means this repository. Any does if none is known.
+// IsOwnURL reports whether a Git URL refers to this repository. If no URL of it is known, every URL is assumed to.
 func (r *Repository) IsOwnURL(url string) bool {
 	return slices.Contains(r.OwnURLs, source.NormalURL(url)) || len(r.OwnURLs)+len(r.Remotes) == 0
 }
 
-// AnyObject reports whether an object in the files matches.
+// AnyObject reports whether matches is true for any object in the files.
 func (r *Repository) AnyObject(files []string, matches func(*Object) bool) bool {
 	return slices.ContainsFunc(files, func(name string) bool {
 		return slices.ContainsFunc(r.File(name).Objects, func(o Object) bool { return matches(&o) })

@@ -42,10 +42,10 @@ func Convert(value, into any) error {
 	return json.Unmarshal(raw, into)
 }
 
-// UnknownValues are those of an object that are encrypted or not in the repository.
+// UnknownValues explains why some values of an object are unknown: they are encrypted, or not in the repository.
 type UnknownValues struct {
 	Reason string
-	Inputs string // Changes if their ciphertext does.
+	Inputs string // What is visible of the values, such as their ciphertext, for detecting changes.
 }
 
 // Layer is a set of Helm values, with the place where they are written.

@@ -37,7 +37,7 @@ type copyOperation struct {
 	Strategy string   `json:"strategy"`
 }
 
-// artifact is one that is being generated.
+// artifact is the file tree that an ArtifactGenerator's copy operations build up.
 type artifact struct {
 	files     *vfs.Index
 	originals map[string]string
@@ -108,7 +108,7 @@ func (a *artifact) copy(s *source.Files, pattern string, op copyOperation) error
 	return err
 }
 
-// copyMatch copies a file or folder. Inside is its name within the source.
+// copyMatch copies one file or folder that the pattern matches. inside is its path within the source.
 func (a *artifact) copyMatch(s *source.Files, from, inside, pattern string, op copyOperation) (err error) {
 	target := a.target(strings.TrimPrefix(op.To, "@artifact/"), pattern, inside, s.IsDir(from))
 	visit := func(name string, isDir bool) bool {
@@ -150,7 +150,8 @@ func fixedPrefix(pattern string) string {
 	return path.Clean(pattern)
 }
 
-// excluded matches a name from the top of the source and from the copied folder, and a pattern without a slash at any depth.
+// excluded reports whether a pattern matches a name, from the top of the source or from the copied folder. A pattern
+// without a slash matches at any depth.
 func excluded(patterns []string, name, folder string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		if rest, anyDepth := strings.CutPrefix(pattern, "**/"); anyDepth || !strings.Contains(pattern, "/") {
@@ -180,7 +181,7 @@ func (a *artifact) add(s *source.Files, from, to, strategy string) error {
 	return nil
 }
 
-// sourceFile is read when it is needed.
+// sourceFile is a vfs.Content that reads a file of the source on demand.
 type sourceFile struct {
 	source *source.Files
 	name   string

@@ -1,2 +1,2 @@
-// Package flux renders what Kustomizations and HelmReleases apply, and finds what they would read if it cannot.
+// Package flux renders what Flux Kustomizations and HelmReleases apply, or else finds the files they would read.
 package flux

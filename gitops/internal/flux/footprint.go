@@ -44,13 +44,13 @@ func specOf(o *build.Object) map[string]any {
 	return spec
 }
 
-// InputsOf returns the spec of an owner, with the sources and values that it refers to.
+// InputsOf returns what determines an owner's output: its spec, and the sources and values that it refers to.
 func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 	refs := refsOf(o)
 	var sources, values []any
 	if from, found := sourceOf(r, o.Cluster, o, refs.SourceRef); found {
 		sources = append(sources, specOf(&from))
-		if inner, found := sourceOf(r, o.Cluster, &from, refsOf(&from).SourceRef); found { // That of a HelmChart.
+		if inner, found := sourceOf(r, o.Cluster, &from, refsOf(&from).SourceRef); found { // A HelmChart has a source too.
 			sources = append(sources, specOf(&inner))
 		}
 	}
@@ -107,7 +107,7 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 			name = cmp.Or(name, build.StringAt(&from, "spec", "url"))
 		}
 		return build.Footprint{Resembles: r.ChartsNamed(name)}
-	case kind != "GitRepository": // So may an artifact, from any folder.
+	case kind != "GitRepository": // An artifact may be published from any folder of this repository.
 		p.Deploys, p.Resembles = r.WithoutTop(p.Deploys), []string{build.Unowned}
 	case defined && build.IsGitRepository(&from):
 		return r.FootprintAt(p, isOwnSource(r, &from), pinOf(&from) != "")
@@ -117,7 +117,7 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 
 var transformField = regexp.MustCompile(`\b(patches|components|postBuild|values|valuesFrom|valuesFiles|postRenderers):`)
 
-// localFootprint assumes that the owner's source is this revision.
+// localFootprint returns the footprint that an owner has if its source is this revision of this repository.
 func localFootprint(r *build.Repository, o *build.Object, refs *ownerRefs) build.Footprint {
 	folder := r.FromRoot(build.ToPattern(cmp.Or(refs.Chart.Spec.Chart, refs.Path)))
 	p := build.Footprint{Deploys: []string{folder}, Transforms: transformField.MatchString(fmt.Sprint(o.Object["spec"]))}

@@ -45,7 +45,7 @@ type commonMetadata struct {
 	Annotations map[string]string `json:"annotations"`
 }
 
-// overlay returns nil if there is nothing to change.
+// overlay converts the transforms to a change of the kustomization. It returns nil if there are none.
 func (t *fluxTransforms) overlay(file string) *kustomize.Overlay {
 	if reflect.ValueOf(*t).IsZero() {
 		return nil
@@ -91,8 +91,8 @@ func Apply(r *build.Repository, c *build.Cluster, o *build.Object) (built build.
 	return built, nil
 }
 
-// isFragment reports whether a Kustomization names neither a source nor a path, as in a patch. The API server rejects
-// it, so it does not stand for the top of the repository.
+// isFragment reports whether a Kustomization names neither a source nor a path, as in a patch. The API server would
+// reject it, so its empty path must not be read as the top of the repository.
 func isFragment(o *build.Object) bool {
 	spec, _ := o.Object["spec"].(map[string]any)
 	return build.IsFluxKustomization(o) && len(spec) > 0 && spec["sourceRef"] == nil && spec["path"] == nil
@@ -115,7 +115,7 @@ func BuildFolder(r *build.Repository, s *source.Files, folder string, change *ku
 	return built
 }
 
-// buildEntry reports whether the entry is a folder whose own entries have to be built.
+// buildEntry builds one file or folder into the result. It returns true for a plain folder that must be walked.
 func buildEntry(r *build.Repository, s *source.Files, name string, isDir bool, built *build.Result) bool {
 	switch {
 	case isDir && s.KustomizationFile(name) == "":

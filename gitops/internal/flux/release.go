@@ -171,7 +171,7 @@ func addValuesFrom(r *build.Repository, c *build.Cluster, hr *Release, in *helm.
 	case !found:
 		return config.ErrorAt("", "%s %s has no key %s", ref.Kind, ref.Name, key)
 	case ref.TargetPath != "":
-		in.Add(build.Layer{Place: hr.Origin.Place, Values: hr.GetValues()}) // Flux merges them first, so that a path can index their lists.
+		in.Add(build.Layer{Place: hr.Origin.Place, Values: hr.GetValues()}) // Flux merges them first, so a path can index their lists.
 		if err := setValue(in.Values, ref.TargetPath, text, ref.Literal); err != nil {
 			return hr.Origin.ErrorAt(field, "cannot set %s: %w", ref.TargetPath, err)
 		}
@@ -182,7 +182,8 @@ func addValuesFrom(r *build.Repository, c *build.Cluster, hr *Release, in *helm.
 	return err
 }
 
-// unknownValues returns the error for values that are missing or encrypted. The fleet layout has all its ConfigMaps in Git.
+// unknownValues returns the error for a valuesFrom entry that is missing or encrypted. In the fleet layout, which keeps
+// all ConfigMaps in Git, a missing ConfigMap is a mistake.
 func unknownValues(r *build.Repository, c *build.Cluster, hr *Release, ref *helmv2.ValuesReference, field string) error {
 	switch _, found := c.Config(ref.Kind, hr.Namespace, ref.Name); {
 	case found:

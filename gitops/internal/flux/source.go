@@ -76,7 +76,7 @@ func branchOf(r *build.Repository, c *build.Cluster, o *build.Object, ref source
 	return source.OtherBranch(cmp.Or(build.StringAt(&repo, "spec", "ref", "name"), build.StringAt(&repo, "spec", "ref", "branch")))
 }
 
-// findGitRepository finds a source that has not been applied yet.
+// findGitRepository finds a GitRepository by name among all manifests, including those that are not applied yet.
 func findGitRepository(r *build.Repository, name string) (build.Object, bool) {
 	i := slices.IndexFunc(r.GitRepositories, func(o build.Object) bool { return o.GetName() == name })
 	if i < 0 {

@@ -27,19 +27,19 @@ type postBuild struct {
 // ErrNotAppliedYet marks a missing object that another Kustomization may still apply.
 var ErrNotAppliedYet = errors.New("not applied yet")
 
-// variables are those of a Flux Kustomization.
+// variables are the postBuild substitution variables of a Flux Kustomization.
 type variables struct {
 	values  map[string]string
 	unknown map[string]*build.UnknownValues
 	missing string // A source that is not in the repository, and so may define any other variable.
-	// optional is true if that source may not exist, so that defaults apply.
+	// optional is true if all missing sources are optional, so that the variables' defaults may apply.
 	optional bool
 	files    []string
 
 	missingInputs string // What the repository shows of all missing sources.
 }
 
-// variablesOf returns nil if Flux substitutes nothing.
+// variablesOf collects the variables of a Kustomization. It returns nil if Flux substitutes nothing.
 func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *postBuild) (*variables, error) {
 	if p == nil {
 		return nil, nil
@@ -80,7 +80,7 @@ func (v *variables) addFrom(config *build.Object) error {
 	return err
 }
 
-// add sets variables. Their values may have unknown variables of the object that defines them.
+// add sets variables. A value that still contains ${...} inherits the unknown values of the object that defines it.
 func (v *variables) add(from *build.Object, values map[string]string) {
 	v.files = append(v.files, from.File)
 	for name, value := range values {
@@ -93,7 +93,7 @@ func (v *variables) add(from *build.Object, values map[string]string) {
 
 func placeholder(name string) string { return "${" + name + "}" }
 
-// substitute replaces the variables in what has been built. An object with a mistake in them is dropped.
+// substitute replaces the variables in the built objects. An object for which that fails becomes a failure.
 func substitute(r *build.Repository, v *variables, owner *build.Object, built *build.Result) {
 	const optOut = "kustomize.toolkit.fluxcd.io/substitute"
 	if v == nil {
@@ -122,8 +122,8 @@ func substitute(r *build.Repository, v *variables, owner *build.Object, built *b
 	}
 }
 
-// substituteIn leaves unknown variables as they are written. A variable that is unset and has no default becomes empty,
-// as before Flux 2.9; unset is then the error of later versions.
+// substituteIn replaces the variables in one object, and leaves those with unknown values as written. An unset variable
+// without a default becomes empty, as before Flux 2.9; unset is then the error that later versions report.
 func (v *variables) substituteIn(o *build.Object) (unset, err error) {
 	if !hasDollar(o.Object) {
 		return nil, nil
@@ -152,7 +152,7 @@ func (v *variables) substituteIn(o *build.Object) (unset, err error) {
 	return unset, err
 }
 
-// lookup records in the object which unknown variables it uses.
+// lookup returns the variable resolver for envsubst. It records on the object which unknown variables were used.
 func (v *variables) lookup(o *build.Object, strict bool) func(string) (string, bool) {
 	return func(name string) (string, bool) {
 		value, defined := v.values[name]

@@ -34,8 +34,8 @@ func KubeConfigName(o *build.Object) string {
 // clusterAddress matches what selects the cluster in a kubeconfig, as opposed to its credentials.
 var clusterAddress = regexp.MustCompile(`\b(server|current-context)"?: *[^\s,}]+|ENC\[[^\]]*`)
 
-// HiddenSettings returns, by description, what decides which files an owner gets and where it applies them, although
-// rendering does not follow it.
+// HiddenSettings returns the settings that decide which files an owner gets and where it applies them, but that
+// rendering does not simulate: its Git checkout and its kubeconfig. The keys are descriptions for messages.
 func HiddenSettings(r *build.Repository, o *build.Object) map[string]string {
 	if !build.IsRelease(o) && !build.IsFluxKustomization(o) {
 		return nil

@@ -51,8 +51,8 @@ func Load(r *build.Repository, s *source.Files, name string) (*Chart, error) {
 	return once.(func() (*Chart, error))()
 }
 
-// chartFiles returns the files of a chart and of its dependencies in this repository. Parents are the charts that
-// depend on it.
+// chartFiles returns the files of a chart and of its dependencies. parents are the charts that depend on it, for
+// detecting cycles.
 func chartFiles(r *build.Repository, s *source.Files, folder string, parents []string) (files []*archive.BufferedFile, err error) {
 	r.Use(folder)
 	if strings.HasSuffix(folder, ".tgz") {
@@ -78,8 +78,8 @@ func chartFiles(r *build.Repository, s *source.Files, folder string, parents []s
 
 var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values\.(yaml|schema\.json)|(templates|charts|crds)/.*)$`)
 
-// useChartFiles marks the files that affect the chart's output as used. Helm also loads others, such as values-prod.yaml,
-// which stay unmarked. If the chart reads .Files, any file except values files may affect it.
+// useChartFiles marks the files that affect the chart's output as used. Helm also loads others, such as
+// values-prod.yaml, which stay unmarked. If the chart reads .Files, any file except values files may affect it.
 func useChartFiles(r *build.Repository, folder string, files []*archive.BufferedFile) {
 	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })
 	for _, f := range files {

@@ -34,11 +34,11 @@ type Installation struct {
 	Defaults             map[string]any // If not nil, they replace the chart's values.yaml.
 	Layers               []build.Layer
 	Values               map[string]any       // The layers, merged.
-	Unknown              *build.UnknownValues // Those in the sources of its values.
+	Unknown              *build.UnknownValues // Set if a source of its values has unknown values.
 	missing              []*chart.Dependency  // Remote dependencies, which are left out.
 	upgrade              bool                 // It is rendered as an upgrade instead of a first install.
 	loaded               *chart.Chart         // Set by render.
-	tenantTemplates      []string             // Those that have produced one of Metapilot's objects or a Namespace.
+	tenantTemplates      []string             // The templates that produced a Metapilot object or a Namespace.
 	calledLookup         bool                 // Set by render.
 }
 
@@ -51,7 +51,7 @@ func (in *Installation) errorf(err error) error {
 	return in.Owner.ErrorAt("", "%s %s: %w", in.Owner.GetKind(), in.Owner.GetName(), err)
 }
 
-// Build renders the chart. Each missing dependency is a gap beside its objects.
+// Build renders the chart. Each missing dependency is reported as a failure, in addition to the rendered objects.
 func (in *Installation) Build() (built build.Result) {
 	objects, err := in.render()
 	if err != nil {
@@ -109,7 +109,7 @@ func (in *Installation) render() ([]build.Object, error) {
 	return objects, nil
 }
 
-// lookup finds nothing, as in helm template.
+// lookup replaces Helm's lookup function. It finds nothing, as in helm template, and records that it was called.
 func (in *Installation) lookup(_, _, _, _ string) map[string]any {
 	in.calledLookup = true
 	return map[string]any{}
@@ -160,7 +160,7 @@ func (in *Installation) capabilities() (*common.Capabilities, error) {
 	return &c, nil
 }
 
-// checkChart rejects what helm install rejects before it renders, but leaves out the dependencies that are missing.
+// checkChart rejects a library chart, as helm install does. It moves unavailable dependencies to in.missing.
 func (in *Installation) checkChart(c *chart.Chart) error {
 	if c.Metadata.Type == "library" {
 		return fmt.Errorf("%s is a library chart, which cannot be installed", c.Name())
@@ -241,7 +241,7 @@ func (in *Installation) switchesOf(d *chart.Dependency) (switches []any) {
 	return switches
 }
 
-// files returns the chart, and the files with its values other than that of the owner.
+// files returns the chart's folder and its values files, except for the owner's own file.
 func (in *Installation) files() []string {
 	names := []string{in.Chart.Folder}
 	for _, l := range in.Layers {

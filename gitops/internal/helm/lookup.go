@@ -11,14 +11,14 @@ import (
 var (
 	templateDefinition = regexp.MustCompile(`\b(?:define|block)\s+"([^"]*)"`)
 	templateCall       = regexp.MustCompile(`\b(?:include|template)\s+"([^"]*)"`)
-	// mayCallLookup also matches the calls of templates that are not known before rendering.
+	// mayCallLookup matches lookup, and also tpl and dynamic includes, whose content is unknown before rendering.
 	mayCallLookup = regexp.MustCompile(`\{\{[^}]*\b(lookup\b|tpl\b|include\s+[($.])`)
 	// reachesTenants matches a template that has one of Metapilot's objects, or that changes the values of other templates.
 	reachesTenants = regexp.MustCompile(`apiVersion"?:\s*["']?metapilot\.io/|\b(set|unset|merge|mergeOverwrite)\s+[$\w]*\.Values`)
 )
 
-// lookupMatters reports whether a template, with the files that it includes, may use lookup for Metapilot's objects.
-// Many charts only use it for others, for example to keep a generated Secret.
+// lookupMatters reports whether the result of lookup may affect Metapilot's objects, in a template or its includes.
+// Many charts only use lookup for other objects, for example to keep a generated Secret.
 func (in *Installation) lookupMatters() bool {
 	t := templateIndex{texts: map[string][]byte{}, definedIn: map[string][]string{}}
 	t.add(in.loaded)

@@ -25,8 +25,8 @@ func usesOperation(text []byte) bool {
 	return bytes.Contains(text, []byte("IsInstall")) || bytes.Contains(text, []byte("IsUpgrade"))
 }
 
-// BuildForFlux renders a release. Unlike Argo CD, Flux gives a chart access to the cluster and to the history of its
-// release. If the result depends on those, and the chart may hold Metapilot's objects, there is a gap beside its objects.
+// BuildForFlux renders a release. Unlike Argo CD, Flux gives a chart access to the cluster and to its release history.
+// If the output depends on those and may contain Metapilot's objects, a failure is added to the result.
 func (in *Installation) BuildForFlux() build.Result {
 	built := in.Build()
 	if in.loaded == nil || len(built.Objects) == 0 && len(built.Failures) > len(in.missing) {
@@ -43,7 +43,7 @@ func (in *Installation) BuildForFlux() build.Result {
 	return built
 }
 
-// upgradesAlike reports whether an upgrade gives the same as the install. Otherwise the cluster may hold either.
+// upgradesAlike reports whether an upgrade renders the same objects as an install. If not, the cluster may have either.
 func (in *Installation) upgradesAlike(install build.Result) bool {
 	if !anyTemplate(in.loaded, usesOperation) {
 		return true
@@ -74,7 +74,7 @@ func (in *Installation) stateDependence(objects []build.Object, operationKnown b
 	return ""
 }
 
-// upgradeTriggers returns what makes Flux upgrade the release when it changes.
+// upgradeTriggers returns the inputs whose change makes Flux upgrade the release.
 func (in *Installation) upgradeTriggers() []any {
 	hash := sha256.New()
 	for _, f := range in.Chart.files {

@@ -20,7 +20,7 @@ func FileLayer(r *build.Repository, name string) (build.Layer, error) {
 	return TextLayer(build.Place{File: r.Original(name)}, string(text))
 }
 
-// InlineLayer is for values that are a field of an object.
+// InlineLayer returns the layer for values that are written in an object, in the field at path.
 func InlineLayer(o *build.Object, values map[string]any, path ...string) build.Layer {
 	l := build.Layer{Place: o.Place, Values: values}
 	if l.Root != nil {
@@ -76,7 +76,7 @@ func duplicateKey(n *yamlv3.Node) error {
 	return nil
 }
 
-// blame returns the last layer that has the most of a path.
+// blame returns the FILE:LINE that sets a value: that of the last layer which has the longest prefix of the path.
 func blame(layers []build.Layer, path ...string) string {
 	where, most := "", -1
 	for _, l := range layers {

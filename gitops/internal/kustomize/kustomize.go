@@ -89,7 +89,7 @@ func runChecked(r *build.Repository, refs *References, file string, k *types.Kus
 	return slices.Clone(objects), err
 }
 
-// digest identifies a build by all that it reads, so that it runs once for all clusters and both revisions.
+// digest hashes all inputs of a build. It is the cache key, so that a build runs once for all clusters and revisions.
 func (c *References) digest(k *types.Kustomization) string {
 	hash := sha256.New()
 	top, _ := json.Marshal(k) // It was decoded from YAML.
@@ -130,7 +130,7 @@ func nameErrors(r *build.Repository, files []string) (err error) {
 	return err
 }
 
-// ReferencesOf collects those of the kustomization in a file.
+// ReferencesOf collects everything that the kustomization k, read from file, refers to.
 func ReferencesOf(s *source.Files, file string, k *types.Kustomization) *References {
 	refs := &References{Files: s, Names: []string{file}, generated: map[string]string{}, all: map[string]*types.Kustomization{}}
 	refs.collect(file, k)
@@ -177,7 +177,7 @@ func generatedFiles(all map[string]string, name string) map[string]string {
 	return files
 }
 
-// placeOf finds the manifest of an object whose name may have got a prefix or a suffix.
+// placeOf finds the manifest that a built object comes from, even if kustomize added a prefix or suffix to its name.
 func placeOf(r *build.Repository, o *build.Object, files []string) (found build.Place) {
 	best, kind, name := 0, o.GetKind(), o.GetName()
 	for _, file := range files {
@@ -254,7 +254,7 @@ func Transform(r *build.Repository, s *source.Files, folder string, objects []bu
 	return transformed, nil
 }
 
-// unmark gives a transformed object the origin of its input.
+// unmark removes the index annotation from a transformed object, and restores the origin of the matching input.
 func unmark(u *unstructured.Unstructured, inputs []build.Object, o build.Object) build.Object {
 	annotations := u.GetAnnotations()
 	index, err := strconv.Atoi(annotations[indexAnnotation])
@@ -311,7 +311,7 @@ func runKustomize(refs *References, file string, k *types.Kustomization) (resour
 // mountPoint is where kustomize sees the Git repository.
 const mountPoint = "/repository"
 
-// kustomizeFS lets kustomize read a source. The embedded file system is empty, and gets the calls that a build omits.
+// kustomizeFS lets kustomize read the source files. The embedded empty file system supplies the unused methods.
 type kustomizeFS struct {
 	filesys.FileSystem
 	source *source.Files

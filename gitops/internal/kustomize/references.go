@@ -45,11 +45,11 @@ type References struct {
 	err        error
 
 	all        map[string]*types.Kustomization // By file.
-	rewritten  bool                            // Some of them differ from their files.
-	dropped    []build.Failure                 // What they leave out, because it cannot be rendered.
+	rewritten  bool                            // Some kustomizations in all were edited and differ from their files.
+	dropped    []build.Failure                 // The parts that were removed because they cannot be rendered.
 	ownPatches []ownPatch
 
-	lacksTransformer bool // What is dropped would change the objects that are built.
+	lacksTransformer bool // A transformer was dropped, so the built objects may be inaccurate.
 }
 
 func (c *References) collect(file string, k *types.Kustomization) {
@@ -114,7 +114,7 @@ func (c *References) fail(file, near, format string, args ...any) {
 	c.err = errors.Join(c.err, c.errorAt(file, near, format, args...))
 }
 
-// add returns the name of the file or folder, or the empty string if it cannot be used.
+// add checks and records a reference. It returns the resolved name, or the empty string if that cannot be used.
 func (c *References) add(file, reference string) string {
 	name := c.Join(path.Dir(file), reference)
 	switch {

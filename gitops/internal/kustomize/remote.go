@@ -70,7 +70,7 @@ var gitReference = []*regexp.Regexp{
 	regexp.MustCompile(`^((?:\w+://[^/]+/|[^/:]+[:/])[^/]+/[^/]+)(/.*|)$`),
 }
 
-// remoteBase mounts a file or a Git repository, and returns the name of what the reference means.
+// remoteBase mounts a remote file or Git repository, and returns the local name that replaces the reference.
 func remoteBase(s *source.Files, reference string) (string, error) {
 	address, rawQuery, _ := strings.Cut(strings.TrimPrefix(reference, "git::"), "?")
 	if strings.HasPrefix(address, "http") && manifest.IsManifest(address) && strings.Count(address, "//") == 1 && !strings.Contains(address, ".git/") {
@@ -92,7 +92,7 @@ func remoteBase(s *source.Files, reference string) (string, error) {
 	return mounted.FromRoot(folder), nil
 }
 
-// edited returns the source in which kustomize finds the kustomizations as they are now.
+// edited returns a view of the files in which the kustomizations are replaced by their edited versions.
 func (c *References) edited(top string) (*source.Files, error) {
 	edited := *c.Files
 	edited.Edits = build.Merged(edited.Edits, nil)
@@ -110,8 +110,8 @@ func (c *References) edited(top string) (*source.Files, error) {
 	return &edited, nil
 }
 
-// targetPatches gives each patch a target if something was dropped. Unlike a patch without one, it may then match
-// nothing, which it does if its object is among that.
+// targetPatches gives each patch an explicit target if a resource was dropped. The patched object may be among the
+// dropped ones, and kustomize only tolerates a patch that matches nothing if it has a target.
 func (c *References) targetPatches() {
 	for file, k := range c.all {
 		if len(c.dropped) > 0 {
@@ -158,8 +158,8 @@ func (c *References) notePatch(target *types.Selector) {
 	}
 }
 
-// gaps returns one failure for all that was dropped from a build. A patch of one of Metapilot's kinds that fits none
-// of the built objects shows that it holds some.
+// gaps merges everything that was dropped from a build into one failure. If a patch of a Metapilot kind matches none of
+// the built objects, the dropped parts are suspected of containing such objects.
 func (c *References) gaps(folder string, built []build.Object) []build.Failure {
 	if len(c.dropped) == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The marks of a value that is in both revisions, only in the old one, and only in the new one.
+// Placeholders for a secret value that is in both revisions, only in the old one, and only in the new one.
 const (
 	unchanged = "(secret)"
 	before    = "(secret before)"
@@ -126,13 +126,13 @@ func (m Mask) object(o, other *unstructured.Unstructured, changed string) *unstr
 	return masked
 }
 
-// context is what a value is part of.
+// context says which part of an object a value is in, which decides how the value is masked.
 type context int
 
 const (
 	plain      context = iota
 	helmValues         // Keys that name a credential are masked.
-	annotation         // Of a Secret. Tools store copies of the object there.
+	annotation         // A Secret's metadata, where tools store copies of the object.
 	secretData         // Everything is masked.
 )
 
@@ -142,6 +142,7 @@ var (
 	credentialKey  = regexp.MustCompile(`(?i)(password|passwd|token|api_?key|secret_?(access_?)?key|private_?key|client_?secret)$`)
 )
 
+// walker masks one revision of an object. changed is the placeholder for values that differ in the other revision.
 type walker struct {
 	Mask
 	changed string

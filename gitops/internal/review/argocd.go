@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// argoConfigs returns what both revisions show of Argo CD's configuration. Its own chart is usually remote, so the
-// changed values files count too.
+// argoConfigs collects Argo CD's own configuration from both revisions. Argo CD's chart is usually remote and not
+// rendered, so the changed values files are searched too.
 func (v *review) argoConfigs() (configs [2]*argocd.Config) {
 	for i, r := range v.sides {
 		configs[i] = &argocd.Config{}
@@ -27,7 +27,7 @@ func (v *review) argoConfigs() (configs [2]*argocd.Config) {
 	return configs
 }
 
-// argoChange returns how Argo CD's configuration changes for an owner, which may be nil, or the empty string.
+// argoChange describes how a change to Argo CD's configuration affects an owner, if at all. The owner may be nil.
 func (v *review) argoChange(owner *rendered.Object) string {
 	if owner == nil {
 		return ""

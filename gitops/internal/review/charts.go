@@ -17,9 +17,9 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// judgeChartVersions is for HelmReleases with a chart in this repository. Unless their reconcileStrategy is Revision,
-// Flux packages it only when its version or their spec.chart changes. Until then, the cluster has an older chart than
-// the one that is rendered, so a change to such a release cannot be assessed.
+// judgeChartVersions checks HelmReleases whose chart is in this repository. Unless reconcileStrategy is Revision, Flux
+// packages the chart only when its version or spec.chart changes. Until then, the cluster has an older chart than the
+// one that is rendered, so a change to such a release cannot be assessed.
 func (v *review) judgeChartVersions(ctx context.Context) {
 	old, next := v.sides[0], v.sides[1]
 	comparison := rendered.Compare(old.Applied, next.Applied)
@@ -44,7 +44,7 @@ func (v *review) judgeChartVersions(ctx context.Context) {
 	}
 }
 
-// versionedChart returns the chart's folder and then the valuesFiles of such a release, and nothing for other objects.
+// versionedChart returns the chart folder and valuesFiles of a HelmRelease whose local chart is packaged by version.
 func (r Revision) versionedChart(o *rendered.Object) []string {
 	release := &build.Object{Unstructured: o.Unstructured}
 	if !build.IsRelease(release) || build.StringAt(release, "spec", "chart", "spec", "reconcileStrategy") == "Revision" {
@@ -57,7 +57,7 @@ func (r Revision) versionedChart(o *rendered.Object) []string {
 	return slices.Concat(p.Deploys, p.Reads)
 }
 
-// packageOf returns what makes Flux package a chart again when it changes.
+// packageOf returns the inputs whose change makes Flux package a release's chart again.
 func (r Revision) packageOf(release *rendered.Object, folder string) string {
 	var chart struct{ Name, Version string }
 	_ = yaml.Unmarshal(r.repo.Text(path.Join(folder, "Chart.yaml")), &chart) // Rendering reports an invalid chart.
@@ -66,7 +66,7 @@ func (r Revision) packageOf(release *rendered.Object, folder string) string {
 	return fmt.Sprint(chart, build.Merged(map[string]any{"interval": interval}, spec))
 }
 
-// warnOfDeferredEdits warns if the change edits a chart for tenants. It describes the edits, or returns the empty string.
+// warnOfDeferredEdits warns if the change edits a tenants' chart without a new version. It describes the edits, if any.
 func (v *review) warnOfDeferredEdits(names []string) string {
 	if len(v.sides[0].inputsAmong(v.changed, names)) == 0 || !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(names...) }) {
 		return ""
@@ -79,7 +79,7 @@ func (v *review) warnOfDeferredEdits(names []string) string {
 	return "this change's edits to " + names[0]
 }
 
-// pendingEdits describes the edits to a chart for tenants that Flux may not have packaged, or returns the empty string.
+// pendingEdits describes the edits to a tenants' chart since its last version, which Flux may not have packaged yet.
 func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 	var edited []string
 	commit, packaged, err := r.repo.AtLastChange(ctx, path.Join(names[0], "Chart.yaml"), "^version:")
@@ -98,7 +98,7 @@ func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 	return ""
 }
 
-// inputsAmong returns the files that the names are built from, or would be if they existed.
+// inputsAmong returns those of the files, existing or not, that the named charts and values files are built from.
 func (r Revision) inputsAmong(files, names []string) []string {
 	inputs := r.Inputs(names...)
 	return slices.DeleteFunc(slices.Clone(files), func(file string) bool {

@@ -1,6 +1,6 @@
-// Package review judges the parts of a change that rendering does not cover.
+// Package review assesses the parts of a change that cannot be rendered. These gaps include remote charts, encrypted
+// values, and files that nothing is known to apply.
 //
-// A change passes if its effect is rendered, or if it does not reach Metapilot's objects. [Reach] decides the latter
-// for owners, files and charts alike, by following what they include and deploy. What a change leaves alone never
-// fails it.
+// A change passes if its effect is rendered, or if it cannot affect Metapilot's objects. [Reach] decides the latter by
+// following what owners, files and charts include and deploy. A gap that the change does not touch never fails it.
 package review

@@ -32,12 +32,12 @@ func isDocumentation(name string) bool {
 // toolFile matches the configuration of tools that maintain a repository and apply nothing from it.
 var toolFile = regexp.MustCompile(`(^|/)(\.git(hub/|lab|ignore|keep|attributes)|\.?renovate[^/]*\.json5?$|mkdocs\.ya?ml$|Taskfile\.ya?ml$)`)
 
-// isNoInput reports whether a file is irrelevant to the folder that it is in. A chart may read a text file.
+// isNoInput reports whether a file cannot affect the build of its folder. A .txt file can, as charts may read it.
 func isNoInput(name string) bool {
 	return toolFile.MatchString(name) || isDocumentation(name) && (path.Ext(name) != ".txt" || path.Base(name) == "NOTES.txt")
 }
 
-// judgeFile reports a changed file unless its real effect is rendered.
+// judgeFile adds a finding for a changed file, unless the file is rendered with its real values.
 func (v *review) judgeFile(name string) {
 	if !source.Within(name, ".") || isDocumentation(name) || v.inEither(func(r Revision) bool { return r.isRendered(name) }) {
 		return
@@ -50,8 +50,8 @@ func (v *review) judgeFile(name string) {
 	}
 }
 
-// judgeGuessed is for a file that is rendered without knowing its owner. If a chart's output does not show the change,
-// other values may.
+// judgeGuessed checks a changed file that is rendered although its owner is unknown. A chart's values are then guessed,
+// so a change that does not show in the output may still show with the real values.
 func (v *review) judgeGuessed(name string) {
 	old, next := v.sides[0], v.sides[1]
 	chart := cmp.Or(old.repo.ChartOf(name), next.repo.ChartOf(name))
@@ -74,6 +74,7 @@ func (v *review) changesOnlyComments(name string) bool {
 	return bytes.Equal(text(v.sides[0]), text(v.sides[1]))
 }
 
+// judgeUnread checks a changed file that is not rendered at all.
 func (v *review) judgeUnread(name string) {
 	f := rendered.Finding{
 		Subject: name, File: name, Reason: "no rendering reads this file", Remedy: build.CommitOwner,
@@ -113,8 +114,8 @@ func (r Revision) consumerOf(name string) string {
 	return r.chartThatTakes(name)
 }
 
-// chartThatTakes returns a chart that leads to Metapilot's objects, and that a file may have values for: any value if
-// nothing is known to install the chart, and otherwise only its values.
+// chartThatTakes returns a chart with Metapilot's objects for which the file may be a values file. If nothing is known
+// to install the chart, its templates must use one of the file's keys. Otherwise they must use all of them.
 func (r Revision) chartThatTakes(name string) string {
 	var values map[string]any
 	if yaml.Unmarshal(r.repo.Text(name), &values) != nil || r.repo.FleetLayout {
@@ -140,7 +141,7 @@ func (r Revision) countTaken(chart string, values map[string]any) (taken int) {
 	return taken
 }
 
-// judgeSubmodule reports another commit of a submodule, whose files are in neither revision.
+// judgeSubmodule adds a finding for a submodule whose commit changes, because its files are in neither revision.
 func (v *review) judgeSubmodule(name string) {
 	v.addFinding(rendered.Finding{
 		Subject: name, File: name, Reason: "it is a submodule, whose files are not compared", Remedy: reviewByHand(name),
@@ -159,7 +160,7 @@ func (r Revision) wouldRead(folder string) bool {
 		fixed, _, variable := strings.Cut(pattern, "*")
 		return source.Within(pattern, folder) || source.Within(folder, pattern) || variable && strings.HasPrefix(folder, fixed)
 	}
-	needs := func(g *rendered.Gap) bool { // A kustomization fails with the name that it misses.
+	needs := func(g *rendered.Gap) bool { // A kustomization's error names the missing folder.
 		return slices.ContainsFunc(slices.Concat(g.Paths, g.Deploys), overlaps) || strings.Contains(g.Err.Error(), path.Base(folder))
 	}
 	generates := func(o *rendered.Object) bool {

@@ -16,12 +16,12 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// gapChange is a gap in two revisions, of which one may lack it.
+// gapChange is one gap (a part that is not rendered) in the old and the new revision. Either side may be nil.
 type gapChange struct {
 	old, next *rendered.Gap
 	// hides is true if the revision without the gap renders Metapilot's objects in its place.
 	hides bool
-	// deletion is why the change deletes its owner or its namespace, even if the new revision has them.
+	// deletion is why the change deletes the gap's owner or namespace, even if the new revision still has them.
 	deletion string
 }
 
@@ -51,8 +51,8 @@ func gapChanges(comparison *rendered.Comparison, cells [2][]*rendered.Cell) (all
 	return all
 }
 
-// judgeCells reports the gaps that the change touches, and counts the others. A mistake is only a gap if it is in
-// a stray, or in a file that the change excludes.
+// judgeCells adds a finding for each gap that the change touches, and a caveat that lists the other gaps. A new mistake
+// is an error instead, unless it is in a stray (see [Revision]) or in a file that the change excludes.
 func (v *review) judgeCells(cells [2][]*rendered.Cell, strays bool) {
 	comparison, excludes := rendered.Compare(cells[0], cells[1]), v.sides[1].repo.Exclusions()
 	changes := gapChanges(comparison, cells)
@@ -77,7 +77,8 @@ func (v *review) judgeCells(cells [2][]*rendered.Cell, strays bool) {
 	v.judgeOwners(comparison, cells)
 }
 
-// judgeDeletions finds the gaps whose owner or namespace is deleted. A Namespace may also hold what is in no repository.
+// judgeDeletions marks the gaps whose owner or namespace is deleted. It also adds a finding for a deleted Namespace
+// without rendered tenants, because that may hold objects which are not in Git.
 func (v *review) judgeDeletions(comparison *rendered.Comparison, old []*rendered.Cell, gaps []*gapChange) {
 	for _, c := range old {
 		for _, o := range c.Objects {
@@ -118,15 +119,16 @@ func (v *review) touches(g *gapChange) bool {
 		g.next.Class != rendered.Skipped && v.argoChange(g.next.Owner) != "" || v.movesFrom(g.old)
 }
 
+// touchesFiles reports whether the change modifies a file that a gap depends on.
 func (v *review) touchesFiles(r Revision, g *rendered.Gap) bool {
-	// A gap that names a kustomization also names those of its files that matter.
+	// Kustomizations are not followed, because the gap already lists those of their files that matter.
 	followed := slices.DeleteFunc(slices.Clone(g.Paths), source.IsKustomizationFile)
 	return slices.ContainsFunc(slices.Concat(g.Paths, r.Inputs(followed...)), v.isChanged) ||
 		slices.ContainsFunc(r.Inputs(g.Deploys...), func(name string) bool { return v.isChanged(name) && !r.vouchesFor(g, name) })
 }
 
-// vouchesFor reports whether a file that a gap deploys needs no review beyond what is rendered: it is rendered as the
-// gap would render it, or the build that it belongs to leads to none of Metapilot's objects.
+// vouchesFor reports whether a file that a gap deploys needs no further review. That is so if the file is already
+// rendered as the gap's owner would render it, or if its chart or folder has none of Metapilot's objects.
 func (r Revision) vouchesFor(g *rendered.Gap, name string) bool {
 	unit, asWritten := name, r.hasRead(name)
 	switch chart := r.repo.ChartOf(name); {
@@ -173,8 +175,8 @@ func (v *review) indirectCause(g *gapChange) string {
 	return cmp.Or(g.deletion, v.argoChange(g.next.Owner))
 }
 
-// deletesRemote reports whether objects from outside the repository are deleted. That cannot be reverted, so it needs
-// no sign of tenants.
+// deletesRemote reports whether the change deletes objects that come from outside the repository. A deletion cannot be
+// reverted, so it is reported even if nothing suggests that tenants are among them.
 func (g *gapChange) deletesRemote() bool {
 	return g.deletion != "" && g.old.Class == rendered.Opaque && g.old.Cascades() &&
 		(g.old.Remedy == build.FetchRemote || slices.Contains(g.old.Evidence, build.Unowned))
@@ -182,8 +184,8 @@ func (g *gapChange) deletesRemote() bool {
 
 var tenantMark = regexp.MustCompile(`TenantCluster|EtcdCluster|\bv1\.(3[3-9]|[4-9]\d)\.\d+`)
 
-// repairs reports whether the change corrects a mistake and, as far as the text of its files shows, keeps all tenants
-// and their versions. Otherwise a broken branch could not be repaired.
+// repairs reports whether the change corrects a mistake and, judging by the text of its files, keeps all tenants and
+// their versions. Such a change must pass, or a broken branch could never be repaired.
 func (v *review) repairs(g *gapChange) bool {
 	old, next := v.sides[0], v.sides[1]
 	loses := func(name string) bool {

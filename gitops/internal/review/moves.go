@@ -44,13 +44,13 @@ func (r Revision) definitions(names []string) map[string][]string {
 	return files
 }
 
-// movesFrom reports whether objects leave a folder of a gap. Their manifests do not show whether that changes their
-// owner or their cluster.
+// movesFrom reports whether Metapilot's objects move out of a folder that a gap deploys. Their manifests do not show
+// whether the move changes their owner or their cluster.
 func (v *review) movesFrom(g *rendered.Gap) bool {
 	return len(v.moved) > 0 && slices.ContainsFunc(v.sides[0].Inputs(g.Deploys...), func(name string) bool { return v.moved[name] })
 }
 
-// isRenamed reports whether a file is only another name for one that the other revision renders, such as a.yaml.off.
+// isRenamed reports whether the change only renames a rendered file to or from this name, such as a.yaml.off.
 func (v *review) isRenamed(name string) bool {
 	with, without := v.sides[0], v.sides[1]
 	if !with.repo.Exists(name) {

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// judgeOwners finds the changes to rendered objects that act on Metapilot's in a way that rendering does not show.
+// judgeOwners adds findings for changes to rendered owners whose effect on Metapilot's objects is not simulated.
 func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*rendered.Cell) {
 	report := func(o *rendered.Object, reason string) {
 		v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: reason, Remedy: reviewByHand(o.File)})
@@ -43,7 +43,7 @@ func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*render
 	}
 }
 
-// hiddenChange returns the empty string if rendering shows all effects of an object's change. Next may be nil.
+// hiddenChange describes an effect of an object's change that rendering does not show, if any. next may be nil.
 func (v *review) hiddenChange(o, next *rendered.Object) string {
 	if next == nil {
 		next = &rendered.Object{Unstructured: &unstructured.Unstructured{}}
@@ -77,8 +77,8 @@ func (r Revision) ownsMetapilot(owner *rendered.Object) bool {
 
 var embeddedTenant = regexp.MustCompile(`(?s)kind"?: *"?(TenantCluster|EtcdCluster)\b.*\bspec"?:`)
 
-// delegated returns the content of an object by which an unknown controller may apply tenants, or nil: their
-// manifests, or the address of this repository with a path that leads to them.
+// delegated returns an object's content if an unknown controller may use it to apply tenants, and otherwise nil. Such
+// content embeds tenant manifests, or has this repository's URL and a path that leads to them.
 func (r Revision) delegated(o *rendered.Object) any {
 	_, isValues := r.repo.UsedSecrets.Load(o.Unstructured)
 	if plain := (&build.Object{Unstructured: o.Unstructured}); isValues || o.IsMetapilot() || build.IsDeployer(plain) || build.IsRelease(plain) ||
@@ -95,7 +95,7 @@ func (r Revision) delegated(o *rendered.Object) any {
 	return nil
 }
 
-// ownPaths returns the paths in a value that has the address of this repository.
+// ownPaths returns the path fields in a value, provided that the value also contains the URL of this repository.
 func (r Revision) ownPaths(content any) (paths []string) {
 	own := false
 	build.VisitStrings("", content, func(field, value string) {
@@ -110,8 +110,8 @@ func (r Revision) ownPaths(content any) (paths []string) {
 	return paths
 }
 
-// changesBehindOwner reports whether the files of an object change while its owner leaves Git. The new revision does
-// not render them, but the owner stays in the cluster, or may see them before it is deleted.
+// changesBehindOwner reports whether an object's files change while its owner is removed from Git. The new revision
+// does not render them, but the owner stays in the cluster, or may apply them before it is deleted.
 func (v *review) changesBehindOwner(comparison *rendered.Comparison, o *rendered.Object) bool {
 	if comparison.Successor(o.Owner) != nil || comparison.HiddenBy(o.Owner) != nil {
 		return false

@@ -25,7 +25,7 @@ func footprintOf(r *build.Repository, o *build.Object) build.Footprint {
 	return flux.Footprint(r, o)
 }
 
-// TraceFailure adds what a failure depends on through its owner. The owner's cluster must have all its objects by then.
+// TraceFailure records the inputs and files of a failure's owner. The owner's cluster must have all its objects.
 func TraceFailure(r *build.Repository, f *build.Failure) {
 	switch {
 	case f.Owner == nil:
@@ -38,20 +38,20 @@ func TraceFailure(r *build.Repository, f *build.Failure) {
 	}
 }
 
-// Reach finds what the files of a revision lead to, without rendering them. It errs on the side of too much. It is not
-// safe for concurrent use.
+// Reach is the dependency graph of a revision's files. It finds what a file includes or deploys without rendering it,
+// and includes too much when in doubt. It is not safe for concurrent use.
 type Reach struct {
 	repo       *build.Repository
 	cells      func() []*rendered.Cell
-	files      func() []string // All of the Git repository.
+	files      func() []string // All files of the Git repository.
 	unowned    func() []string
-	namespaces func() map[string]bool // Those with Metapilot's objects.
+	namespaces func() map[string]bool // The namespaces that have Metapilot's objects.
 
 	includes, deploys func(name string) []string
 	matters           func(name string) bool
 }
 
-// NewReach returns the reach of a revision. It asks for the cells when it is first used.
+// NewReach returns the dependency graph of a revision. It calls cells lazily, on first use.
 func NewReach(r *build.Repository, cells func() []*rendered.Cell) *Reach {
 	x := &Reach{repo: r, cells: cells}
 	x.files = sync.OnceValue(func() []string { return r.FilesIn(r.Relative(".")) })
@@ -90,7 +90,7 @@ func (x *Reach) LeadsToMetapilot(names ...string) bool {
 	return slices.ContainsFunc(closure(names, x.includes, x.deploys), x.matters)
 }
 
-// Inputs returns the names with all that they are built from.
+// Inputs returns the names, followed by all files that they include, directly or indirectly.
 func (x *Reach) Inputs(names ...string) []string { return closure(names, x.includes) }
 
 func closure(start []string, edges ...func(string) []string) []string {
@@ -136,7 +136,7 @@ func (x *Reach) findIncludes(name string) []string {
 	return nil
 }
 
-// referencesIn resolves the matches in a file. One that is not beside it may be on any search path.
+// referencesIn returns the files that a file imports. An import that is not relative to it may be on any search path.
 func (x *Reach) referencesIn(file string, reference *regexp.Regexp) (names []string) {
 	for _, match := range reference.FindAllStringSubmatch(strings.ToValidUTF8(string(x.repo.Text(file)), "?"), -1) {
 		name := x.repo.Join(path.Dir(file), match[1])
@@ -148,7 +148,7 @@ func (x *Reach) referencesIn(file string, reference *regexp.Regexp) (names []str
 	return names
 }
 
-// findDeploys returns what the owners in a file would read. In a template or another tool's file, that is any path.
+// findDeploys returns what the owners in a file would read. For a template or another tool's file, every path counts.
 func (x *Reach) findDeploys(name string) (names []string) {
 	r, objects := x.repo, x.objectsIn(name)
 	for i := range objects {
@@ -170,7 +170,7 @@ func (x *Reach) findDeploys(name string) (names []string) {
 	return names
 }
 
-// objectsIn returns nothing unless the whole file is a manifest.
+// objectsIn returns the objects of a file, or nothing unless the whole file is a valid manifest.
 func (x *Reach) objectsIn(name string) []build.Object {
 	if !manifest.IsManifest(name) || source.IsKustomizationFile(name) || x.repo.File(name).Err != nil {
 		return nil
@@ -213,7 +213,7 @@ func (x *Reach) findUnowned() []string {
 	})
 }
 
-// isSearched leaves out the charts of the fleet layout, which only its HelmReleases install.
+// isSearched reports whether to search a file for unowned tenants. The fleet layout's charts always have an owner.
 func (x *Reach) isSearched(name string) bool {
 	r := x.repo
 	return source.Within(name, ".") && hasExtension(name, configuration) && !source.IsHidden(name) && !r.Excludes(name, false) &&

@@ -10,11 +10,11 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Revision is one side of a change.
+// Revision is the old or the new side of a change.
 type Revision struct {
 	*Reach
 	Applied []*rendered.Cell
-	// Strays are the cells of what the change touches, although nothing is known to apply it.
+	// Strays are the cells rendered from changed files that nothing is known to apply.
 	Strays     []*rendered.Cell
 	StrayFiles *build.Repository
 }
@@ -30,10 +30,10 @@ func (r Revision) guess(chart string) string {
 	return r.repo.Guessed[chart] + r.StrayFiles.Guessed[chart]
 }
 
-// Verdict is what a report has to say beyond the rendered objects.
+// Verdict is the result of a review: the findings, errors and warnings that a report adds to the rendered objects.
 type Verdict struct {
 	rendered.Review
-	// Errors are the mistakes that the change makes.
+	// Errors are the rendering errors that the change introduces.
 	Errors            []string
 	Warnings, Caveats []string
 }
@@ -46,7 +46,7 @@ type review struct {
 	argo    func() [2]*argocd.Config
 }
 
-// Judge finds the parts of a change that are not rendered. The changed files must be sorted.
+// Judge assesses the parts of a change that are not rendered. sides is the old and the new revision; changed is sorted.
 func Judge(ctx context.Context, sides [2]Revision, changed []string) Verdict {
 	v := &review{sides: sides, changed: changed}
 	old, next := sides[0], sides[1]
@@ -78,7 +78,7 @@ func (v *review) inEither(holds func(Revision) bool) bool {
 	return slices.ContainsFunc(v.sides[:], holds)
 }
 
-// addFinding drops what the user has excluded.
+// addFinding records a finding, unless it is a duplicate or the user has excluded its file.
 func (v *review) addFinding(f rendered.Finding) {
 	if !v.sides[1].repo.IsExcluded(f.File) && !slices.Contains(v.Findings, f) {
 		v.Findings = append(v.Findings, f)

@@ -14,8 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/manifest"
 )
 
-// ExclusionFile lists paths in the syntax of .gitignore. They are not searched for manifests, and nothing in them that
-// cannot be assessed fails a report. What a kustomization or an owner elsewhere refers to is still rendered.
+// ExclusionFile lists paths in the syntax of .gitignore. They are not searched for manifests, and their unrendered
+// parts never fail a report. An excluded file is still rendered if a kustomization or an owner elsewhere refers to it.
 const ExclusionFile = ".metapilotignore"
 
 // Exclusions returns the matcher of the revision's [ExclusionFile].
@@ -81,7 +81,7 @@ func (s *Files) isLinked(name string) bool {
 	return false
 }
 
-// ExclusionNote continues the message about a missing file or folder, if it is only hidden from Flux.
+// ExclusionNote returns a suffix for the error about a missing file, if the file exists but Flux ignores it.
 func (s *Files) ExclusionNote(name string) string {
 	switch {
 	case s.Ignored == nil || !s.Ignored(name, false):

@@ -48,7 +48,7 @@ func RemoteURLs(ctx context.Context, top string) (urls []string) {
 	return urls
 }
 
-// Checkout is the Git repository that a folder is in, or the folder.
+// Checkout returns the top of the Git repository that contains a folder, or the folder itself if there is none.
 func Checkout(folder string) string {
 	for above := folder; ; above = filepath.Dir(above) {
 		if _, err := os.Stat(filepath.Join(above, ".git")); err == nil {
@@ -74,7 +74,7 @@ func MergeBase(ctx context.Context, top, from, to string) (string, error) {
 	return strings.TrimSpace(string(base)), nil
 }
 
-// changedSince returns the files that differ from those of a commit, from the top. Without a commit, all do.
+// changedSince returns the files that differ from a commit, as paths from the top. For no commit, it returns all files.
 func (t *Subtree) changedSince(ctx context.Context, commit string) (names []string, err error) {
 	diff := []string{"diff", "--name-only", "--no-renames", "--no-relative", "--no-ext-diff", "--ignore-submodules=dirty", "-z"}
 	untracked := []string{"ls-files", "-z", "--others", "--exclude-standard"}

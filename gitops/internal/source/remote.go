@@ -31,10 +31,10 @@ func OtherBranch(name string) string {
 	return name
 }
 
-// ErrOffline is the error for anything remote unless the user has allowed it.
+// ErrOffline is returned for every remote source unless the user has enabled fetching them.
 var ErrOffline = errors.New("remote sources are not enabled")
 
-// RemoteNote continues the reason for which a remote source is not rendered.
+// RemoteNote returns the download error as a suffix for a message, or the empty string for [ErrOffline].
 func RemoteNote(err error) string {
 	if errors.Is(err, ErrOffline) {
 		return ""

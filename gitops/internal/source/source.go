@@ -46,7 +46,7 @@ func New(tree fs.FS) Files {
 	return s
 }
 
-// Mount returns a source whose root is another file system.
+// Mount mounts another file system, and returns a view of the files whose Root is that mount.
 func (s *Files) Mount(name string, files fs.FS) *Files {
 	mounted := *s
 	mounted.Root, mounted.Ignored = s.Relative(s.Top.Mount(name, files)), nil
@@ -64,7 +64,7 @@ func (s *Files) Original(name string) string {
 // Full returns the path from the top of the Git repository.
 func (s *Files) Full(name string) string { return path.Join(s.prefix, name) }
 
-// Relative is the inverse of full.
+// Relative is the inverse of Full: it converts a path from the top of the Git repository to a name.
 func (s *Files) Relative(full string) string {
 	name, err := filepath.Rel(s.prefix, full)
 	if err != nil {
@@ -73,13 +73,13 @@ func (s *Files) Relative(full string) string {
 	return filepath.ToSlash(name)
 }
 
-// Join resolves a reference in a folder, so that each file has one name.
+// Join resolves a reference relative to a folder, and returns the file's canonical name.
 func (s *Files) Join(folder, reference string) string {
 	return s.Relative(path.Join(s.prefix, folder, reference))
 }
 
-// FromRoot resolves a path of Flux or Argo CD. Those start at the top of the Git repository, but a folder may also be a
-// complete repository that is kept inside another one.
+// FromRoot resolves a path in a Flux or Argo CD object. Such paths start at the top of the Git repository, or at the
+// rendered folder if that is a complete GitOps repository nested in another one.
 func (s *Files) FromRoot(reference string) string {
 	clean := path.Join(".", path.Clean("/"+reference))
 	if s.Root != "" {
@@ -199,7 +199,7 @@ func (s *Files) ReadBytes(name string) ([]byte, error) {
 	return fs.ReadFile(s.Top, s.Full(name))
 }
 
-// ReadText returns a file for kustomize, Helm or Flux. They misread UTF-16, mostly by dropping documents.
+// ReadText is ReadBytes, but rejects merge conflicts and the encodings that kustomize, Helm and Flux would misread.
 func (s *Files) ReadText(name string) ([]byte, error) {
 	text, err := s.ReadBytes(name)
 	if err != nil {
@@ -214,7 +214,7 @@ func (s *Files) ReadText(name string) ([]byte, error) {
 	return text, Unfinished(name, text)
 }
 
-// IsYAML goes by the extension.
+// IsYAML reports whether a file name has a YAML extension.
 func IsYAML(name string) bool { return path.Ext(name) == ".yaml" || path.Ext(name) == ".yml" }
 
 // IsHidden reports whether any step of a name starts with a dot.
@@ -224,7 +224,7 @@ func IsHidden(name string) bool {
 	})
 }
 
-// IsKustomizationFile goes by the names that kustomize accepts.
+// IsKustomizationFile reports whether a file has one of the names that kustomize accepts.
 func IsKustomizationFile(name string) bool {
 	return slices.Contains(konfig.RecognizedKustomizationFileNames(), path.Base(name))
 }
@@ -239,7 +239,7 @@ func (s *Files) KustomizationFile(folder string) string {
 	return ""
 }
 
-// Unfinished merges parse as YAML where a text spans lines.
+// Unfinished returns an error if a file has merge conflict markers, which are valid YAML inside a multi-line string.
 func Unfinished(name string, text []byte) error {
 	line := 0
 	for l := range bytes.Lines(text) {
@@ -275,7 +275,7 @@ func (s *Files) Text(name string) []byte {
 	return raw
 }
 
-// Offline returns the source without remote charts and bases, for looking at what may never be applied.
+// Offline returns a view of the files that fetches nothing remote, for inspecting parts that may never be applied.
 func (s *Files) Offline() *Files {
 	local := *s
 	local.Remote = nil

@@ -16,7 +16,7 @@ import (
 // maxCachedBlob is the size up to which a blob stays in memory once it has been read. Manifests are read many times.
 const maxCachedBlob = 1 << 20
 
-// Git returns the files in the output of git ls-tree -r -z. It reads a blob when that is first needed. It does not use
+// Git returns a file system for the output of git ls-tree -r -z, which reads each blob on first use. It does not use
 // git archive, which omits or changes the files that have the attributes export-ignore or export-subst.
 func Git(ctx context.Context, folder string, listing []byte) *Index {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -41,7 +41,7 @@ func Git(ctx context.Context, folder string, listing []byte) *Index {
 	return x
 }
 
-// objectStore has one git process for sizes and one for contents. They end when it is no longer referenced.
+// objectStore reads blobs through two git cat-file processes, for sizes and contents. Garbage collection stops them.
 type objectStore struct {
 	sync.Mutex
 	batches [2]func() (*batch, error)
@@ -65,7 +65,7 @@ func startBatch(ctx context.Context, folder, mode string) (*batch, error) {
 	if err != nil {
 		return nil, err
 	}
-	context.AfterFunc(ctx, func() { _ = cmd.Wait() }) // It has been killed.
+	context.AfterFunc(ctx, func() { _ = cmd.Wait() }) // Reap the process, which ctx has killed.
 	return &batch{in, bufio.NewReader(out)}, nil
 }
 

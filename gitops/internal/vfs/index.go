@@ -28,7 +28,7 @@ func (b Bytes) Size() int64 { return int64(len(b)) }
 // Bytes implements Content.
 func (b Bytes) Bytes() ([]byte, error) { return b, nil }
 
-// Index is a file system of names whose content is read on demand. It follows links, but never out of itself.
+// Index is an in-memory file tree whose contents are read on demand. It follows symbolic links only within itself.
 type Index struct{ entries map[string]*entry }
 
 // NewIndex returns an empty Index.
@@ -49,7 +49,7 @@ func (x *Index) Add(name string, mode fs.FileMode, content Content) {
 	x.entries[name], parent.children = e, append(parent.children, e)
 }
 
-// find follows as many links as a kernel would.
+// find returns the entry of a name. It follows up to 40 symbolic links, as Linux does.
 func (x *Index) find(op, name string) (*entry, error) {
 	at := name
 	for links := 0; fs.ValidPath(at) && links < 40; links++ {
