@@ -7,17 +7,17 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// tenantIndex numbers the tenants, and records which shards have their targets.
+// tenantIndex supports the per-tenant series budget. It gives each tenant an ID, and records which shards it uses.
 type tenantIndex struct {
-	byTarget  []int32 // tenant ID, or None
-	names     []string
-	words     int      // length of one tenant's bitset
-	shardBits []uint64 // a bitset of shards for each tenant
+	byTarget    []int32 // tenant ID, or None
+	names       []string
+	bitsetWords int      // length of one tenant's bitset
+	shardBits   []uint64 // a bitset of shards for each tenant
 }
 
 // indexTenants indexes all tenants or, without a budget, only those that have unassigned targets.
 func (d *planner) indexTenants() tenantIndex {
-	t := tenantIndex{byTarget: make([]int32, len(d.fleet.Targets)), words: (len(d.fleet.Shards) + 63) / 64}
+	t := tenantIndex{byTarget: make([]int32, len(d.fleet.Targets)), bitsetWords: (len(d.fleet.Shards) + 63) / 64}
 	ids := map[string]int32{"": None}
 	for _, it := range d.unassigned {
 		t.add(ids, d.fleet.Targets[it.target].Tenant)
@@ -33,7 +33,7 @@ func (d *planner) indexTenants() tenantIndex {
 		}
 		t.byTarget[i] = n
 	}
-	t.shardBits = make([]uint64, len(t.names)*t.words)
+	t.shardBits = make([]uint64, len(t.names)*t.bitsetWords)
 	for i, on := range d.plan.On {
 		if on != None {
 			t.markShard(i, on)
@@ -51,7 +51,7 @@ func (t *tenantIndex) add(ids map[string]int32, name string) {
 
 func (t *tenantIndex) markShard(target, shard int) {
 	if n := t.byTarget[target]; n != None {
-		t.shardBits[int(n)*t.words+shard/64] |= 1 << (shard % 64)
+		t.shardBits[int(n)*t.bitsetWords+shard/64] |= 1 << (shard % 64)
 	}
 }
 
@@ -61,7 +61,7 @@ func (t *tenantIndex) shards(target int) []uint64 {
 	if n == None {
 		return nil
 	}
-	return t.shardBits[n*t.words : (n+1)*t.words]
+	return t.shardBits[n*t.bitsetWords : (n+1)*t.bitsetWords]
 }
 
 // surplus describes a tenant that is over its budget.
@@ -74,7 +74,8 @@ type surplus struct {
 // quarantineShare is the share of series from over-budget tenants at which a shard counts as a quarantine shard.
 const quarantineShare = 0.9
 
-// applyBudgets marks the targets and shards that are in quarantine.
+// applyBudgets quarantines the targets by which tenants exceed their series budget, and marks the shards for them.
+// Quarantined targets get shards of their own, so that a tenant's excess cannot overload the shared shards.
 func (d *planner) applyBudgets() {
 	d.tenants = d.indexTenants()
 	if d.Budget <= 0 {
@@ -153,7 +154,7 @@ func (d *planner) quarantined(i int) bool {
 // surpluses returns the tenants whose series on shared shards exceed the budget.
 func (d *planner) surpluses() []surplus {
 	var all []surplus
-	position := make([]int, len(d.tenants.names)) // by tenant: index in all, plus 1
+	position := make([]int, len(d.tenants.names)) // by tenant: 1 + its index in all, or 0 if within budget
 	for n, series := range d.sharedSeries() {
 		if series > d.Budget {
 			all = append(all, surplus{tenant: int32(n), series: series})

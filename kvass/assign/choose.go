@@ -27,7 +27,7 @@ const (
 // fitOn returns how well a load fits on a shard, and the resulting utilization including stale series.
 func (d *planner) fitOn(s *shard, l Load) (fit, float64) {
 	active := s.utilizationWith(l)
-	withStale := max(active, (s.assigned.Series+s.stale+l.Series)*s.invCap.Series)
+	withStale := max(active, (s.assigned.Series+s.stale+l.Series)*s.inverseCapacity.Series)
 	switch {
 	case withStale <= d.High:
 		return fitsFully, withStale
@@ -39,7 +39,7 @@ func (d *planner) fitOn(s *shard, l Load) (fit, float64) {
 	return doesNotFit, withStale
 }
 
-// chooseShard returns the least loaded shard among those that fit target i best, or None if all fit worse than worst.
+// chooseShard returns the least loaded of the shards that fit target i best, or None if no fit is at least worst.
 func (d *planner) chooseShard(i int, k kind, worst fit) int {
 	if k == dedicated {
 		return d.leastLoaded(i, k, doesNotFit) // An oversized target fits nowhere.
@@ -52,8 +52,8 @@ func (d *planner) chooseShard(i int, k kind, worst fit) int {
 	return None
 }
 
-// maxCandidates is the number of fitting shards that are compared, inside and outside the target's zone. Comparing all is
-// ten times slower and hardly better.
+// maxCandidates is the number of fitting shards that are compared, both inside and outside the target's zone. Comparing
+// all shards is ten times slower and hardly better.
 const maxCandidates = 8
 
 // leastLoaded returns the fitting shard that has the lowest utilization with target i, or None.
@@ -125,7 +125,7 @@ func (s *shard) bonusForZone(zone int32) float64 {
 	return 0
 }
 
-// addLoad and removeLoad update a shard, and keep d.order sorted.
+// addLoad adds a target's load to shard n, and keeps d.order sorted. removeLoad is its inverse.
 func (d *planner) addLoad(n int, l Load) {
 	at := d.rank(n, d.order)
 	d.shards[n].add(l)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Decide assigns targets to shards. Its goals, in order of priority: every target has a shard, no shard is over capacity,
-// few series move, load is balanced, and there are few shards.
+// Decide assigns targets to shards. Its goals, in order of priority: every target has a shard, no shard is over
+// capacity, few series move, load is balanced, and there are few shards.
 func Decide(f *Fleet, p *Policy) Plan {
 	d := newPlanner(f, p)
 	d.applyBudgets()
@@ -93,7 +93,7 @@ func (d *planner) addTarget(i int, largest *shard) {
 		return
 	}
 	weight, assigned := largest.share(t.Load), d.fleet.mayBeScraping(t.On)
-	// Churn lowers the capacity of the target's own shard, and would do the same on any other.
+	// Also check the target's own shard, whose capacity is lowered by churn that would follow the target anywhere.
 	if weight > d.High || assigned && d.shards[t.On].share(t.Load) > d.High {
 		d.kinds[i] = dedicated
 	}
@@ -114,11 +114,11 @@ func (d *planner) addTarget(i int, largest *shard) {
 func (d *planner) largestShard() shard {
 	var largest shard
 	for i := range d.shards {
-		a, b := largest.invCap, d.shards[i].invCap
+		a, b := largest.inverseCapacity, d.shards[i].inverseCapacity
 		if i == 0 {
 			a = b
 		}
-		largest.invCap = Load{min(a.Series, b.Series), min(a.Samples, b.Samples), min(a.Bytes, b.Bytes)}
+		largest.inverseCapacity = Load{min(a.Series, b.Series), min(a.Samples, b.Samples), min(a.Bytes, b.Bytes)}
 	}
 	return largest
 }
@@ -153,8 +153,8 @@ func partitioned(shards []Shard) bool {
 	return 2*unreachable > known
 }
 
-// chooseWithFallback returns a shard with capacity, or else the one that is harmed least by an overload. In a partition the
-// overload is bounded, or the reachable shards would crash one after another.
+// chooseWithFallback returns a shard with capacity, or else the one that an overload harms least. During a network
+// partition the overload is bounded, because the reachable shards would otherwise crash one after another.
 func (d *planner) chooseWithFallback(it item) int {
 	k := d.kinds[it.target]
 	to := d.chooseShard(int(it.target), k, fitsWithoutStale)
@@ -221,7 +221,7 @@ func (d *planner) move(i, from, to int, reason Reason) {
 	d.plan.Moves = append(d.plan.Moves, Move{Target: i, From: from, To: to, Why: reason})
 }
 
-// mayMove applies the move budget and the cooldown. Targets of an overloaded shard are exempt.
+// mayMove reports whether the move budget and the cooldown allow moving target i. Overloaded shards are exempt.
 func (d *planner) mayMove(i int) bool {
 	return d.shards[d.plan.On[i]].utilization() > 1 || d.movesLeft > 0 && !d.inCooldown(i)
 }

@@ -17,7 +17,7 @@ type Fleet struct {
 	Now     time.Time
 	Shards  []Shard
 	Targets []Target
-	Spare   Spare // from the previous plan, if any
+	Spare   Spare // the scale-down timer from the previous plan, if any
 }
 
 // Shard is one Prometheus, or several replicas with the same targets. Its index in Fleet.Shards is its ordinal.
@@ -30,7 +30,7 @@ type Shard struct {
 	// Debt is the former name of StaleSeries. The larger of the two counts.
 	Debt  float64
 	State State
-	// Saved is true if removing the shard loses no data: all is uploaded, and its retention has passed.
+	// Saved is true if removing the shard loses no data: its data is uploaded, and its retention has passed.
 	Saved bool
 }
 
@@ -54,7 +54,8 @@ type Target struct {
 	Zone     string        // preferred zone; optional
 	On       int           // its shard in the previous plan, or None
 	Moved    time.Time     // time of its last move, if any
-	// From is the last shard known to scrape it, or None, and Up is its health there. A failed move returns it to From.
+	// From is the last shard known to scrape the target, or None. A failed move returns the target to that shard. Up is
+	// the target's health there.
 	From int
 	Up   bool
 	Back time.Time // time of its last failed move, if any

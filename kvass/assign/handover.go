@@ -14,10 +14,11 @@ const (
 // Orders lists, by shard and replica, the sorted indexes of the targets to scrape now.
 type Orders [][][]int
 
-// Handover returns the next step towards a plan. It continues from what the replicas hold, and so needs no state:
+// Handover returns what each replica must scrape now, as the next step towards the plan. It keeps no state, because it
+// continues from the targets that the replicas report. A move depends on the storage mode:
 //
-//	Dedup    the old shard stops once the new one has scraped the target, one replica at a time
-//	Single   the new shard starts once the old one has stopped or is lost
+//	Dedup   the old shard stops once the new one has scraped the target, one replica at a time
+//	Single  the new shard starts once the old one has stopped or is lost
 func Handover(plan *Plan, h *Holdings, mode StorageMode) Orders {
 	orders := make(Orders, len(h.reports))
 	for shard, replicas := range h.reports {
@@ -38,7 +39,7 @@ func Handover(plan *Plan, h *Holdings, mode StorageMode) Orders {
 	return orders
 }
 
-// keepInPlace leaves an unassigned target with the replicas that have it. A server that is not ready may still scrape.
+// keepInPlace leaves an unassigned target on the replicas that have it, because an unready server may still scrape.
 func (h *Holdings) keepInPlace(orders Orders, i int) {
 	for n := h.first[i]; n != None; n = h.all[n].next {
 		holder := &h.all[n]
@@ -74,8 +75,8 @@ func (h *Holdings) otherHolders(i, on int, all []*holding) []*holding {
 	return all
 }
 
-// progress returns how many leading replicas of the new shard have confirmed a move or are unreachable, and whether any
-// has confirmed it.
+// progress reports how far target i has moved to shard on. ready counts the shard's replicas, from the first, that have
+// scraped the target or are unreachable. anyConfirmed is true if at least one has scraped it.
 func (h *Holdings) progress(i, on int) (ready int, anyConfirmed bool) {
 	before := h.previousHolder(i, on)
 	if before == nil {

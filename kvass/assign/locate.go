@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// UnreachableTimeout is the time without a response after which a shard is lost, or two scrape intervals if that is longer.
-// With fileSDDelay, its targets fail over within 30s.
+// UnreachableTimeout is how long a shard may not respond before it counts as lost, unless two scrape intervals are
+// longer. Together with fileSDDelay, it lets the shard's targets fail over within 30s.
 const UnreachableTimeout = 30*time.Second - fileSDDelay
 
 // fileSDDelay is how long Prometheus may take to read a changed target file. The measured maximum is 7.4s.
@@ -21,8 +21,8 @@ const handoverTimeout = 2 * time.Minute
 
 // Report is the last known state of one replica.
 type Report struct {
-	// Heard is the time of the last response, or zero for a starting replica. A restarted coordinator uses its own start time
-	// for existing replicas, and must not plan until each has responded or is lost.
+	// Heard is the time of the last response, or zero for a starting replica. A restarted coordinator uses its own
+	// start time for existing replicas, and must not plan until each has responded or is lost.
 	Heard   time.Time
 	Answers bool   // the replica is reachable and ready
 	Waits   bool   // it has restarted, and scrapes nothing until it gets an order
@@ -37,7 +37,7 @@ type Held struct {
 	Up      bool      // result of the last scrape
 }
 
-// Join merges a replica's reported targets with newly ordered ones. It may scrape both, even if its response is lost.
+// Join adds newly ordered targets to those that a replica reported. It may be scraping them even without a response.
 func Join(holds, ordered []Held) []Held {
 	if len(ordered) == 0 {
 		return holds
@@ -64,8 +64,8 @@ type holding struct {
 	next           int32 // the target's next holding, or None
 }
 
-// Locate updates the fleet's shard states and target locations from the reports, which are indexed by shard and replica. A
-// new coordinator thus continues the moves of the previous one. The notes describe failed moves.
+// Locate updates the fleet's shard states and target locations from the reports, which are indexed by shard and
+// replica. A new coordinator thus continues the moves of the previous one. The notes describe failed moves.
 func Locate(f *Fleet, reports [][]Report) (*Holdings, []Note) {
 	h := newHoldings(f, reports)
 	for n := range f.Shards {
@@ -142,7 +142,8 @@ func (h *Holdings) inactive(holder *holding) bool {
 	return h.states[holder.shard][holder.replica] == Lost || h.reports[holder.shard][holder.replica].Waits
 }
 
-// locateTarget puts target i on the shard that got it last. If that move failed, it reverts it and returns that shard.
+// locateTarget sets target i's shard to the one that received it last. If that move has failed, it reverts the move and
+// returns the failed shard. Otherwise it returns None.
 func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
 	t, on := &f.Targets[i], h.newestHolder(i)
 	if f.moveInProgress(t, on) {

@@ -5,9 +5,11 @@ import "time"
 // Policy holds the user's settings.
 type Policy struct {
 	Min, Max int // number of shards
-	// A shard with a utilization above High sheds targets until it reaches Low, or a higher level if all shards are busy.
+	// A shard with a utilization above High sheds targets until it reaches Low, or a higher level if all shards are
+	// busy.
 	High, Low float64
-	// Moves limits the moves per plan, and Cool is a target's cooldown after one. Lost and overloaded shards are exempt.
+	// Moves limits the moves per plan, and Cool is a target's cooldown after one. Lost and overloaded shards are
+	// exempt.
 	Moves int
 	Cool  time.Duration
 	// A shard is removed once the others could have stayed below the utilization Shrink for the duration Hold.
@@ -31,7 +33,7 @@ type Plan struct {
 	Notes  []Note // warnings for the user
 }
 
-// Spare records since when a smaller number of shards would suffice. It is zero if all are needed.
+// Spare is the scale-down timer: since when a smaller number of shards would suffice. It is zero if all are needed.
 type Spare struct {
 	Shards int
 	Since  time.Time

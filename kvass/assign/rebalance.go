@@ -37,6 +37,7 @@ func (d *planner) moveMisplaced() {
 	}
 }
 
+// misplaced reports whether target i must leave its shard, because the shard is meant for another kind of target.
 func (d *planner) misplaced(i, on int) bool {
 	s := &d.shards[on]
 	if s.isolated {
@@ -48,7 +49,7 @@ func (d *planner) misplaced(i, on int) bool {
 // sortForPacking puts targets that need a separate shard first, and the heaviest first within each kind. It is a stable
 // counting sort on rounded weights, which preserves memory locality and makes large plans twice as fast.
 func (d *planner) sortForPacking(all []item) []item {
-	const weights = 1 << 10 // exponent and two bits of a float32
+	const weights = 1 << 10 // buckets per kind: the exponent and top two mantissa bits of a float32
 	bucket := func(it item) int {
 		return int(anyKind-d.kinds[it.target])*weights + weights - 1 - int(math.Float32bits(float32(it.weight))>>21)
 	}
@@ -69,9 +70,9 @@ func (d *planner) sortForPacking(all []item) []item {
 	return sorted
 }
 
-// relieveOverloaded moves targets off shards above Policy.High. It ignores stale series, which no move frees. If the mean
-// is above Policy.Low, it moves less, so that the other shards do not overflow in turn. If all shards are full, a tolerable
-// overload waits for a new shard, so that no target moves twice.
+// relieveOverloaded moves targets off shards above Policy.High. It ignores stale series, which a move does not free. If
+// the mean utilization is above Policy.Low, it moves less, so that the other shards do not overflow in turn. If all
+// shards are full, a tolerable overload waits for a new shard, so that no target moves twice.
 func (d *planner) relieveOverloaded() {
 	mean := d.meanUtilization()
 	goal := d.Low
@@ -82,8 +83,8 @@ func (d *planner) relieveOverloaded() {
 	for n := range d.shards {
 		s := &d.shards[n]
 		switch {
-		case s.kind == dedicated || d.fleet.Shards[n].State != Responding || s.lastingUtilization() <= d.High:
-		case awaitScaleUp && s.lastingUtilization() <= maxOverload:
+		case s.kind == dedicated || d.fleet.Shards[n].State != Responding || s.steadyUtilization() <= d.High:
+		case awaitScaleUp && s.steadyUtilization() <= maxOverload:
 			d.overflow = append(d.overflow, d.excessTargets(n, d.High)...)
 		default:
 			d.shedLoad(n, goal)
@@ -99,17 +100,17 @@ func (d *planner) shedLoad(n int, goal float64) {
 		}
 	}
 	s := &d.shards[n]
-	if s.lastingUtilization() <= d.High {
+	if s.steadyUtilization() <= d.High {
 		return
 	}
 	ready, cooling := d.movableTargets(n)
 	ready = append(ready, cooling...)
-	need := s.lastingUtilization() - d.High
+	need := s.steadyUtilization() - d.High
 	for at, it := range ready {
 		if at+1 < len(ready) && ready[at+1].weight >= need {
 			continue // A smaller target is enough.
 		}
-		if d.tryMove(int(it.target), ShardFull) && (s.lastingUtilization() <= d.High || d.plan.On[it.target] == n) {
+		if d.tryMove(int(it.target), ShardFull) && (s.steadyUtilization() <= d.High || d.plan.On[it.target] == n) {
 			return
 		}
 	}
@@ -133,7 +134,7 @@ func (d *planner) noShardWorseThan(worst State) bool {
 	return !slices.ContainsFunc(d.fleet.Shards, func(s Shard) bool { return s.State > worst })
 }
 
-// meanUtilization covers the shared shards that accept targets.
+// meanUtilization returns the mean utilization of the shared shards that accept targets.
 func (d *planner) meanUtilization() float64 {
 	sum, n := 0.0, 0
 	for i := range d.shards {
@@ -166,7 +167,7 @@ func (d *planner) excessTargets(n int, goal float64) []item {
 	return coveringSubset(ready, need)
 }
 
-// movableTargets returns shard n's targets, heaviest first. Those in cooldown are returned only if it is overloaded.
+// movableTargets returns shard n's targets, heaviest first. Those in cooldown are returned only if n is overloaded.
 func (d *planner) movableTargets(n int) (ready, cooling []item) {
 	weigh, over := d.shards[n].bottleneckShare(), d.shards[n].utilization() > 1
 	for i, on := range d.plan.On {
@@ -192,7 +193,7 @@ func totalWeight(all []item) (weight float64) {
 	return weight
 }
 
-// coveringSubset picks items that weigh at least need and little more, from a list sorted heaviest first. It returns the
+// coveringSubset picks items whose total weight just reaches need, from a list sorted heaviest first. It returns the
 // greedy selection, or a single sufficient item if that is lighter.
 func coveringSubset(all []item, need float64) []item {
 	if need <= 0 || len(all) == 0 {

@@ -57,8 +57,8 @@ func (d *planner) spareSince(candidate int) Spare {
 	return Spare{}
 }
 
-// shardToDrain returns None if all shards are needed. Only the last shard can be removed, so if its targets need a shard of
-// their own kind, another one is drained for them first.
+// shardToDrain returns the shard to empty for a scale-down, or None if all are needed. Only the last shard can be
+// removed, so if its targets need a quarantine or dedicated shard, another shard is drained for them first.
 func (d *planner) shardToDrain() int {
 	last := len(d.shards) - 1
 	needsSeparateShard := func(it item) bool { return d.kinds[it.target] != shared }
@@ -126,13 +126,13 @@ func (d *planner) hasCapacityWithout(k kind, removed int) bool {
 	if len(d.shards) > d.Max {
 		share = d.High
 	}
-	below := func(total, limit, per float64) bool { return per == 0 || total <= share*limit }
-	per := d.shards[removed].invCap
-	return below(total.Series, limit.Series, per.Series) && below(total.Samples, limit.Samples, per.Samples) &&
-		below(total.Bytes, limit.Bytes, per.Bytes)
+	below := func(total, limit, inverse float64) bool { return inverse == 0 || total <= share*limit }
+	inverse := d.shards[removed].inverseCapacity
+	return below(total.Series, limit.Series, inverse.Series) && below(total.Samples, limit.Samples, inverse.Samples) &&
+		below(total.Bytes, limit.Bytes, inverse.Bytes)
 }
 
-// canDrain simulates a drain. A large target may fit nowhere although the total capacity suffices.
+// canDrain simulates draining a shard, because a large target may fit nowhere although the total capacity suffices.
 func (d *planner) canDrain(candidate int) bool {
 	if d.shards[candidate].isolated {
 		return false

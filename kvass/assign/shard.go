@@ -1,7 +1,7 @@
 package assign
 
-// maxOverload is the highest utilization that is accepted while waiting for more shards. tkestack/kvass 0.3 plans 750,000
-// series for a shard that runs out of memory at a million.
+// maxOverload is the highest utilization that is accepted while waiting for more shards. The ratio follows
+// tkestack/kvass 0.3, which plans 750,000 series for a shard that runs out of memory at a million.
 const maxOverload = 4.0 / 3
 
 // kind classifies targets and shards. Targets of different kinds do not share a shard.
@@ -16,16 +16,16 @@ const (
 
 // shard is the planner's state of a Shard. Utilization is load divided by capacity.
 type shard struct {
-	invCap    Load    // 1/capacity; 0 is unlimited
-	assigned  Load    // load of its planned targets
-	temporary Load    // the part of assigned that will move when more shards exist
-	stale     float64 // series of targets that have left
-	withStale float64 // utilization including stale series
-	zone      int32   // zone ID, or None
-	count     int     // targets
-	kind      kind
-	owner     int  // the target of a dedicated shard
-	open      bool // accepts more targets
+	inverseCapacity Load    // 1/capacity; 0 is unlimited
+	assigned        Load    // load of its planned targets
+	temporary       Load    // the part of assigned that will move when more shards exist
+	stale           float64 // series of targets that have left
+	withStale       float64 // utilization including stale series
+	zone            int32   // zone ID, or None
+	count           int     // targets
+	kind            kind
+	owner           int  // the target of a dedicated shard
+	open            bool // accepts more targets
 	// A reserved shard is empty, and gets targets only if they fit nowhere else.
 	reserved bool
 	isolated bool // It has isolated targets.
@@ -39,8 +39,8 @@ func newShard(s *Shard) shard {
 		return 1 / limit
 	}
 	result := shard{
-		invCap: Load{Series: inverse(s.Cap.Series), Samples: inverse(s.Cap.Samples), Bytes: inverse(s.Cap.Bytes)},
-		stale:  max(s.StaleSeries, s.Debt), zone: None, owner: None, open: s.State == Responding,
+		inverseCapacity: Load{Series: inverse(s.Cap.Series), Samples: inverse(s.Cap.Samples), Bytes: inverse(s.Cap.Bytes)},
+		stale:           max(s.StaleSeries, s.Debt), zone: None, owner: None, open: s.State == Responding,
 	}
 	result.updateWithStale()
 	return result
@@ -48,25 +48,25 @@ func newShard(s *Shard) shard {
 
 // share returns the fraction of the shard's capacity that a load takes, in its worst dimension.
 func (s *shard) share(l Load) float64 {
-	return max(l.Series*s.invCap.Series, l.Samples*s.invCap.Samples, l.Bytes*s.invCap.Bytes)
+	return max(l.Series*s.inverseCapacity.Series, l.Samples*s.inverseCapacity.Samples, l.Bytes*s.inverseCapacity.Bytes)
 }
 
 func (s *shard) utilization() float64 { return s.share(s.assigned) }
 
-func (s *shard) lastingUtilization() float64 { return s.share(s.assigned.minus(s.temporary)) }
+func (s *shard) steadyUtilization() float64 { return s.share(s.assigned.minus(s.temporary)) }
 
 func (s *shard) utilizationWith(l Load) float64 { return s.share(s.assigned.plus(l)) }
 
 // bottleneckShare returns a function that measures loads in the shard's most utilized dimension.
 func (s *shard) bottleneckShare() func(Load) float64 {
-	per, series, samples := s.invCap, s.assigned.Series*s.invCap.Series, s.assigned.Samples*s.invCap.Samples
+	inverse, series, samples := s.inverseCapacity, s.assigned.Series*s.inverseCapacity.Series, s.assigned.Samples*s.inverseCapacity.Samples
 	switch load := s.utilization(); load {
 	case series:
-		return func(l Load) float64 { return l.Series * per.Series }
+		return func(l Load) float64 { return l.Series * inverse.Series }
 	case samples:
-		return func(l Load) float64 { return l.Samples * per.Samples }
+		return func(l Load) float64 { return l.Samples * inverse.Samples }
 	}
-	return func(l Load) float64 { return l.Bytes * per.Bytes }
+	return func(l Load) float64 { return l.Bytes * inverse.Bytes }
 }
 
 func (s *shard) add(l Load) {
@@ -81,7 +81,7 @@ func (s *shard) remove(l Load) {
 }
 
 func (s *shard) updateWithStale() {
-	s.withStale = max(s.utilization(), (s.assigned.Series+s.stale)*s.invCap.Series)
+	s.withStale = max(s.utilization(), (s.assigned.Series+s.stale)*s.inverseCapacity.Series)
 }
 
 // accepts reports whether a target of the kind may join the shard.

@@ -8,20 +8,20 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// position identifies a field as the library's errors do.
+// position identifies a YAML field by line and name, as the YAML library's errors do.
 type position struct {
 	line int
 	name string
 }
 
-// checkApplied rejects unknown fields in relabel_configs and service discovery. The coordinator evaluates those
-// sections and removes them from the shards' configuration, so an unknown field would be ignored and change which
-// targets are scraped. unknownFields are matches of unknownFieldPattern.
-func checkApplied(path string, d *document, unknownFields [][]string) error {
+// rejectUnknownDiscoveryFields rejects unknown fields in relabel_configs and service discovery. The coordinator
+// evaluates those sections and removes them from the shards' configuration, so ignoring an unknown field could change
+// which targets are scraped. unknownFields are matches of unknownFieldPattern.
+func rejectUnknownDiscoveryFields(path string, d *document, unknownFields [][]string) error {
 	if d.root == nil || len(unknownFields) == 0 {
 		return nil
 	}
-	sections := appliedFields(d.root)
+	sections := discoveryFields(d.root)
 	for _, field := range unknownFields {
 		if section, found := sections[position{lineNumber(field[1]), field[2]}]; found {
 			return fmt.Errorf("%s:%s: unsupported field %s in %s: kvass evaluates this section itself, and ignoring "+
@@ -32,8 +32,8 @@ func checkApplied(path string, d *document, unknownFields [][]string) error {
 	return nil
 }
 
-// appliedFields maps each field that the coordinator evaluates to the name of its section.
-func appliedFields(root *yaml.Node) map[position]string {
+// discoveryFields maps each field that the coordinator evaluates to the name of its section.
+func discoveryFields(root *yaml.Node) map[position]string {
 	fields, visited := map[position]string{}, map[*yaml.Node]bool{}
 	var collect func(n *yaml.Node, section string)
 	collect = func(n *yaml.Node, section string) {

@@ -24,12 +24,12 @@ import (
 type File struct {
 	Path string
 	Raw  []byte
-	Hash string // of Raw and of the files in Parts
+	Hash string // a hash of Raw and of the files in Parts
 	// Names is a hash of the job names in Raw, without those in Parts.
 	Names string
 	// Parts are the files that scrape_config_files names, in Prometheus's order.
 	Parts []Part
-	// Jobs are the scrape configurations, those of scrape_config_files among them, with defaults filled in and paths absolute.
+	// Jobs are all scrape configurations, including those in Parts, with defaults filled in and absolute paths.
 	Jobs []*config.ScrapeConfig
 	// Warnings describe unknown fields, and settings that behave differently on shards.
 	Warnings []string
@@ -39,7 +39,7 @@ type File struct {
 	Unsupported []string
 	// Global is the global section, with defaults filled in.
 	Global config.GlobalConfig
-	// Patterns are those of scrape_config_files, resolved against the directory of Path.
+	// Patterns are the globs of scrape_config_files, resolved against the directory of Path.
 	Patterns []string
 
 	text      []byte // Raw, as the Loader prepared it
@@ -83,7 +83,7 @@ func (l Loader) Read(path string) (_ *File, err error) {
 // Parse is [Parse] with the loader's settings.
 func (l Loader) Parse(path string, raw []byte, parts []Part) (_ *File, err error) {
 	defer recoverAsError(path, &err)
-	f := &File{Path: path, Raw: raw, fileInfos: map[string]os.FileInfo{path: nil}} // Unchanged is always false.
+	f := &File{Path: path, Raw: raw, fileInfos: map[string]os.FileInfo{path: nil}} // So Unchanged returns false.
 	return f, f.parse(l, func(c *config.Config) error {
 		for _, part := range parts {
 			if err := f.addPart(part.Path, part.Raw, c.GlobalConfig); err != nil {
@@ -127,7 +127,7 @@ func (f *File) parse(l Loader, loadParts func(*config.Config) error) error {
 		f.glob = filepath.Glob
 	}
 	f.warnLoopback(f.Path, f.Jobs)
-	f.reviewRules(f.Path, f.Jobs)
+	f.removeShardingRules(f.Path, f.Jobs)
 	if err := loadParts(c); err != nil {
 		return err
 	}
@@ -185,7 +185,8 @@ func (f *File) read(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// loadMain parses the main file. Errors outside the scrape sections are warnings, because shards may run another version.
+// loadMain parses the main file. Errors outside the scrape sections are only warnings, because the shards may run
+// another Prometheus version.
 func (f *File) loadMain() (c *config.Config, err error) {
 	read := func(text []byte) (err error) {
 		defer func() {
@@ -251,7 +252,7 @@ func (f *File) addPart(path string, raw []byte, global config.GlobalConfig) erro
 	f.Jobs = append(f.Jobs, jobs.ScrapeConfigs...)
 	f.Parts = append(f.Parts, Part{Path: path, Raw: raw, jobs: jobs.ScrapeConfigs})
 	f.warnLoopback(path, jobs.ScrapeConfigs)
-	f.reviewRules(path, jobs.ScrapeConfigs)
+	f.removeShardingRules(path, jobs.ScrapeConfigs)
 	return nil
 }
 
@@ -301,7 +302,7 @@ func (f *File) checkUniqueNames() error {
 	return nil
 }
 
-// hash covers only the raw text, because environment variables and directories differ between shards.
+// hash hashes only the raw text, because environment variables and directories differ between shards.
 func (f *File) hash() string {
 	sum := sha256.New()
 	_, _ = sum.Write(f.Raw) // hashes never fail

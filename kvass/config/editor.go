@@ -102,7 +102,8 @@ func (e *editor) setValue(key, n *yaml.Node, text string) {
 	e.replace(from, to, indentReplacement(key, n, text))
 }
 
-// indentReplacement indents flow-style text that replaces a block list. Only a block list may start in its key's column.
+// indentReplacement indents flow-style text that replaces a block list. Only a block list may start in its key's
+// column.
 func indentReplacement(key, n *yaml.Node, text string) string {
 	if n.Kind == yaml.SequenceNode && n.Line > key.Line && n.Column <= key.Column {
 		return " " + text
@@ -136,7 +137,7 @@ func (e *editor) entrySeparator(m *yaml.Node) string {
 	return newLine + strings.Repeat(" ", e.column(m))
 }
 
-// applyToFirstDocument also drops later documents, one of which would otherwise take the place of a blanked first one.
+// applyToFirstDocument is apply, but drops later YAML documents, which could otherwise replace a blanked first one.
 func (e *editor) applyToFirstDocument() []byte {
 	e.replace(e.lineEnd(e.end(e.root, -1)), len(e.raw), "")
 	return e.apply()
@@ -178,7 +179,7 @@ func (e *editor) changed(n *yaml.Node) bool {
 	return slices.ContainsFunc(e.changes, func(c change) bool { return c.from <= start && start < c.to || c.from <= content && content < c.to })
 }
 
-// flow renders the value of a key on one line, with aliases expanded.
+// flow renders a node in YAML flow style, on one line and with aliases expanded. key is the key that it belongs to.
 func (e *editor) flow(n *yaml.Node, key string) string {
 	switch n.Kind {
 	case yaml.AliasNode:

@@ -17,8 +17,8 @@ import (
 // Loader reads a configuration that another program generates, such as the Prometheus Operator. A coordinator and its
 // sidecars must use the same settings. The zero value is ready to use.
 type Loader struct {
-	// ExpandEnv replaces $(NAME) in the main file with the environment variable, as the operator's config reloader does.
-	// It is implied if the file is compressed with gzip, which is the operator's format.
+	// ExpandEnv replaces $(NAME) in the main file with the environment variable, as the operator's config reloader
+	// does. It is implied if the file is compressed with gzip, which is the operator's format.
 	ExpandEnv bool
 	// ScrapeConfigFiles become the scrape_config_files of a main file that has none.
 	ScrapeConfigFiles []string
@@ -66,8 +66,8 @@ func decompress(raw []byte) ([]byte, error) {
 	return text, err
 }
 
-// expand leaves unset variables as they are, like the reloader. It also leaves the sharding variables, by which
-// reviewRules recognizes the rules to remove.
+// expand returns the value of a $(NAME) reference. Like the config reloader, it leaves unset variables as they are. It
+// also leaves the sharding variables, by which removeShardingRules recognizes the rules to remove.
 func expand(reference []byte) []byte {
 	value, set := os.LookupEnv(string(reference[2 : len(reference)-1]))
 	if !set || shardPlaceholder.Match(reference) {
@@ -76,7 +76,7 @@ func expand(reference []byte) []byte {
 	return []byte(value)
 }
 
-// withScrapeConfigFiles appends the field, so that line numbers in errors stay right.
+// withScrapeConfigFiles adds scrape_config_files at the end of the text, so that line numbers in errors stay right.
 func withScrapeConfigFiles(text []byte, patterns []string) ([]byte, error) {
 	if len(patterns) == 0 {
 		return text, nil

@@ -29,7 +29,7 @@ func (f *File) parseLenient(path string, raw []byte, read func([]byte) error) er
 			return nil
 		}
 		fields := unknownFieldPattern.FindAllStringSubmatch(err.Error(), -1)
-		if err := checkApplied(path, d, fields); err != nil {
+		if err := rejectUnknownDiscoveryFields(path, d, fields); err != nil {
 			return err
 		}
 		unsupported = append(unsupported, unsupportedJobs(d, fields)...)

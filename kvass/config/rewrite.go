@@ -21,7 +21,7 @@ const (
 	Others = "scrape-*.yml"
 )
 
-// partName returns the rewritten name of an included file. It hashes the relative path, so other files do not affect it.
+// partName returns the rewritten name of an included file. It depends only on that file's relative path.
 func (f *File) partName(source string) (string, error) {
 	mainDir, err := filepath.Abs(filepath.Dir(f.Path))
 	path, absErr := filepath.Abs(source)
@@ -36,8 +36,8 @@ func (f *File) partName(source string) (string, error) {
 	return fmt.Sprintf("scrape-%016x.yml", sum.Sum64()), nil
 }
 
-// SharesTargetFile reports whether a job is generated, which a slash in its name indicates. There can be thousands, and
-// they share target files because Linux allows only 128 inotify instances per user by default.
+// SharesTargetFile reports whether a job is generated, which a slash in its name indicates. There can be thousands of
+// such jobs, so they share target files: Linux allows only 128 inotify instances per user by default.
 func SharesTargetFile(job string) bool { return strings.Contains(job, "/") }
 
 // sharedFiles is the number of shared target files. Fewer cost more CPU, because each job filters its whole file.
@@ -207,7 +207,8 @@ func (e *editor) filterMerge(key, value *yaml.Node) {
 	}
 }
 
-// mergeNeedsFilter is also true for a merged job, whose rewritten file_sd_configs would be inherited.
+// mergeNeedsFilter reports whether a merged mapping has fields that a job must not inherit. That includes a whole
+// merged job, whose rewritten file_sd_configs would be inherited.
 func mergeNeedsFilter(n *yaml.Node) bool {
 	if n.Kind == yaml.AliasNode {
 		return mergeNeedsFilter(n.Alias)

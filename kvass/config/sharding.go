@@ -11,9 +11,9 @@ import (
 )
 
 var (
-	// shardPlaceholder is replaced by the Prometheus Operator's config reloader, or by a similar tool.
+	// shardPlaceholder matches the sharding variables of the Prometheus Operator's config reloader and similar tools.
 	shardPlaceholder = regexp.MustCompile(`[$%][({](SHARD|INZONE_SHARD|TOPOLOGY_ZONE)[)}]`)
-	// placeholder is an environment variable for that reloader, or for vmagent.
+	// placeholder matches any environment variable reference of that reloader or of vmagent.
 	placeholder = regexp.MustCompile(`\$\([A-Z_][A-Z0-9_]*\)|%\{[A-Za-z_]\w*\}`)
 )
 
@@ -29,9 +29,9 @@ const (
 // currentShardLabel is where the Prometheus Operator stores $(SHARD), to drop all targets on a retired shard.
 const currentShardLabel = "__tmp_current_shard"
 
-// reviewRules removes the rules with which each server selects its own share of the targets, and warns about rules
-// that probably do not work as intended. Generated files repeat a rule in every job, so it is reported once.
-func (f *File) reviewRules(path string, jobs []*config.ScrapeConfig) {
+// removeShardingRules removes the relabel rules for hashmod sharding, which kvass replaces, and warns about rules that
+// probably do not work as intended. Generated files repeat a rule in every job, so each warning is given once.
+func (f *File) removeShardingRules(path string, jobs []*config.ScrapeConfig) {
 	first, count := map[string]string{}, map[string]int{}
 	for _, job := range jobs {
 		hashed := map[model.LabelName]bool{}

@@ -7,11 +7,11 @@ import (
 	"github.com/metapilot/metapilot/kvass/assign"
 )
 
-// churnWindow tracks a shard's ratio of stale to live series, as 15-minute minimums over four whole hours. Series of moved
-// targets expire within three hours, so what remains is caused by the churn of the shard's own targets.
+// churnWindow measures a shard's series churn: the ratio of stale to live series, as 15-minute minimums over four
+// hours. The series of moved targets expire within three hours, so what remains is churn of the shard's own targets.
 type churnWindow [4*4 + 2]struct {
-	quarter int64 // 15-minute periods since the Unix epoch
-	least   float64
+	quarter  int64 // 15-minute periods since the Unix epoch
+	minRatio float64
 }
 
 const (
@@ -23,26 +23,26 @@ const (
 func (c *churnWindow) record(now time.Time, share float64) {
 	at := now.Unix() / int64(churnBucket.Seconds())
 	if bucket := &c[at%int64(len(c))]; bucket.quarter == at {
-		bucket.least = min(bucket.least, share)
+		bucket.minRatio = min(bucket.minRatio, share)
 	} else {
-		bucket.quarter, bucket.least = at, share
+		bucket.quarter, bucket.minRatio = at, share
 	}
 }
 
 // minimum returns the lowest ratio in the window, or 0 if the window is not full.
 func (c *churnWindow) minimum(now time.Time) float64 {
-	at, least := now.Unix()/int64(churnBucket.Seconds()), math.Inf(1)
+	at, minRatio := now.Unix()/int64(churnBucket.Seconds()), math.Inf(1)
 	for _, bucket := range c {
 		if at-bucket.quarter >= int64(len(c)) {
 			return 0
 		}
-		least = min(least, bucket.least)
+		minRatio = min(minRatio, bucket.minRatio)
 	}
-	return least
+	return minRatio
 }
 
-// applyChurn lowers a shard's capacity by its lasting churn, and leaves only the remainder as stale series. Churn is a
-// fraction of the live series, because targets take it along when they move.
+// applyChurn lowers a shard's capacity by its steady churn, and counts only the remainder as stale series. Churn is
+// modeled as a fraction of the live series, because it follows the targets when they move.
 func (c *Coordinator) applyChurn(now time.Time, s *assign.Shard, first *replicaState) {
 	window := c.churns[s.Name]
 	if window == nil {
@@ -60,7 +60,7 @@ func (c *Coordinator) applyChurn(now time.Time, s *assign.Shard, first *replicaS
 		}
 		window.record(now, share)
 	}
-	lasting := window.minimum(now)
-	s.Cap.Series *= max(1/(1+lasting), minCapacityShare)
-	s.StaleSeries = max(s.StaleSeries-lasting*live, 0)
+	steadyChurn := window.minimum(now)
+	s.Cap.Series *= max(1/(1+steadyChurn), minCapacityShare)
+	s.StaleSeries = max(s.StaleSeries-steadyChurn*live, 0)
 }

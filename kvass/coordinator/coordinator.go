@@ -1,7 +1,8 @@
 // Package coordinator assigns scrape targets to Prometheus shards.
 //
-// Each pass observes the discovered targets and the shards, plans with package assign, and sends the changes to the
-// sidecars. The shards store the assignment, so the coordinator can restart at any time without interrupting scrapes.
+// Each pass observes the discovered targets and the shards, plans with package assign, and sends each sidecar an order
+// (a [wire.Order]) with its changes. The shards store the assignment, so the coordinator can restart at any time
+// without interrupting scrapes.
 package coordinator
 
 import (
@@ -36,7 +37,7 @@ type Options struct {
 	Look time.Duration
 	// Patience is how long the first plan waits for service discovery.
 	Patience time.Duration
-	// Doubt is how long after startup shards keep undiscovered targets, because early discovery results may be partial.
+	// Doubt is how long after startup shards keep undiscovered targets, because discovery may still be incomplete.
 	Doubt time.Duration
 	// Retention is how long a drained Prometheus keeps running to serve its local data.
 	Retention time.Duration
@@ -169,8 +170,8 @@ func (c *Coordinator) Run(ctx context.Context) {
 	}
 }
 
-// pollShards reads the shards' states periodically. A sidecar gets no order while it is polled, so each poll waits for a
-// pass. Otherwise slow polls of a large fleet would starve the orders.
+// pollShards lists the shards and reads their states periodically. A sidecar gets no order while it is being polled, so
+// the loop waits for a pass between polls. Otherwise slow polls of a large fleet would starve the orders.
 func (c *Coordinator) pollShards(ctx context.Context) {
 	tick := time.NewTicker(c.Look)
 	defer tick.Stop()
@@ -187,7 +188,7 @@ func (c *Coordinator) pollShards(ctx context.Context) {
 		c.shardList.Store(current)
 		c.peers.prune(current.shards)
 		c.peers.poll(ctx, current.shards)
-		polled := time.Now() // Before notify, because the only pass may start immediately.
+		polled := time.Now() // Taken before notify, because the awaited pass may start immediately.
 		c.peers.notify()
 		for c.View().At.Before(polled) {
 			select {
@@ -204,7 +205,7 @@ func (c *Coordinator) pollShards(ctx context.Context) {
 	}
 }
 
-// pass observes, decides, acts and reports once.
+// pass runs one planning cycle: it observes, plans, sends orders if this is the leader, and publishes the result.
 func (c *Coordinator) pass(ctx context.Context, now time.Time) {
 	obs := c.observe(now)
 	obs.notReady = c.notReadyReason(obs)

@@ -17,8 +17,8 @@ const (
 	probation = 15 * time.Minute
 )
 
-// crashTracker keeps failover from carrying the cause of a crash from shard to shard. A target that was on two
-// crashing shards is isolated: it stays on the second one, and the other targets leave.
+// crashTracker keeps failover from carrying a target that crashes Prometheus from shard to shard. A target that was on
+// two crashing shards is isolated: it stays on the second one, and the other targets are moved away.
 type crashTracker struct {
 	crashed  map[string]bool       // by shard name, in the last pass
 	suspects map[wire.Key]*suspect // by series
@@ -38,7 +38,7 @@ func (s *replicaState) crashed() bool {
 	return s.reached && !s.state.Server.Ready && !s.state.Server.Started.IsZero()
 }
 
-// record blames the targets of each shard that has been lost to a crash since the last pass.
+// record marks as suspects the targets of each shard that has been lost to a crash since the last pass.
 func (c *crashTracker) record(obs *observation) {
 	maps.DeleteFunc(c.suspects, func(_ wire.Key, s *suspect) bool { return obs.now.Sub(s.lastDown) > crashMemory })
 	crashed := map[string]bool{}
@@ -85,8 +85,8 @@ func (c *crashTracker) isolated(obs *observation) map[int][]int {
 	return byShard
 }
 
-// isolate marks the isolated targets for the planner. They are probed, because a crashing shard reports no sizes. If
-// one has grown enough to explain the crashes, those that have not are released.
+// isolate marks the isolated targets for the planner. It probes them, because a crashing shard reports no sizes. If one
+// target has grown enough to explain the crashes, the targets that have not grown are released.
 func (c *Coordinator) isolate(obs *observation) {
 	c.crashes.record(obs)
 	for n, targets := range c.crashes.isolated(obs) {

@@ -61,7 +61,7 @@ func (c *Coordinator) store() Store {
 	return fileStore(c.Kept)
 }
 
-// saveLastGood logs a failure instead of returning it, because scraping does not depend on it.
+// saveLastGood stores a configuration and reports success. A failure is only logged, as scraping does not need it.
 func (c *Coordinator) saveLastGood(f *config.File) bool {
 	save := func(saved savedConfig) error {
 		data, err := json.Marshal(saved)

@@ -12,23 +12,23 @@ import (
 
 // metrics are the coordinator's own metrics. The target-seconds counters reveal gaps shorter than a scrape interval.
 type metrics struct {
-	targets     *prometheus.GaugeVec
-	seconds     *prometheus.CounterVec
-	duplicate   prometheus.Counter
-	moves       *prometheus.CounterVec
-	shards      *prometheus.GaugeVec
-	load        *prometheus.GaugeVec
-	series      *prometheus.GaugeVec
-	staleSeries *prometheus.GaugeVec
-	took        prometheus.Histogram
-	leads       prometheus.Gauge
-	notes       prometheus.Gauge
+	targets      *prometheus.GaugeVec
+	seconds      *prometheus.CounterVec
+	duplicate    prometheus.Counter
+	moves        *prometheus.CounterVec
+	shards       *prometheus.GaugeVec
+	load         *prometheus.GaugeVec
+	series       *prometheus.GaugeVec
+	staleSeries  *prometheus.GaugeVec
+	planDuration prometheus.Histogram
+	isLeader     prometheus.Gauge
+	notes        prometheus.Gauge
 
 	down         *prometheus.GaugeVec
 	isolated     prometheus.Gauge
 	configErrors *prometheus.GaugeVec
 	undiscovered *prometheus.GaugeVec
-	reported     map[undiscoveredJob]bool // the series of undiscovered
+	reported     map[undiscoveredJob]bool // the label values that undiscovered currently exports
 }
 
 func newMetrics(r prometheus.Registerer) *metrics {
@@ -53,13 +53,13 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		load:        gauge("shard_load_ratio", "Utilization of a shard's capacity: the highest of series, samples and bytes.", "shard"),
 		series:      gauge("shard_series", "Number of series of the targets assigned to a shard.", "shard"),
 		staleSeries: gauge("shard_debt_series", "Number of stale series still in a shard's head block.", "shard"),
-		took: prometheus.NewHistogram(prometheus.HistogramOpts{
+		planDuration: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Namespace: "metapilot_kvass", Name: "plan_duration_seconds",
 			Help:    "Time taken to compute the target assignment.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
 		}),
-		leads: gauge("leader", "1 if this coordinator is the leader, 0 otherwise.").WithLabelValues(),
-		notes: gauge("notes", "Number of warnings on the status page.").WithLabelValues(),
+		isLeader: gauge("leader", "1 if this coordinator is the leader, 0 otherwise.").WithLabelValues(),
+		notes:    gauge("notes", "Number of warnings on the status page.").WithLabelValues(),
 		down: gauge("targets_down", "Number of targets whose last scrape failed, by reason: "+
 			"Limit (too many samples or bytes), Other.", "reason"),
 		isolated: gauge("targets_isolated",
@@ -69,35 +69,35 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		undiscovered: gauge("job_undiscovered", "1 for a job whose targets cannot be discovered, by reason: "+
 			"Unsupported (unknown service discovery), NoResponse (a provider has not responded yet).", "scrape_job", "reason"),
 	}
-	r.MustRegister(m.took)
+	r.MustRegister(m.planDuration)
 	return m
 }
 
 // report updates the metrics from a view, and adds the time since the previous one to the counters.
 func (m *metrics) report(before, v *View, holders []uint8) {
 	stages := m.countTargets(v)
-	twice := 0.0
+	duplicates := 0.0
 	for _, n := range holders {
 		if n > 1 {
-			twice++
+			duplicates++
 		}
 	}
-	m.leads.Set(0)
+	m.isLeader.Set(0)
 	if v.Leads {
-		m.leads.Set(1)
+		m.isLeader.Set(1)
 	}
 	if !before.At.IsZero() && v.Leads && v.Waits == "" { // Shards keep scraping before the first plan.
 		passed := v.At.Sub(before.At).Seconds()
 		for stage, n := range stages {
 			m.seconds.WithLabelValues(string(stage)).Add(n * passed)
 		}
-		m.duplicate.Add(twice * passed)
+		m.duplicate.Add(duplicates * passed)
 	}
 	for stage, n := range stages {
 		m.targets.WithLabelValues(string(stage)).Set(n)
 	}
 	m.notes.Set(float64(len(v.Notes)))
-	m.took.Observe(v.Took.Seconds())
+	m.planDuration.Observe(v.Took.Seconds())
 	m.reportShards(v)
 }
 
@@ -162,7 +162,8 @@ func (m *metrics) reportShards(v *View) {
 
 type undiscoveredJob struct{ name, reason string }
 
-// reportUndiscovered deletes series one by one. After a Reset, a scrape could miss one and restart the alert's timer.
+// reportUndiscovered updates the job_undiscovered gauge. It deletes old series one by one, because after a Reset a
+// scrape could miss a series and restart the alert's timer.
 func (m *metrics) reportUndiscovered(unsupported []string, jobs []discovery.Job) {
 	current := map[undiscoveredJob]bool{}
 	for _, name := range unsupported {

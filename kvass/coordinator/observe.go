@@ -39,6 +39,7 @@ type observation struct {
 	policy  *assign.Policy
 }
 
+// observe collects the input of one pass from service discovery, the estimator and the last poll of the shards.
 func (c *Coordinator) observe(now time.Time) *observation {
 	obs := &observation{now: now, set: c.Discovery.Set(), shardList: c.shardList.Load(), known: c.known}
 	obs.discoverySettled = now.Sub(c.started) >= c.Doubt && !c.config.Load().refused
@@ -104,8 +105,8 @@ func (c *Coordinator) observeShards(obs *observation) {
 	}
 }
 
-// recordLeaving records the targets that a server still scrapes after their removal, also under the keys that they have after an
-// edit of their job.
+// recordLeaving records the removed targets that a server still scrapes, under both their old key and the key that they
+// have after an edit of their job.
 func (obs *observation) recordLeaving(leaving []wire.Status) {
 	for i := range leaving {
 		obs.leaving[leaving[i].Key] = true
@@ -116,7 +117,7 @@ func (obs *observation) recordLeaving(leaving []wire.Status) {
 }
 
 // observeTargets passes a replica's target sizes to the estimator, and returns its targets under their current keys.
-// Only the first replica of a shard counts as a holder.
+// obs.holders counts shards, so only the first replica of a shard adds to it.
 func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, shard int, first bool) []assign.Held {
 	var renamed []assign.Held
 	for at, s := range obs.statuses(replica) {
@@ -140,8 +141,8 @@ func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, sh
 	return assign.Join(replica.held, renamed)
 }
 
-// trackOnAgent probes a target whose size the server cannot report. vmagent counts its samples before
-// metric_relabel_configs, and Prometheus Agent only the series of all targets.
+// trackOnAgent probes a target whose size the server cannot report: vmagent counts samples only before
+// metric_relabel_configs, and Prometheus Agent reports only the total series of all targets.
 func (c *Coordinator) trackOnAgent(now time.Time, t *discovery.Target, s *wire.Status, server *wire.Server) {
 	if server.Kind != "prometheus" && s.Health == wire.Up && estimate.Kept(t, s) < 0 {
 		c.Estimator.Track(now, t, max(s.Samples, server.Head))
@@ -218,10 +219,10 @@ func (c *Coordinator) safeToRemove(now time.Time, replicas []replicaState) bool 
 	return len(replicas) > 0
 }
 
-// deferProbing leaves out the unassigned targets that wait for a size probe.
+// deferProbing removes from this pass the unassigned targets that are waiting for a size probe.
 func (obs *observation) deferProbing() {
 	if !slices.ContainsFunc(obs.loads, func(one estimate.Load) bool { return one.Source == estimate.Waiting }) {
-		return // Copying a large fleet takes as long as planning it.
+		return // Avoid the copy, which for a large fleet takes as long as planning.
 	}
 	kept := &discovery.Set{Jobs: obs.set.Jobs}
 	var loads []estimate.Load

@@ -15,8 +15,8 @@ import (
 // partitionTimeout is how long a leader continues while no sidecar responds. A standby may still reach them.
 const partitionTimeout = time.Minute
 
-// checkLeadership ends the term if no shard is reachable. It also raises the epoch above those of the shards, because
-// the Lease or file that counts epochs may have been deleted.
+// checkLeadership reports whether this coordinator may keep leading, and ends the term if no shard is reachable. It
+// also raises the epoch above those of the shards, because the Lease or file that stores it may have been deleted.
 func (c *Coordinator) checkLeadership(ctx context.Context, term *leaderTerm, obs *observation) bool {
 	if !obs.allUnreachable() {
 		term.lastResponse = obs.now
@@ -69,8 +69,8 @@ func (c *Coordinator) sendOrders(ctx context.Context, term *leaderTerm, obs *obs
 	}
 }
 
-// nextOrder returns the order that gives a replica the wanted targets, or nil if none is needed. A new leader always sends
-// one, so that the replica rejects the previous leader.
+// nextOrder returns the order that gives a replica the wanted targets, or nil if none is needed. A new leader always
+// sends one, so that the replica rejects the previous leader.
 func (obs *observation) nextOrder(epoch int64, s *replicaState, want []int) *wire.Order {
 	o, current := emptyOrder(epoch, s)
 	var files map[string]*jobfiles.File
@@ -114,8 +114,8 @@ func addTarget(o *wire.Order, t wire.Target, file *jobfiles.File) {
 	o.Add = append(o.Add, t)
 }
 
-// mustSend reports whether a target must be sent: the replica lacks it, or has an outdated job file or lasting key. current must
-// start at the target's key or a later one.
+// mustSend reports whether a replica lacks a target, or has it with an outdated job file or wire.Target.Lasting.
+// current holds the replica's remaining targets, and must start at the target's key or a later one.
 func (obs *observation) mustSend(t *discovery.Target, file *jobfiles.File, current []wire.Status) bool {
 	if len(current) == 0 || current[0].Key != t.Key {
 		return !obs.leaving[t.Key]
@@ -126,7 +126,7 @@ func (obs *observation) mustSend(t *discovery.Target, file *jobfiles.File, curre
 	return current[0].Job != "" && current[0].Lasting != t.Series // Older sidecars report neither field.
 }
 
-// emptyOrder returns an empty successor of the replica's order, and the targets that it is based on.
+// emptyOrder returns the replica's next order, still without changes, and the targets that it is a delta to.
 func emptyOrder(epoch int64, s *replicaState) (o *wire.Order, current []wire.Status) {
 	o = &wire.Order{Epoch: epoch, Generation: 1}
 	if s.state.Epoch == epoch {
@@ -142,8 +142,8 @@ func emptyOrder(epoch int64, s *replicaState) (o *wire.Order, current []wire.Sta
 	return o, s.state.Targets
 }
 
-// drop removes the first target of current, and returns the rest. A target that this coordinator has never seen stays while
-// service discovery may still report it.
+// drop adds the first target of current to the order's removals, and returns the rest. A target that this coordinator
+// has never seen is not removed while service discovery may still report it.
 func (obs *observation) drop(o *wire.Order, current []wire.Status) []wire.Status {
 	first := &current[0]
 	complete := obs.discoverySettled || first.FileHash != 0 // The first result for a tenant's job has all its pods.

@@ -19,7 +19,7 @@ const (
 	maxConcurrentRequests = 64               // to sidecars
 	readTimeout           = 5 * time.Second  // for a state
 	sendTimeout           = 15 * time.Second // for an order, which can have thousands of targets
-	// tokenRotationGrace is how long a replica that rejects the token counts as alive. A Secret takes minutes to propagate.
+	// tokenRotationGrace is how long a replica that rejects the token counts as alive, while a new Secret propagates.
 	tokenRotationGrace = 5 * time.Minute
 )
 
@@ -54,7 +54,7 @@ func (p *peer) snapshot() replicaState {
 	return p.current
 }
 
-// assumeReadyAt marks a replica that may already be scraping. If it never responds, it is lost rather than starting.
+// assumeReadyAt marks a replica that may already be scraping. If it never responds, it counts as lost, not starting.
 func (p *peer) assumeReadyAt(at time.Time) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
@@ -115,7 +115,7 @@ func heldTarget(key wire.Key, s *wire.Status) assign.Held {
 	return assign.Held{Key: uint64(key), Since: s.Since, Scraped: s.Scraped, Up: s.Health == wire.Up}
 }
 
-// recordOrder counts an order's new targets as held, for plans made before the response. Removals need confirmation.
+// recordOrder counts an order's new targets as held at once. Removed targets stay held until the replica confirms.
 func (p *peer) recordOrder(o *wire.Order) {
 	p.lock.Lock()
 	defer p.lock.Unlock()

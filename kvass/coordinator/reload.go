@@ -15,15 +15,15 @@ import (
 
 const (
 	configPollInterval = 2 * time.Second
-	// confirmTimeout is when an edit that no shard has rejected counts as good. It covers the propagation of a ConfigMap (2m)
-	// and a sidecar's rollback timeout (5m).
+	// confirmTimeout is the time after which an edit that no shard has rejected counts as good. It covers the
+	// propagation of a ConfigMap (2m) and a sidecar's rollback timeout (5m).
 	confirmTimeout = 10 * time.Minute
 )
 
 // activeConfig is the configuration in use.
 type activeConfig struct {
 	*config.File                    // without generated files
-	all          *jobfiles.Snapshot // with them
+	all          *jobfiles.Snapshot // with generated files
 	problem      string             // why the current file is not in use
 	refused      bool               // shards rejected it and there is no last good version, so they may run unknown jobs
 }
@@ -40,8 +40,9 @@ type configVersions struct {
 	saveFailed time.Time // When saving good failed; zero if it is saved.
 }
 
-// Follow loads the configuration, and reloads it in the background. While it is invalid or shards reject it, the last
-// good one stays in use, and generated files are still updated. Follow fails if it is invalid and none was saved.
+// Follow loads the configuration file, and reloads it in the background. While the file is invalid or shards reject it,
+// the last good version stays in use, and generated files are still updated. Follow fails only at the start, for
+// example if the file is invalid and no good version was saved.
 func (c *Coordinator) Follow(ctx context.Context, path string) error {
 	versions := &configVersions{path: path}
 	versions.loader = versions.catalog.Exclude(*c.Loader)
@@ -86,7 +87,7 @@ func (v *configVersions) read() error {
 	if err != nil {
 		return err
 	}
-	// A further change of included files alone does not restart the timer.
+	// While a version is unconfirmed, a change to its included files alone does not restart confirmTimeout.
 	if v.current == nil || v.current.Hash == v.good.Hash || !bytes.Equal(v.current.Raw, file.Raw) {
 		v.changedAt = time.Now()
 	}
@@ -120,7 +121,7 @@ func (c *Coordinator) reload(versions *configVersions) {
 	if next.problem != "" && next.problem != before.problem {
 		c.Log.Error("Failed to apply the configuration", "error", next.problem)
 	}
-	c.config.Store(next) // First, so that no target is assigned without its job's file.
+	c.config.Store(next) // Before applyJobs, so that no target is assigned without its job's file.
 	if next.all != before.all {
 		c.applyJobs(next.all, before.all)
 	}

@@ -41,8 +41,8 @@ func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders ass
 	}
 }
 
-// recordPlacements stores the shard of each target. Removed targets are kept for a while, so that one that returns goes to the
-// shard with its series.
+// recordPlacements stores the shard of each target. Removed targets are kept for a while, so that a returning target
+// goes back to the shard that has its series.
 func (c *Coordinator) recordPlacements(obs *observation, plan *assign.Plan) {
 	if len(c.placements) > 2*len(plan.On)+1000 {
 		c.placements, c.known = make(map[wire.Key]placement, len(plan.On)), make(map[wire.Key]bool, len(plan.On))

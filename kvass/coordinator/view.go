@@ -150,7 +150,7 @@ func (s *Shard) status(key wire.Key) *wire.Status {
 	return found
 }
 
-// Search returns the index of the target whose key or URL is text, or else of those that contain it in URL or labels.
+// Search returns the index of the target whose key or URL is text, or else up to limit targets that contain text.
 func (v *View) Search(text string, limit int) []int {
 	var found []int
 	for i := range v.Set.Targets {

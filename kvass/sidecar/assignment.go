@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// assignment is the result of all orders so far, as it is saved. It is immutable.
+// assignment is the shard's set of targets, which results from all orders so far. It is immutable, and saved to disk.
 type assignment struct {
 	Epoch      int64                `json:"epoch"`
 	Leader     string               `json:"leader,omitempty"`

@@ -19,12 +19,12 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// generatedPattern matches the rewritten generated files. The main file includes them by this pattern, so that they
-// can come and go while an edit of the user's configuration is invalid or rejected.
+// generatedPattern matches the rewritten generated files (see package jobfiles). The main file includes them by this
+// pattern, so that they can be added and removed even while the user's configuration is invalid or rejected.
 const generatedPattern = "jobs-*.yml"
 
-// generatedFiles keeps the generated files that the shard's targets need in its directory. It belongs to the
-// goroutine of Run.
+// generatedFiles maintains, in the shard's directory, the generated job files that the shard's targets need. Only the
+// goroutine of Run may use it.
 type generatedFiles struct {
 	folder string
 	write  func(path string, raw []byte) error
@@ -56,8 +56,8 @@ type jobFile struct {
 // source is a generated file as the coordinator sent it, or as it is on this host.
 type source struct{ path, text string }
 
-// demand is the state of the shard that decides which files it needs.
-type demand struct {
+// syncInput is the input of sync: the state of the shard that decides which generated files it needs.
+type syncInput struct {
 	assignment  *assignment
 	mainJobs    map[string]bool
 	entries     []*jobfiles.Entry
@@ -90,22 +90,23 @@ func newGeneratedFiles(folder string, write func(string, []byte) error) (*genera
 func gracePeriod(interval time.Duration) time.Duration { return 3*interval + 15*time.Second }
 
 // sync updates the files, and reports whether the server must reload. An error in one file does not affect others.
-func (g *generatedFiles) sync(d demand) (changed bool, err error) {
+func (g *generatedFiles) sync(d syncInput) (changed bool, err error) {
 	next, latest, taken := fileSet{}, fileSet{}, map[string]bool{}
 	maps.Copy(taken, d.mainJobs)
-	needs := g.needs(d)
-	for _, name := range slices.Sorted(maps.Keys(needs)) {
+	neededFiles := g.neededFiles(d)
+	for _, name := range slices.Sorted(maps.Keys(neededFiles)) {
 		path := filepath.Join(g.folder, fmt.Sprintf("jobs-%s.yml", wire.KeyOf(name, nil)))
-		f := g.rewrite(g.latest[path], source{name, needs[name].text}, d.sampleLimit)
+		f := g.rewrite(g.latest[path], source{name, neededFiles[name].text}, d.sampleLimit)
 		latest[path] = f
-		problem := cmp.Or(needs[name].err, f.err)
+		problem := cmp.Or(neededFiles[name].err, f.err)
 		err = cmp.Or(err, problem)
-		// A running server rejects a field that it does not know, but a starting one exits.
+		// Keep the last accepted version of a bad file. Unknown fields are only tried on a running server, which
+		// rejects them, whereas a starting server would exit.
 		if problem != nil || f.unknownFields && !d.serverReady {
 			f = g.loaded[path]
 		}
 		if f != nil {
-			f.expires = time.Now().Add(gracePeriod(needs[name].interval))
+			f.expires = time.Now().Add(gracePeriod(neededFiles[name].interval))
 			next.add(path, f, taken)
 		}
 	}
@@ -119,7 +120,7 @@ func (g *generatedFiles) sync(d demand) (changed bool, err error) {
 	return changed, cmp.Or(failed, err)
 }
 
-// add skips a file with a job name that is taken, because the server would reject the whole configuration.
+// add adds a file, unless one of its job names is taken, because the server would then reject all configuration.
 func (s fileSet) add(path string, f *jobFile, taken map[string]bool) {
 	for job := range f.jobs {
 		if _, found := taken[job]; found {
@@ -130,14 +131,14 @@ func (s fileSet) add(path string, f *jobFile, taken map[string]bool) {
 	s[path] = f
 }
 
-type need struct {
+type neededFile struct {
 	text     string
 	err      error
 	interval time.Duration // the longest of the file's targets
 }
 
-// needs returns the files that define the jobs of the assigned targets, by path.
-func (g *generatedFiles) needs(d demand) map[string]need {
+// neededFiles returns the files that define the jobs of the assigned targets, by path.
+func (g *generatedFiles) neededFiles(d syncInput) map[string]neededFile {
 	if !slices.Equal(g.entries, d.entries) {
 		g.entries, g.local = d.entries, map[string]*jobfiles.Entry{}
 		for _, e := range slices.Backward(d.entries) { // The first of duplicate jobs wins, as in the coordinator.
@@ -146,13 +147,13 @@ func (g *generatedFiles) needs(d demand) map[string]need {
 			}
 		}
 	}
-	needs := map[string]need{}
+	neededFiles := map[string]neededFile{}
 	for _, t := range d.assignment.Targets {
 		path, local := t.File, g.local[t.Job]
 		if path == "" && local != nil {
 			path = local.Path
 		}
-		n := need{text: d.assignment.Files[path]}
+		n := neededFile{text: d.assignment.Files[path]}
 		if n.text == "" {
 			if local == nil {
 				continue
@@ -160,13 +161,13 @@ func (g *generatedFiles) needs(d demand) map[string]need {
 			n.text, n.err = local.Text()
 		}
 		interval, _ := model.ParseDuration(t.Labels[model.ScrapeIntervalLabel]) // The coordinator has validated it.
-		n.interval = max(needs[path].interval, time.Duration(interval))
-		needs[path] = n
+		n.interval = max(neededFiles[path].interval, time.Duration(interval))
+		neededFiles[path] = n
 	}
-	return needs
+	return neededFiles
 }
 
-// rewrite returns last if it is up to date.
+// rewrite returns a generated file as rewritten for this shard. It reuses last if that is up to date.
 func (g *generatedFiles) rewrite(last *jobFile, from source, sampleLimit uint) *jobFile {
 	if last != nil && last.source == from && last.sampleLimit == sampleLimit &&
 		(last.err == nil || time.Now().Before(last.retry)) {

@@ -22,14 +22,14 @@ import (
 const (
 	// retryInterval is how often a rejected configuration is tried again, since a rule file may have been fixed.
 	retryInterval = 5 * time.Minute
-	// retryWithoutServerAfter applies while the server is down, since a new version may reject the last good file too.
+	// retryWithoutServerAfter replaces it while the server is down, as an upgraded server may reject the old file too.
 	retryWithoutServerAfter = 15 * time.Minute
-	// maxRefusedConnections is the number of reloads without a server before a rollback. It covers CrashLoopBackOff.
+	// maxRefusedConnections is how many reloads may find the server down before a rollback. It outlasts a crash loop.
 	maxRefusedConnections = int(5 * time.Minute / editInterval)
 )
 
-// pendingConfig is a configuration that the server has not accepted yet, with the data to roll it back. It is saved,
-// because a server that starts with an invalid file exits instead of reporting an error.
+// pendingConfig is a configuration that the server has not accepted yet, with the data to roll it back. It is saved to
+// disk, because a server that starts with an invalid file exits instead of reporting an error.
 type pendingConfig struct {
 	Hash     string          `json:"hash"`
 	Text     []byte          `json:"text"`   // of the main file
@@ -72,8 +72,8 @@ func (s *Sidecar) applyUserConfig(f *config.File, err error) {
 	s.syncTargetFiles()
 }
 
-// alreadyHandled reports whether the file is in use, or was rejected and is not due for a retry. Retries prefer a running
-// server, which can reject the file instead of exiting.
+// alreadyHandled reports whether the file is in use, or was rejected and is not due for a retry. A retry waits longer
+// if the server is down, because a running server can reject the file, but a starting one exits.
 func (s *Sidecar) alreadyHandled(f *config.File) bool {
 	if s.pending.Hash == s.config.Hash || !bytes.Equal(f.Raw, s.pending.Text) {
 		return f.Hash == s.pending.Hash
@@ -191,6 +191,7 @@ func (s *Sidecar) rollBack(err error) {
 	s.useConfigOnDisk()
 }
 
+// useConfigOnDisk writes the target files for the configuration that is already in the shard's directory.
 func (s *Sidecar) useConfigOnDisk() {
 	if s.jobs == nil {
 		if f, err := new(jobfiles.Index).Exclude(config.Loader{}).Read(filepath.Join(s.Folder, config.Main)); err == nil {

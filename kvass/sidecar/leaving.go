@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// leavingTargets are unassigned targets that the server still scrapes, because it reads target files with a delay. With a
-// shared remote storage, their new shard must wait for them.
+// leavingTargets are removed targets that the server still scrapes, because it reads target files with a delay. With a
+// shared remote storage, their new shard must wait until this one has stopped.
 type leavingTargets map[targetID]leavingTarget
 
 type leavingTarget struct {
@@ -32,7 +32,7 @@ func (l leavingTargets) recordRemovals(keys map[targetID]wire.Key, previous, nex
 	}
 }
 
-// prune drops the targets that a poll after their removal no longer shows.
+// prune forgets the targets that are missing from a poll which started after their removal.
 func (l leavingTargets) prune(active map[targetID]activeTarget, polledAt time.Time) {
 	for id, t := range l {
 		if _, found := active[id]; !found && t.removedAt.Before(polledAt) {

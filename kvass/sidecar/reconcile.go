@@ -31,8 +31,8 @@ func (s *Sidecar) reconcile(ctx context.Context) {
 		s.syncTargetFiles()
 	}
 	s.lock.Unlock()
-	// A rejected reload may have been applied in part, so each rollback is followed by another: one for the user's
-	// configuration, and one for generated files.
+	// A rejected reload may have been applied in part, so each rollback is followed by another reload. There are at
+	// most two rollbacks: one for the user's configuration, and one for generated files.
 	for range 3 {
 		if !s.syncGenerated() || !s.reload(ctx) {
 			return
@@ -68,7 +68,7 @@ func (s *Sidecar) reload(ctx context.Context) bool {
 func (s *Sidecar) syncGenerated() bool {
 	s.lock.Lock()
 	err := s.applySettings()
-	d := demand{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.snapshot.server.Ready}
+	d := syncInput{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.snapshot.server.Ready}
 	s.lock.Unlock()
 	d.entries = s.index.Generated(s.settings.Patterns)
 	if !s.settings.GlobalSampleLimit {
@@ -97,8 +97,8 @@ func (s *Sidecar) syncGenerated() bool {
 	return s.reloadErr != nil && !time.Now().Before(s.nextReload)
 }
 
-// settings are what generated files need from the user's configuration. They are saved, because that may be invalid
-// at the next start.
+// settings are the parts of the user's configuration that generated files depend on. They are saved to disk, because
+// the user's configuration may be invalid at the next start.
 type settings struct {
 	Patterns          []string `json:"patterns"`
 	GlobalSampleLimit bool     `json:"globalSampleLimit"`
@@ -106,8 +106,8 @@ type settings struct {
 
 const settingsFile = "settings.json"
 
-// applySettings takes the settings from the configuration in use, and rewrites that if the assignment has another
-// sample limit. The caller must hold the lock.
+// applySettings saves the settings of the configuration in use, and rewrites that configuration if the assignment has a
+// new sample limit. The caller must hold the lock.
 func (s *Sidecar) applySettings() error {
 	f := s.active
 	if f == nil {

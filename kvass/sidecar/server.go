@@ -75,7 +75,7 @@ type sampleCounts struct{ scraped, kept int64 }
 func (s *server) samples(ctx context.Context) (map[model.Fingerprint]sampleCounts, error) {
 	const up, scraped, kept = "up", "scrape_samples_scraped", "scrape_samples_post_metric_relabeling"
 	result, err := s.query.Query(ctx, `{__name__=~"`+up+"|"+scraped+"|"+kept+`"}`)
-	// Warnings come from remote_read, and the series of the last scrapes are local.
+	// A partial result is fine: its warnings come from remote_read, and the queried series are local.
 	if err != nil && !errors.Is(err, promclient.ErrPartial) {
 		return nil, err
 	}
@@ -205,8 +205,8 @@ func (s *server) reload(ctx context.Context) error {
 // vmagentReloadWait bounds the wait for a result, because vmagent counts no reload for an unchanged configuration.
 const vmagentReloadWait = 5 * time.Second
 
-// awaitVMAgentReload polls vmagent's reload counters, because it responds with 200 before it reloads. Its success gauge is
-// unreliable before v1.91, and it counts no errors before v1.84.
+// awaitVMAgentReload polls vmagent's reload counters, because vmagent responds with 200 before it reloads. Its success
+// gauge is unreliable before v1.91, and it counts no errors before v1.84.
 func (s *server) awaitVMAgentReload(ctx context.Context, before map[string]*dto.MetricFamily) error {
 	const succeeded, failed = "vm_promscrape_config_reloads_total", "vm_promscrape_config_reloads_errors_total"
 	ticker := time.NewTicker(100 * time.Millisecond)

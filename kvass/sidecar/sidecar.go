@@ -1,8 +1,8 @@
-// Package sidecar turns an unmodified Prometheus, Prometheus Agent or vmagent into a shard.
+// Package sidecar turns an unmodified Prometheus, Prometheus Agent or vmagent, called the server here, into a shard.
 //
-// It writes the rewritten configuration and the assigned targets to the directory that the server reads, and reports the
-// server's state to the coordinator. Only changed jobs need a reload; targets use file_sd_configs. The sidecar is not a
-// proxy, so scraping continues while it is down.
+// The sidecar writes the rewritten configuration and the assigned targets to the directory that the server reads, and
+// reports the server's state to the coordinator. Only changed jobs need a reload; targets use file_sd_configs. The
+// sidecar is not a proxy, so scraping continues while it is down.
 package sidecar
 
 import (
@@ -66,8 +66,8 @@ type Sidecar struct {
 	loader      *config.Loader // skips generated files
 	generated   *generatedFiles
 	settings    *settings
-	installed   *config.File // written last
-	active      *config.File // written last and accepted; nil if that was before a restart
+	installed   *config.File // the configuration that was written last
+	active      *config.File // the last accepted configuration; nil if that was before a restart
 	sampleLimit uint         // in the written configuration
 	nextReload  time.Time
 }

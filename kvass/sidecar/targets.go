@@ -89,8 +89,8 @@ func marshalGroups(groups map[string]*group) ([]byte, error) {
 	return json.Marshal(sorted)
 }
 
-// groupLabels returns the labels of a target's group. It omits an instance label that equals the address, so that targets
-// can share a group. It keeps one that the job set without a port, where some servers would add :80 or :443.
+// groupLabels returns the labels of a target's group. It omits an instance label that equals the address, so that
+// targets can share a group. It keeps one that the job set without a port, as some servers would add :80 or :443.
 func groupLabels(all map[string]string, beforeV3, setsInstance bool) map[string]string {
 	labels := make(map[string]string, len(all))
 	address := all[model.AddressLabel]

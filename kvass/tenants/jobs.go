@@ -17,8 +17,8 @@ import (
 	"github.com/metapilot/metapilot/kvass/internal/jobfiles"
 )
 
-// Secret names the Secret in each tenant's namespace whose certificate can only read metrics. The master-operator creates
-// it; see docs/adr/0018-scraping-tenant-metrics.md.
+// Secret names the Secret in each tenant's namespace whose certificate can only read metrics. The master-operator
+// creates it; see docs/adr/0018-scraping-tenant-metrics.md.
 const Secret = "cluster-scaler"
 
 //go:embed jobs.yml.tmpl

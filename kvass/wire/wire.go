@@ -10,7 +10,7 @@ type Order struct {
 	Leader string `json:"leader,omitempty"`
 	// Generation numbers the assignments sent to this shard within an epoch, starting at 1.
 	Generation int64 `json:"generation"`
-	// Base is the generation that the delta applies to, or 0 for a full assignment. A mismatch is rejected with OtherBase.
+	// Base is the generation that the delta applies to, or 0 for a full assignment. A mismatch gives OtherBase.
 	Base int64 `json:"base,omitempty"`
 	// BaseEpoch is the epoch of Base if a previous leader sent that, and otherwise 0.
 	BaseEpoch int64 `json:"baseEpoch,omitempty"`
@@ -55,7 +55,7 @@ type State struct {
 	Idle time.Time `json:"idle,omitzero"`
 	// AcceptsFiles is false for a sidecar that is too old for Order.Files and Order.SampleLimit.
 	AcceptsFiles bool `json:"acceptsFiles,omitempty"`
-	// SampleLimit is that of the current order.
+	// SampleLimit echoes Order.SampleLimit of the current order.
 	SampleLimit uint `json:"sampleLimit,omitempty"`
 }
 
@@ -104,7 +104,7 @@ type Status struct {
 	Job string `json:"job,omitempty"` // empty from older sidecars
 	// Lasting echoes Target.Lasting, so that a new coordinator recognizes the target after an edit of its job.
 	Lasting Key `json:"lasting,omitzero"`
-	// Series is SeriesOf the target, the predecessor of Lasting. Older sidecars send 0.
+	// Series is the target's [SeriesOf] key, which is used if Lasting is 0. Older sidecars send 0.
 	Series Key    `json:"series,omitzero"`
 	Health Health `json:"health"`
 	Error  string `json:"error,omitempty"` // of the last scrape
@@ -117,7 +117,7 @@ type Status struct {
 	// Samples and Kept count a scrape's samples before and after metric relabeling; negative if unknown.
 	Samples int64 `json:"samples"`
 	Kept    int64 `json:"kept"`
-	// FileHash is that of the Target.
+	// FileHash echoes Target.FileHash.
 	FileHash Key `json:"fileHash,omitzero"`
 }
 

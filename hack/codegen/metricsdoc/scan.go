@@ -49,8 +49,8 @@ func scan(files fs.FS, dir string) ([]metric, error) {
 	return all, err
 }
 
-// scanFile reads calls of constructors, of gauges.Set.Declare, and of local closures such as
-// gauge := func(name, help string) {...}.
+// scanFile returns the metrics that a file defines through Prometheus constructors or gauges.Set.Declare, including
+// those in local helper closures such as gauge := func(name, help string) {...}.
 func scanFile(file *ast.File) (metrics []metric) {
 	var visit func(root ast.Node, args bindings)
 	visit = func(root ast.Node, args bindings) {
@@ -75,7 +75,7 @@ func scanFile(file *ast.File) (metrics []metric) {
 			return true
 		})
 	}
-	if file.Name.Name != "gauges" { // It implements Declare.
+	if file.Name.Name != "gauges" { // That package implements Declare, and defines no metrics itself.
 		visit(file, globals(file))
 	}
 	return metrics

@@ -1,5 +1,5 @@
-// Package discovery runs Prometheus's service discovery and relabel_configs once for all shards. It delays mass removals,
-// so that a failing provider does not stop the monitoring of its targets.
+// Package discovery runs Prometheus's service discovery and relabel_configs once for all shards. It delays mass
+// removals, so that a failing provider does not stop the monitoring of its targets.
 package discovery
 
 import (
@@ -74,7 +74,8 @@ func (s *Set) JobPending(job string) bool {
 	return ok && s.Jobs[i].Silent > 0
 }
 
-// equal avoids needless plans, because providers often resend their results. A key covers all labels that shards get.
+// equal compares two sets by target key, which covers all labels that shards get. Providers often resend unchanged
+// results, which should not trigger a new plan.
 func (s *Set) equal(before *Set) bool {
 	return slices.Equal(s.Jobs, before.Jobs) &&
 		slices.EqualFunc(s.Targets, before.Targets, func(a, b Target) bool { return a.Key == b.Key && a.Job == b.Job })
@@ -211,8 +212,8 @@ func (d *Discovery) readPods() (updated bool) {
 	return updated
 }
 
-// releaseReused ends a job's removal delay if a discovered target has the URL of one that is pending removal. The
-// address has a new owner then, whose series must not be stored under the old owner's labels.
+// releaseReused ends a job's removal delay if a discovered target has the URL of a target that is pending removal. The
+// address has then been reused, and the new target's series must not be stored under the old target's labels.
 func (d *Discovery) releaseReused() {
 	pending, addresses := map[string][]*job{}, map[string]bool{}
 	for _, j := range d.jobs {

@@ -40,7 +40,7 @@ type job struct {
 	discovered       []Target                     // the last result of the providers
 	targets          []Target                     // discovered, or pending removal
 	pendingProviders int
-	// edited is set from a change of the job until its discovery has settled. Meanwhile removals are not delayed.
+	// edited is when the job was last changed, or zero once discovery has settled. Until then, removals are immediate.
 	edited       time.Time
 	released     bool // the user chose not to wait for pending providers
 	delayedSince time.Time
@@ -59,7 +59,7 @@ type group struct {
 	err     error
 }
 
-// setConfig sets the job's configuration, and reports whether it has changed. Removals that follow from it are not delayed.
+// setConfig sets the job's configuration, and reports whether it has changed. The resulting removals are not delayed.
 func (j *job) setConfig(now time.Time, c *config.ScrapeConfig) bool {
 	if j.config == c || reflect.DeepEqual(j.config, c) {
 		return false
@@ -70,8 +70,8 @@ func (j *job) setConfig(now time.Time, c *config.ScrapeConfig) bool {
 	return true
 }
 
-// reportsDeletions is true if all of a job's targets come from Kubernetes. A failing watch keeps its last result, so
-// a target disappears only if its object does.
+// reportsDeletions reports whether all of a job's targets come from Kubernetes. Such a job needs no removal delay: a
+// failing watch keeps its last result, so a target disappears only if its object does.
 func reportsDeletions(c *config.ScrapeConfig) bool {
 	return !slices.ContainsFunc(c.ServiceDiscoveryConfigs, func(sd discovery.Config) bool { return sd.Name() != "kubernetes" })
 }
@@ -113,7 +113,7 @@ func (j *job) update(r *relabeler, groups []*targetgroup.Group) {
 	j.groups, j.discovered = read, sortUnique(j.discovered)
 }
 
-// expireEdit ends the exemption of an edit from the removal delay. The manager may send older results for a moment.
+// expireEdit re-enables the removal delay shortly after an edit. Until then, the manager may send older results.
 func (j *job) expireEdit(now time.Time) {
 	if j.pendingProviders == 0 && now.Sub(j.edited) > 2*updateInterval {
 		j.edited = time.Time{}
@@ -146,8 +146,8 @@ func relabelGroup(r *relabeler, c *config.ScrapeConfig, g *targetgroup.Group) gr
 	return group{targets, len(g.Targets) - len(targets) - len(errs), errors.Join(errs...)}
 }
 
-// applyRemovals decides which vanished targets are kept for now. Only a fall in their number counts, because a label change
-// replaces all targets.
+// applyRemovals decides which vanished targets are kept for now. The delay depends on the drop in the number of
+// targets, not on how many vanished, because a label change replaces all targets.
 func (j *job) applyRemovals(now time.Time, delay RemovalDelay) {
 	gone := missing(j.targets, j.discovered)
 	switch {

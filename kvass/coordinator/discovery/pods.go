@@ -25,7 +25,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// The labels of Prometheus's pod discovery that the jobs of kvass tenants read.
+// The labels of Prometheus's pod discovery that the jobs written by the kvass tenants command read.
 const (
 	namespaceLabel = "__meta_kubernetes_namespace"
 	podLabel       = "__meta_kubernetes_pod_name"
@@ -37,7 +37,7 @@ const (
 
 var podLabels = []model.LabelName{namespaceLabel, podLabel, phaseLabel, portLabel, componentLabel, appLabel}
 
-// tenantNamespace returns the namespace of a job that is named like those of kvass tenants.
+// tenantNamespace returns the namespace of a job that is named like those which the kvass tenants command writes.
 func tenantNamespace(job *config.ScrapeConfig) (string, bool) {
 	namespace, name, _ := strings.Cut(job.JobName, "/")
 	return namespace, name == "kube-apiserver" || name == "others"
@@ -152,7 +152,7 @@ type cachedPod struct {
 	group *targetgroup.Group // nil if the pod has no address
 }
 
-// reducePod makes a target of each port, and of each container without ports, as Prometheus does.
+// reducePod is the informer's transform. Like Prometheus, it makes a target of each port or portless container.
 func reducePod(object any) (any, error) {
 	pod, ok := object.(*corev1.Pod)
 	if !ok {

@@ -14,17 +14,18 @@ import (
 	"github.com/prometheus/prometheus/discovery/targetgroup"
 )
 
-// syncMarkerSource names the group that marks a provider's initial result as complete. The manager does not distinguish a
-// pending provider from an empty one. As a group, the marker stays in order with the results.
+// syncMarkerSource names an artificial target group that marks a provider's initial result as complete, because
+// Prometheus's manager does not distinguish a pending provider from an empty one. Being a group, the marker is
+// delivered in order with the results.
 const syncMarkerSource = "metapilot_kvass_answered"
 
-// Some providers send their initial result in pieces. It is complete after quietPeriod without updates, or maxSyncTime.
+// Some providers send their initial result in pieces. It is complete after a quietPeriod, or after maxSyncTime.
 const (
 	quietPeriod = 500 * time.Millisecond
 	maxSyncTime = 10 * time.Second
 )
 
-// provider adds the sync marker to a service discovery. It is not a pointer, because the manager deduplicates by value.
+// provider wraps a service discovery to add the sync marker. It is not a pointer, as the manager compares by value.
 type provider struct{ discovery.Config }
 
 // NewDiscoverer implements discovery.Config.

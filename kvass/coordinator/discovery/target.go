@@ -118,8 +118,8 @@ func (r *relabeler) target(job *config.ScrapeConfig, all labels.Labels) Target {
 	return t
 }
 
-// className is the job's name, except that the same component of all tenants with similar filters is one class. A new
-// tenant then needs no probes.
+// className returns the name that groups similar targets for size estimates. It is normally the job's name. Tenants
+// with similar filters share a class for each component, so that a new tenant needs no probes.
 func className(job *config.ScrapeConfig, all labels.Labels) string {
 	if _, ok := tenantNamespace(job); !ok {
 		return job.JobName
@@ -143,7 +143,8 @@ func isJobDefault(job *config.ScrapeConfig, l labels.Label) bool {
 	return ok && len(job.Params[name]) > 0 && l.Value == job.Params[name][0]
 }
 
-// shardNeedsLabel reports whether a label is sent to shards. Histogram settings are sent only if they override the job's.
+// shardNeedsLabel reports whether a label is sent to shards. Histogram settings are sent only if they override the
+// job's.
 func shardNeedsLabel(job *config.ScrapeConfig, l labels.Label) bool {
 	switch l.Name {
 	case model.AddressLabel, model.SchemeLabel, model.MetricsPathLabel, model.ScrapeIntervalLabel, model.ScrapeTimeoutLabel:

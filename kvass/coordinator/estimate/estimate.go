@@ -1,5 +1,6 @@
-// Package estimate estimates the load of targets. It uses the first of: the size that a shard reports or a probe measured,
-// the mean of similar targets, the job's 90th percentile, and a default. A failed probe never blocks a target.
+// Package estimate estimates the load of targets. In order of preference, it uses the size that a shard reported or a
+// probe measured, the mean of similar targets, the job's 90th percentile, or a default. A probe is a single scrape by
+// the coordinator. A failed probe never blocks a target.
 package estimate
 
 import (

@@ -149,7 +149,7 @@ func (p *prober) readBody(response *http.Response) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(body, p.maxBodyBytes))
 }
 
-// acceptHeader matches the job's, because the format decides how many series a histogram has.
+// acceptHeader returns the Accept header of the job's scrapes, because the format affects a histogram's series.
 func acceptHeader(c *config.ScrapeConfig) string {
 	var all []string
 	for i, protocol := range c.ScrapeProtocols {

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// A tracked target is probed again when its hint has changed by hintChange, but at most every minIntervals scrape
-	// intervals, and at least every maxAge.
+	// A tracked target is probed again when its hint has changed by the fraction hintChange, but not within
+	// minIntervals scrape intervals of the last probe. It is always probed again after maxAge.
 	hintChange   = 0.05
 	minIntervals = 4
 	maxAge       = 30 * time.Minute

@@ -14,7 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
-// File elects a leader by locking a file, which also stores the epoch. The kernel releases the lock if the process dies.
+// File elects a leader by locking a file, which also stores the epoch. The kernel releases the lock if the process
+// dies.
 type File struct{ Path string }
 
 var _ Candidate = File{}

@@ -1,4 +1,4 @@
-// Package lead elects the leading coordinator. Each term has an epoch, by which shards reject earlier leaders.
+// Package lead elects the leading coordinator. Each term has an epoch, a fencing token against earlier leaders.
 package lead
 
 import (

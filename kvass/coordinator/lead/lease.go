@@ -55,7 +55,7 @@ func (l Lease) Run(ctx context.Context, lead Lead) error {
 	select {
 	case err = <-failed:
 		return err
-	default: // It never led, or is still stopping. Shards reject its orders once another one leads.
+	default: // This process never led, or is still stopping. Shards reject its orders once another one leads.
 		return nil
 	}
 }

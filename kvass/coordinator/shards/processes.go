@@ -28,7 +28,7 @@ type Processes struct {
 
 var _ Provider = (*Processes)(nil)
 
-// List also restarts shards that have exited, because after a reboot they are needed before the first plan.
+// List returns the shards. It also restarts those that have exited, as after a reboot, before the first plan.
 func (p *Processes) List(context.Context) ([]Shard, error) {
 	file, n, err := p.lockCountFile()
 	if err != nil {
@@ -42,7 +42,7 @@ func (p *Processes) List(context.Context) ([]Shard, error) {
 	return all, p.ensureRunning(n)
 }
 
-// Scale sends SIGTERM to removed shards only once, because a second signal aborts a graceful shutdown.
+// Scale starts or stops shards. It sends SIGTERM only once, because a second signal aborts a graceful shutdown.
 func (p *Processes) Scale(_ context.Context, n int) error {
 	file, before, err := p.lockCountFile()
 	if err != nil {

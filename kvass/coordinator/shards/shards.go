@@ -9,7 +9,8 @@ type Shard struct {
 	Zone string // optional
 	// Replicas are the URLs of the sidecars. A shard without any uses the coordinator's HTTP SD, and reports no state.
 	Replicas []string
-	// Partial is true if the shard has fewer replicas than the others. Calling Scale with the current count repairs that.
+	// Partial is true if the shard has fewer replicas than the others. Calling Scale with the current count repairs
+	// that.
 	Partial bool
 }
 

@@ -26,13 +26,13 @@ type File struct {
 
 // Snapshot is the user's configuration together with the generated files. It is immutable.
 type Snapshot struct {
-	// Jobs keep their addresses from one snapshot to the next, unless they have changed.
+	// Jobs has all jobs. An unchanged job is the same pointer in successive snapshots.
 	Jobs []*promconfig.ScrapeConfig
-	// Tenants has the files of kvass tenants by job name. Only these are sent to shards.
+	// Tenants has the files that the kvass tenants command wrote, by job name. Only these are sent to shards.
 	Tenants map[string]*File
 	// Warnings and Unsupported are as in [config.File].
 	Warnings, Unsupported []string
-	// Errors has a message for each generated file that is not in use as it is.
+	// Errors has a message for each generated file whose current version is not in use.
 	Errors []string
 }
 
@@ -96,7 +96,7 @@ func (c *Catalog) parse(e *Entry, global promconfig.GlobalConfig) (*File, error)
 	}, nil
 }
 
-// share replaces rules by equal ones of other files. Compiled regular expressions are most of a job's memory.
+// share deduplicates relabel rules across files, because compiled regular expressions are most of a job's memory.
 func (c *Catalog) share(rules []*relabel.Config) {
 	for i, r := range rules {
 		key := fmt.Sprintf("%q %q %q %d %q %q %q %d", []model.LabelName(r.SourceLabels), r.Separator, r.Regex.String(),

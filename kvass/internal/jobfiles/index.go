@@ -1,6 +1,6 @@
 // Package jobfiles tracks the generated files among scrape_config_files: those in which every job has a slash in its
-// name. There can be one for each of thousands of tenants, so they are not part of the user's configuration. Each is
-// parsed when it changes, fails alone, and is loaded only by the shards that scrape its targets.
+// name. There can be one for each of thousands of tenants, so they are handled apart from the user's configuration.
+// Each file is parsed only when it changes, cannot break other files, and is loaded only by the shards that need it.
 package jobfiles
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/config"
 )
 
-// TenantHeader is the first line of the files that kvass tenants writes.
+// TenantHeader is the first line of the files that the kvass tenants command writes.
 const TenantHeader = "# Written by kvass tenants, and removed with its tenant.\n"
 
 // Entry is one version of a file. A changed file gets a new Entry.
@@ -109,7 +109,7 @@ func (x *Index) list(pattern string) (*listing, error) {
 // refresh returns last if the file is unchanged. A file that has become unreadable keeps its jobs; whoever parses it
 // reports the error.
 func refresh(path string, last *Entry) *Entry {
-	info, _ := os.Stat(path) // Reading fails too.
+	info, _ := os.Stat(path) // On an error, ReadFile below fails too.
 	if last != nil && unchanged(last.info, info) {
 		return last
 	}
