@@ -11,9 +11,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
-// enablement is the change in Git that lets the cluster-scaler apply a component's scale-downs. Both forms have the
+// enableSnippet is the change in Git that lets the cluster-scaler apply a component's scale-downs. Both forms have the
 // whole list of components, because Helm and merge patches replace lists.
-type enablement struct {
+type enableSnippet struct {
 	// Manifest is a merge patch for the ClusterScaler.
 	Manifest string `json:"manifest"`
 	// Values is for the region chart. It is empty for a ClusterScaler that the chart cannot have made.
@@ -22,7 +22,7 @@ type enablement struct {
 
 // enable returns the change that sets both scaling modes of a component to Auto, or nil if they already are. Setting
 // them on the component overrides every ScalingPolicy and affects nothing else. Rollbacks need mode.up.
-func enable(e *explain.Explanation, component string) *enablement {
+func enable(e *explain.Explanation, component string) *enableSnippet {
 	if e.Mode(component) == (v1alpha1.ScalingMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}) {
 		return nil
 	}
@@ -35,7 +35,7 @@ func enable(e *explain.Explanation, component string) *enablement {
 	spec.Components[i].Mode = &v1alpha1.ComponentMode{Up: v1alpha1.ModeAuto, Down: v1alpha1.ModeAuto}
 	fields, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(&spec) // API types always convert.
 	dropEmptyObjects(fields)
-	result := &enablement{Manifest: toYAML(map[string]any{
+	result := &enableSnippet{Manifest: toYAML(map[string]any{
 		"apiVersion": v1alpha1.GroupVersion.String(), "kind": "ClusterScaler",
 		"metadata": map[string]any{"namespace": cs.Namespace, "name": cs.Name}, "spec": fields,
 	})}

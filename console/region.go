@@ -59,7 +59,7 @@ type region struct {
 	etcdRelated                map[string]*store // By kind.
 	nodeGroups, nodeOperations *store
 	rows                       rowCache
-	downtimes                  atomic.Pointer[map[string]time.Duration] // How long each cluster-scaler shard has been down.
+	downtimes                  atomic.Pointer[map[string]time.Duration] // The cluster-scaler's, by shard.
 }
 
 func newRegion(ctx context.Context, o Region) (*region, error) {

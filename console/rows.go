@@ -106,7 +106,7 @@ func (r *region) rowOf(key string, e *explain.Explanation) *row {
 		row.Labels, row.Mode = cs.Labels, cs.Status.Mode
 		for i := range cs.Status.Components {
 			c := &cs.Status.Components[i]
-			row.request(c.Size, c.Replicas)
+			row.addRequests(c.Size, c.Replicas)
 			row.countKills(c, e.Now)
 		}
 	}
@@ -114,7 +114,7 @@ func (r *region) rowOf(key string, e *explain.Explanation) *row {
 		row.Labels, row.Version = tc.Labels, tc.Status.Version
 		if e.Scaler == nil {
 			for _, c := range tc.Status.Sizes {
-				row.request(c.Size, c.Replicas)
+				row.addRequests(c.Size, c.Replicas)
 			}
 		}
 		if tc.Asleep() {
@@ -126,7 +126,7 @@ func (r *region) rowOf(key string, e *explain.Explanation) *row {
 	return row
 }
 
-func (r *row) request(size v1alpha1.Size, replicas int32) {
+func (r *row) addRequests(size v1alpha1.Size, replicas int32) {
 	requests := plan.SizeOf(size).Requests
 	r.CPU += requests.CPU * int64(replicas)
 	r.Memory += requests.Memory * int64(replicas)

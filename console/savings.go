@@ -71,15 +71,15 @@ func (s *saving) state() string {
 }
 
 type savingView struct {
-	Region    string      `json:"region"`
-	Namespace string      `json:"namespace"`
-	Tenant    string      `json:"tenant"`
-	Component string      `json:"component"`
-	Change    string      `json:"change"`
-	Saved     amounts     `json:"saved"`
-	Record    string      `json:"record,omitempty"`
-	Evidence  []field     `json:"evidence"`
-	Enable    *enablement `json:"enable,omitempty"`
+	Region    string         `json:"region"`
+	Namespace string         `json:"namespace"`
+	Tenant    string         `json:"tenant"`
+	Component string         `json:"component"`
+	Change    string         `json:"change"`
+	Saved     amounts        `json:"saved"`
+	Record    string         `json:"record,omitempty"`
+	Evidence  []field        `json:"evidence"`
+	Enable    *enableSnippet `json:"enable,omitempty"`
 }
 
 // savings serves the savings page. It gives the builder of metapilot report only the objects that the viewer may see.

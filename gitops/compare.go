@@ -12,12 +12,12 @@ import (
 // assumptions are rendering choices that the files of a revision leave open. A single revision is rendered without any.
 // A comparison renders both revisions with the same ones, so that only changed files make them differ.
 type assumptions struct {
-	excludes  func(name string, isDir bool) bool // If set, it replaces .metapilotignore.
-	unskipped map[string]bool                    // The scopes of owners whose skip annotation is ignored.
-	qualified bool                               // Prefix a remote cluster's name with the Flux cluster that manages it.
-	omits     func(folder, entry string) bool    // If set, it selects the entries that must not be treated as roots.
-	adopted   map[string]bool                    // Root folders that may share a cluster with any other root.
-	aliases   map[string]string                  // Maps a destination to the canonical name of its cluster.
+	excludes            func(name string, isDir bool) bool // If set, it replaces .metapilotignore.
+	unskipped           map[string]bool                    // The scopes of owners whose skip annotation is ignored.
+	qualifyClusterNames bool                               // Prefix remote clusters with their manager's name.
+	omits               func(folder, entry string) bool    // If set, it selects entries that are not roots.
+	sharesCluster       map[string]bool                    // Root folders that may share a cluster with any other root.
+	aliases             map[string]string                  // Maps a destination to the canonical name of its cluster.
 }
 
 // Comparison holds two revisions that are rendered under the same assumptions.
@@ -45,7 +45,7 @@ func (f *Fleet) CompareWith(before *Fleet) *Comparison {
 }
 
 func (c *Comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
-	again, err := renderSource(f.repo.Files, f.repo.Builds, assumed)
+	again, err := renderSource(f.repo.Files, f.repo.BuildCache, assumed)
 	if again == nil {
 		c.err = err
 		return f
@@ -58,7 +58,7 @@ func (c *Comparison) alignSettings() {
 	old, next := c.Before.repo, c.After.repo
 	assumed := assumptions{
 		excludes:  func(name string, isDir bool) bool { return old.Excludes(name, isDir) && next.Excludes(name, isDir) },
-		unskipped: toggledSkips(c.Before, c.After), qualified: old.ambiguous || next.ambiguous,
+		unskipped: toggledSkips(c.Before, c.After), qualifyClusterNames: old.ambiguous || next.ambiguous,
 		aliases: destinationAliases(c.Before, c.After),
 	}
 	if len(assumed.unskipped)+len(assumed.aliases) == 0 && old.ambiguous == next.ambiguous &&
@@ -102,31 +102,33 @@ func toggledSkips(before, after *Fleet) map[string]bool {
 // example is a kustomize base whose only overlay is added or removed by the change.
 func (c *Comparison) alignRoots() {
 	old, next := c.Before.repo, c.After.repo
-	if folders := next.rootsDeniedBy(old); len(folders) > 0 {
+	if folders := next.rootsRuledOutBy(old); len(folders) > 0 {
 		assumed := next.assumed
-		assumed.omits = old.deniesRoot
+		assumed.omits = old.rulesOutRoot
 		c.After = c.renderWith(c.After, assumed)
 	}
-	if folders := old.rootsDeniedBy(next); len(folders) > 0 {
+	if folders := old.rootsRuledOutBy(next); len(folders) > 0 {
 		assumed := old.assumed
-		assumed.adopted = map[string]bool{}
+		assumed.sharesCluster = map[string]bool{}
 		for _, folder := range folders {
-			assumed.adopted[folder] = slices.ContainsFunc(old.roots[folder], next.IsUsed) && !c.isOnlyEnabled(folder)
+			assumed.sharesCluster[folder] = slices.ContainsFunc(old.roots[folder], next.IsReferenced) && !c.isOnlyEnabled(folder)
 		}
-		assumed.omits = func(folder, entry string) bool { return !assumed.adopted[folder] && next.deniesRoot(folder, entry) }
+		assumed.omits = func(folder, entry string) bool {
+			return !assumed.sharesCluster[folder] && next.rulesOutRoot(folder, entry)
+		}
 		c.Before = c.renderWith(c.Before, assumed)
 	}
 }
 
-// deniesRoot reports whether this revision knows the entry, but does not render its folder as a root.
-func (r *renderer) deniesRoot(folder, entry string) bool {
+// rulesOutRoot reports whether this revision knows the entry, but does not render its folder as a root.
+func (r *renderer) rulesOutRoot(folder, entry string) bool {
 	_, isRoot := r.roots[folder]
-	return !isRoot && (r.IsUsed(entry) || r.candidates[entry])
+	return !isRoot && (r.IsReferenced(entry) || r.candidates[entry])
 }
 
-func (r *renderer) rootsDeniedBy(other *renderer) (folders []string) {
+func (r *renderer) rootsRuledOutBy(other *renderer) (folders []string) {
 	for folder, entries := range r.roots {
-		if slices.ContainsFunc(entries, func(entry string) bool { return other.deniesRoot(folder, entry) }) {
+		if slices.ContainsFunc(entries, func(entry string) bool { return other.rulesOutRoot(folder, entry) }) {
 			folders = append(folders, folder)
 		}
 	}

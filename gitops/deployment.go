@@ -45,20 +45,20 @@ func (r *renderer) deployRoot(k root) *deployment {
 	} else {
 		d.prefix = regionName(d.folder) + "-"
 	}
-	return d.follow(r.buildRoot(k))
+	return d.applyRecursively(r.buildRoot(k))
 }
 
 // deployCluster renders a folder that Flux is bootstrapped with, and everything that the folder applies.
 func (r *renderer) deployCluster(folder string) *deployment {
 	d := r.newDeployment(folder)
 	d.cluster(regionName(folder)).Bootstrapped = true
-	return d.follow(flux.BuildFolder(r.Repository, r.WithSourceIgnore(""), folder, nil))
+	return d.applyRecursively(flux.BuildFolder(r.Repository, r.WithSourceIgnore(""), folder, nil))
 }
 
-// follow applies the Kustomizations and Applications among a root's objects, and those that they apply.
-func (d *deployment) follow(built build.Result) *deployment {
+// applyRecursively renders the Kustomizations and Applications among a root's objects, and those that they apply.
+func (d *deployment) applyRecursively(built build.Result) *deployment {
 	home := d.cluster(regionName(d.folder))
-	if d.repo.assumed.adopted[d.folder] {
+	if d.repo.assumed.sharesCluster[d.folder] {
 		home.Placement = build.AnyCluster
 	}
 	home.Index(built.Objects)
@@ -94,7 +94,7 @@ func (d *deployment) selfManaged(home *build.Cluster, built build.Result) build.
 		home.Settled = true
 		if own, err := flux.Apply(d.repo.Repository, home, &o); err == nil {
 			d.seen[deployerKey(home, &o)], d.local = true, true
-			home.Adopt(&o, own.Objects)
+			home.SetOwner(&o, own.Objects)
 			return own
 		}
 	}
@@ -121,7 +121,7 @@ func deployerKey(c *build.Cluster, o *build.Object) string {
 // scopes that apply them, outermost first. name is used for the cell that reports the failures.
 func (d *deployment) add(c *build.Cluster, built build.Result, via []string, name string) {
 	for i := range built.Failures {
-		built.Failures[i].Assign(via[len(via)-1])
+		built.Failures[i].SetScope(via[len(via)-1])
 		built.Failures[i].Name = name
 	}
 	applied := map[build.Place]bool{}
@@ -154,9 +154,9 @@ func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
 		destination = d.prefix + destination
 		d.cluster(destination).Placement = build.NamedCluster
 	}
-	c.Adopt(o, built.Objects)
-	built.Attribute(o)
-	d.add(d.cluster(cmp.Or(destination, c.Name)), built, o.Inner(), strings.ToLower(o.GetKind())+"/"+o.GetName())
+	c.SetOwner(o, built.Objects)
+	built.SetFailureOwner(o)
+	d.add(d.cluster(cmp.Or(destination, c.Name)), built, o.InnerScopes(), strings.ToLower(o.GetKind())+"/"+o.GetName())
 	return true
 }
 

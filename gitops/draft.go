@@ -81,7 +81,7 @@ func (r *renderer) draftsOf(c *build.Cluster) (all []*draft) {
 		}
 	}
 	if base := byName[baseFolder]; base != nil && base.Err != nil && r.FleetLayout {
-		withoutBase(all)
+		failWithoutBase(all)
 	}
 	return all
 }
@@ -141,7 +141,7 @@ func (d *draft) check(r *renderer, index int) {
 	o := &d.origins[index]
 	err := r.Check(o)
 	o.Unknown = cmp.Or(o.Unknown, unknownAsWritten(o, err))
-	if err == nil && (o.Unknown == nil || !build.IsOurs(o)) {
+	if err == nil && (o.Unknown == nil || !build.IsMetapilot(o)) {
 		return
 	}
 	f := build.ObjectFailure(o, err)
@@ -153,7 +153,7 @@ func (d *draft) check(r *renderer, index int) {
 			f.Inputs = o.Unknown.Inputs
 		}
 	}
-	f.Assign(o.Scope())
+	f.SetScope(o.Scope())
 	d.invalid[index] = err != nil
 	d.addGap(f)
 }
@@ -184,10 +184,10 @@ func (d *draft) install(r *renderer, o *build.Object) {
 			built.Failures = append(built.Failures, f)
 		}
 	}
-	o.Cluster.Adopt(o, built.Objects)
-	built.Attribute(o)
+	o.Cluster.SetOwner(o, built.Objects)
+	built.SetFailureOwner(o)
 	for _, f := range built.Failures {
-		f.Assign(o.Scope())
+		f.SetScope(o.Scope())
 		review.TraceFailure(r.Repository, &f)
 		d.addGap(f)
 	}
@@ -212,9 +212,10 @@ func (d *draft) buildRelease(r *renderer, o *build.Object) (build.Result, error)
 	return flux.Install(r.Repository, o.Cluster, &flux.Release{HelmRelease: hr, Origin: o})
 }
 
-// claimObjects adds the rendered objects to the cells of one cluster, and reports objects that are defined twice. They
-// would overwrite each other, which is harmless only for equal copies of a non-Metapilot kind, such as a Namespace.
-func claimObjects(drafts []*draft) {
+// collectObjects adds the rendered objects to the cells of one cluster, and reports objects that are defined twice.
+// They would overwrite each other, which is harmless only for equal copies of a non-Metapilot kind, such as a
+// Namespace.
+func collectObjects(drafts []*draft) {
 	type claim struct {
 		*build.Object
 		cell string
@@ -226,7 +227,7 @@ func claimObjects(drafts []*draft) {
 			key := build.Identity(o.Unstructured, d.Namespace)
 			inCluster, inRegion := "cluster "+o.Cluster.Name+" "+key, "region "+d.Region+" "+key
 			first, taken := claims[inCluster]
-			if !taken && build.IsOurs(o) { // A region is forecast as one cluster.
+			if !taken && build.IsMetapilot(o) { // A region is forecast as one cluster.
 				first, taken = claims[inRegion]
 			}
 			switch {
@@ -234,11 +235,11 @@ func claimObjects(drafts []*draft) {
 			case !taken:
 				claims[inCluster], claims[inRegion] = claim{o, d.Name}, claim{o, d.Name}
 				d.Objects = append(d.Objects, o.Unstructured)
-			case build.IsOurs(o) || !reflect.DeepEqual(first.Unstructured, o.Unstructured):
+			case build.IsMetapilot(o) || !reflect.DeepEqual(first.Unstructured, o.Unstructured):
 				where, _ := first.At()
 				f := build.ObjectFailure(o, o.ErrorAt("", "%s %s/%s is also defined at %s, in cell %s; remove one definition",
 					o.GetKind(), cmp.Or(o.GetNamespace(), d.Namespace), o.GetName(), where, first.cell))
-				f.Assign(o.Scope())
+				f.SetScope(o.Scope())
 				d.addGap(f)
 			}
 			d.describe(i)
@@ -253,9 +254,9 @@ func (d *draft) describe(index int) {
 	d.details.Objects = append(d.details.Objects, described)
 }
 
-// claimReleases reports HelmReleases of one cluster that share a Helm release name and storage namespace. Each would
-// repeatedly remove what the other has installed.
-func claimReleases(drafts []*draft) {
+// checkReleaseConflicts reports HelmReleases of one cluster that share a Helm release name and storage namespace. Each
+// would repeatedly remove what the other has installed.
+func checkReleaseConflicts(drafts []*draft) {
 	claims := map[string]*flux.Release{}
 	for _, d := range drafts {
 		for _, r := range d.releases {

@@ -28,7 +28,7 @@ const (
 // hasFleetLayout reports whether the repository has the fleet layout, as opposed to a kustomize base whose overlays are
 // in a folder named regions, or a repository for Argo CD.
 func (r *renderer) hasFleetLayout() bool {
-	if !r.IsDir(baseFolder) || r.IsUsed(baseFolder) || r.AnyObject(r.Manifests, build.IsApplication) {
+	if !r.IsDir(baseFolder) || r.IsReferenced(baseFolder) || r.AnyObject(r.Manifests, build.IsApplication) {
 		return false
 	}
 	return r.IsDir(regionsFolder) && r.IsDir(chartsFolder) || r.IsDir(chartsFolder+"/region") && r.Exists(baseFolder+"/metapilot.yaml")
@@ -64,7 +64,7 @@ func (r *renderer) deployFleet() (deployments []*deployment) {
 	s := r.WithSourceIgnore("")
 	folders, _ := r.List(clusterFolder) // The folder is optional.
 	for _, folder := range folders {
-		if r.IsDir(folder) && !source.IsHidden(folder) && !r.IsUsed(folder) {
+		if r.IsDir(folder) && !source.IsHidden(folder) && !r.IsReferenced(folder) {
 			deployments = append(deployments, r.deployCluster(folder))
 		}
 	}
@@ -76,7 +76,7 @@ func (r *renderer) deployFleet() (deployments []*deployment) {
 		regions := flux.BuildFolder(r.Repository, s, regionsFolder, nil)
 		built.Merge(regions)
 	}
-	return append(deployments, r.newDeployment(".").follow(built))
+	return append(deployments, r.newDeployment(".").applyRecursively(built))
 }
 
 // unappliedParts returns a placeholder cluster with the regions, and the base, that no meta cluster applies. pruned is
@@ -97,7 +97,7 @@ func (r *renderer) unappliedParts(clusters []*build.Cluster) (rest *build.Cluste
 		}
 	}
 	for _, name := range append([]string{baseFolder}, r.regionEntries()...) {
-		if !applied[path.Join(partOf(name))] && !applied[path.Dir(name)] && !r.IsUsed(name) {
+		if !applied[path.Join(partOf(name))] && !applied[path.Dir(name)] && !r.IsReferenced(name) {
 			rest.AddResult(r.buildPart(name))
 		}
 	}
@@ -170,8 +170,8 @@ func (r *renderer) failedFleetCells(f build.Failure) (cells []Cell) {
 // errNoBase is the error of all regions if their layers of values are unknown.
 var errNoBase = fmt.Errorf("%s cannot be read", baseFolder)
 
-// withoutBase fails and empties the regions' cells that need Helm values from base, which could not be read.
-func withoutBase(drafts []*draft) {
+// failWithoutBase fails and empties the regions' cells that need Helm values from base, which could not be read.
+func failWithoutBase(drafts []*draft) {
 	for _, d := range drafts {
 		if d.Region == "" || !slices.ContainsFunc(d.written, func(o build.Object) bool { return build.IsRelease(&o) || isLayer(&o) }) {
 			continue
@@ -201,7 +201,7 @@ func layerKind(name string) int {
 // identifyLayers sets the cell's product, version and environment from the layers that its releases use.
 func (d *draft) identifyLayers() {
 	region := d.Region
-	is := []*string{&d.Product, &d.Version, &d.Environment, &region}
+	identity := []*string{&d.Product, &d.Version, &d.Environment, &region}
 	for _, o := range d.written {
 		refs, _, _ := unstructured.NestedSlice(o.Object, "spec", "valuesFrom")
 		last := 0
@@ -218,10 +218,10 @@ func (d *draft) identifyLayers() {
 			case kind < last:
 				d.fail(fmt.Errorf("%s: %s would override the %s layer; list layers in the order %s",
 					where, name, layerKinds[last], strings.Join(layerKinds, ", ")))
-			case *is[kind] != "" && *is[kind] != value:
-				d.fail(fmt.Errorf("%s: %s does not match the cell's %s, which is %s", where, name, layerKinds[kind], *is[kind]))
+			case *identity[kind] != "" && *identity[kind] != value:
+				d.fail(fmt.Errorf("%s: %s does not match the cell's %s, which is %s", where, name, layerKinds[kind], *identity[kind]))
 			}
-			last, *is[kind] = kind, value
+			last, *identity[kind] = kind, value
 		}
 	}
 }

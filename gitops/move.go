@@ -37,7 +37,7 @@ func regionsByObject(cells []Cell) map[string][]string {
 	for i := range cells {
 		c := &cells[i]
 		for _, o := range c.Objects {
-			if c.Region != "" && build.IsOurs(&build.Object{Unstructured: o}) {
+			if c.Region != "" && build.IsMetapilot(&build.Object{Unstructured: o}) {
 				key := o.GetKind() + " " + cmp.Or(o.GetNamespace(), c.Namespace) + "/" + o.GetName()
 				regions[key] = append(regions[key], c.Region)
 			}

@@ -45,12 +45,12 @@ type renderer struct {
 	*build.Repository
 	assumed assumptions
 
-	referred   map[string]bool     // Files and folders that any kustomization refers to, whether or not it is applied.
-	candidates map[string]bool     // The entries of all possible roots, whether or not they are rendered.
-	roots      map[string][]string // The entries of the roots that are rendered, by folder.
-	hubs       map[string]string   // For each kubeconfig name, a Flux cluster that uses it.
-	ambiguous  bool                // Several Flux clusters have a kubeconfig of the same name.
-	warnings   []string
+	kustomizeReferenced map[string]bool     // Names that any kustomization refers to, even an unapplied one.
+	candidates          map[string]bool     // The entries of all possible roots, whether or not they are rendered.
+	roots               map[string][]string // The entries of the roots that are rendered, by folder.
+	hubs                map[string]string   // For each kubeconfig name, a Flux cluster that uses it.
+	ambiguous           bool                // Several Flux clusters have a kubeconfig of the same name.
+	warnings            []string
 }
 
 func newRenderer(repo *build.Repository, assumed assumptions) *renderer {
@@ -58,7 +58,7 @@ func newRenderer(repo *build.Repository, assumed assumptions) *renderer {
 		repo.Excludes = assumed.excludes
 	}
 	return &renderer{
-		Repository: repo, assumed: assumed, referred: map[string]bool{}, candidates: map[string]bool{},
+		Repository: repo, assumed: assumed, kustomizeReferenced: map[string]bool{}, candidates: map[string]bool{},
 		roots: map[string][]string{}, hubs: map[string]string{},
 	}
 }
@@ -81,8 +81,8 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 		r.roots[d.folder] = d.entries
 	}
 	f := r.finish(r.clustersOf(deployments))
-	if r.ambiguous && !assumed.qualified {
-		assumed.qualified = true
+	if r.ambiguous && !assumed.qualifyClusterNames {
+		assumed.qualifyClusterNames = true
 		return renderSource(s, builds, assumed)
 	}
 	f.standalone = f
@@ -113,8 +113,8 @@ func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
 	r.renderDrafts(slices.Concat(drafts...))
 	for _, some := range drafts {
 		slices.SortFunc(some, func(a, b *draft) int { return cmp.Compare(a.Name, b.Name) })
-		claimReleases(some)
-		claimObjects(some)
+		checkReleaseConflicts(some)
+		collectObjects(some)
 	}
 	r.warnOfUnapplied(clusters)
 	return r.fleetOf(mergeCopies(slices.Concat(drafts...)))
@@ -158,7 +158,7 @@ func (r *renderer) fleetOf(drafts []*draft) *Fleet {
 	}
 	slices.SortFunc(f.Cells, func(a, b Cell) int { return cmp.Compare(a.Name, b.Name) })
 	slices.Sort(f.Warnings)
-	f.Warnings, f.OtherFiles = slices.Compact(f.Warnings), slices.DeleteFunc(slices.Clone(r.OtherFiles), r.IsUsed)
+	f.Warnings, f.OtherFiles = slices.Compact(f.Warnings), slices.DeleteFunc(slices.Clone(r.OtherFiles), r.IsReferenced)
 	return f
 }
 

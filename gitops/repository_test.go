@@ -80,7 +80,7 @@ func summary(f *Fleet, changes []Change) string {
 		fmt.Fprintf(&out, "%s: %s %s/%s", c.Cell, c.Kind, c.Namespace, c.Name)
 		if c.New == nil {
 			out.WriteString(" removed")
-		} else if build.IsOurs(&build.Object{Unstructured: c.New}) {
+		} else if build.IsMetapilot(&build.Object{Unstructured: c.New}) {
 			text, _ := yaml.Marshal(map[string]any{"labels": c.New.GetLabels(), "spec": c.New.Object["spec"]})
 			out.WriteString(" " + strings.TrimPrefix(strings.Join(strings.Fields(string(text)), " "), "labels: null "))
 		}

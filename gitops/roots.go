@@ -42,11 +42,11 @@ func (k root) name() string {
 
 // findRoots returns the kustomizations and folders of manifests that no kustomization refers to.
 func (r *renderer) findRoots() []root {
-	roots := slices.DeleteFunc(r.kustomizationRoots(), func(k root) bool { return r.IsUsed(k.folder) })
+	roots := slices.DeleteFunc(r.kustomizationRoots(), func(k root) bool { return r.IsReferenced(k.folder) })
 	loose := map[string][]string{}
 	for _, name := range r.Manifests {
 		covered := slices.ContainsFunc(r.Kustomizations, func(k string) bool { return source.Within(name, k) })
-		if !covered && !r.IsUsed(name) {
+		if !covered && !r.IsReferenced(name) {
 			loose[path.Dir(name)] = append(loose[path.Dir(name)], name)
 		}
 	}
@@ -91,8 +91,8 @@ func (r *renderer) kustomizationRoots() (roots []root) {
 			refs := kustomize.ReferencesOf(r.Offline(), file, k)
 			for _, name := range refs.Names {
 				for _, alias := range []string{name, r.Resolve(name)} {
-					r.Used.Store(alias, true)
-					r.referred[alias] = true
+					r.Referenced.Store(alias, true)
+					r.kustomizeReferenced[alias] = true
 				}
 			}
 			found.files = refs.Resources
@@ -114,7 +114,7 @@ func (r *renderer) buildRoot(k root) (built build.Result) {
 	}
 	defer built.TolerateTemplates(r.Repository)
 	for _, name := range k.files {
-		r.Read.Store(name, true)
+		r.Built.Store(name, true)
 		built.AddFile(r.Repository, name, k.folder)
 	}
 	return built
@@ -135,13 +135,13 @@ func (r *renderer) bootstrapFolder(k root) string {
 
 // deployRoots renders the roots that contain deployers, and drops any root that another root applies.
 func (r *renderer) deployRoots(roots []root) (deployments []*deployment) {
-	all, reaches := r.Used, map[*deployment]*sync.Map{}
+	all, reaches := r.Referenced, map[*deployment]*sync.Map{}
 	for _, k := range roots {
 		bootstrap := r.bootstrapFolder(k)
 		if slices.ContainsFunc(deployments, func(d *deployment) bool { return d.folder == bootstrap }) {
 			continue
 		}
-		r.Used = &sync.Map{}
+		r.Referenced = &sync.Map{}
 		var d *deployment
 		if bootstrap != "" {
 			d = r.deployCluster(bootstrap)
@@ -149,10 +149,10 @@ func (r *renderer) deployRoots(roots []root) (deployments []*deployment) {
 		} else {
 			d = r.deployRoot(k)
 		}
-		d.files, deployments, reaches[d] = r.entryFiles(k), append(deployments, d), r.Used
-		r.Used.Range(func(name, _ any) bool { all.Store(name, true); return true })
+		d.files, deployments, reaches[d] = r.entryFiles(k), append(deployments, d), r.Referenced
+		r.Referenced.Range(func(name, _ any) bool { all.Store(name, true); return true })
 	}
-	r.Used = all
+	r.Referenced = all
 	return outermost(deployments, reaches)
 }
 
@@ -215,7 +215,7 @@ func (r *renderer) deployAll(roots []root) []*deployment {
 func (r *renderer) deployEach(roots []root) (deployments []*deployment) {
 	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {
-		if r.IsUsed(k.folder) && !k.chart {
+		if r.IsReferenced(k.folder) && !k.chart {
 			continue
 		}
 		d := r.deployRoot(k)
@@ -269,15 +269,15 @@ func (r *renderer) warnOfUnapplied(clusters []*build.Cluster) {
 		return // What the failed parts would apply is unknown.
 	}
 	applied := r.appliedFiles(clusters)
-	matters := func(o *build.Object) bool { return build.IsOurs(o) || build.IsRelease(o) || build.IsDeployer(o) }
+	matters := func(o *build.Object) bool { return build.IsMetapilot(o) || build.IsRelease(o) || build.IsDeployer(o) }
 	var names []string
 	for _, name := range r.Manifests {
-		if !applied[r.Resolve(name)] && (r.File(name).Err != nil && !r.IsUsed(name) || r.AnyObject([]string{name}, matters)) {
+		if !applied[r.Resolve(name)] && (r.File(name).Err != nil && !r.IsReferenced(name) || r.AnyObject([]string{name}, matters)) {
 			names = append(names, name)
 		}
 	}
 	if !r.FleetLayout {
-		names = append(names, slices.DeleteFunc(slices.Clone(r.ChartFolders), r.IsUsed)...)
+		names = append(names, slices.DeleteFunc(slices.Clone(r.ChartFolders), r.IsReferenced)...)
 	}
 	if len(names) > 0 {
 		r.warnings = append(r.warnings, fmt.Sprintf(
@@ -285,12 +285,12 @@ func (r *renderer) warnOfUnapplied(clusters []*build.Cluster) {
 	}
 }
 
-// containers are folder names that group environments and so do not identify one.
-var containers = []string{".", "..", "overlays", "overlay", "clusters", "environments", "envs", "regions"}
+// groupingFolders are folder names that group environments and so do not identify one.
+var groupingFolders = []string{".", "..", "overlays", "overlay", "clusters", "environments", "envs", "regions"}
 
 // regionName turns the path of a root folder into a name, such as shop-prod for shop/overlays/prod.
 func regionName(folder string) string {
-	steps := slices.DeleteFunc(strings.Split(folder, "/"), func(step string) bool { return slices.Contains(containers, step) })
+	steps := slices.DeleteFunc(strings.Split(folder, "/"), func(step string) bool { return slices.Contains(groupingFolders, step) })
 	switch {
 	case len(steps) > 0:
 		return strings.Join(steps, "-")

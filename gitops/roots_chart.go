@@ -14,10 +14,10 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// chartRoots returns the selected charts that nothing installs, with their default values and with each values file.
+// chartRoots returns roots for the selected charts that nothing installs: one for the defaults, one per values file.
 func (r *renderer) chartRoots(selected func(folder string) bool) (roots []root) {
 	for _, folder := range r.ChartFolders {
-		if !r.IsRead(folder) && selected(folder) {
+		if !r.IsBuilt(folder) && selected(folder) {
 			for _, values := range append([]string{""}, r.valuesFiles(folder)...) {
 				roots = append(roots, root{folder: folder, chart: true, values: values})
 			}
@@ -28,7 +28,7 @@ func (r *renderer) chartRoots(selected func(folder string) bool) (roots []root) 
 
 var applicationKind = regexp.MustCompile(`(?m)^kind: "?Application(Set)?"?\s*$`)
 
-// makesApplications reports whether a chart is an app of apps.
+// makesApplications reports whether a chart's templates contain Argo CD Applications (the app-of-apps pattern).
 func (r *renderer) makesApplications(chart string) bool {
 	return slices.ContainsFunc(r.FilesIn(path.Join(chart, "templates")), func(name string) bool { return applicationKind.Match(r.Text(name)) })
 }
@@ -42,6 +42,7 @@ func (r *renderer) valuesFiles(chart string) []string {
 	})
 }
 
+// buildChartRoot renders a chart that nothing installs, and records its output as guessed.
 func (r *renderer) buildChartRoot(k root) (built build.Result) {
 	owner := &build.Object{Unstructured: &unstructured.Unstructured{}, Place: build.Place{File: path.Join(k.folder, "Chart.yaml")}, Entry: k.folder}
 	owner.SetKind("chart")
@@ -68,6 +69,6 @@ func (r *renderer) buildChartRoot(k root) (built build.Result) {
 	for _, o := range built.Objects {
 		output = append(output, o.Object)
 	}
-	r.Guessed[k.folder] += fmt.Sprint(output)
+	r.GuessedCharts[k.folder] += fmt.Sprint(output)
 	return built
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// A stray is a root that nothing in the repository applies. Something else may, such as an Application that was created
-// in the UI, so the strays that a change touches are rendered for its review.
+// This file renders strays: roots that nothing in the repository applies. Something outside Git may still apply them,
+// such as an Application created in the Argo CD UI, so the strays that a change touches are reviewed too.
 
 // strayRoots returns the kustomizations, charts and manifests that rendering has not read, except the unlisted ones.
 func (f *Fleet) strayRoots(unlisted func(name string) bool) (roots []root) {
 	r := f.repo
 	for _, folder := range r.Kustomizations {
 		file := r.KustomizationFile(folder)
-		if r.IsRead(file) || r.referred[folder] || unlisted(folder) {
+		if r.IsBuilt(file) || r.kustomizeReferenced[folder] || unlisted(folder) {
 			continue
 		}
 		if k, err := kustomize.Read(&r.Files, file); err != nil || k.Kind != types.ComponentKind {
@@ -38,7 +38,7 @@ func (f *Fleet) strayRoots(unlisted func(name string) bool) (roots []root) {
 func (r *renderer) looseStrays(unlisted func(name string) bool) (roots []root) {
 	loose := map[string][]string{}
 	for _, name := range r.Manifests {
-		if !r.IsRead(name) && !r.IsRead(r.Resolve(name)) && !r.referred[name] && !unlisted(name) {
+		if !r.IsBuilt(name) && !r.IsBuilt(r.Resolve(name)) && !r.kustomizeReferenced[name] && !unlisted(name) {
 			loose[path.Dir(name)] = append(loose[path.Dir(name)], name)
 		}
 	}
@@ -48,11 +48,12 @@ func (r *renderer) looseStrays(unlisted func(name string) bool) (roots []root) {
 	return roots
 }
 
-// unlistedIn selects the files and folders of a revision that a kustomization lists only in the other one. They are
-// removed or added there, and are no roots. A folder that only gets its kustomization has been applied as it was.
+// unlistedIn returns a filter for the files and folders that a kustomization lists only in the other revision. The
+// change adds them to that kustomization or removes them, so they are not strays. The exception is a folder that only
+// gains its kustomization file, because it was applied as plain manifests before.
 func unlistedIn(fleets [2]*Fleet, side int) func(name string) bool {
 	return func(name string) bool {
-		return fleets[1-side].repo.referred[name] && (side == 1 || fleets[0].repo.KustomizationFile(path.Dir(name)) != "")
+		return fleets[1-side].repo.kustomizeReferenced[name] && (side == 1 || fleets[0].repo.KustomizationFile(path.Dir(name)) != "")
 	}
 }
 
@@ -64,8 +65,8 @@ func (f *Fleet) filesOf(k root) []string {
 	return f.reach.Inputs(k.entries()...)
 }
 
-// renderStrays renders the strays of two revisions that the change touches. If it deletes a Namespace, it may touch
-// all that define Metapilot's objects.
+// renderStrays renders the strays that the change touches, in both revisions. If the change deletes a Namespace, every
+// stray that defines Metapilot's objects counts as touched.
 func renderStrays(applied [2]*Fleet, changed []string) [2]*Fleet {
 	strays := renderStraysWith(applied, func(_ *Fleet, name string) bool { return slices.Contains(changed, name) })
 	if losesNamespace(applied[0], applied[1]) || losesNamespace(strays[0], strays[1]) {
@@ -93,8 +94,8 @@ func renderStraysWith(applied [2]*Fleet, selects func(f *Fleet, file string) boo
 	return strays
 }
 
-// narrowStrays keeps Metapilot's objects, except those that the rendered revisions account for: ones that start or stop
-// being applied, and ones that only a stray owner applies a second time.
+// narrowStrays reduces the strays to Metapilot's objects, minus those that the applied cells already account for:
+// objects that start or stop being applied, and applied objects that a stray owner applies a second time.
 func narrowStrays(strays, applied [2]*Fleet) {
 	counts := [2]map[string]int{countObjects(applied[0]), countObjects(applied[1])}
 	for i, f := range strays {
@@ -102,7 +103,7 @@ func narrowStrays(strays, applied [2]*Fleet) {
 			c := &f.Cells[j]
 			described := c.Details()
 			described.Objects = slices.DeleteFunc(described.Objects, func(o *rendered.Object) bool {
-				toggled := applied[1-i].repo.IsRead(o.File) && !applied[i].repo.IsRead(o.File)
+				toggled := applied[1-i].repo.IsBuilt(o.File) && !applied[i].repo.IsBuilt(o.File)
 				return toggled || counts[0][o.Key] != counts[1][o.Key] || o.Owner != nil && counts[i][o.Key] > 0
 			})
 			kept := byManifest(c)
@@ -129,7 +130,7 @@ func losesNamespace(before, after *Fleet) bool {
 	})
 }
 
-// mergeCells adds the cells of strays. One whose name is taken gets a suffix.
+// mergeCells returns the applied cells followed by the strays' cells, which get a suffix if their name is taken.
 func mergeCells(applied, strays []Cell) []Cell {
 	all := slices.Clone(applied)
 	for _, c := range strays {
@@ -141,8 +142,8 @@ func mergeCells(applied, strays []Cell) []Cell {
 	return all
 }
 
-// adoptStrays gives the strays that a single unrendered Kustomization deploys to that owner, whose rules then decide
-// whether they are pruned.
+// adoptStrays sets the owner of each stray object whose file exactly one unrendered Flux Kustomization deploys. That
+// Kustomization's settings then decide whether the object is pruned.
 func adoptStrays(strays, applied *Fleet) {
 	objects, owners := rendered.Objects(describeAll(strays.Cells)), map[string][]*rendered.Object{}
 	if len(objects) == 0 {

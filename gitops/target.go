@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/flux"
 )
 
-// targetOf returns the name of the cluster that a Flux owner's kubeConfig stands for, or the empty string.
+// targetOf returns the name of the remote cluster in a Flux owner's kubeConfig, if any. hub is the owner's cluster.
 func (r *renderer) targetOf(hub *build.Cluster, o *build.Object) string {
 	name := flux.KubeConfigName(o)
 	if name == "" || !hub.Bootstrapped {
@@ -18,14 +18,14 @@ func (r *renderer) targetOf(hub *build.Cluster, o *build.Object) string {
 	}
 	r.hubs[name] = cmp.Or(r.hubs[name], hub.Name)
 	r.ambiguous = r.ambiguous || r.hubs[name] != hub.Name
-	if r.assumed.qualified {
+	if r.assumed.qualifyClusterNames {
 		return hub.Name + "-" + name
 	}
 	return name
 }
 
-// withReleaseTargets adds the clusters that HelmReleases install into. A release is shown in the cell of its objects,
-// which in the fleet layout depends on its folder alone.
+// withReleaseTargets adds the remote clusters that HelmReleases install into, and moves each such release there, to be
+// shown with its objects. In the fleet layout it stays, because its folder alone decides its cell.
 func (r *renderer) withReleaseTargets(clusters []*build.Cluster) []*build.Cluster {
 	named := func(name string) *build.Cluster {
 		i := slices.IndexFunc(clusters, func(c *build.Cluster) bool { return c.Name == name })
@@ -52,7 +52,7 @@ func (r *renderer) withReleaseTargets(clusters []*build.Cluster) []*build.Cluste
 	return clusters
 }
 
-// destinationOf names the cluster that an owner applies to, as its manifest does. It is empty for its own.
+// destinationOf returns the name of the cluster that an owner applies to. It is empty for the owner's own cluster.
 func destinationOf(o *build.Object) string {
 	if build.IsApplication(o) {
 		return argocd.Destination(o)

@@ -36,9 +36,9 @@ func sourceFor(files fs.FS) source.Files {
 	return s
 }
 
-// Open returns a folder as it was at a revision of its Git repository, or as it is if that is empty. The revision
-// A...B is the merge base of A and B. Links are not followed out of the Git repository, because the author of a change
-// could otherwise read files of the machine that reviews it.
+// Open returns a folder's files at a Git revision, or in the working tree if revision is empty. The revision A...B is
+// the merge base of A and B. Links are not followed out of the Git repository, because the author of a change could
+// otherwise read files of the machine that reviews it.
 func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 	folder, err := filepath.Abs(folder)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
-// findOwnURLs decides which repository URLs in the manifests mean this repository: those of its Git remotes, else those
-// with the same repository name, which covers forks and mirrors. Without remotes it is the URL of Flux's bootstrap
-// source, else the URLs for which most paths exist here.
+// findOwnURLs decides which repository URLs in the manifests refer to this repository. It takes those that match a Git
+// remote, or else a remote's repository name, which covers forks and mirrors. Without remotes it takes the URL of
+// Flux's bootstrap source, or else the URLs for which the most paths exist here.
 func (r *renderer) findOwnURLs() {
 	existing, bootstrap := r.countPaths()
 	urls := slices.Sorted(maps.Keys(existing))

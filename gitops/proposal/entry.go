@@ -10,7 +10,7 @@ import (
 )
 
 // setting is the value of one bound in a proposal.
-type setting struct{ component, which, resource, amount string }
+type setting struct{ component, minOrMax, resource, amount string }
 
 // settingsOf returns the bounds of an earlier proposal. Any other fields are dropped.
 func settingsOf(policy *yaml.Node) (all []setting) {
@@ -24,9 +24,9 @@ func settingsOf(policy *yaml.Node) (all []setting) {
 		return nil
 	}
 	for _, c := range spec.Components {
-		for _, which := range slices.Sorted(maps.Keys(c.Bounds)) {
-			for _, resource := range slices.Sorted(maps.Keys(c.Bounds[which])) {
-				all = append(all, setting{c.Name, which, resource, c.Bounds[which][resource]})
+		for _, minOrMax := range slices.Sorted(maps.Keys(c.Bounds)) {
+			for _, resource := range slices.Sorted(maps.Keys(c.Bounds[minOrMax])) {
+				all = append(all, setting{c.Name, minOrMax, resource, c.Bounds[minOrMax][resource]})
 			}
 		}
 	}
@@ -43,7 +43,7 @@ func mergeSettings(old []setting, bounds []Bound) []setting {
 	}
 	for i := range bounds {
 		b := &bounds[i]
-		all[setting{component: b.Component, which: b.Which, resource: b.Resource}] = b.amount()
+		all[setting{component: b.Component, minOrMax: b.Which, resource: b.Resource}] = b.amount()
 	}
 	var list []setting
 	for s, amount := range all {
@@ -68,12 +68,12 @@ func componentLines(spaces int, all []setting) string {
 		component := all[i].component
 		var bounds []string
 		for i < len(all) && all[i].component == component {
-			which := all[i].which
+			minOrMax := all[i].minOrMax
 			var amounts []string
-			for ; i < len(all) && all[i].component == component && all[i].which == which; i++ {
+			for ; i < len(all) && all[i].component == component && all[i].minOrMax == minOrMax; i++ {
 				amounts = append(amounts, all[i].resource+": "+all[i].amount)
 			}
-			bounds = append(bounds, which+": {"+strings.Join(amounts, ", ")+"}")
+			bounds = append(bounds, minOrMax+": {"+strings.Join(amounts, ", ")+"}")
 		}
 		text += indented(spaces, "- {name: "+component+", bounds: {"+strings.Join(bounds, ", ")+"}}")
 	}

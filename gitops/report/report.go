@@ -91,10 +91,10 @@ func (r *Report) risks() (all []string) {
 	if n := len(kept); n > 0 {
 		all = append(all, render.Count(n, "tenant")+" will be deleted; "+render.Plural(n, "its", "their")+" data is kept"+regionCounts(kept))
 	}
-	if some := r.effectsOf(atMerge, Disrupted); len(some) == 1 {
-		all = append(all, objectName(&some[0])+": "+some[0].Says)
-	} else if len(some) > 1 {
-		all = append(all, render.Count(len(some), "change")+" will disrupt tenants or put their data at risk"+regionCounts(some))
+	if matching := r.effectsOf(atMerge, Disrupted); len(matching) == 1 {
+		all = append(all, objectName(&matching[0])+": "+matching[0].Says)
+	} else if len(matching) > 1 {
+		all = append(all, render.Count(len(matching), "change")+" will disrupt tenants or put their data at risk"+regionCounts(matching))
 	}
 	all = append(all, restartRisks(r.effectsOf(atMerge, Restarted), "")...)
 	all = append(all, restartRisks(r.effectsOf(inReplay, Restarted), " as sizes change in the replayed week, not at the merge")...)
@@ -106,9 +106,9 @@ func (r *Report) risks() (all []string) {
 
 func restartRisks(restarted []Effect, suffix string) (all []string) {
 	for _, c := range [...]struct{ component, pod string }{{"kube-apiserver", "API server"}, {"etcd", "etcd member"}} {
-		some := slices.DeleteFunc(slices.Clone(restarted), func(e Effect) bool { return e.Component != c.component })
-		if pods := podsOf(some); pods > 0 {
-			all = append(all, fmt.Sprintf("%s of %s will restart%s%s", render.Count(pods, c.pod), render.Count(len(some), "tenant"), regionCounts(some), suffix))
+		matching := slices.DeleteFunc(slices.Clone(restarted), func(e Effect) bool { return e.Component != c.component })
+		if pods := podsOf(matching); pods > 0 {
+			all = append(all, fmt.Sprintf("%s of %s will restart%s%s", render.Count(pods, c.pod), render.Count(len(matching), "tenant"), regionCounts(matching), suffix))
 		}
 	}
 	return all

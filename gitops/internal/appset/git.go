@@ -96,7 +96,7 @@ func (e *expansion) readParams(name string) (all []params, err error) {
 		return []params{one}, nil
 	}
 	if yaml.Unmarshal(text, &all) != nil {
-		return nil, build.Located(name, 0, err)
+		return nil, build.WithFileAndLine(name, 0, err)
 	}
 	return all, nil
 }

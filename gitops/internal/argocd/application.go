@@ -62,7 +62,7 @@ func (b *argoBuild) buildSource(s *argoSource) build.Result {
 		f.Key += " " + strings.Join(s.field, ".")
 		if f.Inputs == "" && f.Entry == "" {
 			p := b.sourceFootprint(s)
-			b.Use(p.Reads...)
+			b.MarkUsed(p.Reads...)
 			f.Evidence = f.Paths
 			f.AddFootprint(p)
 			f.SetInputs(b.sourceInputs(s))
@@ -76,7 +76,7 @@ func (b *argoBuild) buildSource(s *argoSource) build.Result {
 
 func (b *argoBuild) setNamespace(objects []build.Object) {
 	for i := range objects {
-		if o := &objects[i]; o.GetNamespace() == "" && !build.Unnamespaced[o.GetKind()] && b.spec.Destination.Namespace != "" {
+		if o := &objects[i]; o.GetNamespace() == "" && !build.ClusterScoped[o.GetKind()] && b.spec.Destination.Namespace != "" {
 			o.Unstructured, o.Patches = o.DeepCopy(), append(slices.Clip(o.Patches), b.owner.File)
 			o.SetNamespace(b.spec.Destination.Namespace)
 		}
@@ -119,7 +119,7 @@ func (b *argoBuild) build(s *argoSource) (built build.Result, err error) {
 	if s.files, err = b.repositoryOf(s); err != nil {
 		return built, err
 	}
-	folder, branch := s.files.FromRoot(s.Path), source.OtherBranch(s.TargetRevision)
+	folder, branch := s.files.FromRoot(s.Path), source.NonDefaultBranch(s.TargetRevision)
 	if !b.IsDir(folder) {
 		return built, b.owner.MissingFolder(strings.Join(s.field, ".")+".path", s.Path, branch)
 	}
@@ -140,7 +140,7 @@ func (b *argoBuild) buildLocal(s *argoSource, folder string) (build.Result, erro
 	if s.Plugin != nil {
 		return build.Result{}, b.opaqueAt(build.CommitOutput, s, "plugin", "it uses a plugin, and rendering executes no programs")
 	}
-	b.Use(folder)
+	b.MarkUsed(folder)
 	switch {
 	case s.Directory != nil:
 	case s.Helm == nil && b.KustomizationFile(folder) != "":
@@ -199,13 +199,13 @@ func (b *argoBuild) addDirectoryFile(name, folder string, built *build.Result) {
 	switch {
 	case path.Ext(name) == ".jsonnet":
 		built.Add(name, nil, build.Opaque(build.CommitOutput, fmt.Errorf("%s: Jsonnet is not rendered", name)))
-		b.Use(name)
+		b.MarkUsed(name)
 	case b.skipsRendering(name):
 	case source.IsKustomizationFile(name) && len(b.File(name).Objects) > 0:
 		built.Add(name, nil, fmt.Errorf("%s: Application %s would apply this kustomization as an object; "+
 			"remove its directory options, or exclude the file", name, b.owner.GetName()))
 	case b.File(name).IsManifest:
-		b.Use(name)
+		b.MarkUsed(name)
 		built.AddFile(b.Repository, name, folder)
 	}
 }

@@ -28,13 +28,13 @@ type Config struct {
 type cluster struct {
 	Name, Server, Project string
 	Labels, Annotations   map[string]string
-	opaque                bool // The name is unknown. Server is then not an address, but a value that changes with the cluster.
+	opaque                bool // The name is unknown, and Server is only a fingerprint of the cluster.
 }
 
 // Add collects the configuration in a manifest or in Helm values.
 func (c *Config) Add(document map[string]any) {
 	o := &build.Object{Unstructured: &unstructured.Unstructured{Object: document}}
-	if build.IsOurs(o) || o.GetKind() == "CustomResourceDefinition" {
+	if build.IsMetapilot(o) || o.GetKind() == "CustomResourceDefinition" {
 		return
 	}
 	visitMaps(document, func(fields map[string]any) {
@@ -181,8 +181,8 @@ func (c *Config) pluginsOf(spec *application) (definitions []string) {
 	return sortedSet(definitions)
 }
 
-// ChangeFor describes how the next configuration affects an Application or ApplicationSet. It is empty for no effect.
-func (c *Config) ChangeFor(o *build.Object, next *Config) string {
+// DescribeChange returns how the next configuration affects an Application or ApplicationSet, or the empty string.
+func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 	fields, _ := o.Object["spec"].(map[string]any)
 	before, generates := c.generated(fields)
 	if after, _ := next.generated(fields); !slices.Equal(before, after) {

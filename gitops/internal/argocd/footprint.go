@@ -45,7 +45,7 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 		for _, folder := range possiblePaths(o, s.Path) {
 			s.Path = folder
 			own := b.sourceFootprint(&s)
-			p.Reads, p.Deploys, p.Resembles = append(p.Reads, own.Reads...), append(p.Deploys, own.Deploys...), append(p.Resembles, own.Resembles...)
+			p.Reads, p.Deploys, p.LocalCopies = append(p.Reads, own.Reads...), append(p.Deploys, own.Deploys...), append(p.LocalCopies, own.LocalCopies...)
 			p.Transforms = p.Transforms || own.Transforms
 		}
 	}
@@ -105,7 +105,7 @@ func (b *argoBuild) sourceFootprint(s *argoSource) (p build.Footprint) {
 	local, referenced := b.valuePatterns(s, folder)
 	switch {
 	case s.Chart != "":
-		p.Resembles = b.ChartsNamed(s.Chart)
+		p.LocalCopies = b.ChartsNamed(s.Chart)
 	case s.Ref == "" || s.Path != "":
 		p = build.Footprint{Reads: local, Deploys: b.possibleFolders(s, folder), Transforms: s.Helm != nil || s.Kustomize != nil || s.Plugin != nil}
 		for _, name := range cmp.Or(s.Kustomize, &argoKustomize{}).Components {
@@ -164,7 +164,7 @@ func (b *argoBuild) valuePatterns(s *argoSource, folder string) (local, referenc
 			}
 		case first == "":
 			local = append(local, b.FromRoot(build.ToPattern(rest)))
-		case strings.Contains(name, "../") || !strings.Contains(folder, "*"): // Other files affect only their own chart.
+		case strings.Contains(name, "../") || !strings.Contains(folder, "*"): // Others affect only their own chart.
 			local = append(local, b.joinPattern(folder, build.ToPattern(name)))
 		}
 	}

@@ -125,7 +125,7 @@ func (b *argoBuild) addParameters(in *helm.Installation, s *argoSource, h *argoH
 			if err != nil {
 				return nil, err
 			}
-			b.Use(name)
+			b.MarkUsed(name)
 			text, err := b.ReadBytes(name)
 			return string(text), err
 		})

@@ -51,6 +51,6 @@ func (g generatorFiles) List(url, revision string, folders bool) (names []string
 }
 
 func (g generatorFiles) Read(name string) ([]byte, error) {
-	g.Use(g.Relative(name))
+	g.MarkUsed(g.Relative(name))
 	return g.ReadText(g.Relative(name))
 }

@@ -78,10 +78,10 @@ func (c *Cluster) Alternatives(kind, namespace, name string) string {
 func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
 	described := &rendered.Object{
 		Unstructured: o.Unstructured, Origin: o.Origin, Key: Identity(o.Unstructured, namespace), File: o.File,
-		Scope: o.Scope(), Scopes: o.Inner(),
+		Scope: o.Scope(), Scopes: o.InnerScopes(),
 		Cluster: rendered.Cluster{Name: c.Name, Shared: c.Placement == AnyCluster, Named: c.Placement == NamedCluster},
 	}
-	if !Unnamespaced[o.GetKind()] {
+	if !ClusterScoped[o.GetKind()] {
 		described.Namespace = cmp.Or(o.GetNamespace(), namespace)
 	}
 	described.Tools = rendered.Flux | rendered.ArgoCD
@@ -94,8 +94,8 @@ func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
 	return described
 }
 
-// Adopt records owner, such as a Flux Kustomization in this cluster, as what applies the objects.
-func (c *Cluster) Adopt(owner *Object, objects []Object) {
+// SetOwner records owner, such as a Flux Kustomization in this cluster, as what applies the objects.
+func (c *Cluster) SetOwner(owner *Object, objects []Object) {
 	described := c.Describe(owner, DefaultNamespace)
 	for i := range objects {
 		objects[i].Origin.Owner = described

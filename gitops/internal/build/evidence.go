@@ -23,8 +23,8 @@ var (
 
 const ownKinds = `\b(TenantCluster|ClusterScaler|ScalingPolicy|EtcdRestore)\b`
 
-// signIn returns why the inputs of an unrendered part suggest Metapilot's objects, if they do. text is inputs as JSON.
-func signIn(inputs any, text string) string {
+// suspicionReason returns why an unrendered part's inputs suggest Metapilot's objects, if they do. text is their JSON.
+func suspicionReason(inputs any, text string) string {
 	var decoded any
 	switch word := mentionsMetapilot.FindString(text); {
 	case word != "":

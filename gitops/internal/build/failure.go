@@ -65,7 +65,7 @@ func ObjectFailure(o *Object, err error) Failure {
 	f.Key, f.Subject, f.File, f.Namespace = Identity(o.Unstructured, ""), subjectOf(o), o.File, o.GetNamespace()
 	f.SetInputs(o.Object)
 	if !IsDeployer(o) && !IsRelease(o) {
-		f.Suspect, f.Sign = IsOurs(o), ""
+		f.Suspect, f.Sign = IsMetapilot(o), ""
 	}
 	return f
 }
@@ -81,12 +81,12 @@ func (f Failure) IsMistake() bool { return f.Class == rendered.Mistake }
 func (f *Failure) SetInputs(inputs any) {
 	text, _ := json.Marshal(inputs) // They were decoded from YAML.
 	f.Inputs = strings.ReplaceAll(string(text), SkipAnnotation, "")
-	f.Sign = signIn(inputs, f.Inputs)
+	f.Sign = suspicionReason(inputs, f.Inputs)
 	f.Suspect = f.Sign != ""
 }
 
-// Assign records the scope in which the failure occurred, and makes its key unique to that scope.
-func (f *Failure) Assign(scope string) {
+// SetScope records the scope in which the failure occurred, and makes its key unique to that scope.
+func (f *Failure) SetScope(scope string) {
 	f.Key, f.Scopes = strings.TrimSpace(scope+" "+f.Entry+" "+f.Key), []string{scope}
 	f.Subject, f.File = cmp.Or(f.Subject, f.Entry), cmp.Or(f.File, f.Entry)
 	if f.Evidence == nil {
@@ -166,8 +166,8 @@ func (o *Object) MissingFolder(field, folder, branch string) error {
 	return o.ErrorAt(field, "%s %s: %s is not a directory in this repository", o.GetKind(), o.GetName(), folder)
 }
 
-// Attribute records the owner on each failure. If the owner has unknown values, its failures are not mistakes.
-func (b *Result) Attribute(owner *Object) {
+// SetFailureOwner records the owner on each failure. If the owner has unknown values, its failures are not mistakes.
+func (b *Result) SetFailureOwner(owner *Object) {
 	for i := range b.Failures {
 		f := &b.Failures[i]
 		if f.IsMistake() && (owner.Unknown != nil || IsEncrypted(owner)) {

@@ -12,17 +12,17 @@ import (
 // Footprint lists the files that an owner (a Kustomization, HelmRelease or Application) would read, judging by its
 // manifest alone. The names are patterns, in which * stands for any text.
 type Footprint struct {
-	Reads      []string // Files that may affect all of its objects, such as values.
-	Deploys    []string // Folders and charts that it applies from this revision.
-	Resembles  []string // Local folders and charts that may be copies of what it applies from a remote source.
-	Transforms bool     // It passes values, patches or variables to what it deploys.
+	Reads       []string // Files that may affect all of its objects, such as values.
+	Deploys     []string // Folders and charts that it applies from this revision.
+	LocalCopies []string // Local folders and charts that may be copies of what it applies from a remote source.
+	Transforms  bool     // It passes values, patches or variables to what it deploys.
 }
 
 // Unowned is a special pattern that matches all files which define tenants, but which no known owner applies.
 const Unowned = "(unowned)"
 
 // Names returns all patterns of the footprint.
-func (p Footprint) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.Resembles) }
+func (p Footprint) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.LocalCopies) }
 
 // AddFootprint records on a failure the files that its owner would have read.
 func (f *Failure) AddFootprint(p Footprint) {
@@ -55,15 +55,15 @@ func PathsIn(text []byte) (patterns []string) {
 func (r *Repository) FootprintAt(p Footprint, own, pinned bool) Footprint {
 	switch {
 	case !own:
-		return Footprint{Resembles: r.WithoutTop(p.Names())}
+		return Footprint{LocalCopies: r.WithoutCatchAll(p.Names())}
 	case pinned:
-		return Footprint{Resembles: p.Names()}
+		return Footprint{LocalCopies: p.Names()}
 	}
 	return p
 }
 
-// WithoutTop drops the patterns that match the whole repository, because they would match any other repository too.
-func (r *Repository) WithoutTop(patterns []string) []string {
+// WithoutCatchAll drops the patterns that match the whole repository, because they match any other repository too.
+func (r *Repository) WithoutCatchAll(patterns []string) []string {
 	return slices.DeleteFunc(patterns, func(name string) bool { return name == r.FromRoot(".") || strings.Trim(name, "*/") == "" })
 }
 

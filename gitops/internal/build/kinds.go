@@ -13,8 +13,8 @@ import (
 	"github.com/metapilot/metapilot/internal/manifest"
 )
 
-// IsOurs reports whether an object is in Metapilot's API group.
-func IsOurs(o *Object) bool {
+// IsMetapilot reports whether an object is in Metapilot's API group.
+func IsMetapilot(o *Object) bool {
 	return strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/")
 }
 
@@ -66,7 +66,7 @@ const DefaultNamespace = "default"
 // Identity returns a key that is unique within a cluster. namespace is the default for an object that has none.
 func Identity(o *unstructured.Unstructured, namespace string) string {
 	namespace = cmp.Or(o.GetNamespace(), namespace)
-	if Unnamespaced[o.GetKind()] {
+	if ClusterScoped[o.GetKind()] {
 		namespace = ""
 	}
 	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + NameOf(o)
@@ -75,8 +75,8 @@ func Identity(o *unstructured.Unstructured, namespace string) string {
 // NameOf returns the name of an object, or the prefix of a hook whose name is generated.
 func NameOf(o *unstructured.Unstructured) string { return cmp.Or(o.GetName(), o.GetGenerateName()) }
 
-// Unnamespaced has the cluster-scoped kinds that charts commonly contain.
-var Unnamespaced = map[string]bool{
+// ClusterScoped has the cluster-scoped kinds that charts commonly contain.
+var ClusterScoped = map[string]bool{
 	"Namespace": true, "ClusterRole": true, "ClusterRoleBinding": true, "CustomResourceDefinition": true, "PriorityClass": true, "StorageClass": true, "APIService": true,
 	"MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true, "ValidatingAdmissionPolicy": true, "ValidatingAdmissionPolicyBinding": true,
 	"MutatingWebhookConfiguration": true, "ValidatingWebhookConfiguration": true,

@@ -129,7 +129,7 @@ func searchLayers(layers []Layer, find func(*yamlv3.Node) int) string {
 			continue
 		}
 		if line := find(l.Root); line > 0 {
-			return fmt.Sprintf("%s:%d", l.File, l.Above+line)
+			return fmt.Sprintf("%s:%d", l.File, l.LineOffset+line)
 		}
 	}
 	return ""
@@ -156,19 +156,20 @@ func searchScalar(n *yamlv3.Node, value string) (line int) {
 	return line
 }
 
-// Check is [Validate], but evaluates the rules of Metapilot's CRDs only once for all namespaces, clusters and revisions.
+// Check is [Validate], but evaluates the rules of Metapilot's CRDs only once for all namespaces, clusters and
+// revisions.
 func (r *Repository) Check(o *Object) error {
-	if !IsOurs(o) || !manifest.HasValidMetadata(o.Unstructured) {
+	if !IsMetapilot(o) || !manifest.HasValidMetadata(o.Unstructured) {
 		return Validate(&r.Files, o)
 	}
 	// CRD validation rules see only the name in the metadata, so the cache key omits the rest.
 	key := sha256.Sum256(fmt.Appendf(nil, "valid %#v", Merged(o.Object, map[string]any{"metadata": o.GetName()})))
-	if _, valid := r.Builds.Load(key); valid {
+	if _, valid := r.BuildCache.Load(key); valid {
 		return nil
 	}
 	err := Validate(&r.Files, o)
 	if err == nil {
-		r.Builds.Store(key, true)
+		r.BuildCache.Store(key, true)
 	}
 	return err
 }

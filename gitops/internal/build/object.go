@@ -17,9 +17,9 @@ import (
 
 // Place is the location of a YAML document.
 type Place struct {
-	File  string
-	Root  *yamlv3.Node
-	Above int // lines in the file before the document
+	File       string
+	Root       *yamlv3.Node
+	LineOffset int // lines in the file before the document
 }
 
 // At returns FILE:LINE of a path, or of its closest existing parent, and how many of its elements exist.
@@ -28,7 +28,7 @@ func (p Place) At(path ...string) (where string, found int) {
 		return p.File, 0
 	}
 	_, line, found := Descend(p.Root, path...)
-	return fmt.Sprintf("%s:%d", p.File, p.Above+line), found
+	return fmt.Sprintf("%s:%d", p.File, p.LineOffset+line), found
 }
 
 // Descend follows a path as far as it exists. It returns the last node, its line and the number of elements followed.
@@ -99,8 +99,8 @@ func (o *Object) RootFolder() string {
 	return o.Via[0]
 }
 
-// Inner returns the Via of the objects that this object applies: its own Via, followed by its scope.
-func (o *Object) Inner() []string { return append(slices.Clip(o.Via), o.Scope()) }
+// InnerScopes returns the Via of the objects that this object applies: its own Via, followed by its scope.
+func (o *Object) InnerScopes() []string { return append(slices.Clip(o.Via), o.Scope()) }
 
 // Parse returns the objects of a file.
 func Parse(name string, text []byte) ([]Object, error) {
@@ -136,8 +136,8 @@ func (o *Object) DecodeSpec(into any) error {
 
 var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s*)?line (\d+): `)
 
-// Located rewrites a YAML parser's error as FILE:LINE: MESSAGE.
-func Located(name string, above int, err error) error {
+// WithFileAndLine rewrites a YAML parser's error as FILE:LINE: MESSAGE.
+func WithFileAndLine(name string, above int, err error) error {
 	message := strings.TrimPrefix(strings.TrimPrefix(err.Error(), "error converting YAML to JSON: "), "yaml: ")
 	if found := yamlLine.FindStringSubmatch(message); found != nil {
 		line, _ := strconv.Atoi(found[1])

@@ -14,37 +14,37 @@ import (
 // records which files are referenced and rendered. Only its sync.Map fields may be changed concurrently.
 type Repository struct {
 	source.Files
-	FleetLayout bool
-	Excludes    func(name string, isDir bool) bool
-	files       map[string]*ParsedFile
-	Builds      *sync.Map // Results of kustomize, Helm and validation, by a digest of their inputs.
-	Charts      sync.Map  // Functions that load a chart once, by folder and filter.
+	FleetLayout  bool                               // See package gitops for the fleet layout.
+	Excludes     func(name string, isDir bool) bool // Matches the paths in .metapilotignore.
+	parsed       map[string]*ParsedFile             // The cache of File.
+	BuildCache   *sync.Map                          // Kustomize, Helm and validation results, by input digest.
+	ChartLoaders sync.Map                           // Functions that load a chart once, by folder and filter.
 
-	Used        *sync.Map         // Files and folders that a kustomization, Flux or Argo CD refers to.
-	Read        sync.Map          // The subset of Referenced that was actually rendered.
-	UsedSecrets sync.Map          // The Secrets and ConfigMaps that values or variables come from.
-	Guessed     map[string]string // By folder, the output of charts that no owner installs, from guessed values.
+	Referenced    *sync.Map         // Files and folders that a kustomization, Flux or Argo CD refers to.
+	Built         sync.Map          // Files and folders that were actually rendered.
+	UsedSecrets   sync.Map          // The Secrets and ConfigMaps that values or variables come from.
+	GuessedCharts map[string]string // By folder, the output of charts that no owner installs, from guessed values.
 
 	// Scan fills these lists. OtherFiles are YAML and JSON files that are not manifests.
 	Manifests, Kustomizations, ChartFolders, OtherFiles []string
 
 	OwnURLs         []string // The normalized URLs by which manifests refer to this repository.
-	GitRepositories []Object
-	UnsetVariables  []string
+	GitRepositories []Object // All Flux GitRepositories among the manifests.
+	UnsetVariables  []string // A message for each object that uses an unset Flux postBuild variable.
 }
 
 // NewRepository returns a Repository that has not been scanned yet. Revisions may share the cache of builds.
 func NewRepository(s source.Files, builds *sync.Map) *Repository {
 	return &Repository{
-		Files: s, Excludes: s.Exclusions(), files: map[string]*ParsedFile{}, Builds: builds, Used: &sync.Map{},
-		Guessed: map[string]string{},
+		Files: s, Excludes: s.Exclusions(), parsed: map[string]*ParsedFile{}, BuildCache: builds, Referenced: &sync.Map{},
+		GuessedCharts: map[string]string{},
 	}
 }
 
 // Fork returns a Repository for the same revision that shares the caches, but tracks rendered files separately.
 func (r *Repository) Fork() *Repository {
-	other := NewRepository(r.Files, r.Builds)
-	other.files, other.Excludes, other.OwnURLs, other.GitRepositories = r.files, r.Excludes, r.OwnURLs, r.GitRepositories
+	other := NewRepository(r.Files, r.BuildCache)
+	other.parsed, other.Excludes, other.OwnURLs, other.GitRepositories = r.parsed, r.Excludes, r.OwnURLs, r.GitRepositories
 	other.ChartFolders = r.ChartFolders
 	return other
 }
@@ -65,31 +65,31 @@ var (
 // File returns the parsed content of a file, from the cache if possible. Callers must not modify the objects.
 func (r *Repository) File(name string) *ParsedFile {
 	name = r.Original(name)
-	if f := r.files[name]; f != nil {
+	if f := r.parsed[name]; f != nil {
 		return f
 	}
 	f := &ParsedFile{IsManifest: true}
-	r.files[name] = f
+	r.parsed[name] = f
 	text, err := r.ReadBytes(name)
 	if err == nil {
 		text, err = manifest.UTF8(text)
 		if err != nil {
-			err = Located(name, 0, err)
+			err = WithFileAndLine(name, 0, err)
 		}
 	}
 	f.Err = err
 	if err != nil {
-		f.IsManifest = source.IsYAML(name) || !r.Exists(name) // An oversized JSON file is taken for data, not a manifest.
+		f.IsManifest = source.IsYAML(name) || !r.Exists(name) // An oversized JSON file counts as data.
 		return f
 	}
-	f.Err = source.Unfinished(name, text)
+	f.Err = source.CheckMergeConflict(name, text)
 	if f.Err == nil {
 		f.Objects, f.Err = Parse(name, text)
 	}
 	// Other tools' configuration files also have an apiVersion and a kind, but no metadata. Such a file only counts as
 	// a manifest if it names Metapilot, Flux or Argo CD, or if it is not a Chart.yaml and no object could be parsed.
-	named := slices.ContainsFunc(f.Objects, func(o Object) bool { return o.Object["metadata"] != nil })
-	f.IsManifest = named || topLevelType.Match(text) && (knownGroup.Match(text) || len(f.Objects) == 0 && !IsChartFile(name))
+	hasMetadata := slices.ContainsFunc(f.Objects, func(o Object) bool { return o.Object["metadata"] != nil })
+	f.IsManifest = hasMetadata || topLevelType.Match(text) && (knownGroup.Match(text) || len(f.Objects) == 0 && !IsChartFile(name))
 	return f
 }
 
@@ -143,25 +143,25 @@ func (r *Repository) scanFolder(folder string) bool {
 	return true
 }
 
-// Use marks files or folders as referenced and rendered, so that they are not also treated as roots.
-func (r *Repository) Use(names ...string) {
+// MarkUsed marks files or folders as referenced and built, so that they are not also treated as roots.
+func (r *Repository) MarkUsed(names ...string) {
 	for _, name := range names {
 		for _, alias := range []string{name, r.Resolve(name), r.Original(name)} {
-			r.Used.Store(alias, true)
-			r.Read.Store(alias, true)
+			r.Referenced.Store(alias, true)
+			r.Built.Store(alias, true)
 		}
 	}
 }
 
-// IsRead reports whether a file or folder has been rendered.
-func (r *Repository) IsRead(name string) bool {
-	_, read := r.Read.Load(name)
+// IsBuilt reports whether a file or folder has been rendered.
+func (r *Repository) IsBuilt(name string) bool {
+	_, read := r.Built.Load(name)
 	return read
 }
 
-// IsUsed reports whether a kustomization, Flux or Argo CD refers to a file or folder.
-func (r *Repository) IsUsed(name string) bool {
-	_, used := r.Used.Load(name)
+// IsReferenced reports whether a kustomization, Flux or Argo CD refers to a file or folder.
+func (r *Repository) IsReferenced(name string) bool {
+	_, used := r.Referenced.Load(name)
 	return used
 }
 

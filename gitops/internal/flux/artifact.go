@@ -66,7 +66,7 @@ func generateArtifact(r *build.Repository, c *build.Cluster, generator *build.Ob
 			return nil, generator.ErrorAt(field, "ArtifactGenerator %s: %w", generator.GetName(), err)
 		}
 	}
-	r.Use(a.merged...)
+	r.MarkUsed(a.merged...)
 	mounted := r.Mount(fmt.Sprintf("%s %s %s", generator.Scope(), c.Name, name), a.files)
 	for name, original := range a.originals {
 		r.Copies.Store(path.Join(mounted.Root, name), original)

@@ -50,7 +50,7 @@ func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 	var sources, values []any
 	if from, found := sourceOf(r, o.Cluster, o, refs.SourceRef); found {
 		sources = append(sources, specOf(&from))
-		if inner, found := sourceOf(r, o.Cluster, &from, refsOf(&from).SourceRef); found { // A HelmChart has a source too.
+		if inner, found := sourceOf(r, o.Cluster, &from, refsOf(&from).SourceRef); found { // A HelmChart's own source.
 			sources = append(sources, specOf(&inner))
 		}
 	}
@@ -90,7 +90,7 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 		for _, name := range build.PathsIn(text) {
 			p.Deploys = append(p.Deploys, r.FromRoot(name))
 		}
-		p.Resembles, p.Transforms = []string{build.Unowned}, transformField.Match(text)
+		p.LocalCopies, p.Transforms = []string{build.Unowned}, transformField.Match(text)
 		return p
 	}
 	refs := refsOf(o)
@@ -106,9 +106,9 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 		if defined {
 			name = cmp.Or(name, build.StringAt(&from, "spec", "url"))
 		}
-		return build.Footprint{Resembles: r.ChartsNamed(name)}
+		return build.Footprint{LocalCopies: r.ChartsNamed(name)}
 	case kind != "GitRepository": // An artifact may be published from any folder of this repository.
-		p.Deploys, p.Resembles = r.WithoutTop(p.Deploys), []string{build.Unowned}
+		p.Deploys, p.LocalCopies = r.WithoutCatchAll(p.Deploys), []string{build.Unowned}
 	case defined && build.IsGitRepository(&from):
 		return r.FootprintAt(p, isOwnSource(r, &from), pinOf(&from) != "")
 	}

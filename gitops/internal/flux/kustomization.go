@@ -101,7 +101,7 @@ func isFragment(o *build.Object) bool {
 // BuildFolder builds a folder as Flux does: without a kustomization, it consists of all YAML files and kustomizations
 // below it. Those are built separately, so that one mistake does not hide the rest.
 func BuildFolder(r *build.Repository, s *source.Files, folder string, change *kustomize.Overlay) (built build.Result) {
-	r.Use(folder)
+	r.MarkUsed(folder)
 	if s.KustomizationFile(folder) != "" {
 		return kustomize.Build(r, s, folder, change)
 	}
@@ -121,10 +121,10 @@ func buildEntry(r *build.Repository, s *source.Files, name string, isDir bool, b
 	case isDir && s.KustomizationFile(name) == "":
 		return true
 	case isDir:
-		r.Use(name)
+		r.MarkUsed(name)
 		built.Merge(kustomize.Build(r, s, name, nil))
 	case source.IsYAML(name) && (!source.IsHidden(name) || r.File(name).IsManifest):
-		r.Use(name)
+		r.MarkUsed(name)
 		if _, err := s.ReadText(name); err != nil {
 			built.Add(s.Original(name), nil, err)
 		} else {

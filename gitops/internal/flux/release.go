@@ -171,7 +171,8 @@ func addValuesFrom(r *build.Repository, c *build.Cluster, hr *Release, in *helm.
 	case !found:
 		return config.ErrorAt("", "%s %s has no key %s", ref.Kind, ref.Name, key)
 	case ref.TargetPath != "":
-		in.Add(build.Layer{Place: hr.Origin.Place, Values: hr.GetValues()}) // Flux merges them first, so a path can index their lists.
+		// Flux merges the inline values first, so that a targetPath can index their lists.
+		in.Add(build.Layer{Place: hr.Origin.Place, Values: hr.GetValues()})
 		if err := setValue(in.Values, ref.TargetPath, text, ref.Literal); err != nil {
 			return hr.Origin.ErrorAt(field, "cannot set %s: %w", ref.TargetPath, err)
 		}

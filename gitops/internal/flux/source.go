@@ -73,7 +73,7 @@ func branchOf(r *build.Repository, c *build.Cluster, o *build.Object, ref source
 	if !defined {
 		return ""
 	}
-	return source.OtherBranch(cmp.Or(build.StringAt(&repo, "spec", "ref", "name"), build.StringAt(&repo, "spec", "ref", "branch")))
+	return source.NonDefaultBranch(cmp.Or(build.StringAt(&repo, "spec", "ref", "name"), build.StringAt(&repo, "spec", "ref", "branch")))
 }
 
 // findGitRepository finds a GitRepository by name among all manifests, including those that are not applied yet.

@@ -104,7 +104,7 @@ func substitute(r *build.Repository, v *variables, owner *build.Object, built *b
 	for _, o := range objects {
 		if o.GetLabels()[optOut] != "disabled" && o.GetAnnotations()[optOut] != "disabled" {
 			unset, err := v.substituteIn(&o)
-			if unset != nil && build.IsOurs(&o) {
+			if unset != nil && build.IsMetapilot(&o) {
 				err = unset
 			}
 			describe := func(err error) error {

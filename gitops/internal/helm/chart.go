@@ -39,10 +39,10 @@ type Chart struct {
 
 // Load loads a chart's folder or archive once for all releases that see the same files.
 func Load(r *build.Repository, s *source.Files, name string) (*Chart, error) {
-	once, _ := r.Charts.LoadOrStore([2]string{name, s.Filter}, sync.OnceValues(func() (*Chart, error) {
+	once, _ := r.ChartLoaders.LoadOrStore([2]string{name, s.Filter}, sync.OnceValues(func() (*Chart, error) {
 		files, err := chartFiles(r, s, name, nil)
 		c := &Chart{Folder: name, files: files, defaults: build.Layer{Place: build.Place{File: name + "/values.yaml", Root: &yamlv3.Node{}}}}
-		c.digest, c.outputs = digestOf(files), r.Builds
+		c.digest, c.outputs = digestOf(files), r.BuildCache
 		for _, f := range files {
 			err = errors.Join(err, c.parseFile(f.Name, f.Data))
 		}
@@ -54,7 +54,7 @@ func Load(r *build.Repository, s *source.Files, name string) (*Chart, error) {
 // chartFiles returns the files of a chart and of its dependencies. parents are the charts that depend on it, for
 // detecting cycles.
 func chartFiles(r *build.Repository, s *source.Files, folder string, parents []string) (files []*archive.BufferedFile, err error) {
-	r.Use(folder)
+	r.MarkUsed(folder)
 	if strings.HasSuffix(folder, ".tgz") {
 		packed, err := s.ReadBytes(folder)
 		if err != nil {
@@ -84,7 +84,7 @@ func useChartFiles(r *build.Repository, folder string, files []*archive.Buffered
 	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })
 	for _, f := range files {
 		if chartFile.MatchString(f.Name) || readsFiles && !strings.HasPrefix(f.Name, "values") {
-			r.Use(path.Join(folder, f.Name))
+			r.MarkUsed(path.Join(folder, f.Name))
 		}
 	}
 }

@@ -94,8 +94,8 @@ func (in *Installation) render() ([]build.Object, error) {
 	}
 	in.loaded = installed
 	objects, err := in.execute(installed, values)
-	if says := byChart.FindStringSubmatch(fmt.Sprint(err)); says != nil {
-		return nil, fmt.Errorf("%s: %s", blame(layers, strings.Split(says[2], ".")...), says[1])
+	if match := chartErrorPattern.FindStringSubmatch(fmt.Sprint(err)); match != nil {
+		return nil, fmt.Errorf("%s: %s", locateInLayers(layers, strings.Split(match[2], ".")...), match[1])
 	}
 	if err != nil {
 		return nil, in.errorf(err)
@@ -103,7 +103,7 @@ func (in *Installation) render() ([]build.Object, error) {
 	homes, inputs := in.homes(), in.files()
 	for i := range objects {
 		o := &objects[i]
-		o.Place, o.Entry, o.Via, o.Layers, o.Homes = in.Owner.Place, in.Owner.Entry, in.Owner.Inner(), layers, homes
+		o.Place, o.Entry, o.Via, o.Layers, o.Homes = in.Owner.Place, in.Owner.Entry, in.Owner.InnerScopes(), layers, homes
 		o.Unknown, o.Origin.Chart, o.Origin.ChartFiles = cmp.Or(in.Owner.Unknown, in.Unknown), installed.Name(), inputs
 	}
 	return objects, nil
@@ -115,8 +115,8 @@ func (in *Installation) lookup(_, _, _, _ string) map[string]any {
 	return map[string]any{}
 }
 
-// byChart matches a chart's own error message that starts with the path of a value.
-var byChart = regexp.MustCompile(`(?s)execution error at \([^)]*\): (([^ :]+): .*)`)
+// chartErrorPattern matches a chart's own error message that starts with the path of a value.
+var chartErrorPattern = regexp.MustCompile(`(?s)execution error at \([^)]*\): (([^ :]+): .*)`)
 
 // prepare loads the chart again for each release, because Helm modifies it.
 func (in *Installation) prepare() (*chart.Chart, common.Values, error) {
@@ -194,7 +194,7 @@ func (in *Installation) objects(installed *chart.Chart, files map[string]string)
 		objects, failed := parseOutput(m)
 		for j := range objects {
 			objects[j].Origin.Untracked = i < len(crds) || i >= len(crds)+len(manifests)-len(hooks)
-			if build.IsOurs(&objects[j]) || objects[j].GetKind() == "Namespace" {
+			if build.IsMetapilot(&objects[j]) || objects[j].GetKind() == "Namespace" {
 				in.tenantTemplates = append(in.tenantTemplates, m.Name)
 			}
 		}
@@ -217,7 +217,7 @@ func parseOutput(m releaseutil.Manifest) ([]build.Object, error) {
 // homes returns the places for new policies: the values that define tenants, then the folder of the release itself.
 func (in *Installation) homes() (homes []build.Home) {
 	for _, l := range slices.Backward(in.Layers) {
-		if l.Values["tenants"] != nil && l.Root != nil && l.Above == 0 {
+		if l.Values["tenants"] != nil && l.Root != nil && l.LineOffset == 0 {
 			if n, _, _ := build.Descend(l.Root); len(n.Content) > 0 {
 				homes = append(homes, build.Home{Values: l.File, Line: n.Content[0].Line})
 			}

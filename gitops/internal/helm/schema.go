@@ -68,6 +68,7 @@ func leaves(e *jsonschema.ValidationError) (all []*jsonschema.ValidationError) {
 	return all
 }
 
+// describe converts a schema violation to errors that name the file and line of the value.
 func (c *Chart) describe(e *jsonschema.ValidationError, layers []build.Layer) (all []error) {
 	path := e.InstanceLocation
 	unknown, ok := e.ErrorKind.(*kind.AdditionalProperties)
@@ -76,12 +77,12 @@ func (c *Chart) describe(e *jsonschema.ValidationError, layers []build.Layer) (a
 		if isUnquotedString(e.ErrorKind) {
 			problem += "; quote the value, because YAML reads on, off, yes and no as booleans"
 		}
-		return []error{fmt.Errorf("%s: %s: %s", blame(layers, path...), strings.Join(path, "."), problem)}
+		return []error{fmt.Errorf("%s: %s: %s", locateInLayers(layers, path...), strings.Join(path, "."), problem)}
 	}
 	for _, name := range unknown.Properties {
 		full := append(slices.Clone(path), name)
 		all = append(all, fmt.Errorf("%s: unknown value %s; valid keys: %s",
-			blame(layers, full...), strings.Join(full, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
+			locateInLayers(layers, full...), strings.Join(full, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
 	}
 	return all
 }

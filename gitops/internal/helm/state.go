@@ -33,7 +33,7 @@ func (in *Installation) BuildForFlux() build.Result {
 		return built
 	}
 	known := in.upgradesAlike(built)
-	holdsOurs := slices.ContainsFunc(built.Objects, func(o build.Object) bool { return build.IsOurs(&o) })
+	holdsOurs := slices.ContainsFunc(built.Objects, func(o build.Object) bool { return build.IsMetapilot(&o) })
 	if cause := in.stateDependence(built.Objects, known); cause != "" && (holdsOurs || anyTemplate(in.loaded, build.DefinesMetapilot.Match)) {
 		f := build.NewFailure(build.Opaque("make the chart depend on its values alone", in.Owner.ErrorAt("", "HelmRelease %s depends on the cluster, because its chart %s", in.Owner.GetName(), cause)))
 		f.SetInputs(in.upgradeTriggers())
@@ -59,7 +59,7 @@ func (in *Installation) upgradesAlike(install build.Result) bool {
 // stateDependence returns why the effect of an upgrade is unknown, or the empty string.
 func (in *Installation) stateDependence(objects []build.Object, operationKnown bool) string {
 	isUpgradeHook := func(o build.Object) bool {
-		return o.Origin.Untracked && build.IsOurs(&o) && strings.Contains(o.GetAnnotations()["helm.sh/hook"], "upgrade")
+		return o.Origin.Untracked && build.IsMetapilot(&o) && strings.Contains(o.GetAnnotations()["helm.sh/hook"], "upgrade")
 	}
 	switch {
 	case in.calledLookup && in.lookupMatters():

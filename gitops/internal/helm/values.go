@@ -12,7 +12,7 @@ import (
 
 // FileLayer reads a values file.
 func FileLayer(r *build.Repository, name string) (build.Layer, error) {
-	r.Use(name)
+	r.MarkUsed(name)
 	text, err := r.ReadText(name)
 	if err != nil {
 		return build.Layer{}, err
@@ -34,9 +34,9 @@ func EmbeddedPlace(o *build.Object, path ...string) build.Place {
 	p := build.Place{File: o.File}
 	if o.Root != nil {
 		n, line, _ := build.Descend(o.Root, path...)
-		p.Above = line - 1
+		p.LineOffset = line - 1
 		if n.Style&(yamlv3.LiteralStyle|yamlv3.FoldedStyle) != 0 {
-			p.Above = n.Line
+			p.LineOffset = n.Line
 		}
 	}
 	return p
@@ -54,7 +54,7 @@ func TextLayer(p build.Place, text string) (build.Layer, error) {
 		l.Values, err = loader.LoadValues(strings.NewReader(text))
 	}
 	if err != nil {
-		return l, build.Located(l.File, l.Above, err)
+		return l, build.WithFileAndLine(l.File, l.LineOffset, err)
 	}
 	return l, nil
 }
@@ -76,8 +76,8 @@ func duplicateKey(n *yamlv3.Node) error {
 	return nil
 }
 
-// blame returns the FILE:LINE that sets a value: that of the last layer which has the longest prefix of the path.
-func blame(layers []build.Layer, path ...string) string {
+// locateInLayers returns the FILE:LINE that sets a value, from the last layer with the longest prefix of the path.
+func locateInLayers(layers []build.Layer, path ...string) string {
 	where, most := "", -1
 	for _, l := range layers {
 		if at, found := l.At(path...); found >= most {

@@ -35,7 +35,7 @@ type Overlay struct {
 // Build builds the kustomization of a folder, without the parts that cannot be rendered. The overlay may be nil.
 func Build(r *build.Repository, s *source.Files, folder string, change *Overlay) (built build.Result) {
 	file := s.KustomizationFile(s.Resolve(folder))
-	r.Use(file)
+	r.MarkUsed(file)
 	k, err := Read(s, file)
 	if err != nil {
 		built.Add(folder, nil, err)
@@ -45,7 +45,7 @@ func Build(r *build.Repository, s *source.Files, folder string, change *Overlay)
 		change.Apply(k)
 	}
 	refs := ReferencesOf(s, file, k)
-	r.Use(refs.Names...)
+	r.MarkUsed(refs.Names...)
 	if change != nil {
 		refs.patches = append(refs.patches, change.File)
 	}
@@ -79,12 +79,12 @@ func runChecked(r *build.Repository, refs *References, file string, k *types.Kus
 	}
 	refs.targetPatches()
 	key := refs.digest(k)
-	if cached, found := r.Builds.Load(key); found {
+	if cached, found := r.BuildCache.Load(key); found {
 		return slices.Clone(cached.([]build.Object)), nil
 	}
 	objects, err := run(r, refs, file, k)
 	if err == nil {
-		r.Builds.Store(key, objects)
+		r.BuildCache.Store(key, objects)
 	}
 	return slices.Clone(objects), err
 }
@@ -233,7 +233,7 @@ func Transform(r *build.Repository, s *source.Files, folder string, objects []bu
 	for _, f := range refs.dropped {
 		refs.err = errors.Join(refs.err, f.Err)
 	}
-	r.Use(refs.Names...)
+	r.MarkUsed(refs.Names...)
 	if refs.err != nil {
 		return nil, fmt.Errorf("%s: %w", change.File, refs.err)
 	}
@@ -288,7 +288,7 @@ func runKustomize(refs *References, file string, k *types.Kustomization) (resour
 		defer muteNotices()()
 	}
 	defer func() {
-		if refs.ownOpenAPI {
+		if refs.customOpenAPI {
 			openapi.ResetOpenAPI()
 		}
 		if cause := recover(); cause != nil { // Kustomize panics on some malformed patches.

@@ -27,7 +27,7 @@ func Read(s *source.Files, file string) (*types.Kustomization, error) {
 		if field := build.UnknownField.FindStringSubmatch(message); field != nil {
 			message = fmt.Sprintf("line %d: %s", max(1, s.LineWith(file, field[1])), message)
 		}
-		return nil, build.Located(file, 0, errors.New(message))
+		return nil, build.WithFileAndLine(file, 0, errors.New(message))
 	}
 	k.FixKustomization()
 	return k, nil
@@ -37,17 +37,17 @@ func Read(s *source.Files, file string) (*types.Kustomization, error) {
 // Kustomize has no option that keeps it off the network, so remote references are replaced or dropped before it runs.
 type References struct {
 	*source.Files
-	Names      []string          // Files and folders.
-	Resources  []string          // Files with objects.
-	patches    []string          // Kustomizations and patch files, innermost first.
-	generated  map[string]string // Generators' files, by generator name and key.
-	ownOpenAPI bool
-	err        error
+	Names         []string          // Files and folders.
+	Resources     []string          // Files with objects.
+	patches       []string          // Kustomizations and patch files, innermost first.
+	generated     map[string]string // Generators' files, by generator name and key.
+	customOpenAPI bool
+	err           error
 
-	all        map[string]*types.Kustomization // By file.
-	rewritten  bool                            // Some kustomizations in all were edited and differ from their files.
-	dropped    []build.Failure                 // The parts that were removed because they cannot be rendered.
-	ownPatches []ownPatch
+	all              map[string]*types.Kustomization // By file.
+	rewritten        bool                            // Some kustomizations were edited in memory.
+	dropped          []build.Failure                 // The parts that were removed because they cannot be rendered.
+	metapilotPatches []metapilotPatch
 
 	lacksTransformer bool // A transformer was dropped, so the built objects may be inaccurate.
 }
@@ -65,7 +65,7 @@ func (c *References) collect(file string, k *types.Kustomization) {
 			c.patches = append(c.patches, name)
 		}
 	}
-	c.ownOpenAPI = c.ownOpenAPI || len(k.OpenAPI) > 0
+	c.customOpenAPI = c.customOpenAPI || len(k.OpenAPI) > 0
 	for _, reference := range slices.Concat(k.Crds, k.Configurations, []string{k.OpenAPI["path"]}) {
 		c.add(file, reference)
 	}

@@ -149,12 +149,12 @@ func (c *References) targetPatchesOf(file string, k *types.Kustomization) {
 	k.Patches, k.PatchesStrategicMerge = targeted, nil
 }
 
-// ownPatch is a patch of one of Metapilot's kinds.
-type ownPatch struct{ kind, name string }
+// metapilotPatch is a patch of one of Metapilot's kinds.
+type metapilotPatch struct{ kind, name string }
 
 func (c *References) notePatch(target *types.Selector) {
 	if target != nil && (target.Group == v1alpha1.GroupVersion.Group || build.DefinesMetapilot.MatchString(target.Kind)) {
-		c.ownPatches = append(c.ownPatches, ownPatch{target.Kind, target.Name})
+		c.metapilotPatches = append(c.metapilotPatches, metapilotPatch{target.Kind, target.Name})
 	}
 }
 
@@ -172,8 +172,8 @@ func (c *References) gaps(folder string, built []build.Object) []build.Failure {
 		all.Paths, all.Evidence = append(all.Paths, f.Paths...), append(all.Evidence, f.Paths...)
 	}
 	all.Paths, all.Remedy = append(all.Paths, c.patches...), c.dropped[0].Remedy
-	all.Suspect = all.Suspect || c.lacksTransformer && slices.ContainsFunc(built, func(o build.Object) bool { return build.IsOurs(&o) })
-	all.Suspect = all.Suspect || slices.ContainsFunc(c.ownPatches, func(p ownPatch) bool {
+	all.Suspect = all.Suspect || c.lacksTransformer && slices.ContainsFunc(built, func(o build.Object) bool { return build.IsMetapilot(&o) })
+	all.Suspect = all.Suspect || slices.ContainsFunc(c.metapilotPatches, func(p metapilotPatch) bool {
 		name, err := regexp.Compile(p.name)
 		return err != nil || !slices.ContainsFunc(built, func(o build.Object) bool { return o.GetKind() == p.kind && name.MatchString(o.GetName()) })
 	})

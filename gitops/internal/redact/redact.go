@@ -33,9 +33,9 @@ type Secrets map[string]bool
 
 // Add collects the values of a Secret. Used is true if rendering has copied them into other objects.
 func (s Secrets) Add(secret *unstructured.Unstructured, used bool) {
-	least := minLength
+	shortest := minLength
 	if used {
-		least = minLengthUsed
+		shortest = minLengthUsed
 	}
 	for _, field := range []string{"data", "stringData"} {
 		data, _ := secret.Object[field].(map[string]any)
@@ -44,27 +44,27 @@ func (s Secrets) Add(secret *unstructured.Unstructured, used bool) {
 			if decoded, err := base64.StdEncoding.DecodeString(text); err == nil && field == "data" {
 				text = string(decoded)
 			}
-			s.addValue(text, least)
+			s.addValue(text, shortest)
 			var values map[string]any
 			if used && yaml.Unmarshal([]byte(text), &values) == nil {
-				s.addValue(values, least)
+				s.addValue(values, shortest)
 			}
 		}
 	}
 }
 
-func (s Secrets) addValue(value any, least int) {
+func (s Secrets) addValue(value any, shortest int) {
 	switch v := value.(type) {
 	case map[string]any:
 		for _, inner := range v {
-			s.addValue(inner, least)
+			s.addValue(inner, shortest)
 		}
 	case []any:
 		for _, inner := range v {
-			s.addValue(inner, least)
+			s.addValue(inner, shortest)
 		}
 	case string:
-		if len(strings.TrimSpace(v)) >= least && v != "true" && v != "false" {
+		if len(strings.TrimSpace(v)) >= shortest && v != "true" && v != "false" {
 			s[strings.TrimSpace(v)], s[strings.ReplaceAll(v, "\n", "")] = true, true // Flux drops a variable's line ends.
 			s[base64.StdEncoding.EncodeToString([]byte(v))] = true
 		}

@@ -36,5 +36,5 @@ func (v *review) argoChange(owner *rendered.Object) string {
 	if !build.IsApplication(o) && !build.IsApplicationSet(o) {
 		return ""
 	}
-	return v.argo()[0].ChangeFor(o, v.argo()[1])
+	return v.argo()[0].DescribeChange(o, v.argo()[1])
 }

@@ -51,7 +51,7 @@ func (r Revision) versionedChart(o *rendered.Object) []string {
 		return nil
 	}
 	p := footprintOf(r.repo, release)
-	if len(p.Deploys) == 0 || !r.repo.IsRead(path.Join(p.Deploys[0], "Chart.yaml")) {
+	if len(p.Deploys) == 0 || !r.repo.IsBuilt(path.Join(p.Deploys[0], "Chart.yaml")) {
 		return nil
 	}
 	return slices.Concat(p.Deploys, p.Reads)
@@ -102,6 +102,6 @@ func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 func (r Revision) inputsAmong(files, names []string) []string {
 	inputs := r.Inputs(names...)
 	return slices.DeleteFunc(slices.Clone(files), func(file string) bool {
-		return isNoInput(file) || !slices.ContainsFunc(inputs, func(input string) bool { return source.Within(file, input) })
+		return isIrrelevant(file) || !slices.ContainsFunc(inputs, func(input string) bool { return source.Within(file, input) })
 	})
 }

@@ -32,8 +32,8 @@ func isDocumentation(name string) bool {
 // toolFile matches the configuration of tools that maintain a repository and apply nothing from it.
 var toolFile = regexp.MustCompile(`(^|/)(\.git(hub/|lab|ignore|keep|attributes)|\.?renovate[^/]*\.json5?$|mkdocs\.ya?ml$|Taskfile\.ya?ml$)`)
 
-// isNoInput reports whether a file cannot affect the build of its folder. A .txt file can, as charts may read it.
-func isNoInput(name string) bool {
+// isIrrelevant reports whether a file cannot affect the build of its folder. A .txt file can, as charts may read it.
+func isIrrelevant(name string) bool {
 	return toolFile.MatchString(name) || isDocumentation(name) && (path.Ext(name) != ".txt" || path.Base(name) == "NOTES.txt")
 }
 
@@ -59,10 +59,10 @@ func (v *review) judgeGuessed(name string) {
 	switch {
 	case !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(cmp.Or(chart, name)) || r.hasScope(path.Dir(name)) }):
 		v.addFinding(f)
-	case old.guess(chart) != "" && old.guess(chart) == next.guess(chart) && !build.IsChartFile(name) && !v.changesOnlyComments(name):
+	case old.guessedOutput(chart) != "" && old.guessedOutput(chart) == next.guessedOutput(chart) && !build.IsChartFile(name) && !v.changesOnlyComments(name):
 		f.Suspect, f.Reason = true, "the values of the chart "+chart+" are unknown, and those in its directory do not show the change"
 		v.addFinding(f)
-	case !old.repo.IsRead(name) && !next.repo.IsRead(name):
+	case !old.repo.IsBuilt(name) && !next.repo.IsBuilt(name):
 		v.Warnings = append(v.Warnings, name+" is assessed by itself, because no kustomization, Flux object or Argo CD Application is known to apply it")
 	}
 }
@@ -96,7 +96,7 @@ func (r Revision) consumerOf(name string) string {
 	switch {
 	case toolFile.MatchString(name), chart != "" && r.repo.FleetLayout:
 		return ""
-	case r.matters(name):
+	case r.hasMetapilotObjects(name):
 		return name
 	case !r.isSearched(name):
 		return ""
@@ -111,34 +111,34 @@ func (r Revision) consumerOf(name string) string {
 			return template
 		}
 	}
-	return r.chartThatTakes(name)
+	return r.chartUsingValues(name)
 }
 
-// chartThatTakes returns a chart with Metapilot's objects for which the file may be a values file. If nothing is known
-// to install the chart, its templates must use one of the file's keys. Otherwise they must use all of them.
-func (r Revision) chartThatTakes(name string) string {
+// chartUsingValues returns a chart with Metapilot's objects for which the file may be a values file. If nothing is
+// known to install the chart, its templates must use one of the file's keys. Otherwise they must use all of them.
+func (r Revision) chartUsingValues(name string) string {
 	var values map[string]any
 	if yaml.Unmarshal(r.repo.Text(name), &values) != nil || r.repo.FleetLayout {
 		return ""
 	}
 	for _, chart := range r.repo.ChartFolders {
-		taken := r.countTaken(chart, values)
-		if taken > 0 && (taken == len(values) || !r.isRendered(chart)) && r.LeadsToMetapilot(chart) {
+		used := r.countUsedKeys(chart, values)
+		if used > 0 && (used == len(values) || !r.isRendered(chart)) && r.LeadsToMetapilot(chart) {
 			return chart
 		}
 	}
 	return ""
 }
 
-func (r Revision) countTaken(chart string, values map[string]any) (taken int) {
+func (r Revision) countUsedKeys(chart string, values map[string]any) (used int) {
 	files := r.Inputs(chart)
 	for key := range values {
 		use := regexp.MustCompile(`\.Values(\.| +")` + regexp.QuoteMeta(key) + `\b`)
 		if slices.ContainsFunc(files, func(file string) bool { return use.Match(r.repo.Text(file)) }) {
-			taken++
+			used++
 		}
 	}
-	return taken
+	return used
 }
 
 // judgeSubmodule adds a finding for a submodule whose commit changes, because its files are in neither revision.
@@ -152,7 +152,7 @@ func (v *review) judgeSubmodule(name string) {
 // wouldRead reports whether anything would apply the files of a folder that is missing.
 func (r Revision) wouldRead(folder string) bool {
 	for at := folder; at != path.Dir(at); at = path.Dir(at) {
-		if parent := path.Dir(at); r.repo.IsRead(parent) && r.repo.KustomizationFile(parent) == "" || r.hasScope(parent) {
+		if parent := path.Dir(at); r.repo.IsBuilt(parent) && r.repo.KustomizationFile(parent) == "" || r.hasScope(parent) {
 			return true
 		}
 	}

@@ -124,22 +124,23 @@ func (v *review) touchesFiles(r Revision, g *rendered.Gap) bool {
 	// Kustomizations are not followed, because the gap already lists those of their files that matter.
 	followed := slices.DeleteFunc(slices.Clone(g.Paths), source.IsKustomizationFile)
 	return slices.ContainsFunc(slices.Concat(g.Paths, r.Inputs(followed...)), v.isChanged) ||
-		slices.ContainsFunc(r.Inputs(g.Deploys...), func(name string) bool { return v.isChanged(name) && !r.vouchesFor(g, name) })
+		slices.ContainsFunc(r.Inputs(g.Deploys...), func(name string) bool { return v.isChanged(name) && !r.needsNoReview(g, name) })
 }
 
-// vouchesFor reports whether a file that a gap deploys needs no further review. That is so if the file is already
+// needsNoReview reports whether a file that a gap deploys needs no further review. That is so if the file is already
 // rendered as the gap's owner would render it, or if its chart or folder has none of Metapilot's objects.
-func (r Revision) vouchesFor(g *rendered.Gap, name string) bool {
+func (r Revision) needsNoReview(g *rendered.Gap, name string) bool {
 	unit, asWritten := name, r.hasRead(name)
 	switch chart := r.repo.ChartOf(name); {
 	case chart != "":
-		unit, asWritten = chart, asWritten && r.guess(chart) != ""
+		unit, asWritten = chart, asWritten && r.guessedOutput(chart) != ""
 	case len(r.objectsIn(name)) == 0 && !source.IsKustomizationFile(name) && path.Dir(name) != ".": // A patch, or parameters.
 		unit = path.Dir(name)
 	}
 	return asWritten && !g.Transforms || !r.LeadsToMetapilot(unit)
 }
 
+// findingOf describes a gap that the change touches, and decides whether it is suspected of holding tenants.
 func (v *review) findingOf(g *gapChange, stray bool) rendered.Finding {
 	latest := g.latest()
 	f := rendered.Finding{
@@ -148,7 +149,7 @@ func (v *review) findingOf(g *gapChange, stray bool) rendered.Finding {
 	}
 	for i, gap := range []*rendered.Gap{g.old, g.next} {
 		if !f.Suspect && gap != nil && v.sides[i].MayHold(gap) {
-			f.Suspect, f.Sign = true, v.sides[i].signOf(gap)
+			f.Suspect, f.Sign = true, v.sides[i].suspicionReason(gap)
 		}
 	}
 	if !f.Suspect && !stray && g.deletesRemote() {

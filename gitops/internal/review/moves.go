@@ -36,7 +36,7 @@ func (r Revision) definitions(names []string) map[string][]string {
 	files := map[string][]string{}
 	for _, name := range names {
 		for _, o := range r.objectsIn(name) {
-			if key := build.Identity(o.Unstructured, ""); build.IsOurs(&o) {
+			if key := build.Identity(o.Unstructured, ""); build.IsMetapilot(&o) {
 				files[key] = append(files[key], name)
 			}
 		}

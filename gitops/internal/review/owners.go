@@ -30,7 +30,7 @@ func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*render
 			if reason := comparison.Uncertainty(at.Owner); reason != "" {
 				report(at.Owner, reason)
 			}
-			if comparison.Deletion(o) == "" && v.changesBehindOwner(comparison, at) {
+			if comparison.Deletion(o) == "" && v.changesAfterOwnerRemoval(comparison, at) {
 				v.addFinding(rendered.Finding{
 					Subject: at.Owner.String(), File: at.Owner.File, Suspect: true, Remedy: "change them after it is gone from the cluster",
 					Reason: "it leaves Git, but may still apply this change to its files",
@@ -59,7 +59,7 @@ func (v *review) hiddenChange(o, next *rendered.Object) string {
 	if reflect.DeepEqual(o.Object, next.Object) {
 		return ""
 	}
-	if was := v.sides[0].delegated(o); was != nil && !reflect.DeepEqual(was, v.sides[1].delegated(next)) {
+	if was := v.sides[0].delegatedContent(o); was != nil && !reflect.DeepEqual(was, v.sides[1].delegatedContent(next)) {
 		return "its controller may apply the manifests that it contains or names, and is not simulated"
 	}
 	return ""
@@ -77,9 +77,9 @@ func (r Revision) ownsMetapilot(owner *rendered.Object) bool {
 
 var embeddedTenant = regexp.MustCompile(`(?s)kind"?: *"?(TenantCluster|EtcdCluster)\b.*\bspec"?:`)
 
-// delegated returns an object's content if an unknown controller may use it to apply tenants, and otherwise nil. Such
-// content embeds tenant manifests, or has this repository's URL and a path that leads to them.
-func (r Revision) delegated(o *rendered.Object) any {
+// delegatedContent returns an object's content if an unknown controller may use it to apply tenants, and otherwise nil.
+// Such content embeds tenant manifests, or has this repository's URL and a path that leads to them.
+func (r Revision) delegatedContent(o *rendered.Object) any {
 	_, isValues := r.repo.UsedSecrets.Load(o.Unstructured)
 	if plain := (&build.Object{Unstructured: o.Unstructured}); isValues || o.IsMetapilot() || build.IsDeployer(plain) || build.IsRelease(plain) ||
 		o.GetKind() == "CustomResourceDefinition" {
@@ -110,9 +110,9 @@ func (r Revision) ownPaths(content any) (paths []string) {
 	return paths
 }
 
-// changesBehindOwner reports whether an object's files change while its owner is removed from Git. The new revision
-// does not render them, but the owner stays in the cluster, or may apply them before it is deleted.
-func (v *review) changesBehindOwner(comparison *rendered.Comparison, o *rendered.Object) bool {
+// changesAfterOwnerRemoval reports whether an object's files change while its owner is removed from Git. The new
+// revision does not render them, but the owner stays in the cluster, or may apply them before it is deleted.
+func (v *review) changesAfterOwnerRemoval(comparison *rendered.Comparison, o *rendered.Object) bool {
 	if comparison.Successor(o.Owner) != nil || comparison.HiddenBy(o.Owner) != nil {
 		return false
 	}

@@ -47,8 +47,8 @@ type Reach struct {
 	unowned    func() []string
 	namespaces func() map[string]bool // The namespaces that have Metapilot's objects.
 
-	includes, deploys func(name string) []string
-	matters           func(name string) bool
+	includes, deploys   func(name string) []string
+	hasMetapilotObjects func(name string) bool
 }
 
 // NewReach returns the dependency graph of a revision. It calls cells lazily, on first use.
@@ -56,7 +56,7 @@ func NewReach(r *build.Repository, cells func() []*rendered.Cell) *Reach {
 	x := &Reach{repo: r, cells: cells}
 	x.files = sync.OnceValue(func() []string { return r.FilesIn(r.Relative(".")) })
 	x.unowned, x.namespaces = sync.OnceValue(x.findUnowned), sync.OnceValue(x.findNamespaces)
-	x.includes, x.deploys, x.matters = memoize(x.findIncludes), memoize(x.findDeploys), memoize(x.fileMatters)
+	x.includes, x.deploys, x.hasMetapilotObjects = memoize(x.findIncludes), memoize(x.findDeploys), memoize(x.fileHasMetapilotObjects)
 	return x
 }
 
@@ -73,13 +73,13 @@ func memoize[T any](compute func(string) T) func(string) T {
 // MayHold reports whether a gap may hold Metapilot's objects.
 func (x *Reach) MayHold(g *rendered.Gap) bool { return g.Suspect || x.LeadsToMetapilot(g.Evidence...) }
 
-// signOf returns why a gap may hold Metapilot's objects, or the empty string if that is evident or not the case.
-func (x *Reach) signOf(g *rendered.Gap) string {
+// suspicionReason returns why a gap may hold Metapilot's objects. It is empty if that is evident, or not the case.
+func (x *Reach) suspicionReason(g *rendered.Gap) string {
 	if g.Suspect {
 		return g.Sign
 	}
 	names := closure(g.Evidence, x.includes, x.deploys)
-	if i := slices.IndexFunc(names, x.matters); i >= 0 && names[i] != g.File {
+	if i := slices.IndexFunc(names, x.hasMetapilotObjects); i >= 0 && names[i] != g.File {
 		return "it leads to " + names[i]
 	}
 	return ""
@@ -87,12 +87,13 @@ func (x *Reach) signOf(g *rendered.Gap) string {
 
 // LeadsToMetapilot reports whether files, folders or patterns include or deploy any of Metapilot's objects.
 func (x *Reach) LeadsToMetapilot(names ...string) bool {
-	return slices.ContainsFunc(closure(names, x.includes, x.deploys), x.matters)
+	return slices.ContainsFunc(closure(names, x.includes, x.deploys), x.hasMetapilotObjects)
 }
 
 // Inputs returns the names, followed by all files that they include, directly or indirectly.
 func (x *Reach) Inputs(names ...string) []string { return closure(names, x.includes) }
 
+// closure returns the start names, followed by all names that can be reached from them along the edges.
 func closure(start []string, edges ...func(string) []string) []string {
 	all, seen := slices.Clone(start), map[string]bool{}
 	for i := 0; i < len(all); i++ {
@@ -121,11 +122,11 @@ func (x *Reach) findIncludes(name string) []string {
 		return x.unowned()
 	case strings.Contains(name, "*"):
 		pattern := build.CompilePattern(name)
-		return slices.DeleteFunc(slices.Clone(x.files()), func(file string) bool { return !pattern.MatchString(file) || isNoInput(file) })
+		return slices.DeleteFunc(slices.Clone(x.files()), func(file string) bool { return !pattern.MatchString(file) || isIrrelevant(file) })
 	case r.Resolve(r.Original(name)) != name:
 		return []string{r.Resolve(r.Original(name))}
 	case r.IsDir(name):
-		return slices.DeleteFunc(r.FilesIn(name), isNoInput)
+		return slices.DeleteFunc(r.FilesIn(name), isIrrelevant)
 	case source.IsKustomizationFile(name):
 		return kustomize.Inputs(&r.Files, name)
 	case build.IsChartFile(name), path.Base(name) == "requirements.yaml":
@@ -162,7 +163,7 @@ func (x *Reach) findDeploys(name string) (names []string) {
 	text := r.Text(name)
 	patterns := build.PathsIn(text)
 	if len(patterns) > 0 && !ownerKind.Match(text) {
-		patterns = r.WithoutTop(patterns)
+		patterns = r.WithoutCatchAll(patterns)
 	}
 	for _, pattern := range patterns {
 		names = append(names, r.FromRoot(pattern), r.Join(path.Dir(name), pattern))
@@ -178,8 +179,8 @@ func (x *Reach) objectsIn(name string) []build.Object {
 	return x.repo.File(name).Objects
 }
 
-// fileMatters reports whether a file has Metapilot's objects, their Namespace, or an owner that seems to fetch some.
-func (x *Reach) fileMatters(name string) bool {
+// fileHasMetapilotObjects also counts the Namespace of such objects, and an owner that seems to fetch some.
+func (x *Reach) fileHasMetapilotObjects(name string) bool {
 	return build.HoldsMetapilot(x.repo.Text(name)) || slices.ContainsFunc(x.objectsIn(name), func(o build.Object) bool {
 		return o.GetKind() == "Namespace" && x.namespaces()[o.GetName()] || (build.IsDeployer(&o) || build.IsRelease(&o)) && build.ObjectFailure(&o, nil).Suspect
 	})
@@ -222,5 +223,5 @@ func (x *Reach) isSearched(name string) bool {
 
 // isRendered reports whether a file is rendered with its real values.
 func (x *Reach) isRendered(name string) bool {
-	return x.repo.IsRead(name) && x.repo.Guessed[x.repo.ChartOf(name)] == ""
+	return x.repo.IsBuilt(name) && x.repo.GuessedCharts[x.repo.ChartOf(name)] == ""
 }

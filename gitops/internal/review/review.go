@@ -23,11 +23,13 @@ func (r Revision) objects() []*rendered.Object {
 	return rendered.Objects(slices.Concat(r.Applied, r.Strays))
 }
 
-func (r Revision) hasRead(name string) bool { return r.repo.IsRead(name) || r.StrayFiles.IsRead(name) }
+func (r Revision) hasRead(name string) bool {
+	return r.repo.IsBuilt(name) || r.StrayFiles.IsBuilt(name)
+}
 
-// guess returns the output of a chart that nothing installs, or the empty string.
-func (r Revision) guess(chart string) string {
-	return r.repo.Guessed[chart] + r.StrayFiles.Guessed[chart]
+// guessedOutput returns the output of a chart that nothing installs, or the empty string.
+func (r Revision) guessedOutput(chart string) string {
+	return r.repo.GuessedCharts[chart] + r.StrayFiles.GuessedCharts[chart]
 }
 
 // Verdict is the result of a review: the findings, errors and warnings that a report adds to the rendered objects.

@@ -22,8 +22,8 @@ var credentials = regexp.MustCompile(`://[^/@]*:[^/@]*@`)
 // WithoutCredentials removes the user and password from a URL.
 func WithoutCredentials(url string) string { return credentials.ReplaceAllString(url, "://") }
 
-// OtherBranch returns the name of a branch, or the empty string for the default one.
-func OtherBranch(name string) string {
+// NonDefaultBranch returns the name of a branch, or the empty string for the default one.
+func NonDefaultBranch(name string) string {
 	name = strings.TrimPrefix(name, "refs/heads/")
 	if name == "HEAD" || name == "main" || name == "master" {
 		return ""

@@ -211,7 +211,7 @@ func (s *Files) ReadText(name string) ([]byte, error) {
 	if bytes.Contains(text, []byte("\r---")) {
 		return nil, fmt.Errorf("%s:1: its lines end in CR alone, so kustomize and Helm would drop documents; save it with LF", name)
 	}
-	return text, Unfinished(name, text)
+	return text, CheckMergeConflict(name, text)
 }
 
 // IsYAML reports whether a file name has a YAML extension.
@@ -239,8 +239,8 @@ func (s *Files) KustomizationFile(folder string) string {
 	return ""
 }
 
-// Unfinished returns an error if a file has merge conflict markers, which are valid YAML inside a multi-line string.
-func Unfinished(name string, text []byte) error {
+// CheckMergeConflict returns an error for merge conflict markers, which are valid YAML inside a multi-line string.
+func CheckMergeConflict(name string, text []byte) error {
 	line := 0
 	for l := range bytes.Lines(text) {
 		line++
