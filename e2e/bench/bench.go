@@ -30,7 +30,7 @@ func CPUTime() time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// Row is one metric.
+// Row is the result for one metric: Metapilot's value (Ours), those of competitors (Rivals), and the target (Aim).
 type Row struct {
 	Metric string              `json:"metric"`
 	Unit   string              `json:"unit"`

@@ -14,7 +14,7 @@ import (
 
 const adminToken = "bench-admin"
 
-// start disables the watch cache, which would need several GiB for this many custom resources.
+// start starts the control plane without a watch cache, which would need several GiB for this many custom resources.
 func start(p *controlplane.Plane) error {
 	p.Env.ControlPlane.GetAPIServer().Configure().Set("watch-cache", "false").Set("token-auth-file", p.Path("tokens.csv"))
 	if err := p.Write("tokens.csv", adminToken+",admin,1,system:masters\n"); err != nil {
@@ -25,7 +25,7 @@ func start(p *controlplane.Plane) error {
 
 func tenantName(i int) string { return fmt.Sprintf("tenant-%05d", i) }
 
-// load creates one tenant through the API server, and copies what that stored for all others.
+// load creates one tenant through the API server, and copies its objects directly in etcd for all other tenants.
 func load(ctx context.Context, p *controlplane.Plane, tenants int) error {
 	if err := fixture.Apply(ctx, p.Client, "{apiVersion: v1, kind: Namespace, metadata: {name: fleet}}"); err != nil {
 		return err

@@ -61,7 +61,7 @@ func (m *measurement) measure(ctx context.Context) ([]bench.Row, error) {
 	}
 	startup := time.Since(s.started)
 	var savings []float64
-	for range 10 { // The first waits for the records; all of them add to the peak of memory.
+	for range 10 { // The first request waits for the ScalingRecords. All of them count for peak memory.
 		took, err := s.await(ctx, "savings")
 		if err != nil {
 			return nil, err

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// trial is the measurement at one size.
+// trial measures backup and restore at one database size. It holds the processes and collects the results.
 type trial struct {
 	*workspace
 	options options
@@ -78,7 +78,7 @@ func (t *trial) run(ctx context.Context) (err error) {
 	defer t.source.stop()
 	defer func() { err = errors.Join(err, t.stopBackup()) }()
 	fill := func(ctx context.Context) error {
-		_, err := t.source.client.Put(ctx, "compact_rev_key", "0") // API servers write it, and a restore adds it if it is missing.
+		_, err := t.source.client.Put(ctx, "compact_rev_key", "0") // A restore would add it if it were missing.
 		return errors.Join(err, t.source.write(ctx, "/registry/pods", t.size<<20))
 	}
 	for _, step := range []struct {
@@ -86,7 +86,7 @@ func (t *trial) run(ctx context.Context) (err error) {
 		run  func(context.Context) error
 	}{
 		{"filling etcd", fill}, {"first snapshot", t.startBackup}, {"write throughput", t.measureThroughput},
-		{"bucket outage", t.survivesOutage}, {"snapshot under writes", t.snapshotUnderWrites}, {"restore", t.measureRestores},
+		{"bucket outage", t.writeDuringOutage}, {"snapshot under writes", t.snapshotUnderWrites}, {"restore", t.measureRestores},
 	} {
 		fmt.Fprintf(os.Stderr, "%d MiB: %s\n", t.size, step.name)
 		if err := step.run(ctx); err != nil {
@@ -151,7 +151,7 @@ func (t *trial) sampleRPO(ctx context.Context) (stop func()) {
 	return func() { cancel(); <-done }
 }
 
-// measureThroughput alternates, so that a drift of the machine affects both sides.
+// measureThroughput alternates runs with and without the agent, so that changing load on the machine affects both.
 func (t *trial) measureThroughput(ctx context.Context) error {
 	for range t.options.rounds {
 		stop := t.sampleRPO(ctx)
@@ -169,8 +169,8 @@ func (t *trial) measureThroughput(ctx context.Context) error {
 	return nil
 }
 
-// survivesOutage rewrites a quarter of the data while the bucket hangs. It counts for memory, not for the RPO.
-func (t *trial) survivesOutage(ctx context.Context) error {
+// writeDuringOutage rewrites a quarter of the data while S3 hangs. That counts for peak memory, but not for the RPO.
+func (t *trial) writeDuringOutage(ctx context.Context) error {
 	t.s3.Freeze()
 	err := t.source.write(ctx, "/registry/pods", t.size<<18)
 	time.Sleep(t.options.phase)
@@ -178,7 +178,7 @@ func (t *trial) survivesOutage(ctx context.Context) error {
 	return errors.Join(err, t.catchUp(ctx))
 }
 
-// snapshotUnderWrites also leaves deltas for the restore to replay.
+// snapshotUnderWrites takes a snapshot under write load, which also leaves deltas for the restore to replay.
 func (t *trial) snapshotUnderWrites(ctx context.Context) error {
 	defer t.sampleRPO(ctx)()
 	if err := t.api.RequestSnapshot(ctx, "bench"); err != nil {

@@ -62,7 +62,8 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 		"the machine", t.size, with*1000, without*1000))), err
 }
 
-// fullCycle takes a snapshot, falls behind, catches up, and takes another snapshot that is compared with the chain.
+// fullCycle lets the agent take a snapshot, stops it so that it falls behind, and restarts it. The agent then catches
+// up, and takes another snapshot that it verifies against the first one and its deltas.
 func (t *trial) fullCycle(ctx context.Context) error {
 	if err := errors.Join(t.startBackup(ctx), t.stopBackup(), waitFor(ctx, 4*t.options.phase)()); err != nil {
 		return err
@@ -77,7 +78,7 @@ func (t *trial) fullCycle(ctx context.Context) error {
 	})
 }
 
-// putLog records when requests that store an object pass on to the bucket.
+// putLog is an S3 proxy handler that records the time of each upload.
 type putLog struct {
 	next  http.Handler
 	mu    sync.Mutex
@@ -143,8 +144,8 @@ func waitFor(ctx context.Context, duration time.Duration) func() error {
 	}
 }
 
-// writeSteadily writes a key while during runs, and returns the 99th percentile of the latency in seconds. A write
-// does not wait for the one before, so a stall counts for all writes that it delays.
+// writeSteadily writes a key until the function during returns, and returns the p99 latency in seconds. A write does
+// not wait for the previous one, so a stall counts for all writes that it delays.
 func (m *member) writeSteadily(ctx context.Context, key string, during func() error) (p99 float64, err error) {
 	var (
 		writes    sync.WaitGroup

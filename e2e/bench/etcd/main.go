@@ -32,5 +32,5 @@ func run(ctx context.Context) error {
 		}
 		rows = append(rows, more...)
 	}
-	return errors.Join(bench.Write(os.Stdout, o.out, "etcd", rows), checkZeros(rows))
+	return errors.Join(bench.Write(os.Stdout, o.out, "etcd", rows), checkNoDataLoss(rows))
 }

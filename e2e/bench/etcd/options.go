@@ -46,8 +46,8 @@ func parseFlags() (options, error) {
 	return o, nil
 }
 
-// checkZeros fails the benchmark if a requirement does not hold. Other rows are aims.
-func checkZeros(rows []bench.Row) error {
+// checkNoDataLoss fails the benchmark if a restore or a member replacement lost data. Other targets are only reported.
+func checkNoDataLoss(rows []bench.Row) error {
 	for _, row := range rows {
 		required := row.Metric == "restore_hash_mismatches" || row.Metric == "lost_acked_writes"
 		if required && row.Holds != nil && !*row.Holds {

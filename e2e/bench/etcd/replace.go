@@ -81,7 +81,8 @@ func createCluster(ctx context.Context, c *cluster.Cluster) ([]*clientv3.Client,
 	return etcdwriter.Connect(ctx, kube, replaceNamespace, "etcd", replaceMembers)
 }
 
-// replaceMember watches the member list through another member.
+// replaceMember deletes a member's volume and pod, and returns the time until the member list of witness, another
+// member, shows the replacement as a voter.
 func replaceMember(ctx context.Context, c *cluster.Cluster, ordinal int, witness *clientv3.Client) (time.Duration, error) {
 	pod := fmt.Sprint("etcd-", ordinal)
 	old, err := awaitVoter(ctx, witness, pod, 0)
@@ -99,8 +100,8 @@ func replaceMember(ctx context.Context, c *cluster.Cluster, ordinal int, witness
 	return took, kubectl(ctx, c, "wait", "etcdcluster/etcd", "--for=condition=MembersHealthy", "--timeout=5m")
 }
 
-// awaitVoter returns the ID of the named member once it votes and its ID is not the given one.
-func awaitVoter(ctx context.Context, witness *clientv3.Client, name string, not uint64) (id uint64, err error) {
+// awaitVoter waits until the named member is a voter with an ID other than oldID, and returns that ID.
+func awaitVoter(ctx context.Context, witness *clientv3.Client, name string, oldID uint64) (id uint64, err error) {
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -109,7 +110,7 @@ func awaitVoter(ctx context.Context, witness *clientv3.Client, name string, not 
 			return false, err.Error()
 		}
 		for _, member := range list.Members {
-			if member.Name == name && !member.IsLearner && member.ID != not {
+			if member.Name == name && !member.IsLearner && member.ID != oldID {
 				id = member.ID
 			}
 		}

@@ -58,6 +58,7 @@ func (t *trial) measureRestores(ctx context.Context) error {
 	return nil
 }
 
+// restoreBothWays times a restore with etcdutl and one with the agent, and checks the agent's result against a hash.
 func (t *trial) restoreBothWays(ctx context.Context, exported, want string) error {
 	dir := filepath.Join(t.dir, "restored")
 	defer os.RemoveAll(dir)
@@ -65,7 +66,7 @@ func (t *trial) restoreBothWays(ctx context.Context, exported, want string) erro
 	if err = errors.Join(err, os.Mkdir(dir, 0o700)); err != nil {
 		return err
 	}
-	syscall.Sync() // Neither side waits for earlier writes.
+	syscall.Sync() // Flush earlier writes, so that neither restore has to wait for them.
 	seconds, err := timeCommand(ctx, self, etcdutlCommand, exported, filepath.Join(dir, "etcdutl"))
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ const (
 	writers     = 16
 )
 
-// value compresses to about a quarter: a third is random text, and the rest repeats, as in Kubernetes objects.
+// value returns data that compresses to about a quarter, as Kubernetes objects do: a third is random, the rest repeats.
 func value(size int) string {
 	var b strings.Builder
 	for b.Len() < size {
@@ -47,8 +47,8 @@ func (m *member) write(ctx context.Context, prefix string, bytes int) error {
 	return group.Wait()
 }
 
-// throughput returns the small puts per second that concurrent writers achieve. The keys are covered by the RPO, which
-// Leases and Events are not.
+// throughput returns the small puts per second that concurrent writers achieve. It writes ConfigMap keys, because the
+// backup's RPO does not apply to Leases and Events.
 func (m *member) throughput(ctx context.Context, duration time.Duration) (float64, error) {
 	var count atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)

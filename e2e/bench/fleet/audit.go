@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// request is an audit event of the scaler.
+// request is an audit event for a request of the cluster-scaler.
 type request struct {
 	Stage                    string
 	RequestURI               string
@@ -22,7 +22,7 @@ type request struct {
 }
 
 // requests returns the completed requests and started watches of the audit log.
-func (p *plane) requests() (all []request, err error) {
+func (p *metaCluster) requests() (all []request, err error) {
 	file, err := os.Open(p.audit)
 	if err != nil {
 		return nil, err

@@ -28,7 +28,8 @@ func newTLSData(cert, key, ca []byte) tlsData {
 	return tlsData{text(cert), text(key), text(ca)}
 }
 
-// endpoints says where the scaler reaches tenants. All probes go to the benchmark's own API server.
+// endpoints holds the addresses and credentials with which the scaler reaches tenants. All probes go to the benchmark's
+// own API server.
 type endpoints struct {
 	Host    string
 	Port    int
@@ -52,9 +53,9 @@ const (
 	etcdPort      = 2381
 )
 
-// serveTenants starts to answer the scaler's probes and scrapes.
-func (p *plane) serveTenants(ctx context.Context) (*componentMetrics, endpoints, error) {
-	o := endpoints{PodIP: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))} // random, because the ports are fixed
+// serveTenants serves the scaler's probes and scrapes, on a random loopback address because the ports are fixed.
+func (p *metaCluster) serveTenants(ctx context.Context) (*componentMetrics, endpoints, error) {
+	o := endpoints{PodIP: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(250), rand.N(250), 1+rand.N(250))}
 	s, err := p.recordMetrics(ctx)
 	if err != nil {
 		return nil, o, err
@@ -68,7 +69,7 @@ func (p *plane) serveTenants(ctx context.Context) (*componentMetrics, endpoints,
 }
 
 // recordMetrics scrapes the benchmark's control plane.
-func (p *plane) recordMetrics(ctx context.Context) (*componentMetrics, error) {
+func (p *metaCluster) recordMetrics(ctx context.Context) (*componentMetrics, error) {
 	ca, err := pki.NewAuthority("tenants", time.Now(), 24*time.Hour)
 	if err != nil {
 		return nil, err
@@ -123,7 +124,7 @@ func (s *componentMetrics) stop() (err error) {
 }
 
 // allowProbes gives the prober the RBAC that the master-operator gives it in each tenant.
-func (p *plane) allowProbes(ctx context.Context, o *endpoints) error {
+func (p *metaCluster) allowProbes(ctx context.Context, o *endpoints) error {
 	at, err := url.Parse(p.Env.Config.Host)
 	if err != nil {
 		return err

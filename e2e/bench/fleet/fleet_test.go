@@ -24,7 +24,7 @@ const auditLog = `{"stage":"ResponseStarted","requestURI":"/api/v1/pods?watch=tr
 `
 
 func TestAuditLogCountsRequests(t *testing.T) {
-	p := &plane{audit: filepath.Join(t.TempDir(), "audit.log")}
+	p := &metaCluster{audit: filepath.Join(t.TempDir(), "audit.log")}
 	if err := os.WriteFile(p.audit, []byte(auditLog), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func TestAuditLogCountsRequests(t *testing.T) {
 }
 
 func TestBadAuditLogIsAnError(t *testing.T) {
-	p := &plane{audit: filepath.Join(t.TempDir(), "audit.log")}
+	p := &metaCluster{audit: filepath.Join(t.TempDir(), "audit.log")}
 	if err := os.WriteFile(p.audit, []byte("{\"stage\":\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestReadingIsOfItsPod(t *testing.T) {
 }
 
 func TestTargetsApplyToOneSize(t *testing.T) {
-	f := figures{tenants: targetSize, rss: aimMiB + 1, cores: 0.3, sweeps: []float64{31}, waits: []float64{1, 0.2}, rest: map[string]float64{"list pods": 1, "update leases": 0.5}}
+	f := sizeResult{tenants: targetSize, rss: aimMiB + 1, cores: 0.3, sweeps: []float64{31}, oomLatencies: []float64{1, 0.2}, idleRequests: map[string]float64{"list pods": 1, "update leases": 0.5}}
 	held := map[string]bool{}
 	for _, row := range f.rows() {
 		if row.Holds != nil {
@@ -131,8 +131,8 @@ func TestTargetsApplyToOneSize(t *testing.T) {
 }
 
 func TestLimitsAreExtrapolated(t *testing.T) {
-	some := figures{tenants: 1000, rss: 136, cores: 0.1, sweeps: []float64{1}, waits: []float64{0.5}}
-	more := figures{tenants: 2000, rss: 236, cores: 0.1, sweeps: []float64{2}, waits: []float64{0.4}}
+	some := sizeResult{tenants: 1000, rss: 136, cores: 0.1, sweeps: []float64{1}, oomLatencies: []float64{0.5}}
+	more := sizeResult{tenants: 2000, rss: 236, cores: 0.1, sweeps: []float64{2}, oomLatencies: []float64{0.4}}
 	for _, row := range extrapolateLimits(sizesOf(append(some.rows(), more.rows()...))) {
 		switch {
 		case row.Metric == "tenants_until_rss" && (row.Ours == nil || *row.Ours != 15_000),
@@ -145,15 +145,15 @@ func TestLimitsAreExtrapolated(t *testing.T) {
 }
 
 func TestPictureHasEveryFigure(t *testing.T) {
-	few, many := figures{tenants: 100, rss: 88, sweeps: []float64{1}, waits: []float64{0.5}}, figures{tenants: 1000, rss: 123, sweeps: []float64{2}, waits: []float64{0.75}}
+	few, many := sizeResult{tenants: 100, rss: 88, sweeps: []float64{1}, oomLatencies: []float64{0.5}}, sizeResult{tenants: 1000, rss: 123, sweeps: []float64{2}, oomLatencies: []float64{0.75}}
 	all := sizesOf(append(rowsOfSkippedSizes(append(few.rows(), many.rows()...), []int{1000}), many.rows()...)) // the larger one is measured again
-	got := picture(all)
+	got := drawChart(all)
 	for _, part := range []string{">88<", ">123<", ">0.75<", "aim 1536", ">1000<", "s from kill to size"} {
 		if !strings.Contains(got, part) {
 			t.Errorf("the picture lacks %s", part)
 		}
 	}
-	if bytes.Contains([]byte(picture(all[:1])), []byte("NaN")) {
+	if bytes.Contains([]byte(drawChart(all[:1])), []byte("NaN")) {
 		t.Error("a picture of one size has no place for it")
 	}
 }

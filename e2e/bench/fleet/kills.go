@@ -25,32 +25,32 @@ const killInterval = time.Second
 
 // killTracker measures the time from each OOM kill until the tenant's size changes.
 type killTracker struct {
-	mu     sync.Mutex
-	killed map[string]time.Time // by the tenant's name
-	waits  []float64            // seconds from the kill until the size was seen in spec.sizing
-	log    io.Writer            // a timeline, for debugging
+	mu        sync.Mutex
+	killed    map[string]time.Time // by the tenant's name
+	latencies []float64            // seconds from each kill until spec.sizing changed
+	log       io.Writer            // a timeline, for debugging
 }
 
-// kills simulates OOM kills in different tenants, at random times during continuous sweeps. It returns the seconds from
-// each kill until the size was written.
+// kills simulates OOM kills in different tenants at random times, while repeated policy changes keep the scaler
+// reconciling all tenants. It returns the seconds from each kill until the new size was written.
 func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]float64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	k := &killTracker{killed: map[string]time.Time{}, log: io.Discard}
-	if r.o.keep != "" {
-		log, err := os.Create(filepath.Join(r.o.keep, fmt.Sprintf("kills-%d.log", r.tenants)))
+	if r.opts.keep != "" {
+		log, err := os.Create(filepath.Join(r.opts.keep, fmt.Sprintf("kills-%d.log", r.tenants)))
 		if err != nil {
 			return nil, err
 		}
 		defer func() { _ = log.Close() }()
 		k.log = log
 	}
-	if err := k.watch(ctx, r.plane); err != nil {
+	if err := k.watch(ctx, r.metaCluster); err != nil {
 		return nil, err
 	}
 	victims := rand.New(rand.NewPCG(1, 2)).Perm(r.tenants)
 	victims = victims[:min(count, len(victims))]
-	if err := r.touchPolicy(ctx, 0); err != nil { // or the first kills would meet no sweep
+	if err := r.touchPolicy(ctx, 0); err != nil { // Start a sweep now, so that the first kills also happen during one.
 		return nil, err
 	}
 	errs := make(chan error, len(victims))
@@ -60,7 +60,7 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 				errs <- err
 				return
 			}
-			errs <- k.killOne(ctx, r.plane, i)
+			errs <- k.killOne(ctx, r.metaCluster, i)
 		}()
 	}
 	sweeps := time.NewTicker(max(sweep, time.Second))
@@ -83,7 +83,7 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 }
 
 // killOne writes the pod status that a kubelet reports after an OOM kill and a restart.
-func (k *killTracker) killOne(ctx context.Context, p *plane, i int) error {
+func (k *killTracker) killOne(ctx context.Context, p *metaCluster, i int) error {
 	c := components[i%len(components)]
 	pod := &corev1.Pod{}
 	if err := p.Get(ctx, types.NamespacedName{Namespace: namespaceOf(i), Name: c.Pod}, pod); err != nil {
@@ -107,7 +107,7 @@ func (k *killTracker) killOne(ctx context.Context, p *plane, i int) error {
 }
 
 // watch detects new sizes by the generation of TenantClusters, which nothing else changes here.
-func (k *killTracker) watch(ctx context.Context, p *plane) error {
+func (k *killTracker) watch(ctx context.Context, p *metaCluster) error {
 	watcher, err := client.NewWithWatch(p.Env.Config, client.Options{Scheme: p.Scheme()})
 	if err != nil {
 		return err
@@ -139,9 +139,9 @@ func (k *killTracker) note(tenant, what string, at time.Time) {
 func (k *killTracker) recordResize(tenant string, at time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if killed, waits := k.killed[tenant]; waits {
+	if killed, pending := k.killed[tenant]; pending {
 		k.note(tenant, "sized", at)
-		k.waits = append(k.waits, at.Sub(killed).Seconds())
+		k.latencies = append(k.latencies, at.Sub(killed).Seconds())
 		delete(k.killed, tenant)
 	}
 }
@@ -149,6 +149,7 @@ func (k *killTracker) recordResize(tenant string, at time.Time) {
 // sizeTimeout limits the wait for the last sizes.
 const sizeTimeout = time.Minute
 
+// end waits until every killed tenant has a new size, and returns the latencies.
 func (k *killTracker) end(ctx context.Context) ([]float64, error) {
 	for deadline := time.Now().Add(sizeTimeout); ; {
 		left, waits := k.left()
@@ -164,11 +165,12 @@ func (k *killTracker) end(ctx context.Context) ([]float64, error) {
 	}
 }
 
+// left returns the tenants that still wait for a new size, and the latencies of the others.
 func (k *killTracker) left() (left []string, waits []float64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for name := range k.killed {
 		left = append(left, name)
 	}
-	return left, k.waits
+	return left, k.latencies
 }

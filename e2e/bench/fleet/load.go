@@ -31,7 +31,7 @@ type storedObject struct {
 }
 
 // load fills the API server with tenants and the nodes that they run on.
-func (p *plane) load(ctx context.Context, tenants, records int, o endpoints) error {
+func (p *metaCluster) load(ctx context.Context, tenants, records int, o endpoints) error {
 	start := time.Now()
 	if err := p.create(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+fleet+"}"); err != nil {
 		return err
@@ -41,7 +41,7 @@ func (p *plane) load(ctx context.Context, tenants, records int, o endpoints) err
 			return err
 		}
 	}
-	uids, err := p.makeTenant(ctx, first(start, records, o))
+	uids, err := p.createTenant(ctx, firstTenantData(start, records, o))
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (p *plane) load(ctx context.Context, tenants, records int, o endpoints) err
 	return nil
 }
 
-func (p *plane) node(ctx context.Context, name string) error {
+func (p *metaCluster) node(ctx context.Context, name string) error {
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	if err := p.Create(ctx, node); err != nil {
 		return err
@@ -78,7 +78,7 @@ func (p *plane) node(ctx context.Context, name string) error {
 var creationTimestamp = regexp.MustCompile(`"creationTimestamp":"[^"]*"`)
 
 // storedObjects returns the first tenant's objects, backdated because new tenants are reconciled more often.
-func (p *plane) storedObjects(ctx context.Context) (all []storedObject, err error) {
+func (p *metaCluster) storedObjects(ctx context.Context) (all []storedObject, err error) {
 	found, err := p.etcd.Get(ctx, "/registry/", clientv3.WithPrefix())
 	if err != nil {
 		return nil, err
@@ -93,17 +93,17 @@ func (p *plane) storedObjects(ctx context.Context) (all []storedObject, err erro
 }
 
 // copyFor returns the object with the names, node and UIDs of tenant i.
-func (s storedObject) copyFor(i int, uids, others []string) (key, value string) {
+func (s storedObject) copyFor(i int, uids, newUIDs []string) (key, value string) {
 	raw := bytes.ReplaceAll(s.value, []byte(nameOf(0)), []byte(nameOf(i)))
 	raw = bytes.ReplaceAll(raw, []byte(nodeOf(0)), []byte(nodeOf(i/tenantsPerNode)))
 	for j, uid := range uids {
-		raw = bytes.ReplaceAll(raw, []byte(uid), []byte(others[j]))
+		raw = bytes.ReplaceAll(raw, []byte(uid), []byte(newUIDs[j]))
 	}
 	return strings.ReplaceAll(s.key, nameOf(0), nameOf(i)), string(raw)
 }
 
 // writeCopies writes all tenants to etcd. It rewrites the first one too, to backdate it.
-func (p *plane) writeCopies(ctx context.Context, tenants int, storedObjects []storedObject, uids []string) error {
+func (p *metaCluster) writeCopies(ctx context.Context, tenants int, storedObjects []storedObject, uids []string) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(8)
 	for i := range tenants {
@@ -111,13 +111,13 @@ func (p *plane) writeCopies(ctx context.Context, tenants int, storedObjects []st
 			fmt.Printf("%d of %d tenants written\n", i+1, tenants)
 		}
 		g.Go(func() error {
-			others := make([]string, len(uids))
-			for j := range others {
-				others[j] = uuid.NewString()
+			newUIDs := make([]string, len(uids))
+			for j := range newUIDs {
+				newUIDs[j] = uuid.NewString()
 			}
 			var puts []clientv3.Op
 			for _, s := range storedObjects {
-				puts = append(puts, clientv3.OpPut(s.copyFor(i, uids, others)))
+				puts = append(puts, clientv3.OpPut(s.copyFor(i, uids, newUIDs)))
 			}
 			_, err := p.etcd.Txn(ctx).Then(puts...).Commit()
 			return err
@@ -130,7 +130,7 @@ func (p *plane) writeCopies(ctx context.Context, tenants int, storedObjects []st
 const loadTimeout = 5 * time.Minute
 
 // awaitLoaded waits until the API server lists all copies, which shows that they can be decoded.
-func (p *plane) awaitLoaded(ctx context.Context, tenants int) error {
+func (p *metaCluster) awaitLoaded(ctx context.Context, tenants int) error {
 	deadline := time.Now().Add(loadTimeout)
 	for _, one := range []struct {
 		list client.ObjectList
@@ -159,7 +159,7 @@ func (p *plane) awaitLoaded(ctx context.Context, tenants int) error {
 }
 
 // count reads all objects of a kind.
-func (p *plane) count(ctx context.Context, list client.ObjectList) (n int, err error) {
+func (p *metaCluster) count(ctx context.Context, list client.ObjectList) (n int, err error) {
 	for next := ""; ; {
 		if err := p.List(ctx, list, client.Limit(1000), client.Continue(next)); err != nil {
 			return 0, err

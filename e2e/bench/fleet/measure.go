@@ -48,7 +48,7 @@ func measure(ctx context.Context, o options) error {
 	}
 	all := sizesOf(rows)
 	rows = append(rows, extrapolateLimits(all)...)
-	if err := os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(picture(all)), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(drawChart(all)), 0o644); err != nil {
 		return err
 	}
 	return bench.Write(os.Stdout, o.out, "fleet", rows)
@@ -85,17 +85,17 @@ func tenantsOf(metric string) int {
 	return n
 }
 
-// size holds the value of each of measures for one fleet size.
+// size holds the value of each of targetMetrics for one fleet size.
 type size struct {
 	tenants int
-	ours    [len(measures)]float64
+	ours    [len(targetMetrics)]float64
 }
 
 // sizesOf groups rows by fleet size, smallest first.
 func sizesOf(rows []bench.Row) (all []size) {
 	for _, r := range rows {
-		for i := range measures {
-			if r.Ours == nil || !strings.HasPrefix(r.Metric, measures[i].metric+"_") {
+		for i := range targetMetrics {
+			if r.Ours == nil || !strings.HasPrefix(r.Metric, targetMetrics[i].metric+"_") {
 				continue
 			}
 			at, known := slices.BinarySearchFunc(all, tenantsOf(r.Metric), func(s size, n int) int { return s.tenants - n })
@@ -109,15 +109,15 @@ func sizesOf(rows []bench.Row) (all []size) {
 }
 
 // rows returns the results. Only those of the target size are checked against the targets.
-func (f *figures) rows() []bench.Row {
+func (f *sizeResult) rows() []bench.Row {
 	size, sum := label(f.tenants), 0.0
 	var requests []string
-	for _, what := range slices.Sorted(maps.Keys(f.rest)) {
-		sum += f.rest[what]
-		requests = append(requests, fmt.Sprintf("%s %.2f", what, f.rest[what]))
+	for _, what := range slices.Sorted(maps.Keys(f.idleRequests)) {
+		sum += f.idleRequests[what]
+		requests = append(requests, fmt.Sprintf("%s %.2f", what, f.idleRequests[what]))
 	}
 	lists := 0
-	for _, n := range f.unlimited {
+	for _, n := range f.unpaginatedLists {
 		lists += n
 	}
 	aim := func(metric, unit string, ours, limit float64, how string) bench.Row {
@@ -128,18 +128,18 @@ func (f *figures) rows() []bench.Row {
 	}
 	return []bench.Row{
 		aim("scaler_rss_mib", "MiB", f.rss, aimMiB, fmt.Sprintf(
-			"highest RSS in %s of idling; overall peak %.0f; %.0f scrapes of components", f.restLasted.Round(time.Second), f.peak, f.scrapes)),
+			"highest RSS in %s of idling; overall peak %.0f; %.0f scrapes of components", f.idleDuration.Round(time.Second), f.peak, f.scrapes)),
 		aim("scaler_cores", "cores", f.cores, aimCores,
 			"mean of the same period; usage read every 15 s, profiles written every 5 min and at most 50 per second"),
 		aim("sweep_seconds", "s", bench.Median(f.sweeps), aimSweep,
 			fmt.Sprintf("from a policy change until every tenant is reconciled; median of %.2f", f.sweeps)),
-		bench.Plain("first_sweep_seconds_"+size, "s", f.first.Seconds(), "from the scaler's start until every tenant has a status"),
-		bench.Plain("oom_to_sizing_p50_seconds_"+size, "s", bench.Median(f.waits),
-			fmt.Sprintf("%d OOM kills during sweeps; from the pod's status update until spec.sizing changes", len(f.waits))),
-		aim("oom_to_sizing_p99_seconds", "s", bench.Percentile(f.waits, 99), aimOOM, fmt.Sprintf("the same kills; the slowest %.2f", bench.Percentile(f.waits, 100))),
+		bench.Plain("first_sweep_seconds_"+size, "s", f.firstSweep.Seconds(), "from the scaler's start until every tenant has a status"),
+		bench.Plain("oom_to_sizing_p50_seconds_"+size, "s", bench.Median(f.oomLatencies),
+			fmt.Sprintf("%d OOM kills during sweeps; from the pod's status update until spec.sizing changes", len(f.oomLatencies))),
+		aim("oom_to_sizing_p99_seconds", "s", bench.Percentile(f.oomLatencies, 99), aimOOM, fmt.Sprintf("the same kills; the slowest %.2f", bench.Percentile(f.oomLatencies, 100))),
 		bench.Plain("rest_requests_per_second_"+size, "1/s", sum, strings.Join(requests, ", ")),
 		aim("lists_without_limit", "", float64(lists), aimUnlimited, fmt.Sprintf(
-			"in the audit log: %v; excludes %d streamed lists of the metrics API, which has no pagination", f.unlimited, f.usageLists)),
+			"in the audit log: %v; excludes %d streamed lists of the metrics API, which has no pagination", f.unpaginatedLists, f.usageLists)),
 	}
 }
 
@@ -149,7 +149,7 @@ func extrapolateLimits(all []size) (rows []bench.Row) {
 		return nil
 	}
 	a, b := &all[len(all)-2], &all[len(all)-1]
-	for i, one := range measures {
+	for i, one := range targetMetrics {
 		slope := (b.ours[i] - a.ours[i]) / float64(b.tenants-a.tenants)
 		row := bench.Row{Metric: "tenants_until_" + one.name, Aim: "-", How: "it does not grow with the number of tenants"}
 		if slope > 0 {
@@ -160,13 +160,13 @@ func extrapolateLimits(all []size) (rows []bench.Row) {
 	return rows
 }
 
-// figure is a metric with a target.
-type figure struct {
+// targetMetric is a metric that has a target, which is its aim.
+type targetMetric struct {
 	name, unit, metric string
 	aim                float64
 }
 
-var measures = [...]figure{
+var targetMetrics = [...]targetMetric{
 	{"rss", "MiB, resident", "scaler_rss_mib", aimMiB},
 	{"cores", "cores at rest", "scaler_cores", aimCores},
 	{"sweep", "s until all are reconciled", "sweep_seconds", aimSweep},

@@ -27,7 +27,7 @@ type metricsAPI struct {
 const resolution = 15 * time.Second
 
 // serveMetrics starts the server, and registers its APIService.
-func (p *plane) serveMetrics(ctx context.Context, tenants int) (*metricsAPI, error) {
+func (p *metaCluster) serveMetrics(ctx context.Context, tenants int) (*metricsAPI, error) {
 	certificate, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func (p *plane) serveMetrics(ctx context.Context, tenants int) (*metricsAPI, err
 	return m, m.register(ctx, p)
 }
 
-func (m *metricsAPI) register(ctx context.Context, p *plane) error {
+func (m *metricsAPI) register(ctx context.Context, p *metaCluster) error {
 	return errors.Join(
 		p.create(ctx, fmt.Sprintf("apiVersion: v1\nkind: Service\nmetadata: {namespace: metapilot-system, name: metrics}\nspec: {type: ExternalName, externalName: localhost, ports: [{port: %d}]}", m.port)),
 		p.create(ctx, fmt.Sprintf("apiVersion: apiregistration.k8s.io/v1\nkind: APIService\nmetadata: {name: v1beta1.metrics.k8s.io}\n"+
@@ -102,7 +102,7 @@ func (m *metricsAPI) listPods(w http.ResponseWriter, compress bool) {
 }
 
 // appendPodMetrics appends a pod's PodMetrics, with 10% noise and a timestamp that differs between nodes.
-func appendPodMetrics(into []byte, i int, c *part) []byte {
+func appendPodMetrics(into []byte, i int, c *tenantComponent) []byte {
 	at := time.Now().Add(-time.Duration(i/tenantsPerNode%15) * time.Second).Truncate(resolution).Add(time.Duration(i/tenantsPerNode%15) * time.Second)
 	noise := 0.9 + 0.2*rand.Float64()
 	return fmt.Appendf(into, `{"metadata":{"name":"%s","namespace":"%s","creationTimestamp":"%s","labels":{"app.kubernetes.io/component":"control-plane",`+
@@ -113,7 +113,7 @@ func appendPodMetrics(into []byte, i int, c *part) []byte {
 		int64(noise*used(c, "cpu")*1e9), int64(noise*used(c, "memory")/1024))
 }
 
-func used(c *part, of string) float64 {
+func used(c *tenantComponent, of string) float64 {
 	q := resource.MustParse(c.Uses[of])
 	return q.AsApproximateFloat64()
 }

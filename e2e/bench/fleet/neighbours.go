@@ -15,8 +15,9 @@ import (
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
-// neighbours are unrelated objects that keep changing, as some always do in a large cluster. Without them and without a
-// watch cache, a watch would resume from an old revision, and etcd would stall writes while it replays the history.
+// neighbours are unrelated objects that keep changing, as some always do in a large cluster. If nothing changed, a
+// watch would resume from an old revision. As there is no watch cache, etcd would then stall writes to replay its
+// history.
 const neighbours = `
 {apiVersion: v1, kind: Namespace, metadata: {name: neighbours}}
 ---
@@ -40,7 +41,7 @@ spec: {replicas: 0, selector: {matchLabels: {app: one}}, template: {metadata: {l
 const neighbourInterval = 10 * time.Second
 
 // startNeighbours creates the neighbours, and updates them until the context ends.
-func (p *plane) startNeighbours(ctx context.Context) error {
+func (p *metaCluster) startNeighbours(ctx context.Context) error {
 	var all []*unstructured.Unstructured
 	for manifest := range strings.SplitSeq(neighbours, "---") {
 		if err := p.create(ctx, manifest); err != nil {

@@ -6,10 +6,10 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench/chart"
 )
 
-// picture plots each measure that has an aim against the number of tenants.
-func picture(all []size) string {
+// drawChart returns an SVG image that plots each of targetMetrics against the number of tenants.
+func drawChart(all []size) string {
 	var panels []chart.Panel
-	for n, measure := range measures {
+	for n, measure := range targetMetrics {
 		ours := chart.Series{Name: "measured", Color: chart.Green, Style: chart.LinePoints}
 		aim := chart.Series{Name: fmt.Sprintf("aim %g", measure.aim), Color: chart.Red, Style: chart.Dashed}
 		for _, s := range all {

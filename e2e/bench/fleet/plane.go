@@ -20,8 +20,8 @@ import (
 // user is the cluster-scaler's ServiceAccount.
 const user = "system:serviceaccount:metapilot-system:cluster-scaler"
 
-// plane is a real etcd and kube-apiserver.
-type plane struct {
+// metaCluster is the real etcd and kube-apiserver against which the cluster-scaler runs.
+type metaCluster struct {
 	*controlplane.Plane
 	etcd  *clientv3.Client
 	audit string // path of the audit log
@@ -31,7 +31,7 @@ type plane struct {
 const auditPolicy = `{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
 {"level": "Metadata", "users": ["` + user + `"]}, {"level": "None"}]}`
 
-func (p *plane) start() (err error) {
+func (p *metaCluster) start() (err error) {
 	p.audit = p.Path("audit.log")
 	p.Env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
 	p.Env.ControlPlane.GetAPIServer().Configure().
@@ -46,7 +46,7 @@ func (p *plane) start() (err error) {
 	return err
 }
 
-func (p *plane) stop() (err error) {
+func (p *metaCluster) stop() (err error) {
 	if p.etcd != nil {
 		err = p.etcd.Close()
 	}
@@ -54,7 +54,7 @@ func (p *plane) stop() (err error) {
 }
 
 // install creates the scaler's RBAC from the chart.
-func (p *plane) install(ctx context.Context) error {
+func (p *metaCluster) install(ctx context.Context) error {
 	if err := p.create(ctx, "apiVersion: v1\nkind: Namespace\nmetadata: {name: metapilot-system}"); err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (p *plane) install(ctx context.Context) error {
 }
 
 // create creates the object of a manifest, unless it exists.
-func (p *plane) create(ctx context.Context, manifest string) error {
+func (p *metaCluster) create(ctx context.Context, manifest string) error {
 	o := &unstructured.Unstructured{}
 	if err := yaml.Unmarshal([]byte(manifest), &o.Object); err != nil {
 		return err

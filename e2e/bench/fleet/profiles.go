@@ -12,7 +12,7 @@ var lastSample = regexp.MustCompile(`"lastSample":"[^"]*"`)
 
 // writeProfiles updates lastSample of every profile once per period, as the recommender does. It writes to etcd directly,
 // so that the API server's CPU stays free for the scaler.
-func (p *plane) writeProfiles(ctx context.Context, tenants int, period time.Duration) error {
+func (p *metaCluster) writeProfiles(ctx context.Context, tenants int, period time.Duration) error {
 	ticker := time.NewTicker(period / time.Duration(tenants*len(components)))
 	defer ticker.Stop()
 	failed := 0
@@ -30,7 +30,7 @@ func (p *plane) writeProfiles(ctx context.Context, tenants int, period time.Dura
 			failed = 0
 		case failed == maxFailedWrites:
 			return err
-		default: // etcd is busy: the next round writes it
+		default: // etcd is busy. The next round writes this profile.
 			failed++
 		}
 	}
@@ -39,7 +39,7 @@ func (p *plane) writeProfiles(ctx context.Context, tenants int, period time.Dura
 // maxFailedWrites is how many consecutive writes may fail.
 const maxFailedWrites = 10
 
-func (p *plane) writeProfile(ctx context.Context, key string) error {
+func (p *metaCluster) writeProfile(ctx context.Context, key string) error {
 	found, err := p.etcd.Get(ctx, key)
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", key, err)

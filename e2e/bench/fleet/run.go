@@ -16,46 +16,46 @@ import (
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
-// figures are the results for one fleet size.
-type figures struct {
-	tenants    int
-	first      time.Duration // from the scaler's start until every tenant has a status
-	sweeps     []float64     // seconds from a policy change until every tenant is reconciled
-	rss, peak  float64       // MiB
-	cores      float64
-	waits      []float64          // seconds from each OOM kill until spec.sizing changes
-	rest       map[string]float64 // idle requests per second, by verb and resource
-	unlimited  map[string]int
-	usageLists int // requests to the metrics API
-	restLasted time.Duration
-	scrapes    float64 // successful scrapes of components
+// sizeResult holds the results for one fleet size. A sweep is one reconcile of every tenant.
+type sizeResult struct {
+	tenants          int
+	firstSweep       time.Duration // from the scaler's start until every tenant has a status
+	sweeps           []float64     // seconds from a policy change until every tenant is reconciled
+	rss, peak        float64       // MiB
+	cores            float64
+	oomLatencies     []float64          // seconds from each OOM kill until spec.sizing changes
+	idleRequests     map[string]float64 // idle requests per second, by verb and resource
+	unpaginatedLists map[string]int
+	usageLists       int // requests to the metrics API
+	idleDuration     time.Duration
+	scrapes          float64 // successful scrapes of components
 }
 
 // run measures one fleet size.
 type run struct {
-	*plane
-	o          options
+	*metaCluster
+	opts       options
 	tenants    int
 	metrics    *metricsAPI
 	components *componentMetrics
 	scaler     *scaler
-	figures    figures
+	result     sizeResult
 }
 
-// The workload-recommender's profiles for each tenant, and its rate limit (recommender/profile/pass.go).
+// These are the WorkloadProfiles of each tenant, and the workload-recommender's rate limit for writing them.
 const profilesPerTenant, profileWritesPerSecond = 4, 50
 
-// sweepCount is how often all tenants are reconciled. The median is reported.
+// sweepCount is how many times the reconcile of all tenants is measured. The median is reported.
 const sweepCount = 5
 
 // measureOne measures one size on an API server of its own.
-func measureOne(ctx context.Context, o options, binary string, tenants int) (f figures, err error) {
-	p := &plane{}
+func measureOne(ctx context.Context, o options, binary string, tenants int) (f sizeResult, err error) {
+	p := &metaCluster{}
 	p.Plane, err = controlplane.New()
 	if err != nil {
 		return f, err
 	}
-	r := &run{plane: p, o: o, tenants: tenants, figures: figures{tenants: tenants}}
+	r := &run{metaCluster: p, opts: o, tenants: tenants, result: sizeResult{tenants: tenants}}
 	defer func() {
 		if err := r.end(); err != nil { // The results are still valid.
 			fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: cleaning up: %v\n", tenants, err)
@@ -82,14 +82,14 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f f
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	for _, part := range []func(context.Context) error{
+	for _, step := range []func(context.Context) error{
 		r.startNeighbours, r.startProfileWriter, r.awaitFirstSweep, r.awaitProbes, r.sweep, r.measureIdle, r.measureKills, r.countLists,
 	} {
-		if err := part(ctx); err != nil {
+		if err := step(ctx); err != nil {
 			return f, err
 		}
 	}
-	return r.figures, nil
+	return r.result, nil
 }
 
 func (r *run) end() (err error) {
@@ -102,14 +102,14 @@ func (r *run) end() (err error) {
 	if r.components != nil {
 		err = errors.Join(err, r.components.stop())
 	}
-	return errors.Join(err, r.plane.stop())
+	return errors.Join(err, r.metaCluster.stop())
 }
 
 // startProfileWriter keeps the profiles fresh, because a stale one blocks scale-down.
 func (r *run) startProfileWriter(ctx context.Context) error {
-	if r.o.profiles > 0 {
+	if r.opts.profiles > 0 {
 		go func() {
-			if err := r.writeProfiles(ctx, r.tenants, max(r.o.profiles, profilesPerTenant*time.Duration(r.tenants)*time.Second/profileWritesPerSecond)); err != nil {
+			if err := r.writeProfiles(ctx, r.tenants, max(r.opts.profiles, profilesPerTenant*time.Duration(r.tenants)*time.Second/profileWritesPerSecond)); err != nil {
 				panic(err) // The results would be invalid.
 			}
 		}()
@@ -123,9 +123,9 @@ func (r *run) awaitFirstSweep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.figures.first = at.Sub(r.scaler.started)
-	fmt.Printf("%d tenants: all reconciled %.1f s after the start; settling for %s\n", r.tenants, r.figures.first.Seconds(), r.o.settle)
-	return sleep.For(ctx, r.o.settle)
+	r.result.firstSweep = at.Sub(r.scaler.started)
+	fmt.Printf("%d tenants: all reconciled %.1f s after the start; settling for %s\n", r.tenants, r.result.firstSweep.Seconds(), r.opts.settle)
+	return sleep.For(ctx, r.opts.settle)
 }
 
 // awaitProbes waits until every tenant has been probed. Until then the scaler blocks scale-down and has not read all
@@ -137,7 +137,7 @@ func (r *run) awaitProbes(ctx context.Context) error {
 			return err
 		}
 		if unknown == 0 {
-			return sleep.For(ctx, r.o.settle)
+			return sleep.For(ctx, r.opts.settle)
 		}
 		if err := sleep.For(ctx, 5*time.Second); err != nil {
 			return err
@@ -149,7 +149,7 @@ func (r *run) awaitProbes(ctx context.Context) error {
 // fleetTimeout limits the wait for all tenants to be reconciled or probed.
 const fleetTimeout = 30 * time.Minute
 
-// idleRate separates a sweep, with 400 reconciles per second, from an idle scaler.
+// idleRate is the number of reconciles per second below which a sweep, which does about 400, counts as finished.
 const idleRate = 250
 
 // awaitSweep waits until the reconcile count has grown by the number of tenants, the workqueue is empty, and the rate has
@@ -187,14 +187,14 @@ func (r *run) sweep(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.figures.sweeps = append(r.figures.sweeps, done.Sub(changed).Seconds())
+		r.result.sweeps = append(r.result.sweeps, done.Sub(changed).Seconds())
 	}
-	fmt.Printf("%d tenants: sweeps of %.2f s\n", r.tenants, r.figures.sweeps)
+	fmt.Printf("%d tenants: sweeps of %.2f s\n", r.tenants, r.result.sweeps)
 	return nil
 }
 
-// touchPolicy changes the fleet's policy without affecting any decision.
-func (p *plane) touchPolicy(ctx context.Context, to int) error {
+// touchPolicy makes the scaler reconcile all tenants, by a change to the ScalingPolicy that affects no decision.
+func (p *metaCluster) touchPolicy(ctx context.Context, to int) error {
 	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Namespace: v1alpha1.SystemNamespace, Name: "fleet"}}
 	_, err := controllerutil.CreateOrPatch(ctx, p.Client, policy, func() error {
 		policy.Spec.Priority = int32(to)
@@ -218,7 +218,7 @@ func (r *run) measureIdle(ctx context.Context) error {
 		return err
 	}
 	now := before
-	for until := before.At.Add(r.o.rest); now.At.Before(until); {
+	for until := before.At.Add(r.opts.rest); now.At.Before(until); {
 		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
@@ -226,45 +226,45 @@ func (r *run) measureIdle(ctx context.Context) error {
 		if now, err = r.scaler.Usage(); err != nil {
 			return err
 		}
-		r.figures.rss = max(r.figures.rss, now.RSSMiB)
+		r.result.rss = max(r.result.rss, now.RSSMiB)
 		if last.Sub(before.At)/scrapeInterval != now.At.Sub(before.At)/scrapeInterval {
-			r.figures.scrapes, err = r.scaler.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`)
+			r.result.scrapes, err = r.scaler.metric(ctx, "metapilot_scaler_questions_total", `source="programs"`, `result="answered"`)
 			if err != nil {
 				return err
 			}
 		}
 	}
 	lasted := now.At.Sub(before.At)
-	r.figures.peak, r.figures.restLasted = now.PeakMiB, lasted
-	r.figures.cores = (now.CPUSeconds - before.CPUSeconds) / lasted.Seconds()
+	r.result.peak, r.result.idleDuration = now.PeakMiB, lasted
+	r.result.cores = (now.CPUSeconds - before.CPUSeconds) / lasted.Seconds()
 	if all, err = r.requests(); err != nil {
 		return err
 	}
-	r.figures.rest = map[string]float64{}
+	r.result.idleRequests = map[string]float64{}
 	for what, n := range countRequests(all[known:], before.At, now.At) {
-		r.figures.rest[what] = float64(n) / lasted.Seconds()
+		r.result.idleRequests[what] = float64(n) / lasted.Seconds()
 	}
 	fmt.Printf("%d tenants: idle at %.0f MiB (peak %.0f), %.3f cores, %.0f scrapes, requests per second: %v\n",
-		r.tenants, r.figures.rss, now.PeakMiB, r.figures.cores, r.figures.scrapes, r.figures.rest)
-	if r.o.keep != "" {
-		return r.scaler.savePprof(ctx, r.o.keep, fmt.Sprintf("rest-%d", r.tenants))
+		r.tenants, r.result.rss, now.PeakMiB, r.result.cores, r.result.scrapes, r.result.idleRequests)
+	if r.opts.keep != "" {
+		return r.scaler.savePprof(ctx, r.opts.keep, fmt.Sprintf("rest-%d", r.tenants))
 	}
 	return nil
 }
 
 func (r *run) measureKills(ctx context.Context) (err error) {
-	sweep := time.Duration(bench.Median(r.figures.sweeps) * float64(time.Second))
-	if r.o.keep != "" {
+	sweep := time.Duration(bench.Median(r.result.sweeps) * float64(time.Second))
+	if r.opts.keep != "" {
 		go func() {
-			if err := r.scaler.savePprof(ctx, r.o.keep, fmt.Sprintf("kills-%d", r.tenants)); err != nil {
+			if err := r.scaler.savePprof(ctx, r.opts.keep, fmt.Sprintf("kills-%d", r.tenants)); err != nil {
 				fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: profiling during the kills: %v\n", r.tenants, err)
 			}
 		}()
 	}
-	r.figures.waits, err = r.kills(ctx, r.o.kills, max(sweep, 100*time.Millisecond))
+	r.result.oomLatencies, err = r.kills(ctx, r.opts.kills, max(sweep, 100*time.Millisecond))
 	if err == nil {
 		fmt.Printf("%d tenants: %d kills, sizes written after %.2f s (median), %.2f s (p99)\n",
-			r.tenants, len(r.figures.waits), bench.Median(r.figures.waits), bench.Percentile(r.figures.waits, 99))
+			r.tenants, len(r.result.oomLatencies), bench.Median(r.result.oomLatencies), bench.Percentile(r.result.oomLatencies, 99))
 	}
 	return err
 }
@@ -278,6 +278,6 @@ func (r *run) countLists(context.Context) error {
 	if len(all) == 0 {
 		return errors.New("the audit log has no request of the cluster-scaler")
 	}
-	r.figures.unlimited, r.figures.usageLists = countUnpaginatedLists(all)
+	r.result.unpaginatedLists, r.result.usageLists = countUnpaginatedLists(all)
 	return nil
 }

@@ -33,13 +33,13 @@ func (r *run) startScaler(binary string) (*scaler, error) {
 	// etcd and the API server get the CPU first, because in production they do not share it with the scaler.
 	cmd := exec.Command("nice", "-n", "10", binary, "--metrics-address="+s.metrics, "--pprof-address="+s.pprof,
 		"--health-address="+process.FreeAddress(), "--leader-namespace=metapilot-system")
-	cmd.Args = append(cmd.Args, strings.Fields(r.o.flags)...)
+	cmd.Args = append(cmd.Args, strings.Fields(r.opts.flags)...)
 	cmd.Env = []string{
 		"KUBECONFIG=" + r.Path("scaler.kubeconfig"),
 		"KUBE_FEATURE_WatchListClient=false",                       // Without a watch cache, streaming a list takes minutes.
 		fmt.Sprintf("GOMEMLIMIT=%d", units.GoMemLimit(aimMiB*mib)), // In a pod, it is derived from the cgroup.
 	}
-	s.Process, err = process.Start(cmd, filepath.Join(cmp.Or(r.o.keep, r.Dir), fmt.Sprintf("cluster-scaler-%d.log", r.tenants)))
+	s.Process, err = process.Start(cmd, filepath.Join(cmp.Or(r.opts.keep, r.Dir), fmt.Sprintf("cluster-scaler-%d.log", r.tenants)))
 	if err != nil {
 		return nil, err
 	}

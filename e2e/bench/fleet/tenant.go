@@ -18,7 +18,7 @@ import (
 
 const (
 	fleet      = "fleet" // namespace of all TenantClusters and ClusterScalers
-	maxTenants = 99_999  // tenants whose names are of one length
+	maxTenants = 99_999  // so that every tenant's name has five digits
 )
 
 // Names have a fixed length; see storedObject.
@@ -29,14 +29,14 @@ func nodeOf(i int) string      { return fmt.Sprintf("node-%05d", i) }
 // tenantsPerNode gives each node a hundred pods.
 const tenantsPerNode = 25
 
-// part is a component's size and usage.
-type part struct {
+// tenantComponent is the size and usage of one control plane component.
+type tenantComponent struct {
 	Name, Pod, Kind, CPU, Memory, Limit string
 	GoMemLimit                          int64
 	Uses                                map[string]string
 }
 
-var components = []part{
+var components = []tenantComponent{
 	{"etcd", "etcd-0", "StatefulSet", "50m", "96Mi", "512Mi", units.GoMemLimit(512 << 20), map[string]string{"cpu": "15m", "memory": "140Mi"}},
 	{"kube-apiserver", "kube-apiserver-6f7d9c5b8d-abcde", "Deployment", "100m", "320Mi", "1Gi", units.GoMemLimit(1 << 30), map[string]string{"cpu": "30m", "memory": "290Mi"}},
 	{"kube-controller-manager", "kube-controller-manager-6f7d9c5b8d-abcde", "Deployment", "50m", "64Mi", "256Mi", units.GoMemLimit(256 << 20), map[string]string{"cpu": "15m", "memory": "70Mi"}},
@@ -49,7 +49,7 @@ var manifest string
 // templateData is the input of tenant.yaml.
 type templateData struct {
 	Fleet, Name, Namespace, Node, Now, LastWeek, LastWeekMicro          string
-	Components                                                          []part
+	Components                                                          []tenantComponent
 	TenantConditions, PodConditions, ProfileConditions, Windows, Guards []string
 	Algorithms                                                          []string
 	Recent, Records                                                     []struct{}
@@ -58,12 +58,12 @@ type templateData struct {
 }
 
 // Arguments gives the container a realistic number of flags.
-func (part) Arguments() []struct{} { return make([]struct{}, 40) }
+func (tenantComponent) Arguments() []struct{} { return make([]struct{}, 40) }
 
 // lastWeek is the creation time of all objects.
 func lastWeek(now time.Time) string { return now.Add(-7 * 24 * time.Hour).UTC().Format(time.RFC3339) }
 
-func first(now time.Time, records int, o endpoints) templateData {
+func firstTenantData(now time.Time, records int, o endpoints) templateData {
 	return templateData{
 		Fleet: fleet, Name: nameOf(0), Namespace: namespaceOf(0), Node: nodeOf(0),
 		Now: now.UTC().Format(time.RFC3339), LastWeek: lastWeek(now), LastWeekMicro: strings.Replace(lastWeek(now), "Z", ".000000Z", 1),
@@ -92,8 +92,8 @@ func documents(f templateData) ([]string, error) {
 	return strings.Split(b.String(), "\n---\n"), nil
 }
 
-// makeTenant creates a tenant's objects and their status through the API, and returns their UIDs.
-func (p *plane) makeTenant(ctx context.Context, f templateData) (uids []string, err error) {
+// createTenant creates a tenant's objects and their status through the API, and returns their UIDs.
+func (p *metaCluster) createTenant(ctx context.Context, f templateData) (uids []string, err error) {
 	all, err := documents(f)
 	if err != nil {
 		return nil, err

@@ -27,9 +27,11 @@ type repository struct {
 	tenants          int
 }
 
-type cell struct{ region, product, version, values string } // values is a file
+// cell is the group of tenants of one product in one region.
+type cell struct{ region, product, version, values string } // values is the path of a Helm values file
 
-func (r *repository) make(ctx context.Context) error {
+// create copies the example repository, adds the regions, and commits twice: the baseline, and the change to report on.
+func (r *repository) create(ctx context.Context) error {
 	if err := r.sh(ctx, "cp", "-rL", filepath.Join(r.checkout, "gitops/fleet")+"/.", r.folder); err != nil {
 		return err
 	}
@@ -37,7 +39,7 @@ func (r *repository) make(ctx context.Context) error {
 		return err
 	}
 	for i := range regions {
-		if err := r.region(ctx, i); err != nil {
+		if err := r.addRegion(ctx, i); err != nil {
 			return err
 		}
 	}
@@ -51,8 +53,8 @@ func (r *repository) make(ctx context.Context) error {
 	})
 }
 
-// region writes a region as init-region does, and its snapshot.
-func (r *repository) region(ctx context.Context, i int) error {
+// addRegion writes a region's file as the init-region command does, the values of its cells, and its usage snapshot.
+func (r *repository) addRegion(ctx context.Context, i int) error {
 	tree, err := gitops.Open(ctx, r.folder, "")
 	if err != nil {
 		return err
@@ -85,7 +87,7 @@ func (r *repository) region(ctx context.Context, i int) error {
 		r.cells = append(r.cells, c)
 		r.tenants += len(names)
 	}
-	return r.snapshot(n.Name, names)
+	return r.writeUsageSnapshot(n.Name, names)
 }
 
 func (r *repository) write(name, text string) error {

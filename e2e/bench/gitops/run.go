@@ -25,7 +25,7 @@ func run(ctx context.Context, out, metapilot, helm, keep string, runs int) error
 		defer os.RemoveAll(folder)
 	}
 	r := &repository{folder: folder, checkout: ".."}
-	if err := r.make(ctx); err != nil {
+	if err := r.create(ctx); err != nil {
 		return fmt.Errorf("making the repository: %w", err)
 	}
 	report := []string{metapilot, "gitops", "report", "HEAD~1", "HEAD", "-C", folder, "-o", "markdown"}

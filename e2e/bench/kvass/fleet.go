@@ -14,7 +14,7 @@ import (
 // kube-scheduler.
 var components = [...]float64{15, 10, 3, 2, 1.3}
 
-func controlPlanes(seed uint64) []assign.Target { return targets(seed, tenants, allSeries) }
+func controlPlanes(seed uint64) []assign.Target { return targets(seed, tenants, totalSeries) }
 
 // targets distributes a total of series over tenants and their components, with log-normal sizes.
 func targets(seed uint64, tenants int, series float64) []assign.Target {
@@ -47,7 +47,7 @@ func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
 		}
 	}
 	for n := range shards {
-		f.Shards = append(f.Shards, assign.Shard{Name: strconv.Itoa(n), Cap: assign.Load{Series: limit, Samples: limit / 10, Bytes: 10 * limit}})
+		f.Shards = append(f.Shards, assign.Shard{Name: strconv.Itoa(n), Cap: assign.Load{Series: seriesPerShard, Samples: seriesPerShard / 10, Bytes: 10 * seriesPerShard}})
 	}
 	return f
 }

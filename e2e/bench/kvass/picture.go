@@ -12,7 +12,7 @@ import (
 // drawLoads plots the load of every shard, fullest first, with one line for each placement strategy.
 func drawLoads(folder string, loads [len(strategies)][]float64) error {
 	panel := chart.Panel{
-		Title: fmt.Sprintf("%d targets on %d shards", tenants*len(components), compared),
+		Title: fmt.Sprintf("%d targets on %d shards", tenants*len(components), comparedShards),
 		X:     chart.Axis{Label: "shards, fullest first"},
 		Y:     chart.Axis{Label: "series / capacity"},
 	}
@@ -29,7 +29,7 @@ func drawLoads(folder string, loads [len(strategies)][]float64) error {
 		panel.Series = append(panel.Series, series)
 	}
 	panel.Series = append(panel.Series, chart.Series{
-		Name: "capacity", Color: chart.Gray, Style: chart.Dashed, Points: []chart.Point{{X: 1, Y: 1}, {X: compared, Y: 1}},
+		Name: "capacity", Color: chart.Gray, Style: chart.Dashed, Points: []chart.Point{{X: 1, Y: 1}, {X: comparedShards, Y: 1}},
 	})
 	return os.WriteFile(filepath.Join(folder, "kvass-loads.svg"), []byte(chart.SVG(1, panel)), 0o644)
 }

@@ -11,33 +11,33 @@ import (
 
 // The fleet: 3,000 control planes with 94 million series, on shards with kvass 0.3's capacity of 750,000.
 const (
-	tenants   = 3000
-	allSeries = 94e6
-	limit     = 750_000
-	minShards = 126 // total series divided by the capacity
-	compared  = 140 // number of shards; leaves 10% headroom on average
+	tenants        = 3000
+	totalSeries    = 94e6
+	seriesPerShard = 750_000
+	minShards      = 126 // total series divided by the capacity
+	comparedShards = 140 // number of shards; leaves 10% headroom on average
 )
 
 // placement compares the planner with the other strategies.
 func placement(out string, seed uint64) ([]bench.Row, error) {
 	full, churn := planTimes(seed)
 	fleet := controlPlanes(seed)
-	needed, even, idle, loads := results{}, results{}, results{}, [len(strategies)][]float64{}
-	for i, e := range strategies {
-		needed[i] = 100 * float64(e.shardsNeeded(fleet)-minShards) / minShards
-		on := e.place(fleet, nil, compared)
-		loads[i] = loadsOf(fleet, on, compared)
-		even[i] = slices.Max(loads[i]) * limit * compared / allSeries
-		idle[i] = moved(fleet, on, e.place(fleet, on, compared+1))
+	extraShards, maxOverMean, movedOnScaleOut, loads := results{}, results{}, results{}, [len(strategies)][]float64{}
+	for i, strategy := range strategies {
+		extraShards[i] = 100 * float64(strategy.shardsNeeded(fleet)-minShards) / minShards
+		on := strategy.place(fleet, nil, comparedShards)
+		loads[i] = loadsOf(fleet, on, comparedShards)
+		maxOverMean[i] = slices.Max(loads[i]) * seriesPerShard * comparedShards / totalSeries
+		movedOnScaleOut[i] = movedPercent(fleet, on, strategy.place(fleet, on, comparedShards+1))
 	}
 	grown, added := growth(fleet)
 	return []bench.Row{
 		bench.AtMost("kvass_plan_full_ms", "ms", full, 150, "100,000 targets on 200 shards from nothing; CPU time of the process, median of 9"),
 		bench.AtMost("kvass_plan_churn_ms", "ms", churn, 10, "the same when 1 % of the targets are new; CPU time of the process, median of 25"),
-		needed.row("kvass_shards_over_bound_percent", "%", 5, fmt.Sprintf(
+		extraShards.row("kvass_shards_over_bound_percent", "%", 5, fmt.Sprintf(
 			"shards that are needed so that none is over its cap, above the minimum of %d; 15,000 targets, 94 M series, 750 k a shard", minShards)),
-		even.row("kvass_max_over_mean", "", 1.10, fmt.Sprintf("load of the fullest of %d shards", compared)),
-		idle.row("kvass_moved_idle_percent", "%", 0, fmt.Sprintf("series that move when %d shards become one more, and none was too full", compared)),
+		maxOverMean.row("kvass_max_over_mean", "", 1.10, fmt.Sprintf("load of the fullest of %d shards", comparedShards)),
+		movedOnScaleOut.row("kvass_moved_idle_percent", "%", 0, fmt.Sprintf("series that move when %d shards become one more, and none was too full", comparedShards)),
 		bench.AtMost("kvass_moved_full_percent", "%", grown, added, "series that move when all shards are full, and targets grow by 2 %; the aim is what the added shards can take"),
 	}, drawLoads(out, loads)
 }
@@ -47,15 +47,15 @@ type results [len(strategies)]float64
 
 func (r results) row(metric, unit string, most float64, how string) bench.Row {
 	row := bench.AtMost(metric, unit, r[0], most, how)
-	for i, e := range strategies[1:] {
-		row = row.Beside(e.name, r[i+1])
+	for i, strategy := range strategies[1:] {
+		row = row.Beside(strategy.name, r[i+1])
 	}
 	return row
 }
 
 // planTimes returns the milliseconds for a first plan, and for one with 1% new targets.
 func planTimes(seed uint64) (full, churn float64) {
-	f := fleetOf(targets(seed, 20_000, 0.75*200*limit), nil, 200)
+	f := fleetOf(targets(seed, 20_000, 0.75*200*seriesPerShard), nil, 200)
 	var plan assign.Plan
 	policy := assign.Defaults()
 	decide := func() { plan = assign.Decide(f, &policy) }
@@ -84,19 +84,19 @@ func growth(fleet []assign.Target) (grown, added float64) {
 		larger[i].Load.Series *= 1.02
 	}
 	after, more := converge(larger, on, n, assign.Defaults())
-	return moved(larger, on, after), math.Round(1e4*float64(more-n)*limit/(1.02*allSeries)) / 100
+	return movedPercent(larger, on, after), math.Round(1e4*float64(more-n)*seriesPerShard/(1.02*totalSeries)) / 100
 }
 
 func loadsOf(fleet []assign.Target, on []int, shards int) []float64 {
 	loads := make([]float64, shards)
 	for i, n := range on {
-		loads[n] += fleet[i].Load.Series / limit
+		loads[n] += fleet[i].Load.Series / seriesPerShard
 	}
 	return loads
 }
 
-// moved returns the percentage of series that changed their shard.
-func moved(fleet []assign.Target, before, after []int) float64 {
+// movedPercent returns the percentage of series that changed their shard.
+func movedPercent(fleet []assign.Target, before, after []int) float64 {
 	sum, all := 0.0, 0.0
 	for i, t := range fleet {
 		all += t.Load.Series

@@ -21,7 +21,7 @@ import (
 	jobs "github.com/metapilot/metapilot/kvass/tenants"
 )
 
-// tenantSeries counts what each set keeps of a real control plane's series.
+// tenantSeries counts how many of a real control plane's series each metric set keeps.
 func tenantSeries(assets string) (_ []bench.Row, err error) {
 	env := &envtest.Environment{BinaryAssetsDirectory: assets, ControlPlaneStartTimeout: 3 * time.Minute, UseExistingCluster: new(false)}
 	if _, err := env.Start(); err != nil {

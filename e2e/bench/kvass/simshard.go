@@ -10,9 +10,9 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// simShard stands in for a sidecar whose server scrapes every target at once.
+// simShard simulates a kvass sidecar whose Prometheus scrapes every new target immediately.
 type simShard struct {
-	full *atomic.Bool // Report stale series, so that new targets go to the real shard.
+	full *atomic.Bool // If set, the shard reports its head as full, so that new targets go to the real shard.
 
 	lock    sync.Mutex
 	state   wire.State

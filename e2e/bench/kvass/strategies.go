@@ -20,7 +20,7 @@ type strategy struct {
 }
 
 var strategies = [...]strategy{
-	{"ours", planned},
+	{"ours", placeWithPlanner},
 	{"hash_mod", hashMod},
 	{"hash_ring", hashRing},
 	{"least_count", leastCount},
@@ -42,14 +42,15 @@ func (e *strategy) shardsNeeded(fleet []assign.Target) int {
 	return n
 }
 
-func planned(fleet []assign.Target, before []int, shards int) []int {
+func placeWithPlanner(fleet []assign.Target, before []int, shards int) []int {
 	p := assign.Defaults()
 	p.Min, p.Max = shards, shards
 	on, _ := converge(fleet, before, shards, p)
 	return on
 }
 
-// converge plans every ten virtual seconds, as the coordinator does, until nothing has changed for five minutes.
+// converge runs the planner every ten virtual seconds, as the coordinator does, until nothing has changed for five
+// minutes. It returns the shard of each target, and the number of shards.
 func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) (on []int, n int) {
 	f := fleetOf(fleet, before, shards)
 	for quiet := 0; quiet < 30; quiet++ {
@@ -70,7 +71,7 @@ func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) 
 	return on, len(f.Shards)
 }
 
-// address is what the other strategies hash.
+// address returns a made-up address of the target, which the other strategies hash.
 func address(t *assign.Target) string { return "10.0." + strconv.FormatUint(t.Key, 10) + ":443" }
 
 func hash(text string) uint64 {
@@ -78,7 +79,7 @@ func hash(text string) uint64 {
 	return binary.BigEndian.Uint64(sum[8:])
 }
 
-// hashMod is what Prometheus's relabelling does with action hashmod, and prometheus-operator with shards.
+// hashMod shards targets as Prometheus's hashmod relabelling does, which prometheus-operator uses.
 func hashMod(fleet []assign.Target, _ []int, shards int) []int {
 	on := make([]int, len(fleet))
 	for i := range fleet {

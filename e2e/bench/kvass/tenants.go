@@ -21,14 +21,14 @@ import (
 
 const (
 	tenantsPerShard = 250
-	// shardCapacity leaves a fifth free. A target has its own series and the five that Prometheus adds.
+	// shardCapacity leaves a fifth of a shard free. A target has six series: its own, and five that Prometheus adds.
 	shardCapacity = tenantsPerShard * podsPerTenant * 6 * 5 / 4
-	// addedTenants are created in one window, which is a multiple of the scrape interval.
+	// addedTenants are created within one measurement window, which is a multiple of the scrape interval.
 	addedTenants = 5
 	window       = time.Minute
 )
 
-// installation is kvass tenants, a coordinator and one real shard. The other shards are simulated.
+// installation runs the "kvass tenants" job generator, a coordinator and one real shard. Other shards are simulated.
 type installation struct {
 	process.Group
 	meta        *metaCluster
@@ -36,7 +36,7 @@ type installation struct {
 	othersFull  atomic.Bool
 }
 
-// fleetCost is what one size of fleet costs.
+// fleetCost is the resource usage of an installation with one fleet size.
 type fleetCost struct {
 	started, final        map[string]process.Usage
 	files, watches        float64
@@ -158,6 +158,7 @@ func (in *installation) shardFiles() float64 {
 	return float64(len(files))
 }
 
+// measureGrowth compares the CPU time of an idle window with that of a window in which tenants are added.
 func (in *installation) measureGrowth(cost *fleetCost) error {
 	in.othersFull.Store(true)
 	time.Sleep(window)

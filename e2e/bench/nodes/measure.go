@@ -25,9 +25,9 @@ import (
 	"github.com/metapilot/metapilot/operators/nodefleet"
 )
 
-// measurePlan times the command-line program, which also has to list everything. It runs while this process is still
-// small, because a child's peak memory starts at that of its parent.
-func (p *plane) measurePlan(ctx context.Context, nodes int) ([]bench.Row, error) {
+// measurePlan times "metapilot nodes plan", including its lists of all objects. It has to run while this process is
+// still small, because the peak memory of a child process starts at that of its parent.
+func (p *simulatedCluster) measurePlan(ctx context.Context, nodes int) ([]bench.Row, error) {
 	progress("planning")
 	var seconds []float64
 	var peak float64
@@ -54,7 +54,7 @@ func (p *plane) measurePlan(ctx context.Context, nodes int) ([]bench.Row, error)
 	}, nil
 }
 
-func (p *plane) measureDrains(ctx context.Context, nodes int) ([]bench.Row, error) {
+func (p *simulatedCluster) measureDrains(ctx context.Context, nodes int) ([]bench.Row, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	violations, err := p.startOperator(ctx)
@@ -83,8 +83,8 @@ func (p *plane) measureDrains(ctx context.Context, nodes int) ([]bench.Row, erro
 	}, nil
 }
 
-// startOperator runs the node controllers in this process, and counts the violations of budgets.
-func (p *plane) startOperator(ctx context.Context) (*atomic.Int64, error) {
+// startOperator runs the node controllers in this process, and counts violations of PodDisruptionBudgets.
+func (p *simulatedCluster) startOperator(ctx context.Context) (*atomic.Int64, error) {
 	m, err := ctrl.NewManager(p.Env.Config, ctrl.Options{Scheme: p.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"}})
 	if err != nil {
 		return nil, err
@@ -126,8 +126,9 @@ func countViolations(violations *atomic.Int64) toolscache.ResourceEventHandler {
 	}
 }
 
-// drainZone is timed from the end of a dry run, which fills the operator's cache as reviewing the plan would.
-func (p *plane) drainZone(ctx context.Context, zone int) (seconds float64, _ error) {
+// drainZone drains a zone with a NodeOperation. The time counts from the end of a dry run, which fills the operator's
+// cache as it would when a user reviews the plan first.
+func (p *simulatedCluster) drainZone(ctx context.Context, zone int) (seconds float64, _ error) {
 	progress("draining a zone with a NodeOperation")
 	wide := v1alpha1.MoveLimit{Concurrent: 200, PerMinute: 3000}
 	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "zone"}, Spec: v1alpha1.NodeOperationSpec{
@@ -158,9 +159,9 @@ func (p *plane) drainZone(ctx context.Context, zone int) (seconds float64, _ err
 	return time.Since(began).Seconds(), err
 }
 
-// drainSerially cordons the whole zone first, so that no pod moves twice. The zone also holds its share of the pods that
-// were moved before, about 5 % more.
-func (p *plane) drainSerially(ctx context.Context, zone, nodes int) (seconds float64, _ error) {
+// drainSerially runs kubectl drain on one node after the other. It cordons the whole zone first, so that no pod moves
+// twice. The zone has about 5% more pods than the first, because it took its share of the pods that were moved earlier.
+func (p *simulatedCluster) drainSerially(ctx context.Context, zone, nodes int) (seconds float64, _ error) {
 	progress("draining a zone with kubectl")
 	commands := [][]string{{"cordon", "--selector", corev1.LabelTopologyZone + "=" + zoneName(zone)}}
 	for i := zone; i < nodes; i += zones {

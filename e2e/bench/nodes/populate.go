@@ -44,8 +44,9 @@ func parallel(ctx context.Context, count int, do func(int) error) error {
 	return ctx.Err()
 }
 
-// populate binds the first pods itself, ten to a node at random, because scheduling them is not what is measured.
-func (p *plane) populate(ctx context.Context, nodes int) error {
+// populate creates the nodes and workloads. It binds ten random pods to each node itself, because their initial
+// scheduling is not measured.
+func (p *simulatedCluster) populate(ctx context.Context, nodes int) error {
 	progress("creating nodes and pods")
 	if err := parallel(ctx, nodes, func(i int) error { return p.Create(ctx, newNode(i)) }); err != nil {
 		return err
@@ -70,12 +71,12 @@ func (p *plane) populate(ctx context.Context, nodes int) error {
 	return errors.Join(p.startControllers(), p.awaitBudgets(ctx))
 }
 
-func (p *plane) await(ctx context.Context, done wait.ConditionWithContextFunc) error {
+func (p *simulatedCluster) await(ctx context.Context, done wait.ConditionWithContextFunc) error {
 	return wait.PollUntilContextCancel(ctx, 2*time.Second, true, done)
 }
 
-// awaitBudgets returns once every workload is whole.
-func (p *plane) awaitBudgets(ctx context.Context) error {
+// awaitBudgets waits until every PodDisruptionBudget allows a disruption, which means that all replicas are ready.
+func (p *simulatedCluster) awaitBudgets(ctx context.Context) error {
 	progress("waiting for budgets")
 	return p.await(ctx, func(ctx context.Context) (bool, error) {
 		var budgets policyv1.PodDisruptionBudgetList
@@ -104,7 +105,7 @@ func newNode(i int) *corev1.Node {
 	}
 }
 
-func (p *plane) createTenant(ctx context.Context, name string, slots []int) error {
+func (p *simulatedCluster) createTenant(ctx context.Context, name string, slots []int) error {
 	if err := p.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
 		return err
 	}
@@ -116,7 +117,7 @@ func (p *plane) createTenant(ctx context.Context, name string, slots []int) erro
 	return nil
 }
 
-func (p *plane) createWorkload(ctx context.Context, tenant, component string, slots []int) error {
+func (p *simulatedCluster) createWorkload(ctx context.Context, tenant, component string, slots []int) error {
 	labels := map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: "fleet", v1alpha1.ComponentLabel: component}
 	meta := metav1.ObjectMeta{Namespace: tenant, Name: component}
 	selector := &metav1.LabelSelector{MatchLabels: map[string]string{v1alpha1.ComponentLabel: component}}

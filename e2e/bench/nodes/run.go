@@ -15,7 +15,7 @@ func run(ctx context.Context, out string, nodes int) (err error) {
 	if nodes < 100 || nodes%100 != 0 {
 		return fmt.Errorf("invalid -nodes %d: use a multiple of 100", nodes)
 	}
-	p := &plane{}
+	p := &simulatedCluster{}
 	p.Plane, err = controlplane.New()
 	if err != nil {
 		return err

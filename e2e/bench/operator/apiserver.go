@@ -29,7 +29,8 @@ var (
 	protobufCodec = protobuf.NewSerializer(scheme.Scheme, scheme.Scheme)
 )
 
-// apiServerHandler answers as a healthy tenant does. It allows everything, and stores nothing.
+// apiServerHandler imitates a healthy tenant API server for the probes of the operator and the cluster-scaler. It
+// authorizes every request, and stores nothing.
 func (s *simulator) apiServerHandler() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, handler := range map[string]http.HandlerFunc{
@@ -100,6 +101,7 @@ func (s *simulator) serveConfigMap(w http.ResponseWriter, r *http.Request) {
 	writeObject(w, r, configMap)
 }
 
+// updateCanary sends the operator's update of its canary ConfigMap to the tenant's open watches.
 func (s *simulator) updateCanary(w http.ResponseWriter, r *http.Request) {
 	canary := &corev1.ConfigMap{}
 	body, err := io.ReadAll(r.Body)

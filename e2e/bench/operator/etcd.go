@@ -21,7 +21,7 @@ const (
 	keyCount, valueBytes = 300, 1 << 10
 )
 
-// etcdServer answers as the only member of a healthy cluster does.
+// etcdServer imitates the only member of a healthy etcd cluster.
 type etcdServer struct {
 	etcdserverpb.UnimplementedKVServer
 	etcdserverpb.UnimplementedClusterServer
@@ -48,7 +48,7 @@ func (s *simulator) etcdHandler() http.Handler {
 	return mux
 }
 
-// etcdHeader has a revision that grows by one each second, also from one run to the next.
+// etcdHeader returns a response header. Its revision is the Unix time, so that it also grows from one run to the next.
 func (s *simulator) etcdHeader(ctx context.Context) *etcdserverpb.ResponseHeader {
 	i := uint64(localIndex(ctx))
 	return &etcdserverpb.ResponseHeader{
@@ -88,7 +88,7 @@ func (e *etcdServer) MemberList(ctx context.Context, _ *etcdserverpb.MemberListR
 	}}, nil
 }
 
-// Watch confirms each watch, and sends no events. Only inspections watch.
+// Watch confirms each watch, and sends no events. It marks the tenant as inspected, because only EtcdInspections watch.
 func (e *etcdServer) Watch(stream etcdserverpb.Watch_WatchServer) error {
 	e.sim.tenantOf(stream.Context()).inspected.Store(true)
 	for id := int64(0); ; id++ {

@@ -22,10 +22,10 @@ import (
 const (
 	fleetNamespace = "fleet"
 	tenantPrefix   = "simulated-"
-	// tenantsPerNode makes a hundred pods. All pods of a tenant run on one node.
+	// tenantsPerNode gives each node about a hundred pods. All pods of a tenant run on one node.
 	tenantsPerNode = 20
 
-	// The second byte of a loopback address says what it belongs to, and the last two are the index.
+	// Tenants and nodes have the loopback addresses 127.<network>.x.y, where x.y encodes their index.
 	tenantNetwork, nodeNetwork = 1, 2
 )
 
@@ -41,7 +41,7 @@ func tenantKey(i int) client.ObjectKey {
 	return client.ObjectKey{Namespace: fleetNamespace, Name: tenantName(i)}
 }
 
-// tenantIndex finds a tenant's name within the name of a host, a namespace or an object.
+// tenantIndex extracts a tenant's index from a host, namespace or object name that contains the tenant's name.
 func tenantIndex(name string) (int, bool) {
 	_, rest, _ := strings.Cut(name, tenantPrefix)
 	i, err := strconv.ParseUint(rest[:min(5, len(rest))], 10, 16)
@@ -87,7 +87,7 @@ func newNode(i int) *corev1.Node {
 }
 
 // createShared creates the nodes, and the Secrets that all backups use.
-func (p *plane) createShared(ctx context.Context, tenants int) error {
+func (p *metaCluster) createShared(ctx context.Context, tenants int) error {
 	for i := range nodeCount(tenants) {
 		if err := p.Create(ctx, newNode(i)); err != nil {
 			return err
@@ -108,14 +108,13 @@ func tenantMeta(i int) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: fleetNamespace, Name: tenantName(i)}
 }
 
-// tenantManifest is YAML, because a typed object would send zero values in place of the defaults.
+// tenantManifest returns a TenantCluster as YAML, because a typed object would send zero values in place of defaults.
 func tenantManifest(i int) string {
 	return fmt.Sprintf("{apiVersion: %s, kind: TenantCluster, metadata: {namespace: %s, name: %s}, spec: {version: %s}}",
 		v1alpha1.GroupVersion, fleetNamespace, tenantName(i), component.DefaultVersion)
 }
 
-// newCompanions returns what is declared besides the TenantCluster.
-func newCompanions(i int) []client.Object {
+func newBackupInspectionAndScaler(i int) []client.Object {
 	cluster := v1alpha1.EtcdClusterRef{Name: tenantName(i)}
 	return []client.Object{
 		&v1alpha1.EtcdBackup{ObjectMeta: tenantMeta(i), Spec: v1alpha1.EtcdBackupSpec{ClusterRef: cluster, Storage: v1alpha1.BackupStorage{

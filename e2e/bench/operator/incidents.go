@@ -19,89 +19,92 @@ import (
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
-// Each kind of incident hits its own third of the tenants.
+// The benchmark injects three kinds of incidents, and measures how fast the controllers react. Tenant i belongs to
+// group i % groupCount, so that no tenant is hit by two kinds.
 const (
 	outageGroup = iota
 	oomGroup
 	pressureGroup
-	groups
+	groupCount
 )
 
 const (
-	maxIncidents = 100
-	// Pressure is spread over several sampling intervals, and OOM kills over the detection of the outage and beyond.
+	maxIncidents = 100 // for memory pressure, and for OOM kills
+	// Memory pressure is injected over several of the scaler's sampling intervals. OOM kills are injected over a period
+	// that lasts longer than the operator needs to detect the outage.
 	pressureSpread, oomSpread = 30 * time.Second, 90 * time.Second
-	// reactionTimeout counts from the last incident.
+	// reactionTimeout is how long to wait for reactions after the last incident was injected.
 	reactionTimeout = 3 * time.Minute
 )
 
-// pick returns at most limit tenants of a group, spread over the fleet and so over the nodes.
-func pick(tenants, group, limit int) (picked []int) {
-	members := (tenants - group + groups - 1) / groups
-	count := min(members, limit)
+// pickTenants returns the indices of at most limit tenants of a group, evenly spaced so that they cover all nodes.
+func pickTenants(tenants, group, limit int) (picked []int) {
+	groupSize := (tenants - group + groupCount - 1) / groupCount
+	count := min(groupSize, limit)
 	for i := range count {
-		picked = append(picked, i*members/count*groups+group)
+		picked = append(picked, i*groupSize/count*groupCount+group)
 	}
 	return picked
 }
 
-// latencies are the seconds from each incident to the reaction. A missed one counts with the time that it was awaited.
+// latencies holds the time from each incident to the controller's reaction.
 type latencies struct {
-	seconds []float64
-	missed  int
+	seconds []float64 // an incident without a reaction counts with the time waited so far
+	missed  int       // number of incidents without a reaction
 }
 
-// stopwatch times incidents until a watched object shows the reaction.
-type stopwatch struct {
+// reactionTimer measures the time from each incident until an informer sees the expected change of an object.
+type reactionTimer struct {
 	mu      sync.Mutex
-	pending map[int]incident // by tenant
-	seconds []float64
+	pending map[int]incident // by tenant index
+	seconds []float64        // latencies of the incidents that have had their reaction
 }
 
 type incident struct {
 	at      time.Time
-	reacted func(client.Object) bool
+	reacted func(client.Object) bool // reports whether an updated object shows the expected reaction
 }
 
-func (r *rig) newStopwatch(ctx context.Context, kind client.Object) (*stopwatch, error) {
+func (r *benchRun) newReactionTimer(ctx context.Context, kind client.Object) (*reactionTimer, error) {
 	informer, err := r.cache.GetInformer(ctx, kind)
 	if err != nil {
 		return nil, err
 	}
-	s := &stopwatch{pending: map[int]incident{}}
+	s := &reactionTimer{pending: map[int]incident{}}
 	_, err = informer.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
 		UpdateFunc: func(_, object any) { s.observe(object.(client.Object)) },
 	})
 	return s, err
 }
 
-func (s *stopwatch) start(tenant int, reacted func(client.Object) bool) {
+func (s *reactionTimer) start(tenant int, reacted func(client.Object) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.pending[tenant] = incident{time.Now(), reacted}
 }
 
-func (s *stopwatch) observe(object client.Object) {
+func (s *reactionTimer) observe(object client.Object) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	tenant, _ := tenantOf(object)
-	if i, found := s.pending[tenant]; found && i.reacted(object) {
-		s.seconds = append(s.seconds, time.Since(i.at).Seconds())
+	if incident, found := s.pending[tenant]; found && incident.reacted(object) {
+		s.seconds = append(s.seconds, time.Since(incident.at).Seconds())
 		delete(s.pending, tenant)
 	}
 }
 
-func (s *stopwatch) read() latencies {
+func (s *reactionTimer) read() latencies {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	l := latencies{seconds: append([]float64{}, s.seconds...), missed: len(s.pending)}
-	for _, i := range s.pending {
-		l.seconds = append(l.seconds, time.Since(i.at).Seconds())
+	for _, incident := range s.pending {
+		l.seconds = append(l.seconds, time.Since(incident.at).Seconds())
 	}
 	return l
 }
 
-func (s *stopwatch) await(ctx context.Context, deadline time.Time) (latencies, error) {
+// await returns the latencies once every incident has had its reaction, or the deadline has passed.
+func (s *reactionTimer) await(ctx context.Context, deadline time.Time) (latencies, error) {
 	for {
 		if l := s.read(); l.missed == 0 || time.Now().After(deadline) {
 			return l, nil
@@ -112,8 +115,9 @@ func (s *stopwatch) await(ctx context.Context, deadline time.Time) (latencies, e
 	}
 }
 
-// spread causes an incident in each tenant, at even intervals that do not depend on how long one takes.
-func spread(ctx context.Context, tenants []int, over time.Duration, cause func(n, tenant int) error) error {
+// injectEvenly calls cause for the nth tenant, at even intervals over a period. The calls run concurrently, so that a
+// slow one does not delay the next.
+func injectEvenly(ctx context.Context, tenants []int, over time.Duration, cause func(n, tenant int) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for n, tenant := range tenants {
 		group.Go(func() error {
@@ -126,20 +130,21 @@ func spread(ctx context.Context, tenants []int, over time.Duration, cause func(n
 	return group.Wait()
 }
 
-func (r *rig) measurePressure(ctx context.Context) (latencies, error) {
-	tenants := pick(r.tenants, pressureGroup, maxIncidents)
+// measurePressure makes API servers thrash, and measures the time until spec.sizing has a higher memory limit.
+func (r *benchRun) measurePressure(ctx context.Context) (latencies, error) {
+	tenants := pickTenants(r.tenants, pressureGroup, maxIncidents)
 	progress("putting %d API servers under memory pressure", len(tenants))
-	watch, err := r.newStopwatch(ctx, &v1alpha1.TenantCluster{})
+	timer, err := r.newReactionTimer(ctx, &v1alpha1.TenantCluster{})
 	if err != nil {
 		return latencies{}, err
 	}
-	err = spread(ctx, tenants, pressureSpread, func(_, tenant int) error {
+	err = injectEvenly(ctx, tenants, pressureSpread, func(_, tenant int) error {
 		pod, err := r.podOf(ctx, tenant, apiServerComponent)
 		if err != nil {
 			return err
 		}
 		limit := memoryLimit(pod)
-		watch.start(tenant, func(o client.Object) bool {
+		timer.start(tenant, func(o client.Object) bool {
 			sizing := o.(*v1alpha1.TenantCluster).Spec.Sizing.APIServer
 			return sizing != nil && sizing.Resources.Limits.Memory != nil && sizing.Resources.Limits.Memory.Value() > limit
 		})
@@ -149,17 +154,19 @@ func (r *rig) measurePressure(ctx context.Context) (latencies, error) {
 	if err != nil {
 		return latencies{}, err
 	}
-	return watch.await(ctx, time.Now().Add(reactionTimeout))
+	return timer.await(ctx, time.Now().Add(reactionTimeout))
 }
 
-// measureDegraded makes a third of the tenants unreachable at once, and from then on OOM-kills containers of others.
-func (r *rig) measureDegraded(ctx context.Context) (outage, oom latencies, _ error) {
-	unreachable, killed := pick(r.tenants, outageGroup, r.tenants), pick(r.tenants, oomGroup, maxIncidents)
-	// The nodes take turns. The scaler would take several kills on one node within seconds for the node's fault.
+// measureOutageAndOOM makes a third of the tenants unreachable at once, and measures the time until they are not Ready.
+// During that outage it OOM-kills containers of other tenants, and measures the time until they are resized.
+func (r *benchRun) measureOutageAndOOM(ctx context.Context) (outage, oom latencies, _ error) {
+	unreachable, killed := pickTenants(r.tenants, outageGroup, r.tenants), pickTenants(r.tenants, oomGroup, maxIncidents)
+	// Order the kills so that consecutive ones hit different nodes. The scaler would treat several kills on one node
+	// within seconds as a problem of the node.
 	slices.SortStableFunc(killed, func(a, b int) int { return a%tenantsPerNode - b%tenantsPerNode })
 	progress("making %d tenants unreachable, and OOM-killing containers of %d others", len(unreachable), len(killed))
-	outageWatch, outageErr := r.newStopwatch(ctx, &v1alpha1.TenantCluster{})
-	oomWatch, oomErr := r.newStopwatch(ctx, &corev1.Pod{})
+	outageTimer, outageErr := r.newReactionTimer(ctx, &v1alpha1.TenantCluster{})
+	oomTimer, oomErr := r.newReactionTimer(ctx, &corev1.Pod{})
 	if err := errors.Join(outageErr, oomErr); err != nil {
 		return outage, oom, err
 	}
@@ -169,25 +176,26 @@ func (r *rig) measureDegraded(ctx context.Context) (outage, oom latencies, _ err
 		}
 	}
 	for _, tenant := range unreachable {
-		outageWatch.start(tenant, func(o client.Object) bool { return notReady(o) != "" })
+		outageTimer.start(tenant, func(o client.Object) bool { return notReadyReason(o) != "" })
 		r.sim.tenants[tenant].unreachable.Store(true)
 	}
-	err := spread(ctx, killed, oomSpread, func(n, tenant int) error {
+	err := injectEvenly(ctx, killed, oomSpread, func(n, tenant int) error {
 		return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
-			return r.oomKill(ctx, oomWatch, tenant, components[n%len(components)])
+			return r.oomKill(ctx, oomTimer, tenant, components[n%len(components)])
 		})
 	})
 	if err != nil {
 		return outage, oom, err
 	}
 	deadline := time.Now().Add(reactionTimeout)
-	oom, oomErr = oomWatch.await(ctx, deadline)
-	outage, outageErr = outageWatch.await(ctx, deadline)
+	oom, oomErr = oomTimer.await(ctx, deadline)
+	outage, outageErr = outageTimer.await(ctx, deadline)
 	return outage, oom, errors.Join(oomErr, outageErr)
 }
 
-// oomKill reports a container as killed and restarted. The time counts from before that write.
-func (r *rig) oomKill(ctx context.Context, watch *stopwatch, tenant int, component string) error {
+// oomKill writes the pod status that a kubelet reports after an OOM kill and a restart. The timer starts before that
+// write, and stops when the pod has a higher memory limit or is being deleted.
+func (r *benchRun) oomKill(ctx context.Context, timer *reactionTimer, tenant int, component string) error {
 	pod, err := r.podOf(ctx, tenant, component)
 	if err != nil {
 		return err
@@ -199,13 +207,13 @@ func (r *rig) oomKill(ctx context.Context, watch *stopwatch, tenant int, compone
 	status.RestartCount++
 	status.ContainerID, status.State.Running.StartedAt = status.ContainerID+"-restarted", now
 	uid, limit := pod.UID, memoryLimit(pod)
-	watch.start(tenant, func(o client.Object) bool {
+	timer.start(tenant, func(o client.Object) bool {
 		return o.GetUID() == uid && (o.GetDeletionTimestamp() != nil || memoryLimit(o.(*corev1.Pod)) > limit)
 	})
-	return r.plane.Status().Update(ctx, pod)
+	return r.metaCluster.Status().Update(ctx, pod)
 }
 
-func (r *rig) podOf(ctx context.Context, tenant int, component string) (*corev1.Pod, error) {
+func (r *benchRun) podOf(ctx context.Context, tenant int, component string) (*corev1.Pod, error) {
 	var tc v1alpha1.TenantCluster
 	if err := r.cache.Get(ctx, tenantKey(tenant), &tc); err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ func TestPickSpreadsDisjointGroups(t *testing.T) {
 		{10, oomGroup, 10, []int{1, 4, 7}},
 		{2000, oomGroup, 2, []int{1, 1000}},
 	} {
-		if got := pick(tc.tenants, tc.group, tc.limit); !slices.Equal(got, tc.want) {
+		if got := pickTenants(tc.tenants, tc.group, tc.limit); !slices.Equal(got, tc.want) {
 			t.Errorf("pick(%d, %d, %d) = %v, want %v", tc.tenants, tc.group, tc.limit, got, tc.want)
 		}
 	}

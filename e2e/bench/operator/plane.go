@@ -22,10 +22,11 @@ import (
 
 const systemNamespace = v1alpha1.SystemNamespace
 
-// plane is the meta cluster's etcd and kube-apiserver.
-type plane struct{ *controlplane.Plane }
+// metaCluster is the real etcd and kube-apiserver against which the measured controllers run.
+type metaCluster struct{ *controlplane.Plane }
 
-func startPlane(dataDir string) (*plane, error) {
+// startMetaCluster starts etcd with its data in dataDir, and a kube-apiserver that is tuned for a small machine.
+func startMetaCluster(dataDir string) (*metaCluster, error) {
 	p, err := controlplane.New()
 	if err != nil {
 		return nil, err
@@ -35,26 +36,28 @@ func startPlane(dataDir string) (*plane, error) {
 	}
 	p.Env.ControlPlane.Etcd.DataDir = dataDir
 	p.Env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
-	// No node lifecycle controller runs that would remove the taint of a new node.
+	// Do not taint new nodes as not ready, because no node lifecycle controller runs to remove that taint.
 	p.Env.ControlPlane.GetAPIServer().Configure().Append("disable-admission-plugins", "TaintNodesByCondition").
-		// The defaults suit a larger machine, and would let requests compete for the CPU instead of waiting by priority.
+		// Lower the concurrency limits, so that requests queue by priority instead of competing for the few cores.
 		Set("max-requests-inflight", "80").Set("max-mutating-requests-inflight", "40").
 		Set("service-cluster-ip-range", "10.96.0.0/12").
-		Set("advertise-address", "127.0.0.1").Set("endpoint-reconciler-type", "none") // There is no other address.
-	// Both inherit these, and trade memory for CPU. The measured programs get an environment of their own.
+		Set("advertise-address", "127.0.0.1").Set("endpoint-reconciler-type", "none") // Only loopback exists.
+	// etcd and kube-apiserver inherit these variables, which make them collect garbage less often to save CPU. The
+	// measured controllers do not inherit them; see program.start.
 	if err := errors.Join(os.Setenv("GOGC", "200"), os.Setenv("GOMEMLIMIT", "12GiB")); err != nil {
 		return nil, err
 	}
 	if err := p.Start(); err != nil {
 		return nil, errors.Join(err, p.Stop())
 	}
-	return &plane{p}, nil
+	return &metaCluster{p}, nil
 }
 
-// install creates the chart's RBAC, priority classes and admission policies.
-func (p *plane) install(ctx context.Context) error {
+// install creates the namespaces, and the chart's RBAC, priority classes and admission policies. It skips the chart's
+// workloads, because the controllers run as local processes.
+func (p *metaCluster) install(ctx context.Context) error {
 	for _, name := range []string{systemNamespace, fleetNamespace} {
-		if err := p.createAll(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+name+"}}"); err != nil {
+		if err := p.createManifests(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+name+"}}"); err != nil {
 			return err
 		}
 	}
@@ -67,10 +70,11 @@ func (p *plane) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return p.createAll(ctx, manifests, "Deployment", "Service", "NetworkPolicy", "PodDisruptionBudget")
+	return p.createManifests(ctx, manifests, "Deployment", "Service", "NetworkPolicy", "PodDisruptionBudget")
 }
 
-func (p *plane) createAll(ctx context.Context, manifests string, skippedKinds ...string) error {
+// createManifests creates or updates the objects of a multi-document YAML text, except those of the skipped kinds.
+func (p *metaCluster) createManifests(ctx context.Context, manifests string, skippedKinds ...string) error {
 	for document := range strings.SplitSeq(manifests, "\n---\n") {
 		o := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(document), &o.Object); err != nil {
@@ -80,7 +84,7 @@ func (p *plane) createAll(ctx context.Context, manifests string, skippedKinds ..
 			continue
 		}
 		err := p.Create(ctx, o)
-		if apierrors.IsAlreadyExists(err) { // It comes from a snapshot, and the chart may have changed since.
+		if apierrors.IsAlreadyExists(err) { // It was restored from a snapshot, and the chart may have changed since.
 			err = p.Apply(ctx, client.ApplyConfigurationFromUnstructured(o), client.FieldOwner("bench"), client.ForceOwnership)
 		}
 		if err != nil {
@@ -90,11 +94,12 @@ func (p *plane) createAll(ctx context.Context, manifests string, skippedKinds ..
 	return nil
 }
 
-// sizeSeries describe the meta cluster's contents. After a restore, they would make every tenant look that large.
-var sizeSeries = regexp.MustCompile(`(?m)^(apiserver_(storage|resource)_(objects|size)|etcd_mvcc_db_total_size).*\n`)
+// storageSizeMetrics matches the series that report object counts and database size. If the meta cluster was restored
+// from a snapshot, they are large, and would make every simulated tenant look as large as the whole meta cluster.
+var storageSizeMetrics = regexp.MustCompile(`(?m)^(apiserver_(storage|resource)_(objects|size)|etcd_mvcc_db_total_size).*\n`)
 
-// scrape returns the metrics of kube-apiserver and etcd.
-func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, err error) {
+// scrapeForTenants returns the metrics of kube-apiserver and etcd, which every simulated tenant serves as its own.
+func (p *metaCluster) scrapeForTenants(ctx context.Context) (apiServer, etcd []byte, err error) {
 	apiServer, etcd, err = p.Scrape(ctx)
-	return sizeSeries.ReplaceAll(apiServer, nil), sizeSeries.ReplaceAll(etcd, nil), err
+	return storageSizeMetrics.ReplaceAll(apiServer, nil), storageSizeMetrics.ReplaceAll(etcd, nil), err
 }

@@ -19,12 +19,13 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// startingTenants is how many tenants are created at a time. The operator polls those that are not Ready, so more of
-// them would only take CPU from the others.
-const startingTenants = 24
+// maxStartingTenants is how many tenants are created at a time. The operator polls each tenant that is not Ready, so a
+// higher number would only slow down the others.
+const maxStartingTenants = 24
 
-// populate returns once every object is Ready. The other two programs start last, so that the set-up has the CPU.
-func (r *rig) populate(ctx context.Context) error {
+// populate starts the controllers, creates the fleet, and returns once every object is Ready. The scaler and the
+// recommender start last, so that they take no CPU from the creation of the tenants.
+func (r *benchRun) populate(ctx context.Context) error {
 	if err := r.startProgram(operatorName); err != nil {
 		return err
 	}
@@ -41,10 +42,10 @@ func (r *rig) populate(ctx context.Context) error {
 	return r.awaitFleet(ctx)
 }
 
-func (r *rig) kubeletCAFile() string { return filepath.Join(r.workDir, "kubelet-ca.crt") }
+func (r *benchRun) kubeletCAFile() string { return filepath.Join(r.workDir, "kubelet-ca.crt") }
 
-func (r *rig) createFleet(ctx context.Context) error {
-	if err := r.plane.createShared(ctx, r.tenants); err != nil {
+func (r *benchRun) createFleet(ctx context.Context) error {
+	if err := r.metaCluster.createShared(ctx, r.tenants); err != nil {
 		return err
 	}
 	for i := range nodeCount(r.tenants) {
@@ -54,7 +55,7 @@ func (r *rig) createFleet(ctx context.Context) error {
 	}
 	progress("creating %d simulated tenants", r.tenants)
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(startingTenants)
+	group.SetLimit(maxStartingTenants)
 	for i := 0; i < r.tenants && ctx.Err() == nil; i++ {
 		if i > 0 && i%100 == 0 {
 			progress("created %d", i)
@@ -64,61 +65,62 @@ func (r *rig) createFleet(ctx context.Context) error {
 	return group.Wait()
 }
 
-func (r *rig) createTenant(ctx context.Context, i int) error {
-	if err := r.plane.createAll(ctx, tenantManifest(i)); err != nil {
+func (r *benchRun) createTenant(ctx context.Context, i int) error {
+	if err := r.metaCluster.createManifests(ctx, tenantManifest(i)); err != nil {
 		return err
 	}
 	if err := r.awaitReady(ctx, &v1alpha1.TenantCluster{ObjectMeta: tenantMeta(i)}); err != nil {
 		return err
 	}
-	for _, object := range newCompanions(i) {
-		if err := r.plane.Create(ctx, object); err != nil {
+	for _, object := range newBackupInspectionAndScaler(i) {
+		if err := r.metaCluster.Create(ctx, object); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// awaitFleet waits for as long as tenants keep completing their set-up.
-func (r *rig) awaitFleet(ctx context.Context) error {
+// awaitFleet waits until every tenant is set up. It fails if none completes its set-up for the stall timeout.
+func (r *benchRun) awaitFleet(ctx context.Context) error {
 	pending := make([]int, r.tenants)
 	for i := range pending {
 		pending[i] = i
 	}
-	var advanced, reported time.Time
+	var lastProgress, lastReport time.Time
 	return wait.PollUntilContextCancel(ctx, 2*time.Second, true, func(ctx context.Context) (bool, error) {
 		before := len(pending)
 		pending = slices.DeleteFunc(pending, func(i int) bool { return r.checkTenant(ctx, i) == nil })
 		if len(pending) == 0 {
 			return true, nil
 		}
-		if len(pending) < before || advanced.IsZero() {
-			advanced = time.Now()
+		if len(pending) < before || lastProgress.IsZero() {
+			lastProgress = time.Now()
 		}
 		state := fmt.Sprintf("waiting for %d tenants, such as %s: %v", len(pending), tenantName(pending[0]), r.checkTenant(ctx, pending[0]))
-		if time.Since(advanced) > r.stall {
+		if time.Since(lastProgress) > r.stall {
 			return false, errors.New("timed out " + state)
 		}
-		if time.Since(reported) > time.Minute {
-			reported = time.Now()
+		if time.Since(lastReport) > time.Minute {
+			lastReport = time.Now()
 			progress("%s", state)
 		}
 		return false, nil
 	})
 }
 
-// checkTenant returns why a tenant's set-up is incomplete. Conditions alone may be those of a restored snapshot.
-func (r *rig) checkTenant(ctx context.Context, i int) error {
+// checkTenant returns why a tenant's set-up is incomplete, or nil. It also requires that the controllers have contacted
+// the tenant, because Ready conditions may come from a restored snapshot.
+func (r *benchRun) checkTenant(ctx context.Context, i int) error {
 	switch t := &r.sim.tenants[i]; {
 	case !t.probedByOperator.Load() || t.agent.Load() == nil:
 		return errors.New("the operator has not probed its API server and its backup agent")
-	case !t.inspected.Load() && !r.restored: // A new leader waits for the next interval.
+	case !t.inspected.Load() && !r.restored: // After a restore, the next inspection may be an interval away.
 		return errors.New("its etcd has not been inspected")
 	case !t.probedByScaler.Load():
 		return errors.New("the cluster-scaler has not probed it")
 	}
 	tc := &v1alpha1.TenantCluster{ObjectMeta: tenantMeta(i)}
-	for _, object := range append(newCompanions(i), tc, &v1alpha1.EtcdCluster{ObjectMeta: tenantMeta(i)}) {
+	for _, object := range append(newBackupInspectionAndScaler(i), tc, &v1alpha1.EtcdCluster{ObjectMeta: tenantMeta(i)}) {
 		if err := r.checkReady(ctx, object); err != nil {
 			return err
 		}
@@ -132,14 +134,14 @@ func (r *rig) checkTenant(ctx context.Context, i int) error {
 	}
 	// A profile becomes Ready about three minutes after its containers have started, with the first CPU sample that counts.
 	for i := range profiles.Items {
-		if problem := notReady(&profiles.Items[i]); problem != "" {
+		if problem := notReadyReason(&profiles.Items[i]); problem != "" {
 			return fmt.Errorf("WorkloadProfile %s is not Ready: %s", profiles.Items[i].Name, problem)
 		}
 	}
 	return nil
 }
 
-func (r *rig) awaitReady(ctx context.Context, object client.Object) error {
+func (r *benchRun) awaitReady(ctx context.Context, object client.Object) error {
 	var problem error
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, r.stall, true, func(ctx context.Context) (bool, error) {
 		problem = r.checkReady(ctx, object)
@@ -149,18 +151,18 @@ func (r *rig) awaitReady(ctx context.Context, object client.Object) error {
 }
 
 // checkReady reads an object from the cache, and returns an error unless it is Ready.
-func (r *rig) checkReady(ctx context.Context, object client.Object) error {
+func (r *benchRun) checkReady(ctx context.Context, object client.Object) error {
 	if err := r.cache.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
 		return err
 	}
-	if problem := notReady(object); problem != "" {
+	if problem := notReadyReason(object); problem != "" {
 		return fmt.Errorf("%T %s is not Ready: %s", object, object.GetName(), problem)
 	}
 	return nil
 }
 
-// notReady returns why an object is not Ready, or an empty string.
-func notReady(object client.Object) string {
+// notReadyReason returns why an object is not Ready, or an empty string.
+func notReadyReason(object client.Object) string {
 	var conditions []metav1.Condition
 	switch o := object.(type) {
 	case *corev1.Node:

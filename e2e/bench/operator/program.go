@@ -28,7 +28,7 @@ const (
 
 var programNames = []string{operatorName, scalerName, recommenderName}
 
-// program is a child process.
+// program is a controller, or kwok, that runs as a child process.
 type program struct {
 	name string
 	// host is the loopback address of its metrics and pprof endpoints.

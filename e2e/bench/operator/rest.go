@@ -12,7 +12,8 @@ import (
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
-// restIntervals is the number of scrapes after the first. A scrape costs the program CPU, and Prometheus would do as many.
+// restIntervals is into how many scrape intervals the idle measurement is divided. Each scrape costs the program CPU,
+// so the number matches what Prometheus would do.
 const restIntervals = 10
 
 type restResult struct {
@@ -20,14 +21,15 @@ type restResult struct {
 	machineMillicores float64
 }
 
-// footprint is what a program uses at rest. Memory is in bytes.
+// footprint is what an idle program uses. rss and liveHeap are in bytes.
 type footprint struct {
 	rss, peakMiB, liveHeap, millicores float64
 	goroutines, openFiles              float64
 	reconcilesPerMinute                map[string]float64 // by controller
 }
 
-func (r *rig) measureRest(ctx context.Context) (restResult, error) {
+// measureRest measures the programs while all tenants are Ready and nothing changes.
+func (r *benchRun) measureRest(ctx context.Context) (restResult, error) {
 	progress("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.rest)
 	measured := restResult{programs: map[string]footprint{}}
 	if err := sleep.For(ctx, r.settle); err != nil {
@@ -56,7 +58,7 @@ func (r *rig) measureRest(ctx context.Context) (restResult, error) {
 	return measured, r.eachProgram(func(_ int, p *program) error { return p.writeProfiles(ctx, r.profiles, r.tenants) })
 }
 
-func (r *rig) eachProgram(do func(int, *program) error) error {
+func (r *benchRun) eachProgram(do func(int, *program) error) error {
 	var group errgroup.Group
 	for i, p := range r.programs {
 		group.Go(func() error { return do(i, p) })
@@ -110,7 +112,7 @@ func (f footprint) totalReconcilesPerMinute() (total float64) {
 	return total
 }
 
-// summarize keeps the main figures in the output if a later step fails.
+// summarize formats the main results for the progress log, so that they are not lost if a later step fails.
 func summarize(r restResult) (text string) {
 	for _, name := range programNames {
 		f := r.programs[name]

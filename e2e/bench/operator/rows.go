@@ -11,7 +11,7 @@ import (
 
 const mib = 1 << 20
 
-// rows returns the rows with aims, which are about the largest size, and then the details of each size.
+// rows returns the rows that have a target, which describe the largest fleet, and then the details of each fleet size.
 func rows(results []result) []bench.Row {
 	smallest, largest := results[0], results[len(results)-1]
 	all := slices.Concat(scalingRows(smallest, largest), aimRows(largest), shardRows(smallest, largest))

@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench"
 )
 
-// result is what one size has shown.
+// result holds the measurements for one fleet size.
 type result struct {
 	tenants               int
 	setup                 time.Duration
@@ -40,7 +40,7 @@ func run(ctx context.Context, o options) error {
 	}
 	var results []result
 	for _, tenants := range o.sizes {
-		r, err := (&rig{options: o, tenants: tenants}).measure(ctx)
+		r, err := (&benchRun{options: o, tenants: tenants}).measure(ctx)
 		if err != nil {
 			return fmt.Errorf("with %d tenants: %w", tenants, err)
 		}
@@ -53,24 +53,24 @@ func run(ctx context.Context, o options) error {
 	return nil
 }
 
-// rig is the meta cluster of one size.
-type rig struct {
+// benchRun holds the meta cluster, the simulator and the controllers while one fleet size is measured.
+type benchRun struct {
 	options
 	tenants int
 	// restored is true if the fleet comes from a snapshot.
 	restored bool
 
-	plane    *plane
-	cache    cache.Cache
-	sim      *simulator
-	programs []*program // the measured ones
-	started  int        // how many programs have been started
+	metaCluster *metaCluster
+	cache       cache.Cache
+	sim         *simulator
+	programs    []*program // the measured ones
+	started     int        // how many programs have been started
 	// fail ends the run with an error.
 	fail     context.CancelCauseFunc
 	cleanups []func()
 }
 
-func (r *rig) measure(ctx context.Context) (_ result, err error) {
+func (r *benchRun) measure(ctx context.Context) (_ result, err error) {
 	began, measured := time.Now(), result{tenants: r.tenants}
 	dataDir := filepath.Join(r.workDir, "etcd")
 	defer os.RemoveAll(dataDir)
@@ -78,7 +78,7 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 	if err != nil {
 		return measured, err
 	}
-	r.plane, err = startPlane(dataDir)
+	r.metaCluster, err = startMetaCluster(dataDir)
 	if err != nil {
 		return measured, err
 	}
@@ -89,11 +89,11 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 		for _, cleanup := range slices.Backward(r.cleanups) {
 			cleanup()
 		}
-		if stopErr := r.plane.Stop(); stopErr != nil {
+		if stopErr := r.metaCluster.Stop(); stopErr != nil {
 			progress("warning: stopping the meta cluster: %v", stopErr)
 		}
 	}()
-	for _, step := range []func(context.Context) error{r.plane.install, r.startSimulation, r.startKwok, r.populate, r.saveSnapshot} {
+	for _, step := range []func(context.Context) error{r.metaCluster.install, r.startSimulation, r.startKwok, r.populate, r.saveSnapshot} {
 		if err := step(ctx); err != nil {
 			return measured, err
 		}
@@ -102,7 +102,7 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 	return r.measureFleet(ctx, measured)
 }
 
-func (r *rig) measureFleet(ctx context.Context, measured result) (_ result, err error) {
+func (r *benchRun) measureFleet(ctx context.Context, measured result) (_ result, err error) {
 	measured.rest, err = r.measureRest(ctx)
 	if err != nil {
 		return measured, err
@@ -116,7 +116,7 @@ func (r *rig) measureFleet(ctx context.Context, measured result) (_ result, err 
 		if err != nil {
 			return measured, err
 		}
-		measured.outage, measured.oom, err = r.measureDegraded(ctx)
+		measured.outage, measured.oom, err = r.measureOutageAndOOM(ctx)
 		if err != nil {
 			return measured, err
 		}
@@ -125,9 +125,9 @@ func (r *rig) measureFleet(ctx context.Context, measured result) (_ result, err 
 	return measured, err
 }
 
-func (r *rig) startSimulation(ctx context.Context) error {
-	m, err := ctrl.NewManager(r.plane.Env.Config, ctrl.Options{
-		Scheme: r.plane.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"},
+func (r *benchRun) startSimulation(ctx context.Context) error {
+	m, err := ctrl.NewManager(r.metaCluster.Env.Config, ctrl.Options{
+		Scheme: r.metaCluster.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"},
 		Cache:      cache.Options{DefaultTransform: cache.TransformStripManagedFields()},
 		Controller: config.Controller{MaxConcurrentReconciles: 8, SkipNameValidation: new(true)},
 	})
@@ -135,8 +135,8 @@ func (r *rig) startSimulation(ctx context.Context) error {
 		return err
 	}
 	r.cache = m.GetCache()
-	r.sim = &simulator{direct: r.plane, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
-	r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.plane.scrape(ctx)
+	r.sim = &simulator{direct: r.metaCluster, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
+	r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.metaCluster.scrapeForTenants(ctx)
 	if err != nil {
 		return err
 	}
@@ -146,22 +146,22 @@ func (r *rig) startSimulation(ctx context.Context) error {
 	}
 	go func() { r.fail(m.Start(ctx)) }()
 	r.cache.WaitForCacheSync(ctx)
-	return r.plane.createAll(ctx, metricsAPIManifests)
+	return r.metaCluster.createManifests(ctx, metricsAPIManifests)
 }
 
-func (r *rig) startKwok(context.Context) error {
+func (r *benchRun) startKwok(context.Context) error {
 	stages := filepath.Join(r.workDir, "stages.yaml")
 	if err := os.WriteFile(stages, []byte(kwokStages), 0o644); err != nil {
 		return err
 	}
-	return r.start(&program{name: "kwok"}, r.plane.Env.KubeConfig,
+	return r.start(&program{name: "kwok"}, r.metaCluster.Env.KubeConfig,
 		"--manage-all-nodes", "--node-lease-duration-seconds=0", "--config="+stages)
 }
 
-// startProgram adds the flags that replace what a pod would provide. Its Lease is long, because the API server shares
-// the cores with everything else and can stall for longer than the default allows.
-func (r *rig) startProgram(name string, args ...string) error {
-	kubeconfig, err := r.plane.Kubeconfig(name)
+// startProgram starts a controller, with flags in place of what its pod would provide. Its leader election Lease is
+// long, because the API server shares the cores with everything else and can stall for longer than the default allows.
+func (r *benchRun) startProgram(name string, args ...string) error {
+	kubeconfig, err := r.metaCluster.Kubeconfig(name)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (r *rig) startProgram(name string, args ...string) error {
 		fmt.Sprintf("--metrics-bind-address=%s:%d", p.host, metricsPort), fmt.Sprintf("--pprof-bind-address=%s:%d", p.host, pprofPort))...)
 }
 
-func (r *rig) start(p *program, kubeconfig []byte, args ...string) error {
+func (r *benchRun) start(p *program, kubeconfig []byte, args ...string) error {
 	logFile := filepath.Join(cmp.Or(r.logs, r.workDir), fmt.Sprintf("%s-%d-%d.log", p.name, r.tenants, r.started))
 	if err := p.start(r.workDir, logFile, kubeconfig, r.fail, args...); err != nil {
 		return err

@@ -31,7 +31,7 @@ func (h heaps) total() float64 { return h[operatorName] + h[scalerName] + h[reco
 
 type shardResult struct{ unsharded, defaultShard, labeledShard heaps }
 
-// liveHeaps collects garbage first, twice, which also empties the pools of buffers.
+// liveHeaps returns each program's live heap. It forces two garbage collections first, which empty sync.Pools too.
 func liveHeaps(ctx context.Context, programs []*program) (heaps, error) {
 	measured := heaps{}
 	for _, p := range programs {
@@ -49,14 +49,15 @@ func liveHeaps(ctx context.Context, programs []*program) (heaps, error) {
 	return measured, nil
 }
 
-// measureShards replaces the programs with the default shard and shard 1. Shards 2 and 3 would only repeat the latter.
-func (r *rig) measureShards(ctx context.Context) (defaultShard, labeledShard heaps, _ error) {
+// measureShards restarts the controllers as two of four shards, the default one and shard 1, and returns their live
+// heaps. Shards 2 and 3 are not run, because they would use the same as shard 1.
+func (r *benchRun) measureShards(ctx context.Context) (defaultShard, labeledShard heaps, _ error) {
 	progress("dividing the tenants among %d shards", shardCount)
 	for _, p := range r.programs {
 		p.stop()
 	}
 	r.programs = nil
-	err := errors.Join(r.plane.DeleteAllOf(ctx, &coordinationv1.Lease{}, client.InNamespace(systemNamespace)), r.labelTenants(ctx))
+	err := errors.Join(r.metaCluster.DeleteAllOf(ctx, &coordinationv1.Lease{}, client.InNamespace(systemNamespace)), r.labelTenants(ctx))
 	for _, selector := range []string{"!" + v1alpha1.ShardLabel, v1alpha1.ShardLabel + "=1"} {
 		for _, name := range programNames {
 			err = errors.Join(err, r.startProgram(name, "--watch-label-selector="+selector))
@@ -83,8 +84,8 @@ func (r *rig) measureShards(ctx context.Context) (defaultShard, labeledShard hea
 	return defaultShard, labeledShard, errors.Join(defaultErr, labeledErr)
 }
 
-// labelTenants also ends their incidents.
-func (r *rig) labelTenants(ctx context.Context) error {
+// labelTenants ends all incidents, and assigns the tenants to the shards in turn. The default shard has no label.
+func (r *benchRun) labelTenants(ctx context.Context) error {
 	for i := range r.tenants {
 		r.sim.tenants[i].unreachable.Store(false)
 		r.sim.tenants[i].pressure.Store(nil)
@@ -92,7 +93,7 @@ func (r *rig) labelTenants(ctx context.Context) error {
 			continue
 		}
 		patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:"%d"}}}`, v1alpha1.ShardLabel, i%shardCount)
-		err := r.plane.Patch(ctx, &v1alpha1.TenantCluster{ObjectMeta: tenantMeta(i)}, client.RawPatch(types.MergePatchType, patch))
+		err := r.metaCluster.Patch(ctx, &v1alpha1.TenantCluster{ObjectMeta: tenantMeta(i)}, client.RawPatch(types.MergePatchType, patch))
 		if err != nil {
 			return err
 		}

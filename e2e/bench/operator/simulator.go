@@ -25,8 +25,8 @@ import (
 
 const apiServerPort, kubeletPort, metricsAPIPort = 6443, 10250, 4443
 
-// simulator answers for the API servers, etcd members and backup agents of all tenants, for the kubelets and for
-// metrics-server. It tells them apart by the address and port that a client has connected to.
+// simulator serves the endpoints of all tenants' API servers, etcd members and backup agents, of the kubelets and of
+// metrics-server. The address and port that a client has connected to determine which of them it imitates.
 type simulator struct {
 	direct, cache client.Reader
 	tenants       []tenant
@@ -36,7 +36,7 @@ type simulator struct {
 	// nodeCA signs the certificate of the kubelets.
 	nodeCA  *pki.Authority
 	servers []io.Closer
-	// unhandled has the patterns of requests that the simulator has reported as unknown.
+	// unhandled holds the method and path of each unimplemented request, so that it is logged only once.
 	unhandled sync.Map
 }
 
@@ -45,13 +45,13 @@ type tenant struct {
 	unreachable                                 atomic.Bool
 	inspected, probedByOperator, probedByScaler atomic.Bool
 	pressure                                    atomic.Pointer[pressure]
-	// canaryWatches has, as its keys, the channels that get the updates of the operator's canary ConfigMap.
+	// canaryWatches is a set of channels, one for each open watch of the operator's canary ConfigMap.
 	canaryWatches sync.Map
 
 	apiServer, etcd, agent atomic.Pointer[identity]
 }
 
-// identity is what a server reads from its Secret at the first connection.
+// identity is the TLS material of a simulated server. It is read from the server's Secret at the first connection.
 type identity struct {
 	certificate                 tls.Certificate
 	namespace, ca, bundleDigest string

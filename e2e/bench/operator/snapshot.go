@@ -14,12 +14,12 @@ import (
 	"go.uber.org/zap"
 )
 
-func (r *rig) snapshotFile() string {
+func (r *benchRun) snapshotFile() string {
 	return filepath.Join(r.snapshots, fmt.Sprintf("tenants-%d.db", r.tenants))
 }
 
 // restoreSnapshot fills etcd's data directory, if an earlier run has saved a fleet of this size.
-func (r *rig) restoreSnapshot(dataDir string) (restored bool, _ error) {
+func (r *benchRun) restoreSnapshot(dataDir string) (restored bool, _ error) {
 	if _, err := os.Stat(r.snapshotFile()); r.snapshots == "" || errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -31,12 +31,12 @@ func (r *rig) restoreSnapshot(dataDir string) (restored bool, _ error) {
 	})
 }
 
-func (r *rig) saveSnapshot(ctx context.Context) error {
+func (r *benchRun) saveSnapshot(ctx context.Context) error {
 	if r.snapshots == "" || r.restored {
 		return nil
 	}
 	progress("saving %s", r.snapshotFile())
-	config := clientv3.Config{Endpoints: []string{r.plane.Env.ControlPlane.Etcd.URL.String()}, Logger: zap.NewNop()}
+	config := clientv3.Config{Endpoints: []string{r.metaCluster.Env.ControlPlane.Etcd.URL.String()}, Logger: zap.NewNop()}
 	_, err := clientsnapshot.SaveWithVersion(ctx, zap.NewNop(), config, r.snapshotFile())
 	return err
 }

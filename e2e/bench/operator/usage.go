@@ -18,7 +18,8 @@ import (
 const (
 	// How often cAdvisor and metrics-server take a sample.
 	cAdvisorResolution, metricsResolution = 10 * time.Second, 15 * time.Second
-	// unusedSeries for each pod make a scrape of a full node about 3 MB. The cluster-scaler has a budget in bytes.
+	// unusedSeries is the padding for each pod that brings a scrape of a full node to a realistic 3 MB. That matters
+	// because the cluster-scaler limits the bytes that it scrapes.
 	unusedSeries         = 80
 	majorFaultsPerSecond = 500
 )
@@ -40,7 +41,7 @@ spec:
   service: {namespace: %[1]s, name: metrics, port: %[2]d}
 `, systemNamespace, metricsAPIPort)
 
-// pressure makes a tenant's API server thrash, for as long as it has no higher memory limit.
+// pressure makes a tenant's API server thrash until its memory limit is raised above limit.
 type pressure struct {
 	since time.Time
 	limit int64
@@ -64,7 +65,7 @@ func (s *simulator) usage(pod *corev1.Pod, at time.Time) containerUsage {
 	return u
 }
 
-// runningPods returns objects of the cache, which must not be changed.
+// runningPods returns the running pods that match the filter. They belong to the cache, and must not be modified.
 func (s *simulator) runningPods(r *http.Request, filter client.ListOption) (running []*corev1.Pod, _ error) {
 	var pods corev1.PodList
 	err := s.cache.List(r.Context(), &pods, filter, client.UnsafeDisableDeepCopy)

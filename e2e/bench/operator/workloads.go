@@ -47,7 +47,7 @@ func setupWorkloads(ctx context.Context, m ctrl.Manager) error {
 	)
 }
 
-// reconciler ignores the errors of a stale cache, whose update triggers another reconcile.
+// reconciler adapts a sync function. It ignores errors that a stale cache causes: the cache's update triggers a retry.
 func reconciler[T any, P interface {
 	*T
 	client.Object
@@ -176,7 +176,7 @@ func (w workloads) createPod(ctx context.Context, pod *corev1.Pod, templates []c
 	return w.Create(ctx, pod)
 }
 
-// syncPod starts, resizes and stops a pod at once.
+// syncPod acts as a kubelet that starts, resizes and stops pods without delay.
 func (w workloads) syncPod(ctx context.Context, pod *corev1.Pod) error {
 	switch {
 	case pod.DeletionTimestamp != nil:

@@ -33,12 +33,13 @@ const (
 	limitRule = `{"rules":[{"name":"a","action":"Limit","resource":"events","users":["storm"],"maxInFlight":1,"requestsPerMinute":30}]}`
 )
 
-// apiBench measures one API gateway.
+// apiBench measures the API gateway in front of one version of kube-apiserver.
 type apiBench struct {
 	controlPlane
-	version                            string
-	phase                              time.Duration
-	objects                            int
+	version string
+	phase   time.Duration
+	objects int
+	// Clients: storm overloads the API server, bystander sends small requests, and unproxied bypasses the gateway.
 	admin, storm, bystander, unproxied caller
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
-// programs are paths of binaries.
+// programs holds the paths of the binaries that a controlPlane runs.
 type programs struct{ etcd, apiServer, gateway string }
 
 // controlPlane is etcd, kube-apiserver and an API gateway on loopback.
@@ -74,7 +74,7 @@ func (c *controlPlane) writeCredentials() (err error) {
 	return err
 }
 
-// caller is a user with a connection of its own.
+// caller is an API client with its own user and connection.
 type caller struct {
 	config *rest.Config
 	client *http.Client
@@ -133,7 +133,7 @@ func (c *controlPlane) awaitReady(ctx context.Context) error {
 	})
 }
 
-// setRules returns once the gateway uses them.
+// setRules replaces the gateway's rule file, and waits until the gateway has loaded it.
 func (c *controlPlane) setRules(ctx context.Context, admin caller, rules string) error {
 	if err := c.Write("rules.json", rules); err != nil {
 		return err

@@ -25,7 +25,7 @@ const (
 	etcdIdleClients            = 1000
 )
 
-// etcdRows measures the etcd gateway before one real etcd member, with mutual TLS on every connection.
+// etcdRows measures the etcd gateway in front of one real etcd member, with mutual TLS on every connection.
 func etcdRows(ctx context.Context, assets, gatewayBinary string, brief bool) (rows []bench.Row, err error) {
 	b := &etcdBench{period: 4 * time.Second}
 	if brief {
@@ -97,7 +97,8 @@ func (b *etcdBench) throughput(ctx context.Context) (bench.Row, error) {
 	}.Beside("direct", direct/proxy), nil
 }
 
-// etcdListEvents counts a rejection as done, and backs off as briefly as an impatient client does.
+// etcdListEvents lists all events. A rejection by the gateway is no error: it pauses for 10 ms, as an aggressive client
+// would.
 func etcdListEvents(ctx context.Context, c *clientv3.Client, options ...clientv3.OpOption) error {
 	_, err := c.Get(ctx, etcdEventPrefix, append(options, clientv3.WithPrefix())...)
 	if status.Code(err) == codes.ResourceExhausted {
@@ -143,7 +144,7 @@ func (b *etcdBench) bystander(ctx context.Context) (bench.Row, error) {
 		errors.Join(idleErr, protectedErr, err)
 }
 
-// memory lifts the limits, so that the gateway carries many large responses at once.
+// memory measures the gateway's peak RSS. It turns off the limits, so that many large responses are in flight at once.
 func (b *etcdBench) memory(ctx context.Context) (bench.Row, error) {
 	if err := b.setRules(ctx, "{presets: [Events], observeOnly: true}", `"observeOnly":true`); err != nil {
 		return bench.Row{}, err
@@ -163,7 +164,7 @@ func (b *etcdBench) memory(ctx context.Context) (bench.Row, error) {
 	return bench.AtMost("etcd_gateway_rss_mib", "MiB", ours, 64, how).Beside("grpc-proxy", proxy), errors.Join(oursErr, err)
 }
 
-// memoryPerClient opens connections with one watch each.
+// memoryPerClient measures how much the gateway's RSS grows with each idle connection that has one watch.
 func (b *etcdBench) memoryPerClient(ctx context.Context) (bench.Row, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -22,7 +22,7 @@ import (
 
 const etcdStartTimeout = 2 * time.Minute
 
-// etcdBench is an etcd member, with the gateway and etcd grpc-proxy before it.
+// etcdBench runs an etcd member, with both the gateway and etcd grpc-proxy in front of it.
 type etcdBench struct {
 	process.Group
 	period    time.Duration
@@ -74,7 +74,8 @@ func (b *etcdBench) start(ctx context.Context, assets, gatewayBinary string) (er
 	return b.writeEvents(ctx)
 }
 
-// writeFiles makes one certificate for all ends. It has no common name, which etcd grpc-proxy requires.
+// writeFiles writes the gateway's rules, and one certificate for all servers and clients. The certificate has no common
+// name, because etcd grpc-proxy rejects one that does.
 func (b *etcdBench) writeFiles() error {
 	ca, err := pki.NewAuthority("bench", time.Now(), 24*time.Hour)
 	if err != nil {
@@ -133,7 +134,7 @@ func (b *etcdBench) writeEvents(ctx context.Context) error {
 	return nil
 }
 
-// setRules replaces the gateway's rule file, and waits until its status has a text.
+// setRules replaces the gateway's rule file, and waits until its status contains the text applied.
 func (b *etcdBench) setRules(ctx context.Context, rules, applied string) error {
 	if err := b.Write("rules.yaml", rules); err != nil {
 		return err

@@ -12,11 +12,11 @@ import (
 
 const (
 	stormLength = 15 * time.Second
-	// bystanderTimeout is what a request that fails counts as.
+	// bystanderTimeout limits a bystander's request, and is also the latency that a failed request counts with.
 	bystanderTimeout = 5 * time.Second
 )
 
-// stormResult is what one storm did to a tenant.
+// stormResult is the effect of one storm on a tenant. The bystander is a client that sends small requests meanwhile.
 type stormResult struct {
 	kills          int
 	p99            float64 // of the bystander, in milliseconds
@@ -70,7 +70,7 @@ func runStorms(ctx context.Context, t *stormTenant, spec string) (idle float64, 
 	}
 	idle = t.bystanderP99(ctx)
 	for _, pattern := range load.Patterns {
-		r, err := t.endure(ctx, pattern)
+		r, err := t.runStorm(ctx, pattern)
 		if err != nil {
 			return 0, nil, fmt.Errorf("storm %s on tenant %s: %w", pattern.Name, t.name, err)
 		}
@@ -80,15 +80,15 @@ func runStorms(ctx context.Context, t *stormTenant, spec string) (idle float64, 
 	return idle, results, nil
 }
 
-func (t *stormTenant) endure(ctx context.Context, pattern load.Pattern) (r stormResult, err error) {
-	stormy, cancel := context.WithCancel(ctx)
+func (t *stormTenant) runStorm(ctx context.Context, pattern load.Pattern) (r stormResult, err error) {
+	stormCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	told, err := pattern.Start(stormy, t.users...)
+	counts, err := pattern.Start(stormCtx, t.users...)
 	if err != nil {
 		return r, err
 	}
 	r.p99 = t.bystanderP99(ctx)
-	r.served, r.failed = told.Answered.Load(), told.Failed.Load()
+	r.served, r.failed = counts.Answered.Load(), counts.Failed.Load()
 	cancel()
 	r.kills, err = t.settle(ctx)
 	return r, err

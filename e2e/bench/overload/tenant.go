@@ -26,11 +26,11 @@ const oomNamespace = "bench-overload"
 
 // stormTenant is a tenant with 50 MB of events and 10 MB of ConfigMaps.
 type stormTenant struct {
-	cluster    *cluster.Cluster
-	name, home string
-	admin      caller
-	users      []*rest.Config
-	killed     map[string]bool // by container ID
+	cluster            *cluster.Cluster
+	name, podNamespace string
+	admin              caller
+	users              []*rest.Config
+	killed             map[string]bool // by container ID
 }
 
 func (t *stormTenant) kubectl(ctx context.Context, args ...string) (string, error) {
@@ -75,7 +75,7 @@ func (t *stormTenant) create(ctx context.Context, spec string) error {
 	if err != nil {
 		return err
 	}
-	t.home, err = t.kubectl(ctx, "get", "tenantcluster", t.name, "-o", "jsonpath={.status.namespace}")
+	t.podNamespace, err = t.kubectl(ctx, "get", "tenantcluster", t.name, "-o", "jsonpath={.status.namespace}")
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		pods, err := t.killedPods(ctx)
 		if err == nil && len(pods) > 0 {
-			_, err = t.kubectl(ctx, append([]string{"--namespace", t.home, "delete", "pod", "--grace-period=1"}, pods...)...)
+			_, err = t.kubectl(ctx, append([]string{"--namespace", t.podNamespace, "delete", "pod", "--grace-period=1"}, pods...)...)
 		}
 		if err == nil {
 			bounded, cancel := context.WithTimeout(ctx, bystanderTimeout)
@@ -135,7 +135,7 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 
 // killedPods counts the OOM kills in the pods' statuses, and returns the pods that have one.
 func (t *stormTenant) killedPods(ctx context.Context) (names []string, _ error) {
-	out, err := t.kubectl(ctx, "--namespace", t.home, "get", "pods", "-o", "json")
+	out, err := t.kubectl(ctx, "--namespace", t.podNamespace, "get", "pods", "-o", "json")
 	var pods corev1.PodList
 	if err == nil {
 		err = json.Unmarshal([]byte(out), &pods)

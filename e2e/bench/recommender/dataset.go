@@ -21,7 +21,7 @@ func newDataset(name string, series []trace.Series) *dataset {
 	return &dataset{name: name, series: series, vpa: vpa.NewGrid(series, warmUp, vpa.Default.CPUHalfLife)}
 }
 
-// replay returns a contestant's result on each series.
+// replay returns a recommender's result on each series. It builds a new recommender for each.
 func (d *dataset) replay(build func() recommender) trace.Results {
 	all := make(trace.Results, len(d.series))
 	for i, s := range d.series {

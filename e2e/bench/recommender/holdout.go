@@ -6,13 +6,13 @@ import (
 	"github.com/metapilot/metapilot/recommender/estimator"
 )
 
-// The aims for each set of series.
+// The targets for each dataset. Exceedance is the percentage of samples that are above the request.
 const (
 	maxCostRatio     = 0.9
 	maxExceedPercent = 0.3
 )
 
-// candidate is a choice of auto's settings, with its results by dataset.
+// candidate is one choice of settings for the "auto" algorithm, with its results on each dataset.
 type candidate struct {
 	settings estimator.Settings
 	results  []trace.Results
@@ -44,8 +44,8 @@ func replayCandidates(sets []*dataset) (all []candidate) {
 	return all
 }
 
-// selectCandidate returns the candidate with the lowest cost relative to tuned VPA, among those that miss the aims for
-// exceedance and changes by the least. It does not look at the series leftOut of the set leftOutSet.
+// selectCandidate returns the candidate with the lowest cost relative to tuned VPA, among those that come closest to
+// the targets for exceedance and changes. It ignores the series with index leftOut in the dataset leftOutSet.
 func selectCandidate(sets []*dataset, candidates []candidate, leftOutSet, leftOut int) (best candidate) {
 	var bestMiss, bestCost float64
 	for n, c := range candidates {
@@ -70,7 +70,7 @@ func selectCandidate(sets []*dataset, candidates []candidate, leftOutSet, leftOu
 	return best
 }
 
-// heldOut returns, for each series of one set, its result under the settings that all other series select.
+// heldOut cross-validates one dataset: each series is scored with the settings that are best on all other series.
 func heldOut(sets []*dataset, candidates []candidate, set int) trace.Results {
 	all := make(trace.Results, len(sets[set].series))
 	for i := range all {

@@ -16,8 +16,8 @@ var errNoTraces = errors.New("-traces names no folder: give one that holds nab/*
 
 // Names of the baselines.
 const (
-	vpaItself = "vpa"
-	vpaTuned  = "vpa-tuned"
+	vpaDefault = "vpa"
+	vpaTuned   = "vpa-tuned"
 )
 
 // generatedSeries is the size of each generated set.
@@ -68,7 +68,7 @@ func readTraces(folder string) (sets []*dataset, err error) {
 	return sets, nil
 }
 
-// autoRows measures auto with its default settings.
+// autoRows measures the "auto" algorithm with its default settings.
 func autoRows(d *dataset, printEach bool) []bench.Row {
 	all := d.replay(auto)
 	if printEach {
@@ -89,20 +89,20 @@ func accuracyRows(prefix string, d *dataset, all trace.Results) []bench.Row {
 	}
 	return []bench.Row{
 		bench.AtMost(prefix+"_exceed_percent", "%", ours.Exceed, maxExceedPercent, "samples above the request; mean of the series").
-			Beside(vpaItself, standard.Exceed).Beside(vpaTuned, tuned.Exceed),
+			Beside(vpaDefault, standard.Exceed).Beside(vpaTuned, tuned.Exceed),
 		bench.Plain(prefix+"_slack_percent", "%", ours.Slack(), "1 - used core-hours / requested core-hours").
-			Beside(vpaItself, standard.Slack()).Beside(vpaTuned, tuned.Slack()),
+			Beside(vpaDefault, standard.Slack()).Beside(vpaTuned, tuned.Slack()),
 		bench.AtMost(prefix+"_changes_per_day", "1/d", ours.Changes, standard.Changes, "applied when above 10 %").
-			Beside(vpaItself, standard.Changes).Beside(vpaTuned, tuned.Changes),
+			Beside(vpaDefault, standard.Changes).Beside(vpaTuned, tuned.Changes),
 		bench.AtMost(prefix+"_cost_vs_tuned_vpa", "", ours.Requested/tuned.Requested, maxCostRatio, how).
-			Beside(vpaItself, standard.Requested/tuned.Requested).Beside(vpaTuned, 1),
+			Beside(vpaDefault, standard.Requested/tuned.Requested).Beside(vpaTuned, 1),
 	}
 }
 
 // withOtherAlgorithms adds the exceedance, slack and changes of the fixed algorithms to the rows of accuracyRows.
 func withOtherAlgorithms(d *dataset, rows []bench.Row) []bench.Row {
 	for _, a := range estimator.All {
-		r := d.replay(func() recommender { return newOurs(a.Name) }).Total()
+		r := d.replay(func() recommender { return newMetapilot(a.Name) }).Total()
 		for i, value := range []float64{r.Exceed, r.Slack(), r.Changes} {
 			rows[i] = rows[i].Beside("our-"+a.Name, value)
 		}

@@ -14,43 +14,44 @@ type recommender interface {
 	addOOMKill(replica string, at time.Time, limit float64) float64
 }
 
-// ours adapts one of Metapilot's algorithms to the recommender interface.
-type ours struct {
-	c        *model.Container
-	a        estimator.Algorithm
-	before   [model.Resources]float64
-	settings estimator.Settings
+// metapilotRecommender adapts one of Metapilot's algorithms to the recommender interface.
+type metapilotRecommender struct {
+	container  *model.Container
+	algorithm  estimator.Algorithm
+	lastTarget [model.Resources]float64
+	settings   estimator.Settings
 }
 
-func newOurs(name string) *ours {
+func newMetapilot(name string) *metapilotRecommender {
 	o := newAuto(estimator.DefaultSettings())
-	o.a, _ = estimator.Named(name)
+	o.algorithm, _ = estimator.Named(name)
 	return o
 }
 
-func newAuto(settings estimator.Settings) *ours {
-	a, _ := estimator.Named("auto")
+func newAuto(settings estimator.Settings) *metapilotRecommender {
+	algorithm, _ := estimator.Named("auto")
 	settings.SkipBacktest = true
-	return &ours{c: model.NewContainer(), a: a, settings: settings}
+	return &metapilotRecommender{container: model.NewContainer(), algorithm: algorithm, settings: settings}
 }
 
-func (o *ours) addSample(replica string, r model.Resource, p trace.Point) float64 {
-	o.c.Add(p.At, r, model.Sample{Replica: replica, At: p.At, Amount: p.Amount})
-	o.settings.Learn(o.c)
+func (o *metapilotRecommender) addSample(replica string, r model.Resource, p trace.Point) float64 {
+	o.container.Add(p.At, r, model.Sample{Replica: replica, At: p.At, Amount: p.Amount})
+	o.settings.Learn(o.container)
 	return o.limit(r, p.At)
 }
 
-func (o *ours) addOOMKill(replica string, at time.Time, limit float64) float64 {
-	o.c.OOM(at, model.Kill{Replica: replica, At: at, Limit: int64(limit)})
+func (o *metapilotRecommender) addOOMKill(replica string, at time.Time, limit float64) float64 {
+	o.container.OOM(at, model.Kill{Replica: replica, At: at, Limit: int64(limit)})
 	return o.limit(model.Memory, at)
 }
 
-func (o *ours) limit(r model.Resource, now time.Time) float64 {
-	got := o.a.Recommend(o.c, r)
-	l := estimator.Limit(o.c, r, now, estimator.Published{Target: o.before[r]}, estimator.Bounds{}, got)
-	o.before[r] = l.Target
+// limit returns the algorithm's recommendation as the recommender would publish it, given the previous one.
+func (o *metapilotRecommender) limit(r model.Resource, now time.Time) float64 {
+	got := o.algorithm.Recommend(o.container, r)
+	l := estimator.Limit(o.container, r, now, estimator.Published{Target: o.lastTarget[r]}, estimator.Bounds{}, got)
+	o.lastTarget[r] = l.Target
 	return l.Target
 }
 
-// singleReplica is the replica of a workload that has one.
+// singleReplica is the pod name that is used for workloads with one replica.
 const singleReplica = "pod-0"

@@ -17,7 +17,7 @@ const mi = 1 << 20
 
 var epoch = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 
-func auto() recommender { return newOurs("auto") }
+func auto() recommender { return newMetapilot("auto") }
 
 func upstreamVPA() recommender { return newVPA() }
 
@@ -25,20 +25,20 @@ func syntheticRows(seed uint64) []bench.Row {
 	var rows []bench.Row
 	for _, to := range []struct{ gib, bound float64 }{{1, 2}, {4, 3}, {16, 4}} {
 		rows = append(rows, bench.AtMost(fmt.Sprintf("oom_kills_to_%ggib", to.gib), "", oomKillsToReach(auto(), to.gib), to.bound,
-			"kills from 237 MiB on").Beside(vpaItself, oomKillsToReach(upstreamVPA(), to.gib)))
+			"kills from 237 MiB on").Beside(vpaDefault, oomKillsToReach(upstreamVPA(), to.gib)))
 	}
 	for _, replicas := range []int{3, 12} {
 		rows = append(rows, atLeast(fmt.Sprintf("replica_oom_remembered_days_1_of_%d", replicas), "d", oomRetentionDays(auto(), replicas), 7,
-			"one replica killed at 2 GiB, all use 800 MiB; until less than 2 GiB is recommended, 30 at most").Beside(vpaItself, oomRetentionDays(upstreamVPA(), replicas)))
+			"one replica killed at 2 GiB, all use 800 MiB; until less than 2 GiB is recommended, 30 at most").Beside(vpaDefault, oomRetentionDays(upstreamVPA(), replicas)))
 	}
 	rows = append(rows, bench.AtMost("cpu_step_up_seconds", "s", cpuStepDelay(auto()), 120,
-		"0.2 to 2 cores after a day; samples every minute, until 2 are recommended").Beside(vpaItself, cpuStepDelay(upstreamVPA())))
+		"0.2 to 2 cores after a day; samples every minute, until 2 are recommended").Beside(vpaDefault, cpuStepDelay(upstreamVPA())))
 	saved, slack := growth(seed, auto)
 	theirSaved, theirSlack := growth(seed, upstreamVPA)
-	rows = append(rows, atLeast("growth_saved_percent", "%", saved, 95, "leaks and ramps that never exceed what is recommended").Beside(vpaItself, theirSaved),
-		bench.Plain("growth_slack_percent", "%", slack, "the same series").Beside(vpaItself, theirSlack))
+	rows = append(rows, atLeast("growth_saved_percent", "%", saved, 95, "leaks and ramps that never exceed what is recommended").Beside(vpaDefault, theirSaved),
+		bench.Plain("growth_slack_percent", "%", slack, "the same series").Beside(vpaDefault, theirSlack))
 	rows = append(rows, bench.AtMost("memory_rhythm_over_peak", "", dailyCycleOvershoot(auto()), 1.35,
-		"highest recommendation over the peak, from the third day of memory that triples every day").Beside(vpaItself, dailyCycleOvershoot(upstreamVPA())))
+		"highest recommendation over the peak, from the third day of memory that triples every day").Beside(vpaDefault, dailyCycleOvershoot(upstreamVPA())))
 	return append(rows, scaleRows()...)
 }
 
@@ -101,7 +101,8 @@ func cpuStepDelay(by recommender) float64 {
 	return 24 * 3600
 }
 
-// growth returns how many of 200 leaks and ramps are raised in time, and the mean slack, in percent.
+// growth simulates 200 series of growing memory. It returns the percentage in which the limit was always raised before
+// usage reached it, and the mean unused part of the limit in percent.
 func growth(seed uint64, build func() recommender) (saved, slack float64) {
 	const series = 200
 	random := rand.New(rand.NewPCG(seed, 11))

@@ -8,17 +8,17 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// theirs adapts VPA to the recommender interface.
-type theirs struct{ *vpa.Recommender }
+// vpaRecommender adapts VPA to the recommender interface.
+type vpaRecommender struct{ *vpa.Recommender }
 
-func newVPA() theirs { return theirs{vpa.New(vpa.Default)} }
+func newVPA() vpaRecommender { return vpaRecommender{vpa.New(vpa.Default)} }
 
-func (v theirs) addSample(replica string, r model.Resource, p trace.Point) float64 {
+func (v vpaRecommender) addSample(replica string, r model.Resource, p trace.Point) float64 {
 	v.See(replica, r, p.At, p.Amount)
 	return v.Recommended()[r].Target
 }
 
-func (v theirs) addOOMKill(replica string, at time.Time, limit float64) float64 {
+func (v vpaRecommender) addOOMKill(replica string, at time.Time, limit float64) float64 {
 	v.Killed(replica, at, limit)
 	return v.Recommended()[model.Memory].Target
 }

@@ -27,7 +27,8 @@ type listStorm struct {
 
 const objectBytes = 50_000
 
-// newListStorm is the demo's storm for the first, and at least as heavy for the others. Every second tenant is fully shrunk.
+// newListStorm returns the ith storm. The first is that of the demo, and the others are at least as heavy. Every second
+// tenant starts with the smallest requests, and every third storm targets the API server instead of etcd.
 func newListStorm(i int, random *rand.Rand) listStorm {
 	s := listStorm{name: fmt.Sprint("list-", i), target: load.Etcd, objects: 1000, clients: 8, shrunk: i%2 == 1}
 	if i > 0 {
@@ -61,7 +62,7 @@ func (s listStorm) run(ctx context.Context, r *rig, into *result) (err error) {
 	return r.finish(ctx, s.name, into)
 }
 
-// shrink returns when the API server's container runs with its smaller memory request.
+// shrink gives the tenant the smallest requests, and waits until the API server's container runs with them.
 func (s listStorm) shrink(ctx context.Context, r *rig) error {
 	meta, err := r.Cluster.REST()
 	if err != nil {
@@ -80,9 +81,10 @@ func (s listStorm) shrink(ctx context.Context, r *rig) error {
 	})
 }
 
-// stable is for how long a rescued tenant has to serve the storm and a bystander without a failure or another scale-up.
-const stable = 20 * time.Second
+// stablePeriod is how long a rescued tenant has to serve the storm and a bystander without a failure or a scale-up.
+const stablePeriod = 20 * time.Second
 
+// awaitRescue starts the storm, and waits until the scaler has rescued the tenant and it has been stable since.
 func (s listStorm) awaitRescue(ctx context.Context, r *rig, config *rest.Config, into *result) error {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
@@ -112,7 +114,7 @@ func (s listStorm) awaitRescue(ctx context.Context, r *rig, config *rest.Config,
 		if last := slices.MaxFunc([]time.Time{outage.lastFailed, records[len(records)-1].Spec.DecidedAt.Time}, time.Time.Compare); last.After(quiet) {
 			quiet, answered = last, lists.Answered.Load()
 		}
-		if time.Since(quiet) >= stable && lists.Answered.Load() > answered {
+		if time.Since(quiet) >= stablePeriod && lists.Answered.Load() > answered {
 			into.failure = ""
 			break
 		}

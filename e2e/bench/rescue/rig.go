@@ -39,7 +39,7 @@ func newRig(ctx context.Context, timeout time.Duration) (*rig, error) {
 	return &rig{r, timeout}, r.Cluster.Apply(ctx, namespace, setup)
 }
 
-// scaleUps are those of a ClusterScaler that raised a memory limit, oldest first.
+// scaleUps returns the ScalingRecords of a ClusterScaler that raised a memory limit, oldest first.
 func (r *rig) scaleUps(ctx context.Context, scaler string) ([]v1alpha1.ScalingRecord, error) {
 	var list v1alpha1.ScalingRecordList
 	if err := r.List(ctx, &list, client.InNamespace(namespace), client.MatchingLabels{"metapilot.io/scaler": scaler}); err != nil {

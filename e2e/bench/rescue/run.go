@@ -14,11 +14,11 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench"
 )
 
-// result is what came of one storm.
+// result is the outcome of one storm.
 type result struct {
 	storm       string
-	failure     string        // why it counts as not rescued; empty if it was
-	unavailable time.Duration // in which small requests failed
+	failure     string        // why the workload counts as not rescued; empty if it was rescued
+	unavailable time.Duration // total time in which small requests failed
 	toLimit     time.Duration // from the start of thrashing until a container ran with a larger limit
 	oomKills    int
 	decisions   []string
@@ -68,7 +68,8 @@ func run(ctx context.Context, o options) (err error) {
 
 const baseline = "pressure-off"
 
-// rows begin with the number of storms that were not rescued.
+// rows summarizes the thrashing storms with the pressure source on and off, and the list storms. The first row is the
+// number of storms that were not rescued.
 func rows(on, off, lists []result) []bench.Row {
 	all := slices.Concat(on, lists)
 	failed := func(r result) bool { return r.failure != "" }

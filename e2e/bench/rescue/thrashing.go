@@ -74,17 +74,17 @@ func (t thrashing) awaitServing(ctx context.Context, r *rig) (address string, er
 	})
 }
 
-// recovered is for how long a workload with a larger limit has to answer in time.
-const recovered = 10 * time.Second
+// recoveryPeriod is how long a workload with a larger limit has to respond without a timeout.
+const recoveryPeriod = 10 * time.Second
 
-// squeeze keeps the heap full, also of a replacement, until the workload has recovered.
+// squeeze keeps the workload's heap full, also after its pod is replaced, until the workload has recovered.
 func (t thrashing) squeeze(ctx context.Context, r *rig, address string, into *result) {
 	ctx, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 	start := time.Now()
 	go wait.UntilWithContext(ctx, func(ctx context.Context) { _ = t.Squeeze(ctx, address) }, time.Second) // fails while a pod is replaced
 	var outage outageMeter
-	for ctx.Err() == nil && (into.toLimit == 0 || time.Since(outage.lastFailed) < recovered) {
+	for ctx.Err() == nil && (into.toLimit == 0 || time.Since(outage.lastFailed) < recoveryPeriod) {
 		outage.sample(func() error { return t.Read(ctx, address) })
 		if into.toLimit == 0 && t.hasLargerLimit(ctx, r) {
 			into.toLimit = time.Since(start)

@@ -31,7 +31,8 @@ func AttachOwner(ctx context.Context, c *cluster.Cluster, mode Mode, namespace, 
 	return c.Apply(ctx, namespace, strings.Replace(autoscaler(mode, kind, name), "apps/v1", apiVersion, 1))
 }
 
-// autoscaler spells out VPA's defaults, except for minReplicas: by default the updater skips single-replica workloads.
+// autoscaler returns a VerticalPodAutoscaler manifest with VPA's defaults, except for minReplicas: by default the
+// updater skips single-replica workloads.
 func autoscaler(mode Mode, kind, name string) string {
 	return fmt.Sprintf(`
 apiVersion: autoscaling.k8s.io/v1

@@ -14,14 +14,15 @@ import (
 // placementWarmUp is how long the pods are on nodes before the scored week.
 const placementWarmUp = 2 * placement.StepsPerDay
 
-// burst is at noon on the fourth scored day.
+// burst raises the CPU usage of all pods by half, at noon on the fourth scored day.
 var burst = placement.Burst{Start: placementWarmUp + weekSteps/2, Steps: 3, Factor: 1.5}
 
 var replicas = map[string]int{tenantplan.Etcd: 3, tenantplan.APIServer: 2, tenantplan.ControllerManager: 1, tenantplan.Scheduler: 1}
 
-// fleet has a few kinds of tenants, each of which is replayed once. Tenants of one kind run through it at different times.
+// fleet is a set of tenants to place on nodes. To save time, only a few kinds of tenants are replayed, and the tenants
+// of one kind use the same replay with different time offsets.
 type fleet struct {
-	series     int        // that give the kinds their shapes
+	series     int        // number of traces that the kinds are derived from
 	workloads  []workload // the components of all kinds
 	components []fleetComponent
 	pods       int
@@ -29,8 +30,8 @@ type fleet struct {
 
 type fleetComponent struct {
 	tenant    string
-	workload  int
-	firstStep int // of its workload, when the placement begins
+	workload  int // index in fleet.workloads
+	firstStep int // step of the workload's timeline at which the placement begins
 }
 
 // timeline has a workload's usage and requests at every step.
@@ -43,7 +44,8 @@ const (
 	noSplit      = "all"
 )
 
-// splitSeries returns the first, third and further odd series for scoring, or the others for choosing constants.
+// splitSeries returns the series at even indices for the holdout split, which is scored, and those at odd indices for
+// the tuning split, on which constants are chosen.
 func splitSeries(all []workload, split string) (part []workload) {
 	for i := range all {
 		if split == noSplit || (i%2 == 0) == (split == holdoutSplit) {
@@ -53,7 +55,8 @@ func splitSeries(all []workload, split string) (part []workload) {
 	return part
 }
 
-// newFleet gives each kind the sizes of a synthetic tenant and the shape of one series.
+// newFleet builds a fleet from a set. Each kind of tenant gets the sizes of a synthetic tenant and the shape of one
+// trace.
 func newFleet(s *set, o *options) (*fleet, error) {
 	table, err := sizetable.Default()
 	if err != nil {
@@ -63,10 +66,10 @@ func newFleet(s *set, o *options) (*fleet, error) {
 	if len(shapes) == 0 {
 		return nil, fmt.Errorf("-split %s needs at least two series in set %s", o.split, s.name)
 	}
-	kinds := make([]*kind, min(o.kinds, o.fleet))
+	kinds := make([]*tenantKind, min(o.kinds, o.fleet))
 	f, random := &fleet{series: min(len(shapes), len(kinds))}, rand.New(rand.NewPCG(o.seed, 0))
 	for i := range kinds {
-		kinds[i] = newKind(&shapes[i%len(shapes)], (i+1)%hibernatingKinds == 0, random)
+		kinds[i] = newTenantKind(&shapes[i%len(shapes)], (i+1)%hibernatingKinds == 0, random)
 		tenant := synthetic.Generate(o.seed, i, 7)
 		for _, usage := range tenant.Components {
 			w := kinds[i].workload(&usage)
@@ -78,7 +81,7 @@ func newFleet(s *set, o *options) (*fleet, error) {
 	return f, nil
 }
 
-func (f *fleet) addTenants(tenants int, kinds []*kind, random *rand.Rand) {
+func (f *fleet) addTenants(tenants int, kinds []*tenantKind, random *rand.Rand) {
 	components := len(f.workloads) / len(kinds)
 	for tenant := range tenants {
 		k := kinds[tenant%len(kinds)]
@@ -91,7 +94,8 @@ func (f *fleet) addTenants(tenants int, kinds []*kind, random *rand.Rand) {
 	}
 }
 
-// newTimeline lasts a weekend longer than the replay, which may end with a hibernation.
+// newTimeline converts a replay to placement steps. It adds three empty days, because the replay may end where a
+// weekend's hibernation begins.
 func newTimeline(w *workload, samples []sample) timeline {
 	t := make(timeline, stepOf(w.cpu.Points[len(samples)-1].At)+3*placement.StepsPerDay)
 	for i, p := range w.cpu.Points {

@@ -56,7 +56,7 @@ func TestProfileCacheChangesNoResult(t *testing.T) {
 
 func TestExhaustionThatVPADoesNotHaveMissesTheAim(t *testing.T) {
 	var r fleetResults
-	r.of[packed].ExhaustedPercent = 0.001
+	r.results[packed].ExhaustedPercent = 0.001
 	row := pooledRatioRow([]*fleetResults{&r}, "", 1, "", func(r *placement.Result) float64 { return r.ExhaustedPercent })
 	if row.Ours != nil || *row.Holds {
 		t.Errorf("got %+v, want a miss without a ratio", row)

@@ -13,33 +13,34 @@ import (
 
 const (
 	weekSteps = 7 * placement.StepsPerDay
-	// A tenant is up to six whole days and four hours ahead in the usage of its kind.
+	// A tenant's offset into the usage of its kind is at most six whole days plus four hours.
 	maxOffsetDays, maxOffsetSteps = 6, 4 * 12
-	// One in hibernatingKinds has a hibernation schedule.
+	// Every fifth kind of tenant has a hibernation schedule.
 	hibernatingKinds = 5
 
 	maxPodCPU  = 4000
 	stormSteps = 6
-	// startCost is the CPU time of a start, in time of mean usage: a tenant that idles at 97m took 6.6 s to start.
+	// startCost is the CPU time of a start, expressed as time at mean usage: a tenant that idles at 97m took 6.6 CPU
+	// seconds.
 	startCost = 70 * time.Second
 )
 
 // stormFactors multiply a component's CPU and memory during a list storm.
 var stormFactors = map[string][2]float64{tenantplan.APIServer: {4.5, 3}, tenantplan.Etcd: {3, 1.7}}
 
-// kind is the history that some tenants share. Times are steps since its creation.
-type kind struct {
+// tenantKind is a usage history that several tenants share. Its times are in steps since the tenant's creation.
+type tenantKind struct {
 	cpu, memory    []float64 // relative to their means
 	hibernates     bool
-	age            int // when the scored week begins, for a tenant without an offset
-	offsetDays     int // the most by which a tenant is ahead
-	storm, rollout int
+	age            int // step at which the scored week begins, for a tenant without an offset
+	offsetDays     int // largest offset of a tenant, in whole days
+	storm, rollout int // steps at which a list storm and a rollout happen
 }
 
-// newKind has been awake for a week before it is scored. With a schedule that takes three weeks, and all its tenants
-// have the same weekend.
-func newKind(shape *workload, hibernates bool, random *rand.Rand) *kind {
-	k := &kind{cpu: relative(shape.cpu), memory: relative(shape.memory), age: weekSteps, offsetDays: maxOffsetDays}
+// newTenantKind returns a kind that has run for a week before it is scored. One that hibernates needs three weeks for
+// that much uptime, and its tenants get no offset in days, so that they all have the same weekend.
+func newTenantKind(shape *workload, hibernates bool, random *rand.Rand) *tenantKind {
+	k := &tenantKind{cpu: relative(shape.cpu), memory: relative(shape.memory), age: weekSteps, offsetDays: maxOffsetDays}
 	if hibernates {
 		k.hibernates, k.age, k.offsetDays = true, 3*weekSteps, 0
 	}
@@ -47,7 +48,7 @@ func newKind(shape *workload, hibernates bool, random *rand.Rand) *kind {
 	return k
 }
 
-func (k *kind) steps() int {
+func (k *tenantKind) steps() int {
 	return k.age + weekSteps + k.offsetDays*placement.StepsPerDay + maxOffsetSteps
 }
 
@@ -59,8 +60,8 @@ func outsideOfficeHours(at time.Time) bool {
 	return at.Hour() >= 20 || at.Hour() < 7 || at.Weekday() == time.Saturday || at.Weekday() == time.Sunday
 }
 
-// workload returns the demand of a component with the mean usage of a synthetic one.
-func (k *kind) workload(usage *synthetic.Component) workload {
+// workload returns a component's demand: the kind's shape, scaled to the mean usage of the synthetic component.
+func (k *tenantKind) workload(usage *synthetic.Component) workload {
 	w := workload{name: usage.Name, rollout: timeOf(k.rollout)}
 	meanCPU, meanMemory := usage.CPU.Mean(), usage.Memory.Mean()
 	for step := range k.steps() {
@@ -84,7 +85,8 @@ func (k *kind) workload(usage *synthetic.Component) workload {
 	return w
 }
 
-// relative returns the whole days of a series in steps, relative to its mean. A gap repeats the value before it.
+// relative resamples the whole days of a series to placement steps, and divides them by the series' mean. A step
+// without a sample repeats the previous value.
 func relative(s trace.Series) []float64 {
 	first, mean := s.Points[0].At, s.Mean()
 	values := make([]float64, max(1, int((s.Span()+s.Interval())/placement.Step)/placement.StepsPerDay)*placement.StepsPerDay)

@@ -67,6 +67,7 @@ type measurement struct {
 	rivals      *rivals // nil with -rivals=false
 }
 
+// rivals holds the results of VPA with its default settings, with Gardener's, and tuned in hindsight.
 type rivals struct {
 	standard, gardener scores
 	tuned              trace.Result

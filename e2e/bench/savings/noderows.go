@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench/savings/internal/placement"
 )
 
-// The aims for the fleets.
+// The targets for the fleets. Those named "Over" are ratios to the results of another autoscaler.
 const (
 	maxNodesOverGardener, maxMemoryBoundNodesOverGardener = 1, 0.95
 	maxNodesOverTuned                                     = 1
@@ -19,10 +19,10 @@ const (
 	maxExhaustedOverGardener                              = 1
 )
 
-// figure selects one number of a result.
-type figure func(*placement.Result) float64
+// resultField selects one number of a placement result.
+type resultField func(*placement.Result) float64
 
-// nodeRows returns the ratios of each fleet, and then what packing costs on all of them.
+// nodeRows returns the node count ratios of each fleet, and then the overload and pod moves across all fleets.
 func nodeRows(all []*fleetResults) (rows []bench.Row) {
 	if len(all) == 0 {
 		return nil
@@ -32,7 +32,7 @@ func nodeRows(all []*fleetResults) (rows []bench.Row) {
 	}
 	moves := func(r *placement.Result) float64 { return r.Moves.Total() }
 	return append(rows,
-		withAim(maxOverloadPercent, worstRow(all, "node_overload_percent", "%", "pod time on a node with too little CPU, outside the burst",
+		withTarget(maxOverloadPercent, worstRow(all, "node_overload_percent", "%", "pod time on a node with too little CPU, outside the burst",
 			func(r *placement.Result) float64 { return r.OverloadPercent })),
 		worstRow(all, "node_overload_with_burst_percent", "%", "the same with the burst",
 			func(r *placement.Result) float64 { return r.OverloadWithBurstPercent }),
@@ -45,29 +45,29 @@ func nodeRows(all []*fleetResults) (rows []bench.Row) {
 	)
 }
 
-func withAim(most float64, row bench.Row) bench.Row {
+func withTarget(most float64, row bench.Row) bench.Row {
 	result := bench.AtMost(row.Metric, row.Unit, *row.Ours, most, row.How)
 	result.Rivals = row.Rivals
 	return result
 }
 
 func (r *fleetResults) rows() []bench.Row {
-	ratio := func(metric string, a, b entrant) bench.Row {
-		return bench.Plain(r.name+metric, "", r.of[a].Nodes/r.of[b].Nodes,
-			fmt.Sprintf("%.1f nodes with %s, bound by %s, over %.1f with %s", r.of[a].Nodes, a, r.of[a].Bound(), r.of[b].Nodes, b))
+	ratio := func(metric string, a, b autoscaler) bench.Row {
+		return bench.Plain(r.name+metric, "", r.results[a].Nodes/r.results[b].Nodes,
+			fmt.Sprintf("%.1f nodes with %s, bound by %s, over %.1f with %s", r.results[a].Nodes, a, r.results[a].Bound(), r.results[b].Nodes, b))
 	}
 	overGardener := ratio("_nodes_vs_gardener_vpa", packed, gardener)
-	overAuto := withAim(maxDefaultNodesOverAuto, ratio("_default_nodes_vs_auto", defaults, downAuto))
-	rows := []bench.Row{withAim(maxMemoryBoundNodesOverGardener, overGardener), overAuto}
+	overAuto := withTarget(maxDefaultNodesOverAuto, ratio("_default_nodes_vs_auto", defaults, downAuto))
+	rows := []bench.Row{withTarget(maxMemoryBoundNodesOverGardener, overGardener), overAuto}
 	if !r.memoryBound {
-		rows = []bench.Row{withAim(maxNodesOverGardener, overGardener), r.tunedRow(), overAuto}
+		rows = []bench.Row{withTarget(maxNodesOverGardener, overGardener), r.tunedRow(), overAuto}
 	}
 	return append(rows, ratio("_nodes_vs_unpacked", packed, downAuto),
 		ratio("_default_nodes_vs_gardener_vpa", defaults, gardener), ratio("_auto_nodes_vs_gardener_vpa", downAuto, gardener))
 }
 
 func (r *fleetResults) tunedRow() bench.Row {
-	metric, ours := r.name+"_nodes_vs_tuned_vpa", r.of[packed].Nodes
+	metric, ours := r.name+"_nodes_vs_tuned_vpa", r.results[packed].Nodes
 	if r.tuned == nil {
 		return unmeasured("it needs -tuned-fleet", bench.AtMost(metric, "", 0, maxNodesOverTuned, ""))[0]
 	}
@@ -75,18 +75,18 @@ func (r *fleetResults) tunedRow() bench.Row {
 		fmt.Sprintf("%.1f nodes over %.1f at %s; half-lives below a day are not tried", ours, r.tuned.Nodes, r.tunedSettings))
 }
 
-// worstRow has the highest figure of packing on any fleet, and that of VPA on the same fleet.
-func worstRow(all []*fleetResults, metric, unit, how string, of figure) bench.Row {
-	worst := slices.MaxFunc(all, func(a, b *fleetResults) int { return cmp.Compare(of(&a.of[packed]), of(&b.of[packed])) })
-	return bench.Plain(metric, unit, of(&worst.of[packed]), how+"; the worst fleet, "+worst.name).Beside(gardenerVPA, of(&worst.of[gardener]))
+// worstRow reports the fleet on which packing has the highest value, with VPA's value on the same fleet.
+func worstRow(all []*fleetResults, metric, unit, how string, of resultField) bench.Row {
+	worst := slices.MaxFunc(all, func(a, b *fleetResults) int { return cmp.Compare(of(&a.results[packed]), of(&b.results[packed])) })
+	return bench.Plain(metric, unit, of(&worst.results[packed]), how+"; the worst fleet, "+worst.name).Beside(gardenerVPA, of(&worst.results[gardener]))
 }
 
 // pooledRatioRow compares the means of all fleets, because VPA's figure is zero on some.
-func pooledRatioRow(all []*fleetResults, metric string, most float64, what string, of figure) bench.Row {
+func pooledRatioRow(all []*fleetResults, metric string, most float64, what string, of resultField) bench.Row {
 	var ours, theirs float64
 	for _, r := range all {
-		ours += of(&r.of[packed]) / float64(len(all))
-		theirs += of(&r.of[gardener]) / float64(len(all))
+		ours += of(&r.results[packed]) / float64(len(all))
+		theirs += of(&r.results[gardener]) / float64(len(all))
 	}
 	row := bench.AtMost(metric, "", 0, most, fmt.Sprintf("%.3g over %.3g %s; means of all fleets", ours, theirs, what))
 	switch {

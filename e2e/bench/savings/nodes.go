@@ -7,18 +7,18 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench/vpa"
 )
 
-// entrant is a way to set a fleet's requests.
-type entrant int
+// autoscaler is one of the compared ways to set a fleet's requests.
+type autoscaler int
 
 const (
-	packed entrant = iota // mode.down Auto on packed nodes
-	downAuto
-	defaults
-	gardener
-	entrantCount
+	packed   autoscaler = iota // mode.down Auto on packed nodes
+	downAuto                   // mode.down Auto without packing
+	defaults                   // Metapilot's defaults, in which scale-down is a dry run
+	gardener                   // VPA with Gardener's settings
+	autoscalerCount
 )
 
-func (e entrant) String() string {
+func (e autoscaler) String() string {
 	return [...]string{"savings.enabled", "mode.down Auto", "defaults", "Gardener's VPA"}[e]
 }
 
@@ -28,13 +28,13 @@ const (
 	smallNodeMemory = 12 << 30
 )
 
-// fleetResults are the results of all entrants on one fleet.
+// fleetResults are the results of all autoscalers on one fleet.
 type fleetResults struct {
 	name          string // the prefix of its metrics
 	memoryBound   bool
 	series, pods  int
-	of            [entrantCount]placement.Result
-	tuned         *placement.Result // nil without -tuned-fleet, and where memory binds
+	results       [autoscalerCount]placement.Result
+	tuned         *placement.Result // nil without -tuned-fleet, and for a memory-bound fleet
 	tunedSettings vpa.Settings
 }
 
@@ -49,19 +49,19 @@ func measureNodes(s *set, o *options) ([]*fleetResults, error) {
 		{name: s.name + "_memory_bound", series: f.series, pods: f.pods, memoryBound: true},
 	}
 	timelines := f.replay()
-	trace.Each(len(all)*int(entrantCount), func(i int) {
-		r, e := all[i%len(all)], entrant(i/len(all))
-		r.of[e] = f.place(timelines[e], placementConfig(o, e, r.memoryBound))
+	trace.Each(len(all)*int(autoscalerCount), func(i int) {
+		r, e := all[i%len(all)], autoscaler(i/len(all))
+		r.results[e] = f.place(timelines[e], placementConfig(o, e, r.memoryBound))
 	})
 	if r := all[0]; o.tunedFleet {
-		overload := max(r.of[packed].OverloadPercent, leastOverloadPercent)
+		overload := max(r.results[packed].OverloadPercent, leastOverloadPercent)
 		settings, result := f.tune(timelines[gardener], placementConfig(o, gardener, false), overload)
 		r.tunedSettings, r.tuned = settings, &result
 	}
 	return all, nil
 }
 
-func placementConfig(o *options, e entrant, memoryBound bool) placement.Config {
+func placementConfig(o *options, e autoscaler, memoryBound bool) placement.Config {
 	node := placement.Resources{
 		placement.CPU: nodeCPU, placement.Memory: nodeMemory, placement.Pods: int64(o.maxPods), placement.Volumes: int64(o.maxVolumes),
 	}
@@ -71,8 +71,8 @@ func placementConfig(o *options, e entrant, memoryBound bool) placement.Config {
 	return placement.Config{Node: node, Packing: e == packed, ScanInterval: o.scanInterval}
 }
 
-// replay returns each entrant's timeline of each workload.
-func (f *fleet) replay() (all [entrantCount][]timeline) {
+// replay returns each autoscaler's timeline of each workload.
+func (f *fleet) replay() (all [autoscalerCount][]timeline) {
 	for e := range all {
 		all[e] = make([]timeline, len(f.workloads))
 	}

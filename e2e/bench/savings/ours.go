@@ -21,7 +21,7 @@ type sample struct {
 	meanCPU                  int64 // when it began; only for Metapilot
 }
 
-// observer is told of each decision that would get a ScalingRecord, and of the demand and the profile at that time.
+// observer is called for each decision that would get a ScalingRecord, with the demand and the profile at that time.
 type observer func(now time.Time, p *model.Plan, need replay.Demand, profile *model.Profile)
 
 // policyLayers returns the default policy with the given mode.down and a weekly maintenance window.
@@ -39,7 +39,8 @@ func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample 
 	return replayWith(recommender, recommender, w, down, observe)
 }
 
-// replayWith reads the recommender through source, which may be a cache.
+// replayWith implements replayOurs. The scaler gets its profile from source, which is either recommender or a cache of
+// it.
 func replayWith(source replay.Recommender, recommender *profile, w *workload, down v1alpha1.ModeType, observe observer) []sample {
 	var current sample
 	var need replay.Demand

@@ -49,7 +49,7 @@ func printSummary(out io.Writer, m *measurement) {
 	table.Flush()
 }
 
-// printFleet prints every entrant's result on a fleet.
+// printFleet prints every autoscaler's result on a fleet.
 func printFleet(out io.Writer, f *fleetResults) {
 	table := newTable(out)
 	fmt.Fprintf(table, "%s, %d series, %d pods\tNODES\tOVERLOAD %% (WITH BURST)\tOUT OF MEMORY %%\tPENDING %%\t"+
@@ -60,8 +60,8 @@ func printFleet(out io.Writer, f *fleetResults) {
 			r.Moves.Total(), r.Moves.Resize, r.Moves.Relief, r.Moves.ScaleIn, r.Bound(), 100*r.Requested[placement.CPU],
 			100*r.Requested[placement.Memory], 100*r.Requested[placement.Pods], 100*r.Requested[placement.Volumes])
 	}
-	for e := range entrantCount {
-		line(e.String(), &f.of[e])
+	for e := range autoscalerCount {
+		line(e.String(), &f.results[e])
 	}
 	if f.tuned != nil {
 		line("VPA at "+f.tunedSettings.String(), f.tuned)

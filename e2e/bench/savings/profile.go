@@ -26,7 +26,7 @@ type profile struct {
 	published [history.Resources]estimator.Published
 	refreshed time.Time
 	started   time.Time // of the container
-	wakes     time.Time // the end of the last sleep
+	wakes     time.Time // when the last hibernation ends
 	status    model.Profile
 }
 
@@ -39,7 +39,7 @@ func newProfile() *profile {
 	return p
 }
 
-// sleep records that there are no pods for a period. Call it before the first sample after that period.
+// sleep records a hibernation, in which there are no pods. Call it before the first sample after that period.
 func (p *profile) sleep(from, to time.Time) {
 	if from.After(p.wakes) {
 		p.container.Wake(p.wakes)
@@ -51,7 +51,7 @@ func (p *profile) sleep(from, to time.Time) {
 // start records that the container started. Call it before the sample that includes the start.
 func (p *profile) start(at time.Time) { p.started = at }
 
-// addCPU takes a sample, which is the mean since the previous one.
+// addCPU records a sample, which is the mean usage since the previous one. Usage during startup is kept separately.
 func (p *profile) addCPU(s history.Sample) {
 	window := min(history.Slot, s.At.Sub(time.Unix(p.container.Usage(history.Memory).End(), 0)))
 	if history.DuringStartup(p.started, s.At, window) {

@@ -24,7 +24,7 @@ type profileCall struct {
 	result model.Profile
 }
 
-// replay returns the same as replayOurs.
+// replay returns the same as replayOurs. It falls back to that if the recommender's input differs from the cached one.
 func (c *profileCache) replay(w *workload, down v1alpha1.ModeType) []sample {
 	c.profile, c.next, c.diverged = newProfile(), 0, false
 	if samples := replayWith(c, c.profile, w, down, nil); !c.diverged {

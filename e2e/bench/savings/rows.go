@@ -26,7 +26,7 @@ const (
 const noRivals = "VPA is not replayed with -rivals=false"
 
 // allRows returns the CPU rows of each trace set, then the rows across all trace sets, then those of the synthetic set.
-// The last have no aims, because their figures depend on assumed rates of incidents.
+// The synthetic rows have no targets, because their values depend on assumed rates of incidents.
 func allRows(all []*measurement) (rows []bench.Row) {
 	var traces []*measurement
 	var generated []bench.Row

@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench"
 )
 
-// run reads all sets first, so that a bad file is reported before the replays start.
+// run replays the selected sets and writes the results. It reads all sets first, so that a bad file is reported early.
 func run(out io.Writer, o *options) error {
 	var sets []*set
 	for _, name := range o.sets {

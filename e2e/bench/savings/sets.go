@@ -33,8 +33,8 @@ var traceFolders = map[string]struct{ cpu, memory string }{
 	"crane":  {cpu: "crane"},
 }
 
-// meanMemory is what memory traces are scaled to, in turn. Under the preset's limit of 1Gi, the first invites a
-// scale-down, and the last is OOM-killed by a burst of 30%.
+// meanMemory lists the means that successive memory traces are scaled to. With the preset's limit of 1Gi, the first
+// leads to a scale-down, and the last is OOM-killed by a burst of 30%.
 var meanMemory = []float64{idleMemory, 400 * mi, 800 * mi}
 
 // workload is one component and its demand. Both series have the same timestamps.

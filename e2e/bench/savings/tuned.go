@@ -18,7 +18,7 @@ var (
 
 const (
 	maxMarginPercent, marginStep = 160, 5
-	// leastOverloadPercent is allowed to the tuned VPA even if Metapilot has less.
+	// leastOverloadPercent is the overload that the tuned VPA may always have, even if Metapilot has less.
 	leastOverloadPercent = 0.01
 )
 
@@ -48,7 +48,8 @@ func (f *fleet) tune(base []timeline, config placement.Config, overload float64)
 	return best, result
 }
 
-// leastMargin bisects for the smallest margin in percent that meets the overload, or returns the largest one.
+// leastMargin finds by bisection the smallest margin, in percent, that causes at most the given overload. If there is
+// none, it returns the largest margin.
 func leastMargin(overload float64, run func(margin int) placement.Result) (margin int, result placement.Result) {
 	low, high := -1, maxMarginPercent/marginStep
 	for high-low > 1 {

@@ -27,23 +27,23 @@ const kamajiNamespace, kamajiTenant = "kamaji", "peer"
 
 // kamajiBench times the rescue of a real Kamaji's API server. Every storm gets a new control plane.
 type kamajiBench struct {
-	*bencher
+	*benchmark
 	checkout, work string
 }
 
-// rescues is what one autoscaler achieved.
+// rescues holds one autoscaler's results over all storms.
 type rescues struct {
 	seconds                             []float64
 	unrescued, templateWrites, rollouts float64
 }
 
-func (b *bencher) measureKamaji(ctx context.Context, checkout string) (err error) {
+func (b *benchmark) measureKamaji(ctx context.Context, checkout string) (err error) {
 	work, err := os.MkdirTemp("", "metapilot-kamaji-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(work)
-	k := &kamajiBench{bencher: b, checkout: checkout, work: work}
+	k := &kamajiBench{benchmark: b, checkout: checkout, work: work}
 	defer func() { err = errors.Join(err, k.script(context.WithoutCancel(ctx), "down")) }()
 	if err := k.script(ctx, "up"); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (k *kamajiBench) attachMetapilot(ctx context.Context) error {
 	return k.run(ctx, "wait clusterscaler/peer --for=create", "wait clusterscaler/peer --for=condition=Ready")
 }
 
-// storms deletes the autoscaler's resources after each one.
+// storms runs each storm against a new control plane, and deletes the autoscaler's objects (resources) after each.
 func (k *kamajiBench) storms(ctx context.Context, attach func(context.Context) error, resources string) (r rescues, err error) {
 	for range k.o.storms {
 		t, err := k.createTenant(ctx)
@@ -115,7 +115,8 @@ func (k *kamajiBench) storms(ctx context.Context, attach func(context.Context) e
 	return r, nil
 }
 
-// createTenant gives only the API server a limit, by which the watcher finds its cgroup.
+// createTenant creates a Kamaji control plane. Only its API server gets a memory limit, by which the watcher finds its
+// cgroup.
 func (k *kamajiBench) createTenant(ctx context.Context) (*tenant, error) {
 	ctx, cancel := context.WithTimeout(ctx, 8*time.Minute)
 	defer cancel()
@@ -138,7 +139,7 @@ func (k *kamajiBench) createTenant(ctx context.Context) (*tenant, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tenant{b: k.bencher, namespace: kamajiNamespace, config: config}
+	t := &tenant{b: k.benchmark, namespace: kamajiNamespace, config: config}
 	t.selector = client.MatchingLabels{"kamaji.clastix.io/name": kamajiTenant}
 	return t, cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		pods, err := t.listPods(ctx, t.selector)
@@ -146,7 +147,8 @@ func (k *kamajiBench) createTenant(ctx context.Context) (*tenant, error) {
 	})
 }
 
-// storm lists until the first kill has been followed by a larger limit.
+// storm runs a list storm until the API server has been OOM-killed and runs with a larger limit, and adds the result to
+// r.
 func (k *kamajiBench) storm(ctx context.Context, t *tenant, attach func(context.Context) error, r *rescues) error {
 	generation, revision, err := k.versions(ctx)
 	if err := errors.Join(err, attach(ctx)); err != nil {
@@ -170,7 +172,7 @@ func (k *kamajiBench) storm(ctx context.Context, t *tenant, attach func(context.
 	if kills[0].recovered == 0 {
 		r.unrescued++
 	}
-	r.seconds = append(r.seconds, waits(kills)[0])
+	r.seconds = append(r.seconds, recoverySeconds(kills)[0])
 	time.Sleep(5 * time.Second) // for Kamaji to react
 	newGeneration, newRevision, err := k.versions(ctx)
 	r.templateWrites += newGeneration - generation

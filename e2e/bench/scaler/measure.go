@@ -20,7 +20,7 @@ func measure(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	b := &bencher{Rig: rig, o: o}
+	b := &benchmark{Rig: rig, o: o}
 	if o.peer != "" {
 		rig.Namespace = kamajiNamespace
 		return b.measureKamaji(ctx, checkout)
@@ -29,7 +29,7 @@ func measure(ctx context.Context, o options) error {
 		return err
 	}
 	var rows []bench.Row
-	for _, part := range []func(context.Context) ([]bench.Row, error){b.decide, b.growth, b.reaction, b.survival} {
+	for _, part := range []func(context.Context) ([]bench.Row, error){b.measureDecide, b.measureResize, b.measureRecovery, b.measureSurvival} {
 		var more []bench.Row
 		more, err = part(ctx)
 		rows = append(rows, more...)

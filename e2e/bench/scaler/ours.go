@@ -29,9 +29,9 @@ const (
 	clients = 8
 )
 
-// decide measures one decision about a component that was just killed, and one at rest.
-func (b *bencher) decide(context.Context) ([]bench.Row, error) {
-	o, p := killed(), plan.Defaults()
+// measureDecide benchmarks one decision about a component that was just OOM-killed, and one about an idle component.
+func (b *benchmark) measureDecide(context.Context) ([]bench.Row, error) {
+	o, p := observedAfterKill(), plan.Defaults()
 	hot := testing.Benchmark(func(b *testing.B) {
 		for b.Loop() {
 			plan.Decide(&o, &p)
@@ -50,8 +50,8 @@ func (b *bencher) decide(context.Context) ([]bench.Row, error) {
 	}, nil
 }
 
-// killed returns a component with three pods, one of which was OOM-killed.
-func killed() model.Observed {
+// observedAfterKill returns a component with three pods, one of which was OOM-killed.
+func observedAfterKill() model.Observed {
 	now := time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 	size := model.Size{Requests: model.Amounts{CPU: 100, Memory: 256 << 20}, Limits: model.Amounts{Memory: 512 << 20}}
 	o := model.Observed{Now: now, Component: "etcd", Quorum: true, Size: size, Nodes: []model.Node{
@@ -68,12 +68,12 @@ func killed() model.Observed {
 	return o
 }
 
-// reaction measures the time from an OOM kill to a larger limit. A small growth factor provokes many kills, and does not
-// affect that time.
-func (b *bencher) reaction(ctx context.Context) ([]bench.Row, error) {
+// measureRecovery measures the time from an OOM kill to a larger limit. A small growth factor provokes many kills, and
+// does not affect that time.
+func (b *benchmark) measureRecovery(ctx context.Context) ([]bench.Row, error) {
 	var rows []bench.Row
 	for _, target := range []load.Target{load.Etcd, load.APIServer} {
-		seconds, err := b.react(ctx, target)
+		seconds, err := b.collectRecoveries(ctx, target)
 		if err != nil {
 			return nil, err
 		}
@@ -86,17 +86,17 @@ func (b *bencher) reaction(ctx context.Context) ([]bench.Row, error) {
 	return rows, nil
 }
 
-// manyKills adds only 10% after a kill, and disables scaling by utilization.
-const manyKills = `{defaults: {estimators: {oom: {factorsPercent: [110]}, utilization: {enabled: false}}}}`
+// manyKillsPolicy adds only 10% after a kill, and disables scaling by utilization.
+const manyKillsPolicy = `{defaults: {estimators: {oom: {factorsPercent: [110]}, utilization: {enabled: false}}}}`
 
-// react runs storms against new tenants until it has seen enough recoveries.
-func (b *bencher) react(ctx context.Context, target load.Target) (seconds []float64, err error) {
+// collectRecoveries runs storms against new tenants until it has seen enough recoveries.
+func (b *benchmark) collectRecoveries(ctx context.Context, target load.Target) (seconds []float64, err error) {
 	for tried := 1; len(seconds) < b.o.kills; tried++ {
-		t, err := b.newTenant(ctx, fmt.Sprintf("reaction-%d", tried), manyKills)
+		t, err := b.newTenant(ctx, fmt.Sprintf("reaction-%d", tried), manyKillsPolicy)
 		if err != nil {
 			return nil, err
 		}
-		some, err := t.react(ctx, target, b.o.kills-len(seconds))
+		some, err := t.collectRecoveries(ctx, target, b.o.kills-len(seconds))
 		if err != nil {
 			return nil, err
 		}
@@ -112,8 +112,8 @@ func (b *bencher) react(ctx context.Context, target load.Target) (seconds []floa
 	return seconds, nil
 }
 
-// react runs a storm until it has seen enough recoveries, or the kills stop.
-func (t *tenant) react(ctx context.Context, target load.Target, enough int) (seconds []float64, err error) {
+// collectRecoveries runs a storm until it has seen enough recoveries, or the kills stop.
+func (t *tenant) collectRecoveries(ctx context.Context, target load.Target, enough int) (seconds []float64, err error) {
 	w, end := t.watch(ctx, string(target))
 	if err := load.Fill(ctx, t.config, target, objects, bytes); err != nil {
 		return nil, err
@@ -130,15 +130,16 @@ func (t *tenant) react(ctx context.Context, target load.Target, enough int) (sec
 		}
 	}
 	cancel()
-	return waits(end()), nil
+	return recoverySeconds(end()), nil
 }
 
-// shortWindows boosts a busy API server within a minute. Without a threshold, that would also need a busy node.
-const shortWindows = `{defaults: {sources: {cpu: {abovePercent: 80, for: 15s}}, cooldown: {up: 15s}}}`
+// shortWindowsPolicy boosts a busy API server within a minute. Without abovePercent, a boost would also need a busy
+// node.
+const shortWindowsPolicy = `{defaults: {sources: {cpu: {abovePercent: 80, for: 15s}}, cooldown: {up: 15s}}}`
 
-// growth provokes an in-place CPU resize, and counts restarts and failed requests.
-func (b *bencher) growth(ctx context.Context) ([]bench.Row, error) {
-	t, err := b.newTenant(ctx, "growth", shortWindows)
+// measureResize provokes an in-place CPU resize, and counts restarts and failed requests.
+func (b *benchmark) measureResize(ctx context.Context) ([]bench.Row, error) {
+	t, err := b.newTenant(ctx, "growth", shortWindowsPolicy)
 	if err != nil {
 		return nil, err
 	}
@@ -199,7 +200,8 @@ func restarts(before, after map[types.UID]int32) (n int32) {
 	return n
 }
 
-// awaitGrowth returns the CPU request that running API servers have got; empty if the context ends before.
+// awaitGrowth waits until an API server runs with more than its initial 100m of CPU, and returns that request. It
+// returns "" if the context ends first.
 func (t *tenant) awaitGrowth(ctx context.Context) string {
 	for ctx.Err() == nil {
 		time.Sleep(time.Second)

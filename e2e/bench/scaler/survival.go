@@ -16,10 +16,10 @@ import (
 // stablePeriod is how long a tenant must go without a kill to have survived a storm.
 const stablePeriod = time.Minute
 
-// stormResult is what one storm did to a tenant.
+// stormResult is the effect of one storm on a tenant.
 type stormResult struct {
 	kills     int
-	down      time.Duration // in which requests failed
+	down      time.Duration // total time in which requests failed
 	survived  bool
 	etcd, api []float64 // seconds from each kill to a larger limit
 }
@@ -32,8 +32,8 @@ func (o stormResult) String() string {
 	return fmt.Sprintf("%s; %d kills, unavailable for %.0f s, larger limits of etcd after %.1f s, of the API server after %.1f s", verdict, o.kills, o.down.Seconds(), o.etcd, o.api)
 }
 
-// survival runs the same storms against Metapilot and VPA, both with their defaults.
-func (b *bencher) survival(ctx context.Context) ([]bench.Row, error) {
+// measureSurvival runs the same storms against Metapilot and VPA, both with their defaults.
+func (b *benchmark) measureSurvival(ctx context.Context) ([]bench.Row, error) {
 	ours, err := b.runStorms(ctx, "ours", "{}")
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func mean(all []stormResult, of func(stormResult) float64) (sum float64) {
 }
 
 // runVPAStorms runs the storms with VPA in place of Metapilot.
-func (b *bencher) runVPAStorms(ctx context.Context) (done []stormResult, err error) {
+func (b *benchmark) runVPAStorms(ctx context.Context) (done []stormResult, err error) {
 	defer func() { err = errors.Join(err, rival.Remove(context.WithoutCancel(ctx), b.Cluster)) }()
 	if err := rival.Install(ctx, b.Cluster, progress.New(os.Stdout)); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func (b *bencher) runVPAStorms(ctx context.Context) (done []stormResult, err err
 	return b.runStorms(ctx, "vpa", "")
 }
 
-func (b *bencher) runStorms(ctx context.Context, side, policy string) (done []stormResult, err error) {
+func (b *benchmark) runStorms(ctx context.Context, side, policy string) (done []stormResult, err error) {
 	for i := range b.o.storms {
 		o, err := b.runStorm(ctx, fmt.Sprintf("%s-%d", side, i+1), policy)
 		if err != nil {
@@ -118,7 +118,7 @@ func (b *bencher) runStorms(ctx context.Context, side, policy string) (done []st
 }
 
 // runStorm runs one storm against a new tenant. An empty policy selects VPA.
-func (b *bencher) runStorm(ctx context.Context, name, policy string) (o stormResult, err error) {
+func (b *benchmark) runStorm(ctx context.Context, name, policy string) (o stormResult, err error) {
 	t, err := b.newTenant(ctx, name, policy)
 	if err != nil {
 		return o, err
@@ -128,7 +128,7 @@ func (b *bencher) runStorm(ctx context.Context, name, policy string) (o stormRes
 	}
 	resumeOperator := func() error { return nil }
 	if policy == "" {
-		if resumeOperator, err = t.handOver(ctx); err != nil {
+		if resumeOperator, err = t.handOverToVPA(ctx); err != nil {
 			return o, err
 		}
 	}
@@ -137,11 +137,10 @@ func (b *bencher) runStorm(ctx context.Context, name, policy string) (o stormRes
 	return o, errors.Join(err, resumeOperator(), t.remove(ctx))
 }
 
-// handOver attaches VPA. In place, it can meet kubernetes/kubernetes#138760: it resizes containers that are down,
-// their cgroups keep the old limit, and they are killed for ever (kubernetes/autoscaler#9829).
-//
-// It stops the master-operator, which would revert VPA's sizes.
-func (t *tenant) handOver(ctx context.Context) (resumeOperator func() error, err error) {
+// handOverToVPA attaches VPA to the tenant, and stops the master-operator, which would revert VPA's sizes. With
+// in-place updates, VPA can hit kubernetes/kubernetes#138760: it resizes containers that are down, their cgroups keep
+// the old limit, and they are OOM-killed forever (kubernetes/autoscaler#9829).
+func (t *tenant) handOverToVPA(ctx context.Context) (resumeOperator func() error, err error) {
 	for kind, name := range map[string]string{"StatefulSet": "etcd", "Deployment": "kube-apiserver"} {
 		if err := rival.Attach(ctx, t.b.Cluster, rival.Mode(t.b.o.vpaMode), t.namespace, kind, name); err != nil {
 			return nil, err
@@ -177,6 +176,6 @@ func (t *tenant) storm(ctx context.Context) (o stormResult, err error) {
 	for _, k := range append(killedEtcd, killedAPI...) {
 		o.kills += k.exits
 	}
-	o.etcd, o.api = waits(killedEtcd), waits(killedAPI)
+	o.etcd, o.api = recoverySeconds(killedEtcd), recoverySeconds(killedAPI)
 	return o, nil
 }

@@ -16,15 +16,15 @@ import (
 
 const namespace = "bench-scaler"
 
-// bencher measures in a namespace of its own.
-type bencher struct {
+// benchmark holds the options, and the namespace of the local meta cluster in which the tenants are created.
+type benchmark struct {
 	*stormrig.Rig
 	o options
 }
 
 // tenant is a control plane under test.
 type tenant struct {
-	b         *bencher
+	b         *benchmark
 	name      string
 	namespace string // of its pods
 	config    *rest.Config
@@ -32,7 +32,7 @@ type tenant struct {
 }
 
 // newTenant creates a tenant, with a ClusterScaler unless the policy is empty.
-func (b *bencher) newTenant(ctx context.Context, name, policy string) (*tenant, error) {
+func (b *benchmark) newTenant(ctx context.Context, name, policy string) (*tenant, error) {
 	config, namespace, err := b.CreateTenant(ctx, name, policy)
 	return &tenant{b: b, name: name, namespace: namespace, config: config}, err
 }

@@ -50,12 +50,12 @@ type kill struct {
 	at        time.Time
 	limit     int64
 	recovered time.Duration // zero until the container runs with a larger limit
-	exits     int           // at the old limit, this one included
+	exits     int           // number of exits at the old limit, including the first
 }
 
-// waits returns the seconds from each kill to its recovery. A kill without one counts until now, so that an autoscaler
-// that never reacts does not seem fast.
-func waits(kills []kill) (seconds []float64) {
+// recoverySeconds returns the seconds from each kill to its recovery. A kill without one counts until now, so that
+// an autoscaler that never reacts does not seem fast.
+func recoverySeconds(kills []kill) (seconds []float64) {
 	for _, k := range kills {
 		if k.recovered == 0 {
 			k.recovered = time.Since(k.at)
@@ -80,7 +80,7 @@ func (w *watcher) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		<-ticker.C
 		if current.folder != "" && isRunning(current.folder) {
-			// A cgroup that is being removed reads as unlimited, which is no rescue.
+			// A cgroup that is being removed reads as unlimited, which must not count as a larger limit.
 			if limit := limitOf(current.folder); limit != current.limit && limit != cgroup.Unlimited {
 				current.limit = limit
 				w.recordRunning(current)
@@ -153,7 +153,7 @@ func isRunning(folder string) bool {
 	return err == nil && len(raw) > 0
 }
 
-// limitOf is the lower one of the container's and its pod's.
+// limitOf returns the effective memory limit: the lower of the container's cgroup and its pod's.
 func limitOf(folder string) int64 {
 	return min(memoryLimit(folder), memoryLimit(filepath.Dir(folder)))
 }

@@ -16,12 +16,13 @@ var components = []string{"etcd", "kube-apiserver", "kube-controller-manager", "
 type cost struct {
 	pods       mean
 	components map[string]mean
-	// kubelet and controllers are the millicores that they use more than without the tenant.
+	// kubelet and controllers are their additional millicores, compared with running no tenant.
 	kubelet, controllers float64
 }
 
 func (c cost) millicores() float64 { return c.pods.millicores + c.kubelet + c.controllers }
 
+// costOf returns the cost of a contender's tenant, from the usage without tenants (empty) and with an idle one.
 func costOf(c contender, empty, idle usage) (_ cost, err error) {
 	sum := func(u usage, selected func(container) bool) mean {
 		total, sumErr := u.sum(selected)
@@ -41,7 +42,7 @@ func costOf(c contender, empty, idle usage) (_ cost, err error) {
 }
 
 // measureCosts measures the checkout's tenant and another in the same window.
-func (b *bencher) measureCosts(ctx context.Context, other contender) (ours, theirs cost, _ error) {
+func (b *benchmark) measureCosts(ctx context.Context, other contender) (ours, theirs cost, _ error) {
 	fmt.Printf("measuring an idle tenant beside that of %s for %s\n", other.name, b.settle+b.window)
 	idle, err := b.measureUsage(ctx, b.settle, b.window)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 
 const fleetSize = 10
 
-// measureFleet creates ten tenants one by one, which shows what idle neighbours add to a start, and then at once.
-func (b *bencher) measureFleet(ctx context.Context) (err error) {
+// measureFleet creates ten tenants one by one, to show how idle tenants slow down a creation, and then all at once.
+func (b *benchmark) measureFleet(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, b.deleteTenants(context.WithoutCancel(ctx))) }()
 	var all string
 	var serial time.Duration

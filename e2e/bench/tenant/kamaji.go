@@ -12,8 +12,9 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 )
 
-// compareKamaji runs Kamaji's tenant on the node of the release's. Its etcd, which tenants could share, counts as its own.
-func (b *bencher) compareKamaji(ctx context.Context) (err error) {
+// compareKamaji compares the idle cost with that of a Kamaji tenant, which runs on the node that the earlier release
+// used. Kamaji's etcd is charged to that tenant, although several tenants could share it.
+func (b *benchmark) compareKamaji(ctx context.Context) (err error) {
 	if b.peer == "" {
 		return nil
 	}
@@ -46,7 +47,7 @@ func (b *bencher) compareKamaji(ctx context.Context) (err error) {
 	return err
 }
 
-func (b *bencher) runKamajiScript(ctx context.Context, verb, work string, node network.Node) error {
+func (b *benchmark) runKamajiScript(ctx context.Context, verb, work string, node network.Node) error {
 	cmd := exec.CommandContext(ctx, "bash", filepath.Join(b.checkout, "e2e", "bench", "tenant", "kamaji.sh"),
 		verb, b.peer, b.c.Kubeconfig(), work, node.Name, node.Address.String(), component.DefaultVersion)
 	cmd.Env = append(os.Environ(), "PATH="+b.c.Tools+":"+os.Getenv("PATH"))

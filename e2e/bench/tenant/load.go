@@ -21,7 +21,7 @@ const (
 	requestPeriod                              = 40 * time.Millisecond
 )
 
-func (b *bencher) compareLatency(ctx context.Context) error {
+func (b *benchmark) compareLatency(ctx context.Context) error {
 	fmt.Println("measuring latency under load")
 	var milliseconds [2][]float64
 	for round := range loadRounds {
@@ -47,7 +47,7 @@ func (b *bencher) compareLatency(ctx context.Context) error {
 	return nil
 }
 
-func (b *bencher) connect(ctx context.Context, c contender) (*kubernetes.Clientset, error) {
+func (b *benchmark) connect(ctx context.Context, c contender) (*kubernetes.Clientset, error) {
 	secret, err := b.meta.CoreV1().Secrets(namespace).Get(ctx, c.id()+"-kubeconfig", metav1.GetOptions{})
 	if err != nil {
 		return nil, err

@@ -18,7 +18,8 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
-type bencher struct {
+// benchmark compares a tenant of the checkout (current) with one of an earlier release on the local meta cluster.
+type benchmark struct {
 	options
 	c        *cluster.Cluster
 	meta     *kubernetes.Clientset
@@ -45,12 +46,12 @@ func (o options) check() error {
 	return nil
 }
 
-// measure also writes the rows that it has measured before an error.
+// measure runs the benchmark. After an error, it still writes the rows that it has measured so far.
 func measure(ctx context.Context, o options) (err error) {
 	if err := o.check(); err != nil {
 		return err
 	}
-	b := &bencher{options: o}
+	b := &benchmark{options: o}
 	if b.checkout, err = component.Checkout(); err != nil {
 		return err
 	}
@@ -73,8 +74,8 @@ func measure(ctx context.Context, o options) (err error) {
 	return errors.Join(err, bench.Write(os.Stdout, filepath.Join(b.checkout, "bench"), "tenant", b.rows))
 }
 
-// compare restores the usual installation when it ends.
-func (b *bencher) compare(ctx context.Context) (err error) {
+// compare runs the selected comparisons, and restores the usual installation afterwards.
+func (b *benchmark) compare(ctx context.Context) (err error) {
 	defer func() {
 		ctx := context.WithoutCancel(ctx)
 		err = errors.Join(err, b.deleteTenants(ctx), install.Run(ctx, b.c, progress.New(os.Stderr)))
@@ -92,9 +93,9 @@ func (b *bencher) compare(ctx context.Context) (err error) {
 	return nil
 }
 
-func (b *bencher) add(rows ...bench.Row) { b.rows = append(b.rows, rows...) }
+func (b *benchmark) add(rows ...bench.Row) { b.rows = append(b.rows, rows...) }
 
-func (b *bencher) compareCreation(ctx context.Context) error {
+func (b *benchmark) compareCreation(ctx context.Context) error {
 	var seconds [2][]float64
 	for range b.runs {
 		for i, c := range []contender{b.current, b.release} {
@@ -119,13 +120,13 @@ func (b *bencher) compareCreation(ctx context.Context) error {
 	return nil
 }
 
-func (b *bencher) measureEmpty(ctx context.Context) (err error) {
+func (b *benchmark) measureEmpty(ctx context.Context) (err error) {
 	fmt.Println("measuring the kubelets and the controllers without tenants")
 	b.empty, err = b.measureUsage(ctx, b.settle/2, b.window/2)
 	return err
 }
 
-func (b *bencher) compareDefault(ctx context.Context) error {
+func (b *benchmark) compareDefault(ctx context.Context) error {
 	ours, theirs, err := b.compareIdle(ctx, "")
 	if err != nil {
 		return err
@@ -138,7 +139,7 @@ func (b *bencher) compareDefault(ctx context.Context) error {
 	return errors.Join(b.compareLatency(ctx), b.deleteTenants(ctx))
 }
 
-func (b *bencher) compareProduction(ctx context.Context) error {
+func (b *benchmark) compareProduction(ctx context.Context) error {
 	ours, theirs, err := b.compareIdle(ctx, productionSpec)
 	if err != nil {
 		return err
@@ -149,8 +150,8 @@ func (b *bencher) compareProduction(ctx context.Context) error {
 	return b.deleteTenants(ctx)
 }
 
-// compareIdle leaves both tenants running.
-func (b *bencher) compareIdle(ctx context.Context, spec string) (ours, theirs cost, _ error) {
+// compareIdle creates a tenant of each version, and measures their idle cost. It leaves both running.
+func (b *benchmark) compareIdle(ctx context.Context, spec string) (ours, theirs cost, _ error) {
 	if err := b.createScaled(ctx, spec, b.current, b.release); err != nil {
 		return ours, theirs, err
 	}

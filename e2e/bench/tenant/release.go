@@ -26,8 +26,8 @@ const releaseCommit = "2732e4818058ebb8f5408b7c6817f7f5f9341679"
 
 var controllers = []string{component.MasterOperator, component.ClusterScaler, component.WorkloadRecommender}
 
-// installShards gives each version a shard of the controllers.
-func (b *bencher) installShards(ctx context.Context) error {
+// installShards runs the controllers of the checkout and of the earlier release side by side, as two shards.
+func (b *benchmark) installShards(ctx context.Context) error {
 	tree, err := os.MkdirTemp("", "metapilot-release-")
 	if err != nil {
 		return err
@@ -59,13 +59,13 @@ func (b *bencher) installShards(ctx context.Context) error {
 			return fmt.Errorf("starting %s of %s: %w", name, b.release.name, err)
 		}
 	}
-	// The new pods have to lead before a creation is timed.
+	// Wait for the new pods to win their leader elections, so that this does not count as creation time.
 	return errors.Join(sleep.For(ctx, 20*time.Second),
 		b.c.Apply(ctx, namespace, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}\n"))
 }
 
-// runRelease replaces one controller of the release's shard, and drops the flags that were added since.
-func (b *bencher) runRelease(ctx context.Context, name string, built map[string]component.Built) error {
+// runRelease switches one controller of the release's shard to the release's image, without the flags that it lacks.
+func (b *benchmark) runRelease(ctx context.Context, name string, built map[string]component.Built) error {
 	help, err := exec.CommandContext(ctx, built[name].Path(name), "--help").CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("reading its flags: %w: %s", err, help)

@@ -21,14 +21,15 @@ const (
 	productionSpec = "replicas: 2, etcd: {members: 3}, encryption: {}, networkPolicy: {}, apiGateway: {},"
 )
 
-// A contender has a node and controllers to itself, so that their usage can be charged to its one tenant.
+// contender is a compared implementation. It has its own node and controllers, so that their usage can be charged to
+// its one tenant.
 type contender struct {
 	name                   string
 	node                   network.Node
 	isTenant, isController func(container) bool
 }
 
-// shard is a version of Metapilot.
+// shard returns the contender for a version of Metapilot, whose controllers run as a shard.
 func shard(name string, node network.Node) contender {
 	c := contender{name: name, node: node}
 	c.isTenant = func(k container) bool { return strings.HasPrefix(k.namespace, "tc-"+c.id()+"-") }
@@ -46,7 +47,8 @@ func (c contender) manifest(spec string) string {
 		" expose: {type: NodePort, hostname: %q}, placement: {nodeSelector: {%s: %s}},", c.node.Address, corev1.LabelHostname, c.node.Name))
 }
 
-// tenantManifest takes the entries of YAML flow mappings. spec is empty, or ends with a comma.
+// tenantManifest returns a TenantCluster. labels and spec are entries of YAML flow mappings; spec ends with a comma or
+// is empty.
 func tenantManifest(name, labels, spec string) string {
 	return fmt.Sprintf(`---
 apiVersion: metapilot.io/v1alpha1
@@ -57,7 +59,7 @@ spec: {%s version: %s}
 }
 
 // create returns the time until all tenants are Ready.
-func (b *bencher) create(ctx context.Context, manifests string) (time.Duration, error) {
+func (b *benchmark) create(ctx context.Context, manifests string) (time.Duration, error) {
 	start := time.Now()
 	if err := b.c.Apply(ctx, namespace, manifests); err != nil {
 		return 0, err
@@ -68,10 +70,10 @@ func (b *bencher) create(ctx context.Context, manifests string) (time.Duration, 
 }
 
 // createScaled adds each ClusterScaler once its tenant is Ready, so that no startup boost fills a node.
-func (b *bencher) createScaled(ctx context.Context, spec string, all ...contender) error {
+func (b *benchmark) createScaled(ctx context.Context, spec string, all ...contender) error {
 	var tenants, scalers string
 	for _, c := range all {
-		if spec == productionSpec && c.name == b.current.name { // The release's set has no standbys.
+		if spec == productionSpec && c.name == b.current.name { // The release lacks standbyControllers.
 			tenants += c.manifest(spec + " standbyControllers: true,")
 		} else {
 			tenants += c.manifest(spec)
@@ -84,11 +86,11 @@ func (b *bencher) createScaled(ctx context.Context, spec string, all ...contende
 	return b.c.Apply(ctx, namespace, scalers)
 }
 
-func (b *bencher) deleteTenants(ctx context.Context) error {
+func (b *benchmark) deleteTenants(ctx context.Context) error {
 	return b.kubectl(ctx, "delete", "clusterscalers,tenantclusters", "--all", "--timeout=5m")
 }
 
-func (b *bencher) kubectl(ctx context.Context, args ...string) error {
+func (b *benchmark) kubectl(ctx context.Context, args ...string) error {
 	_, err := b.c.RunKubectl(ctx, append([]string{"--namespace", namespace}, args...)...)
 	return err
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	mib = 1 << 20
-	// samplePeriod exceeds the time for which a kubelet keeps a container's figures.
+	// samplePeriod is longer than a kubelet caches a container's stats, so that every sample is new.
 	samplePeriod = 20 * time.Second
 )
 
@@ -35,10 +35,10 @@ type sample struct {
 // usage has the samples of one window.
 type usage map[container][]sample
 
-// mean is a usage over time. mib is the working set.
+// mean is the average usage over a window. mib is the working set.
 type mean struct{ millicores, mib, rssMiB float64 }
 
-// sum adds up the selected containers. It fails unless there are any, and all of them ran throughout.
+// sum adds up the mean usage of the selected containers. It fails if there are none, or if one stopped or restarted.
 func (u usage) sum(selected func(container) bool) (total mean, _ error) {
 	for key, samples := range u {
 		if !selected(key) {
@@ -60,7 +60,7 @@ func (u usage) sum(selected func(container) bool) (total mean, _ error) {
 	return total, nil
 }
 
-func (b *bencher) measureUsage(ctx context.Context, settle, window time.Duration) (usage, error) {
+func (b *benchmark) measureUsage(ctx context.Context, settle, window time.Duration) (usage, error) {
 	u, pause := usage{}, settle
 	for range window/samplePeriod + 1 {
 		if err := sleep.For(ctx, pause); err != nil {
@@ -76,12 +76,12 @@ func (b *bencher) measureUsage(ctx context.Context, settle, window time.Duration
 	return u, nil
 }
 
-func (b *bencher) readKubelet(ctx context.Context, node network.Node, path string) ([]byte, error) {
+func (b *benchmark) readKubelet(ctx context.Context, node network.Node, path string) ([]byte, error) {
 	return b.meta.CoreV1().RESTClient().Get().AbsPath("/api/v1/nodes", node.Name, "proxy", path).
 		SetHeader("Accept", "*/*").DoRaw(ctx)
 }
 
-func (b *bencher) samplePods(ctx context.Context, node network.Node, u usage) error {
+func (b *benchmark) samplePods(ctx context.Context, node network.Node, u usage) error {
 	raw, err := b.readKubelet(ctx, node, "stats/summary")
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func (b *bencher) samplePods(ctx context.Context, node network.Node, u usage) er
 	return err
 }
 
-func (b *bencher) sampleKubelet(ctx context.Context, node network.Node, u usage) error {
+func (b *benchmark) sampleKubelet(ctx context.Context, node network.Node, u usage) error {
 	raw, err := b.readKubelet(ctx, node, "metrics")
 	if err != nil {
 		return err

@@ -23,7 +23,8 @@ import (
 
 const timeout = 3 * time.Minute
 
-// Plane is a control plane. Its client has no cache and no rate limit, and its Group has the admin's "kubeconfig".
+// Plane is a running etcd and kube-apiserver. Its client has no cache and no rate limit. The directory of its Group
+// holds the admin's kubeconfig in the file "kubeconfig".
 type Plane struct {
 	client.Client
 	process.Group

@@ -25,7 +25,7 @@ import (
 
 const readyTimeout = 4 * time.Minute
 
-// Rig is a benchmark's namespace. Its client has no cache.
+// Rig is a benchmark's namespace in the local meta cluster, with an uncached client.
 type Rig struct {
 	client.Client
 	Cluster                *cluster.Cluster

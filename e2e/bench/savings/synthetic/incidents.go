@@ -16,7 +16,7 @@ const (
 	incidentKinds
 )
 
-// incidentRates are the frequency of each kind, and the ranges of its duration and strength.
+// incidentRates holds the frequency of each kind of incident, and the ranges of its duration and strength.
 var incidentRates = [incidentKinds]struct{ perYear, minHours, maxHours, minStrength, maxStrength float64 }{
 	listStorm:  {4, 0.1, 2, 1.2, 6},
 	leak:       {0.7, 24, 240, 0.03, 1},

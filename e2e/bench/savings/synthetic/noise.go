@@ -16,7 +16,8 @@ type noise struct {
 	spike                 float64
 }
 
-// newNoise follows the NAB and Crane traces, in most of which consecutive samples differ by 2 to 50% of the mean.
+// newNoise draws noise like that of the NAB and Crane traces, whose consecutive samples mostly differ by 2 to 50% of
+// the mean.
 func newNoise(r *rand.Rand) noise {
 	return noise{
 		cpuSpread:    min(1, 0.2*math.Exp(0.9*r.NormFloat64())),

@@ -27,6 +27,7 @@ type node struct {
 	object          *corev1.Node
 }
 
+// cluster is the simulated state of all nodes and pods.
 type cluster struct {
 	now          time.Time
 	capacity     Resources // of each node
@@ -64,25 +65,26 @@ func (c *cluster) node(name string) *node {
 	return c.nodes[slices.IndexFunc(c.nodes, func(n *node) bool { return n.object.Name == name })]
 }
 
-func (c *cluster) share(n *node, r Resource) float64 {
+func (c *cluster) requestedShare(n *node, r Resource) float64 {
 	return float64(n.requested[r]) / float64(c.capacity[r])
 }
 
-func (n *node) count(p *pod, sign int64) {
+// account adds a pod's requests and usage to the node's sums if sign is 1, and subtracts them if it is -1.
+func (n *node) account(p *pod, sign int64) {
 	n.requested.add(&p.requests, sign)
 	n.used.add(&p.used, sign)
 }
 
-// bind takes a pod off its node, if any, and puts it on another one unless that is nil.
+// bind removes the pod from its current node, and assigns it to n unless n is nil.
 func (p *pod) bind(n *node) {
 	if old := p.node; old != nil {
 		old.pods = without(old.pods, p)
-		old.count(p, -1)
+		old.account(p, -1)
 	}
 	p.node, p.unschedulable = n, false
 	if n != nil {
 		n.pods = append(n.pods, p)
-		n.count(p, 1)
+		n.account(p, 1)
 	}
 }
 

@@ -1,7 +1,7 @@
 package placement
 
-// advance gives every pod its usage and requests of a step. Pods that do not grow go first, because a kubelet retries a
-// deferred resize when another pod frees capacity.
+// advance sets every pod's usage and requests to those of a step. Pods that do not grow are updated first, because a
+// kubelet retries a deferred resize when another pod frees capacity.
 func (c *cluster) advance(step int, cpuFactor float64) {
 	var growing []*pod
 	for _, p := range c.pods {
@@ -30,7 +30,7 @@ func (c *cluster) deletePod(p *pod) {
 func (c *cluster) updatePod(p *pod, s *Sample, cpuFactor float64) {
 	n := p.node
 	if n != nil {
-		n.count(p, -1)
+		n.account(p, -1)
 	}
 	p.meanCPU = s.MeanCPU
 	p.used = Resources{CPU: int64(float64(s.Used.CPU) * cpuFactor), Memory: s.Used.Memory}
@@ -44,7 +44,7 @@ func (c *cluster) updatePod(p *pod, s *Sample, cpuFactor float64) {
 	if n == nil {
 		return
 	}
-	n.count(p, 1)
+	n.account(p, 1)
 	if !n.requested.within(&c.capacity) {
 		p.bind(nil)
 		c.pending = append(c.pending, p)

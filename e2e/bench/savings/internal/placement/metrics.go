@@ -37,8 +37,8 @@ func (g *nodeGroup) readPodUsage() {
 	}
 }
 
-// scalers returns a ClusterScaler for each tenant, with the mean CPU usage that decides which pod leaves a hot node.
-// Without a hot node they are not needed.
+// scalers returns a ClusterScaler for each tenant. Their mean CPU usage decides which pod is moved off an overloaded
+// (hot) node, so they are omitted while there is no such node.
 func (g *nodeGroup) scalers() (all []v1alpha1.ClusterScaler) {
 	if g.countHotNodes() == 0 {
 		return nil

@@ -78,7 +78,7 @@ func (g *nodeGroup) decide() {
 	}
 }
 
-// operate runs a NodeOperation to its end. A drained node goes at once, together with its operation.
+// operate completes a NodeOperation immediately. After a successful scale-in, both the node and the operation are gone.
 func (g *nodeGroup) operate(op *v1alpha1.NodeOperation) {
 	n, isScaleIn := g.node(op.Spec.Nodes.Names[0]), len(op.Spec.Pods) == 0
 	pods := slices.DeleteFunc(slices.Clone(n.pods), func(p *pod) bool {

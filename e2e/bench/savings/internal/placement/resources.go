@@ -1,9 +1,9 @@
 package placement
 
-// Resource is a limit of a node.
+// Resource is something of which a node has a limited amount.
 type Resource int
 
-// The limits that the scheduler observes.
+// The resources that the scheduler accounts for.
 const (
 	CPU    Resource = iota // millicores
 	Memory                 // bytes

@@ -4,7 +4,7 @@ import "slices"
 
 // Result covers the scored steps. Percentages are of pod time, which excludes hibernation.
 type Result struct {
-	// Nodes is their mean number.
+	// Nodes is the mean number of nodes.
 	Nodes float64
 	// OverloadPercent is the time on a node whose pods want more CPU than it has, outside the burst.
 	OverloadPercent, OverloadWithBurstPercent float64
@@ -18,18 +18,19 @@ type Result struct {
 	Requested [resourceCount]float64
 }
 
-// Moves counts the pods that were recreated on another node, by cause.
+// Moves counts the pods that were recreated on another node: because a resize did not fit, to relieve an overloaded
+// node, or because their node was removed.
 type Moves struct{ Resize, Relief, ScaleIn float64 }
 
 // Total returns the moves of all causes.
 func (m Moves) Total() float64 { return m.Resize + m.Relief + m.ScaleIn }
 
-// Bound returns the limit that was fullest.
+// Bound returns the resource of which the largest share was requested, and which so determined the number of nodes.
 func (r *Result) Bound() Resource {
 	return Resource(slices.Index(r.Requested[:], slices.Max(r.Requested[:])))
 }
 
-// totals are sums over ticks. All but the first three count pods.
+// totals are sums over all scored ticks. The fields from pods onward count pods.
 type totals struct {
 	ticks, nodes float64
 	requested    [resourceCount]float64
@@ -51,7 +52,7 @@ func (t *totals) add(c *cluster, inBurst bool) {
 			t.exhausted += residents
 		}
 		for r := range resourceCount {
-			t.requested[r] += c.share(n, r)
+			t.requested[r] += c.requestedShare(n, r)
 		}
 	}
 	t.ticks++

@@ -17,7 +17,7 @@ func (c *cluster) selectNode(p *pod) (best *node) {
 		if !requested.within(&c.capacity) || slices.ContainsFunc(p.replicas, func(peer *pod) bool { return peer.node == n }) {
 			continue
 		}
-		score := (c.share(n, CPU) + c.share(n, Memory)) / 2
+		score := (c.requestedShare(n, CPU) + c.requestedShare(n, Memory)) / 2
 		if len(n.object.Spec.Taints) == 0 { // The group sets only PreferNoSchedule.
 			score += untaintedScore
 		}

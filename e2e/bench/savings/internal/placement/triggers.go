@@ -11,12 +11,12 @@ import (
 // placePending schedules the pending pods, and lets the group add nodes for those that fit nowhere.
 func (g *nodeGroup) placePending() {
 	if len(g.pending) > 0 && g.taintsAreStale() {
-		g.react()
+		g.decideWithoutScan()
 	}
 	g.schedule()
 	for len(g.pending) > 0 {
 		before := len(g.pending)
-		g.react()
+		g.decideWithoutScan()
 		g.schedule()
 		if len(g.pending) == before {
 			return
@@ -27,20 +27,20 @@ func (g *nodeGroup) placePending() {
 func (g *nodeGroup) tick() {
 	g.readNodeUsage()
 	if len(g.finished) > 0 {
-		g.react()
+		g.decideWithoutScan()
 	}
 	switch {
 	case g.scaleInIsDue() || g.scanIsDue():
 		g.scannedAt = g.now
 		g.decide()
 	case g.reliefIsDue():
-		g.react()
+		g.decideWithoutScan()
 	}
 }
 
-// react decides without the search for removable nodes, which takes most of the time. The last result of that search
-// stands unless a node is added, and is checked again before a drain.
-func (g *nodeGroup) react() {
+// decideWithoutScan runs a reconcile without the search for removable nodes, which takes most of the time. The last
+// result of that search is kept unless a node is added, and is checked again before a drain.
+func (g *nodeGroup) decideWithoutScan() {
 	removable, nodes := g.object.Status.RemovableNodes, len(g.nodes)
 	g.object.Spec.ScaleIn.Mode = v1alpha1.ModeOff
 	g.decide()
@@ -50,7 +50,8 @@ func (g *nodeGroup) react() {
 	}
 }
 
-// reliefIsDue retries a hot node that could not be relieved only when its usage may have changed.
+// reliefIsDue reports whether to try to move pods off overloaded (hot) nodes: when there are more of them, right after
+// the last action, or after a step, when their usage may have changed.
 func (g *nodeGroup) reliefIsDue() bool {
 	hot := g.countHotNodes()
 	return hot > g.hotNodes || hot > 0 && (g.now.Sub(g.actedAt) <= tick || g.now.Sub(g.decidedAt) >= Step)
@@ -62,7 +63,7 @@ func (g *nodeGroup) taintsAreStale() bool {
 
 func (g *nodeGroup) countFullNodes() (full int) {
 	for _, n := range g.nodes {
-		if spec := g.object.Spec.Packing; spec != nil && 100*g.share(n, Memory) > float64(spec.TargetPercent) {
+		if spec := g.object.Spec.Packing; spec != nil && 100*g.requestedShare(n, Memory) > float64(spec.TargetPercent) {
 			full++
 		}
 	}
@@ -84,7 +85,7 @@ func (g *nodeGroup) scaleInIsDue() bool {
 	return len(removable) > 0 && g.now.Sub(removable[0].Since.Time) >= g.object.Spec.ScaleIn.After.Duration
 }
 
-// scanIsDue skips the scan if the summed requests need every node.
+// scanIsDue reports whether to search for removable nodes. It is false if the total requests need every node anyway.
 func (g *nodeGroup) scanIsDue() bool {
 	if g.now.Sub(g.scannedAt) < g.scanInterval {
 		return false
