@@ -8,7 +8,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// decideBoosts writes the pods' boosts to the status, and checks them.
+// decideBoosts decides the pods' boosts, which are temporary increases of their CPU requests, stores them in the
+// status, and checks them against the invariants.
 func (f *fleet) decideBoosts(c *component, o *model.Observed, causes []model.Cause) {
 	o.Size = c.size
 	if !plan.NeedsBoosts(o, &c.policy) {
@@ -19,25 +20,26 @@ func (f *fleet) decideBoosts(c *component, o *model.Observed, causes []model.Cau
 	}
 	c.status.Boosts = plan.Boosts(o, &c.policy, causes)
 	for _, b := range c.status.Boosts {
-		if fault := f.checkBoost(c, o, &b); fault != "" {
-			f.report.violation("%s %s: boost %+v %s", f.clock(), c.name, b, fault)
+		if violation := f.checkBoost(c, o, &b); violation != "" {
+			f.report.violation("%s %s: boost %+v %s", f.timestamp(), c.name, b, violation)
 		}
 	}
 }
 
-// boostRoom is what a node lends to each pod of a component, as in scaler/internal/observe.
+// boostRoom returns the millicores that a node can spare for boosting each of a component's pods, as in
+// scaler/internal/observe. Half of the free CPU, and at least enough for a new tenant, stays unused.
 func (f *fleet) boostRoom(c *component, n *node) int64 {
 	if n == nil {
 		return 0
 	}
-	const newTenant = 500
-	free, lent, own := n.allocatable.CPU-n.requested.CPU, n.lent, int64(0)
+	const reservedCPU = 500
+	free, boostedCPU, ownPods := n.allocatable.CPU-n.requested.CPU, n.boostedCPU, int64(0)
 	for _, p := range c.pods {
 		if p.node == n {
-			lent, own = lent-p.boost, own+1
+			boostedCPU, ownPods = boostedCPU-p.boost, ownPods+1
 		}
 	}
-	return max(free-max(free/2, newTenant)-lent, 0) / max(own, 1)
+	return max(free-max(free/2, reservedCPU)-boostedCPU, 0) / max(ownPods, 1)
 }
 
 func boostOf(boosts []model.Boost, pod string) model.Boost {
@@ -47,6 +49,7 @@ func boostOf(boosts []model.Boost, pod string) model.Boost {
 	return model.Boost{}
 }
 
+// checkBoost returns why a boost violates an invariant, or "".
 func (f *fleet) checkBoost(c *component, o *model.Observed, b *model.Boost) string {
 	pod := &o.Pods[slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.Name == b.Pod })]
 	switch {
@@ -62,6 +65,7 @@ func (f *fleet) checkBoost(c *component, o *model.Observed, b *model.Boost) stri
 	return f.checkUnneededBoost(c, pod, b, boostOf(o.Boosts, b.Pod))
 }
 
+// checkUnneededBoost checks that a boost which the pod no longer needs does not grow, and ends soon and in one step.
 func (f *fleet) checkUnneededBoost(c *component, pod *model.Pod, b *model.Boost, old model.Boost) string {
 	switch {
 	case b.CPU > old.CPU || b.Until.After(old.Until):
@@ -74,7 +78,7 @@ func (f *fleet) checkUnneededBoost(c *component, pod *model.Pod, b *model.Boost,
 	return ""
 }
 
-// applyBoost gives a pod the boost in the status, or takes it back, as internal/sizing/podresize does.
+// applyBoost applies the boost in the status to a pod, or removes an expired one, as internal/sizing/podresize does.
 func (f *fleet) applyBoost(c *component, p *pod) {
 	b := boostOf(c.status.Boosts, p.name)
 	added := max(b.CPU-c.size.Requests.CPU, 0)
@@ -84,7 +88,7 @@ func (f *fleet) applyBoost(c *component, p *pod) {
 			f.report.Releases++
 			p.setBoost(0)
 		}
-	case added != p.boost && p.actual == c.size && p.node.granted.CPU+p.node.lent-p.boost+added <= p.node.allocatable.CPU:
+	case added != p.boost && p.actual == c.size && p.node.granted.CPU+p.node.boostedCPU-p.boost+added <= p.node.allocatable.CPU:
 		f.report.Boosts++
 		if b.Source == "startup" {
 			f.report.Startups++
@@ -94,6 +98,6 @@ func (f *fleet) applyBoost(c *component, p *pod) {
 }
 
 func (p *pod) setBoost(cpu int64) {
-	p.node.lent += cpu - p.boost
+	p.node.boostedCPU += cpu - p.boost
 	p.boost = cpu
 }

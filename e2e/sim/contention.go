@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// neighbors is the share of a node's CPU that other workloads want at a time. It may be more than the node has.
+// neighbors returns the share of a node's CPU that other workloads demand at a time. It may exceed 1.
 type neighbors func(at time.Time) float64
 
 // newNeighbors draws a node that is idle, always busy, saturated for some hours a day, or saturated in short bursts.
@@ -23,7 +23,7 @@ func (f *fleet) newNeighbors() neighbors {
 	}
 	phase := time.Duration(f.random.Int64N(int64(period)))
 	return func(at time.Time) float64 {
-		if (at.Sub(begin)+phase)%period < length {
+		if (at.Sub(startTime)+phase)%period < length {
 			return 1.5
 		}
 		return 0.1
@@ -52,7 +52,8 @@ func (f *fleet) updateNodeDemand() {
 
 func (n *node) saturated() bool { return n.demand > n.allocatable.CPU }
 
-// schedule returns the CPU that a container gets of what it needs. On a saturated node only its request is certain.
+// schedule returns how much of its demand the CPU scheduler gives a container. On a saturated node, only its request is
+// guaranteed.
 func (p *pod) schedule(need int64) (used int64) {
 	if limit := p.actual.Limits.CPU; limit > 0 {
 		need = min(need, limit)

@@ -37,7 +37,8 @@ func contended(pod *model.Pod) bool {
 	return pod.CPUWait >= 10 || pod.NodeCPU.Used*100 >= pod.NodeCPU.Allocatable*80
 }
 
-// needsCPU reports whether a pod's usage is a reason for a boost. By default that takes contention or a symptom.
+// needsCPU reports whether a pod's CPU usage justifies a boost. Unless the policy has a threshold or the pod a CPU
+// limit, that also requires contention on the node, or a pod that is unready or waits for CPU.
 func needsCPU(pod *model.Pod, size model.Size, p *model.Policy) bool {
 	switch {
 	case !usageJustifiesGrowth(pod.Usage, size.Requests.CPU, model.CPU, p):
@@ -58,7 +59,8 @@ func runsSaturated(pod *model.Pod, size model.Size) bool {
 	return pod.NodeCPU.Used > 0 && pod.NodeCPU.Used*100 >= pod.NodeCPU.Allocatable*95 && size.Requests.CPU < 200
 }
 
-// followsUsage reports whether follow sets the CPU request. Usage then raises it without a boost.
+// followsUsage reports whether the follow policy sets the CPU request. High usage then raises the request without a
+// boost.
 func (c *component) followsUsage() bool {
 	return c.policy.Follow && c.policy.Estimate && c.size.Limits.CPU == 0
 }
@@ -70,22 +72,22 @@ func used(s model.Sample, r model.Resource) int64 {
 	return s.Memory
 }
 
-// projectedMemory extrapolates memory by linear regression. It returns 0 unless usage rises with a good fit.
+// projectedMemory extrapolates memory by linear regression. It returns 0 unless usage rises with R² >= 0.8.
 func projectedMemory(usage []model.Sample, in time.Duration) float64 {
 	n := float64(len(usage))
 	var meanT, meanM float64
 	for _, s := range usage {
 		meanT, meanM = meanT+s.At.Sub(usage[0].At).Seconds()/n, meanM+float64(s.Memory)/n
 	}
-	var tt, tm, mm float64
+	var varTime, covariance, varMemory float64
 	for _, s := range usage {
 		t, m := s.At.Sub(usage[0].At).Seconds()-meanT, float64(s.Memory)-meanM
-		tt, tm, mm = tt+t*t, tm+t*m, mm+m*m
+		varTime, covariance, varMemory = varTime+t*t, covariance+t*m, varMemory+m*m
 	}
-	if tt == 0 || mm == 0 || tm <= 0 || tm*tm/(tt*mm) < 0.799 {
+	if varTime == 0 || varMemory == 0 || covariance <= 0 || covariance*covariance/(varTime*varMemory) < 0.799 {
 		return 0
 	}
-	return float64(usage[len(usage)-1].Memory) + tm/tt*in.Seconds()
+	return float64(usage[len(usage)-1].Memory) + covariance/varTime*in.Seconds()
 }
 
 // starvedOfMemory reports whether a running pod is not ready, and its last reading is close to the decided memory limit.

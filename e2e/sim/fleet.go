@@ -23,16 +23,16 @@ type tenant struct {
 
 // component is a control plane component: its stored spec and status, its pods, and the scaler's view of them.
 type component struct {
-	name          string     // tenant/component
-	kind          string     // as the scaler names it
-	peer          *component // etcd for an API server, and the other way round
-	servesLists   bool
-	group         string
+	name          string           // tenant/component
+	kind          string           // as the scaler names it
+	peer          *component       // etcd for an API server, and the other way round
+	servesLists   bool             // true for etcd and the API server, which need memory headroom for large lists
+	group         string           // its group for the scale-down budgets
 	queued        *downs.Candidate // set while a scale-down waits in the fleet's queue
 	lastDownIndex int              // in queue.past.Downs
 	quorum        bool
 	policy        model.Policy
-	initial       model.Size // without any decision of the scaler
+	initial       model.Size // the size that the user declared, before any decision of the scaler
 	size          model.Size // in the spec
 	resized       time.Time  // when size last changed
 	restartedAt   time.Time  // when a restart was last requested
@@ -57,9 +57,9 @@ type cachedPod struct {
 
 // presets are the initial sizes, as in operators/tenantcluster/plan.
 var presets = []struct {
-	name                         string
-	cpu, request, limit          int64 // millicores, MiB, MiB
-	quorum, goMemLimit, multiple bool
+	name                           string
+	cpu, request, limit            int64 // millicores, MiB, MiB
+	quorum, goMemLimit, replicated bool
 }{
 	{"etcd", 50, 96, 512, true, true, true},
 	{"kube-apiserver", 100, 320, 1024, false, true, true},
@@ -70,8 +70,8 @@ var presets = []struct {
 func newFleet(config Config) *fleet {
 	span := time.Duration(config.Days) * 24 * time.Hour
 	f := &fleet{
-		config: config, random: rand.New(rand.NewPCG(config.Seed, 11)), now: begin, end: begin.Add(span),
-		settled: begin.Add(span * 3 / 5), nodesByName: map[string]*node{}, queue: newQueue(), report: &Report{Holds: map[string]int{}},
+		config: config, random: rand.New(rand.NewPCG(config.Seed, 11)), now: startTime, end: startTime.Add(span),
+		settled: startTime.Add(span * 3 / 5), nodesByName: map[string]*node{}, queue: newQueue(), report: &Report{Holds: map[string]int{}},
 	}
 	if config.Seasons {
 		f.settled = f.end
@@ -106,7 +106,7 @@ func (f *fleet) newTenant(i int) *tenant {
 		size := model.Size{
 			Requests: model.Amounts{CPU: preset.cpu, Memory: preset.request << 20}, Limits: model.Amounts{Memory: preset.limit << 20},
 		}
-		if f.oneIn(10) {
+		if f.oneIn(10) { // Guaranteed QoS
 			size.Limits.CPU, size.Requests.Memory = size.Requests.CPU, size.Limits.Memory // guaranteed
 		}
 		baseSize := size // Loads are relative to this.
@@ -119,7 +119,7 @@ func (f *fleet) newTenant(i int) *tenant {
 		}
 		c := &component{
 			name: t.name + "/" + preset.name, group: []string{"even", "odd"}[i%2], quorum: preset.quorum, size: size,
-			policy: policyOf(spec, preset.name), kind: preset.name, initial: initial, servesLists: preset.multiple,
+			policy: policyOf(spec, preset.name), kind: preset.name, initial: initial, servesLists: preset.replicated,
 			goMemLimit: f.config.Restarts && preset.goMemLimit, records: map[recordKey]bool{}, volumeNodes: map[int]*node{},
 		}
 		if f.config.Seasons {
@@ -130,11 +130,11 @@ func (f *fleet) newTenant(i int) *tenant {
 		}
 		c.status.Profile.Unknown = "there is no WorkloadProfile of it"
 		n := 1
-		if preset.multiple {
+		if preset.replicated {
 			n = []int{1, 2, 3}[f.random.IntN(3)]
 		}
 		if preset.quorum {
-			n |= 1
+			n |= 1 // A quorum has an odd number of members.
 		}
 		c.replicas = n
 		for number := range n {
@@ -183,7 +183,7 @@ func (f *fleet) randomSpec() *v1alpha1.ClusterScalerSpec {
 	case 1:
 		spec.Mode.Up = v1alpha1.ModeOff
 	case 2:
-		until := metav1.NewTime(begin.Add(time.Duration(f.random.Int64N(int64(f.settled.Sub(begin))))))
+		until := metav1.NewTime(startTime.Add(time.Duration(f.random.Int64N(int64(f.settled.Sub(startTime))))))
 		spec.Pause = &v1alpha1.Pause{Reason: "maintenance", Until: &until}
 	case 3:
 		spec.Defaults.Bounds.Max.Memory = resource.NewQuantity(1<<30+f.random.Int64N(4<<30), resource.BinarySI)

@@ -28,20 +28,21 @@ import (
 //  - Once the load has settled, each resource grows at most once more, and status and records are rarely written.
 //  - Every container that is allowed to grow ends up running.
 
-// groundTruth is what really happened to a component. Only the checks read it, and they return "" or a violation.
+// groundTruth records what really happened to a component, as opposed to what the scaler has observed. Only the
+// invariant checks read it. They return a description of the violation, or "".
 type groundTruth struct {
-	kills        []model.Kill // of the last hour
+	kills        []model.Kill // OOM kills of the last hour
 	reverted     time.Time
 	refused      model.Size // the size that was reverted
 	kept         model.Size // the size that it was reverted to
-	hour         time.Time  // in which records are counted
+	hour         time.Time  // the hour for which records counts ScalingRecords
 	records      int
 	lateChanges  int // resizes since the load settled
 	reconciles   int
 	statusWrites int // reconciles that changed the idle periods in the status
 	grown        time.Time
 	lowered      map[model.Resource]time.Time
-	busySince    map[model.Resource]time.Time // start of the current period in which the size is not too large
+	busySince    map[model.Resource]time.Time // start of the current period in which a scale-down is not allowed
 	lastBusy     map[model.Resource]time.Time // when such a period last exceeded maxObservationGap
 
 	cpuJustified time.Time // when the CPU request last had a reason to stay
@@ -65,7 +66,8 @@ func (g *groundTruth) addKill(k model.Kill) {
 	g.kills = append(g.kills, k)
 }
 
-// maxRecordsPerHour applies once the load has settled. It allows for a few different guards.
+// maxRecordsPerHour limits ScalingRecords once the load has settled. A few are allowed, because different guards may
+// block.
 const maxRecordsPerHour = 3
 
 func (g *groundTruth) countRecord(f *fleet, c *component) {
@@ -74,42 +76,43 @@ func (g *groundTruth) countRecord(f *fleet, c *component) {
 	}
 	g.records++
 	if f.config.RareRecords && f.now.After(f.quiet) && g.records == maxRecordsPerHour+1 {
-		f.report.violation("%s %s: more than %d records in a quiet hour", f.clock(), c.name, maxRecordsPerHour)
+		f.report.violation("%s %s: more than %d records in a quiet hour", f.timestamp(), c.name, maxRecordsPerHour)
 	}
 }
 
-func (f *fleet) clock() string { return f.now.Format("Jan 2 15:04:05") }
+func (f *fleet) timestamp() string { return f.now.Format("Jan 2 15:04:05") }
 
 // checkPlan checks a decision before it is applied.
 func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
-	fault := f.checkAllowed(c, p)
+	violation := f.checkAllowed(c, p)
 	switch p.Decision {
 	case model.Up:
 		f.report.Ups++
-		fault = join(fault, f.checkScaleUp(c, o, p), f.checkFlapping(c, p))
+		violation = join(violation, f.checkScaleUp(c, o, p), f.checkFlapping(c, p))
 		f.noteGrowth(c, p)
 	case model.Down:
 		f.report.Downs++
-		fault = join(fault, f.checkScaleDown(c, p), f.checkBudgets(c), c.checkFloors(p), f.checkDownMode(c, p))
+		violation = join(violation, f.checkScaleDown(c, p), f.checkBudgets(c), c.checkFloors(p), f.checkDownMode(c, p))
 		c.truth.recordLowered(p, f.now)
 	case model.Follow:
 		f.report.Follows++
-		fault = join(fault, f.checkFollow(c, p), c.checkFloors(p), f.checkDownMode(c, p))
+		violation = join(violation, f.checkFollow(c, p), c.checkFloors(p), f.checkDownMode(c, p))
 	case model.Revert:
 		f.report.Reverts++
 		c.truth.reverted, c.truth.refused, c.truth.kept = f.now, p.From, p.To
 	case model.Restart:
 		f.report.Restarts++
-		fault = join(fault, f.checkRestart(c, o))
+		violation = join(violation, f.checkRestart(c, o))
 	default:
-		fault = join(fault, "which is not an action")
+		violation = join(violation, "which is not an action")
 	}
-	if fault != "" {
-		f.report.violation("%s %s: %s %+v -> %+v, %s: %s", f.clock(), c.name, p.Decision, p.From, p.To, fault, p.Reason)
+	if violation != "" {
+		f.report.violation("%s %s: %s %+v -> %+v, %s: %s", f.timestamp(), c.name, p.Decision, p.From, p.To, violation, p.Reason)
 	}
 }
 
-// checkRestart checks that a larger memory limit calls for a restart. Only one that has timed out is repeated.
+// checkRestart checks that a restart follows a larger memory limit. It may be repeated only after its rollout timed
+// out.
 func (f *fleet) checkRestart(c *component, o *model.Observed) string {
 	outdated := slices.ContainsFunc(c.pods, c.outdated)
 	timedOut := f.now.Sub(c.restartedAt) >= rolloutTimeout && (outdated || f.now.Sub(c.truth.replaced) < maxRecordLead)
@@ -133,7 +136,8 @@ func (f *fleet) noteGrowth(c *component, p *model.Plan) {
 	}
 }
 
-// noteRescue counts a rescue from its record on: the peer sees that even if the scaler crashes before applying it.
+// noteRescue remembers a memory increase after an OOM kill or under pressure. It counts from when its record is
+// written, because the peer sees the record even if the scaler crashes before it applies the size.
 func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
 	needed := c.killedAt(o.Size, f.now) || starvedOfMemory(o, &c.policy) || f.justifiesRollback(c, o) && !o.Lowered.At.IsZero()
 	if needed && p.Decision == model.Up && p.To.Limits.Memory > p.From.Limits.Memory {
@@ -162,8 +166,8 @@ func (f *fleet) checkAllowed(c *component, p *model.Plan) string {
 	return ""
 }
 
-// maxRecordLead is by how much a record may precede its change, if the scaler crashes in between. Cooldowns begin
-// with the record.
+// maxRecordLead is how long before a change its record may be written, if the scaler crashes in between. The scaler's
+// cooldowns start with the record.
 const maxRecordLead = 5 * time.Minute
 
 // revertCooldown is how long a refused size must not be retried.
@@ -180,7 +184,7 @@ func (f *fleet) checkScaleUp(c *component, o *model.Observed, p *model.Plan) str
 		case to <= from:
 		case maxAllowed > 0 && to > maxAllowed:
 			return "beyond the bounds of " + string(r)
-		case !f.hasEvidence(c, o, r) && (r != model.Memory || !f.followsPeer(c, to)):
+		case !f.hasEvidence(c, o, r) && (r != model.Memory || !f.justifiedByPeer(c, to)):
 			return "without evidence for " + string(r)
 		}
 	}
@@ -196,8 +200,9 @@ func (g *groundTruth) repeatsRefused(p *model.Plan, r model.Resource) bool {
 	return refused > g.kept.Requests.Of(r) && requested > p.From.Requests.Of(r) && requested >= refused
 }
 
-// followsPeer reports whether the peer was rescued recently, and has grown at least as much as the given limit would.
-func (f *fleet) followsPeer(c *component, limit int64) bool {
+// justifiedByPeer reports whether the peer was rescued recently, and its memory limit has grown by at least the factor
+// that the given limit would mean for this component.
+func (f *fleet) justifiedByPeer(c *component, limit int64) bool {
 	other := c.peer
 	return other != nil && f.now.Sub(other.truth.rescued) <= c.policy.RepeatWithin+maxRecordLead &&
 		limit <= c.initial.Limits.Memory*(other.size.Limits.Memory>>10)/(other.initial.Limits.Memory>>10)+1<<20
@@ -264,7 +269,7 @@ func (f *fleet) checkReplacement(c *component, p *pod) {
 	}
 	for _, other := range c.pods {
 		if c.quorum && p.running && other != p && !other.ready(f.now) {
-			f.report.violation("%s %s: %s is replaced while %s is missing", f.clock(), c.name, p.name, other.name)
+			f.report.violation("%s %s: %s is replaced while %s is missing", f.timestamp(), c.name, p.name, other.name)
 		}
 	}
 }
@@ -279,7 +284,7 @@ func (c *component) unrestricted() bool {
 	return c.policy.Up == model.Auto && c.policy.Paused == "" && c.policy.Max.Memory == 0
 }
 
-// recoveryDeadline bounds a crash loop or an infeasible size. It allows for three kills with backoff, and delays.
+// recoveryDeadline is how long a crash loop or an infeasible size may last: three kills with backoff, plus delays.
 func (f *fleet) recoveryDeadline() time.Duration { return 10*time.Minute + 10*f.config.Step }
 
 // checkCrashLoop checks that OOM kills end in time, unless the node cannot fit the container.
@@ -292,7 +297,7 @@ func (f *fleet) checkCrashLoop(c *component, p *pod) {
 	duration := f.now.Sub(p.crashLoopSince)
 	f.report.LongestRow = max(f.report.LongestRow, duration)
 	if duration > f.recoveryDeadline() {
-		f.report.violation("%s %s: %s is being killed for %s, with %+v, stored is %+v", f.clock(), c.name, p.name, duration, p.actual, c.size)
+		f.report.violation("%s %s: %s is being killed for %s, with %+v, stored is %+v", f.timestamp(), c.name, p.name, duration, p.actual, c.size)
 	}
 }
 
@@ -300,7 +305,7 @@ func (f *fleet) checkCrashLoop(c *component, p *pod) {
 func (f *fleet) checkInfeasible(c *component, p *pod) {
 	if p.pending == "Infeasible" && c.unrestricted() && f.now.Sub(p.infeasibleSince) > f.recoveryDeadline() {
 		f.report.violation("%s %s: since %s the node of %s refuses %+v",
-			f.clock(), c.name, p.infeasibleSince.Format(time.TimeOnly), p.name, p.size)
+			f.timestamp(), c.name, p.infeasibleSince.Format(time.TimeOnly), p.name, p.size)
 		p.infeasibleSince = f.now
 	}
 }

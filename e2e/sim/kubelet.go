@@ -8,14 +8,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// node is where pods run.
+// node is a simulated node with its kubelet's accounting.
 type node struct {
 	name        string
 	allocatable model.Amounts // as the Node reports it
 	capacity    model.Amounts // what the kubelet really accepts
 	requested   model.Amounts // sum of the pods' specs
 	granted     model.Amounts // sum of the resources in effect
-	lent        int64         // millicores that boosts add to both
+	boostedCPU  int64         // millicores of all boosts, which come on top of requested and granted
 
 	neighbors       neighbors
 	demand          int64 // millicores that its pods and the neighbors want
@@ -23,19 +23,19 @@ type node struct {
 	reportsPressure bool  // its kernel has PSI
 }
 
-// pod has one container.
+// pod is a simulated pod with one container.
 type pod struct {
 	name            string
-	number          int // in the component
+	number          int // replica index within the component
 	node            *node
-	size, actual    model.Size
+	size, actual    model.Size // resources in the spec, and those that the kubelet has applied
 	goMemLimit      int64
 	created         time.Time
 	started         time.Time // of the current or last container
 	running         bool
 	backoffUntil    time.Time
-	failures        int // consecutive
-	pending         string
+	failures        int    // consecutive
+	pending         string // why a resize is pending: Infeasible or Deferred
 	infeasibleSince time.Time
 	kills           []model.Kill   // the last two, as in a pod's status
 	usage           []model.Sample // the scaler's samples of the current container
@@ -63,8 +63,8 @@ func (f *fleet) newPod(c *component, number int) *pod {
 func (f *fleet) bestNode(c *component, number int, requests model.Amounts) (best *node) {
 	var mostFree int64
 	for _, n := range f.nodes {
-		free := adjust(n.allocatable, model.Amounts{}, n.requested)
-		free.CPU -= n.lent
+		free := addAndSubtract(n.allocatable, model.Amounts{}, n.requested)
+		free.CPU -= n.boostedCPU
 		if volumeNode := c.volumeNodes[number]; volumeNode != nil && volumeNode != n {
 			continue
 		}
@@ -81,18 +81,18 @@ func (f *fleet) schedulePod(c *component, p *pod) {
 		if c.quorum {
 			c.volumeNodes[p.number] = best
 		}
-		best.requested = adjust(best.requested, p.size.Requests, model.Amounts{})
+		best.requested = addAndSubtract(best.requested, p.size.Requests, model.Amounts{})
 		p.setActual(p.size)
 	}
 }
 
 func (p *pod) setSize(size model.Size) {
-	p.node.requested = adjust(p.node.requested, size.Requests, p.size.Requests)
+	p.node.requested = addAndSubtract(p.node.requested, size.Requests, p.size.Requests)
 	p.size = size
 }
 
 func (p *pod) setActual(size model.Size) {
-	p.node.granted = adjust(p.node.granted, size.Requests, p.actual.Requests)
+	p.node.granted = addAndSubtract(p.node.granted, size.Requests, p.actual.Requests)
 	p.actual, p.pending = size, ""
 }
 
@@ -105,7 +105,7 @@ func (p *pod) release() {
 	}
 }
 
-func adjust(sum, plus, minus model.Amounts) model.Amounts {
+func addAndSubtract(sum, plus, minus model.Amounts) model.Amounts {
 	return model.Amounts{CPU: sum.CPU + plus.CPU - minus.CPU, Memory: sum.Memory + plus.Memory - minus.Memory}
 }
 
@@ -159,8 +159,8 @@ func (p *pod) start(f *fleet) {
 
 // resize applies the pod's size in place, or marks the resize as Infeasible or Deferred.
 func (p *pod) resize(now time.Time) {
-	granted := adjust(p.node.granted, p.size.Requests, p.actual.Requests)
-	granted.CPU += p.node.lent
+	granted := addAndSubtract(p.node.granted, p.size.Requests, p.actual.Requests)
+	granted.CPU += p.node.boostedCPU
 	switch {
 	case !exceeds(p.size.Requests, p.actual.Requests):
 		p.setActual(p.size)

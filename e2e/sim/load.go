@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// load is a container's demand for one resource over time. It is constant after settle.
+// load is a container's demand for one resource over time. It is constant from the time settle on.
 type load struct {
 	base   float64
 	shape  shape
@@ -19,10 +19,11 @@ type shape func(at time.Time, age time.Duration) float64
 // newLoad returns a load with a random shape.
 func newLoad(r *rand.Rand, settle time.Time, base float64) load {
 	draw := []func(*rand.Rand, time.Duration) shape{constant, daily, steps, leak, storms}[r.IntN(5)]
-	return load{base: base, shape: draw(r, settle.Sub(begin)), settle: settle}
+	return load{base: base, shape: draw(r, settle.Sub(startTime)), settle: settle}
 }
 
-// at returns the demand of the pod with the given number. Once settled, its noise alternates, so that it has no trend.
+// at returns the demand of the pod with the given replica index. After settle, the noise alternates so that it has no
+// trend.
 func (l *load) at(now, started time.Time, number int, noise float64) float64 {
 	if now.After(l.settle) {
 		noise = 0.02
@@ -47,7 +48,7 @@ func everyDay(r *rand.Rand) shape { return daily(r, 0) }
 func officeHours(r *rand.Rand) shape {
 	height := 1 + 2*r.Float64()
 	return func(at time.Time, _ time.Duration) float64 {
-		if hour := at.Hour(); hour >= 8 && hour < 18 && int(at.Sub(begin).Hours()/24)%7 < 5 {
+		if hour := at.Hour(); hour >= 8 && hour < 18 && int(at.Sub(startTime).Hours()/24)%7 < 5 {
 			return height
 		}
 		return 0.3
@@ -69,7 +70,7 @@ func nightly(r *rand.Rand) shape {
 func weekly(r *rand.Rand) shape {
 	height, weekend := 0.5+1.5*r.Float64(), 0.3*r.Float64()
 	return func(at time.Time, _ time.Duration) float64 {
-		day := at.Sub(begin).Hours() / 24
+		day := at.Sub(startTime).Hours() / 24
 		factor := 1 + height*(1-math.Cos(2*math.Pi*day))/2
 		if int(day)%7 >= 5 {
 			factor *= weekend
@@ -85,7 +86,7 @@ func constant(*rand.Rand, time.Duration) shape {
 func daily(r *rand.Rand, _ time.Duration) shape {
 	height, phase := 0.2+1.5*r.Float64(), r.Float64()
 	return func(at time.Time, _ time.Duration) float64 {
-		day := at.Sub(begin).Hours() / 24
+		day := at.Sub(startTime).Hours() / 24
 		return 1 + height*(1-math.Cos(2*math.Pi*(day+phase)))/2
 	}
 }
@@ -97,7 +98,7 @@ func steps(r *rand.Rand, span time.Duration) shape {
 		factor float64
 	}
 	var levels []level
-	for at := begin; at.Before(begin.Add(span)); at = at.Add(time.Hour + time.Duration(r.Int64N(int64(span/2)))) {
+	for at := startTime; at.Before(startTime.Add(span)); at = at.Add(time.Hour + time.Duration(r.Int64N(int64(span/2)))) {
 		levels = append(levels, level{at, 0.5 + 2.5*r.Float64()})
 	}
 	return func(at time.Time, _ time.Duration) float64 {
@@ -124,7 +125,7 @@ func storms(r *rand.Rand, span time.Duration) shape {
 		factor   float64
 	}
 	var all []storm
-	for at := begin.Add(time.Hour); at.Before(begin.Add(span)); at = at.Add(3*time.Hour + time.Duration(r.Int64N(int64(20*time.Hour)))) {
+	for at := startTime.Add(time.Hour); at.Before(startTime.Add(span)); at = at.Add(3*time.Hour + time.Duration(r.Int64N(int64(20*time.Hour)))) {
 		all = append(all, storm{at, at.Add(5*time.Minute + time.Duration(r.Int64N(int64(time.Hour)))), 1.5 + 6*r.Float64()})
 	}
 	return func(at time.Time, _ time.Duration) float64 {

@@ -43,7 +43,7 @@ func (f *fleet) mustRecreate(c *component, p *pod) bool {
 	return p.node == nil && p.size != c.size || !p.running && f.now.Before(p.backoffUntil) && (p.size != c.size || below)
 }
 
-// rollQuorum replaces one outdated member of a quorum, as internal/controller/disruption says.
+// rollQuorum replaces the outdated quorum member that internal/controller/disruption selects, if any.
 func (f *fleet) rollQuorum(c *component) {
 	var members []disruption.Member
 	leader := slices.IndexFunc(c.pods, func(p *pod) bool { return p.ready(f.now) })

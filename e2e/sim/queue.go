@@ -12,8 +12,8 @@ import (
 type queue struct {
 	policy  downs.Policy
 	past    downs.Past
-	turns   map[string]model.Turn // by component; recomputed in every step
-	applied []downs.Event         // ground truth; past is based on the records
+	turns   map[string]model.Turn // each component's permission to scale down; recomputed in every step
+	applied []downs.Event         // scale-downs that were really applied, whereas past is based on the records
 
 	raisedRequests []time.Time // times of recorded memory request increases
 }
@@ -77,7 +77,7 @@ func (q *queue) record(c *component, p *model.Plan, now time.Time) {
 	}
 }
 
-// markApplied dates a scale-down by when it was applied. A crash may have delayed that.
+// markApplied moves a scale-down's time in the budgets to when it was applied, which a crash may have delayed.
 func (q *queue) markApplied(c *component, now time.Time) {
 	q.past.Downs[c.lastDownIndex].At = now
 	delete(q.turns, c.name)

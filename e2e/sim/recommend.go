@@ -79,20 +79,21 @@ const maxObservationGap = 10 * time.Minute
 
 var lowerableResources = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest}
 
-// leftToRecommendation reports whether the CPU request is just the recommendation: the policy sets no threshold for
-// scale-downs, and no limit moves with it.
-func (c *component) leftToRecommendation(r model.Resource) bool {
+// usesRecommendedCPU reports whether r is a CPU request that simply tracks the recommendation. That is the case if the
+// policy sets no threshold for scale-downs, and there is no CPU limit.
+func (c *component) usesRecommendedCPU(r model.Resource) bool {
 	return r == model.CPU && c.policy.Below == 0 && c.size.Limits.CPU == 0
 }
 
-// tooLarge reports whether the profile allows a scale-down now, and for how long it has to.
-func (c *component) tooLarge(r model.Resource) (idle bool, window time.Duration) {
+// isOversized reports whether the profile allows a scale-down now, and the stabilization window for which that must
+// hold.
+func (c *component) isOversized(r model.Resource) (idle bool, window time.Duration) {
 	profile, have := c.status.Profile.Of(r), c.size.Amount(r)
 	switch {
-	case c.leftToRecommendation(r):
+	case c.usesRecommendedCPU(r):
 		return profile.Target*100 < have*(100-c.policy.Tolerance), c.policy.CPUWindow
 	case r == model.MemoryRequest:
-		return usual(profile)*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
+		return usualMemory(profile)*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
 	}
 	return profile.UpperEstimate()*100 < have*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
 }
@@ -103,7 +104,7 @@ func (g *groundTruth) trackBusy(c *component, now time.Time) {
 		g.lastBusy, g.busySince = map[model.Resource]time.Time{}, map[model.Resource]time.Time{}
 	}
 	for _, r := range lowerableResources {
-		switch idle, _ := c.tooLarge(r); {
+		switch idle, _ := c.isOversized(r); {
 		case idle:
 			delete(g.busySince, r)
 		case g.busySince[r].IsZero():
@@ -131,8 +132,8 @@ func (f *fleet) checkFlapping(c *component, p *model.Plan) string {
 		if !f.config.Seasons || p.To.Amount(r) <= p.From.Amount(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
 			continue
 		}
-		follows := r == model.CPU && c.followsUsage() || c.leftToRecommendation(r)
-		if !follows && (r != model.Memory || !f.followsPeer(c, p.To.Amount(r))) && !rolledBackForCPU(p, r) {
+		follows := r == model.CPU && c.followsUsage() || c.usesRecommendedCPU(r)
+		if !follows && (r != model.Memory || !f.justifiedByPeer(c, p.To.Amount(r))) && !rolledBackForCPU(p, r) {
 			return "within a day after a scale-down of " + string(r)
 		}
 	}
@@ -171,8 +172,8 @@ func (f *fleet) checkScaleDown(c *component, p *model.Plan) string {
 		if p.To.Amount(r) == p.From.Amount(r) {
 			continue
 		}
-		if fault := f.checkStep(c, p, r); fault != "" {
-			return fault
+		if violation := f.checkStep(c, p, r); violation != "" {
+			return violation
 		}
 	}
 	return ""
@@ -200,7 +201,7 @@ func isOneStep(r model.Resource, from, to int64) bool {
 
 func (f *fleet) checkStep(c *component, p *model.Plan, r model.Resource) string {
 	from, to, profile := p.From.Amount(r), p.To.Amount(r), c.status.Profile.Of(r)
-	_, window := c.tooLarge(r)
+	_, window := c.isOversized(r)
 	switch {
 	case !isOneStep(r, from, to):
 		return "by more than a step of " + string(r)

@@ -9,14 +9,15 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// raisesRequest reports whether the memory request grows without its limit, which the fleet's budget paces.
+// raisesRequest reports whether a plan raises the memory request but not the limit. A fleet budget rate-limits such
+// plans.
 func raisesRequest(p *model.Plan) bool {
 	return p.Decision == model.Up && !p.DryRun && p.From.Limits.Memory == p.To.Limits.Memory &&
 		p.From.Requests.Memory < p.To.Requests.Memory
 }
 
-// requestsWait is why the fleet's budget allows no larger memory request now; empty if it does.
-func (f *fleet) requestsWait() string {
+// requestIncreaseBlocker returns why the fleet's budget allows no larger memory request now, or "".
+func (f *fleet) requestIncreaseBlocker() string {
 	if _, spent := f.queue.policy.Fleet.Requests.Spent(f.queue.raisedRequests, f.now); spent {
 		return "the fleet has used its budget of larger memory requests"
 	}
@@ -29,9 +30,9 @@ func (f *fleet) checkRequestIncrease(c *component, o *model.Observed, p *model.P
 	if o.Lowered.Reduced(model.MemoryRequest, o.Size) && p.To.Requests.Memory <= o.Lowered.From.Requests.Memory && f.justifiesRollback(c, o) {
 		return ""
 	}
-	need := usual(&o.Profile.Memory)*110/100 + 1<<20
+	need := usualMemory(&o.Profile.Memory)*110/100 + 1<<20
 	switch {
-	case f.hasEvidence(c, o, model.Memory): // a bound or a node has held the limit
+	case f.hasEvidence(c, o, model.Memory): // A bound or the node has kept the limit from growing too.
 	case need <= p.From.Requests.Memory:
 		return "although the memory request covers the usual usage"
 	case p.To.Requests.Memory > need*(100+c.policy.Tolerance)/100+1<<20:
@@ -42,29 +43,29 @@ func (f *fleet) checkRequestIncrease(c *component, o *model.Observed, p *model.P
 	return ""
 }
 
-// checkRequestCoversUsage checks that the memory request covers the usual usage that the profile has published, as far as the limit
-// allows, unless something that may delay it has happened recently.
+// checkRequestCoversUsage checks that the memory request covers the usual usage in the profile, as far as the limit
+// allows. It tolerates a delay after anything that can block the increase, such as an unready pod or a full node.
 func (f *fleet) checkRequestCoversUsage(c *component) {
 	profile, request := &c.status.Profile, c.size.Requests.Memory
-	need := min(usual(&profile.Memory), c.size.Limits.Memory*95/100)
+	need := min(usualMemory(&profile.Memory), c.size.Limits.Memory*95/100)
 	missing := min(need*120/100, c.size.Limits.Memory) - request // with margin and tolerance
 	blocks := func(p *pod) bool {
 		return !p.ready(f.now) || p.actual != c.size || p.node.allocatable.Memory-p.node.requested.Memory < missing*int64(len(c.pods))
 	}
 	established := f.now.Sub(profile.Memory.Since) > time.Hour && f.now.Sub(profile.LastSample) < maxProfileAge
 	if request >= need || !established || !c.active(f.now) || f.now.Sub(c.truth.reverted) < time.Hour ||
-		slices.ContainsFunc(c.pods, blocks) || f.requestsWait() != "" {
+		slices.ContainsFunc(c.pods, blocks) || f.requestIncreaseBlocker() != "" {
 		c.truth.covered = f.now
 		return
 	}
 	if f.now.Sub(c.truth.covered) > f.maxLag()+c.policy.UpCooldown {
 		f.report.violation("%s %s: the memory request of %dMi has been below the usual usage of %dMi since %s",
-			f.clock(), c.name, request>>20, need>>20, c.truth.covered.Format(time.TimeOnly))
+			f.timestamp(), c.name, request>>20, need>>20, c.truth.covered.Format(time.TimeOnly))
 		c.truth.covered = f.now
 	}
 }
 
-// checkFloors checks what a step to a smaller size leaves of memory.
+// checkFloors checks that a smaller size does not fall below any of the minimums for memory.
 func (c *component) checkFloors(p *model.Plan) string {
 	profile, from, to := &c.status.Profile.Memory, p.From, p.To
 	listRoom := max(profile.Target, profile.Peak) * c.policy.ListRoom / 100
@@ -73,16 +74,16 @@ func (c *component) checkFloors(p *model.Plan) string {
 		return fmt.Sprintf("below the initial memory limit of %dMi", c.initial.Limits.Memory>>20)
 	case c.servesLists && from.Requests.Memory < from.Limits.Memory && to.Limits.Memory < min(from.Limits.Memory, listRoom):
 		return "below the headroom for lists"
-	case to.Requests.Memory < min(from.Requests.Memory, usual(profile)):
+	case to.Requests.Memory < min(from.Requests.Memory, usualMemory(profile)):
 		return "below the usual usage of memory"
 	}
 	return ""
 }
 
-// usual is the memory usage that a request has to cover.
-func usual(profile *model.Recommendation) int64 { return cmp.Or(profile.Usual, profile.Peak) }
+// usualMemory returns the memory usage that a request has to cover.
+func usualMemory(profile *model.Recommendation) int64 { return cmp.Or(profile.Usual, profile.Peak) }
 
-// checkDownMode checks that without mode.down Auto, only added CPU is taken.
+// checkDownMode checks that unless mode.down is Auto, a scale-down only removes CPU above the declared request.
 func (f *fleet) checkDownMode(c *component, p *model.Plan) string {
 	switch cpu := p.To.Requests.CPU; {
 	case c.policy.Down == model.Auto:
@@ -94,18 +95,19 @@ func (f *fleet) checkDownMode(c *component, p *model.Plan) string {
 	return ""
 }
 
-// checkAddedCPUReturns checks that a request far above both the declared and the recommended one falls, or joins the queue.
+// checkAddedCPUReturns checks that a CPU request far above both the declared and the recommended one is lowered in
+// time, or is queued for a scale-down.
 func (f *fleet) checkAddedCPUReturns(c *component) {
 	profile, request := &c.status.Profile, c.size.Requests.CPU
 	busy := func(p *pod) bool { return !p.ready(f.now) || p.demand*3 > request*2 }
-	added := request > c.initial.Requests.CPU && request*2 > (profile.CPU.UpperEstimate()+10)*3 && c.leftToRecommendation(model.CPU)
+	added := request > c.initial.Requests.CPU && request*2 > (profile.CPU.UpperEstimate()+10)*3 && c.usesRecommendedCPU(model.CPU)
 	if !added || !c.active(f.now) || c.queued != nil || f.now.Equal(c.resized) || slices.ContainsFunc(c.pods, busy) ||
 		profile.HistoryProblem(model.CPU, f.now, c.policy.History) != "" || f.now.Sub(profile.LastSample) > maxObservationGap/2 {
 		c.truth.cpuJustified = f.now
 	}
 	if f.now.Sub(c.truth.cpuJustified) > c.policy.DownCooldown+c.policy.CPUWindow+f.maxLag() {
 		f.report.violation("%s %s: the CPU request stays at %dm, although %dm are declared and %dm recommended",
-			f.clock(), c.name, request, c.initial.Requests.CPU, profile.CPU.Target)
+			f.timestamp(), c.name, request, c.initial.Requests.CPU, profile.CPU.Target)
 		c.truth.cpuJustified = f.now
 	}
 }

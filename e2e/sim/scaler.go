@@ -147,7 +147,7 @@ func (f *fleet) observe(c *component) *model.Observed {
 	*o = c.status
 	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.kind, c.quorum, c.size, c.kills(), c.replicas
 	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.turns[c.name]
-	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestsWait()
+	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestIncreaseBlocker()
 	o.DateChanges()
 	o.Restarted = c.restartedAt
 	o.Restarting = f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, c.outdated)
@@ -210,5 +210,5 @@ func (f *fleet) appendNode(nodes []model.Node, pod *model.Pod) []model.Node {
 		return nodes
 	}
 	n := f.nodesByName[pod.Node]
-	return append(nodes, model.Node{Name: n.name, Allocatable: n.allocatable, Free: adjust(n.allocatable, model.Amounts{}, n.requested)})
+	return append(nodes, model.Node{Name: n.name, Allocatable: n.allocatable, Free: addAndSubtract(n.allocatable, model.Amounts{}, n.requested)})
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// servers simulates the horizontal scaling of one tenant's API servers, under a periodic load that halves after ten days.
-// It checks that replicas change one at a time within their bounds, do not flap, and that requests do not queue for long
-// while more replicas are allowed.
-type servers struct {
+// replicaSim simulates the horizontal scaling of one tenant's API servers, under a periodic load that halves after ten
+// days. It checks that replicas change one at a time within their bounds, do not flap, and that requests do not queue
+// for long while more replicas are allowed.
+type replicaSim struct {
 	*fleet
-	c                *component
+	apiServer        *component
 	seats            load    // demand for API Priority and Fairness seats
 	cpuPerSeat       int64   // millicores
 	waiting          float64 // queued requests
@@ -29,21 +29,21 @@ const seatsPerServer = 10
 // RunServers simulates the replica count of one tenant's API servers.
 func RunServers(config Config) *Report {
 	f := &fleet{
-		config: config, random: rand.New(rand.NewPCG(config.Seed, 12)), now: begin,
-		end: begin.Add(time.Duration(config.Days) * 24 * time.Hour), report: &Report{Holds: map[string]int{}},
+		config: config, random: rand.New(rand.NewPCG(config.Seed, 12)), now: startTime,
+		end: startTime.Add(time.Duration(config.Days) * 24 * time.Hour), report: &Report{Holds: map[string]int{}},
 	}
-	s := &servers{fleet: f, c: &component{name: "kube-apiserver", policy: plan.Defaults()}, cpuPerSeat: []int64{10, 100}[f.random.IntN(2)]}
+	s := &replicaSim{fleet: f, apiServer: &component{name: "kube-apiserver", policy: plan.Defaults()}, cpuPerSeat: []int64{10, 100}[f.random.IntN(2)]}
 	s.seats = newSeasonalLoad(f.random, f.end, 2+10*f.random.Float64())
-	p := &s.c.policy
+	p := &s.apiServer.policy
 	p.Down, p.Replicas, p.Max.CPU = model.Auto, model.Count{Min: 1 + f.random.Int64N(2), Max: 9}, 1000
-	s.c.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}}
-	s.c.size.Replicas = 1 + f.random.Int64N(4)
-	s.c.status.Windows.Says = "there is none"
+	s.apiServer.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}}
+	s.apiServer.size.Replicas = 1 + f.random.Int64N(4)
+	s.apiServer.status.Windows.Says = "there is none"
 	for ; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
 		s.syncPods()
 		s.serve()
-		if s.c.recommender.observe(f, s.c) {
-			s.c.status.Profile = s.c.recommender.profile(f)
+		if s.apiServer.recommender.observe(f, s.apiServer) {
+			s.apiServer.status.Profile = s.apiServer.recommender.profile(f)
 		}
 		s.verifyLastChange()
 		s.decide()
@@ -52,19 +52,19 @@ func RunServers(config Config) *Report {
 }
 
 // syncPods adds or removes one pod per step.
-func (s *servers) syncPods() {
-	switch n := int64(len(s.c.pods)); {
-	case n < s.c.size.Replicas:
-		s.c.pods = append(s.c.pods, &pod{name: fmt.Sprintf("kube-apiserver-%d", s.c.podsCreated), started: s.now, running: true})
-		s.c.podsCreated++
-	case n > s.c.size.Replicas:
-		s.c.pods = s.c.pods[:n-1]
+func (s *replicaSim) syncPods() {
+	switch n := int64(len(s.apiServer.pods)); {
+	case n < s.apiServer.size.Replicas:
+		s.apiServer.pods = append(s.apiServer.pods, &pod{name: fmt.Sprintf("kube-apiserver-%d", s.apiServer.podsCreated), started: s.now, running: true})
+		s.apiServer.podsCreated++
+	case n > s.apiServer.size.Replicas:
+		s.apiServer.pods = s.apiServer.pods[:n-1]
 	}
 }
 
-func (s *servers) seatDemand(noise float64) float64 {
-	need := s.seats.at(s.now, begin, 0, noise)
-	if s.now.Sub(begin) > loadHalvesAfter {
+func (s *replicaSim) seatDemand(noise float64) float64 {
+	need := s.seats.at(s.now, startTime, 0, noise)
+	if s.now.Sub(startTime) > loadHalvesAfter {
 		return need / 2
 	}
 	return need
@@ -73,27 +73,27 @@ func (s *servers) seatDemand(noise float64) float64 {
 const loadHalvesAfter = 10 * 24 * time.Hour
 
 // serve spreads the demand evenly over the pods.
-func (s *servers) serve() {
+func (s *replicaSim) serve() {
 	need := s.seatDemand(s.noise())
-	s.waiting = max(0, need-seatsPerServer*float64(len(s.c.pods)))
-	used := int64((need - s.waiting) * float64(s.cpuPerSeat) / float64(len(s.c.pods)))
-	for _, p := range s.c.pods {
+	s.waiting = max(0, need-seatsPerServer*float64(len(s.apiServer.pods)))
+	used := int64((need - s.waiting) * float64(s.cpuPerSeat) / float64(len(s.apiServer.pods)))
+	for _, p := range s.apiServer.pods {
 		p.addSample(model.Sample{At: s.now, CPU: used, Memory: 600 << 20}, int(sampleRetention/s.config.Step))
 	}
-	if s.waiting == 0 || s.c.size.Replicas == s.c.policy.Replicas.Max {
+	if s.waiting == 0 || s.apiServer.size.Replicas == s.apiServer.policy.Replicas.Max {
 		s.waitingSince = time.Time{}
 	} else if s.waitingSince.IsZero() {
 		s.waitingSince = s.now
 	}
 	if !s.waitingSince.IsZero() && s.now.Sub(s.waitingSince) == 3*time.Hour {
-		s.report.violation("%s: since %s requests wait before %d servers", s.clock(), s.waitingSince, len(s.c.pods))
+		s.report.violation("%s: since %s requests wait before %d servers", s.timestamp(), s.waitingSince, len(s.apiServer.pods))
 	}
 }
 
 // verifyLastChange imitates the scaler's check of whether the last added replica helped.
-func (s *servers) verifyLastChange() {
-	o := &s.c.status
-	if int64(len(s.c.pods)) != s.c.size.Replicas {
+func (s *replicaSim) verifyLastChange() {
+	o := &s.apiServer.status
+	if int64(len(s.apiServer.pods)) != s.apiServer.size.Replicas {
 		return
 	}
 	for _, d := range [...]*model.Decided{&o.Added, &o.Carried, &o.Lowered} {
@@ -101,45 +101,45 @@ func (s *servers) verifyLastChange() {
 			d.Had = s.now
 		}
 	}
-	if last := &o.Added; !last.Checked && !last.At.IsZero() && s.now.Sub(last.Had) >= s.c.policy.EarlyCheck {
+	if last := &o.Added; !last.Checked && !last.At.IsZero() && s.now.Sub(last.Had) >= s.apiServer.policy.EarlyCheck {
 		last.Checked, last.Good = true, s.waiting == 0 || s.waiting <= s.waitingAtScaleUp*0.9
 	}
 }
 
-func (s *servers) decide() {
+func (s *replicaSim) decide() {
 	if s.oneIn(8) {
 		return
 	}
-	o := s.observeServers()
-	p := plan.Decide(o, &s.c.policy)
+	o := s.observeReplicas()
+	p := plan.Decide(o, &s.apiServer.policy)
 	s.report.Decisions++
-	s.c.status.Idle, s.c.status.Causes = p.Idle, o.CausesNow(p.Causes)
-	s.c.status.Boosts = plan.Boosts(o, &s.c.policy, p.Causes)
+	s.apiServer.status.Idle, s.apiServer.status.Causes = p.Idle, o.CausesNow(p.Causes)
+	s.apiServer.status.Boosts = plan.Boosts(o, &s.apiServer.policy, p.Causes)
 	if !p.Record() {
 		return
 	}
-	s.c.status.Size = o.Size
+	s.apiServer.status.Size = o.Size
 	if p.Acts() {
 		s.checkReplicas(&p)
-		s.c.size, s.c.status.Size = p.To, p.To
+		s.apiServer.size, s.apiServer.status.Size = p.To, p.To
 	}
-	s.c.status.Remember(p.Decided(s.now))
+	s.apiServer.status.Remember(p.Decided(s.now))
 	if p.To.Replicas > p.From.Replicas {
-		s.waitingAtScaleUp, s.c.status.Added.Unserved = s.waiting, int64(s.waiting*1000)
+		s.waitingAtScaleUp, s.apiServer.status.Added.Unserved = s.waiting, int64(s.waiting*1000)
 	}
-	s.c.status.DateChanges()
+	s.apiServer.status.DateChanges()
 }
 
-func (s *servers) observeServers() *model.Observed {
-	o := s.c.status
-	o.Now, o.Component, o.Size, o.Replicas, o.Turn.Open = s.now, s.c.name, s.c.size, int(s.c.size.Replicas), true
+func (s *replicaSim) observeReplicas() *model.Observed {
+	o := s.apiServer.status
+	o.Now, o.Component, o.Size, o.Replicas, o.Turn.Open = s.now, s.apiServer.name, s.apiServer.size, int(s.apiServer.size.Replicas), true
 	o.Pods = nil
-	n := float64(len(s.c.pods))
+	n := float64(len(s.apiServer.pods))
 	need := min(s.seatDemand(0), seatsPerServer*n)
-	for _, p := range s.c.pods {
+	for _, p := range s.apiServer.pods {
 		o.Pods = append(o.Pods, model.Pod{
 			Name: p.name, Size: o.Size.Pod(), Actual: o.Size.Pod(), Running: true, Ready: true, Placed: true, Usage: slices.Clone(p.usage),
-			BoostRoom: s.c.policy.Max.CPU,
+			BoostRoom: s.apiServer.policy.Max.CPU,
 			Reading: model.Reading{At: s.now, Over: s.config.Step, APIServer: &model.APIServer{
 				Levels: []model.PriorityLevel{{Name: "tenants", Seats: seatsPerServer, Executing: need / n, Queued: s.waiting / n}},
 			}},
@@ -149,17 +149,17 @@ func (s *servers) observeServers() *model.Observed {
 }
 
 // checkReplicas checks a change of the replica count before it is applied.
-func (s *servers) checkReplicas(p *model.Plan) {
-	from, to, fault := p.From.Replicas, p.To.Replicas, ""
-	switch bounds := s.c.policy.Replicas; {
+func (s *replicaSim) checkReplicas(p *model.Plan) {
+	from, to, violation := p.From.Replicas, p.To.Replicas, ""
+	switch bounds := s.apiServer.policy.Replicas; {
 	case from == to:
 		return
 	case to > from+1 || to < from-1:
-		fault = "which is more than one"
+		violation = "which is more than one"
 	case to > bounds.Max || to < from && to < bounds.Min:
-		fault = "beyond the bounds"
+		violation = "beyond the bounds"
 	case to > from && s.now.Sub(s.lastScaleDown) < 7*24*time.Hour:
-		fault = "within a week after one was taken away"
+		violation = "within a week after one was taken away"
 	}
 	if to < from {
 		s.lastScaleDown = s.now
@@ -167,7 +167,7 @@ func (s *servers) checkReplicas(p *model.Plan) {
 	} else {
 		s.report.Ups++
 	}
-	if fault != "" {
-		s.report.violation("%s: from %d servers to %d, %s: %s", s.clock(), from, to, fault, p.Reason)
+	if violation != "" {
+		s.report.violation("%s: from %d servers to %d, %s: %s", s.timestamp(), from, to, violation, p.Reason)
 	}
 }

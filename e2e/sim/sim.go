@@ -41,7 +41,7 @@ type Report struct {
 	Reverts          int
 	Restarts         int // decided
 	Replaced         int // pods replaced by rollouts
-	Needless         int // those that already had the right GOMEMLIMIT
+	Needless         int // replaced pods that already had the right GOMEMLIMIT
 	Kills            int
 	Deaths           int            // crashes of the scaler
 	Holds            map[string]int // blocked decisions, by guard
@@ -57,7 +57,7 @@ func (r *Report) violation(format string, args ...any) {
 	}
 }
 
-var begin = time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+var startTime = time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 
 // fleet is the state of the simulation.
 type fleet struct {
@@ -84,7 +84,7 @@ const settlingTime = 2 * time.Hour
 // Run simulates a fleet. The same Config gives the same Report.
 func Run(config Config) *Report {
 	f := newFleet(config)
-	for f.now = begin; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
+	for f.now = startTime; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
 		f.step()
 	}
 	f.checkFinalState()
