@@ -15,7 +15,8 @@ import (
 // futureRevision is a revision that no tenant reaches.
 const futureRevision = 1 << 50
 
-// Turned counts a flood's requests: admitted and timed out (Waited), rejected with 429 (Away), and others (Failed).
+// Turned counts the outcomes of a flood's requests: admitted but timed out (Waited), rejected with 429 (Away), and any
+// other outcome (Failed).
 type Turned struct{ Waited, Away, Failed atomic.Int64 }
 
 // Flood sends concurrent lists at a future revision until the context ends, as clients do after a restore. The watch cache

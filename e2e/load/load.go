@@ -1,5 +1,5 @@
-// Package load has the overloads that the demo, the suites and the benchmarks put on a tenant. Its list storm is the
-// one of metapilot storm.
+// Package load generates the overloads that the demo, the suites and the benchmarks apply to a tenant. Its list storm
+// is the same as that of the command "metapilot storm".
 package load
 
 import (
@@ -13,7 +13,7 @@ import (
 type (
 	// Target selects the component whose memory a storm fills.
 	Target = liststorm.Target
-	// Told has the results of a storm's requests so far.
+	// Told counts the successful and failed requests of a storm so far.
 	Told = liststorm.Counts
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/actuator"
 )
 
-// shrunk are the requests and limits at which weeks of scale-down leave an idle tenant of preset S.
+// shrunk holds the requests and limits that an idle tenant of preset S has after weeks of scale-downs.
 var shrunk = map[string]struct{ cpu, memory, limit string }{
 	"etcd":                    {"10m", "32Mi", "512Mi"},
 	"kube-apiserver":          {"40m", "210Mi", "1Gi"},
@@ -20,7 +20,7 @@ var shrunk = map[string]struct{ cpu, memory, limit string }{
 	"kube-scheduler":          {"10m", "32Mi", "256Mi"},
 }
 
-// Shrink gives a tenant those sizes as the cluster-scaler would. meta is the meta cluster's config.
+// Shrink applies the sizes in shrunk to a tenant, as the cluster-scaler would. meta is the meta cluster's config.
 func Shrink(ctx context.Context, meta *rest.Config, tenant client.ObjectKey) error {
 	c, err := client.New(meta, client.Options{})
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/internal/overload/liststorm"
 )
 
-// Pattern is a kind of overload. It expects a tenant that is filled for both targets.
+// Pattern is a kind of overload. Before it starts, Fill must have been called for both the Etcd and APIServer targets.
 type Pattern struct {
 	Name           string
 	Users, Clients int
@@ -23,7 +23,7 @@ type Pattern struct {
 }
 
 const (
-	// retryTimeout is that of impatient clients: a few times what one list takes.
+	// retryTimeout is the timeout of clients that give up and retry early. It is a few times the duration of one list.
 	retryTimeout    = 2 * time.Second
 	floodEventBytes = 10_000
 )
@@ -42,7 +42,7 @@ var Patterns = []Pattern{
 	{"events", 1, 32, writeEvent},
 }
 
-// Start repeats the pattern's request until the context ends. The clients take the users in turn.
+// Start repeats the pattern's request until the context ends. Its clients are distributed evenly over the users.
 func (p Pattern) Start(ctx context.Context, users ...*rest.Config) (*Told, error) {
 	return liststorm.Start(ctx, p.request, p.Clients, users[:p.Users]...)
 }
@@ -58,6 +58,7 @@ func syncInformers(ctx context.Context, client *http.Client, host string) error 
 	return nil
 }
 
+// readInitialEvents reads a watch stream up to the bookmark that ends its initial events, without decoding it.
 func readInitialEvents(body io.Reader) error {
 	end := []byte(metav1.InitialEventsAnnotationKey)
 	for buffer, kept := make([]byte, 64<<10), 0; ; {

@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// localRegistry names images that are loaded into nodes. A node that lacks one asks no public registry for it.
+	// localRegistry is the prefix of images that are loaded into nodes. A node that lacks one does not try a public
+	// registry.
 	localRegistry = "localhost/metapilot"
-	// localPlatform is that of a cluster in containers on this machine.
+	// localPlatform is the platform of a cluster that runs in containers on this machine.
 	localPlatform = "linux/" + runtime.GOARCH
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// unmeasured stands for the duration of a test that has none yet, which is charged assumedDuration.
+// A test without a measured duration has "?" in the list, and is assumed to take assumedDuration.
 const (
 	unmeasured      = "?"
 	assumedDuration = 5 * time.Minute
@@ -17,7 +17,7 @@ const (
 type entry struct {
 	suite, test string
 	duration    time.Duration
-	line        int // index
+	line        int // index of the line in the file
 }
 
 func readList(file string) (lines []string, entries []entry, err error) {

@@ -1,4 +1,4 @@
-// Command rotation picks the e2e tests that a CI run takes besides its smoke set, and records how long they take.
+// Command rotation picks the e2e tests that a CI run adds to its smoke tests, and records how long they take.
 //
 //	rotation pick LIST SEED BUDGET    prints a list for hack/e2e
 //	rotation update LIST REPORT...    rewrites the durations from the output of go test -json

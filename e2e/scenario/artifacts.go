@@ -17,16 +17,17 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
 )
 
-// logTail is how many bytes are saved of each meta cluster component's log.
-const logTail = 4 << 20
+// maxLogBytes is how much is saved from the end of each log of the meta cluster's processes.
+const maxLogBytes = 4 << 20
 
-// diagnostic is a kubectl command whose output is saved after a failure, and also logged if show is set.
+// diagnostic is a kubectl command that runs in the scenario's namespace after a failure, to help with debugging.
 type diagnostic struct {
-	file string
-	show bool
-	args []string
+	file    string // name of the file in the artifact directory that receives the output
+	alsoLog bool   // whether the output also goes to the test's log
+	args    []string
 }
 
+// diagnostics are collected for every failed scenario.
 var diagnostics = []diagnostic{
 	{"pods.txt", true, []string{"get", "pods", "-o", "wide"}},
 	{"events.txt", true, []string{"get", "events", "--sort-by=.lastTimestamp"}},
@@ -35,14 +36,16 @@ var diagnostics = []diagnostic{
 	{"kube-system.txt", false, []string{"get", "pods,events", "-n", "kube-system", "-o", "wide"}},
 }
 
-// AlsoAsk adds a kubectl command whose output is saved in file if the scenario fails, and also logged if show is set.
-func (s *Scenario) AlsoAsk(file string, show bool, args ...string) {
-	s.extraDiagnostics = append(s.extraDiagnostics, diagnostic{file, show, args})
+// AlsoAsk registers another kubectl command to run if the scenario fails. Its output is saved under the given file name
+// in the artifact directory, and also written to the test's log if alsoLog is set.
+func (s *Scenario) AlsoAsk(file string, alsoLog bool, args ...string) {
+	s.extraDiagnostics = append(s.extraDiagnostics, diagnostic{file, alsoLog, args})
 }
 
-// saveArtifacts saves the diagnostics and logs of a failed scenario.
+// saveArtifacts writes what is needed to debug a failed scenario to a new directory below e2e/artifacts: the output of
+// the diagnostics, the logs of its pods, and the logs of the meta cluster's own processes, such as etcd and kubelets.
 func (s *Scenario) saveArtifacts(ctx context.Context) {
-	folder, err := newFolder(s.Name())
+	folder, err := newArtifactDir(s.Name())
 	if err != nil {
 		s.Logf("nothing is kept of this failure: %v", err)
 		return
@@ -52,33 +55,34 @@ func (s *Scenario) saveArtifacts(ctx context.Context) {
 		if err != nil {
 			out += "\n" + err.Error() + "\n"
 		}
-		if d.show {
+		if d.alsoLog {
 			s.Logf("kubectl %s\n%s", strings.Join(d.args, " "), out)
 		}
 		s.save(filepath.Join(folder, d.file), out)
 	}
 	s.savePodLogs(ctx, folder)
-	if !s.Cluster.Own() {
+	if !s.Cluster.Own() { // An external cluster has no local log files.
 		return
 	}
-	if err := copyTails(s.Cluster.Logs(), filepath.Join(folder, "parts")); err != nil {
+	if err := copyLogTails(s.Cluster.Logs(), filepath.Join(folder, "parts")); err != nil {
 		s.Logf("keeping the logs of the parts: %v", err)
 	}
 	s.Logf("logs of all parts and pods, objects and events are in %s", folder)
 }
 
+// savePodLogs saves the current and the previous container logs of every pod in the scenario's namespace.
 func (s *Scenario) savePodLogs(ctx context.Context, folder string) {
 	names, err := s.TryKubectl(ctx, "get", "pods", "-o", "name")
 	if err != nil {
 		s.Logf("listing pods: %v", err)
 	}
 	for _, name := range strings.Fields(names) {
-		for _, which := range []string{"--previous=false", "--previous=true"} {
-			out, err := s.TryKubectl(ctx, "logs", name, "--all-containers", "--prefix", which)
+		for _, previousFlag := range []string{"--previous=false", "--previous=true"} {
+			out, err := s.TryKubectl(ctx, "logs", name, "--all-containers", "--prefix", previousFlag)
 			if err != nil {
 				continue // most containers have no previous run
 			}
-			s.save(filepath.Join(folder, strings.ReplaceAll(name, "/", "-")+which+".log"), out)
+			s.save(filepath.Join(folder, strings.ReplaceAll(name, "/", "-")+previousFlag+".log"), out)
 		}
 	}
 }
@@ -89,16 +93,17 @@ func (s *Scenario) save(path, text string) {
 	}
 }
 
-var notInFolders = regexp.MustCompile(`[^A-Za-z0-9]+`)
+var nonAlphanumeric = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
-// KeepLogs copies the meta cluster's logs before a test takes it down. They are deleted again if the test passes.
+// KeepLogs copies the logs from a meta cluster's state directory to e2e/artifacts. Call it before a test deletes that
+// cluster. The copies are removed again if the test passes.
 func KeepLogs(t *testing.T, state string) {
 	t.Helper()
-	folder, err := newFolder(t.Name())
+	folder, err := newArtifactDir(t.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := copyTails(supervisor.FilesIn(state).Logs, folder); err != nil {
+	if err := copyLogTails(supervisor.FilesIn(state).Logs, folder); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -110,8 +115,8 @@ func KeepLogs(t *testing.T, state string) {
 	})
 }
 
-// newFolder creates e2e/artifacts/<test>-<n> with the next free n, so that a retry overwrites nothing.
-func newFolder(test string) (string, error) {
+// newArtifactDir creates e2e/artifacts/<test>-<n> with the next free n, so that a retry overwrites nothing.
+func newArtifactDir(test string) (string, error) {
 	checkout, err := component.Checkout()
 	if err != nil {
 		return "", err
@@ -121,14 +126,15 @@ func newFolder(test string) (string, error) {
 		return "", err
 	}
 	for n := 1; ; n++ {
-		folder := filepath.Join(base, fmt.Sprintf("%s-%d", notInFolders.ReplaceAllString(test, "-"), n))
+		folder := filepath.Join(base, fmt.Sprintf("%s-%d", nonAlphanumeric.ReplaceAllString(test, "-"), n))
 		if err := os.Mkdir(folder, 0o755); !errors.Is(err, fs.ErrExist) {
 			return folder, err
 		}
 	}
 }
 
-func copyTails(from, to string) error {
+// copyLogTails copies the last maxLogBytes of each .log file in one directory to another.
+func copyLogTails(from, to string) error {
 	logs, err := filepath.Glob(filepath.Join(from, "*.log"))
 	if err != nil {
 		return err
@@ -154,7 +160,7 @@ func copyTail(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := in.Seek(max(0, info.Size()-logTail), io.SeekStart); err != nil {
+	if _, err := in.Seek(max(0, info.Size()-maxLogBytes), io.SeekStart); err != nil {
 		return err
 	}
 	out, err := os.Create(to)

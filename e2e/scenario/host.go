@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// LetPodsReach opens a port on this machine's address in the meta cluster's network to pods, until the test ends. The
-// machine has no route to pods, so their requests leave with the address of their node.
+// LetPodsReach lets pods connect to a host:port of this machine until the test ends. The machine has no route to pod
+// IPs, so each node masquerades these connections with its own address.
 func (s *Scenario) LetPodsReach(address string) {
 	s.Helper()
 	for node := range strings.FieldsSeq(s.Kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}")) {
@@ -28,7 +28,8 @@ func (s *Scenario) LetPodsReachFrom(node, address string) error {
 	return s.masquerade(node, address, `rule -C || rule -A`)
 }
 
-// masquerade runs a script in a node, in which "rule" is iptables for the rule of the address.
+// masquerade runs a shell script on a node. In it, "rule -C", "rule -A" and "rule -D" check, add and delete the
+// iptables MASQUERADE rule for the address.
 func (s *Scenario) masquerade(node, address, script string) error {
 	host, port, _ := net.SplitHostPort(address)
 	const rule = `host=$1 port=$2; rule() { iptables -w -t nat $1 POSTROUTING -d $host -p tcp --dport $port -j MASQUERADE; }; `
@@ -46,7 +47,7 @@ func (s *Scenario) iptables(node, script, host, port string) error {
 	return nil
 }
 
-// BlockNodePort drops the packets for an address of the first node, as a failed load balancer would, or ends that.
+// BlockNodePort starts or stops dropping the packets for an address of the first node, as a failed load balancer would.
 func (s *Scenario) BlockNodePort(address string, blocked bool) error {
 	host, port, _ := net.SplitHostPort(address)
 	const rule = `host=$1 port=$2; rule() { iptables -w -t mangle $1 PREROUTING -d $host -p tcp --dport $port -j DROP; }; `

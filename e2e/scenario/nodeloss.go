@@ -19,11 +19,11 @@ func (s *Scenario) MoveSystemPods(ctx context.Context, node string) error {
 		return err
 	}
 	commands := [][]string{{"cordon", node}}
-	if dns != "" { // It tolerates a cordon.
+	if dns != "" { // CoreDNS tolerates the cordon, so pin it to the first node.
 		commands = append(commands, []string{kubeSystem, "patch", "deployment/coredns", fmt.Sprintf(
 			`--patch={"spec": {"template": {"spec": {"nodeSelector": {"kubernetes.io/hostname": %q}}}}}`, s.Cluster.Nodes[0].Name)})
 	}
-	for _, namespace := range []string{kubeSystem, "--namespace=" + programs} {
+	for _, namespace := range []string{kubeSystem, "--namespace=" + systemNamespace} {
 		commands = append(commands,
 			[]string{namespace, "delete", "pods", "--selector=pod-template-hash,k8s-app!=kube-dns", onNode},
 			[]string{namespace, "rollout", "status", "deployments", "--timeout=5m"})
@@ -36,7 +36,7 @@ func (s *Scenario) MoveSystemPods(ctx context.Context, node string) error {
 	return nil
 }
 
-// StopAndWait stops a node or a part of the meta cluster, and returns once its processes have ended.
+// StopAndWait stops a node or another supervised process of the meta cluster, and waits until it has exited.
 func (s *Scenario) StopAndWait(ctx context.Context, name string) error {
 	if err := s.Cluster.Stop(name); err != nil {
 		return err

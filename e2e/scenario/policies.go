@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
-// Build returns a component in a version, or in its default version if that is empty.
+// Build builds a component at the given version, or at its default version if version is empty.
 func (s *Scenario) Build(name, version string) component.Built {
 	s.Helper()
 	store, err := component.NewStore()
@@ -47,7 +47,7 @@ func (s *Scenario) EnforceNetworkPolicies() {
 
 const policyEngineTimeout = time.Minute
 
-// StartInNode runs a program until the test ends, with its log beside those of the parts.
+// StartInNode runs a program on a node until the test ends. Its log is stored with the meta cluster's other logs.
 func (s *Scenario) StartInNode(node string, argv ...string) {
 	s.Helper()
 	log, err := os.Create(s.Cluster.Log(node + "/" + filepath.Base(argv[0])))

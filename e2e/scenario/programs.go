@@ -11,7 +11,8 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
 )
 
-// NewWithNeighbor is NewOwn for a test that runs another project's program, which CI must not download or build.
+// NewWithNeighbor is like NewOwn, for a test that runs a third-party program, which CI must not download or build. It
+// skips the test unless NEIGHBORS is set.
 func NewWithNeighbor(t *testing.T) *Scenario {
 	t.Helper()
 	if os.Getenv("NEIGHBORS") == "" {
@@ -20,7 +21,8 @@ func NewWithNeighbor(t *testing.T) *Scenario {
 	return NewOwn(t)
 }
 
-// ModuleFolder returns the source of a Go module that a folder of e2e/components requires.
+// ModuleFolder returns the source directory of the Go module path, at the version that e2e/components/<folder>
+// requires.
 func (s *Scenario) ModuleFolder(folder, path string) string {
 	s.Helper()
 	store, err := component.NewStore()

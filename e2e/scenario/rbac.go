@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// programs is the namespace of Metapilot's controllers.
-const programs = "metapilot-system"
+// systemNamespace is the namespace of Metapilot's controllers.
+const systemNamespace = "metapilot-system"
 
 // forbiddenPattern matches an RBAC denial in a log, with or without escaped quotes. It captures the object's name, the
 // user, verb, resource, API group and namespace.
@@ -25,7 +25,7 @@ var forbiddenPattern = regexp.MustCompile(`(?:\\?"([^"\\ ]+)\\?" )?is forbidden:
 func (s *Scenario) checkRBAC(ctx context.Context) {
 	s.Helper()
 	checked := map[string]bool{}
-	for _, namespace := range []string{programs, s.Namespace} {
+	for _, namespace := range []string{systemNamespace, s.Namespace} {
 		pods, err := s.Client.CoreV1().Pods(namespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
 			s.Errorf("looking for Metapilot's programs: %v", err)
@@ -44,7 +44,7 @@ func (s *Scenario) checkRBAC(ctx context.Context) {
 
 // podLogs returns the available logs of all containers since the scenario began.
 func (s *Scenario) podLogs(ctx context.Context, pod *corev1.Pod) (all string) {
-	since := metav1.NewTime(s.begun)
+	since := metav1.NewTime(s.startedAt)
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		logs, err := s.Client.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, &corev1.PodLogOptions{Container: c.Name, SinceTime: &since}).DoRaw(ctx)
 		if err == nil {
@@ -66,7 +66,8 @@ func (s *Scenario) allowed(ctx context.Context, match []string) bool {
 	return err == nil && got.Status.Allowed
 }
 
-// reviewOf includes the object's name, because a role may be limited to resourceNames.
+// reviewOf converts a match of forbiddenPattern to a SubjectAccessReview. It includes the object's name, because a role
+// may be limited to resourceNames.
 func reviewOf(match []string) *authorizationv1.SubjectAccessReview {
 	resource, subresource, _ := strings.Cut(match[4], "/")
 	namespace, _, _ := strings.Cut(strings.TrimPrefix(match[2], "system:serviceaccount:"), ":")

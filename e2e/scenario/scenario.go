@@ -32,7 +32,7 @@ type Scenario struct {
 	Cluster   *cluster.Cluster
 	Client    *kubernetes.Clientset
 
-	begun            time.Time
+	startedAt        time.Time
 	extraDiagnostics []diagnostic
 }
 
@@ -47,7 +47,7 @@ func New(t *testing.T) *Scenario {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &Scenario{T: t, Cluster: c, Client: client, begun: time.Now()}
+	s := &Scenario{T: t, Cluster: c, Client: client, startedAt: time.Now()}
 	// client-go's TLS handshake timeout is fixed, so connect with a request that is safe to repeat.
 	s.Eventually("the API server answers", time.Minute, func(ctx context.Context) (bool, string) {
 		_, err := client.Discovery().RESTClient().Get().AbsPath("/version").DoRaw(ctx)
@@ -70,7 +70,8 @@ func New(t *testing.T) *Scenario {
 	return s
 }
 
-// NewOwn is New for a test that touches processes, nodes or cgroups. It skips the test on an external cluster.
+// NewOwn is like New, for a test that manipulates processes, nodes or cgroups. It skips the test on an external
+// cluster.
 func NewOwn(t *testing.T) *Scenario {
 	t.Helper()
 	if c, err := cluster.Open(); err == nil && !c.Own() {
@@ -79,14 +80,15 @@ func NewOwn(t *testing.T) *Scenario {
 	return New(t)
 }
 
-var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
+var invalidNameChars = regexp.MustCompile(`[^a-z0-9]+`)
 
 func namespaceName(test string) string {
-	name := notInNames.ReplaceAllString(strings.ToLower(strings.TrimPrefix(test, "Test")), "-")
+	name := invalidNameChars.ReplaceAllString(strings.ToLower(strings.TrimPrefix(test, "Test")), "-")
 	return "e2e-" + strings.Trim(name[:min(len(name), 40)], "-")
 }
 
-// finish runs as a cleanup, after the test's context is canceled.
+// finish checks for RBAC denials, saves artifacts after a failure, and deletes the namespace. It runs as a cleanup,
+// after the test's context is canceled.
 func (s *Scenario) finish() {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context()), timeout.Scale(2*time.Minute))
 	defer cancel()

@@ -37,7 +37,7 @@ const (
 
 // rule tells the generator how to use a kind.
 type rule struct {
-	// major operations take minutes. The others disturb them.
+	// major is true for operations that take minutes. Minor operations are short disturbances that run during them.
 	major bool
 	// once is true if a tenant can have the operation only once.
 	once bool
@@ -94,7 +94,7 @@ func Kinds() []Kind { return slices.Sorted(maps.Keys(catalog)) }
 // Variants returns the variants of a kind.
 func (k Kind) Variants() []string { return slices.Clone(catalog[k].variants) }
 
-// conflict returns why an operation cannot be added to the round that follows the past ones.
+// conflict returns why an operation cannot be added to a round, given the past rounds, or nil if it can.
 func conflict(past Sequence, round Round, o Operation) error {
 	own := catalog[o.Kind]
 	repeats := func(other Operation) bool { return other.Kind == o.Kind && other.Tenant == o.Tenant }

@@ -45,7 +45,8 @@ type generator struct {
 	past  Sequence
 }
 
-// deal adds the first kind of a deck that fits the round, if any kind does. The kinds that it passes over stay on top.
+// deal adds to the round the first kind in the major or minor deck that causes no conflict, if there is one. Skipped
+// kinds stay at the top of the deck.
 func (g *generator) deal(round Round, major bool, spreadSeconds int) Round {
 	o := Operation{Tenant: g.random.IntN(g.tenants), Delay: time.Duration(g.random.IntN(spreadSeconds)) * time.Second}
 	fits := func(k Kind) bool {

@@ -27,8 +27,8 @@ func Shrink(failing Sequence, replays int, replay Replay) Sequence {
 	return failing
 }
 
-// candidates returns shorter sequences, those that would gain most first: the last round alone, the last round with
-// one earlier round, and then all without one round, and without one operation.
+// candidates returns shorter sequences to try, in this order: the last round alone, the last round with one
+// earlier round, the sequence without one of its rounds, and the sequence without one of its operations.
 func candidates(s Sequence) []Sequence {
 	last := len(s) - 1
 	all := []Sequence{filter(s, func(round, _ int) bool { return round == last })}

@@ -17,7 +17,7 @@ import (
 // expandRetry is the informer's resync period, which retries failed expansions.
 const expandRetry = 10 * time.Second
 
-// watchExpansions grants the size that a claim on this node requests. A folder has no size, so only the objects change.
+// watchExpansions grants every expansion of a claim on this node. A directory has no size, so only the objects change.
 func (f localProvisioner) watchExpansions(ctx context.Context, client kubernetes.Interface) error {
 	factory := informers.NewSharedInformerFactory(client, expandRetry)
 	handle := func(o any) {

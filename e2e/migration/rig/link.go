@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Link is a TCP proxy that can fail.
+// Link is a TCP proxy with which tests cut or stall a connection.
 type Link struct {
 	// URL leads to the server through the link.
 	URL string
@@ -45,10 +45,10 @@ func NewLink(t testing.TB, url string) *Link {
 // Cut closes all connections, also those that are made until Heal.
 func (l *Link) Cut() { l.set(true, false) }
 
-// Stall holds all data back until Heal. It then arrives late, even if its sender has gone.
+// Stall delays all data until Heal. The data is then delivered, even if its sender has disconnected.
 func (l *Link) Stall() { l.set(false, true) }
 
-// Heal makes the link work.
+// Heal undoes Cut and Stall.
 func (l *Link) Heal() { l.set(false, false) }
 
 func (l *Link) set(cut, stalled bool) {

@@ -14,10 +14,10 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
-// Step is a point of a migration.
+// Step is a point in a migration after which a test can inject a fault.
 type Step string
 
-// Steps, in order. The two of a seed are skipped without one.
+// The steps, in order. AwaitingSeed and Seeded occur only if Options.Seed is set.
 const (
 	Started      Step = "Started"
 	AwaitingSeed Step = "AwaitingSeed"
@@ -26,26 +26,27 @@ const (
 	Fenced       Step = "Fenced"
 	ReadsPaused  Step = "ReadsPaused"
 	Sealed       Step = "Sealed"
-	// HalfCommitted is when only the first replica has the commit.
+	// HalfCommitted is reached when only the first gateway replica has received the commit.
 	HalfCommitted Step = "HalfCommitted"
 	Committed     Step = "Committed"
-	// HalfRouted is when only the first replica has been told to switch.
+	// HalfRouted is reached when only the first gateway replica has been told to switch to the target.
 	HalfRouted Step = "HalfRouted"
 	Routed     Step = "Routed"
 )
 
 const (
 	maxAttempts = 20
-	// maxLag is the number of revisions from which a cutover starts.
+	// maxLag is by how many revisions the target may lag behind the source when a cutover starts.
 	maxLag = 100
 )
 
-// Migration follows the steps that agentapi prescribes.
+// Migration moves keys from one etcd to another, taking the operator's steps as agentapi describes them. During the
+// cutover, a fence in the gateways blocks writes to these keys, and the agent's seal finalizes the copy.
 type Migration struct {
 	From, To *Etcd
-	// Options need neither ID, endpoints, server nor scratch space.
+	// Options configure the agent. The rig fills in the ID, the endpoints, the server and the scratch directory.
 	Options agentapi.MigrateOptions
-	// Budget is the duration of a fence. It defaults to 5 seconds.
+	// Budget is how long a fence may last. It defaults to 5 seconds.
 	Budget time.Duration
 	// After is called after each step, and again if it is repeated. It may be nil.
 	After func(Step)
@@ -53,7 +54,7 @@ type Migration struct {
 	Agent  *Process
 	Client *agentapi.Client
 	Seal   agentapi.Seal
-	// Attempts counts the fences, and Fence is how long the last one stood.
+	// Attempts counts the fences, and Fence is how long the successful one lasted.
 	Attempts int
 	Fence    time.Duration
 
@@ -83,7 +84,7 @@ func (r *Rig) Preflight(m *Migration) (agentapi.Result, error) {
 	return r.runAgent(o.Args())
 }
 
-// runAgent runs a command to its end. A refusal is its error.
+// runAgent runs an etcd-agent command until it exits. If the agent refuses the task, the refusal is the error.
 func (r *Rig) runAgent(args []string) (agentapi.Result, error) {
 	path := filepath.Join(r.t.TempDir(), "result")
 	exit := Start(r.t, Build(r.t, "etcd-agent"), append(args, "--result-file="+path)...).Wait()
@@ -145,7 +146,7 @@ func (m *Migration) seed() {
 	m.reach(Seeded)
 }
 
-// awaitReady also undoes the seal of an attempt that was given up.
+// awaitReady waits until the target has caught up. It also undoes the seal of an abandoned cutover attempt.
 func (m *Migration) awaitReady() {
 	m.rig.t.Helper()
 	m.Await(func(s agentapi.MigrateStatus) bool {
@@ -156,7 +157,7 @@ func (m *Migration) awaitReady() {
 	})
 }
 
-// Cutover moves the gateways' clients to the target, with as many fences as that takes. The agent keeps running.
+// Cutover moves the gateways' clients to the target, and retries with a new fence if needed. The agent keeps running.
 func (m *Migration) Cutover() {
 	r := m.rig
 	r.t.Helper()
@@ -184,7 +185,7 @@ func (m *Migration) Cutover() {
 	}
 }
 
-// commit takes the steps after which the fence can be switched.
+// commit fences writes, pauses reads, seals the copy and commits the fence. After that, the gateways can switch.
 func (m *Migration) commit() (err error) {
 	r := m.rig
 	fence := etcdgatewayapi.Fence{
@@ -205,7 +206,7 @@ func (m *Migration) commit() (err error) {
 		return err
 	}
 	m.reach(Sealed)
-	// A late commit is sent all the same: the gateways have to report it.
+	// Send the commit even after the fence's deadline, because the gateways have to detect and report that it is late.
 	ctx, cancel = context.WithTimeout(r.t.Context(), 3*time.Second)
 	defer cancel()
 	fence.Committed, fence.Route = true, &etcdgatewayapi.Route{
@@ -234,7 +235,8 @@ func (m *Migration) pushFence(ctx context.Context, f etcdgatewayapi.Fence, ok fu
 	})
 }
 
-// retry returns the last error from before the end of the context.
+// retry calls try until it succeeds or the context ends. It prefers the last error that the context's end did not
+// cause.
 func retry(ctx context.Context, try func() error) error {
 	last := ctx.Err()
 	for ctx.Err() == nil {
@@ -250,7 +252,7 @@ func retry(ctx context.Context, try func() error) error {
 	return cmp.Or(last, ctx.Err())
 }
 
-// route returns an error if the replicas have aborted the cutover.
+// route switches the gateway replicas to the target one by one. It returns an error if they have aborted the cutover.
 func (m *Migration) route() error {
 	r := m.rig
 	r.configure(func(routing *etcdgatewayapi.Routing) { routing.Fences[0].Switch = true })

@@ -28,7 +28,8 @@ type Etcd struct {
 	Client *clientv3.Client
 	// Backend is its name in the gateways' configuration.
 	Backend string
-	// AgentURL and GatewayURL are those that agents and gateways use.
+	// AgentURL and GatewayURL are the URLs at which agents and gateways reach the member, through a Link if there is
+	// one.
 	AgentURL, GatewayURL string
 }
 
@@ -126,6 +127,7 @@ func (r *Rig) configure(change func(*etcdgatewayapi.Routing)) {
 	change(&r.config.Routing)
 }
 
+// addBackend adds a cluster to the gateways' configuration, and drops the backends that no route uses.
 func (r *Rig) addBackend(e *Etcd) {
 	r.configure(func(routing *etcdgatewayapi.Routing) {
 		routing.Backends = slices.DeleteFunc(routing.Backends, func(b etcdgatewayapi.Backend) bool {

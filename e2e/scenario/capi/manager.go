@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-// managerUser has the manager's own role, and what providers aggregate to it.
+// managerUser is the user that the manager runs as. It has the manager's role and the roles that providers aggregate.
 const managerUser = "capi-manager"
 
 const managerRBAC = `

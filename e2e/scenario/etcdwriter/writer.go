@@ -25,7 +25,7 @@ type Write struct {
 	Acked    time.Time
 }
 
-// Writer writes through every member at once, so that a member that acknowledges on its own is found out.
+// Writer writes through every member concurrently, to detect a member that acknowledges writes without a quorum.
 type Writer struct {
 	cancel  context.CancelFunc
 	stopped sync.WaitGroup

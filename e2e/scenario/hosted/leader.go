@@ -13,8 +13,9 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
 
-// LeaderNode returns the node of the leading controller manager, once a standby is ready on another node. A test can
-// stop that node: a leader on the first one, which has the tenant's address, is deleted. Repeat it until it succeeds.
+// LeaderNode returns the node of the leading controller manager, so that a test can stop it and observe a failover. The
+// leader must not be on the first node, which has the tenant's address, and a standby must be ready on another node.
+// Until then, LeaderNode deletes a misplaced pod and returns an error, so call it until it succeeds.
 func (tc *Tenant) LeaderNode(ctx context.Context, api kubernetes.Interface) (string, error) {
 	const name = "kube-controller-manager"
 	pods := tc.Client.CoreV1().Pods(tc.Home)

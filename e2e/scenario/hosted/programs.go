@@ -36,7 +36,7 @@ const (
 // Programs lists all controllers.
 var Programs = []string{MasterOperator, WorkloadRecommender, ClusterScaler}
 
-// Without kills the controllers, runs do, and starts them again.
+// Without scales the given controllers to zero, calls do, and starts them again.
 func Without(s *scenario.Scenario, controllers []string, do func()) {
 	s.Helper()
 	scale(s, controllers, 0)

@@ -26,7 +26,7 @@ const Usable = 3 * time.Minute
 type Tenant struct {
 	*scenario.Scenario
 	Name   string
-	Home   string // namespace in which it runs
+	Home   string // namespace of its control plane pods
 	Config *rest.Config
 	API    *kubernetes.Clientset
 
@@ -98,7 +98,8 @@ func (tc *Tenant) awaitAndConnect() {
 	tc.connect()
 }
 
-// addDiagnostics selects the tenant's pods by label, because its namespace may not exist yet.
+// addDiagnostics registers what to save of the tenant if the test fails. It selects the pods by label, because their
+// namespace may not exist yet.
 func (tc *Tenant) addDiagnostics() {
 	selector := []string{"--all-namespaces", "--selector", "metapilot.io/tenant=" + tc.Name}
 	tc.AlsoAsk("tenant-"+tc.Name+"-pods.txt", true, append([]string{"get", "pods", "-o", "wide"}, selector...)...)
@@ -125,7 +126,7 @@ func NodeAddress(s *scenario.Scenario) string {
 	return ""
 }
 
-// Get reads the TenantCluster.
+// Get evaluates a JSONPath template on the TenantCluster with kubectl.
 func (tc *Tenant) Get(jsonpath string) string {
 	tc.Helper()
 	return tc.Kubectl("get", "tenantcluster", tc.Name, "-o", "jsonpath="+jsonpath)

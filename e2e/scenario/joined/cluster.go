@@ -19,7 +19,8 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
-// Spec turns on what workers need. The size of the conntrack table is a setting of the whole machine.
+// Spec is the part of a TenantCluster's spec that enables worker nodes. It stops kube-proxy from resizing the conntrack
+// table, which is a setting of the whole machine.
 const Spec = `  workers:
     kubeProxy: {configuration: {conntrack: {maxPerCore: 0}}}
 `

@@ -16,7 +16,7 @@ const operationTimeout = 12 * time.Minute
 // Requests counts what a client with retries sent during an operation.
 type Requests struct{ Sent, Failed int }
 
-// Upgrade raises the version while a client uses the tenant, and kills the operator in each phase that it sees.
+// Upgrade raises the version while a client uses the tenant, and kills the operator in each phase of the upgrade.
 func (c *Cluster) Upgrade(version string) (r Requests) {
 	c.Helper()
 	c.Remember("probe")
@@ -30,7 +30,7 @@ func (c *Cluster) Upgrade(version string) (r Requests) {
 	return r
 }
 
-// RotateCA follows the guide, while a client uses the tenant, and kills the operator in each phase.
+// RotateCA rotates the CA as the guide describes, while a client uses the tenant, and kills the operator in each phase.
 func (c *Cluster) RotateCA() (r Requests) {
 	c.Helper()
 	const phase = `{.status.rotations[?(@.name=="ca")]['phase','message']}`
@@ -58,7 +58,8 @@ func (c *Cluster) underLoad(r *Requests, operation func()) {
 	prober.MustHaveSeenNoFailure(100)
 }
 
-// killInEachPhase follows a phase until the last of the expected ones, which must all have been seen.
+// killInEachPhase polls the phase at jsonpath until it is the last expected one, and kills the operator whenever a new
+// phase other than Completed begins. It fails the test if an expected phase was not seen.
 func (c *Cluster) killInEachPhase(jsonpath string, expected ...string) {
 	c.Helper()
 	var seen []string

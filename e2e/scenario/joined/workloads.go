@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
-// webhookValidity outlasts a long soak.
+// webhookValidity is the lifetime of the webhook's certificate, which has to outlast a long soak test.
 const webhookValidity = 7 * 24 * time.Hour
 
 const workloads = `

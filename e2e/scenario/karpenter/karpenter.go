@@ -40,6 +40,7 @@ spec:
       - {key: node.kubernetes.io/instance-type, operator: In, values: [s-2x-amd64-linux]}
       - {key: topology.kubernetes.io/zone, operator: In, values: [test-zone-a]}`
 
+// machines adds and removes nodes of the local meta cluster to match Karpenter's NodeClaims.
 type machines struct {
 	s       *scenario.Scenario
 	options cluster.NodeOptions
@@ -107,7 +108,8 @@ func (m *machines) launch(ctx context.Context, claim, providerID string) error {
 	return err
 }
 
-// removeAll runs after Karpenter has stopped, so it removes Karpenter's finalizers.
+// removeAll deletes the nodes and Karpenter's objects. Karpenter has stopped by then, so its finalizers are removed
+// too.
 func (m *machines) removeAll() {
 	ctx := context.WithoutCancel(m.s.Context())
 	objects, problems := m.s.TryKubectl(ctx, "get", "nodes,nodeclaims", "-l", "karpenter.sh/nodepool=e2e", "-o", "name")

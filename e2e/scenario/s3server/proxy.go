@@ -17,7 +17,7 @@ const (
 	slowDownBody = `<Error><Code>SlowDown</Code><Message>Please reduce your request rate.</Message></Error>`
 )
 
-// Proxy forwards requests to a Server, and on request behaves like an overloaded one.
+// Proxy forwards requests to a Server. After Disturb, it behaves like an overloaded S3 service.
 type Proxy struct {
 	URL string
 
@@ -31,7 +31,7 @@ type Proxy struct {
 	rounds  int
 }
 
-// treatments are what a flaky proxy does with requests. A round has each of them once.
+// treatments are the ways in which a flaky proxy handles a request. A round applies each of them once, in random order.
 var treatments = []func(upstream http.Handler, w http.ResponseWriter, r *http.Request){
 	http.Handler.ServeHTTP,
 	func(_ http.Handler, w http.ResponseWriter, r *http.Request) {
@@ -65,7 +65,7 @@ func (s *Server) StartProxy() (*Proxy, error) {
 	p := &Proxy{URL: "http://" + listener.Addr().String(), transport: &http.Transport{DisableCompression: true}}
 	p.upstream = &httputil.ReverseProxy{Transport: p.transport, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
-		r.Out.Host = r.In.Host // It is signed.
+		r.Out.Host = r.In.Host // The Host header is part of the request's signature.
 	}}
 	p.server = &http.Server{Handler: http.HandlerFunc(p.serve), ReadHeaderTimeout: time.Minute}
 	go func() { _ = p.server.Serve(listener) }() // It returns when Stop is called.

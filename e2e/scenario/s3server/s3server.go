@@ -192,7 +192,7 @@ func (s *Server) Stop() {
 	}
 }
 
-// Freeze makes requests hang, as a network partition does. Thaw ends that at once, whereas Resume takes seconds.
+// Freeze makes requests hang, as a network partition does. Thaw undoes it at once, whereas a restart takes seconds.
 func (s *Server) Freeze() { s.process.Signal(syscall.SIGSTOP) }
 
 // Thaw undoes Freeze.

@@ -80,8 +80,8 @@ func New(api API, status func(context.Context) (Status, error), grace time.Durat
 	}
 }
 
-// Run writes and reads until the context ends, or until it returns a Violation. Failed requests promise nothing, and
-// count only against the status.
+// Run writes and reads until the context ends, or until it finds a Violation. A failed request is no violation by
+// itself, unless the tenant's status claims that it is Ready.
 func (c *Checker) Run(ctx context.Context) error {
 	ticker := time.NewTicker(writeInterval)
 	defer ticker.Stop()
@@ -93,7 +93,7 @@ func (c *Checker) Run(ctx context.Context) error {
 		}
 		c.requests.Lock()
 		err := c.write(ctx, step)
-		// By the clock, because writes that time out take seconds each.
+		// Audits are scheduled by time, not by the number of writes, because writes that time out take seconds each.
 		if AssertionOf(err) == "" && time.Since(lastAudit) >= writesPerAudit*writeInterval {
 			err = c.audit(ctx, resources[audits%len(resources)])
 			lastAudit, audits = time.Now(), audits+1
@@ -105,7 +105,8 @@ func (c *Checker) Run(ctx context.Context) error {
 	}
 }
 
-// audit returns only violations.
+// audit compares one resource with the history, and checks the status, the controllers, Secrets and credentials. It
+// returns only violations, not the errors of failed requests.
 func (c *Checker) audit(ctx context.Context, resource Resource) error {
 	if err := c.compareList(ctx, resource); AssertionOf(err) != "" {
 		return err

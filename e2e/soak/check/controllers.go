@@ -13,7 +13,8 @@ import (
 // ProbeControllers implements API with a Deployment that has no pods.
 func (c *Client) ProbeControllers(ctx context.Context) error { return c.ProbeDeployment(ctx, "probe") }
 
-// ProbeDeployment is ProbeControllers with a Deployment of the caller's. The first call creates it, and fails.
+// ProbeDeployment checks that the named Deployment's last change was observed, and changes it again. The first call
+// creates the Deployment, and so returns an error.
 func (c *Client) ProbeDeployment(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()

@@ -45,8 +45,8 @@ func (c *Checker) authenticateAll(ctx context.Context) (valid map[string]error, 
 	return valid, violations
 }
 
-// checkCredentials tolerates a brief refusal, and any in an outage: an API server that cannot read a ServiceAccount
-// refuses its tokens.
+// checkCredentials checks that valid credentials work and retired ones do not. It tolerates a brief rejection, and any
+// rejection during an outage: an API server that cannot read a ServiceAccount rejects its tokens.
 func (c *Checker) checkCredentials(ctx context.Context, usable bool) error {
 	if !usable { // Each request could take until its timeout.
 		for name := range c.credentials.Range {

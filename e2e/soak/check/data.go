@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// deleteEvery is the share of writes that delete an object. It is coprime with the number of resources.
+	// One in deleteEvery writes deletes an object. It is coprime with the number of resources, so that each gets
+	// deletes.
 	deleteEvery = 5
-	// rereadDelay is how long a wrong read gets to correct itself. That tells a stale read from a lost write.
+	// rereadDelay is the wait before a wrong read is repeated, which distinguishes a stale read from a lost write.
 	rereadDelay = 3 * time.Second
 )
 
@@ -30,7 +31,7 @@ func (c *Checker) write(ctx context.Context, step int) error {
 	if r.state == created {
 		err = c.api.Create(ctx, resource, k.name, k.value())
 	} else {
-		err = c.api.Delete(ctx, resource, k.name) // NotFound proves no loss: the request may have been repeated on its way.
+		err = c.api.Delete(ctx, resource, k.name) // NotFound is no lost write: the request may have been retried.
 	}
 	r.acked = time.Now()
 	c.history.record(epoch, k, r, err)
@@ -43,8 +44,8 @@ func (c *Checker) write(ctx context.Context, step int) error {
 	return c.compareObject(ctx, k)
 }
 
-// oldest returns the object that has existed longest, except for those of the first minute: they stay for good, so that
-// there are always objects from before every operation.
+// oldest returns the next object to delete, which is the oldest one. Objects of the first minute are never deleted, so
+// that there are always objects from before every operation.
 func oldest(records map[key]record) (victim key, found bool) {
 	var first time.Time
 	for _, r := range records {
@@ -113,7 +114,7 @@ func (c *Checker) readSecrets(ctx context.Context, count int) error {
 		}
 	}
 	slices.SortFunc(all, func(a, b key) int { return records[a].acked.Compare(records[b].acked) })
-	// Evenly from the oldest to the newest, because they may have different keys.
+	// Sample evenly from the oldest to the newest, because they may be encrypted with different keys.
 	count = min(count, len(all))
 	for i := range count {
 		k := all[i*(len(all)-1)/max(1, count-1)]
