@@ -81,7 +81,7 @@ func TestCopyIsAnotherTenantOfTheSameLength(t *testing.T) {
 }
 
 func TestManifestOfATenant(t *testing.T) {
-	all, err := documents(first(time.Now(), 2, endpoints{Host: "127.0.0.1", Port: 6443, PodIP: "127.1.1.1"}))
+	all, err := documents(firstTenantData(time.Now(), 2, endpoints{Host: "127.0.0.1", Port: 6443, PodIP: "127.1.1.1"}))
 	if err != nil {
 		t.Fatal(err)
 	}

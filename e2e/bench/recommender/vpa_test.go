@@ -40,7 +40,7 @@ func TestVPAIsEqualToVPAsOwnPackages(t *testing.T) {
 	}
 }
 
-func compareWithVPA(t *testing.T, seed uint64, at time.Time, theirs theirs, c *model.Container) {
+func compareWithVPA(t *testing.T, seed uint64, at time.Time, theirs vpaRecommender, c *model.Container) {
 	t.Helper()
 	for r := range model.Resources {
 		want := theirs.Recommended()[r]
