@@ -12,19 +12,19 @@ import (
 	"github.com/metapilot/metapilot/internal/overload/listcost"
 )
 
-// account is who makes a list, a watch or a write, and what that has cost.
-type account struct {
+// requestInfo identifies the client and the target of a list, watch or write, and collects its cost for the ranking.
+type requestInfo struct {
 	collection
 	gateway *Gateway
 	rules   *rules.Set
 	match   rules.Request
-	// principal owns the request's limits: a verified user, or else the hash of a token. No client can choose another's.
+	// principal is the key for rate limits: the verified user, or else the token's hash. A client cannot forge it.
 	principal string
 	usage     listcost.Usage
 }
 
-func (x *exchange) newAccount(target collection, verb string) account {
-	a := account{collection: target, gateway: x.gateway}
+func (x *exchange) newRequestInfo(target collection, verb string) requestInfo {
+	a := requestInfo{collection: target, gateway: x.gateway}
 	a.match = rules.Request{Verb: verb, Resource: target.resource, UserAgent: x.request.UserAgent()}
 	switch token := bearerToken(x.request); {
 	case x.identity != nil:
@@ -39,18 +39,18 @@ func (x *exchange) newAccount(target collection, verb string) account {
 	return a
 }
 
-// writesLease reports whether the request may acquire or renew a leader's Lease. Nothing delays those.
-func (a *account) writesLease() bool {
+// writesLease reports whether the request may acquire or renew a leader election Lease. Such writes are never delayed.
+func (a *requestInfo) writesLease() bool {
 	return a.resource == "leases" && a.group == "coordination.k8s.io" && a.match.Verb != rules.List && a.match.Verb != rules.Watch
 }
 
-// budgeted reports whether the budgets apply, which need no rule.
-func (a *account) budgeted() bool {
+// budgeted reports whether the list and event budgets apply. They need no rule, and system users are exempt.
+func (a *requestInfo) budgeted() bool {
 	return a.rules.ListBudget > 0 && !gatewayapi.IsSystemUser(a.match.User)
 }
 
-// record adds what has been counted to the ranking.
-func (a *account) record() {
+// flushUsage adds the usage counted so far to the ranking of clients, and resets it.
+func (a *requestInfo) flushUsage() {
 	if empty := (listcost.Usage{Key: a.usage.Key}); a.usage != empty {
 		a.gateway.usage.Add(time.Now(), a.usage)
 		a.usage = empty
@@ -58,7 +58,7 @@ func (a *account) record() {
 }
 
 // served counts a request that the API server has responded to.
-func (a *account) served(status int, since time.Time) {
+func (a *requestInfo) served(status int, since time.Time) {
 	if status == http.StatusTooManyRequests {
 		a.usage.Rejected, a.usage.Rewritable, a.usage.Rewritten = 1, 0, 0
 		return
@@ -72,9 +72,9 @@ type rejection struct {
 	retryAfter      time.Duration
 }
 
-func (x *exchange) reject(a *account, r *rejection) {
+func (x *exchange) reject(a *requestInfo, r *rejection) {
 	if x.request.Context().Err() != nil {
-		return // The client has left, and sees no rejection.
+		return // The client has disconnected, so there is nobody to reject.
 	}
 	a.usage.Rejected = 1
 	message := r.message

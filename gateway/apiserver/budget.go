@@ -12,14 +12,13 @@ import (
 )
 
 const (
-	// budgetTimeout is half of the API server's request timeout.
+	// budgetTimeout is the longest that a list waits in its queue: half of the API server's request timeout.
 	budgetTimeout = 30 * time.Second
-	// shortestWait is granted even to a client that is expected to give up.
+	// shortestWait is the minimum queueing time, even for a client that is expected to time out.
 	shortestWait = 50 * time.Millisecond
-	// patienceValid is how long it is remembered when a user's client gave up, and leastPatience the shortest timeout
-	// that is assumed then.
-	patienceValid, leastPatience = time.Minute, time.Second
-	// A user may have maxWaiting lists of a resource waiting. Beyond maxWaitingInAll, it may have one.
+	// An observed client timeout is remembered for clientTimeoutTTL, and is assumed to be at least minClientTimeout.
+	clientTimeoutTTL, minClientTimeout = time.Minute, time.Second
+	// A user may queue maxWaiting lists per resource, or only one once maxWaitingInAll lists are queued in total.
 	maxWaiting, maxWaitingInAll = 512, 2048
 )
 
@@ -34,22 +33,22 @@ type budgets struct {
 	waiting map[*listQueue]struct{}
 	waiters int
 	lanes   map[lane]int64
-	// measuring has the families whose first list is in flight. It runs alone, because it may be of any size.
-	measuring map[family]*claim
-	// stalled has the slow readers that wait for room in their lane (slow.go).
-	stalled []*claim
+	// measuring holds each family's first list while it is in flight. Its size is unknown, so it runs alone.
+	measuring map[family]*reservation
+	// stalled holds the lists of slow readers that wait to move into a slow lane (slow.go).
+	stalled []*reservation
 	costs   costs
 }
 
 func newBudgets() *budgets {
 	return &budgets{
 		queues: lru.New(maxClients), waiting: map[*listQueue]struct{}{}, lanes: map[lane]int64{},
-		measuring: map[family]*claim{}, costs: costs{lru.New(2 * maxClients)},
+		measuring: map[family]*reservation{}, costs: costs{lru.New(2 * maxClients)},
 	}
 }
 
-// lane separates lists, so that small ones do not wait for large ones, nor those from the watch cache for etcd, nor
-// any for clients that read slowly.
+// lane is a class of lists that share a budget. Lanes keep small lists from waiting for large ones, cached lists from
+// waiting for etcd, and all lists from waiting for clients that read slowly.
 type lane struct{ large, cached, slow bool }
 
 type queueKey struct{ principal, group, resource string }
@@ -57,64 +56,64 @@ type queueKey struct{ principal, group, resource string }
 // listQueue is one user's lists of one resource.
 type listQueue struct {
 	inFlight int64
-	waiting  []*claim
+	waiting  []*reservation
 	served   time.Time
-	// patience is the observed client timeout, and impatient is when that timeout last mattered.
-	patience  time.Duration
-	impatient time.Time
-	// slow is when the last list ended that was read slowly.
-	slow time.Time
+	// clientTimeout is how long the client waited before it disconnected. timeoutSeenAt is when that last applied.
+	clientTimeout time.Duration
+	timeoutSeenAt time.Time
+	// lastSlowRead is when the last list that the client read slowly ended.
+	lastSlowRead time.Time
 }
 
 func (q *listQueue) gaveUp(after time.Duration) {
-	q.patience, q.impatient = max(after, leastPatience), time.Now()
+	q.clientTimeout, q.timeoutSeenAt = max(after, minClientTimeout), time.Now()
 }
 
-// claim is one list's part in the budgets.
-type claim struct {
+// reservation is one list's request for a share of the budgets, from queueing until the response ends.
+type reservation struct {
 	listShape
 	principal string
 	budget    int64
-	// timeout is how long the client says that it waits, or zero.
+	// timeout is the request's timeout parameter, or zero.
 	timeout time.Duration
-	// cutOff ends the response.
+	// cutOff aborts the response.
 	cutOff func()
 
 	queue            *listQueue
 	arrived, started time.Time
 	slowSince        time.Time
-	verdict          chan bool
+	admitted         chan bool
 	cost             int64
 	lane             lane
 	first, running   bool
-	// scan is the part of the cost that a slow reader's list also has in scanLane.
+	// scan is the cost that a slow reader's list also holds in scanLane, until its response begins.
 	scan int64
 }
 
-// scanLane is where a list in a slow lane waits for etcd, which does not care who is going to read the result.
-func (c *claim) scanLane() (_ lane, needed bool) {
+// scanLane returns the normal lane that a slow reader's uncached list also needs, as it loads etcd like any other.
+func (c *reservation) scanLane() (_ lane, needed bool) {
 	return lane{large: c.lane.large}, c.lane.slow && !c.cached
 }
 
 var errOverBudget = &rejection{"budget", "too many expensive lists are waiting in the API gateway", time.Second}
 
-// acquire waits for a list's turn. Unless that is a rejection, the caller calls finish.
-func (b *budgets) acquire(ctx context.Context, c *claim) *rejection {
+// acquire blocks until the list may start or is rejected. If it returns nil, the caller must call finish.
+func (b *budgets) acquire(ctx context.Context, c *reservation) *rejection {
 	timer := time.NewTimer(b.enqueue(c))
 	defer timer.Stop()
 	select {
-	case admitted := <-c.verdict:
+	case admitted := <-c.admitted:
 		return rejectionUnless(admitted)
 	case <-ctx.Done():
 	case <-timer.C:
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if slices.Contains(c.queue.waiting, c) { // otherwise its turn has come at the same moment
+	if slices.Contains(c.queue.waiting, c) { // Otherwise dispatch has just dequeued it.
 		b.shed(c, ctx.Err() != nil)
 		b.dispatch()
 	}
-	return rejectionUnless(<-c.verdict)
+	return rejectionUnless(<-c.admitted)
 }
 
 func rejectionUnless(admitted bool) *rejection {
@@ -124,8 +123,8 @@ func rejectionUnless(admitted bool) *rejection {
 	return errOverBudget
 }
 
-// enqueue returns how long the list may wait.
-func (b *budgets) enqueue(c *claim) time.Duration {
+// enqueue queues a list, or rejects it if the queue is full. It returns how long the list may wait.
+func (b *budgets) enqueue(c *reservation) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	key := queueKey{c.principal, c.group, c.resource}
@@ -135,13 +134,13 @@ func (b *budgets) enqueue(c *claim) time.Duration {
 		b.queues.Add(key, cached)
 	}
 	q := cached.(*listQueue)
-	c.queue, c.arrived, c.verdict = q, time.Now(), make(chan bool, 1)
+	c.queue, c.arrived, c.admitted = q, time.Now(), make(chan bool, 1)
 	at := len(q.waiting)
-	if c.continues { // A list that has started goes before new ones.
-		at = slices.IndexFunc(append(slices.Clip(q.waiting), &claim{}), func(w *claim) bool { return !w.continues })
+	if c.continues { // Later pages of a paginated list go before new lists.
+		at = slices.IndexFunc(append(slices.Clip(q.waiting), &reservation{}), func(w *reservation) bool { return !w.continues })
 	}
 	if at >= maxWaiting || at > 0 && b.waiters >= maxWaitingInAll {
-		c.verdict <- false
+		c.admitted <- false
 		return budgetTimeout
 	}
 	q.waiting, b.waiting[q] = slices.Insert(q.waiting, at, c), struct{}{}
@@ -150,41 +149,41 @@ func (b *budgets) enqueue(c *claim) time.Duration {
 	return b.longestWait(c)
 }
 
-// longestWait leaves a list the time to complete before its client gives up, with as much again to spare. Serving it
-// any later would cost as much, and only cause a retry.
-func (b *budgets) longestWait(c *claim) time.Duration {
-	patience := c.timeout
-	if q := c.queue; time.Since(q.impatient) < patienceValid {
-		patience = min(q.patience, cmp.Or(patience, q.patience))
+// longestWait returns half of the time that remains of the client's timeout after the list's expected duration. A list
+// that starts too late to finish costs just as much, and only causes a retry.
+func (b *budgets) longestWait(c *reservation) time.Duration {
+	clientTimeout := c.timeout
+	if q := c.queue; time.Since(q.timeoutSeenAt) < clientTimeoutTTL {
+		clientTimeout = min(q.clientTimeout, cmp.Or(clientTimeout, q.clientTimeout))
 	}
-	if patience == 0 || c.continues {
+	if clientTimeout == 0 || c.continues {
 		return budgetTimeout
 	}
-	return min(budgetTimeout, max(shortestWait, (patience-b.costs.duration(&c.listShape))/2))
+	return min(budgetTimeout, max(shortestWait, (clientTimeout-b.costs.duration(&c.listShape))/2))
 }
 
-// shed removes a waiting list, whose client has left or is about to.
-func (b *budgets) shed(c *claim, left bool) {
+// shed rejects a queued list whose client has disconnected or is about to time out.
+func (b *budgets) shed(c *reservation, left bool) {
 	switch q := c.queue; {
 	case left:
 		q.gaveUp(time.Since(c.arrived))
-	case time.Since(q.impatient) < patienceValid:
-		q.impatient = time.Now()
+	case time.Since(q.timeoutSeenAt) < clientTimeoutTTL:
+		q.timeoutSeenAt = time.Now()
 	}
 	b.dequeue(c, false)
 }
 
-func (b *budgets) dequeue(c *claim, admitted bool) {
+func (b *budgets) dequeue(c *reservation, admitted bool) {
 	q := c.queue
-	q.waiting = slices.DeleteFunc(q.waiting, func(w *claim) bool { return w == c })
+	q.waiting = slices.DeleteFunc(q.waiting, func(w *reservation) bool { return w == c })
 	if len(q.waiting) == 0 {
 		delete(b.waiting, q)
 	}
 	b.waiters--
-	c.verdict <- admitted
+	c.admitted <- admitted
 }
 
-// dispatch starts lists for as long as one fits.
+// dispatch starts queued lists until none fits the budgets. The caller holds b.mu.
 func (b *budgets) dispatch() {
 	b.moveSlowReaders()
 	c, wanted := b.next()
@@ -204,23 +203,23 @@ func (b *budgets) dispatch() {
 	b.cutOffSlowReaders(wanted)
 }
 
-// next returns the list that fits of the user who was served longest ago, or else the lanes that lists wait for. No list
-// overtakes one that waits for the same lane.
-func (b *budgets) next() (_ *claim, wanted map[lane]bool) {
+// next returns a list that fits, preferring the user who was served longest ago. If none fits, it returns the full
+// lanes that lists are waiting for. No list overtakes one that waits for the same lane.
+func (b *budgets) next() (_ *reservation, wanted map[lane]bool) {
 	full, wanted := map[lane]bool{}, map[lane]bool{}
-	hasRoom := func(c *claim, in lane) bool {
+	hasRoom := func(c *reservation, in lane) bool {
 		if full[in] || !c.fits(b.lanes[in]) {
 			full[in], wanted[in] = true, true
 		}
 		return !full[in]
 	}
-	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), byTurn) {
+	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), leastRecentlyServed) {
 		c := b.head(q)
 		if c == nil {
 			continue
 		}
 		c.cost, c.first = b.costs.estimate(&c.listShape, c.budget)
-		c.cost, c.lane = c.place(time.Since(q.slow) < slownessValid)
+		c.cost, c.lane = c.place(time.Since(q.lastSlowRead) < slowReaderTTL)
 		c.first = c.first && !c.lane.slow
 		scanLane, scans := c.scanLane()
 		switch measured := b.measuring[c.family]; {
@@ -236,8 +235,8 @@ func (b *budgets) next() (_ *claim, wanted map[lane]bool) {
 	return nil, wanted
 }
 
-// place returns a list's cost and lane. A slow reader's list of unknown size is not going to be measured soon.
-func (c *claim) place(slow bool) (int64, lane) {
+// place returns a list's cost and lane. A slow reader's unmeasured list is charged the whole budget.
+func (c *reservation) place(slow bool) (int64, lane) {
 	cost := c.cost
 	if slow && c.first {
 		cost = max(cost, c.budget)
@@ -245,14 +244,14 @@ func (c *claim) place(slow bool) (int64, lane) {
 	return cost, lane{large: cost > c.budget/4, cached: c.cached, slow: slow}
 }
 
-func byTurn(a, b *listQueue) int {
+func leastRecentlyServed(a, b *listQueue) int {
 	return cmp.Or(a.served.Compare(b.served), a.waiting[0].arrived.Compare(b.waiting[0].arrived))
 }
 
-func (c *claim) fits(inFlight int64) bool { return inFlight == 0 || inFlight+c.cost <= c.budget }
+func (c *reservation) fits(inFlight int64) bool { return inFlight == 0 || inFlight+c.cost <= c.budget }
 
-// head returns a queue's first list that is still worth serving, or nil.
-func (b *budgets) head(q *listQueue) *claim {
+// head returns the first list of a queue, or nil, after rejecting those that have waited too long.
+func (b *budgets) head(q *listQueue) *reservation {
 	for len(q.waiting) > 0 {
 		c := q.waiting[0]
 		if time.Since(c.arrived) <= b.longestWait(c) {
@@ -263,14 +262,14 @@ func (b *budgets) head(q *listQueue) *claim {
 	return nil
 }
 
-func (b *budgets) endMeasuring(c *claim) {
+func (b *budgets) endMeasuring(c *reservation) {
 	if b.measuring[c.family] == c {
 		delete(b.measuring, c.family)
 	}
 }
 
-// scanned reports that a response has begun, so that etcd's work is done.
-func (b *budgets) scanned(c *claim) {
+// scanned releases a list's share of scanLane. It is called when the response begins, since etcd is done by then.
+func (b *budgets) scanned(c *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if c.scan > 0 {
@@ -279,26 +278,26 @@ func (b *budgets) scanned(c *claim) {
 	}
 }
 
-func (b *budgets) endScan(c *claim) {
+func (b *budgets) endScan(c *reservation) {
 	scanLane, _ := c.scanLane()
 	b.lanes[scanLane], c.scan = b.lanes[scanLane]-c.scan, 0
 }
 
-// finish ends a list. The cost is zero unless it is known, and left is when the client gave up, or zero.
-func (b *budgets) finish(c *claim, cost int64, left time.Time) {
+// finish releases a list's budget. cost is the measured cost, or zero. left is when the client disconnected, or zero.
+func (b *budgets) finish(c *reservation, cost int64, left time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case !c.slowSince.IsZero(): // It may have been read only in part.
+	case !c.slowSince.IsZero(): // A partly read response understates the cost.
 		expected, _ := c.place(true)
-		c.queue.slow, cost = time.Now(), max(cost, expected)
+		c.queue.lastSlowRead, cost = time.Now(), max(cost, expected)
 	case !left.IsZero():
 		c.queue.gaveUp(left.Sub(c.arrived))
 	}
 	if cost > 0 {
 		b.costs.record(&c.listShape, cost, cmp.Or(c.slowSince, time.Now()).Sub(c.started))
 	}
-	c.running, b.stalled = false, slices.DeleteFunc(b.stalled, func(s *claim) bool { return s == c })
+	c.running, b.stalled = false, slices.DeleteFunc(b.stalled, func(s *reservation) bool { return s == c })
 	c.queue.inFlight -= c.cost
 	b.lanes[c.lane] -= c.cost
 	b.endScan(c)

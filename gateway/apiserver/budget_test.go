@@ -14,12 +14,12 @@ import (
 
 const testBudget = 800
 
-func newClaim(user string, cached bool) *claim {
-	return &claim{listShape: listShape{family: family{resource: "r", cached: cached}}, principal: user, budget: testBudget}
+func newReservation(user string, cached bool) *reservation {
+	return &reservation{listShape: listShape{family: family{resource: "r", cached: cached}}, principal: user, budget: testBudget}
 }
 
 // run serves a list as the gateway does, and reports whether its client got it.
-func (b *budgets) run(ctx context.Context, c *claim, cost int64, takes time.Duration) bool {
+func (b *budgets) run(ctx context.Context, c *reservation, cost int64, takes time.Duration) bool {
 	if b.acquire(ctx, c) != nil {
 		return false
 	}
@@ -42,12 +42,12 @@ func TestBudgetsFollowTheCost(t *testing.T) {
 					start := time.Now()
 					var lists sync.WaitGroup
 					for i := range 9 {
-						lists.Go(func() { b.run(t.Context(), newClaim(fmt.Sprint(i%users), false), cost, time.Second) })
+						lists.Go(func() { b.run(t.Context(), newReservation(fmt.Sprint(i%users), false), cost, time.Second) })
 					}
 					if lists.Wait(); time.Since(start) != want {
 						t.Errorf("lists of cost %d by %d users took %v of fake time, want %v", cost, users, time.Since(start), want)
 					}
-					time.Sleep(costValid)
+					time.Sleep(costTTL)
 				}
 			})
 		}
@@ -63,7 +63,7 @@ func storm(t *testing.T, b *budgets, workers, users int, timeout time.Duration) 
 		all.Go(func() {
 			for time.Sleep(time.Duration(i) * 100 * time.Millisecond); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 				ctx, cancel := context.WithTimeout(t.Context(), timeout)
-				if b.run(ctx, newClaim(fmt.Sprint(i%users), false), 4000, 1600*time.Millisecond) {
+				if b.run(ctx, newReservation(fmt.Sprint(i%users), false), 4000, 1600*time.Millisecond) {
 					completed.Add(1)
 				}
 				cancel()
@@ -91,18 +91,18 @@ func TestBystandersDoNotWaitForAStorm(t *testing.T) {
 		b := newBudgets()
 		defer storm(t, b, 40, 10, time.Hour)()
 		time.Sleep(20 * time.Second)
-		page := newClaim("0", false)
+		page := newReservation("0", false)
 		page.continues = true
 		for name, test := range map[string]struct {
-			claim *claim
-			most  time.Duration
+			reservation *reservation
+			most        time.Duration
 		}{
-			"another user":            {newClaim("bystander", false), 1600 * time.Millisecond},
-			"a list from the cache":   {newClaim("cached", true), 0},
+			"another user":            {newReservation("bystander", false), 1600 * time.Millisecond},
+			"a list from the cache":   {newReservation("cached", true), 0},
 			"a list that has started": {page, 16 * time.Second},
 		} {
 			start := time.Now()
-			if !b.run(t.Context(), test.claim, 1, 0) || time.Since(start) > test.most {
+			if !b.run(t.Context(), test.reservation, 1, 0) || time.Since(start) > test.most {
 				t.Errorf("%s waited %v", name, time.Since(start))
 			}
 		}
@@ -111,7 +111,7 @@ func TestBystandersDoNotWaitForAStorm(t *testing.T) {
 
 // readSlowly serves a list whose client takes 20 seconds to read it, and reports whether the client got it.
 func (b *budgets) readSlowly(ctx context.Context, user string, cached bool, open *atomic.Int32) bool {
-	c, cut := newClaim(user, cached), make(chan struct{})
+	c, cut := newReservation(user, cached), make(chan struct{})
 	c.cutOff = func() { close(cut) }
 	if b.acquire(ctx, c) != nil {
 		return false
@@ -120,7 +120,7 @@ func (b *budgets) readSlowly(ctx context.Context, user string, cached bool, open
 	b.scanned(c)
 	open.Add(1)
 	defer open.Add(-1)
-	defer time.AfterFunc(slowReader, func() { b.readsSlowly(c) }).Stop()
+	defer time.AfterFunc(slowReadThreshold, func() { b.markSlowReader(c) }).Stop()
 	select {
 	case <-cut:
 		return false
@@ -143,9 +143,9 @@ func TestSlowReadersHoldUpOnlyEachOther(t *testing.T) {
 				})
 			}
 			time.Sleep(time.Millisecond)
-			for most := 5 * slowReader; open.Load() > 0 || most > 0; most = 0 { // The readers are unknown at first.
+			for most := 5 * slowReadThreshold; open.Load() > 0 || most > 0; most = 0 { // The readers are unknown at first.
 				start := time.Now()
-				if !b.run(t.Context(), newClaim("other", cached), 0, 0) || time.Since(start) > most || open.Load() > 2 {
+				if !b.run(t.Context(), newReservation("other", cached), 0, 0) || time.Since(start) > most || open.Load() > 2 {
 					t.Fatalf("another user waited %v, beside %d slow readers", time.Since(start), open.Load())
 				}
 				time.Sleep(1100 * time.Millisecond)

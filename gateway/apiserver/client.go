@@ -44,7 +44,7 @@ func (c *ownClient) open(ctx context.Context, method, path string, in any) (io.R
 	request.Header = http.Header{
 		"Accept": {"application/json"}, "Content-Type": {"application/json"}, "User-Agent": {"api-gateway"},
 	}
-	c.identity.assert(request.Header)
+	c.identity.setHeaders(request.Header)
 	response, err := c.transport().RoundTrip(request)
 	if err != nil {
 		return nil, err

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// A measured cost is replaced by a smaller one after costHeld, and forgotten after costValid.
-	costHeld, costValid = 5 * time.Second, 15 * time.Second
-	// scanRate is more than the bytes that an API server reads from etcd in a second. A response does not show how much
-	// was scanned for it, but the time until it began bounds that.
+	// A smaller measurement replaces a cost only after costHoldTime. A cost is forgotten after costTTL.
+	costHoldTime, costTTL = 5 * time.Second, 15 * time.Second
+	// scanRate is an upper bound on the bytes per second that an API server reads from etcd. A response does not show
+	// how much was scanned for it, so that is estimated from the time to its first byte.
 	scanRate = 1 << 30
 	// cacheWait is the time that a list may wait for the watch cache without counting as a scan.
 	cacheWait = time.Second
@@ -24,17 +24,17 @@ const (
 	consistentCacheMinor = 31
 )
 
-// family is the lists that read the same objects, whoever makes them.
+// family groups the lists that read the same objects, regardless of user, selector values and response format.
 type family struct {
 	group, resource, namespace string
 	limit                      int64
 	selective, cached          bool
 }
 
-// listShape is the lists that cost the same.
+// listShape groups the lists of a family that have the same selectors and format, and therefore the same cost.
 type listShape struct {
 	family
-	variant   uint64 // of the selectors and the format
+	variant   uint64 // hash of the selectors and the format
 	continues bool
 }
 
@@ -59,7 +59,7 @@ func (l *list) shape(r *http.Request) listShape {
 	return listShape{f, maphash.Comparable(shapeSeed, variant), l.continues()}
 }
 
-// servedFromCache reports whether the list leaves this API server's etcd alone.
+// servedFromCache reports whether the list is served without reading this API server's etcd.
 func (l *list) servedFromCache() bool {
 	g := l.gateway
 	if g.isAggregated(&l.collection) {
@@ -76,16 +76,16 @@ func (l *list) servedFromCache() bool {
 	return !exact && (version != "" || !g.listsReachEtcd.Load())
 }
 
-// measuredCost returns the bytes that a list took, or zero if that is unknown.
+// measuredCost returns the larger of the response size and the estimated bytes scanned in etcd, or zero if unknown.
 func (l *list) measuredCost() int64 {
 	if l.status != http.StatusOK {
 		return 0
 	}
-	scan := l.responded.Sub(l.claim.started)
+	scan := l.responded.Sub(l.reservation.started)
 	switch {
 	case l.gateway.isAggregated(&l.collection):
 		scan = 0
-	case l.claim.cached || l.usage.Rewritten > 0:
+	case l.reservation.cached || l.usage.Rewritten > 0:
 		scan -= cacheWait
 	}
 	scanned := int64(scan.Seconds() * scanRate)
@@ -105,7 +105,7 @@ type measurement struct {
 }
 
 func (c costs) lookup(key any) measurement {
-	if cached, found := c.cache.Get(key); found && time.Since(cached.(measurement).at) < costValid {
+	if cached, found := c.cache.Get(key); found && time.Since(cached.(measurement).at) < costTTL {
 		return cached.(measurement)
 	}
 	return measurement{}
@@ -113,7 +113,7 @@ func (c costs) lookup(key any) measurement {
 
 func (c costs) record(s *listShape, bytes int64, duration time.Duration) {
 	for _, key := range [...]any{*s, s.family} {
-		if last := c.lookup(key); bytes >= last.bytes || time.Since(last.at) > costHeld {
+		if last := c.lookup(key); bytes >= last.bytes || time.Since(last.at) > costHoldTime {
 			c.cache.Add(key, measurement{bytes, duration, time.Now()})
 		}
 	}

@@ -18,8 +18,8 @@ type credentials struct {
 	files     [][]byte
 	serving   *tls.Config
 	clientCAs *x509.CertPool
-	// The front-proxy certificate is presented only for clients that proved a certificate. With it, a request without
-	// a user header would fail authentication instead of being anonymous.
+	// Only requests with a verified client certificate use the front-proxy certificate. On such a connection, a request
+	// without a user header would fail authentication instead of being anonymous.
 	withProxyCert, withoutCert transports
 }
 
@@ -100,7 +100,7 @@ func (g *Gateway) parseCredentials(paths []string, files [][]byte) (*credentials
 			return nil, fmt.Errorf("%s holds no PEM certificate", paths[i])
 		}
 	}
-	// An API server that did not accept it as a front proxy would give every client the certificate's own identity.
+	// An API server that did not trust it as a front proxy would give every client this certificate's identity.
 	if isClientCertificate(proxy, clientCAs) {
 		return nil, fmt.Errorf("%s is signed by a CA in %s, so clients could gain its identity; "+
 			"use a separate front-proxy CA", paths[2], paths[4])

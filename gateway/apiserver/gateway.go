@@ -54,7 +54,7 @@ type Gateway struct {
 	usage          *listcost.Window
 	metrics        *metrics
 
-	// Each of these belongs to the loop that loads it.
+	// Each of these fields is used only by the background loop that loads it.
 	rulesText    []byte
 	configMap    configMap
 	aggregatedAt time.Time

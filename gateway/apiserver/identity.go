@@ -31,8 +31,8 @@ type identity struct {
 	groups                  []string
 }
 
-// assert sets the headers that the API server trusts on a connection with the front-proxy certificate.
-func (id *identity) assert(h http.Header) {
+// setHeaders sets the identity headers, which the API server trusts on a connection with the front-proxy certificate.
+func (id *identity) setHeaders(h http.Header) {
 	h.Set(identityPrefix+"User", id.user)
 	h[identityPrefix+"Group"] = id.groups
 	if id.uid != "" {

@@ -32,7 +32,7 @@ type limiter struct {
 }
 
 // acquire admits a request if every enforced rule does. A rejected request uses up nothing.
-func (s *limiters) acquire(a *account) (release func(), _ *rejection) {
+func (s *limiters) acquire(a *requestInfo) (release func(), _ *rejection) {
 	matching := a.rules.Limits(&a.match)
 	if len(matching) == 0 {
 		return func() {}, nil
@@ -82,8 +82,8 @@ func (s *limiters) limiter(rule *rules.Rule, principal string) *limiter {
 	return lim
 }
 
-// check passes later pages, so that a list that has started can finish before its continue token expires.
-func (lim *limiter) check(rule *rules.Rule, a *account) *rejection {
+// check returns a rejection if the limit is reached. Later pages always pass, or their continue token might expire.
+func (lim *limiter) check(rule *rules.Rule, a *requestInfo) *rejection {
 	if a.continues() {
 		return nil
 	}

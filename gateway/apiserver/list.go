@@ -12,32 +12,32 @@ import (
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
 )
 
-// abandonedWait is the API server's request timeout.
+// abandonedWait is how long a list runs on after its client has disconnected. It is the API server's request timeout.
 const abandonedWait = time.Minute
 
 // list is a list request, or the initial events of a watch.
 type list struct {
-	account
-	streams   bool   // it is part of a watch
-	claim     *claim // nil if no budget applies
-	status    int
-	responded time.Time
-	body      *meteredBody // nil until there is a response
+	requestInfo
+	streams     bool         // true for the initial events of a watch
+	reservation *reservation // nil if no budget applies
+	status      int
+	responded   time.Time
+	body        *meteredBody // nil until there is a response
 	// end releases the list's limits and counts it. It may be called repeatedly, and from any goroutine.
 	end func()
 }
 
 func (x *exchange) serveList(target collection) {
-	if x.admitList(&list{account: x.newAccount(target, rules.List)}) {
+	if x.admitList(&list{requestInfo: x.newRequestInfo(target, rules.List)}) {
 		defer x.list.end() // also when the client goes away, which ends the handler with a panic
 		x.forward()
 	}
 }
 
-// admitList applies the Limit rules and then the budgets. If they admit the list, the caller ends it.
+// admitList applies the Limit rules and then the budgets. If it returns true, the caller must call l.end.
 func (x *exchange) admitList(l *list) bool {
 	g := x.gateway
-	release, rejection := g.limiters.acquire(&l.account)
+	release, rejection := g.limiters.acquire(&l.requestInfo)
 	if rejection == nil && l.budgeted() {
 		rejection = x.awaitBudget(l)
 		if rejection != nil {
@@ -45,20 +45,20 @@ func (x *exchange) admitList(l *list) bool {
 		}
 	}
 	if rejection != nil {
-		x.reject(&l.account, rejection)
-		l.record()
+		x.reject(&l.requestInfo, rejection)
+		l.flushUsage()
 		return false
 	}
 	start, left := time.Now(), make(chan time.Time, 1)
 	stop := context.AfterFunc(x.request.Context(), func() { left <- time.Now() })
 	x.list, l.end = l, sync.OnceFunc(func() {
 		var gaveUp time.Time
-		// A client may have all that it wants from a watch whose initial events have no marked end.
+		// Closing a watch is no sign of a timeout if the end of its initial events is unmarked: they may be complete.
 		if !stop() && (l.body == nil || !l.body.complete && (!l.streams || l.marksInitialEvents())) {
 			gaveUp = <-left
 		}
-		if l.claim != nil {
-			g.budgets.finish(l.claim, l.measuredCost(), gaveUp)
+		if l.reservation != nil {
+			g.budgets.finish(l.reservation, l.measuredCost(), gaveUp)
 		}
 		release()
 		l.count(start)
@@ -67,17 +67,17 @@ func (x *exchange) admitList(l *list) bool {
 }
 
 func (x *exchange) awaitBudget(l *list) *rejection {
-	// Tokens that are not verified share one budget, or each invalid one would get a turn of its own.
-	l.claim = &claim{listShape: l.shape(x.request), principal: l.usage.User, budget: l.rules.ListBudget}
-	l.claim.cutOff = func() {
+	// Unverified tokens share one budget. Otherwise every invalid token would get a queue of its own.
+	l.reservation = &reservation{listShape: l.shape(x.request), principal: l.usage.User, budget: l.rules.ListBudget}
+	l.reservation.cutOff = func() {
 		x.gateway.metrics.rejected.WithLabelValues("budget").Inc()
-		x.gateway.logRarely("Ended a list whose client reads slowly, because others wait", "user", l.claim.principal)
-		_ = http.NewResponseController(x.writer).SetWriteDeadline(time.Unix(1, 0)) // Both protocols support it.
+		x.gateway.logRarely("Ended a list whose client reads slowly, because others wait", "user", l.reservation.principal)
+		_ = http.NewResponseController(x.writer).SetWriteDeadline(time.Unix(1, 0)) // Works on HTTP/1.1 and HTTP/2.
 	}
 	if timeout, err := time.ParseDuration(l.query.Get("timeout")); err == nil && timeout > 0 {
-		l.claim.timeout = timeout
+		l.reservation.timeout = timeout
 	}
-	rejection := x.gateway.budgets.acquire(x.request.Context(), l.claim)
+	rejection := x.gateway.budgets.acquire(x.request.Context(), l.reservation)
 	l.usage.WaitSeconds = time.Since(l.match.Now).Seconds()
 	x.gateway.metrics.budgetWait.Add(l.usage.WaitSeconds)
 	return rejection
@@ -91,13 +91,13 @@ func (l *list) count(start time.Time) {
 	if l.usage.Requests > 0 && l.body != nil {
 		l.usage.Bytes = l.body.size()
 	}
-	l.record()
+	l.flushUsage()
 }
 
-// roundTrip waits for the response to a list with a budget even if its client leaves: etcd does the work either way,
-// and the client's retry must not run beside it.
+// roundTrip sends the list. A list that holds a budget is not canceled when its client disconnects: etcd does the work
+// either way, and the client's retry must not run concurrently with it.
 func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, error) {
-	if client := r.Context(); l.claim != nil {
+	if client := r.Context(); l.reservation != nil {
 		ctx, cancel := context.WithCancel(context.WithoutCancel(client))
 		stop := context.AfterFunc(client, func() { time.AfterFunc(abandonedWait, cancel) })
 		defer func() {
@@ -116,8 +116,8 @@ func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, 
 
 func (l *list) meter(response *http.Response) {
 	l.status, l.responded = response.StatusCode, time.Now()
-	if c, budgets := l.claim, l.gateway.budgets; c != nil {
-		response.Body = newTimedBody(response.Body, func() { budgets.scanned(c) }, func() { budgets.readsSlowly(c) })
+	if c, budgets := l.reservation, l.gateway.budgets; c != nil {
+		response.Body = newTimedBody(response.Body, func() { budgets.scanned(c) }, func() { budgets.markSlowReader(c) })
 	}
 	l.body = &meteredBody{ReadCloser: response.Body, gzipped: response.Header.Get("Content-Encoding") == "gzip"}
 }
@@ -139,7 +139,7 @@ func (b *meteredBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// size is the uncompressed size, which is what costs the API server memory. A gzip stream ends with it.
+// size returns the uncompressed size, which determines the API server's memory use. gzip stores it in its trailer.
 func (b *meteredBody) size() int64 {
 	if b.gzipped && b.complete {
 		return max(b.bytes, int64(binary.LittleEndian.Uint32(b.tail[:])))

@@ -29,7 +29,7 @@ type exchange struct {
 	list     *list // nil unless it is a list, or a watch that starts with one
 	watch    *watch
 	status   int // of the API server's response
-	// invalidCertificate is true if the client has presented one, and no token.
+	// invalidCertificate is true if the client presented an invalid certificate and no token.
 	invalidCertificate bool
 }
 
@@ -98,7 +98,7 @@ func (x *exchange) rewrite(r *httputil.ProxyRequest) {
 	r.Out.Header.Del("X-Real-Ip")
 	x.gateway.stripIdentity(r.Out.Header)
 	if x.identity != nil {
-		x.identity.assert(r.Out.Header)
+		x.identity.setHeaders(r.Out.Header)
 	}
 	if x.invalidCertificate {
 		r.Out.Header.Set("Authorization", invalidToken)
@@ -108,15 +108,15 @@ func (x *exchange) rewrite(r *httputil.ProxyRequest) {
 	}
 }
 
-// sourceIPs returns the addresses that the client claims, and then its real one. The audit log has X-Forwarded-For,
-// X-Real-Ip and the peer in that order, so a forwarded X-Real-Ip would take the place of the real address.
+// sourceIPs returns the addresses that the client claims, followed by its real one. The audit log lists
+// X-Forwarded-For, X-Real-Ip and the peer in that order, so a forwarded X-Real-Ip would displace the real address.
 func sourceIPs(r *http.Request) string {
-	peer, _, _ := net.SplitHostPort(r.RemoteAddr) // it is that of a TCP connection
+	peer, _, _ := net.SplitHostPort(r.RemoteAddr) // A TCP address always has a port.
 	all := []string{r.Header.Get("X-Forwarded-For"), r.Header.Get("X-Real-Ip"), peer}
 	return strings.Join(slices.DeleteFunc(all, func(ip string) bool { return ip == "" }), ", ")
 }
 
-// RoundTrip sends the outgoing request.
+// RoundTrip picks the transport for the request's kind and credentials, and sends the request.
 func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	c := x.gateway.credentials.Load()
 	t := c.withoutCert
@@ -150,14 +150,14 @@ func (x *exchange) modifyResponse(response *http.Response) error {
 	return nil
 }
 
-// isShutdownRejection recognizes the 429 with which a stopping API server sends its clients elsewhere. HTTP/2 hides that
-// it closes the connection, but it is the only 429 that precedes API Priority and Fairness.
+// isShutdownRejection recognizes the 429 of an API server that is shutting down. HTTP/2 hides its "Connection: close",
+// but it is the only 429 without the headers of API Priority and Fairness.
 func isShutdownRejection(r *http.Response) bool {
 	return r.StatusCode == http.StatusTooManyRequests &&
 		(r.Close || r.ProtoMajor == 2 && r.Header.Get("X-Kubernetes-PF-FlowSchema-UID") == "")
 }
 
-// handleError invites a retry only if the request cannot have had an effect.
+// handleError responds to a failed upstream request. It sets Retry-After only if the request cannot have had an effect.
 func (x *exchange) handleError(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() != nil {
 		return

@@ -14,9 +14,9 @@ import (
 // optOutHeader, with any value, keeps a list from being rewritten. It does not lift limits.
 const optOutHeader = "X-Metapilot-No-Rewrite"
 
-// neverRewritten are parts of the users and user agents of clients that lose data if a list is stale: they delete what
-// has no owner, conclude that a namespace is empty, or copy or re-encrypt every object. An unverified user agent is
-// enough here, because any client may opt out.
+// neverRewritten are substrings of the users and user agents of clients that lose data if a list is stale: they delete
+// ownerless objects, conclude that a namespace is empty, or copy or re-encrypt every object. An unverified user agent
+// is enough here, because any client may opt out.
 var neverRewritten = []string{
 	"namespace-controller", "garbage-collector", "storage-version-migrator",
 	"system:apiserver", "kube-apiserver", "master-operator", "metapilot:controller", "metapilot:api-gateway",

@@ -36,7 +36,7 @@ func isUpgrade(r *http.Request) bool {
 	return httpguts.HeaderValuesContainsToken(r.Header["Connection"], "upgrade")
 }
 
-// classify agrees with kube-apiserver's RequestInfo, except that a list which reads a single key is no list.
+// classify parses a request like kube-apiserver's RequestInfo, except that a list of a single key is an otherRequest.
 func classify(r *http.Request) (requestKind, collection) {
 	if r.Method == http.MethodGet && r.URL.Path == "/metrics" {
 		return metricsRequest, collection{}
@@ -52,7 +52,7 @@ func classify(r *http.Request) (requestKind, collection) {
 		return otherRequest, c
 	case r.Method != http.MethodGet:
 		c.writeVerb = writeVerbs[r.Method]
-		if c.writeVerb == "" || isUpgrade(r) || slices.Contains(connections, subresource) {
+		if c.writeVerb == "" || isUpgrade(r) || slices.Contains(proxiedSubresources, subresource) {
 			return otherRequest, c
 		}
 		return writeRequest, c
@@ -70,11 +70,11 @@ var (
 	writeVerbs = map[string]string{
 		http.MethodPost: rules.Create, http.MethodPut: rules.Update, http.MethodPatch: rules.Patch, http.MethodDelete: rules.Delete,
 	}
-	// connections are the subresources whose requests go on to a node or a pod.
-	connections = []string{"exec", "attach", "portforward", "proxy"}
+	// proxiedSubresources are the subresources whose requests the API server passes on to a node or a pod.
+	proxiedSubresources = []string{"exec", "attach", "portforward", "proxy"}
 )
 
-// setResource takes the path segments after the API version.
+// setResource sets the namespace and resource from the path segments after the API version.
 func (c *collection) setResource(rest []string) (subresource string) {
 	if len(rest) > 2 && rest[0] == "namespaces" && rest[2] != "status" && rest[2] != "finalize" {
 		c.namespace, rest = rest[1], rest[2:]
@@ -115,7 +115,7 @@ func (c *collection) isSet(name string) bool {
 	return len(values) > 0 && values[0] != "0" && !strings.EqualFold(values[0], "false")
 }
 
-// readsOneKey is false without a namespace, because the API server then scans a namespaced resource for the name.
+// readsOneKey reports whether etcd reads a single key. Selecting a name across all namespaces is a scan.
 func (c *collection) readsOneKey() bool {
 	return c.named || c.selectsByName() && (c.namespace != "" || c.resource == "nodes" || c.resource == "namespaces")
 }

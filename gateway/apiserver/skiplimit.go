@@ -17,28 +17,28 @@ import (
 
 const (
 	defaultMaxResponseMiB = 16
-	// verdictValid is how long a list is taken to exceed the bound, or to fit it, without another measurement.
-	verdictValid = time.Minute
+	// sizeCheckTTL is how long the gateway remembers that a list exceeded, or fitted, the rule's maxResponseMiB.
+	sizeCheckTTL = time.Minute
 	// smallResponse is the size below which the measured response is kept, and not requested again.
 	smallResponse = 64 << 10
 )
 
 var errTooLarge = errors.New("the response exceeds maxResponseMiB")
 
-// oversizeKey covers similar lists, because paginating one needlessly does no harm.
+// oversizeKey identifies lists that were too large. It covers similar lists, since needless pagination is harmless.
 type oversizeKey struct {
 	family
 	principal string
 	rule      *rules.Rule
 }
 
-// fitKey covers only identical lists.
+// fitKey identifies a list that was small enough. It covers only identical requests.
 type fitKey struct {
 	request [sha256.Size]byte
 	rule    *rules.Rule
 }
 
-func remember(verdicts *lru.Cache, key any) { verdicts.Add(key, time.Now().Add(verdictValid)) }
+func remember(verdicts *lru.Cache, key any) { verdicts.Add(key, time.Now().Add(sizeCheckTTL)) }
 
 func remembers(verdicts *lru.Cache, key any) bool {
 	until, found := verdicts.Get(key)
@@ -79,7 +79,7 @@ func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, rule *rules.Rule
 		if small != nil || err != nil {
 			return small, err
 		}
-		if size <= bound/2 { // it can double before it has to be cut off
+		if size <= bound/2 { // It could double before it hits the bound.
 			remember(g.fitting, key)
 		}
 	}
@@ -143,8 +143,8 @@ func (l *list) estimateSize(t http.RoundTripper, r *http.Request) int64 {
 	return (page.Metadata.RemainingItemCount + 1) * int64(len(page.Items[0]))
 }
 
-// boundedBody fails instead of passing more than a number of bytes. The proxy then aborts the response, so the client
-// cannot take it for a complete list.
+// boundedBody returns an error once the body exceeds a size. The proxy then aborts the response, so the client cannot
+// mistake it for a complete list.
 type boundedBody struct {
 	io.ReadCloser
 	left     int64

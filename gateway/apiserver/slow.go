@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// A client reads slowly if a response has waited for it for slowReader in all. Its user's lists of that resource
-	// then start in a slow lane for slownessValid.
-	slowReader, slownessValid = 2 * time.Second, 5 * time.Minute
+	// A client is a slow reader once writing a response to it has taken slowReadThreshold in total. That user's lists
+	// of the resource then start in a slow lane for slowReaderTTL.
+	slowReadThreshold, slowReaderTTL = 2 * time.Second, 5 * time.Minute
 )
 
-// readsSlowly takes a list out of other users' way. The API server holds it in memory until it is read, so it still
-// needs room in a lane: a slow one. If that is full, it stays until another list needs its place, and is then cut off.
-// A list in a slow lane, such as the retry, is never cut off.
-func (b *budgets) readsSlowly(c *claim) {
+// markSlowReader moves a list to a slow lane, so that it does not block other users. It still needs a budget, since the
+// API server holds it in memory until it is read. If the slow lane is full, the list stays in its lane and is aborted
+// once another list needs that lane. A list in a slow lane, such as the client's retry, is never aborted.
+func (b *budgets) markSlowReader(c *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !c.running {
@@ -30,7 +30,7 @@ func (b *budgets) readsSlowly(c *claim) {
 }
 
 func (b *budgets) moveSlowReaders() {
-	b.stalled = slices.DeleteFunc(b.stalled, func(c *claim) bool {
+	b.stalled = slices.DeleteFunc(b.stalled, func(c *reservation) bool {
 		cost, to := c.place(true)
 		if used := b.lanes[to]; used > 0 && used+cost > c.budget {
 			return false
@@ -45,7 +45,7 @@ func (b *budgets) moveSlowReaders() {
 }
 
 func (b *budgets) cutOffSlowReaders(wanted map[lane]bool) {
-	b.stalled = slices.DeleteFunc(b.stalled, func(c *claim) bool {
+	b.stalled = slices.DeleteFunc(b.stalled, func(c *reservation) bool {
 		if wanted[c.lane] {
 			c.cutOff()
 		}
@@ -53,8 +53,8 @@ func (b *budgets) cutOffSlowReaders(wanted map[lane]bool) {
 	})
 }
 
-// timedBody calls one function when its first read returns, and another once the time between its reads, which is spent
-// sending to the client, adds up to slowReader.
+// timedBody detects slow readers. It calls begun after the first read, and the timer fires once the time between reads,
+// which is spent writing to the client, adds up to slowReadThreshold.
 type timedBody struct {
 	io.ReadCloser
 	begun func()
@@ -65,7 +65,7 @@ type timedBody struct {
 
 func newTimedBody(body io.ReadCloser, begun, slow func()) *timedBody {
 	return &timedBody{
-		ReadCloser: body, begun: sync.OnceFunc(begun), timer: time.AfterFunc(slowReader, slow), left: slowReader, since: time.Now(),
+		ReadCloser: body, begun: sync.OnceFunc(begun), timer: time.AfterFunc(slowReadThreshold, slow), left: slowReadThreshold, since: time.Now(),
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
 )
 
-// The sources that TKE defines.
+// The environment variables and ConfigMap keys from which TKE (Tencent Kubernetes Engine) reads rules.
 var (
 	environmentVariables = map[string]v1alpha1.APIGatewayAction{
 		"TKE_READ_CACHE_RULE": v1alpha1.ActionReadCache, "TKE_SKIP_LIMIT_RULE": v1alpha1.ActionSkipLimit,
@@ -38,8 +38,8 @@ const (
 	watchTimeout = 5 * time.Minute
 )
 
-// loaded reports the result of parsing a source.
-func (g *Gateway) loaded(source string, err error) {
+// reportLoad logs and counts the result of loading a source of rules.
+func (g *Gateway) reportLoad(source string, err error) {
 	if err != nil {
 		g.metrics.syncs.WithLabelValues("failure").Inc()
 		g.log.Error("Invalid rules; keeping the last valid ones", "source", source, "error", err)
@@ -53,7 +53,7 @@ func (g *Gateway) loaded(source string, err error) {
 func (g *Gateway) loadEnvironment() {
 	for name, action := range environmentVariables {
 		if text := os.Getenv(name); text != "" {
-			g.loaded(name, g.rules.LoadTKE(name, action, []byte(text)))
+			g.reportLoad(name, g.rules.LoadTKE(name, action, []byte(text)))
 		}
 	}
 }
@@ -71,7 +71,7 @@ func (g *Gateway) loadRulesFile() {
 		g.rulesText = nil
 	case g.rulesText == nil || !bytes.Equal(text, g.rulesText):
 		g.rulesText = text
-		g.loaded(rules.FileSource, g.rules.LoadFile(text))
+		g.reportLoad(rules.FileSource, g.rules.LoadFile(text))
 	}
 }
 
@@ -148,22 +148,22 @@ func (g *Gateway) watchConfigMap(ctx context.Context) error {
 func (g *Gateway) loadConfigMap(next configMap) {
 	for key, action := range configMapKeys {
 		if source := configMapSource + "/" + key; next.Data[key] != g.configMap.Data[key] {
-			g.loaded(source, g.rules.LoadTKE(source, action, []byte(next.Data[key])))
+			g.reportLoad(source, g.rules.LoadTKE(source, action, []byte(next.Data[key])))
 		}
 	}
 	g.configMap = next
 }
 
-// aggregatedValid is how long the list of aggregated APIs is used before it is read again.
-const aggregatedValid = time.Minute
+// aggregatedTTL is how long the list of aggregated APIs is used before it is read again.
+const aggregatedTTL = time.Minute
 
 // loadAggregatedAPIs finds the group versions that other servers implement; those may have no watch cache. Until it
 // has succeeded, only lists of the core group are rewritten.
 func (g *Gateway) loadAggregatedAPIs(ctx context.Context) {
-	if time.Since(g.aggregatedAt) < aggregatedValid {
+	if time.Since(g.aggregatedAt) < aggregatedTTL {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, aggregatedValid)
+	ctx, cancel := context.WithTimeout(ctx, aggregatedTTL)
 	defer cancel()
 	var services struct {
 		Items []struct {

@@ -55,13 +55,13 @@ func TestScansRunOneAtATime(t *testing.T) {
 
 func TestSlowReadersScanDoesNotRunBesideAnother(t *testing.T) {
 	b := newBudgets()
-	start := func(user string) *claim {
-		c := &claim{listShape: listShape{family: family{resource: "events"}}, principal: user, budget: 32 << 20}
+	start := func(user string) *reservation {
+		c := &reservation{listShape: listShape{family: family{resource: "events"}}, principal: user, budget: 32 << 20}
 		b.enqueue(c)
 		return c
 	}
 	first := start("slow")
-	b.readsSlowly(first)
+	b.markSlowReader(first)
 	b.finish(first, 50<<20, time.Time{})
 
 	other, slow := start("other"), start("slow")

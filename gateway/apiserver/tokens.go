@@ -15,12 +15,12 @@ const (
 	maxReviews = 8 // at a time
 	// reviewTimeout is the longest that a request waits for the name of its user.
 	reviewTimeout = 2 * time.Second
-	reviewValid   = 10 * time.Minute
+	reviewTTL     = 10 * time.Minute
 	reviewRetry   = 5 * time.Second
 )
 
-// tokenUsers names the users of bearer tokens with TokenReviews, for rules and accounting only: the API server still
-// authenticates every request. Claims inside a token are never read. Tokens are stored as hashes.
+// tokenUsers resolves bearer tokens to user names with TokenReviews, for rules and accounting only: the API server
+// still authenticates every request. Claims inside a token are never read. Tokens are stored as hashes.
 type tokenUsers struct {
 	client  *ownClient
 	cache   *lru.Cache
@@ -37,8 +37,8 @@ func newTokenUsers(client *ownClient) *tokenUsers {
 	return &tokenUsers{client: client, cache: lru.New(maxTokens), slots: make(chan struct{}, maxReviews)}
 }
 
-// lookup returns the token's hash, and its user unless the API server has not confirmed one. Without wait, a
-// new token stays unconfirmed for this request.
+// lookup returns the token's hash and its user, which is empty unless a TokenReview has confirmed it. If wait is false,
+// the review of a new token runs in the background.
 func (t *tokenUsers) lookup(token string, wait bool) (hash, user string) {
 	sum := sha256.Sum256([]byte(token))
 	hash = string(sum[:])
@@ -50,7 +50,7 @@ func (t *tokenUsers) lookup(token string, wait bool) (hash, user string) {
 	result := t.pending.DoChan(hash, func() (any, error) {
 		next := reviewedToken{known.user, time.Now().Add(reviewTimeout + reviewRetry)}
 		if user := t.review(token); user != "" {
-			next = reviewedToken{user, time.Now().Add(reviewValid)}
+			next = reviewedToken{user, time.Now().Add(reviewTTL)}
 		}
 		t.cache.Add(hash, next)
 		return next.user, nil

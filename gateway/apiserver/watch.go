@@ -15,40 +15,39 @@ import (
 )
 
 const (
-	// eventRate turns the bytes of a watch's events into the time that the ranking charges for them.
+	// eventRate, in bytes per second, converts the size of a watch's events into the time that the ranking charges.
 	eventRate = 50 << 20
 	// recordEvery is how often an open watch adds its events to the ranking.
 	recordEvery = 5 * time.Second
 	// A watch without sendInitialEvents does not mark the end of its initial events. They count as over after a pause,
 	// which is longer while etcd may be scanned.
 	cachePause, scanPause = 250 * time.Millisecond, time.Second
-	// longestInitialEvents ends them in any case. It is the API server's timeout for a list.
+	// longestInitialEvents bounds the duration of the initial events. It is the API server's timeout for a list.
 	longestInitialEvents = time.Minute
-	// longestUnmarkedEvents does so for a watch that is too busy to pause.
+	// longestUnmarkedEvents is that bound without sendInitialEvents, for a watch that is too busy to pause.
 	longestUnmarkedEvents = 15 * time.Second
 )
 
 // initialEventsEnd is in the bookmark that ends a streaming list, in every encoding.
 var initialEventsEnd = []byte(metav1.InitialEventsAnnotationKey)
 
-// watch is a watch request.
 type watch struct {
-	account
+	requestInfo
 	opened time.Time
 }
 
 // serveWatch applies the Limit rules for watches. Initial events are a list too, and are limited and ranked as one.
 func (x *exchange) serveWatch(target collection) {
-	w := &watch{account: x.newAccount(target, rules.Watch)}
-	defer w.record()
-	release, rejection := x.gateway.limiters.acquire(&w.account)
+	w := &watch{requestInfo: x.newRequestInfo(target, rules.Watch)}
+	defer w.flushUsage()
+	release, rejection := x.gateway.limiters.acquire(&w.requestInfo)
 	if rejection != nil {
-		x.reject(&w.account, rejection)
+		x.reject(&w.requestInfo, rejection)
 		return
 	}
 	defer release()
 	if target.sendsInitialEvents() && !isUpgrade(x.request) {
-		if !x.admitList(&list{account: x.newAccount(target, rules.List), streams: true}) {
+		if !x.admitList(&list{requestInfo: x.newRequestInfo(target, rules.List), streams: true}) {
 			return
 		}
 		defer x.list.end()
@@ -61,7 +60,7 @@ func (x *exchange) serveWatch(target collection) {
 func (x *exchange) observeWatch(response *http.Response) {
 	w := x.watch
 	w.served(response.StatusCode, w.opened)
-	w.record()
+	w.flushUsage()
 	if x.list != nil {
 		x.list.meter(response)
 	}
@@ -82,16 +81,16 @@ type watchBody struct {
 	io.ReadCloser
 	unregister func() bool
 	watch      *watch
-	initial    *initialEvents // nil once they are over
+	initial    *initialEvents // nil once the initial events have ended
 	recorded   time.Time
 }
 
 func (b *watchBody) Read(p []byte) (int, error) {
 	if b.initial != nil {
-		b.initial.await()
+		b.initial.startIdleTimer()
 	}
 	n, err := b.ReadCloser.Read(p)
-	if b.initial == nil || !b.initial.take(p[:n], errors.Is(err, io.EOF)) {
+	if b.initial == nil || !b.initial.consume(p[:n], errors.Is(err, io.EOF)) {
 		b.initial = nil
 		b.count(n)
 	}
@@ -106,7 +105,7 @@ func (b *watchBody) count(n int) {
 	b.watch.usage.Seconds += float64(n) / eventRate
 	if time.Since(b.recorded) > recordEvery {
 		b.recorded = time.Now()
-		b.watch.record()
+		b.watch.flushUsage()
 	}
 }
 
@@ -144,11 +143,11 @@ func newInitialEvents(l *list) *initialEvents {
 	return e
 }
 
-// await starts a pause. Only the time spent waiting for the API server counts.
-func (e *initialEvents) await() { e.timer.Reset(min(e.pause, time.Until(e.deadline))) }
+// startIdleTimer is called before each read, so that only the time spent waiting for the API server counts as a pause.
+func (e *initialEvents) startIdleTimer() { e.timer.Reset(min(e.pause, time.Until(e.deadline))) }
 
-// take counts data, and reports whether that was part of the list.
-func (e *initialEvents) take(data []byte, last bool) bool {
+// consume counts data towards the initial events. It returns false if they had already ended.
+func (e *initialEvents) consume(data []byte, last bool) bool {
 	e.timer.Reset(time.Until(e.deadline))
 	e.mu.Lock()
 	if e.ended {
@@ -156,7 +155,7 @@ func (e *initialEvents) take(data []byte, last bool) bool {
 		e.timer.Stop()
 		return false
 	}
-	if e.list.body.bytes == 0 { // The headers of a watch precede the scan.
+	if e.list.body.bytes == 0 { // A watch sends its headers before etcd is scanned, so time the first data.
 		e.list.responded = time.Now()
 	}
 	e.list.body.bytes += int64(len(data))

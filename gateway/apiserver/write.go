@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	// smallWrite is the largest body that the gateway holds, to send it again if its connection is being closed.
+	// smallWrite is the largest body that the gateway buffers, so that it can be resent if its connection is closing.
 	smallWrite = 64 << 10
-	// An event costs its size, and at least leastEventCost. One of unknown size costs unknownEventCost.
-	leastEventCost, unknownEventCost = 8 << 10, 256 << 10
-	eventWait                        = 5 * time.Second
+	// An event is charged its size, but at least minEventCost, or unknownEventCost if it has no Content-Length.
+	minEventCost, unknownEventCost = 8 << 10, 256 << 10
+	eventWait                      = 5 * time.Second
 )
 
 // serveWrite applies the Limit rules and the event budget.
 func (x *exchange) serveWrite(target collection) {
-	a := x.newAccount(target, target.writeVerb)
-	defer a.record()
+	a := x.newRequestInfo(target, target.writeVerb)
+	defer a.flushUsage()
 	if !a.writesLease() {
 		release, rejection := x.gateway.limiters.acquire(&a)
 		if rejection == nil {
@@ -64,9 +64,9 @@ func sendWrite(t transports, r *http.Request) (*http.Response, error) {
 	return t.writes.RoundTrip(r)
 }
 
-// eventBudgets pace floods of events, which fill etcd's memory and quota. Events are the one resource whose clients
-// expect to lose writes. With the default list budget of 32Mi, 64Mi pass at once, and then 512Ki a second for each
-// user and 1Mi for all.
+// eventBudgets rate-limit writes of Events, a flood of which fills etcd's memory and quota. Events are the one resource
+// whose clients tolerate lost writes. With the default list budget of 32Mi, the burst is 64Mi, and the rate is 512Ki a
+// second for each user and 1Mi for all users together.
 type eventBudgets struct {
 	mu      sync.Mutex
 	buckets *lru.Cache // *rate.Limiter by eventKey
@@ -77,14 +77,14 @@ type eventKey struct {
 	budget int64
 }
 
-func (e *eventBudgets) acquire(ctx context.Context, a *account, size int64) *rejection {
+func (e *eventBudgets) acquire(ctx context.Context, a *requestInfo, size int64) *rejection {
 	if a.resource != "events" || a.match.Verb == rules.Delete || !a.budgeted() {
 		return nil
 	}
 	if size < 0 {
 		size = unknownEventCost
 	}
-	delay := e.reserve(a.usage.User, a.rules.ListBudget, max(size, leastEventCost))
+	delay := e.reserve(a.usage.User, a.rules.ListBudget, max(size, minEventCost))
 	if delay <= eventWait {
 		a.usage.WaitSeconds = delay.Seconds()
 		select {
@@ -96,7 +96,7 @@ func (e *eventBudgets) acquire(ctx context.Context, a *account, size int64) *rej
 	return &rejection{"budget", "too many events are being written; the API gateway limits them", time.Second}
 }
 
-// reserve returns when the event is due. It takes nothing if that is later than eventWait.
+// reserve returns how long the event must wait. If that exceeds eventWait, it consumes no tokens.
 func (e *eventBudgets) reserve(user string, budget, size int64) (delay time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -105,7 +105,7 @@ func (e *eventBudgets) reserve(user string, budget, size int64) (delay time.Dura
 	for key, perSecond := range map[eventKey]int64{{user, budget}: budget / 64, {"", budget}: budget / 32} {
 		cached, found := e.buckets.Get(key)
 		if !found {
-			cached = rate.NewLimiter(rate.Limit(max(perSecond, leastEventCost)), int(2*min(budget, 1<<40)))
+			cached = rate.NewLimiter(rate.Limit(max(perSecond, minEventCost)), int(2*min(budget, 1<<40)))
 			e.buckets.Add(key, cached)
 		}
 		bucket := cached.(*rate.Limiter)

@@ -29,8 +29,8 @@ var (
 	// errNotSent must keep this exact text: it is the only error after which etcd's Go client retries a write.
 	errNotSent = status.Error(codes.Unavailable, "there is no connection available")
 	// errReconnect makes clients resume their watches and keep-alives on a new stream.
-	errReconnect = status.Error(codes.Unavailable, "etcd gateway: the routes have changed or the replica is stopping")
-	errTorn      = errors.New("an earlier message was sent only in part")
+	errReconnect      = status.Error(codes.Unavailable, "etcd gateway: the routes have changed or the replica is stopping")
+	errPartialMessage = errors.New("an earlier message was sent only in part")
 
 	copyBuffers = sync.Pool{New: func() any { return new([copyBufferSize]byte) }}
 )
@@ -44,15 +44,15 @@ type call struct {
 	caller   backend.Caller
 	method   string
 	counters *methodMetrics
-	// json is the request that this call was translated from, or nil.
+	// json is the HTTP/JSON request that this call was translated from, or nil.
 	json *http.Request
 	// endless is true for watches and keep-alives. Their response never ends, so each message must be flushed.
 	endless bool
 
-	// responding is held while a message is written to the client, and guards the other fields.
-	responding sync.Mutex
-	// started is true once the response has begun. torn is true while only a part of a message has been sent.
-	started, torn bool
+	// writeMu is held while a message is written to the client, and guards started and partial.
+	writeMu sync.Mutex
+	// started is true once the response has begun. partial is true while only a part of a message has been sent.
+	started, partial bool
 }
 
 func (g *gateway) serveGRPC(w http.ResponseWriter, r *http.Request) {
@@ -92,15 +92,15 @@ func (c *call) serve() (http.Header, error) {
 	return c.request()
 }
 
-// isCanonical rejects other spellings of a method, which some versions of etcd accept and no rule would match.
+// isCanonical is false for other spellings of a method, which some versions of etcd accept and no rule would match.
 func isCanonical(method string) bool {
 	return strings.HasPrefix(method, "/") && !strings.ContainsAny(method, "%?#")
 }
 
-// finish sends the trailers. No other goroutine of the call is left.
+// finish sends the trailers. All other goroutines of the call must have ended.
 func (c *call) finish(trailers http.Header) {
 	switch {
-	case c.torn: // Trailers cannot follow half a message.
+	case c.partial: // Trailers cannot follow half a message.
 		panic(http.ErrAbortHandler)
 	case !c.started:
 		maps.Copy(c.writer.Header(), trailers)
@@ -119,25 +119,25 @@ func (c *call) statusOf(err error) *status.Status {
 	case c.client.Context().Err() != nil:
 		return status.FromContextError(context.Canceled)
 	case errors.Is(err, backend.ErrNoMember):
-		c.writer.Header().Set("Connection", "close") // It sends GOAWAY: another replica may reach etcd.
+		c.writer.Header().Set("Connection", "close") // Send GOAWAY, since another replica may reach etcd.
 		return status.Convert(errNotSent)
 	case errors.Is(err, backend.ErrNotSent):
 		return status.Convert(errNotSent)
 	}
 	if reset, ok := errors.AsType[http2.StreamError](err); ok && reset.Code == http2.ErrCodeCancel {
-		return status.FromContextError(context.DeadlineExceeded) // That is when a gRPC server cancels a stream.
+		return status.FromContextError(context.DeadlineExceeded) // A gRPC server cancels a stream at its deadline.
 	}
 	return status.New(codes.Unavailable, "etcd gateway: the request to etcd failed: "+err.Error())
 }
 
-// write sends a piece of a message. The caller holds c.responding.
+// write sends a piece of a message. The caller holds c.writeMu.
 func (c *call) write(piece []byte, last bool) error {
 	defer c.writing.Add(-1)
 	if c.writing.Add(1) > maxStalled {
 		_ = c.control.SetWriteDeadline(time.Now().Add(stallTimeout)) // An HTTP/2 stream supports it.
 		defer func() { _ = c.control.SetWriteDeadline(time.Time{}) }()
 	}
-	c.started, c.torn = true, !last
+	c.started, c.partial = true, !last
 	_, err := c.writer.Write(piece)
 	if err == nil && last && c.endless {
 		err = c.control.Flush()
@@ -147,15 +147,15 @@ func (c *call) write(piece []byte, last bool) error {
 
 // respond sends a whole message.
 func (c *call) respond(framed []byte) error {
-	c.responding.Lock()
-	defer c.responding.Unlock()
-	if c.torn {
-		return errTorn
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	if c.partial {
+		return errPartialMessage
 	}
 	return c.write(framed, true)
 }
 
-// relay forwards etcd's response until it ends, and returns its trailers. forward takes each message.
+// relay passes each message of etcd's response to forward, and returns the response's trailers.
 func relay(response *http.Response, forward func(io.Reader, wire.Prefix) error) (http.Header, error) {
 	for {
 		prefix, err := wire.ReadPrefix(response.Body)
@@ -177,10 +177,10 @@ func (c *call) copyMessage(upstream io.Reader, prefix wire.Prefix, inspect func(
 	if err := c.reserveForJSON(left); err != nil {
 		return err
 	}
-	c.responding.Lock()
-	defer c.responding.Unlock()
-	if c.torn {
-		return errTorn
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
+	if c.partial {
+		return errPartialMessage
 	}
 	c.counters.responseBytes.Add(float64(left))
 	buffer := copyBuffers.Get().(*[copyBufferSize]byte)

@@ -25,8 +25,8 @@ type compactions struct {
 	revisions map[*backend.Cluster]int64
 }
 
-// compactOthers follows a compaction of the home cluster, whose revision means nothing in the others. As kube-apiserver
-// does, it keeps the history of one interval. A cluster that fails gets the next compaction.
+// compactOthers compacts the other routes' clusters after a client has compacted the home cluster. The client's
+// revision means nothing there, so each keeps the history since the previous compaction, as with kube-apiserver.
 func (e *exchange) compactOthers(ctx context.Context, table *routing.Table) {
 	e.compactions.mu.Lock()
 	defer e.compactions.mu.Unlock()
@@ -41,7 +41,7 @@ func (e *exchange) compactOthers(ctx context.Context, table *routing.Table) {
 	e.compactions.revisions = next
 }
 
-// compact compacts to a revision unless that is 0, and returns the revision for the next time.
+// compact compacts to a revision unless that is 0. It returns the next revision to use, also after an error.
 func (e *exchange) compact(ctx context.Context, cluster *backend.Cluster, revision int64) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, compactTimeout)
 	defer cancel()
@@ -53,7 +53,7 @@ func (e *exchange) compact(ctx context.Context, cluster *backend.Cluster, revisi
 	if revision > 0 {
 		err = cluster.Call(ctx, compactMethod, e.caller, &pb.CompactionRequest{Revision: revision}, &pb.CompactionResponse{})
 	}
-	if errors.Is(err, rpctypes.ErrGRPCCompacted) { // Another replica or client has been there.
+	if errors.Is(err, rpctypes.ErrGRPCCompacted) { // Another replica or client has already compacted it.
 		err = nil
 	}
 	return status.Header.GetRevision(), err

@@ -24,10 +24,10 @@ import (
 
 const reloadInterval = time.Second
 
-// state is what survives a restart.
+// state is the content of state.json, which keeps the configuration across restarts.
 type state struct {
 	Config etcdgatewayapi.Config `json:"config"`
-	// Lifted are the fences whose commit came too late.
+	// Lifted has the IDs of the fences that expired before they were committed.
 	Lifted []string `json:"lifted,omitempty"`
 	// Outcomes has the fences that have ended, by ID.
 	Outcomes outcomes `json:"outcomes,omitempty"`
@@ -80,7 +80,7 @@ func (g *gateway) loadConfig() (restarted bool, err error) {
 		}
 	}
 	data, err := g.readConfigFile()
-	if err = g.offer(data, err); err != nil && saved == nil {
+	if err = g.tryApply(data, err); err != nil && saved == nil {
 		return false, fmt.Errorf("loading the configuration: %w", err)
 	}
 	return saved != nil, nil
@@ -98,7 +98,7 @@ func (g *gateway) readConfigFile() ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, etcdgatewayapi.MaxConfigBytes+1))
 }
 
-// followConfigFile applies a changed file once it has read the same twice, so that it skips a half-written one.
+// followConfigFile polls the file. It applies a change after two identical reads, so as to skip a half-written file.
 func (g *gateway) followConfigFile() {
 	var previous, offered []byte
 	for first := true; g.ConfigFile != ""; {
@@ -110,14 +110,14 @@ func (g *gateway) followConfigFile() {
 		data, err := g.readConfigFile()
 		if bytes.Equal(data, previous) && (first || !bytes.Equal(data, offered)) {
 			offered, first = data, false
-			_ = g.offer(data, err) // It logs the error, and keeps it for the status.
+			_ = g.tryApply(data, err) // tryApply logs the error and keeps it for the status.
 		}
 		previous = data
 	}
 }
 
-// offer applies a configuration, unless it could not be read, is invalid, or is older than the current one.
-func (g *gateway) offer(data []byte, err error) error {
+// tryApply applies a configuration, unless it could not be read, is invalid, or is older than the current one.
+func (g *gateway) tryApply(data []byte, err error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var c etcdgatewayapi.Config
@@ -139,7 +139,7 @@ func (g *gateway) offer(data []byte, err error) error {
 }
 
 func (g *gateway) apply(next state) error {
-	c, ended := next.Config, next.Outcomes.of(next.Config.Routing)
+	c, ended := next.Config, next.Outcomes.forRouting(next.Config.Routing)
 	if g.draining.Err() != nil && g.clusters == nil {
 		return errors.New("the gateway has stopped")
 	}
@@ -176,7 +176,7 @@ func (g *gateway) apply(next state) error {
 	return nil
 }
 
-// backendsOf returns all backends of a configuration that this gateway can apply.
+// backendsOf returns the default backend and the configured ones, or an error if they need a flag that is not set.
 func (g *gateway) backendsOf(c etcdgatewayapi.Config) ([]etcdgatewayapi.Backend, error) {
 	home := etcdgatewayapi.Backend{Name: etcdgatewayapi.DefaultBackend, Endpoints: c.Endpoints}
 	if len(home.Endpoints) == 0 {
@@ -194,7 +194,7 @@ func (g *gateway) backendsOf(c etcdgatewayapi.Config) ([]etcdgatewayapi.Backend,
 	return append([]etcdgatewayapi.Backend{home}, c.Routing.Backends...), nil
 }
 
-// clusterFor returns the cluster that a backend already has, unless its credentials change.
+// clusterFor reuses a backend's cluster, or creates one if the backend is new or its OwnCredentials has changed.
 func (g *gateway) clusterFor(b etcdgatewayapi.Backend) *backend.Cluster {
 	changed := slices.ContainsFunc(g.config.Routing.Backends, func(old etcdgatewayapi.Backend) bool {
 		return old.Name == b.Name && old.OwnCredentials != b.OwnCredentials

@@ -50,9 +50,9 @@ func newCA(t *testing.T) *pki.Authority {
 }
 
 func trustOf(t *testing.T, ca *pki.Authority, pair pki.Pair) *tls.Config {
-	trust, err := etcdaccess.Credentials{CA: ca.Cert, Cert: pair.Cert, Key: pair.Key}.TLSConfig()
+	tlsConfig, err := etcdaccess.Credentials{CA: ca.Cert, Cert: pair.Cert, Key: pair.Key}.TLSConfig()
 	must(t, err)
-	return trust
+	return tlsConfig
 }
 
 func newFixture(t *testing.T, cluster *etcdtest.Cluster) *fixture {

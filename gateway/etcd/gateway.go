@@ -48,7 +48,7 @@ type Options struct {
 	AdminTLSDir string
 	// AwaitPush is how long a gateway without saved state waits for a pushed configuration before it serves clients.
 	AwaitPush time.Duration
-	// ShutdownDelay is how long the gateway goes on accepting connections after it has been told to stop.
+	// ShutdownDelay is how long the gateway keeps accepting connections after Run's context is canceled.
 	ShutdownDelay time.Duration
 }
 
@@ -68,7 +68,7 @@ type gateway struct {
 	writing atomic.Int32
 	json    *jsonAPI
 
-	// draining ends when clients are sent to other replicas.
+	// draining is canceled at shutdown, which ends the streams so that clients reconnect to other replicas.
 	draining          context.Context
 	drain             context.CancelFunc
 	ready             atomic.Bool
@@ -101,7 +101,7 @@ func Run(ctx context.Context, o Options) error {
 	g.draining, g.drain = context.WithCancel(context.Background())
 	defer g.drain()
 	g.metrics = newMetrics(g)
-	trust, err := g.clientTLS()
+	tlsConfig, err := g.clientTLS()
 	if err != nil {
 		return err
 	}
@@ -127,10 +127,10 @@ func Run(ctx context.Context, o Options) error {
 			return nil
 		}
 	}
-	return g.serve(ctx, trust)
+	return g.serve(ctx, tlsConfig)
 }
 
-// clientTLS returns the configuration for clients, which is nil for plain text.
+// clientTLS returns the TLS configuration for serving clients, or nil for plain text.
 func (g *gateway) clientTLS() (*tls.Config, error) {
 	own, err := g.etcdFiles.Load()
 	switch {

@@ -19,10 +19,10 @@ import (
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
 
-// A kube-apiserver whose watch is canceled refills its cache and makes all informers list again, which takes them several
-// seconds. A handover lets the watch go on in a cluster with other revisions instead. The client first gets the events
-// that it has missed in the previous cluster. Keys whose revision has changed in the move are then written again with
-// the same value, so that an event replaces the client's revision, with which its updates would conflict for ever.
+// When a watch is canceled, kube-apiserver refills its cache and all informers list again, which takes several seconds.
+// A handover avoids that after a migration by resuming the watch in the new cluster, although its revisions differ. The
+// client first gets the events that it missed in the previous cluster. Keys whose revision changed in the move are then
+// rewritten with the same value, so that an event refreshes the client's copy and its updates stop conflicting.
 
 const (
 	// Beyond any of these limits, the client lists again.
@@ -43,8 +43,8 @@ type handover struct {
 	target  routing.Target
 }
 
-// handOver prepares a watch to go on after target.MinRevision, and returns the messages that lead its client there.
-// Only Kubernetes is known not to mind a write that changes nothing.
+// handOver prepares a watch to resume after target.MinRevision, and returns the messages that its client needs first.
+// It handles only Kubernetes keys, since only Kubernetes is known to tolerate a write that changes nothing.
 func (w *watchStream) handOver(request *pb.WatchCreateRequest, target routing.Target) (backlog []byte, ok bool) {
 	previous, start := target.Previous, request.StartRevision
 	if previous.Cluster == nil || start < previous.MinRevision || start > previous.Revision+1 ||
@@ -134,7 +134,7 @@ func readEventsUntil(responses io.Reader, last int64) (backlog []byte, err error
 	}
 }
 
-// renumberedKeys returns the keys that have another revision than before the cutover, and no event since.
+// renumberedKeys returns the keys whose revision changed in the cutover and that have not been written since.
 func (h handover) renumberedKeys(ctx context.Context) (keys []*mvccpb.KeyValue, err error) {
 	for start, more := h.request.Key, true; more; {
 		before, err := h.readKeys(ctx, h.target.Previous.Cluster, &pb.RangeRequest{
@@ -173,7 +173,7 @@ func (h handover) readKeys(ctx context.Context, cluster *backend.Cluster, reques
 	return response, cluster.Call(ctx, "/etcdserverpb.KV/Range", h.caller, request, response)
 }
 
-// rewrite gives each key a revision of its own, as kube-apiserver expects. It skips a key that has changed meanwhile.
+// rewrite writes each key in its own transaction, as kube-apiserver expects distinct revisions. It skips changed keys.
 func (h handover) rewrite(ctx context.Context, keys []*mvccpb.KeyValue) (err error) {
 	if len(keys) == 0 {
 		return nil

@@ -23,13 +23,13 @@ func (g *gateway) serveHTTP() (stop func(), err error) {
 			s.Close()
 		}
 	}
-	start := func(address string, trust *tls.Config, handler http.Handler) error {
+	start := func(address string, tlsConfig *tls.Config, handler http.Handler) error {
 		listener, err := net.Listen("tcp", address)
 		if err != nil {
 			return fmt.Errorf("listening for HTTP: %w", err)
 		}
-		if trust != nil {
-			listener = tls.NewListener(listener, trust)
+		if tlsConfig != nil {
+			listener = tls.NewListener(listener, tlsConfig)
 		}
 		server := &http.Server{Handler: handler, ReadTimeout: handshakeTimeout}
 		servers = append(servers, server)
@@ -42,13 +42,13 @@ func (g *gateway) serveHTTP() (stop func(), err error) {
 	if err != nil || g.AdminListen == "" {
 		return stop, err
 	}
-	trust, err := g.adminTLS()
+	tlsConfig, err := g.adminTLS()
 	if err != nil {
 		return stop, err
 	}
 	admin := http.NewServeMux()
 	admin.HandleFunc("PUT "+etcdgatewayapi.ConfigPath, g.receivePush)
-	return stop, start(g.AdminListen, trust, admin)
+	return stop, start(g.AdminListen, tlsConfig, admin)
 }
 
 func (g *gateway) adminTLS() (*tls.Config, error) {
@@ -74,7 +74,7 @@ func (g *gateway) metricsHandler() http.Handler {
 }
 
 func (g *gateway) receivePush(w http.ResponseWriter, r *http.Request) {
-	err := g.offer(io.ReadAll(io.LimitReader(r.Body, etcdgatewayapi.MaxConfigBytes+1)))
+	err := g.tryApply(io.ReadAll(io.LimitReader(r.Body, etcdgatewayapi.MaxConfigBytes+1)))
 	if err == nil {
 		g.announceFirstPush()
 	}

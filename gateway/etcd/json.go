@@ -27,8 +27,8 @@ import (
 )
 
 const (
-	// maxJSONBytes bounds a message that is translated, because that holds it whole and several times over. It also
-	// bounds all large requests together, and all large responses.
+	// maxJSONBytes bounds a JSON message, because translating it keeps several copies in memory. It is also the total
+	// for all large requests in flight, and for all large responses.
 	maxJSONBytes = 16 << 20
 	// originHeader links a gRPC call to the HTTP request that it was translated from.
 	originHeader = "Metapilot-Origin"

@@ -35,7 +35,7 @@ type leaseCopy struct {
 	id      int64
 }
 
-// leaseCopies remembers until when copies exist at least.
+// leaseCopies remembers the earliest time at which each copy of a lease can expire.
 type leaseCopies struct {
 	mu    sync.Mutex
 	until map[leaseCopy]time.Time
@@ -79,7 +79,7 @@ func (e *exchange) copyLease(ctx context.Context, home *backend.Cluster, c lease
 	}
 	now, lease := time.Now(), &pb.LeaseTimeToLiveResponse{}
 	err := home.Call(ctx, leaseService+"LeaseTimeToLive", e.caller, &pb.LeaseTimeToLiveRequest{ID: c.id}, lease)
-	if err != nil || lease.TTL < 0 { // The target reports a lease that does not exist.
+	if err != nil || lease.TTL < 0 { // The lease does not exist; the target cluster will report that.
 		return err
 	}
 	grant := &pb.LeaseGrantRequest{ID: c.id, TTL: lease.GrantedTTL}
@@ -115,7 +115,7 @@ func (c *call) keepAlive() (http.Header, error) {
 					c.renewCopy(leaseCopy{cluster, wire.LeaseID(framed[wire.PrefixSize:])})
 					<-renewals
 				}()
-			default: // The client repeats its keep-alives three times within the TTL.
+			default: // Skipping is safe: the client sends three keep-alives per TTL.
 			}
 		}
 		d.sendTo(d.table.Home(), framed)
@@ -123,7 +123,7 @@ func (c *call) keepAlive() (http.Header, error) {
 	})
 }
 
-// renewCopy outlasts the client's stream, which may end right after a single keep-alive.
+// renewCopy renews a lease copy. It has its own context, since the client may close its stream after one keep-alive.
 func (c *call) renewCopy(l leaseCopy) {
 	ctx, cancel := context.WithTimeout(context.Background(), renewTimeout)
 	defer cancel()

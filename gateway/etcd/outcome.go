@@ -31,8 +31,8 @@ const (
 // outcomes has the fences that have ended, by ID.
 type outcomes map[string]etcdgatewayapi.Outcome
 
-// of returns the outcomes of the fences that are still in the routing, and drops the rest.
-func (o outcomes) of(routing etcdgatewayapi.Routing) outcomes {
+// forRouting returns the outcomes of the fences that are still in the routing, and drops the rest.
+func (o outcomes) forRouting(routing etcdgatewayapi.Routing) outcomes {
 	kept := outcomes{}
 	for _, f := range routing.Fences {
 		if outcome := o[f.ID]; outcome != "" && f.Route != nil {
@@ -67,7 +67,7 @@ func (o outcomes) statuses() (all []etcdgatewayapi.FenceStatus) {
 	return all
 }
 
-// endFences finds the outcome of each committed fence, until ctx ends.
+// endFences proposes and applies an outcome for each committed fence that is due, until ctx ends.
 func (g *gateway) endFences(ctx context.Context) {
 	for ctx.Err() == nil {
 		var retry <-chan time.Time

@@ -71,9 +71,9 @@ func (c *call) request() (trailers http.Header, err error) {
 		return nil, err
 	}
 	if e.writes {
-		trailers, err = e.change(ctx)
+		trailers, err = e.forwardWrite(ctx)
 	} else {
-		trailers, err = e.query(ctx)
+		trailers, err = e.forwardRead(ctx)
 	}
 	// A response that the client has abandoned still shows the request's cost.
 	if e.cost.Bytes > 0 {
@@ -112,7 +112,7 @@ func (e *exchange) read(ctx context.Context) error {
 	return nil
 }
 
-func (e *exchange) change(ctx context.Context) (http.Header, error) {
+func (e *exchange) forwardWrite(ctx context.Context) (http.Header, error) {
 	table, err := e.router.BeginWrite(ctx, e.parsed)
 	if err != nil {
 		return nil, err
@@ -122,14 +122,14 @@ func (e *exchange) change(ctx context.Context) (http.Header, error) {
 	return trailers, err
 }
 
-// query forwards a request that changes no key.
-func (e *exchange) query(ctx context.Context) (http.Header, error) {
-	if err := e.router.AwaitFences(ctx, e.parsed); err != nil { // A fence may have come while it was throttled.
+// forwardRead forwards a request that changes no key.
+func (e *exchange) forwardRead(ctx context.Context) (http.Header, error) {
+	if err := e.router.AwaitFences(ctx, e.parsed); err != nil { // A fence may have been added during throttling.
 		return nil, err
 	}
-	if e.ticket.HoldsSlot() { // etcd's work goes on without the client, and a retry must not run beside it.
+	if e.ticket.HoldsSlot() { // Keep the slot after a disconnect, because etcd is still working on the request.
 		var cancel func()
-		ctx, cancel = outlasting(ctx, abandonedWait)
+		ctx, cancel = withDelayedCancel(ctx, abandonedWait)
 		defer cancel()
 	}
 	table := e.router.Table()
@@ -140,8 +140,8 @@ func (e *exchange) query(ctx context.Context) (http.Header, error) {
 	return trailers, err
 }
 
-// outlasting returns a context that ends some time after its parent.
-func outlasting(parent context.Context, by time.Duration) (context.Context, func()) {
+// withDelayedCancel returns a context that is canceled some time after its parent.
+func withDelayedCancel(parent context.Context, by time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
 	stop := context.AfterFunc(parent, func() { time.AfterFunc(by, cancel) })
 	return ctx, func() {
@@ -150,7 +150,7 @@ func outlasting(parent context.Context, by time.Duration) (context.Context, func
 	}
 }
 
-// definite reports whether etcd has applied or rejected a write for good.
+// definite reports whether a status code proves that etcd has either applied or rejected a write.
 func definite(code codes.Code) bool {
 	return code != codes.Canceled && code != codes.Unknown && code != codes.DeadlineExceeded &&
 		code != codes.Internal && code != codes.Unavailable
@@ -174,14 +174,14 @@ func (e *exchange) forward(ctx context.Context, table *routing.Table) (http.Head
 	}
 	for attempt := 1; ; attempt++ {
 		trailers, err := e.attempt(ctx, target.Cluster)
-		if attempt == maxAttempts || ctx.Err() != nil || !e.canRepeat(err) {
+		if attempt == maxAttempts || ctx.Err() != nil || !e.canRetry(err) {
 			return trailers, err
 		}
 	}
 }
 
-// canRepeat reports whether another member may get a request that has failed: one that was not processed, or a read.
-func (e *exchange) canRepeat(err error) bool {
+// canRetry reports whether a failed request may go to another member: it was never sent, or it is a read.
+func (e *exchange) canRetry(err error) bool {
 	if err == nil || errors.Is(err, backend.ErrNoMember) {
 		return false
 	}

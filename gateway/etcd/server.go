@@ -51,7 +51,7 @@ func (c *connection) user() string {
 }
 
 // serve serves gRPC and HTTP on one port until ctx ends.
-func (g *gateway) serve(ctx context.Context, trust *tls.Config) (err error) {
+func (g *gateway) serve(ctx context.Context, tlsConfig *tls.Config) (err error) {
 	if g.json, err = newJSONAPI(); err != nil {
 		return err
 	}
@@ -60,16 +60,16 @@ func (g *gateway) serve(ctx context.Context, trust *tls.Config) (err error) {
 	if err != nil {
 		return fmt.Errorf("listening for clients: %w", err)
 	}
-	slog.Info("Serving", "address", listener.Addr().String(), "tls", trust != nil)
-	if trust != nil {
-		listener = tls.NewListener(listener, trust)
+	slog.Info("Serving", "address", listener.Addr().String(), "tls", tlsConfig != nil)
+	if tlsConfig != nil {
+		listener = tls.NewListener(listener, tlsConfig)
 	}
 	server, failed := g.newServer(), make(chan error, 2)
 	defer server.Close()
 	for _, l := range []net.Listener{listener, g.json.listener} {
 		go func() { failed <- server.Serve(l) }()
 	}
-	// Readiness does not end with etcd's health: the Service would lose all replicas at once.
+	// The gateway stays ready if etcd later becomes unhealthy, or the Service would lose all replicas at once.
 	g.ready.Store(poll(ctx, func() bool { healthy, _ := g.router.Table().Home().Health(); return healthy > 0 }))
 	select {
 	case <-ctx.Done():
@@ -131,7 +131,7 @@ func (g *gateway) countConnection(conn net.Conn, state http.ConnState) {
 	}
 }
 
-// rareWarnings logs some of the server's errors, most of which are failed handshakes.
+// rareWarnings rate-limits the logging of the server's errors, most of which are failed handshakes.
 type rareWarnings struct{ rate.Sometimes }
 
 func (w *rareWarnings) Write(p []byte) (int, error) {

@@ -28,13 +28,13 @@ func (c *call) untilReconnect(table *routing.Table) (context.Context, func()) {
 	}
 }
 
-// duplex is a call in which both sides stream. It has an upstream for each cluster that it uses, and ends with the
-// first of them.
+// duplex is a bidirectional streaming call. It opens a stream to each cluster that it uses, and ends when any of those
+// streams ends.
 type duplex struct {
 	*call
 	table *routing.Table
 	ctx   context.Context
-	// forward takes each message of an upstream.
+	// forward passes one message from etcd to the client.
 	forward func(io.Reader, wire.Prefix) error
 
 	upstreams map[*backend.Cluster]*io.PipeWriter // used only by the goroutine that reads requests
@@ -105,5 +105,5 @@ func (d *duplex) upstream(cluster *backend.Cluster) io.Writer {
 }
 
 func (d *duplex) sendTo(cluster *backend.Cluster, framed []byte) {
-	_, _ = d.upstream(cluster).Write(framed) // Its relay reports a failure, with etcd's status.
+	_, _ = d.upstream(cluster).Write(framed) // The stream's relay goroutine reports failures, with etcd's status.
 }

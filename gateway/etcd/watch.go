@@ -27,10 +27,10 @@ const (
 type watchStream struct {
 	duplex
 	lastID int64
-	// only is the cluster of all watches so far, unless mixed is set. A mixed stream has no common revision, so its
-	// progress requests get no response, like those that etcd receives while a watch is behind.
-	only  *backend.Cluster
-	mixed atomic.Bool
+	// soleCluster is the cluster of all watches so far, unless mixed is set. A mixed stream has no common revision, so
+	// its progress requests get no response, like those that etcd receives while a watch is behind.
+	soleCluster *backend.Cluster
+	mixed       atomic.Bool
 	// backlogs has, by watch ID, the messages that follow the creation of a watch that was handed over.
 	backlogs sync.Map
 }
@@ -50,8 +50,8 @@ func (w *watchStream) send(framed []byte) error {
 	case request.GetCreateRequest() != nil:
 		return w.create(&request, framed)
 	case request.GetProgressRequest() != nil && w.mixed.Load():
-	case request.GetProgressRequest() != nil && w.only != nil:
-		w.sendTo(w.only, framed)
+	case request.GetProgressRequest() != nil && w.soleCluster != nil:
+		w.sendTo(w.soleCluster, framed)
 	default:
 		for cluster := range w.upstreams { // etcd ignores the cancellation of a watch that it does not have.
 			w.sendTo(cluster, framed)
@@ -65,7 +65,7 @@ func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 	op := wire.Op{Kind: wire.Watch, Span: wire.Span{Key: create.Key, End: create.RangeEnd}}
 	parsed := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}, Blocks: true}
 	target, err := w.admit(parsed)
-	// The stream's context ends a moment after its table.
+	// Check the table too: w.ctx is canceled only a moment after the table expires.
 	if w.router.AwaitFences(w.ctx, parsed) != nil || w.table.Expired.Err() != nil || w.ctx.Err() != nil {
 		return errReconnect
 	}
@@ -99,10 +99,10 @@ func (w *watchStream) createRouted(request *pb.WatchRequest, target routing.Targ
 		w.backlogs.Store(create.WatchId, backlog)
 		create.StartRevision = target.MinRevision + 1
 	}
-	if w.only != nil && w.only != target.Cluster {
+	if w.soleCluster != nil && w.soleCluster != target.Cluster {
 		w.mixed.Store(true)
 	}
-	w.only = target.Cluster
+	w.soleCluster = target.Cluster
 	w.sendTo(target.Cluster, wire.Frame(request))
 	return nil
 }
@@ -139,10 +139,10 @@ func (w *watchStream) forwardResponse(upstream io.Reader, prefix wire.Prefix) er
 			framed = append(framed, backlog.([]byte)...)
 		}
 	}
-	// The lock keeps progress from following the creation of a watch in another cluster.
-	w.responding.Lock()
-	defer w.responding.Unlock()
-	if w.torn || progress && w.mixed.Load() {
+	// Check mixed under the lock, so that no progress response follows the creation of a watch in another cluster.
+	w.writeMu.Lock()
+	defer w.writeMu.Unlock()
+	if w.partial || progress && w.mixed.Load() {
 		return nil
 	}
 	return w.write(framed, true)

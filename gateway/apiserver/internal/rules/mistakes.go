@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// leastUsefulBudget is far below any budget that is meant.
-const leastUsefulBudget = 1 << 10
+// minUsefulBudget is the size below which a list budget is most likely missing its unit.
+const minUsefulBudget = 1 << 10
 
-// mistakes names what is valid in a rule, and cannot do what it seems to.
-func (r *Rule) mistakes() (found []string) {
+// warnings describes the settings of a valid rule that do not have the effect that their author probably expects.
+func (r *Rule) warnings() (found []string) {
 	for _, user := range r.Users {
 		if strings.Contains(strings.TrimSuffix(user, "*"), "*") {
 			found = append(found, fmt.Sprintf("%s: in user %.70q, * is an ordinary character; it is a wildcard only at the end",
@@ -23,8 +23,8 @@ func (r *Rule) mistakes() (found []string) {
 	return found
 }
 
-func budgetMistakes(budget int64) []string {
-	if budget == 0 || budget >= leastUsefulBudget {
+func budgetWarnings(budget int64) []string {
+	if budget == 0 || budget >= minUsefulBudget {
 		return nil
 	}
 	return []string{FileSource + ": listBudget is below 1Ki, so lists run one at a time; write mebibytes as in 32Mi"}

@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 )
 
-// Rule is a valid rule and its origin.
+// Rule is a validated rule and the name of the source that defined it.
 type Rule struct {
 	v1alpha1.APIGatewayRule
 	Source string
@@ -37,7 +37,7 @@ const (
 	Delete = "delete"
 )
 
-// Request is what rules select by.
+// Request holds the attributes of an API request that rules match on.
 type Request struct {
 	Verb                string // empty for List
 	Resource, UserAgent string
@@ -94,8 +94,8 @@ type Set struct {
 	Errors []string
 }
 
-// First returns the first matching rule of an action that is enforced, and the first before it that is a dry run. A
-// dry run does not end the search, or it would disable the rules after it.
+// First returns the first enforced rule of an action that matches, and the first matching dry-run rule before it. A
+// dry-run rule does not end the search, or it would disable the rules after it.
 func (s *Set) First(action v1alpha1.APIGatewayAction, q *Request) (enforced, dryRun *Rule) {
 	for _, r := range s.Rules {
 		switch {

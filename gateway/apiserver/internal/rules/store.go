@@ -38,7 +38,7 @@ type Store struct {
 
 	mu       sync.Mutex
 	defaults Defaults
-	settings Defaults // with those of the file applied
+	settings Defaults // the defaults, overridden by the rules file
 	digest   string
 	rules    map[string][]*Rule
 	errors   map[string]error
@@ -92,7 +92,7 @@ func (s *Store) update(source string, err error, apply func()) {
 	s.publish()
 }
 
-// replace keeps the identity of unchanged rules, and with it their counters and limiters.
+// replace sets a source's rules. Unchanged rules keep their pointer, and with it their counters and limiters.
 func (s *Store) replace(source string, specs []v1alpha1.APIGatewayRule) {
 	old, next := s.rules[source], make([]*Rule, len(specs))
 	for i, spec := range specs {
@@ -115,7 +115,7 @@ func (s *Store) publish() {
 	}
 	for _, source := range slices.Sorted(maps.Keys(s.rules)) {
 		for _, r := range s.rules[source] {
-			set.Errors = append(set.Errors, r.mistakes()...)
+			set.Errors = append(set.Errors, r.warnings()...)
 			switch gate := s.closedGate(r.Action); {
 			case gate != "":
 				set.Errors = append(set.Errors,
@@ -127,7 +127,7 @@ func (s *Store) publish() {
 			}
 		}
 	}
-	set.Errors = append(set.Errors, budgetMistakes(set.ListBudget)...)
+	set.Errors = append(set.Errors, budgetWarnings(set.ListBudget)...)
 	set.Rules, set.Errors = append(set.Rules, named...), slices.Compact(set.Errors)
 	s.current.Store(set)
 }

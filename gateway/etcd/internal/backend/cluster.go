@@ -21,9 +21,9 @@ var ErrNoMember = errors.New("no etcd member is reachable")
 
 // Cluster is the members of one etcd cluster.
 type Cluster struct {
-	files   *certs.Files
-	members atomic.Pointer[[]*member]
-	turn    atomic.Uint32
+	files      *certs.Files
+	members    atomic.Pointer[[]*member]
+	roundRobin atomic.Uint32
 
 	mu     sync.Mutex
 	probed chan struct{} // closed and replaced after each probe
@@ -36,8 +36,8 @@ func New(files *certs.Files) *Cluster {
 	return c
 }
 
-// SetEndpoints connects to new members, and lets the requests to former ones finish. The endpoints are valid URLs, and
-// calls do not overlap.
+// SetEndpoints connects to new members, and lets the requests to removed ones finish. The endpoints must be valid URLs,
+// and calls must not overlap.
 func (c *Cluster) SetEndpoints(endpoints []string) {
 	var next []*member
 	for _, m := range *c.members.Load() {
@@ -54,14 +54,14 @@ func (c *Cluster) SetEndpoints(endpoints []string) {
 		}
 		ctx, stop := context.WithCancel(context.Background())
 		m := &member{url: u, files: c.files, stop: stop, lost: make(chan struct{}, 1)}
-		m.view.Store(&view{err: errors.New("it has not been probed yet")})
+		m.probeResult.Store(&probeResult{err: errors.New("it has not been probed yet")})
 		next = append(next, m)
-		go m.run(ctx, c.announce)
+		go m.run(ctx, c.notifyProbed)
 	}
 	c.members.Store(&next)
 }
 
-func (c *Cluster) announce() {
+func (c *Cluster) notifyProbed() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	close(c.probed)
@@ -136,7 +136,7 @@ func (c *Cluster) Get(ctx context.Context, uri string) (*http.Response, error) {
 func (c *Cluster) Health() (healthy int, problems string) {
 	var all []string
 	for _, m := range *c.members.Load() {
-		if err := m.view.Load().err; err != nil {
+		if err := m.probeResult.Load().err; err != nil {
 			all = append(all, m.url.Host+": "+err.Error())
 		} else {
 			healthy++
@@ -149,7 +149,7 @@ func (c *Cluster) Health() (healthy int, problems string) {
 // The given quota is for members that do not report theirs.
 func (c *Cluster) QuotaUsed(quota int64) (share float64, known bool) {
 	for _, m := range *c.members.Load() {
-		if s := m.view.Load().status; s != nil {
+		if s := m.probeResult.Load().status; s != nil {
 			limit := quota
 			if s.DbSizeQuota > 0 {
 				limit = s.DbSizeQuota

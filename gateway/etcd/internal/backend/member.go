@@ -22,7 +22,7 @@ import (
 const (
 	probeInterval = time.Second
 	probeTimeout  = 3 * time.Second
-	// redialInterval follows a probe that has failed.
+	// redialInterval is the delay after a failed probe.
 	redialInterval = 250 * time.Millisecond
 	// authInterval is how often a gateway whose certificate names a user checks whether etcd has auth enabled.
 	authInterval = 10 * time.Second
@@ -33,20 +33,20 @@ const (
 	anonymousHeader = "Grpcgateway-Accept"
 )
 
-// view is what the last probe of a member has found.
-type view struct {
+// probeResult is the state of a member at its last probe.
+type probeResult struct {
 	transport *transport // nil while the member cannot be reached
 	status    *pb.StatusResponse
 	err       error
 }
 
-// member is an etcd member.
+// member is the connection to one etcd member. Its run goroutine probes the member's health.
 type member struct {
-	url   *url.URL
-	files *certs.Files
-	stop  context.CancelFunc
-	view  atomic.Pointer[view]
-	lost  chan struct{} // starts the next probe early
+	url         *url.URL
+	files       *certs.Files
+	stop        context.CancelFunc
+	probeResult atomic.Pointer[probeResult]
+	lost        chan struct{} // starts the next probe early
 	// authOff is true while etcd is known to have auth disabled.
 	authOff atomic.Bool
 
@@ -60,7 +60,7 @@ type member struct {
 func (m *member) run(ctx context.Context, changed func()) {
 	for ctx.Err() == nil {
 		v := m.probe(ctx)
-		m.view.Store(v)
+		m.probeResult.Store(v)
 		changed()
 		wait, lost := redialInterval, (<-chan struct{})(nil)
 		if v.err == nil {
@@ -74,16 +74,16 @@ func (m *member) run(ctx context.Context, changed func()) {
 	}
 }
 
-func (m *member) probe(ctx context.Context) *view {
+func (m *member) probe(ctx context.Context) *probeResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if err := m.loadCredentials(); err != nil {
-		return &view{err: err}
+		return &probeResult{err: err}
 	}
-	v := &view{transport: m.transport}
+	v := &probeResult{transport: m.transport}
 	v.status, v.err = m.status(ctx)
 	if errors.Is(v.err, ErrNotSent) {
-		return &view{err: v.err}
+		return &probeResult{err: v.err}
 	}
 	if v.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {
 		request := &pb.RangeRequest{Key: []byte("health"), Serializable: true}
@@ -152,7 +152,7 @@ func (m *member) authenticate(ctx context.Context, t *transport, c *certs.Creden
 	return reply.Token
 }
 
-// call makes a request of the gateway's own. It adds to the metadata.
+// call makes a unary gRPC request that the gateway itself has built. It modifies metadata.
 func (m *member) call(
 	ctx context.Context, t *transport, method string, metadata http.Header, request, reply wire.Message,
 ) error {
@@ -203,16 +203,16 @@ func (m *member) send(
 	return response, err
 }
 
-// markUnreachable spares other requests the attempt until the next probe.
+// markUnreachable keeps requests away from the member until the next probe, and triggers that probe.
 func (m *member) markUnreachable(err error) {
-	m.view.Store(&view{err: err})
+	m.probeResult.Store(&probeResult{err: err})
 	select {
 	case m.lost <- struct{}{}:
 	default:
 	}
 }
 
-// withoutOwnUser gives a client the identity of the gateway's certificate only if that is its own.
+// withoutOwnUser makes etcd ignore the user in the gateway's certificate, unless the client is that same user.
 func (m *member) withoutOwnUser(t *transport, headers http.Header, user string) http.Header {
 	if t.user != "" && t.user != user && !m.authOff.Load() {
 		headers = headers.Clone()

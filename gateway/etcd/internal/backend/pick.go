@@ -46,7 +46,7 @@ func (c *Cluster) tryPick(method string, affinity *Affinity) (*member, *transpor
 	for _, needHealth := range []bool{true, false} {
 		for i := range members {
 			m := members[(first+i)%len(members)]
-			if v := m.view.Load(); v.transport != nil && (!needHealth || v.err == nil) {
+			if v := m.probeResult.Load(); v.transport != nil && (!needHealth || v.err == nil) {
 				return m, v.transport
 			}
 		}
@@ -74,7 +74,7 @@ func (c *Cluster) order(method string, affinity *Affinity) ([]*member, int) {
 	return members, c.preferred(members, affinity)
 }
 
-// preferred returns the index of a connection's member. Connections without a healthy one get the next in turn.
+// preferred returns the index of a connection's member. If that is not healthy, it assigns another round-robin.
 func (c *Cluster) preferred(members []*member, affinity *Affinity) int {
 	if affinity == nil {
 		return 0
@@ -88,16 +88,16 @@ func (c *Cluster) preferred(members []*member, affinity *Affinity) int {
 		if len(healthy) == 0 {
 			return max(0, slices.Index(members, last.(*member)))
 		}
-		affinity.members.CompareAndSwap(c, last, healthy[int(c.turn.Add(1)%math.MaxInt16)%len(healthy)])
+		affinity.members.CompareAndSwap(c, last, healthy[int(c.roundRobin.Add(1)%math.MaxInt16)%len(healthy)])
 	}
 }
 
-func (m *member) healthy() bool { return m.view.Load().err == nil }
+func (m *member) healthy() bool { return m.probeResult.Load().err == nil }
 
-// statusRank is the member's version, and then 0 for the leader.
+// statusRank returns a sort key: the member's major, minor and patch version, then 0 for the leader and 1 otherwise.
 func (m *member) statusRank() []int {
 	v := []int{0, 0, 0, 1}
-	if s := m.view.Load().status; s != nil {
+	if s := m.probeResult.Load().status; s != nil {
 		_, _ = fmt.Sscanf(s.Version, "%d.%d.%d", &v[0], &v[1], &v[2]) // An unknown version sorts first.
 	}
 	if m.leads() {
@@ -107,6 +107,6 @@ func (m *member) statusRank() []int {
 }
 
 func (m *member) leads() bool {
-	s := m.view.Load().status
+	s := m.probeResult.Load().status
 	return s != nil && s.Leader == s.Header.GetMemberId()
 }

@@ -37,24 +37,24 @@ var ErrNotSent = errors.New("cannot connect")
 // transport reaches one member with one set of credentials. All clients share its connections.
 type transport struct {
 	grpc *http2.Transport
-	// http is for /health and /version: without TLS, etcd takes every HTTP/2 connection for gRPC.
+	// http is for /health and /version: without TLS, etcd treats every HTTP/2 connection as gRPC.
 	http *http.Transport
 	user string // the common name of the certificate
 }
 
 func newTransport(secure bool, c *certs.Credentials) (*transport, error) {
-	trust := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.Pool, Certificates: c.Certificates}
+	tlsConfig := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.Pool, Certificates: c.Certificates}
 	dialer := &net.Dialer{Timeout: dialTimeout}
 	t := &transport{
 		user: c.CommonName(),
-		http: &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: trust.Clone(), IdleConnTimeout: idleTimeout},
+		http: &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: tlsConfig.Clone(), IdleConnTimeout: idleTimeout},
 	}
 	dial := dialer.DialContext
-	trust.NextProtos = []string{http2.NextProtoTLS}
+	tlsConfig.NextProtos = []string{http2.NextProtoTLS}
 	if secure {
-		dial = (&tls.Dialer{NetDialer: dialer, Config: trust}).DialContext
+		dial = (&tls.Dialer{NetDialer: dialer, Config: tlsConfig}).DialContext
 	}
-	// Only a net/http transport has a setting for the window.
+	// The flow-control window can be set only through a net/http transport.
 	var err error
 	t.grpc, err = http2.ConfigureTransports(&http.Transport{HTTP2: &http.HTTP2Config{
 		MaxReceiveBufferPerStream: streamWindow, MaxReadFrameSize: streamWindow,
@@ -65,7 +65,7 @@ func newTransport(secure bool, c *certs.Credentials) (*transport, error) {
 	}
 	t.grpc.ConnPool, t.grpc.AllowHTTP, t.grpc.DisableCompression, t.grpc.IdleConnTimeout = nil, true, true, idleTimeout
 	t.grpc.DialTLSContext = func(ctx context.Context, network, address string, _ *tls.Config) (net.Conn, error) {
-		// Other requests wait for the same connection, so it must not fail with the one that started it.
+		// Other requests wait for the same connection, so canceling this request must not cancel the dial.
 		conn, err := dial(context.WithoutCancel(ctx), network, address)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrNotSent, err)

@@ -33,7 +33,7 @@ func (c *Credentials) CommonName() string {
 	return c.Certificates[0].Leaf.Subject.CommonName
 }
 
-// Files reads ca.crt, tls.crt, tls.key, username and password. The nil Files has no credentials.
+// Files reads ca.crt, tls.crt, tls.key, username and password. A nil *Files has no credentials.
 type Files struct {
 	// Prefix precedes each file name. It is usually a directory with a trailing slash.
 	Prefix string

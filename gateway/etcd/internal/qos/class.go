@@ -19,10 +19,10 @@ import (
 const (
 	// maxQueued and maxQueuedBytes bound the requests that wait in one class.
 	maxQueued, maxQueuedBytes = 256, 4 << 20
-	// laterPageWait is how much longer than a new request the later pages of a list may wait. They take their tokens
-	// ahead of time, so under overload it is new lists that are rejected.
+	// laterPageWait is how much longer than a new request the later pages of a list may wait. They can reserve tokens
+	// further ahead, so under overload new lists are rejected first.
 	laterPageWait = 30 * time.Second
-	// watchRetry is the pause of a watch that has found no token.
+	// watchRetry is how long a watch waits before it tries again to get a token.
 	watchRetry = time.Second
 )
 
@@ -39,7 +39,7 @@ const (
 
 var resultNames = []string{"passed", "queued", "rejected", "would_queue", "would_reject"}
 
-// class is the state of a limit. It outlives configurations that do not change it.
+// class enforces the rate and concurrency limits of one QoS class. It is kept across reloads that do not change it.
 type class struct {
 	spec    v1alpha1.EtcdQoSClass
 	maxWait time.Duration
@@ -65,8 +65,8 @@ func newClass(spec v1alpha1.EtcdQoSClass) *class {
 	return c
 }
 
-// reserve takes a token and returns when it is due. It takes none if that is later than the longest wait, or if the
-// queue has no room for the request's memory.
+// reserve takes a token and returns how long to wait for it. It fails, taking nothing, if the wait would exceed longest
+// or the queue's memory pool cannot hold the request.
 func (c *class) reserve(longest time.Duration, memory *wire.Memory) (delay time.Duration, ok bool) {
 	if c.bucket == nil {
 		return 0, true
@@ -81,8 +81,8 @@ func (c *class) reserve(longest time.Duration, memory *wire.Memory) (delay time.
 	return c.bucket.ReserveN(now, 1).DelayFrom(now), true
 }
 
-// observe returns what enter would do, without waiting. Unless the request blocks, the caller calls leave(false) when
-// it has ended.
+// observe is a dry run of enter, and never waits. Unless request.Blocks is set, the caller must call leave(false) when
+// the request has ended.
 func (c *class) observe(request *wire.Request) result {
 	longest := c.longestWait(request)
 	delay, ok := c.reserve(longest, nil)
@@ -96,7 +96,7 @@ func (c *class) observe(request *wire.Request) result {
 	return passed
 }
 
-// longestWait is shorter than maxWait if the client would have given up by then.
+// longestWait returns how long a request may be queued: maxWait, more for later pages, and never past its deadline.
 func (c *class) longestWait(request *wire.Request) time.Duration {
 	longest := c.maxWait
 	if request.ContinuesList() {
@@ -108,8 +108,8 @@ func (c *class) longestWait(request *wire.Request) time.Duration {
 	return longest
 }
 
-// enter waits for a token and a slot. A request that blocks takes no slot, because the one that it waits for may need
-// it. For any other that is not rejected, the caller calls leave(true) when it has ended.
+// enter waits for a token and a concurrency slot. A blocking request, such as Lock, takes no slot, because the request
+// that unblocks it may need one. For any other admitted request, the caller must call leave(true) when it has ended.
 func (c *class) enter(ctx context.Context, request *wire.Request) result {
 	longest := c.longestWait(request)
 	if c.waiting.Add(1) > maxQueued {
@@ -137,7 +137,7 @@ func (c *class) enter(ctx context.Context, request *wire.Request) result {
 	return outcome
 }
 
-// pace waits for a token for as long as it takes. A rejection would end a watch for good, also one that only resumes.
+// pace waits for a watch's token without a time limit, since a rejection would end even a resuming watch for good.
 func (c *class) pace(ctx context.Context) result {
 	for outcome := passed; ; outcome = queued {
 		delay, ok := c.reserve(watchRetry, nil)

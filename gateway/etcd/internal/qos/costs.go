@@ -17,15 +17,15 @@ const (
 	firstResponseWait = time.Second
 )
 
-// Cost is what a response has shown about its request.
+// Cost is the number of keys scanned and bytes returned for a request, as measured from its response.
 type Cost struct {
 	Keys, Bytes int64
 	// Partial is true if the client left before the count of keys, which is at the end of a response.
 	Partial bool
 }
 
-// shape identifies requests of the same cost. The pages of a list differ in their first key, so they share only the
-// family, which is 0 for a request without a range.
+// shape holds hashes that identify requests of the same cost. exact covers all keys. family leaves out the first key,
+// so the pages of a list share it. It is 0 for a request without a range.
 type shape struct{ exact, family uint64 }
 
 var seed = maphash.MakeSeed()
@@ -45,7 +45,7 @@ func shapeOf(r *wire.Request) (s shape) {
 	return s
 }
 
-// costs remembers the costs of recent requests, because etcd reveals a cost only after it has paid it.
+// costs remembers the costs of recent requests, because a cost is known only after etcd has done the work.
 type costs struct {
 	mu                sync.Mutex
 	current, previous map[uint64]Cost
@@ -71,8 +71,8 @@ func (c *costs) lookup(s shape) (Cost, bool) {
 	return Cost{}, false
 }
 
-// estimate returns the last known cost. Of concurrent range requests of unknown cost only the first goes ahead at
-// once; it must call record with first set.
+// estimate returns the last known cost. If that is unknown for a range, the first request returns at once and must call
+// record with first set. Identical concurrent requests wait for its measurement.
 func (c *costs) estimate(ctx context.Context, s shape) (cost Cost, first bool) {
 	c.mu.Lock()
 	cost, known := c.lookup(s)

@@ -120,8 +120,8 @@ func (r *rule) covers(request *wire.Request) bool {
 // healthKeys are read by etcdctl, and by kube-apiserver with the --etcd-prefix of Kubernetes or OpenShift.
 var healthKeys = []string{"health", "/registry/health", "/kubernetes.io/health"}
 
-// exempt reports whether a request only releases a lock, checks health, or is kube-apiserver's record of its
-// compactions. Other requests that always pass have no operation that a rule can name.
+// exempt reports whether a request bypasses the rules: it releases a lock, checks health, or accesses kube-apiserver's
+// compact_rev_key. Other requests that always pass have no operation that a rule can name.
 func exempt(request *wire.Request) bool {
 	return request.Unblocks || !slices.ContainsFunc(request.Ops, func(op wire.Op) bool {
 		health := op.Kind == wire.Range && slices.Contains(healthKeys, string(op.Key))
@@ -129,7 +129,7 @@ func exempt(request *wire.Request) bool {
 	})
 }
 
-// Ticket is an admitted request.
+// Ticket tracks an admitted request, so that Done can free its slot and record its cost.
 type Ticket struct {
 	limiter          *Limiter
 	set              *ruleSet
@@ -170,7 +170,7 @@ func (l *Limiter) Admit(ctx context.Context, request *wire.Request, quota Quota)
 	return t, nil
 }
 
-// meets evaluates a rule's conditions. One whose value is unknown does not hold.
+// meets reports whether a rule's quota and cost conditions hold. A condition on an unknown value is false.
 func (t *Ticket) meets(ctx context.Context, r *rule, request *wire.Request, quota Quota) bool {
 	if r.quotaAbove > 0 {
 		if share, _ := quota(t.set.quota); share <= r.quotaAbove {

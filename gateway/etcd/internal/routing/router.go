@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	// doubtPeriod is how long a write without a definite response counts as in flight. It is etcd's request timeout.
-	doubtPeriod = 7 * time.Second
-	// maxDoubts and maxDoubtKey bound the keys that are kept of such writes. Beyond them, all keys are in doubt.
-	maxDoubts, maxDoubtKey = 1024, 512
+	// uncertainPeriod is how long a write with an unknown outcome counts as in flight. It is etcd's request timeout.
+	uncertainPeriod = 7 * time.Second
+	// These bound the number and key size of tracked uncertain writes. Beyond them, all keys count as uncertain.
+	maxUncertainWrites, maxUncertainKeyBytes = 1024, 512
 	// maxQueued bounds the requests that wait at one fence.
 	maxQueued = 1024
-	// queuedBytes is the memory for large requests that wait at fences. Beyond it they wait with the memory that they have.
+	// queuedBytes is the memory pool for large requests at fences. If it is full, they keep their original reservation.
 	queuedBytes = 16 << 20
 )
 
@@ -45,7 +45,7 @@ func (f *fence) covers(request *wire.Request) bool {
 	return slices.ContainsFunc(routedOps(request), func(op wire.Op) bool { return op.Kind&paused != 0 && op.Overlaps(f.span) })
 }
 
-type doubt struct {
+type uncertainWrite struct {
 	span  wire.Span
 	until time.Time
 }
@@ -57,20 +57,20 @@ type Router struct {
 	pausesReads atomic.Bool
 	queue       *semaphore.Weighted
 
-	mu          sync.Mutex
-	fences      []*fence
-	changed     chan struct{} // closed and replaced by Configure
-	inFlight    map[*wire.Request]struct{}
-	doubts      []doubt
-	allDoubtful time.Time
+	mu                sync.Mutex
+	fences            []*fence
+	changed           chan struct{} // closed and replaced by Configure
+	inFlight          map[*wire.Request]struct{}
+	uncertainWrites   []uncertainWrite
+	allUncertainUntil time.Time
 }
 
-// NewRouter returns a router that must be configured before it is used. After a restart, the writes of the previous
-// process are in doubt.
+// NewRouter returns a router that must be configured before it is used. After a restart, no fence is drained for
+// uncertainPeriod, because etcd may still apply writes of the previous process.
 func NewRouter(restarted bool) *Router {
 	r := &Router{changed: make(chan struct{}), inFlight: map[*wire.Request]struct{}{}, queue: semaphore.NewWeighted(queuedBytes)}
 	if restarted {
-		r.allDoubtful = time.Now().Add(doubtPeriod)
+		r.allUncertainUntil = time.Now().Add(uncertainPeriod)
 	}
 	return r
 }
@@ -126,7 +126,7 @@ func (r *Router) nextFences(specs []etcdgatewayapi.Fence, lifted []string) (fenc
 		if i := slices.IndexFunc(r.fences, func(old *fence) bool { return old.ID == spec.ID }); i >= 0 {
 			f.lifted, f.queued = r.fences[i].lifted || !r.fences[i].active(now), r.fences[i].queued
 		} else {
-			// A replica that has served without the fence has passed writes until now.
+			// A fence that arrives already committed counts as lifted, since this replica has let writes through.
 			f.lifted = slices.Contains(lifted, spec.ID) || r.table.Load() != nil && spec.Committed
 		}
 		fences = append(fences, f)
@@ -134,7 +134,7 @@ func (r *Router) nextFences(specs []etcdgatewayapi.Fence, lifted []string) (fenc
 	return fences
 }
 
-// AwaitFences waits until no fence covers a request. The caller gets the table afterwards.
+// AwaitFences waits until no fence covers a request. The caller must call Table only afterwards.
 func (r *Router) AwaitFences(ctx context.Context, request *wire.Request) error {
 	if request.Kinds&wire.Writes == 0 && !r.pausesReads.Load() {
 		return nil
@@ -155,7 +155,7 @@ func (r *Router) BeginWrite(ctx context.Context, request *wire.Request) (*Table,
 	return r.table.Load(), nil
 }
 
-// await is called with the mutex held, and releases it while it waits.
+// await blocks while a fence covers the request. The caller holds the mutex, which is released during the wait.
 func (r *Router) await(ctx context.Context, request *wire.Request) error {
 	for ctx.Err() == nil {
 		i := slices.IndexFunc(r.fences, func(f *fence) bool { return f.active(time.Now()) && f.covers(request) })
@@ -194,15 +194,15 @@ func (r *Router) EndWrite(request *wire.Request, definite bool) {
 		return
 	}
 	now := time.Now()
-	until := now.Add(doubtPeriod)
-	r.doubts = slices.DeleteFunc(r.doubts, func(d doubt) bool { return now.After(d.until) })
+	until := now.Add(uncertainPeriod)
+	r.uncertainWrites = slices.DeleteFunc(r.uncertainWrites, func(d uncertainWrite) bool { return now.After(d.until) })
 	for _, op := range request.Ops {
 		switch {
 		case op.Kind&wire.Writes == 0:
-		case len(r.doubts) >= maxDoubts || len(op.Key)+len(op.End) > maxDoubtKey:
-			r.allDoubtful = until
+		case len(r.uncertainWrites) >= maxUncertainWrites || len(op.Key)+len(op.End) > maxUncertainKeyBytes:
+			r.allUncertainUntil = until
 		default:
-			r.doubts = append(r.doubts, doubt{wire.Span{Key: bytes.Clone(op.Key), End: bytes.Clone(op.End)}, until})
+			r.uncertainWrites = append(r.uncertainWrites, uncertainWrite{wire.Span{Key: bytes.Clone(op.Key), End: bytes.Clone(op.End)}, until})
 		}
 	}
 }
@@ -221,12 +221,12 @@ func (r *Router) Fences() (all []etcdgatewayapi.FenceStatus) {
 				s.InFlight++
 			}
 		}
-		for _, d := range r.doubts {
+		for _, d := range r.uncertainWrites {
 			if now.Before(d.until) && d.span.Overlaps(f.span) {
 				s.InFlight++
 			}
 		}
-		s.Drained = f.active(now) && s.InFlight == 0 && now.After(r.allDoubtful)
+		s.Drained = f.active(now) && s.InFlight == 0 && now.After(r.allUncertainUntil)
 		all = append(all, s)
 	}
 	return all

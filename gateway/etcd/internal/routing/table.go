@@ -30,7 +30,7 @@ type Target struct {
 	Previous Origin
 }
 
-// Origin is the cluster from which keys have moved. Its history was theirs from MinRevision to Revision.
+// Origin is the cluster from which keys were migrated. It has their history from MinRevision to Revision.
 type Origin struct {
 	Cluster               *backend.Cluster
 	MinRevision, Revision int64
@@ -43,7 +43,7 @@ type route struct {
 
 // Table is an immutable set of routes.
 type Table struct {
-	// Expired ends when another table replaces this one.
+	// Expired is canceled when another table replaces this one.
 	Expired context.Context
 
 	expire context.CancelFunc
@@ -75,7 +75,7 @@ func (t *Table) equal(other *Table) bool {
 // HasRoutes reports whether any route is configured.
 func (t *Table) HasRoutes() bool { return t.explicit }
 
-// Home returns the cluster that takes the requests without a key.
+// Home returns the cluster of the default route, which also serves the requests without a key.
 func (t *Table) Home() *backend.Cluster { return t.routes[len(t.routes)-1].Cluster }
 
 // Others returns the clusters of the other routes.
@@ -109,7 +109,7 @@ func (t *Table) Resolve(request *wire.Request) (target Target, err error) {
 	return target, nil
 }
 
-// merge returns the target for the keys of both.
+// merge returns the target for a request with keys in both targets, or an error if their clusters differ.
 func (t Target) merge(other Target) (Target, error) {
 	switch {
 	case t.Cluster == nil || t == other:

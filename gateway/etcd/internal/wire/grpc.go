@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// PrefixSize is the length of what precedes each gRPC message: a compression flag and the message's length.
+// PrefixSize is the length of the header of each gRPC message: a compression flag and the message's length.
 const PrefixSize = 5
 
 // Message is a protobuf message of etcd's API.
@@ -24,7 +24,7 @@ type Message interface {
 	Unmarshal([]byte) error
 }
 
-// Prefix precedes a message.
+// Prefix is the header of a gRPC message.
 type Prefix [PrefixSize]byte
 
 // Length returns the length of the message.
@@ -81,7 +81,7 @@ const ContentType = "application/grpc"
 
 const statusField, messageField, detailsField = "Grpc-Status", "Grpc-Message", "Grpc-Status-Details-Bin"
 
-// TrailersOf returns the status of a response that has been read to its end. Without a message, it is in the headers.
+// TrailersOf returns the gRPC status fields of a fully read response. A response without a body has them as headers.
 func TrailersOf(response *http.Response) (http.Header, error) {
 	for _, fields := range [...]http.Header{response.Trailer, response.Header} {
 		if fields.Get(statusField) != "" {

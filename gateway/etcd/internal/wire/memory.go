@@ -7,13 +7,13 @@ import (
 )
 
 // Memory is a large request's share of a bounded pool of bytes. A request that has to wait moves to the pool of its
-// queue, so that it delays no request outside that queue. The nil Memory is that of a small request.
+// queue, so that it delays no request outside that queue. Small requests have a nil *Memory.
 type Memory struct {
 	pool *semaphore.Weighted
 	size int64
 }
 
-// Reserve waits until the pool has room.
+// Reserve waits until it can take size bytes from the pool.
 func Reserve(ctx context.Context, pool *semaphore.Weighted, size int) (*Memory, error) {
 	if err := pool.Acquire(ctx, int64(size)); err != nil {
 		return nil, err
@@ -21,7 +21,7 @@ func Reserve(ctx context.Context, pool *semaphore.Weighted, size int) (*Memory, 
 	return &Memory{pool, int64(size)}, nil
 }
 
-// MoveTo reports whether the other pool had room.
+// MoveTo moves the reservation to another pool without waiting. It returns false if that pool is full.
 func (m *Memory) MoveTo(pool *semaphore.Weighted) bool {
 	if m == nil || m.pool == pool {
 		return true

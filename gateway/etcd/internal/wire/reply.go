@@ -23,7 +23,7 @@ type replyField struct {
 	number uint64
 }
 
-// nested are the fields that lead to a count of keys, and counts the fields that hold one.
+// nested has the protobuf fields whose messages may contain a count of keys, and counts has the count fields.
 var (
 	nested = map[replyField]Reply{
 		{txnReply, 3}: opReply, {rangeStreamReply, 1}: rangeReply,
@@ -32,7 +32,7 @@ var (
 	counts = map[replyField]bool{{rangeReply, 4}: true, {deleteReply, 2}: true}
 )
 
-// KeyCounter adds up the keys in the ranges that a response reports, as the response passes through in pieces.
+// KeyCounter is a streaming protobuf parser that sums the key counts that a response reports for its ranges.
 type KeyCounter struct {
 	// Keys is the sum so far.
 	Keys int64
@@ -72,7 +72,7 @@ func (k *KeyCounter) Feed(p []byte) {
 	}
 }
 
-// next takes a tag, a length or a value.
+// next processes one decoded varint: a field's tag, length or value.
 func (k *KeyCounter) next(value uint64) {
 	if k.tag == 0 {
 		for k.tag = value; len(k.stack) > 1 && k.offset > k.stack[len(k.stack)-1].end; {
@@ -87,7 +87,7 @@ func (k *KeyCounter) next(value uint64) {
 		if counts[field] {
 			k.Keys += int64(value)
 		}
-	case wireType != protowire.BytesType || len(k.stack) > 2*maxDepth+3: // etcd's responses have neither.
+	case wireType != protowire.BytesType || len(k.stack) > 2*maxDepth+3: // etcd never sends such a response.
 		k.stack = nil
 	case nested[field] != otherReply:
 		k.stack = append(k.stack, frame{nested[field], k.offset + value})

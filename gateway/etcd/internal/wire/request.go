@@ -41,7 +41,7 @@ const (
 
 var errMalformed = errors.New("the request is not valid protobuf, or its transaction is too large or too deeply nested")
 
-// Span is a key, or a range of keys as etcd encodes it: an End of "\x00" is no bound. The zero value is no key at all.
+// Span is a key, or a range of keys as etcd encodes it: an End of "\x00" means unbounded. The zero value is empty.
 type Span struct{ Key, End []byte }
 
 // PrefixSpan returns the keys with a prefix.
@@ -81,11 +81,11 @@ type Op struct {
 	Kind Kind
 	// Lease is the lease of a put, or the one that is revoked.
 	Lease int64
-	// Variant differs between reads of the same keys whose responses differ in size.
+	// Variant encodes limit, keysOnly and countOnly, which change the response size for the same keys.
 	Variant uint64
 }
 
-// Request is what an etcd request does.
+// Request summarizes the operations and keys of an etcd request.
 type Request struct {
 	Ops []Op
 	// Kinds is the union of the kinds of Ops.
@@ -94,10 +94,10 @@ type Request struct {
 	Reply Reply
 	// OldestRevision is the lowest revision that a read names, or 0.
 	OldestRevision int64
-	// Blocks is true if etcd responds only when another client acts, and Unblocks if this is such an act.
+	// Blocks is true if the request waits for another client, like Lock. Unblocks is true for Unlock and Resign.
 	Blocks, Unblocks bool
 
-	// Deadline is when the client gives up, or zero. The caller of Parse sets it, and Memory.
+	// Deadline is the client's gRPC deadline, or zero. The caller of Parse sets Deadline and Memory.
 	Deadline time.Time
 	Memory   *Memory
 }
