@@ -9,8 +9,8 @@ import (
 	celconfig "k8s.io/apiserver/pkg/apis/cel"
 )
 
-// Change applies defaults to an object and checks its CEL rules against the object that it replaces. That one has its
-// defaults already, and is nil if there is none.
+// Change applies defaults to object and checks the CEL rules for an update from before, which must already have its
+// defaults. If before is nil, it only applies the defaults.
 func Change(before, object *unstructured.Unstructured) error {
 	k, err := kindOf(object)
 	if k == nil {

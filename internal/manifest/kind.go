@@ -136,7 +136,7 @@ func (k *kind) validate(object map[string]any, old any) (errs field.ErrorList) {
 	return slices.Concat(errs, formats, withoutConsequences(invalid, formats))
 }
 
-// withoutConsequences removes the errors that only repeat another one.
+// withoutConsequences removes the errors that only follow from one of causes or from another error.
 func withoutConsequences(errs, causes field.ErrorList) field.ErrorList {
 	explained, mistyped := map[string]bool{}, map[string]bool{}
 	for _, cause := range causes {

@@ -89,7 +89,7 @@ func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.N
 	return nil, nil
 }
 
-// Sets reports whether the file has a field, or the part of the spec that it belongs in.
+// Sets reports whether the file sets a field or, for a field nested below a child of the spec, at least its parent.
 func (o Object) Sets(path string) bool {
 	node, all := o.Node, SplitPath(path)
 	for i, step := range all {

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// The library's messages are several for one value and quote regular expressions, so these replace them.
+// These replace the validation library's messages, which quote regular expressions and are several for one value.
 const (
 	alphanumericEnds = ", and start and end with a letter or digit"
 	dnsLabelRule     = "must have at most 63 lowercase letters, digits or '-'" + alphanumericEnds

@@ -99,7 +99,7 @@ func validate(object, old *unstructured.Unstructured) (field.ErrorList, error) {
 		stored = content
 	}
 	content := object.DeepCopy().Object
-	// Rules can read only the name. If it is invalid, they would report it a second time.
+	// CEL rules can read only the name. Replace an invalid one, or they would report it a second time.
 	content["metadata"] = map[string]any{"name": object.GetName()}
 	if slices.ContainsFunc(errs, func(e *field.Error) bool { return e.Field == "metadata.name" }) {
 		content["metadata"] = map[string]any{"name": "valid"}

@@ -27,15 +27,15 @@ const (
 	ResultPath = "/v1/result"
 	// BundlePath (GET) returns the credentials bundle from a prepare agent.
 	BundlePath = "/v1/bundle"
-	// UploadPath (PUT) takes a snapshot of etcdctl for a prepare agent that awaits one. A PUT of BundlePath comes first.
+	// UploadPath (PUT) uploads an etcdctl snapshot to a prepare agent run with --await-upload. PUT BundlePath first.
 	UploadPath = "/v1/upload"
 	// MetricsPath serves Prometheus metrics.
 	MetricsPath = "/metrics"
-	// HealthPath succeeds while the process serves, whether or not its work does.
+	// HealthPath is a liveness check. It succeeds even if the agent's work is failing.
 	HealthPath = "/healthz"
 )
 
-// StockSnapshotName is the file of "etcdctl snapshot save" in a storage that holds no backup.
+// StockSnapshotName is the name of a plain "etcdctl snapshot save" file, used if the storage holds no backup.
 const StockSnapshotName = "snapshot.db"
 
 // AwaitingUpload is the Progress of a prepare agent that has no snapshot yet.
@@ -91,7 +91,7 @@ const (
 	ReasonFailed = "AgentFailed"
 )
 
-// Refusal is an error with a name.
+// Refusal is an agent's error with a machine-readable reason, which controllers copy into a condition.
 type Refusal struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
@@ -122,7 +122,7 @@ type Snapshot struct {
 	SizeBytes int64     `json:"sizeBytes"`
 }
 
-// Move is where a migration has moved all data of a cluster.
+// Move records the cluster to which a migration has moved all data.
 type Move struct {
 	// Cluster is the NAMESPACE/NAME of the target.
 	Cluster string `json:"cluster"`
@@ -130,7 +130,7 @@ type Move struct {
 	Backup string `json:"backup,omitempty"`
 }
 
-// Check refuses the latest revision of a backup whose cluster has moved, but not a revision or time that is named.
+// Check returns a Refusal if the cluster's data was migrated, unless the restore names a revision or a time.
 func (m Move) Check(revision int64, at time.Time) error {
 	if m.Cluster == "" || revision != 0 || !at.IsZero() {
 		return nil
@@ -150,8 +150,8 @@ type BackupStatus struct {
 	OldestRevision int64  `json:"oldestRevision,omitempty"`
 	// History is nil until the agent has read the storage. It is replaced, and never changed.
 	History *History `json:"history,omitempty"`
-	// BackedUpUntil is a time such that every write acknowledged before it is stored, but those that wait for the
-	// IdleInterval.
+	// BackedUpUntil is a time such that every write acknowledged before it is stored, except for the writes that
+	// BackupOptions.IdleInterval defers.
 	BackedUpUntil       time.Time `json:"backedUpUntil,omitzero"`
 	LastSnapshot        *Snapshot `json:"lastSnapshot,omitempty"`
 	IncludesCredentials bool      `json:"includesCredentials,omitempty"`
@@ -161,8 +161,8 @@ type BackupStatus struct {
 	HandledRequest string `json:"handledRequest,omitempty"`
 }
 
-// Result is the outcome of prepare or seed. It is the termination message, and what a prepare agent serves. An agent
-// that refuses exits with status 1.
+// Result is the outcome of the prepare or seed command. It is the container's termination message, and a prepare agent
+// also serves it. An agent that reports a Refusal exits with status 1.
 type Result struct {
 	// Done is false while a prepare agent is working; Progress then describes the current step.
 	Done     bool     `json:"done"`
@@ -195,7 +195,7 @@ type Result struct {
 	// KubernetesVersion and ServiceCIDRs are those of the tenant, if its credentials bundle records them.
 	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
 	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`
-	// KMSPlugins have encrypted the restored objects; the names are separated by spaces. KMSSamples is the input of
+	// KMSPlugins names the plugins that encrypted the restored objects, separated by spaces. KMSSamples is the input of
 	// check-kms. It is too large for a termination message, so only a running agent reports it.
 	KMSPlugins string `json:"kmsPlugins,omitempty"`
 	KMSSamples string `json:"kmsSamples,omitempty"`
@@ -212,7 +212,7 @@ type Result struct {
 	VolumeChanged bool `json:"volumeChanged,omitempty"`
 	// KeptOldData is true if seed has kept the previous data next to the data directory.
 	KeptOldData bool `json:"keptOldData,omitempty"`
-	// RaftTerm and RaftIndex are those of a survivor's last log entry. The highest pair has the most recent data.
+	// RaftTerm and RaftIndex identify a surviving member's last log entry. The highest pair has the most recent data.
 	RaftTerm  uint64 `json:"raftTerm,omitempty"`
 	RaftIndex uint64 `json:"raftIndex,omitempty"`
 }

@@ -84,7 +84,7 @@ func (c *Client) RequestSnapshot(ctx context.Context, request string) error {
 	return err
 }
 
-// Result returns the progress or result of a prepare agent. One that refuses exits instead: see ParseResult.
+// Result returns the progress or result of a prepare agent. A failed agent exits instead: see ParseResult.
 func (c *Client) Result(ctx context.Context) (result Result, err error) {
 	err = c.getJSON(ctx, ResultPath, &result)
 	return result, err

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// History is what the names and sizes in a storage show to be restorable, given the keys.
+// History lists the restorable snapshots, judged only by the names and sizes of the stored objects.
 type History struct {
 	// Chains are the snapshots from which the backup is complete up to its end, oldest first.
 	Chains []StoredSnapshot `json:"chains,omitempty"`
@@ -23,7 +23,7 @@ type StoredSnapshot struct {
 	KeyID string `json:"keyID,omitempty"`
 }
 
-// Retained is what retention has decided to keep. Anything of it that is missing was removed by something else.
+// Retained records what the retention policy has kept, so that deletions by anything else can be detected.
 type Retained struct {
 	// Since is the time of the oldest chain to keep. It is zero until retention has expired a chain.
 	Since time.Time `json:"since,omitzero"`

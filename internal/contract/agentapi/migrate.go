@@ -62,7 +62,7 @@ const (
 	ReasonRevisionGap = "RevisionGapTooLarge"
 	// ReasonContentMismatch means that the target differs from the source. The agent repairs it.
 	ReasonContentMismatch = "ContentMismatch"
-	// ReasonNotReady means that the agent cannot seal the target now. It is worth a retry.
+	// ReasonNotReady means that the agent cannot seal the target yet. The caller should retry.
 	ReasonNotReady = "NotReady"
 	// ReasonSealed means that the target is sealed for another fence.
 	ReasonSealed = "SealedForAnotherFence"
@@ -74,7 +74,7 @@ const (
 	ReasonTargetInUse = "TargetInUse"
 )
 
-// Etcd is the way to an etcd cluster's members, never through a gateway.
+// Etcd has the endpoints and credentials of an etcd cluster. The endpoints must be members, never a gateway.
 type Etcd struct {
 	Endpoints []string
 	// CredentialsDir has any of CAFile, CertFile, KeyFile, UsernameFile and PasswordFile.
@@ -87,7 +87,7 @@ func (e *Etcd) register(f *pflag.FlagSet, role string) {
 		"directory with any of ca.crt, tls.crt, tls.key, username and password for the "+role)
 }
 
-// Migration is what "migrate" and "cleanup" share.
+// Migration has the options that the "migrate" and "cleanup" commands share.
 type Migration struct {
 	// ID is unique for the migration, such as its UID.
 	ID             string
@@ -170,11 +170,11 @@ type MigratePhase string
 const (
 	MigrateConnecting   MigratePhase = "Connecting"
 	MigrateSnapshotting MigratePhase = "Snapshotting"
-	// MigrateAwaitingSeed serves the database, until the target runs with it.
+	// In MigrateAwaitingSeed, the agent serves the database until the target has started from it.
 	MigrateAwaitingSeed MigratePhase = "AwaitingSeed"
 	MigrateCopying      MigratePhase = "Copying"
 	MigrateVerifying    MigratePhase = "Verifying"
-	// MigrateReady has verified the target, and replays the source's changes.
+	// In MigrateReady, the agent has verified the target and replays the source's changes.
 	MigrateReady  MigratePhase = "Ready"
 	MigrateSealed MigratePhase = "Sealed"
 )
@@ -219,7 +219,7 @@ type Seal struct {
 	MinRevision int64 `json:"minRevision,omitempty"`
 }
 
-// ObjectSet identifies a set of Kubernetes objects, in any order.
+// ObjectSet is an order-independent checksum of the names and UIDs of a set of Kubernetes objects.
 type ObjectSet struct {
 	Count int64 `json:"count"`
 	// Opaque counts the objects whose UID is unknown, because they are encrypted.

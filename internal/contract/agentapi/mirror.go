@@ -22,8 +22,8 @@ const (
 // MirrorKeyPrefix holds the state of a mirror in its target. These keys are neither copied nor compared.
 const MirrorKeyPrefix = "/metapilot.io/mirror/"
 
-// MirrorHeadroom is how far above the source's revision a standby starts. The source does not get there in decades, so
-// the standby's revisions are the higher ones without knowing how far an unreachable source has advanced.
+// MirrorHeadroom is how far above the source's revision a standby starts. The source needs decades to get there, so
+// revisions never go backwards after a promotion, even if the source's last revision is unknown.
 const MirrorHeadroom = 1_000_000_000_000
 
 // Reasons of a mirror's Refusal, besides those that it shares with migrations.
@@ -42,11 +42,11 @@ type MirrorOptions struct {
 	Server         Server
 	// ID is the same for all replicas, and is recorded in the target.
 	ID string
-	// Prefixes select the keys. None is all keys.
+	// Prefixes select the keys. If empty, all keys are mirrored.
 	Prefixes []string
 	// Workers is the number of key ranges that are copied or compared at a time. 0 means 4.
 	Workers int
-	// CheckInterval 0 leaves only the consistency checks that are requested.
+	// CheckInterval is the time between consistency checks. If it is 0, checks run only on request.
 	CheckInterval time.Duration
 	// Repair copies again after a check has found differences.
 	Repair bool

@@ -78,14 +78,14 @@ type BackupOptions struct {
 	Schedule   string
 	// DeltaInterval 0 disables deltas, and HashInterval 0 the hashes between snapshots.
 	DeltaInterval, HashInterval time.Duration
-	// IdleInterval is how long an upload may wait while only Leases, Events and the tenant's canary change.
+	// IdleInterval is how long an upload may be deferred while only Leases, Events and the tenant's canary change.
 	IdleInterval time.Duration
 	// Chains 0 and MaxAge 0 mean no limit.
 	Chains int
 	MaxAge time.Duration
 	// Daily and Weekly are the numbers of past days and weeks of which one snapshot is kept.
 	Daily, Weekly int
-	// Moved is recorded in the backup.
+	// Moved is set once the data has been migrated. It is recorded in the backup, where restores check it.
 	Moved Move
 }
 
@@ -135,7 +135,7 @@ type PrepareOptions struct {
 	ScratchDir string
 	// Drill exits with the result instead of serving it.
 	Drill bool
-	// CompareSince makes a drill compare later snapshots with the chains before them, where the agent has not.
+	// CompareSince makes a drill compare each later snapshot with the previous chain, unless the backup agent has.
 	CompareSince time.Time
 	// AllowMoved accepts the latest revision of a cluster whose data was migrated.
 	AllowMoved bool
@@ -220,7 +220,7 @@ func (o *SeedOptions) Register(f *pflag.FlagSet) {
 // Args returns the container's arguments.
 func (o SeedOptions) Args() []string { return args("seed", o.Register) }
 
-// args renders the flags that are not zero. The command's defaults are all zero, so they parse to the same options.
+// args renders the flags with non-zero values. All defaults are zero, so the result parses to the same options.
 func args(command string, register func(*pflag.FlagSet)) []string {
 	flags := pflag.NewFlagSet(command, pflag.ContinueOnError)
 	register(flags)

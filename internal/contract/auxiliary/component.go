@@ -37,7 +37,7 @@ type Component struct {
 	// Backup is the name of the EtcdBackup of a backup agent.
 	Backup string
 
-	etcd v1alpha1.DedicatedResource // behind an etcd gateway
+	etcd v1alpha1.DedicatedResource // the resource of an etcd gateway's dedicated etcd
 }
 
 // Sidecar returns the component of APIGateway or TunnelServer.
@@ -45,7 +45,7 @@ func Sidecar(name string) Component {
 	return Component{Name: name, Deployment: apiServer, Container: name, Sidecar: true}
 }
 
-// EtcdGateway returns the gateway of a dedicated etcd, or of the main one for no resource.
+// EtcdGateway returns the gateway of a resource's dedicated etcd, or of the main etcd if the resource is empty.
 func EtcdGateway(resource v1alpha1.DedicatedResource) Component {
 	name := resource.Component() + gatewaySuffix
 	return Component{Name: name, Deployment: name, Container: "etcd-gateway", etcd: resource}
@@ -109,8 +109,8 @@ func BackupOf(l map[string]string) string {
 	return l[instanceLabel]
 }
 
-// TenantsOf returns the names that the tenant of a backup agent with these labels can have: "a-events" is the
-// EtcdCluster of tenant a-events, or a dedicated one of tenant a.
+// TenantsOf returns the possible names of the tenant of a backup agent with these labels. There can be two: the
+// EtcdCluster "a-events" is either the main etcd of tenant a-events, or a dedicated etcd of tenant a.
 func TenantsOf(l map[string]string) []string {
 	cluster := l[v1alpha1.EtcdClusterLabel]
 	if BackupOf(l) == "" {

@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// The chart's sizing policy also knows sidecarPrefix.
+// Name prefixes of extra components. sidecarPrefix must match the chart's sizing admission policy.
 const extraPrefix, sidecarPrefix = "extra-", "sidecar-"
 
 // MinExtraMemory is the lowest memory limit of an extra component, in bytes.
@@ -45,7 +45,7 @@ func PossiblePlugins(t *v1alpha1.TenantCluster) (names []string) {
 	return names
 }
 
-// SizedByAdmission reports whether the sizing policy covers the component's pods. Others have the size in their template.
+// SizedByAdmission reports whether the sizing admission policy sets the resources, rather than the pod template.
 func (c Component) SizedByAdmission() bool { return c.Sidecar || c.Extra }
 
 func parseExtra(name string) (Component, bool) {

@@ -26,7 +26,7 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 	default:
 		limit.Set(etcdGatewayLimit)
 	}
-	if memoryLimit != nil && (!c.Extra || memoryLimit.Value() >= MinExtraMemory) { // The tenant reports a lower one.
+	if memoryLimit != nil && (!c.Extra || memoryLimit.Value() >= MinExtraMemory) { // The tenant reports a limit that is too low.
 		limit = memoryLimit
 	}
 	return capRequests(corev1.ResourceRequirements{
@@ -48,8 +48,8 @@ func (c Component) Size(t *v1alpha1.TenantCluster, initial corev1.ResourceRequir
 	return capRequests(KeepInitialLimit(size, initial))
 }
 
-// KeepInitialLimit raises a size's memory limit to the initial one. A user who raises that must not be overruled by an
-// earlier decision.
+// KeepInitialLimit raises a size's memory limit to the initial limit, so that a user's increase of the initial limit
+// overrides an earlier scaling decision.
 func KeepInitialLimit(size, initial corev1.ResourceRequirements) corev1.ResourceRequirements {
 	if least := initial.Limits.Memory(); size.Limits.Memory().Cmp(*least) < 0 {
 		size.Limits[corev1.ResourceMemory] = *least
@@ -85,11 +85,11 @@ func (c Component) GoMemLimit(limit int64) string {
 	case c.Name == APIGateway:
 		return strconv.FormatInt(limit/4*3, 10)
 	case limit == defaultLimit:
-		return "200MiB" // part of the pod template's hash
+		return "200MiB" // Another spelling would change the pod template's hash.
 	}
 	return strconv.FormatInt(units.GoMemLimit(limit), 10)
 }
 
-// NeedsRestart reports whether the process learns of a new memory limit only when it starts. Metapilot's own binaries
-// follow their cgroup.
+// NeedsRestart reports whether the process reads its memory limit only at startup. Metapilot's own binaries reread it
+// from their cgroup.
 func (c Component) NeedsRestart() bool { return c.Name == TunnelServer }

@@ -24,14 +24,14 @@ const (
 // GrownMembers is the size of a single-member cluster while its member is moved.
 const GrownMembers = 3
 
-// Move asks an EtcdCluster to take a member off its node. It names the member and the pod by their IDs, so it takes
-// effect once, however long it stays.
+// Move asks an EtcdCluster to move a member off its node. It names the member and the pod by their IDs, so it takes
+// effect only once, however long the annotation stays.
 type Move struct {
 	Operation string `json:"operation"`
 	// MemberID is in hexadecimal.
 	MemberID string `json:"memberID"`
 	PodUID   string `json:"podUID"`
-	// Replace gives up the member's volume once its pod is evicted.
+	// Replace discards the member's volume once its pod is evicted.
 	Replace bool `json:"replace,omitempty"`
 	// Grow raises the number of members to GrownMembers for as long as the request stays.
 	Grow bool `json:"grow,omitempty"`

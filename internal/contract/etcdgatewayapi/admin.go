@@ -22,7 +22,7 @@ const (
 	ServerName = "etcd-gateway"
 )
 
-// Status is a replica's acknowledgement.
+// Status is the state of a gateway replica, which it returns to acknowledge a pushed configuration.
 type Status struct {
 	// Config is the configuration in effect.
 	Config `json:"config"`
@@ -39,7 +39,7 @@ type Status struct {
 // FenceStatus is the state of a fence in one replica.
 type FenceStatus struct {
 	ID string `json:"id"`
-	// Drained is true if the fence queues writes, and no earlier write to its prefix is in flight or in doubt.
+	// Drained is true if the fence queues writes, and no earlier write to its prefix can still be applied.
 	Drained bool `json:"drained"`
 	// Committed is true if the fence will not lift before it has an outcome.
 	Committed bool `json:"committed"`

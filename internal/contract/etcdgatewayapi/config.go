@@ -66,7 +66,7 @@ func Parse(data []byte) (Config, error) {
 	return *c, c.Validate()
 }
 
-// hasSecondDocument finds rules that would otherwise be ignored silently.
+// hasSecondDocument detects further YAML documents, whose rules would be silently ignored.
 func hasSecondDocument(data []byte) bool {
 	decoder := yamlv3.NewDecoder(bytes.NewReader(data))
 	for n := 0; ; n++ {

@@ -47,9 +47,9 @@ type Route struct {
 // Origin is the backend from which the keys of a route have moved.
 type Origin struct {
 	Backend string `json:"backend"`
-	// Revision is that at which it had the same keys and values as the route's backend at the route's MinRevision.
+	// Revision is the last revision here. Its keys and values equal those of the route's backend at Route.MinRevision.
 	Revision int64 `json:"revision"`
-	// MinRevision is that of its former routes. Move sets it.
+	// MinRevision is the highest MinRevision of the routes that led to this backend. Move sets it.
 	MinRevision int64 `json:"minRevision,omitempty"`
 }
 
@@ -81,8 +81,8 @@ const (
 	Aborted Outcome = "Aborted"
 )
 
-// Move returns the routing with a new route. It replaces the routes to next.Previous.Backend that it covers, such as one
-// that a rolled-back split has left. A client that had to list again under one of them still has to.
+// Move returns the routing with a new route, which replaces the routes to next.Previous.Backend below its prefix, such
+// as one left by a rolled-back split. It inherits their MinRevision, so clients with older revisions still list again.
 func (r Routing) Move(next Route) Routing {
 	from, sameHistory := next.Previous.Backend, next.MinRevision == 0
 	var routes []Route

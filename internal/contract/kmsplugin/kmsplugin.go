@@ -23,7 +23,7 @@ const RestoredAnnotation = "metapilot.io/restored-kms-plugins"
 // Endpoint returns the URL of a plugin's socket in a directory.
 func Endpoint(dir, plugin string) string { return "unix://" + path.Join(dir, plugin+".sock") }
 
-// ProviderName is stored with every object, so it must never change. It has the resource because kube-apiserver
+// ProviderName is stored with every object, so it must never change. It includes the resource because kube-apiserver
 // accepts each name only once, and the key so that a rotation rewrites objects whatever key ID the plugin reports.
 func ProviderName(plugin, key, resource string) string { return plugin + "/" + key + "/" + resource }
 

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// slots bounds the values that are remembered. A common one that loses its slot gets it back with its next use.
+// slots is the size of the hash table of shared values. A collision evicts the older value.
 const slots = 1 << 14
 
 var (
@@ -40,7 +40,7 @@ func Transform(object any) (any, error) {
 	return result.Interface(), nil
 }
 
-// share replaces what v refers to by equal values that are already in use, or else by copies. It returns a hash of v.
+// share replaces the strings, pointers, slices and maps in v by equal shared values, or by copies. It returns v's hash.
 func share(v reflect.Value) uint64 {
 	switch kind := v.Kind(); {
 	case kind == reflect.String && v.Len() > 0:
@@ -85,7 +85,7 @@ func shareFields(v reflect.Value) (hash uint64) {
 	return hash
 }
 
-// shareItems leaves no spare capacity, into which an append could write.
+// shareItems copies a slice without spare capacity, so that an append cannot write to shared memory.
 func shareItems(v reflect.Value) (hash uint64) {
 	items := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 	reflect.Copy(items, v)

@@ -11,7 +11,7 @@ import (
 // Member is one member of a quorum, such as an etcd pod.
 type Member struct {
 	Name     string
-	Outdated bool // it has to be restarted
+	Outdated bool // it needs a restart
 	Healthy  bool // it is known to serve
 	Broken   bool // it is known not to serve; a member that could not be probed is neither
 	Leader   bool
@@ -29,8 +29,8 @@ type Step struct {
 	Wait       string // why nothing may be restarted now, for a status message
 }
 
-// Next picks the outdated member that goes next. A broken member is restarted whatever the others' health, because it
-// serves no clients and may need the restart to recover. Any other is restarted only while all the others are healthy.
+// Next picks the outdated member to restart next. A broken member is restarted regardless of the others' health, since
+// it serves no clients and may need the restart to recover. Any other is restarted only while the rest are healthy.
 func Next(members []Member) Step {
 	outdated := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Outdated })
 	if len(outdated) == 0 {
@@ -50,7 +50,7 @@ func Next(members []Member) Step {
 	return Step{Restart: next.Name, MoveLeader: next.Leader && !next.Broken && len(members) > 1}
 }
 
-// Next is like the function Next, for an operation that may have to wait. Restarting a broken member is a Rescue.
+// Next is like the function Next, but waits while a running operation blocks op. A broken member counts as a Rescue.
 func (r Running) Next(op Operation, members []Member) Step {
 	step := Next(members)
 	if slices.ContainsFunc(members, func(m Member) bool { return m.Name == step.Restart && m.Broken }) {
@@ -62,8 +62,8 @@ func (r Running) Next(op Operation, members []Member) Step {
 	return step
 }
 
-// Rescues returns the outdated members that serve no clients, which may all be restarted at once. If the members form a
-// quorum, a stuck one may still vote, and is restarted only if that costs no quorum.
+// Rescues returns the outdated members that serve no clients, which may all be restarted at once. If quorum is set, a
+// stuck member may still be voting, so it is included only if its restart cannot break the quorum.
 func (r Running) Rescues(members []Member, quorum bool) (names []string) {
 	for _, m := range members {
 		if m.Outdated && (m.Broken || m.Stuck && (!quorum || isDispensable(m, members))) && r.Wait(Rescue) == "" {
@@ -73,8 +73,8 @@ func (r Running) Rescues(members []Member, quorum bool) (names []string) {
 	return names
 }
 
-// isDispensable is true if the ready members are a majority. If none is ready, the quorum is lost already, and stuck
-// members go one at a time, in the order of their names.
+// isDispensable reports whether a stuck member may be restarted, which it may if the ready members are a majority. If
+// none is ready, quorum is already lost, and stuck members are restarted one at a time, in the order of their names.
 func isDispensable(stuck Member, members []Member) bool {
 	ready, isNext := 0, true
 	for _, m := range members {
@@ -86,8 +86,8 @@ func isDispensable(stuck Member, members []Member) bool {
 	return ready > len(members)/2 || ready == 0 && isNext
 }
 
-// OthersHealthy is the condition of Next for a caller that has only a cluster's status: all members but the named one
-// are healthy voters.
+// OthersHealthy reports whether, according to the cluster's status, all members except the named one are healthy
+// voters. It is the precondition of Next, for callers that do not probe the members.
 func OthersHealthy(ec *v1alpha1.EtcdCluster, except string) bool {
 	return !slices.ContainsFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool {
 		return m.Name != except && (!m.Healthy || m.Role == "Learner")

@@ -37,7 +37,7 @@ const (
 	Stopped Operation = "Stopped"
 )
 
-// Rule lists the operations during which one does not start.
+// Rule lists the running operations that block the start of an operation.
 type Rule struct {
 	Operation Operation
 	WaitsFor  []Operation
@@ -61,7 +61,7 @@ var Table = []Rule{
 	// A tenant may need a member to be replaced before it can hibernate, or finish waking.
 	{Membership, []Operation{Restore, Stopped}},
 	{Drain, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Rollout}, moves, drains)},
-	// The API servers have to be pointed at further members, and an upgrade or a rotation holds their template.
+	// The API servers must be given the added members, but an upgrade or a rotation freezes their pod template.
 	{DrainSingle, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Upgrade, Rotation}, moves, drains)},
 	{Upgrade, slices.Concat([]Operation{Restore, Hibernation, Rotation, DrainSingle}, moves)},
 	{Rotation, slices.Concat([]Operation{Restore, Hibernation, Upgrade, DrainSingle}, moves)},
@@ -71,7 +71,7 @@ var Table = []Rule{
 	{Split, beforeMove},
 	{Mirror, slices.Concat([]Operation{Restore, Mirror, MirrorSource}, moves)},
 	{MirrorSource, slices.Concat([]Operation{Restore, Mirror}, moves)},
-	// A rollout may start during a drain or a migration. That of a single member waits until it has shrunk again.
+	// A rollout may start during a drain or a migration. A single member's rollout waits until its drain has ended.
 	{Eviction, []Operation{Restore, Stopped, Rollout}},
 	{EvictionSingle, []Operation{Restore, Stopped}},
 	{Cutover, []Operation{Rollout}},
@@ -90,10 +90,10 @@ func (r Running) With(op Operation, description string) Running {
 	return Running{all}
 }
 
-// Describe returns "" for an operation that is not running.
+// Describe returns the description of a running operation, or "" if it is not running.
 func (r Running) Describe(op Operation) string { return r.operations[op] }
 
-// Blockers returns the running operations that keep one from starting, in the order of its rule.
+// Blockers returns the running operations that keep op from starting, in the order of its rule.
 func (r Running) Blockers(op Operation) []Operation {
 	rule := Table[slices.IndexFunc(Table, func(rule Rule) bool { return rule.Operation == op })]
 	return slices.DeleteFunc(slices.Clone(rule.WaitsFor), func(other Operation) bool { return r.operations[other] == "" })

@@ -7,12 +7,12 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 )
 
-// Of returns what is under way on a tenant and on etcd clusters that it uses. Any of them may be nil.
+// Of returns the operations in progress on a tenant and on its etcd clusters. Any argument may be nil.
 func Of(t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
 	return OfOthers("", t, clusters...)
 }
 
-// OfOthers is Of for a migration or a mirror with this UID, which does not wait for its own claims.
+// OfOthers is like Of, but ignores the claims of the migration or mirror with this UID.
 func OfOthers(uid string, t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
 	r := descriptions{}
 	for _, ec := range clusters {
@@ -38,7 +38,7 @@ func OfOthers(uid string, t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdC
 	return Running{r}
 }
 
-// OfClaim returns the operation for which a claim stands, if it is not a split.
+// OfClaim returns the operation of an entry in an EtcdCluster's status.operations. It reports a split as Migration.
 func OfClaim(claim v1alpha1.EtcdOperationClaim) Operation {
 	switch {
 	case claim.Kind == "EtcdMigration":
@@ -87,7 +87,7 @@ func (r descriptions) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.E
 	}
 }
 
-// ownerState returns the number of members in the spec, or 0 if it is not known, and whether a tenant has seen a rollout.
+// ownerState returns the desired number of members, or 0 if unknown, and whether the tenant's status reports a rollout.
 func ownerState(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) (members int32, rollingOut bool) {
 	switch {
 	case ec.Spec.Managed != nil:
@@ -100,7 +100,7 @@ func ownerState(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) (members in
 	return t.Spec.Etcd.Members, t.Status.Etcd.RollingOut
 }
 
-// isScaling covers the time before a change is announced, and between its steps. A paused change blocks nothing.
+// isScaling reports a membership change that status.disruption does not show, before or between its steps.
 func isScaling(ec *v1alpha1.EtcdCluster, members int32) bool {
 	s := ec.Status
 	if ec.Spec.Maintenance.Paused || members == 0 || s.Lock != nil {

@@ -52,7 +52,7 @@ func isMetapilotKind(kind runtime.Object) bool {
 	return reflect.TypeOf(kind).Elem().PkgPath() == reflect.TypeFor[v1alpha1.TenantCluster]().PkgPath()
 }
 
-// isFiltered reports a selector or namespace on a kind. NewInformer does not get those, so it keeps the default watch.
+// isFiltered reports whether a kind is cached by selector or namespace. Such a kind keeps client-go's watch.
 func isFiltered(o *cache.Options, kind runtime.Object) bool {
 	for object, by := range o.ByObject {
 		if reflect.TypeOf(object) == reflect.TypeOf(kind) && (by.Label != nil || by.Field != nil || len(by.Namespaces) > 0) {

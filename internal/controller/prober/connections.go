@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// maxKept bounds the memory of kept connections. In a larger fleet, the other checks connect each time.
+	// maxKept limits the connections kept open in the process. Beyond it, checks connect each time.
 	maxKept = 512
-	// A connection is replaced after at most maxConnectionAge, so that a fault that only new ones meet is found.
+	// maxConnectionAge forces reconnects, so that faults that affect only new connections are detected.
 	maxConnectionAge = 4 * time.Minute
 )
 
 var keptCount atomic.Int64
 
-// connections are those that the check of one object keeps. A reconcile closes them, and never uses one: it has to see
-// what a new client would.
+// connections holds the connections that an object's periodic check reuses. A reconcile closes them and connects anew,
+// because it has to see what a new client would.
 type connections struct {
 	mu     sync.Mutex
 	byName map[string]connection
@@ -32,7 +32,7 @@ type connection struct {
 
 type connectionsKey struct{}
 
-// Connect calls open, unless this is a check that has kept the named connection. Call done after using it.
+// Connect calls open, except that a periodic check reuses its connection of that name. Call done after using it.
 func Connect[C any](ctx context.Context, name string, open func() (C, func(), error)) (_ C, done func(), _ error) {
 	kept, inCheck := ctx.Value(connectionsKey{}).(*connections)
 	if !inCheck {

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// stepPriority has workers finish reconciles before they begin new ones, so that no observation gets old.
+// stepPriority makes workers finish reconciles before they start new ones, so that observations do not go stale.
 const stepPriority = 100
 
 // Options describe a controller.
@@ -30,55 +30,55 @@ type Options struct {
 
 // Complete builds a controller whose reconciles may call Observe and Rest.
 func Complete(b *builder.Builder, r reconcile.Reconciler, o Options) error {
-	f := newFeed(r, o)
+	s := newScheduler(r, o)
 	return b.WatchesRawSource(o.Gate).
-		WithOptions(controller.Options{MaxConcurrentReconciles: o.Workers, NewQueue: f.newQueue}).Complete(f)
+		WithOptions(controller.Options{MaxConcurrentReconciles: o.Workers, NewQueue: s.newQueue}).Complete(s)
 }
 
-// feed connects one controller to the prober.
-type feed struct {
+// scheduler wraps a controller's reconciler, and passes each object between the workers and the prober.
+type scheduler struct {
 	Options
 	next  reconcile.Reconciler
 	queue priorityqueue.PriorityQueue[reconcile.Request]
 
-	mu      sync.Mutex // also for the fields of the objects
+	mu      sync.Mutex // also guards the fields of the objects
 	objects map[reconcile.Request]*object
 }
 
-func newFeed(r reconcile.Reconciler, o Options) *feed {
-	f := &feed{Options: o, next: r, objects: map[reconcile.Request]*object{}}
+func newScheduler(r reconcile.Reconciler, o Options) *scheduler {
+	s := &scheduler{Options: o, next: r, objects: map[reconcile.Request]*object{}}
 	o.Gate.Release = func(_ context.Context, key client.ObjectKey) error {
-		f.forget(key)
+		s.forget(key)
 		return nil
 	}
-	return f
+	return s
 }
 
-// Reconcile begins a reconcile, or finishes one whose observation is done.
-func (f *feed) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	leave, ok := f.Gate.Enter(ctx, request.NamespacedName)
+// Reconcile starts a reconcile, or runs the Step of one whose observation has finished.
+func (s *scheduler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	leave, ok := s.Gate.Enter(ctx, request.NamespacedName)
 	if !ok {
-		f.forget(request.NamespacedName)
-		return f.Gate.Skip(ctx, request.NamespacedName), nil
+		s.forget(request.NamespacedName)
+		return s.Gate.Skip(ctx, request.NamespacedName), nil
 	}
 	defer leave()
-	o, step := f.begin(request)
+	o, step := s.begin(request)
 	if o == nil {
 		return reconcile.Result{}, nil
 	}
-	defer f.end(o)
+	defer s.end(o)
 	ctx = context.WithValue(ctx, objectKey{}, o)
 	if step != nil {
 		return step(ctx)
 	}
-	return f.next.Reconcile(ctx, request)
+	return s.next.Reconcile(ctx, request)
 }
 
-// begin returns no object while it is being probed. The end of the probe queues it again.
-func (f *feed) begin(request reconcile.Request) (*object, Step) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	o := f.object(request)
+// begin returns the object's state and its pending Step, if any. It returns nil during a probe, whose end requeues it.
+func (s *scheduler) begin(request reconcile.Request) (*object, Step) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	o := s.object(request)
 	if o.probing {
 		o.changed = true
 		return nil, nil
@@ -90,44 +90,44 @@ func (f *feed) begin(request reconcile.Request) (*object, Step) {
 	o.stop()
 	o.reconciling = true
 	if step == nil {
-		o.urgent, o.changed, o.fresh = o.urgent || o.fresh, false, false
+		o.urgent, o.changed, o.realChange = o.urgent || o.realChange, false, false
 	}
 	return o, step
 }
 
-func (f *feed) end(o *object) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+func (s *scheduler) end(o *object) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	o.reconciling = false
 	switch {
-	case o.observe != nil: // A change since the reconcile began is handled after its step.
+	case o.observe != nil: // An event that arrived during the reconcile is handled after the Step.
 		o.schedule()
 	case o.changed:
-		f.queue.Add(o.request)
+		s.queue.Add(o.request)
 	case o.check != nil:
-		o.scheduleCheck(o.period - rand.N(o.period/2+1)) // Objects that came to rest together drift apart.
+		o.scheduleCheck(o.period - rand.N(o.period/2+1)) // Spread out objects that became idle together.
 	case !o.slow:
-		delete(f.objects, o.request)
+		delete(s.objects, o.request)
 	}
 }
 
-// object needs f.mu.
-func (f *feed) object(request reconcile.Request) *object {
-	if f.objects[request] == nil {
-		f.objects[request] = &object{feed: f, request: request}
+// object returns the state of an object, and creates it if necessary. The caller holds s.mu.
+func (s *scheduler) object(request reconcile.Request) *object {
+	if s.objects[request] == nil {
+		s.objects[request] = &object{scheduler: s, request: request}
 	}
-	return f.objects[request]
+	return s.objects[request]
 }
 
-func (f *feed) forget(key client.ObjectKey) {
-	f.mu.Lock()
-	if o := f.objects[reconcile.Request{NamespacedName: key}]; o != nil && !o.probing {
+func (s *scheduler) forget(key client.ObjectKey) {
+	s.mu.Lock()
+	if o := s.objects[reconcile.Request{NamespacedName: key}]; o != nil && !o.probing {
 		o.stop()
-		delete(f.objects, o.request)
+		delete(s.objects, o.request)
 	}
-	f.mu.Unlock()
-	if f.Forget != nil {
-		f.Forget(key)
+	s.mu.Unlock()
+	if s.Forget != nil {
+		s.Forget(key)
 	}
 }
 
@@ -136,41 +136,41 @@ type (
 	requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 )
 
-func (f *feed) newQueue(name string, limiter rateLimiter) requestQueue {
-	f.queue = priorityqueue.New(name, func(o *priorityqueue.Opts[reconcile.Request]) { o.RateLimiter = limiter })
-	return eventQueue{f.queue, f}
+func (s *scheduler) newQueue(name string, limiter rateLimiter) requestQueue {
+	s.queue = priorityqueue.New(name, func(o *priorityqueue.Opts[reconcile.Request]) { o.RateLimiter = limiter })
+	return eventQueue{s.queue, s}
 }
 
-// eventQueue notes events, which the queue would merge with the request for a step that does not know of them.
+// eventQueue marks an object as changed on each event. Otherwise an event could be merged with a queued Step and lost.
 type eventQueue struct {
 	priorityqueue.PriorityQueue[reconcile.Request]
-	feed *feed
+	scheduler *scheduler
 }
 
 func (q eventQueue) Add(request reconcile.Request) { q.AddWithOpts(priorityqueue.AddOpts{}, request) }
 
 func (q eventQueue) AddWithOpts(options priorityqueue.AddOpts, requests ...reconcile.Request) {
 	if options.After > 0 || options.RateLimited {
-		options.Priority = nil // It would inherit that of a step.
+		options.Priority = nil // A requeue must not inherit stepPriority.
 		q.PriorityQueue.AddWithOpts(options, requests...)
 		return
 	}
-	q.feed.mu.Lock()
-	defer q.feed.mu.Unlock()
+	q.scheduler.mu.Lock()
+	defer q.scheduler.mu.Unlock()
 	for _, request := range requests {
-		o := q.feed.object(request)
-		o.changed, o.fresh = true, o.fresh || ptr.Deref(options.Priority, 0) >= 0 // First lists and resyncs have less.
+		o := q.scheduler.object(request)
+		o.changed, o.realChange = true, o.realChange || ptr.Deref(options.Priority, 0) >= 0 // Lists and resyncs have priority < 0.
 		if !o.probing {
 			q.PriorityQueue.AddWithOpts(options, request)
 		}
 	}
 }
 
-// Forget keeps the back-off of a reconcile that has not reached its step yet.
+// Forget resets an object's back-off, unless its reconcile is still waiting for an observation or a Step.
 func (q eventQueue) Forget(request reconcile.Request) {
-	q.feed.mu.Lock()
-	defer q.feed.mu.Unlock()
-	if o := q.feed.objects[request]; o == nil || o.observe == nil && o.step == nil && !o.probing {
+	q.scheduler.mu.Lock()
+	defer q.scheduler.mu.Unlock()
+	if o := q.scheduler.objects[request]; o == nil || o.observe == nil && o.step == nil && !o.probing {
 		q.PriorityQueue.Forget(request)
 	}
 }

@@ -12,10 +12,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// maxObservationAge is how long an observation may wait for a worker. An older one is made again.
+// maxObservationAge is how long an observation may wait for a worker. After that, the reconcile starts again.
 const maxObservationAge = 10 * time.Second
 
-// Step is the rest of a reconcile.
+// Step is the second half of a reconcile, which a worker runs after the observation.
 type Step func(context.Context) (reconcile.Result, error)
 
 // Done is the step of a reconcile that has nothing more to do.
@@ -23,18 +23,18 @@ func Done(result reconcile.Result, err error) Step {
 	return func(context.Context) (reconcile.Result, error) { return result, err }
 }
 
-// object is one object of one controller. Its reconciles, observations and checks never overlap.
+// object is the scheduling state of one object in one controller. Its reconciles and probes never overlap.
 type object struct {
-	feed    *feed
-	request reconcile.Request
+	scheduler *scheduler
+	request   reconcile.Request
 
 	reconciling, probing bool
-	// changed is true after an event that no reconcile has seen, and fresh if that was more than a list or a resync.
-	changed, fresh bool
-	// urgent is true if the next observation follows a fresh event, and slow if the last one took long.
+	// changed is true after an event that no reconcile has handled. realChange excludes initial lists and resyncs.
+	changed, realChange bool
+	// urgent is true if the next observation follows a realChange. slow is true if the last one exceeded slowProbe.
 	urgent, slow bool
 
-	// ctx is that of the reconcile that has set observe or check. It lasts as long as the controller.
+	// ctx is the context of the reconcile that set observe or check. It lasts as long as the controller.
 	ctx      context.Context
 	observe  func(context.Context) Step
 	step     Step
@@ -52,35 +52,35 @@ func objectOf(ctx context.Context) *object {
 	return o
 }
 
-// Observe ends the first part of a reconcile; return its results. The prober calls observe, and a worker calls the step
-// that it returns. An event before observe starts begins the reconcile anew, and a later one is followed by another.
-// Without a controller from Complete, both run at once.
+// Observe ends the first half of a reconcile, which must return its results. The prober calls observe, and a worker
+// then calls the returned Step. An event before observe starts restarts the reconcile; a later one queues another. In a
+// controller that was not built by Complete, observe and the Step run immediately.
 func Observe(ctx context.Context, observe func(context.Context) Step) (reconcile.Result, error) {
 	o := objectOf(ctx)
 	if o == nil {
 		return observe(ctx)(ctx)
 	}
-	o.feed.mu.Lock()
-	defer o.feed.mu.Unlock()
+	o.scheduler.mu.Lock()
+	defer o.scheduler.mu.Unlock()
 	o.ctx, o.observe = ctx, observe
 	return reconcile.Result{}, nil
 }
 
-// Rest ends a reconcile that leaves nothing to do. The prober then calls unchanged once in each period, until it returns
-// false or an event arrives; either starts a reconcile. unchanged has to cover whatever no watch reports. It may refresh
-// metrics and figures in the status. Without a controller from Complete, the result asks for a reconcile instead.
+// Rest ends a reconcile that has nothing left to do. The prober then calls unchanged once per period, until it returns
+// false or an event arrives; either starts a reconcile. unchanged must detect whatever no watch reports, and may update
+// metrics and figures in the status. In a controller that was not built by Complete, Rest requeues after the period.
 func Rest(ctx context.Context, period time.Duration, unchanged func(context.Context) bool) reconcile.Result {
 	o := objectOf(ctx)
 	if o == nil {
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(period)}
 	}
-	o.feed.mu.Lock()
-	defer o.feed.mu.Unlock()
+	o.scheduler.mu.Lock()
+	defer o.scheduler.mu.Unlock()
 	o.ctx, o.check, o.period = ctx, unchanged, period
 	return reconcile.Result{}
 }
 
-// stop, schedule and scheduleCheck need feed.mu.
+// stop drops the pending observation, Step and check. Like schedule and scheduleCheck, it needs scheduler.mu held.
 func (o *object) stop() {
 	o.ctx, o.observe, o.step, o.check = nil, nil, nil, nil
 	o.connections.close()
@@ -103,28 +103,28 @@ func (o *object) scheduleCheck(after time.Duration) {
 }
 
 func (o *object) slotTimeout() time.Duration {
-	o.feed.mu.Lock()
-	defer o.feed.mu.Unlock()
+	o.scheduler.mu.Lock()
+	defer o.scheduler.mu.Unlock()
 	if o.observe != nil && !o.urgent && !o.slow {
 		return routineSlotTimeout
 	}
 	return slotTimeout
 }
 
-// probe does nothing for an object that has moved on since it was scheduled.
+// probe runs the object's pending observation or periodic check, unless a reconcile or an event has superseded it.
 func (o *object) probe() {
-	f := o.feed
-	f.mu.Lock()
+	s := o.scheduler
+	s.mu.Lock()
 	ctx, observe, check := o.ctx, o.observe, o.check
 	due := !o.reconciling && !o.probing && (observe != nil || check != nil && !o.changed) && ctx.Err() == nil
 	if due {
 		o.probing, o.urgent, o.observe = true, false, nil
 	}
-	f.mu.Unlock()
+	s.mu.Unlock()
 	if !due {
 		return
 	}
-	leave, ok := f.Gate.Enter(ctx, o.request.NamespacedName)
+	leave, ok := s.Gate.Enter(ctx, o.request.NamespacedName)
 	if !ok {
 		o.finishCheck(false)
 		return
@@ -143,10 +143,10 @@ func (o *object) runObservation(ctx context.Context, observe func(context.Contex
 	if err := recovered(func() { step = observe(ctx) }); err != nil {
 		step = Done(reconcile.Result{}, err)
 	}
-	o.feed.mu.Lock()
-	defer o.feed.mu.Unlock()
+	o.scheduler.mu.Lock()
+	defer o.scheduler.mu.Unlock()
 	o.probing, o.step, o.observed, o.slow = false, step, time.Now(), time.Since(start) > slowProbe
-	o.feed.queue.AddWithOpts(priorityqueue.AddOpts{Priority: new(stepPriority)}, o.request)
+	o.scheduler.queue.AddWithOpts(priorityqueue.AddOpts{Priority: new(stepPriority)}, o.request)
 }
 
 func (o *object) runCheck(ctx context.Context, check func(context.Context) bool) {
@@ -159,18 +159,18 @@ func (o *object) runCheck(ctx context.Context, check func(context.Context) bool)
 }
 
 func (o *object) finishCheck(unchanged bool) {
-	o.feed.mu.Lock()
-	defer o.feed.mu.Unlock()
+	o.scheduler.mu.Lock()
+	defer o.scheduler.mu.Unlock()
 	o.probing = false
 	if unchanged && !o.changed {
 		o.scheduleCheck(jitter.JitteredIntervalDuration(o.period))
 		return
 	}
-	o.changed, o.fresh = true, true
-	o.feed.queue.Add(o.request)
+	o.changed, o.realChange = true, true
+	o.scheduler.queue.Add(o.request)
 }
 
-// recovered keeps one object from ending the process, as a worker does.
+// recovered turns a panic into an error, as controller-runtime does for a reconcile.
 func recovered(run func()) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

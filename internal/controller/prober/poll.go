@@ -8,11 +8,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Pass does all of a controller's work for an object. It returns when the next one is due, or 0 for never.
+// Pass does all of a controller's work for an object. wait is the time until the next pass, or 0 for never. atRest is
+// true if the object is in its desired state.
 type Pass func(context.Context) (wait time.Duration, atRest bool, _ error)
 
-// Poll is for a controller whose every step talks to the tenant, so that a check would be no cheaper than the work. The
-// prober runs the pass, and repeats it as the check for as long as the object stays at rest.
+// Poll is for a controller in which every step calls the tenant, so that a separate check would save nothing. The
+// prober runs the pass, and repeats it as the periodic check for as long as it reports atRest.
 func Poll(ctx context.Context, pass Pass) (reconcile.Result, error) {
 	return Observe(ctx, func(ctx context.Context) Step {
 		wait, atRest, err := pass(ctx)
@@ -26,7 +27,7 @@ func Poll(ctx context.Context, pass Pass) (reconcile.Result, error) {
 	})
 }
 
-// Repeat is Poll for an object that is known to be at rest.
+// Repeat is like Poll, for an object that is already in its desired state: the first pass runs after the period.
 func Repeat(ctx context.Context, period time.Duration, pass Pass) reconcile.Result {
 	return Rest(ctx, period, func(ctx context.Context) bool {
 		wait, atRest, err := pass(ctx)

@@ -24,8 +24,8 @@ import (
 const (
 	// DefaultRate is enough for 3,000 exposed tenants with workers and a backup.
 	DefaultRate = 500
-	// A probe holds a slot of its lane until it ends, or has waited for the network for slotTimeout. One that no event has
-	// asked for, as after a start, also waits for the meta cluster's API server, and holds it for routineSlotTimeout.
+	// A probe holds a slot of its lane until it ends, or for slotTimeout. An observation that no event caused, such as
+	// after startup, also waits for the meta cluster's API server, so it holds the slot for routineSlotTimeout.
 	slotTimeout, routineSlotTimeout = 200 * time.Millisecond, time.Second
 	// The slow lane is for objects whose last probe took longer than slowProbe, which is below every timeout.
 	fastSlots, slowSlots, slowProbe = 32, 8, 1500 * time.Millisecond
@@ -34,7 +34,7 @@ const (
 type lane = priorityqueue.PriorityQueue[*object]
 
 var (
-	budget = rate.NewLimiter(DefaultRate, fastSlots)
+	probeLimiter = rate.NewLimiter(DefaultRate, fastSlots)
 	// The prober starts when it is first needed. It lives as long as the process, and a probe as long as its controller.
 	started            sync.Once
 	fastLane, slowLane lane
@@ -50,14 +50,14 @@ func lanes() (fast, slow lane) {
 }
 
 // SetRate sets how many probes start in a second at most.
-func SetRate(perSecond int) { budget.SetLimit(rate.Limit(perSecond)) }
+func SetRate(perSecond int) { probeLimiter.SetLimit(rate.Limit(perSecond)) }
 
 func dispatch(queue lane, slots int) {
 	taken := make(chan struct{}, slots)
 	for {
 		taken <- struct{}{}
 		o, _ := queue.Get()
-		_ = budget.Wait(context.Background()) // It fails only for a context that ends.
+		_ = probeLimiter.Wait(context.Background()) // It fails only for a context that ends.
 		timeout, done := o.slotTimeout(), make(chan struct{})
 		go func() {
 			defer close(done)
@@ -71,8 +71,8 @@ func dispatch(queue lane, slots int) {
 	}
 }
 
-// holdSlot keeps the slot while the process is short of CPU. More probes would then make all of them time out, and
-// healthy tenants would be reported as down.
+// holdSlot waits until a probe ends or its slot times out. It waits longer while the process is short of CPU, because
+// more probes would then all time out, and healthy tenants would be reported as down.
 func holdSlot(done <-chan struct{}, timeout time.Duration) {
 	for {
 		select {

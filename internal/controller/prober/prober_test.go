@@ -24,7 +24,7 @@ const period = 5 * time.Millisecond
 // start runs a real controller with one worker, and returns a function that sends it an event.
 func start(t *testing.T, r reconcile.Func) (event func(name string)) {
 	t.Helper()
-	f := newFeed(r, Options{Gate: &shard.Gate{}})
+	f := newScheduler(r, Options{Gate: &shard.Gate{}})
 	ready := make(chan struct{})
 	var queue eventQueue
 	c, err := controller.NewUnmanaged(t.Name(), controller.Options{

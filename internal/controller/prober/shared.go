@@ -9,13 +9,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// sharedFor is how long checks reuse an object that one of them has read.
-const sharedFor = 5 * time.Second
+// sharedTTL is how long periodic checks reuse an object that one of them has read.
+const sharedTTL = 5 * time.Second
 
 var sharedObjects = cache.NewExpiring()
 
-// Shared wraps an uncached reader of users' objects, which a whole fleet may refer to. Checks share what it gets, and
-// reconciles do not.
+// Shared wraps an uncached reader of objects that many tenants may refer to. Periodic checks share its results for a
+// few seconds, whereas reconciles always read from the API server.
 func Shared(direct client.Reader) client.Reader { return sharedReader{direct} }
 
 type sharedReader struct{ client.Reader }
@@ -37,7 +37,7 @@ func (r sharedReader) Get(ctx context.Context, name client.ObjectKey, into clien
 	}
 	err := r.Reader.Get(ctx, name, into, options...)
 	if err == nil {
-		sharedObjects.Set(key, into.DeepCopyObject(), sharedFor)
+		sharedObjects.Set(key, into.DeepCopyObject(), sharedTTL)
 	}
 	return err
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// sharding is the flag of a program that can be sharded.
+// sharding holds --watch-label-selector and the shard that is built from it.
 type sharding struct {
 	text   string
 	tenant client.Object
@@ -37,7 +37,7 @@ func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool, rules []sha
 	}
 }
 
-// Shard returns the shard of the manager, which Manager must have made. It is nil without shards.
+// Shard returns this process's shard, or nil without sharding. Call it after Manager.
 func (o *Options) Shard() *shard.Shard { return o.sharding.shard }
 
 // shardSelector returns nil if there are no shards.
@@ -55,8 +55,8 @@ func (o *Options) shardSelector() (labels.Selector, error) {
 	return selector, nil
 }
 
-// setShard returns the name of the leader election Lease. A program without a selector that finds claims acts as a shard
-// that selects every tenant, so that it waits for shards that are still running.
+// setShard creates the shard and returns the name of the leader election Lease. A controller without a selector that
+// finds shard claims becomes a shard that selects every tenant, so that it waits for shards that are still running.
 func (o *Options) setShard(name string, config *rest.Config) (leaseName string, _ error) {
 	selector, err := o.shardSelector()
 	if err == nil && selector == nil && o.sharding.tenant != nil && o.election.Enable {

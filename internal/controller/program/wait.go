@@ -36,7 +36,7 @@ func (o *Options) waitForAPIServer(config *rest.Config, name string) error {
 	}
 	if listener, err := net.Listen("tcp", o.probeAddress); err == nil { // The manager reports a bad address.
 		server := &http.Server{Handler: http.HandlerFunc(serveWaiting), ReadHeaderTimeout: apiTimeout}
-		defer listener.Close() // Serve may not have taken it over yet.
+		defer listener.Close() // Serve may not have started yet.
 		defer server.Close()
 		go func() { _ = server.Serve(listener) }()
 	}
@@ -61,7 +61,7 @@ func serveWaiting(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// isOutage is false for errors that waiting does not end, such as a wrong CA or missing permissions.
+// isOutage reports whether an error may go away by waiting, unlike a wrong CA or missing permissions.
 func isOutage(err error) bool {
 	if status, answered := errors.AsType[*apierrors.StatusError](err); answered {
 		return status.Status().Code >= http.StatusInternalServerError || apierrors.IsTooManyRequests(err)

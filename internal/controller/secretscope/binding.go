@@ -102,11 +102,11 @@ func (b binder) revoke(ctx context.Context, binding *rbacv1.RoleBinding) error {
 	return client.IgnoreNotFound(b.writer.Patch(ctx, after, client.MergeFrom(binding)))
 }
 
-// revokeAll removes the RoleBindings of an earlier, narrowed installation.
+// revokeAll removes the RoleBindings left over from an installation with restricted access to Secrets.
 func (b binder) revokeAll(ctx context.Context) error {
 	var list rbacv1.RoleBindingList
 	if err := b.direct.List(ctx, &list, client.MatchingFields{metav1.ObjectNameField: bindingName}); err != nil {
-		if apierrors.IsForbidden(err) { // RBAC that does not come from the chart has never allowed creating them.
+		if apierrors.IsForbidden(err) { // Custom RBAC that forbids listing them never allowed creating them either.
 			return nil
 		}
 		return err

@@ -9,8 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// withAccess sends a request, and repeats it after a grant if it was for a Secret and forbidden. A missing namespace
-// has no RoleBinding, so its Forbidden becomes the NotFound that the caller would get with cluster-wide access.
+// withAccess runs a request. If access to Secrets is forbidden, it creates the RoleBinding and retries. A missing
+// namespace has no RoleBinding, so its Forbidden becomes the NotFound that cluster-wide access would return.
 func (b binder) withAccess(ctx context.Context, key client.ObjectKey, object any, request func() error) error {
 	err := request()
 	_, one := object.(*corev1.Secret)

@@ -34,11 +34,11 @@ const (
 	revokerWorkers    = 4
 )
 
-// revoker deletes the RoleBindings that are not needed or not intact. The next access recreates the latter.
+// revoker deletes the RoleBindings that are unused or were modified. The next access recreates a modified one.
 type revoker struct {
 	binder
 	bindings client.Reader
-	cached   client.Reader // the manager's
+	cached   client.Reader // reads from the manager's cache
 	store    *store
 }
 
@@ -110,7 +110,7 @@ func (r *revoker) Reconcile(ctx context.Context, request reconcile.Request) (rec
 func (r *revoker) intact(binding *rbacv1.RoleBinding, ns *corev1.Namespace) bool {
 	desired := r.desired(ns.Name)
 	if !ns.DeletionTimestamp.IsZero() {
-		return true // It cannot be recreated.
+		return true // A terminating namespace accepts no new RoleBinding.
 	}
 	return binding.DeletionTimestamp.IsZero() && slices.Contains(binding.Finalizers, bindingFinalizer) &&
 		binding.RoleRef == desired.RoleRef && slices.Equal(binding.Subjects, desired.Subjects)

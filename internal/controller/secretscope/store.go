@@ -33,8 +33,8 @@ type namespaceWatch struct {
 	stop    context.CancelFunc
 }
 
-// secrets returns the cached Secrets of a namespace, and gets access to it first if necessary. A missing namespace is
-// empty. One that cannot be read is an error, so that no controller takes its CAs for lost.
+// secrets returns the cached Secrets of a namespace, after getting access if necessary. A missing namespace has none.
+// An unreadable namespace is an error, so that no controller concludes that its CAs are lost.
 func (s *store) secrets(ctx context.Context, namespace string) (toolscache.Store, error) {
 	s.mu.RLock()
 	w := s.watches[namespace]

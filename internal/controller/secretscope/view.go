@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// view is a cache whose Secrets are those of the store that have a label. Other kinds come from the embedded cache.
+// view is a cache that serves the Secrets with one label from the store, and other kinds from the embedded cache.
 type view struct {
 	cache.Cache
 	store *store

@@ -21,7 +21,7 @@ import (
 type CacheRule struct {
 	// Kind is an empty, typed object of a namespaced kind.
 	Kind client.Object
-	// Summarize, if set, reduces an object in place to what fleet-wide decisions read. That much is then cached.
+	// Summarize, if set, strips an object in place to the fields that fleet-wide decisions read, which stay cached.
 	Summarize func(client.Object)
 	// ExceptDefault exempts the default shard.
 	ExceptDefault bool
@@ -57,7 +57,7 @@ func (s *Shard) FilterCache(o cache.Options) cache.Options {
 	return o
 }
 
-// tenantOf returns the empty key for an object that must be cached whichever tenants the shard has.
+// tenantOf returns the tenant that owns an object, or the empty key if every shard must cache the object.
 func (s *Shard) tenantOf(o client.Object) client.ObjectKey {
 	if cs, ok := o.(*v1alpha1.ClusterScaler); ok {
 		switch {
@@ -79,8 +79,8 @@ func (s *Shard) tenantOf(o client.Object) client.ObjectKey {
 	return client.ObjectKey{}
 }
 
-// isForeign reports whether a tenant is another shard's, and no longer in use here. An unknown tenant is not foreign,
-// because its objects may arrive first. It needs s.mu.
+// isForeign reports whether a tenant belongs to another shard and is no longer in use here. An unknown tenant is not
+// foreign, because its objects may arrive before it. The caller holds s.mu.
 func (s *Shard) isForeign(ctx context.Context, tenant client.ObjectKey) bool {
 	if state := s.tenants[tenant]; state != nil && (state.active > 0 || len(state.admitted) > 0) {
 		return false
@@ -89,13 +89,13 @@ func (s *Shard) isForeign(ctx context.Context, tenant client.ObjectKey) bool {
 	return exists && !selected
 }
 
-// isCached reports whether the caches have all objects of a tenant. Until then no controller may act for it, because it
-// would take them for deleted. It needs s.mu.
+// isCached reports whether the caches have all objects of a tenant. Until then no controller may act on the tenant,
+// because it would treat the missing objects as deleted. The caller holds s.mu.
 func (s *Shard) isCached(tenant client.ObjectKey) bool {
 	return !slices.ContainsFunc(s.filters, func(f *filter) bool { return f.hidden[tenant] != nil })
 }
 
-// refilter has the caches load or evict a tenant. It needs s.mu.
+// refilter tells the caches to load or evict a tenant's objects. The caller holds s.mu.
 func (s *Shard) refilter(tenant client.ObjectKey) {
 	for _, f := range s.filters {
 		f.pending[tenant] = struct{}{}
@@ -103,7 +103,7 @@ func (s *Shard) refilter(tenant client.ObjectKey) {
 	}
 }
 
-// refilterOnChange is a handler for tenants. Unlike the shard's controller, it also runs on a standby.
+// refilterOnChange returns a handler that calls refilter when a tenant joins or leaves. It also runs on a standby.
 func (s *Shard) refilterOnChange() toolscache.ResourceEventHandler {
 	changed := func(o any) {
 		if name, err := toolscache.DeletionHandlingObjectToName(o); err == nil {

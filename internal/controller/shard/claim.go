@@ -15,11 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// claimLabel marks the claims of the program that it names.
+// claimLabel marks a Lease as a shard claim. Its value is the name of the controller binary.
 const claimLabel = "metapilot.io/shard-claim"
 
-// claim is a tenant's Lease, which is never renewed: it lasts as long as its holder has a leader. The default shard's
-// claims are not stored.
+// claim is the Lease that records which shard owns a tenant. It is never renewed, and is valid while that shard has a
+// leader. A tenant without such a Lease belongs to the default shard.
 type claim struct {
 	lease *coordinationv1.Lease
 	// holder is the name of a shard's leader election Lease, or empty if the tenant has been released.
@@ -37,7 +37,7 @@ func (s *Shard) readClaim(ctx context.Context, tenant client.ObjectKey) (claim, 
 	return claim{lease, ptr.Deref(lease.Spec.HolderIdentity, "")}, err
 }
 
-// HasClaims reports whether a program has, or has had, shards with tenants. Without the right to list Leases it has none.
+// HasClaims reports whether any shard claim exists for a program. It returns false if listing Leases is forbidden.
 func HasClaims(config *rest.Config, namespace, program string) (bool, error) {
 	c, err := coordinationclient.NewForConfig(config)
 	if err != nil {
@@ -67,7 +67,7 @@ func (s *Shard) listClaims(ctx context.Context) (map[client.ObjectKey]string, er
 	return holders, nil
 }
 
-// writeClaim fails if the claim has changed since it was read.
+// writeClaim sets the holder, or deletes the Lease for the default shard. It fails if the claim has changed meanwhile.
 func (s *Shard) writeClaim(ctx context.Context, c claim, holder string) error {
 	lease := c.lease
 	if holder == s.config.Program {
@@ -80,9 +80,9 @@ func (s *Shard) writeClaim(ctx context.Context, c claim, holder string) error {
 	return s.client.Update(ctx, lease)
 }
 
-// holderSighting is since when a holder's leader election Lease has been seen unchanged. As in leader election, only
-// this process's clock is used.
-type holderSighting struct {
+// holderObservation records since when the leader election Lease of a claim's holder has been unchanged, and since when
+// this shard has waited for the claim. As in leader election, only the local clock is used.
+type holderObservation struct {
 	name, version  string
 	since, waiting time.Time
 }
@@ -94,8 +94,8 @@ func (s *Shard) leaderVersion(ctx context.Context, name string) (string, error) 
 	return lease.ResourceVersion, client.IgnoreNotFound(err)
 }
 
-// take makes a claim this shard's if it is released, or if its holder has had no leader for a lease duration.
-func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderSighting) (taken bool, _ error) {
+// take acquires a claim that was released, or whose holder has had no leader for a lease duration.
+func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderObservation) (taken bool, _ error) {
 	if c.holder == "" {
 		err := s.writeClaim(ctx, c, s.LeaseName())
 		return err == nil, err
@@ -116,8 +116,8 @@ func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen
 	return s.confirmTakeover(ctx, tenant, seen)
 }
 
-// confirmTakeover gives a claim back if its holder has got a leader meanwhile, which may have read it before the write.
-func (s *Shard) confirmTakeover(ctx context.Context, tenant client.ObjectKey, seen *holderSighting) (taken bool, _ error) {
+// confirmTakeover returns a claim if its old holder has since elected a leader, which may have read the old claim.
+func (s *Shard) confirmTakeover(ctx context.Context, tenant client.ObjectKey, seen *holderObservation) (taken bool, _ error) {
 	version, err := s.leaderVersion(ctx, seen.name)
 	if err != nil || version == seen.version {
 		return err == nil, err

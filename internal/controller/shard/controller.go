@@ -41,7 +41,7 @@ func (s *Shard) SetupWithManager(m ctrl.Manager) error {
 		}).Complete(reconcile.Func(s.reconcile))
 }
 
-// start reads the claims once. Those of this shard change only through this process for as long as it leads.
+// start reads the claims once, which is enough: while this process leads, only it changes this shard's claims.
 func (s *Shard) start(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
 	holders, err := s.listClaims(ctx)
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Shard) start(ctx context.Context, queue workqueue.TypedRateLimitingInte
 func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	tenant := request.NamespacedName
 	selected, exists := s.selects(ctx, tenant)
-	defer s.settle(ctx, tenant, exists)
+	defer s.requeueSkipped(ctx, tenant, exists)
 
 	s.mu.Lock()
 	state := s.stateOf(tenant)
@@ -73,7 +73,7 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 
 	switch {
 	case settled:
-		state.holder = holderSighting{}
+		state.holder = holderObservation{}
 		return reconcile.Result{}, nil
 	case busy:
 		return reconcile.Result{RequeueAfter: minPoll}, nil
@@ -84,7 +84,7 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 	return s.move(ctx, tenant, state, selected)
 }
 
-// release has the controllers drop a tenant's objects.
+// release calls Gate.Release for each object of a tenant that the controllers have reconciled.
 func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[gatedRequest]struct{}) error {
 	for request := range admitted {
 		if release := request.gate.Release; release != nil {
@@ -100,7 +100,7 @@ func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[ga
 	return nil
 }
 
-// move brings the claim of a tenant that is not in use into line with the selector.
+// move acquires or releases the claim of an idle tenant, depending on whether the selector matches it.
 func (s *Shard) move(ctx context.Context, tenant client.ObjectKey, state *tenantState, selected bool) (reconcile.Result, error) {
 	c, err := s.readClaim(ctx, tenant)
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *Shard) move(ctx context.Context, tenant client.ObjectKey, state *tenant
 	switch {
 	case held && !selected:
 		held, err = false, s.writeClaim(ctx, c, "")
-	case held && state.holder.name != "" && time.Since(state.holder.since) > s.config.LeaseDuration: // An error ended a takeover.
+	case held && state.holder.name != "" && time.Since(state.holder.since) > s.config.LeaseDuration: // Retry a failed confirmation.
 		held, err = s.confirmTakeover(ctx, tenant, &state.holder)
 	case !held && selected:
 		held, err = s.take(ctx, tenant, c, &state.holder)
@@ -127,7 +127,7 @@ func (s *Shard) record(ctx context.Context, tenant client.ObjectKey, state *tena
 	defer s.mu.Unlock()
 	state.held, state.releasing = held, false
 	if held == selected {
-		state.holder = holderSighting{}
+		state.holder = holderObservation{}
 		s.refilter(tenant)
 		ctrl.LoggerFrom(ctx).Info(map[bool]string{true: "Tenant joined this shard", false: "Tenant left this shard"}[held])
 		return reconcile.Result{}
@@ -138,8 +138,8 @@ func (s *Shard) record(ctx context.Context, tenant client.ObjectKey, state *tena
 	return reconcile.Result{RequeueAfter: min(max(time.Since(state.holder.waiting)/5, minPoll), maxPoll)}
 }
 
-// settle queues the requests that were skipped for a tenant of this shard, and updates the metrics.
-func (s *Shard) settle(ctx context.Context, tenant client.ObjectKey, exists bool) {
+// requeueSkipped queues the requests that were skipped before this shard owned a tenant, and updates the metrics.
+func (s *Shard) requeueSkipped(ctx context.Context, tenant client.ObjectKey, exists bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state, owned := s.stateOf(tenant), s.owns(ctx, tenant)

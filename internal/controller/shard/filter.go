@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// summaryPrefix marks the resource version of a summary. With the same version, handlers would get no event when the
-// whole object replaces it.
+// summaryPrefix is prepended to the resource version of an object stripped by CacheRule.Summarize. With an unchanged
+// version, handlers would get no event when the full object replaces it.
 const summaryPrefix = "summary-"
 
 func isSummary(o client.Object) bool { return strings.HasPrefix(o.GetResourceVersion(), summaryPrefix) }
@@ -29,7 +29,7 @@ type filter struct {
 	store  toolscache.Store
 	wake   chan struct{} // signals pending tenants
 
-	// These need shard.mu.
+	// shard.mu guards these.
 	hidden  map[client.ObjectKey][]location // the tenants whose objects the store lacks, or has as summaries
 	pending map[client.ObjectKey]struct{}   // tenants to load or evict
 }
@@ -114,7 +114,7 @@ func (f *filter) list(ctx context.Context, options metav1.ListOptions) (runtime.
 	}))
 }
 
-// stored returns copies of a tenant's objects in the store. Tenants move too rarely to pay for an index.
+// stored returns copies of a tenant's objects in the store. Tenants move too rarely to justify an index.
 func (f *filter) stored(tenant client.ObjectKey) map[client.ObjectKey]client.Object {
 	objects := map[client.ObjectKey]client.Object{}
 	for _, item := range f.store.List() {
@@ -151,7 +151,7 @@ func (f *filter) retry(tenant client.ObjectKey) {
 	f.signal()
 }
 
-// markLoaded opens the gates for a tenant, unless another filter still hides it.
+// markLoaded records that a tenant's objects are cached, so that it is reconciled unless another filter hides it.
 func (f *filter) markLoaded(tenant client.ObjectKey) {
 	f.shard.mu.Lock()
 	defer f.shard.mu.Unlock()

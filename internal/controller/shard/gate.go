@@ -17,10 +17,10 @@ type Gate struct {
 	// TenantOf returns the TenantCluster that an object belongs to, or the empty key. If it is nil, the objects are
 	// TenantClusters.
 	TenantOf func(ctx context.Context, object client.ObjectKey) client.ObjectKey
-	// Provisional, if set, reports whether the result of TenantOf may still change, which it otherwise must not.
+	// Provisional, if set, reports whether the result of TenantOf may still change. Otherwise it must be stable.
 	Provisional func(ctx context.Context, object client.ObjectKey) bool
-	// Release, if set, stores and drops what the controller has in memory for an object, including its metrics. It runs
-	// after the tenant's last reconcile and before another shard's first. After an error it is called again.
+	// Release, if set, persists and drops the controller's in-memory state and metrics for an object. It runs after
+	// this shard's last reconcile of the tenant and before another shard's first. It is retried after an error.
 	Release func(ctx context.Context, object client.ObjectKey) error
 
 	queue workqueue.TypedRateLimitingInterface[reconcile.Request]
@@ -52,7 +52,7 @@ func (g *Gate) Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 	})
 }
 
-// Skip is the result for an object of another shard.
+// Skip returns the result for an object of another shard. It requeues one whose tenant is still provisional.
 func (g *Gate) Skip(ctx context.Context, object client.ObjectKey) reconcile.Result {
 	if g.Provisional != nil && g.Provisional(ctx, object) {
 		return reconcile.Result{RequeueAfter: provisionalPeriod}
@@ -60,8 +60,8 @@ func (g *Gate) Skip(ctx context.Context, object client.ObjectKey) reconcile.Resu
 	return reconcile.Result{}
 }
 
-// Enter is Shard.Enter for an object's work outside its reconcile. If it is refused, a reconcile follows when the tenant
-// is back.
+// Enter is like Shard.Enter, for work on an object outside its reconcile. If ok is false, the object is reconciled when
+// its tenant joins this shard.
 func (g *Gate) Enter(ctx context.Context, object client.ObjectKey) (leave func(), ok bool) {
 	s, tenant := From(ctx), object
 	if s != nil && g.TenantOf != nil {

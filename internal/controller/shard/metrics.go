@@ -18,14 +18,14 @@ var (
 
 func init() { metrics.Registry.MustRegister(fleetTenants, ownedTenants) }
 
-// counted is what a tenant has added to the gauges.
-type counted struct{ fleet, owned float64 }
+// gaugeShare is one tenant's current contribution to the gauges.
+type gaugeShare struct{ fleet, owned float64 }
 
-// count needs s.mu.
+// count updates the gauges for a tenant. The caller holds s.mu.
 func (s *Shard) count(state *tenantState, exists, owned bool) {
 	one := map[bool]float64{true: 1}
-	next := counted{one[exists], one[owned]}
-	fleetTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.fleet - state.counted.fleet)
-	ownedTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.owned - state.counted.owned)
-	state.counted = next
+	next := gaugeShare{one[exists], one[owned]}
+	fleetTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.fleet - state.gaugeShare.fleet)
+	ownedTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.owned - state.gaugeShare.owned)
+	state.gaugeShare = next
 }

@@ -1,13 +1,13 @@
 // Package shard divides the tenants among several leaders of one program, by the labels of their TenantClusters.
 //
-// A selector only says which shard should have a tenant. The shard that does is named by the tenant's claim, a Lease
-// that its holder hands over once its work for the tenant has ended (claim.go). So a tenant never has two writers, even
-// if selectors overlap or caches lag.
+// A selector only says which shard should own a tenant. The actual owner is recorded in the tenant's claim, a Lease
+// that its holder releases once its work on the tenant has ended (claim.go). So a tenant never has two writers, even if
+// selectors overlap or caches lag.
 //
-// The default shard is the one whose selector matches an object without labels. It leads under the program's plain
-// name, holds every tenant that has no claim, and runs whatever belongs to no tenant or to the whole fleet.
+// The default shard is the one whose selector matches an object without labels. Its leader election Lease has the
+// program's plain name. It owns every tenant without a claim, and does all work that is not specific to a tenant.
 //
-// The caches leave out the objects of other shards' tenants, and load a tenant's before its gates open (cache.go).
+// The caches omit the objects of other shards' tenants, and load a tenant's objects before it is reconciled (cache.go).
 package shard
 
 import (
@@ -35,7 +35,7 @@ type Config struct {
 	CacheRules []CacheRule
 }
 
-// Shard knows which tenants this process may act for. The nil Shard, of a program without a selector, has all.
+// Shard tracks the tenants that this process owns. A nil *Shard means no sharding, and owns all tenants.
 type Shard struct {
 	config         Config
 	client         client.Client
@@ -51,13 +51,13 @@ type Shard struct {
 
 type tenantState struct {
 	held bool // the claim is this shard's, and is not being handed over
-	// releasing is true from the end of held until the claim has been written.
+	// releasing is true after held has become false, until the release has been written to the claim.
 	releasing bool
-	active    int // calls of Enter that have not left
-	// admitted and skipped are the requests that gates have let through and turned away.
+	active    int // calls of Enter whose leave has not been called
+	// admitted and skipped are the requests that gates have let through and held back.
 	admitted, skipped map[gatedRequest]struct{}
-	holder            holderSighting // only the tenant's reconcile uses it
-	counted           counted
+	holder            holderObservation // only the tenant's reconcile uses it
+	gaugeShare        gaugeShare
 }
 
 // New returns a shard that has no tenants until SetupWithManager was called and the process leads.
@@ -92,8 +92,8 @@ func (s *Shard) LeaseName() string {
 // Namespace is where the Leases of the program are.
 func (s *Shard) Namespace() string { return s.config.Namespace }
 
-// Owns is for work that only reads, such as a scrape. Work that writes uses Enter. The empty key, like that of a
-// TenantCluster that does not exist, belongs to the default shard.
+// Owns reports whether this shard owns a tenant. It is for read-only work, such as a scrape; writers use Enter. The
+// empty key, and a TenantCluster that does not exist, belong to the default shard.
 func (s *Shard) Owns(ctx context.Context, tenant client.ObjectKey) bool {
 	if s == nil {
 		return true
@@ -103,7 +103,7 @@ func (s *Shard) Owns(ctx context.Context, tenant client.ObjectKey) bool {
 	return s.owns(ctx, tenant)
 }
 
-// Enter reports whether this process may write for a tenant. If so, the tenant stays until leave is called.
+// Enter reports whether this process may write for a tenant. If so, it keeps the tenant until leave is called.
 func (s *Shard) Enter(ctx context.Context, tenant client.ObjectKey) (leave func(), ok bool) {
 	return s.enter(ctx, tenant, nil)
 }
@@ -143,7 +143,7 @@ func remember(set *map[gatedRequest]struct{}, request *gatedRequest) {
 	(*set)[*request] = struct{}{}
 }
 
-// owns needs s.mu.
+// owns reports whether the tenant is claimed, selected and fully cached. The caller holds s.mu.
 func (s *Shard) owns(ctx context.Context, tenant client.ObjectKey) bool {
 	select {
 	case <-s.claimsAreKnown:
@@ -157,7 +157,7 @@ func (s *Shard) owns(ctx context.Context, tenant client.ObjectKey) bool {
 	return selected && s.isCached(tenant)
 }
 
-// stateOf needs s.mu.
+// stateOf returns a tenant's state, and creates it if necessary. The caller holds s.mu.
 func (s *Shard) stateOf(tenant client.ObjectKey) *tenantState {
 	if s.tenants[tenant] == nil {
 		s.tenants[tenant] = &tenantState{held: s.IsDefault()}
@@ -165,7 +165,7 @@ func (s *Shard) stateOf(tenant client.ObjectKey) *tenantState {
 	return s.tenants[tenant]
 }
 
-// selects reads from the cache, which fails only for an object that it does not have.
+// selects reports whether the selector matches a tenant. A cache read fails only if the tenant does not exist.
 func (s *Shard) selects(ctx context.Context, tenant client.ObjectKey) (selected, exists bool) {
 	object := s.config.Tenant.DeepCopyObject().(client.Object)
 	if err := s.client.Get(ctx, tenant, object, client.UnsafeDisableDeepCopy); err != nil {

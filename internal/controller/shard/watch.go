@@ -17,10 +17,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// The events of other tenants wait during a list, so it has a short timeout, and a pause follows a failure.
+// Listing a tenant's objects blocks all other events, so it has a short timeout and is retried only after a delay.
 const listTimeout, retryDelay = 5 * time.Second, 5 * time.Second
 
-// filteredWatch passes events through a filter. Between two of them, it inserts the events that load or evict a tenant.
+// filteredWatch passes events through a filter, and inserts synthetic events that load or evict a tenant's objects.
 type filteredWatch struct {
 	*filter
 	events chan watch.Event
@@ -109,7 +109,7 @@ func (w *filteredWatch) send(ctx context.Context, event watch.Event) {
 	}
 }
 
-// bookmark must follow events with another version than w.version, because the next watch resumes from the last event.
+// bookmark sets the informer's resource version. It must follow synthetic events, as a new watch resumes from there.
 func (w *filteredWatch) bookmark(ctx context.Context, version string) {
 	o := w.Kind.DeepCopyObject().(client.Object)
 	o.SetResourceVersion(version)
@@ -153,8 +153,8 @@ func (w *filteredWatch) evict(ctx context.Context, tenant client.ObjectKey) {
 	}
 }
 
-// load lists a tenant's hidden objects. A list may be ahead of the watch, whose events then repeat the latest changes.
-// So the store is never more out of date than without a filter.
+// load lists a tenant's hidden objects and sends them to the informer. A list may be ahead of the watch, which then
+// replays the latest changes, so the store is never more stale than without a filter.
 func (w *filteredWatch) load(ctx context.Context, tenant client.ObjectKey, hidden []location) error {
 	missing := w.stored(tenant)
 	for _, at := range hidden {

@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/util/cert"
 )
 
-// CrossSign certifies another CA. A peer that trusts only a accepts the other's certificates if they come with the result.
+// CrossSign returns a certificate for other, signed by a. With it in the chain, peers that trust a accept other.
 func (a *Authority) CrossSign(other *Authority, now time.Time) ([]byte, error) {
 	template, err := newTemplate(other.cert.Subject, now, other.cert.NotAfter.Sub(now))
 	if err != nil {

@@ -142,7 +142,7 @@ func NewRSASigningKey() (Pair, error) { return encodeSigningKey(rsa.GenerateKey(
 
 // IsRSA reports whether a PEM private key is an RSA key.
 func IsRSA(key []byte) bool {
-	parsed, _ := keyutil.ParsePrivateKeyPEM(key) // An invalid key is none.
+	parsed, _ := keyutil.ParsePrivateKeyPEM(key) // An invalid key parses to nil.
 	_, is := parsed.(*rsa.PrivateKey)
 	return is
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Namespace returns status.namespace if it is the tenant's, and the empty string if the tenant has none. It reads the
-// Namespace only if [NamespaceFollowsUID] does not settle that.
+// Namespace returns status.namespace after verifying that it belongs to the tenant, or "" if the tenant has none. It
+// reads the Namespace only if [NamespaceFollowsUID] is false.
 func Namespace(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster) (string, error) {
 	name := tc.Status.Namespace
 	if name == "" || NamespaceFollowsUID(tc) {

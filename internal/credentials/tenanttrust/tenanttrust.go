@@ -1,5 +1,5 @@
-// Package tenanttrust verifies the references in a TenantCluster, whose author is not trusted. Whoever follows one with
-// more permissions than the author calls it first. For the admin kubeconfig, see userconfig.ReadAdmin.
+// Package tenanttrust verifies the references in a TenantCluster, whose author is not trusted. Call it before following
+// a reference with more permissions than the author has. For the admin kubeconfig, see userconfig.ReadAdmin.
 package tenanttrust
 
 import (
@@ -17,8 +17,8 @@ import (
 // ErrForeignNamespace means that status.namespace names a namespace that is not the tenant's.
 var ErrForeignNamespace = errors.New("lacks the tenant's labels")
 
-// CheckNamespace verifies status.namespace. The evidence is that namespace or an object in it, whose labels no author
-// can write.
+// CheckNamespace verifies that status.namespace belongs to the tenant. evidence is that Namespace or an object in it,
+// whose labels the tenant's author cannot write.
 func CheckNamespace(tc *v1alpha1.TenantCluster, evidence metav1.Object) error {
 	if l := evidence.GetLabels(); l[v1alpha1.TenantLabel] != tc.Name || l[v1alpha1.FleetLabel] != tc.Namespace {
 		return fmt.Errorf("namespace %s %w", tc.Status.Namespace, ErrForeignNamespace)
@@ -26,8 +26,8 @@ func CheckNamespace(tc *v1alpha1.TenantCluster, evidence metav1.Object) error {
 	return nil
 }
 
-// Pods lists pods in status.namespace, for a caller that may not read namespaces. It fails if there are some, and none
-// is the tenant's.
+// Pods lists the pods in status.namespace, for a caller that may not read Namespaces. It fails if there are pods but
+// none has the tenant's labels.
 func Pods(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster, options ...client.ListOption) (corev1.PodList, error) {
 	var pods corev1.PodList
 	if tc.Status.Namespace == "" {
@@ -42,8 +42,8 @@ func Pods(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster, opti
 	return corev1.PodList{}, err
 }
 
-// NamespaceFollowsUID reports whether status.namespace was created for this very TenantCluster. That needs no other
-// evidence, because an author cannot choose the UID.
+// NamespaceFollowsUID reports whether status.namespace is derived from this TenantCluster's name and UID. That proves
+// ownership, because an author cannot choose the UID.
 func NamespaceFollowsUID(tc *v1alpha1.TenantCluster) bool {
 	return tc.Status.Namespace == fmt.Sprintf("tc-%s-%.8s", tc.Name, tc.UID)
 }

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/util/keyutil"
 )
 
-// The validities that Kubernetes signs with its default settings.
+// The shortest and longest certificate lifetimes that Kubernetes signs with its default settings.
 const (
 	MinTTL = 10 * time.Minute
 	MaxTTL = 365 * 24 * time.Hour

@@ -25,7 +25,7 @@ func OIDC(provider *v1alpha1.OIDC, issuerCA []byte, scopes []string) (*clientcmd
 	}
 	if len(issuerCA) > 0 {
 		certs, err := cert.ParseCertsPEM(issuerCA)
-		if err == nil { // Nothing else of the file is passed on: it may come from a Secret.
+		if err == nil { // Re-encode only the certificates, since the file may come from a Secret.
 			issuerCA, err = cert.EncodeCertificates(certs...)
 		}
 		if err != nil {

@@ -101,7 +101,7 @@ func resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster
 	return Target{}, fmt.Errorf("EtcdCluster %s is %w: set one of tenant, managed and imported", ec.Name, ErrInvalid)
 }
 
-// withMembers completes the target of a cluster that Metapilot runs. The status only selects among its own URLs.
+// withMembers sets the endpoints of a cluster that Metapilot runs. It ignores voters that are not its own member URLs.
 func (t Target) withMembers(voters []string) Target {
 	t.Writable, t.secretName = true, t.ClientCASecret()
 	t.endpoints = slices.DeleteFunc(t.ClientURLs(etcdnames.MaxMembers), func(u string) bool {

@@ -44,7 +44,7 @@ type Inspector struct {
 	ScanTimeout time.Duration
 }
 
-// History is what one inspection of a cluster passes on to the next. The zero value is ready to use.
+// History carries scrapes and scan results from one inspection of a cluster to the next. The zero value is valid.
 type History struct {
 	scrapes map[uint64][]check.Metrics
 	scan    scan
@@ -120,7 +120,7 @@ func describeCluster(ec *v1alpha1.EtcdCluster, target etcdaccess.Target) check.C
 	return c
 }
 
-// collectFromMembers reads each member before and after the window, so that checks can tell lasting from passing states.
+// collectFromMembers reads each member before and after the window, so that checks can ignore transient states.
 func (c *collection) collectFromMembers(ctx context.Context, d *check.Data, inputs check.Input, history *History) {
 	defer c.disconnect()
 	d.MemberListError = c.discover(ctx)

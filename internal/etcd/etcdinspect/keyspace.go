@@ -47,7 +47,7 @@ type tally struct {
 	check.Keyspace
 	prefix string
 	keys   int64
-	// The latest run of Events about one object.
+	// object is the subject of the last Event scanned, and events counts its consecutive Events.
 	object string
 	events int64
 }
@@ -85,8 +85,8 @@ func (t *tally) addEvent(key string) {
 	}
 }
 
-// resourceIn returns the entry of a map that counts the key. Once the map is full, new resources share one entry;
-// Events always have their own.
+// resourceIn returns the resource under which to count a key. Once counts has maxResources entries, further resources
+// except Events share one entry.
 func resourceIn[T any](counts map[string]T, key, prefix string) string {
 	resource := shorten(etcdkeys.Resource(key, prefix), maxResourceBytes)
 	if _, known := counts[resource]; !known && len(counts) >= maxResources && resource != "events" {

@@ -32,7 +32,7 @@ type member struct {
 	chainError error
 }
 
-// discover connects to the endpoints and compares them with etcd's member list. It returns why there is no list, if so.
+// discover connects to the endpoints and matches them with etcd's member list. It returns "" or why listing failed.
 func (c *collection) discover(ctx context.Context) string {
 	for _, endpoint := range c.target.Endpoints() {
 		c.members = append(c.members, &member{endpoint: endpoint, Member: check.Member{Name: c.nameOf(endpoint)}})
@@ -46,7 +46,7 @@ func (c *collection) discover(ctx context.Context) string {
 	others := slices.DeleteFunc(list, c.identify)
 	unidentified := slices.DeleteFunc(slices.Clone(c.members), func(m *member) bool { return m.listed || m.Error == "" })
 	if c.target.Imported && len(others) <= len(unidentified) {
-		return "" // They are presumably behind the unreachable endpoints, under other addresses.
+		return "" // The unmatched members are presumably behind the unreachable endpoints.
 	}
 	for _, other := range others {
 		c.members = append(c.members, c.otherMember(ctx, other))
@@ -87,7 +87,7 @@ func (c *collection) memberList(ctx context.Context) ([]*etcdserverpb.Member, er
 	return response.GetMembers(), err
 }
 
-// identify completes the endpoint that belongs to an entry of the member list, and reports whether there is one.
+// identify copies an entry of the member list to the matching endpoint, and reports whether there is one.
 func (c *collection) identify(entry *etcdserverpb.Member) bool {
 	i := slices.IndexFunc(c.members, func(m *member) bool {
 		if m.Error == "" {

@@ -47,7 +47,7 @@ type Cluster struct {
 	// Name is the name of the StatefulSet, the headless Service and the PodDisruptionBudget.
 	Name string
 
-	// dedicated is true for a tenant's further clusters, which use the CAs and certificates of its main one.
+	// dedicated is true for a tenant's dedicated etcd, which shares the CAs and certificates of its main etcd.
 	dedicated bool
 }
 
@@ -64,7 +64,7 @@ func ForTenantPod(namespace, podName string) Cluster {
 	return ForTenantComponent(namespace, podName[:max(0, strings.LastIndex(podName, "-"))])
 }
 
-// IsContainer reports whether a container of a member's pod is etcd. That of a dedicated etcd is named as its component.
+// IsContainer reports whether a container name is that of etcd: "etcd", or a dedicated etcd's such as "etcd-events".
 func IsContainer(name string) bool {
 	_, isEtcd := v1alpha1.EtcdComponent(name)
 	return isEtcd
@@ -130,7 +130,7 @@ func (c Cluster) ClusterToken() string {
 	return c.Namespace + "." + c.Name
 }
 
-// PreflightPod returns the name of the pod that tries a new template.
+// PreflightPod returns the name of the pod that tests a new pod template before a rollout.
 func (c Cluster) PreflightPod() string { return c.Name + "-preflight" }
 
 // WorkloadConfigMap returns the name of the ConfigMap with the pod template and the settings of a tenant's etcd.

@@ -1,7 +1,7 @@
 package etcdnames
 
-// The patch release of each supported minor version that defaults name and that tests run. registry.k8s.io does not get
-// every etcd release, so check that it has the image before changing one.
+// The default and tested patch release of each supported minor version. registry.k8s.io does not get every etcd
+// release, so check that it has the image before changing one.
 const (
 	Release36 = "v3.6.14"
 	Release37 = "v3.7.1"

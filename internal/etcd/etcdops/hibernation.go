@@ -10,8 +10,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// AwaitHibernation waits until a tenant is hibernated or serves, whichever its spec.hibernate asks for. A stalled tenant
-// can still hibernate, so only waking ends with a stall.
+// AwaitHibernation waits until a tenant is hibernated or available, as its spec.hibernate asks. The Stalled condition
+// is an error only while waking, because a stalled tenant can still hibernate.
 func AwaitHibernation(
 	ctx context.Context, c client.Reader, requested *v1alpha1.TenantCluster, progress Progress,
 ) (*v1alpha1.TenantCluster, error) {

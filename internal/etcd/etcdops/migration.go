@@ -32,8 +32,8 @@ func RollBackMigration(ctx context.Context, c client.Client, namespace, source, 
 	return m, nil
 }
 
-// AwaitMigration waits until a migration soaks or has succeeded, or with rollback until it has been rolled back. It
-// fails if the migration ends otherwise, or needs a user.
+// AwaitMigration waits until a migration is soaking or has succeeded or, if rollback is set, has been rolled back. It
+// fails if the migration ends otherwise or is stalled.
 func AwaitMigration(
 	ctx context.Context, c client.Reader, created *v1alpha1.EtcdMigration, rollback bool, progress Progress,
 ) (*v1alpha1.EtcdMigration, error) {
@@ -56,14 +56,14 @@ func AwaitMigration(
 	})
 }
 
-// SplitMigration returns an EtcdMigration that has only the name of a tenant's split.
+// SplitMigration returns an empty EtcdMigration with the namespace and name of the split of a tenant's resource.
 func SplitMigration(tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
 	m := &v1alpha1.EtcdMigration{}
 	m.Namespace, m.Name = tc.Namespace, resource.ClusterName(tc.Name)
 	return m
 }
 
-// AwaitSplit waits for the master-operator to create the migration of a resource, and then like AwaitMigration.
+// AwaitSplit waits for the master-operator to create the EtcdMigration of a resource, and then calls AwaitMigration.
 func AwaitSplit(
 	ctx context.Context, c client.Reader, requested *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource, progress Progress,
 ) (*v1alpha1.EtcdMigration, error) {

@@ -42,7 +42,7 @@ func PortForward(config *rest.Config) (etcdaccess.Dialer, error) {
 	}, nil
 }
 
-// forward makes tunnel return when the context ends, which client-go's dialers do not.
+// forward opens a port-forward in a goroutine, because client-go's dialers ignore the context.
 func forward(ctx context.Context, config *rest.Config, target *url.URL, port string) (net.Conn, error) {
 	local, remote := net.Pipe()
 	opened := make(chan error, 1)

@@ -26,7 +26,7 @@ func GetMirror(ctx context.Context, c client.Reader, key client.ObjectKey) (*v1a
 	return m, nil
 }
 
-// CheckPromotable returns why a promotion would not start now. A request that waited could fire days later.
+// CheckPromotable returns an error if a promotion would not start now, since a pending request could fire days later.
 func CheckPromotable(m *v1alpha1.EtcdMirror, force bool) error {
 	c := apimeta.FindStatusCondition(m.Status.Conditions, v1alpha1.PromotableCondition)
 	switch {

@@ -64,7 +64,7 @@ func Consequence(er *v1alpha1.EtcdRestore) string {
 		cluster, point, backup.Name)
 }
 
-// AwaitRestore waits until a restore has succeeded. It fails if the restore does, or if that needs a user.
+// AwaitRestore waits until a restore has succeeded. It returns an error if the restore fails or is stalled.
 func AwaitRestore(
 	ctx context.Context, c client.Reader, created *v1alpha1.EtcdRestore, progress Progress,
 ) (*v1alpha1.EtcdRestore, error) {

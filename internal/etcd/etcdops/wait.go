@@ -29,7 +29,7 @@ type object[T any] interface {
 }
 
 // await polls an object until done returns true or an error, and returns the last state that it read. It reports the
-// Ready condition as progress, and outlasts an outage of the API server.
+// Ready condition as progress, and keeps retrying during an outage of the API server.
 func await[T any, P object[T]](
 	ctx context.Context, c client.Reader, current P, name string, progress Progress, done func(P) (bool, error),
 ) (P, error) {

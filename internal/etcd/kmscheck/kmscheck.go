@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// maxPlugins is more than a tenant can have, so a list that was cut off still fails the check.
+	// maxPlugins exceeds the number of plugins that a tenant can have, so a truncated list still fails the check.
 	maxPlugins = 9
 	// maxSampleBytes keeps the encoded samples below Linux's limit of 128 KiB for one argument.
 	maxSampleBytes = 64 << 10

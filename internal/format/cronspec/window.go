@@ -12,8 +12,8 @@ type State struct {
 	Endless bool      // It always opens again before it closes.
 	Until   time.Time // When it closes; zero if it is closed or endless.
 	Next    time.Time // When it opens next, which may be before it closes; zero if it never does.
-	Wrong   string    // Why it is never open, with a remedy; empty if it is valid.
-	Unread  bool      // It could not be parsed.
+	Wrong   string    // The validation error, with a remedy; empty if the window is valid.
+	Unread  bool      // The schedule or time zone could not be parsed.
 }
 
 // Window is a parsed recurring period. It caches its last state, so it is not safe for concurrent use.
@@ -21,7 +21,7 @@ type Window struct {
 	schedule   zoned
 	duration   time.Duration
 	contiguous bool // The openings of one day leave no gap.
-	lastMinute int  // Of a day's last opening.
+	lastMinute int  // The minute of the day of the last opening.
 	endless    bool
 	invalid    State
 
@@ -47,7 +47,7 @@ func NewWindow(spec v1alpha1.MaintenanceWindow) *Window {
 	last, gap := s.dailyPattern()
 	w := &Window{schedule: s, duration: spec.Duration.Duration, lastMinute: last}
 	w.contiguous = time.Duration(gap)*time.Minute <= w.duration
-	// In UTC, because the gap that a 25-hour day leaves is not an intended end.
+	// Test for an endless window in UTC, since the gap that a 25-hour day leaves is not an intended end.
 	utc := *w
 	utc.schedule.zone = time.UTC
 	first := utc.schedule.Next(referenceDay)
@@ -76,8 +76,8 @@ func (w *Window) At(now time.Time) State {
 	return s
 }
 
-// end returns when an open window closes, or a time beyond schedulePeriod. Later openings extend it. It takes one step
-// for each day if the window is contiguous, and otherwise ends within a day.
+// end returns when an open window closes, or a time beyond schedulePeriod. Overlapping openings extend the window. A
+// contiguous window is followed one day per iteration; any other ends within a day.
 func (w *Window) end(opened time.Time) time.Time {
 	for limit := opened.Add(schedulePeriod); ; {
 		opened = w.lastContiguousOpening(opened)

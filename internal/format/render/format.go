@@ -6,7 +6,7 @@ import (
 	"unicode"
 )
 
-// Integer is a type that counts are held in.
+// Integer is the integer types that the formatting functions accept.
 type Integer interface{ ~int | ~int32 | ~int64 }
 
 // Thousands formats a number with thousands separators.

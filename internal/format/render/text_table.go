@@ -10,7 +10,7 @@ const columnGap = "  "
 // textColumn is a column that is shown side by side with others.
 type textColumn struct {
 	Column
-	index           int // Of its cells in a row.
+	index           int // The position of its cell in each row.
 	width, minWidth int
 }
 

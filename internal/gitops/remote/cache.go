@@ -1,5 +1,5 @@
-// Package remote supplies the charts, Git repositories and files that a GitOps repository refers to, from a directory.
-// It uses the network only if it is told to fetch.
+// Package remote serves the charts, Git repositories and files that a GitOps repository refers to from a local cache
+// directory. It uses the network only if fetching is enabled.
 package remote
 
 import (
@@ -31,7 +31,7 @@ type Cache struct {
 	ctx     context.Context //nolint:containedctx // Rendering has no context, and the cache lives for one command.
 	folder  string
 	fetch   bool
-	fetched sync.Map // Functions that fetch once, so that both revisions see the same content.
+	fetched sync.Map // A sync.OnceValue for each key, so that both revisions see the same content.
 }
 
 // New returns the cache in a directory. With fetch, it adds what is missing and refreshes what may have changed.
@@ -49,7 +49,7 @@ func New(ctx context.Context, folder string, fetch bool) (*Cache, error) {
 
 var schemeAndUser = regexp.MustCompile(`^([a-z+]+://)?([^@/]+@)?`)
 
-// pathOf returns the place of a URL, which is always inside the cache.
+// pathOf returns the cache path of a URL. The result is always inside the cache directory.
 func (c *Cache) pathOf(section, url string) string {
 	name := strings.NewReplacer(":", "_", "?", "_", `\`, "_").Replace(schemeAndUser.ReplaceAllString(url, ""))
 	return filepath.Join(c.folder, section, filepath.FromSlash(path.Clean("/"+name)))

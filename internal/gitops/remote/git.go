@@ -20,7 +20,7 @@ func (c *Cache) Repository(address, ref string) (fs.FS, error) {
 	if err := c.update(folder, func(ctx context.Context) error { return checkOut(ctx, address, ref, folder) }); err != nil {
 		return nil, err
 	}
-	root, err := os.OpenRoot(folder) // Links must not lead out of it.
+	root, err := os.OpenRoot(folder) // Symbolic links must not escape the folder.
 	if err != nil {
 		return nil, notCached(folder)
 	}

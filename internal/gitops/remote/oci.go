@@ -34,7 +34,7 @@ func pullOCI(ctx context.Context, address, version string, target func(version s
 	if version, err = resolveTag(ctx, repository, version); err != nil {
 		return err
 	}
-	archive, err := fetchChartLayer(ctx, repository, strings.ReplaceAll(version, "+", "_")) // As Helm pushes it.
+	archive, err := fetchChartLayer(ctx, repository, strings.ReplaceAll(version, "+", "_")) // OCI tags cannot contain "+".
 	if err != nil {
 		return fmt.Errorf("pulling %s:%s: %w", address, version, err)
 	}

@@ -2,14 +2,14 @@ package rendered
 
 import "slices"
 
-// revision indexes the cells of one revision.
+// revision indexes the objects and gaps of one Git revision.
 type revision struct {
 	byKey    map[string][]*Object
 	clusters map[string]bool
 	gaps     map[string]*Gap // By key.
 	exists   func(name string) bool
-	// ownGaps are the gaps that the other revision does not have, by scope. A gap that both have cannot hold an object
-	// that one of them renders.
+	// ownGaps are the gaps that the other revision does not have, by scope. A gap that both revisions have cannot
+	// explain why an object is rendered in only one of them.
 	ownGaps map[string]*Gap
 }
 
@@ -28,7 +28,7 @@ func newRevision(cells []*Cell) *revision {
 	}
 	for _, c := range cells {
 		for _, o := range c.Objects {
-			// An owner may be in no cell as it is, such as an Application that gets its namespace by applying itself.
+			// Also index owners that no cell has under this key, such as an Application that applies itself.
 			for owner := o.Owner; owner != nil && len(r.copies(owner)) == 0; owner = owner.Owner {
 				r.byKey[owner.Key], r.clusters[owner.Cluster.Name] = append(r.byKey[owner.Key], owner), true
 			}
@@ -54,8 +54,8 @@ func (r *revision) copies(o *Object) []*Object {
 	return slices.DeleteFunc(slices.Clone(r.byKey[o.Key]), func(other *Object) bool { return other.Cluster.Name != o.Cluster.Name })
 }
 
-// counterpart finds an object of another revision in this one: in the same cluster, or else in a folder that it has
-// moved to. Of several definitions it prefers the one with the same owner.
+// counterpart returns this revision's version of an object of the other revision: in the same cluster, or else in a
+// folder that it has moved to. Among several definitions it prefers the one with the same owner.
 func (r *revision) counterpart(o *Object, from *revision) *Object {
 	found := r.copies(o)
 	if len(found) == 0 {
@@ -75,7 +75,7 @@ func sameOwner(a, b *Object) bool {
 	return a.Owner == b.Owner || a.Owner != nil && b.Owner != nil && a.Owner.Key == b.Owner.Key
 }
 
-// gapFor returns the gap that may hold an object which only the other revision renders.
+// gapFor returns the gap that may hide an object which only the other revision renders, or nil.
 func (r *revision) gapFor(o *Object, from *revision) *Gap {
 	for _, scope := range o.Scopes {
 		if g := r.ownGaps[scope]; g != nil && r.counterpart(o, from) == nil {
@@ -100,17 +100,17 @@ func Compare(old, next []*Cell) *Comparison {
 	return c
 }
 
-// Successor returns what an object of the old revision is in the new one, or nil.
+// Successor returns the new revision's version of an object of the old revision, or nil.
 func (c *Comparison) Successor(o *Object) *Object { return c.next.counterpart(o, c.old) }
 
-// HiddenBy returns the new gap because of which an object of the old revision may be missing, or nil.
+// HiddenBy returns the new gap that may explain why an object of the old revision is missing, or nil.
 func (c *Comparison) HiddenBy(o *Object) *Gap { return c.next.gapFor(o, c.old) }
 
-// RevealedBy returns the closed gap in which an object of the new revision may have been before, or nil.
+// RevealedBy returns the old revision's gap that may have hidden an object of the new revision, or nil.
 func (c *Comparison) RevealedBy(o *Object) *Gap { return c.old.gapFor(o, c.next) }
 
 // Gaps returns the gap with a key in each revision. Either may be nil.
 func (c *Comparison) Gaps(key string) (old, next *Gap) { return c.old.gaps[key], c.next.gaps[key] }
 
-// Predecessor returns what an object of the new revision is in the old one, or nil.
+// Predecessor returns the old revision's version of an object of the new revision, or nil.
 func (c *Comparison) Predecessor(o *Object) *Object { return c.old.counterpart(o, c.next) }

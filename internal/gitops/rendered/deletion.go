@@ -17,7 +17,7 @@ import (
 func (c *Comparison) Deletion(o *Object) string {
 	reason, known := c.deletions[o]
 	if !known {
-		c.deletions[o] = "" // Owners may apply each other, or their own Namespace.
+		c.deletions[o] = "" // Break cycles: owners may apply each other, or their own Namespace.
 		reason = cmp.Or(c.deletionByOwner(o), c.deletionByAnnotation(o), c.deletionWithContainer(o))
 		c.deletions[o] = reason
 	}
@@ -34,58 +34,58 @@ func (c *Comparison) deletionByOwner(o *Object) string {
 	}
 	rules := rulesOf(owner)
 	if c.Deletion(owner) != "" {
-		return when(rules.cascades(owner, o), "%s is deleted with its objects", owner)
+		return reasonIf(rules.cascades(owner, o), "%s is deleted with its objects", owner)
 	}
 	nextOwner := c.Successor(owner)
 	switch {
 	case nextOwner == nil:
-		return when(c.leavesOrphan(o) && rules.prunes(owner, o), "%s stays in the cluster and prunes it", owner)
+		return reasonIf(c.leavesOrphan(o) && rules.prunes(owner, o), "%s stays in the cluster and prunes it", owner)
 	case next != nil && reinstalls(owner, nextOwner, o.Chart, next.Chart):
-		return when(rules.cascades(owner, o), "%s gets another release name, namespace or chart, so it is uninstalled first", owner)
+		return reasonIf(rules.cascades(owner, o), "%s gets another release name, namespace or chart, so it is uninstalled first", owner)
 	}
 	return c.pruning(o, next, owner, nextOwner)
 }
 
-// pruning decides about an object whose owner stays. The owner may see the new files before its own new spec, so the
-// object is safe only if neither spec prunes it.
+// pruning returns why an owner that exists in both revisions prunes an object, or "". The owner may see the new files
+// before its own new spec, so the object is safe only if neither spec prunes it.
 func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
 	rules := rulesOf(owner)
 	prunes := rules.prunes(owner, o) || rules.prunes(nextOwner, o)
 	switch {
-	case next == nil && (c.HiddenBy(o) != nil || c.takesAlong(o, owner, nextOwner)):
+	case next == nil && (c.HiddenBy(o) != nil || c.movesWithOwner(o, owner, nextOwner)):
 		return ""
 	case next == nil:
-		return when(prunes, "%s prunes it", owner)
+		return reasonIf(prunes, "%s prunes it", owner)
 	case sameOwner(o, next):
 		return ""
 	}
-	return when(prunes, "%s may prune it before its new owner applies it", owner)
+	return reasonIf(prunes, "%s may prune it before its new owner applies it", owner)
 }
 
-// Uncertainty returns why the repository does not show whether the change to an owner reaches the cluster, or the empty
-// string. An owner that keeps its old spec applies other files than those that are rendered for it.
+// Uncertainty returns why the repository does not show whether a change to an object reaches the cluster, or "". This
+// matters for an object that applies others: with its old spec, it applies different files than were rendered.
 func (c *Comparison) Uncertainty(o *Object) string {
 	next, owner := c.Successor(o), c.ownerOf(o)
 	switch {
 	case owner == nil || c.Deletion(o) != "":
 		return ""
 	case next == nil:
-		return when(owner.GetKind() == "ApplicationSet" && !setPrunes(owner, o) && c.HiddenBy(o) == nil,
+		return reasonIf(owner.GetKind() == "ApplicationSet" && !applicationSetPrunes(owner, o) && c.HiddenBy(o) == nil,
 			"%s keeps it only if Argo CD honors applicationsSync, which its controller's --policy overrides", owner)
 	}
 	same := reflect.DeepEqual(o.spec(), next.spec()) && slices.Equal(o.GetFinalizers(), next.GetFinalizers())
-	return when(!same && next.Owner != nil && !updates(next), "%s is set not to update it, so it may keep its old spec", next.Owner)
+	return reasonIf(!same && next.Owner != nil && !updates(next), "%s is set not to update it, so it may keep its old spec", next.Owner)
 }
 
-// retargets reports whether an owner is pointed at another cluster. It cannot delete anything in the old one then.
+// retargets reports whether an owner now points at another cluster, so that it cannot delete anything in the old one.
 func retargets(old, next *Object) bool { return old.Target != next.Target }
 
-// takesAlong reports whether an owner applies an object to its new cluster. It may still prune any other in the old one.
-func (c *Comparison) takesAlong(o, owner, nextOwner *Object) bool {
+// movesWithOwner reports whether a retargeted owner applies the object to its new cluster. It may still prune others.
+func (c *Comparison) movesWithOwner(o, owner, nextOwner *Object) bool {
 	return retargets(owner, nextOwner) && slices.ContainsFunc(c.next.byKey[o.Key], func(other *Object) bool { return sameOwner(o, other) })
 }
 
-// Relocation returns the owner that leaves an object of the old revision behind for another cluster, or nil.
+// Relocation returns the owner that moves to another cluster and leaves this object of the old revision behind, or nil.
 func (c *Comparison) Relocation(o *Object) *Object {
 	if c.Successor(o) != nil {
 		return nil
@@ -98,13 +98,13 @@ func (c *Comparison) Relocation(o *Object) *Object {
 	return nil
 }
 
-// leavesOrphan reports whether an object leaves the folder of an owner that is no longer in Git but keeps running.
+// leavesOrphan reports whether an object's file is removed from the folder of an owner that left Git but keeps running.
 func (c *Comparison) leavesOrphan(o *Object) bool {
 	exists := c.next.exists
 	return exists != nil && o.Folder != "" && exists(o.Folder) && !exists(o.File) && c.HiddenBy(o) == nil
 }
 
-// ownerOf returns the owner as the old revision finally applies it. It is nil for an object that applies itself.
+// ownerOf returns an object's owner as the old revision defines it, or nil if it has none or applies itself.
 func (c *Comparison) ownerOf(o *Object) *Object {
 	if o.Owner == nil || o.Owner.Key == o.Key {
 		return nil
@@ -115,15 +115,15 @@ func (c *Comparison) ownerOf(o *Object) *Object {
 	return o.Owner
 }
 
-// deletionWithContainer covers what Kubernetes deletes whatever the annotations are: the content of a Namespace, and
-// the objects of a CRD.
+// deletionWithContainer returns why an object is deleted with its Namespace or its CRD, or "". Kubernetes does that
+// regardless of the annotations that prevent pruning.
 func (c *Comparison) deletionWithContainer(o *Object) string {
 	keys := []string{"Namespace /" + o.Namespace}
 	if o.IsMetapilot() {
 		keys = append(keys, crdKey(o.GetKind()))
 	}
 	cluster := o.Cluster
-	if o.Owner != nil && o.Owner.Target != "" && !cluster.Named { // Its owner is known, but not rendered.
+	if o.Owner != nil && o.Owner.Target != "" && !cluster.Named { // The owner names the target cluster.
 		cluster = Cluster{Name: o.Owner.Target, Named: true}
 	}
 	for _, key := range keys {
@@ -136,7 +136,7 @@ func (c *Comparison) deletionWithContainer(o *Object) string {
 	return ""
 }
 
-// containers returns the definitions in a cluster. If it has none, those of other folders may be meant for it.
+// containers returns a cluster's definitions of a Namespace or CRD, or else those in other folders that may apply.
 func (c *Comparison) containers(key string, cluster Cluster) []*Object {
 	if own := c.old.copies(&Object{Key: key, Cluster: cluster}); len(own) > 0 {
 		return own
@@ -144,7 +144,7 @@ func (c *Comparison) containers(key string, cluster Cluster) []*Object {
 	others := slices.DeleteFunc(slices.Clone(c.old.byKey[key]), func(o *Object) bool {
 		return (cluster.Named || o.Cluster.Named) && !cluster.Shared && !o.Cluster.Shared
 	})
-	if slices.ContainsFunc(others, func(o *Object) bool { return c.Deletion(o) == "" }) { // That one may be the tenant's.
+	if slices.ContainsFunc(others, func(o *Object) bool { return c.Deletion(o) == "" }) { // The surviving one may be in use.
 		return nil
 	}
 	return others
@@ -158,7 +158,7 @@ func crdKey(kind string) string {
 	return "CustomResourceDefinition.apiextensions.k8s.io /" + plural + "." + v1alpha1.GroupVersion.Group
 }
 
-func when(condition bool, format string, args ...any) string {
+func reasonIf(condition bool, format string, args ...any) string {
 	if !condition {
 		return ""
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// deletionByAnnotation covers an object that stays in Git, but whose annotations make its owner delete it.
+// deletionByAnnotation returns why an object that stays in Git is deleted because of its annotations, or "".
 func (c *Comparison) deletionByAnnotation(o *Object) string {
 	next := c.Successor(o)
 	switch {
@@ -20,12 +20,12 @@ func (c *Comparison) deletionByAnnotation(o *Object) string {
 	case next.Owner.GetKind() == "Application":
 		return c.deletionByArgo(o, next, next.Owner.String())
 	case next.Owner.GetKind() == "HelmRelease" && next.Untracked && sameOwner(o, next):
-		return when(helmPrunes(nil, o), "%s prunes it, because a hook is not part of the release", next.Owner)
+		return reasonIf(helmPrunes(nil, o), "%s prunes it, because a hook is not part of the release", next.Owner)
 	}
 	return ""
 }
 
-// deletionByArgo counts a deletion at every sync if the change introduces it, or causes a sync.
+// deletionByArgo returns why Argo CD deletes it. A deletion at every sync counts only if it is new or a sync is due.
 func (c *Comparison) deletionByArgo(o, next *Object, owner string) string {
 	if cause := deletedAtSync(next); cause != "" && (deletedAtSync(o) == "" || c.isOutOfSync(next)) {
 		return fmt.Sprintf("%s deletes it at every sync, because %s", owner, cause)
@@ -38,7 +38,7 @@ func (c *Comparison) deletionByArgo(o, next *Object, owner string) string {
 	}
 	prunes := next.Owner == nil && !o.protectedFrom(ArgoCD) ||
 		next.Owner != nil && (argoPrunes(next.Owner, o) || argoPrunes(cmp.Or(o.Owner, next.Owner), o))
-	return when(prunes, "%s prunes it, because it becomes a hook", owner)
+	return reasonIf(prunes, "%s prunes it, because it becomes a hook", owner)
 }
 
 // argoHook returns the phases in which Argo CD runs an object as a hook, or the empty string.
@@ -58,11 +58,11 @@ func deletedAtSync(o *Object) string {
 	if syncPhase.MatchString(argoHook(o)) {
 		return "it is a hook"
 	}
-	return when(isForceReplaced(o, o), "it has the sync options Force=true and Replace=true")
+	return reasonIf(isForceReplaced(o, o), "it has the sync options Force=true and Replace=true")
 }
 
-// isForceReplaced takes each option from either object. Only Replace can also be set on the Application. Argo CD
-// replaces no Namespace or CRD.
+// isForceReplaced reports whether Force=true and Replace=true both apply, taking each from either object. Only Replace
+// can also be set on the Application. Argo CD never replaces a Namespace or a CRD.
 func isForceReplaced(live, desired *Object) bool {
 	options := slices.Concat(objectSyncOptions(live), objectSyncOptions(desired))
 	return slices.Contains(options, "Force=true") && live.GetKind() != "Namespace" && live.GetKind() != "CustomResourceDefinition" &&

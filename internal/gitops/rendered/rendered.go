@@ -1,5 +1,5 @@
-// Package rendered describes a rendered revision of a GitOps repository beyond its manifests: who applies each object,
-// and which parts are unknown. From two revisions it derives what Flux, Helm and Argo CD delete.
+// Package rendered describes a rendered revision of a GitOps repository: its objects, the owner that applies each, and
+// the gaps that could not be rendered. From two revisions it derives what Flux, Helm and Argo CD would delete.
 package rendered
 
 import (
@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Cell has all objects of a cell, including the invalid ones, and its gaps.
+// Cell is what one region of the repository puts into one namespace: its objects, even invalid ones, and its gaps.
 type Cell struct {
 	Objects []*Object
 	Gaps    []*Gap
@@ -28,7 +28,7 @@ type Cluster struct {
 	Name string
 	// Shared is true for a folder whose objects may go to any cluster.
 	Shared bool
-	// Named is true for a destination. Any other name is that of a folder, which may be renamed.
+	// Named is true if Name is a deployment destination. Otherwise it is a folder's name, which may change.
 	Named bool
 }
 
@@ -41,7 +41,7 @@ type Object struct {
 	Namespace string
 	Cluster   Cluster
 	File      string
-	// Scope is that of the object itself and of what it applies.
+	// Scope is the name by which gaps refer to this object and to the objects that it applies.
 	Scope string
 	// Scopes are the folders, owners and cells that it belongs to. A gap in one of them may hide it.
 	Scopes []string
@@ -49,7 +49,7 @@ type Object struct {
 	Invalid bool
 }
 
-// Origin is what applies an object.
+// Origin describes how an object gets into its cluster.
 type Origin struct {
 	// Owner is a Flux Kustomization, a HelmRelease, an Application or an ApplicationSet. It is nil if what applies the
 	// object is not in the repository; Tools then has the candidates.
@@ -63,9 +63,9 @@ type Origin struct {
 	ChartFiles []string
 	// Untracked is true for a chart's hooks and for the files in its crds folder, which are not part of a Helm release.
 	Untracked bool
-	// Target is the cluster that the object itself applies others to. It is empty for its own.
+	// For an object that is itself an owner, Target is the cluster that it deploys to, or empty for its own.
 	Target string
-	// Settings decide which files the object itself applies, and where, but are not rendered. The keys describe them.
+	// Settings, by description, are the unrendered inputs that decide which files an owner applies, and where.
 	Settings map[string]string
 	// ReleaseInputs are the spec and the values of a HelmRelease. They may be secret, and are only compared.
 	ReleaseInputs map[string]any
@@ -101,7 +101,7 @@ const (
 	Skipped              // The user has left it out.
 )
 
-// Gap is a part of a revision that is not rendered.
+// Gap is a part of a revision that could not be rendered, so that its objects are unknown.
 type Gap struct {
 	// Key is the same for the same gap in another revision.
 	Key    string
@@ -110,28 +110,28 @@ type Gap struct {
 	Remedy Remedy
 	// Subject is the object or file that cannot be rendered, and File is where it is written.
 	Subject, File string
-	// Owner would apply its objects. It is nil if that is not known.
+	// Owner is the object that would apply the gap's objects, or nil if that is unknown.
 	Owner *Object
-	// Cell is the cell that fails because of a mistake.
+	// Cell names the cell that fails to render, if Class is Mistake.
 	Cell string
-	// Scopes are those whose objects it may hold.
+	// Scopes name the objects that the gap may hide; see Object.Scopes.
 	Scopes []string
 	// Namespace is where its objects go, if that is known.
 	Namespace string
 
-	// Inputs and the content of Paths determine its objects. In all of its paths, * stands for any text.
+	// Inputs and the content of Paths determine the gap's objects. In any path of a Gap, * is a wildcard.
 	Inputs string
 	Paths  []string
 	// Deploys are the folders that it applies. Transforms is true if it passes values, patches or variables to them.
 	Deploys    []string
 	Transforms bool
-	// Evidence are the files and folders that show what it may hold.
+	// Evidence lists the files and folders that indicate what the gap may contain.
 	Evidence []string
-	// Suspect is true if its manifest shows that it may hold Metapilot's objects.
+	// Suspect is true if the gap's manifest suggests that it contains Metapilot's objects.
 	Suspect bool
-	// Sign is the reason for Suspect, unless that is evident.
+	// Sign explains why Suspect is set. It is empty if that is obvious.
 	Sign string
-	// Partial is true if its object is assessed, and only the values of some fields are unknown.
+	// Partial is true if the object was rendered, and only the values of some fields are unknown.
 	Partial bool
 }
 
@@ -161,7 +161,7 @@ func Plain(name, region, namespace string, objects []*unstructured.Unstructured,
 	return c
 }
 
-// Finding is a part of a change that is not assessed.
+// Finding is a part of a change whose effect could not be assessed.
 type Finding struct {
 	Subject, Reason string
 	Remedy          Remedy
@@ -169,7 +169,7 @@ type Finding struct {
 	File string
 	// Suspect is true if it may hold Metapilot's objects.
 	Suspect bool
-	// Sign is the reason for Suspect, unless that is evident.
+	// Sign explains why Suspect is set. It is empty if that is obvious.
 	Sign string
 	// Inert is true if it is known to define no tenant, whatever else is missing from the repository.
 	Inert bool
@@ -194,7 +194,7 @@ type Remote interface {
 	File(url string) ([]byte, error)
 }
 
-// Remedy is what a user can do to have something reviewed, as an imperative.
+// Remedy tells the user, in the imperative, how to make an unrendered part reviewable.
 type Remedy string
 
 // Options are shared by the revisions that one command renders.
@@ -205,7 +205,7 @@ type Options struct {
 	Builds *sync.Map
 }
 
-// Objects returns those of all cells.
+// Objects returns the objects of all cells.
 func Objects(cells []*Cell) (all []*Object) {
 	for _, c := range cells {
 		all = append(all, c.Objects...)
@@ -213,7 +213,7 @@ func Objects(cells []*Cell) (all []*Object) {
 	return all
 }
 
-// AppliesTo reports whether the gap's objects go to a namespace, at least those that name no other.
+// AppliesTo reports whether a namespace is the default namespace of the gap's objects.
 func (g *Gap) AppliesTo(namespace string) bool {
 	return g.Namespace == namespace || g.Owner != nil && namespace == cmp.Or(g.Owner.specString("targetNamespace"),
 		g.Owner.specString("destination", "namespace"), g.Owner.specString("template", "spec", "destination", "namespace"))

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// rules are a tool's conditions for deleting an object that it has applied. A deletion that is only deferred, until an
-// owner is resumed or a prune is confirmed, counts: no later change would show it.
+// rules are the conditions under which a GitOps tool deletes an object that it has applied. A deletion that is only
+// deferred, until an owner is resumed or a prune is confirmed, also counts, since no later review would show it.
 type rules struct {
 	prunes   func(owner, o *Object) bool // When the owner no longer renders it.
 	cascades func(owner, o *Object) bool // When the owner is deleted.
@@ -22,7 +22,7 @@ func rulesOf(owner *Object) rules {
 	case "HelmRelease":
 		return rules{helmPrunes, helmCascades}
 	case "ApplicationSet":
-		return rules{setPrunes, setCascades}
+		return rules{applicationSetPrunes, applicationSetCascades}
 	}
 	return rules{argoPrunes, argoCascades}
 }
@@ -67,7 +67,7 @@ func updates(o *Object) bool {
 	return true
 }
 
-// fluxPrunes takes a missing spec.prune, which the CRD requires, for true.
+// fluxPrunes treats a missing spec.prune, which the CRD requires, as true.
 func fluxPrunes(owner, o *Object) bool { return owner.spec("prune") != false && !fluxExcludes(o) }
 
 func fluxCascades(owner, o *Object) bool {
@@ -84,7 +84,7 @@ const helmPolicy = "helm.sh/resource-policy"
 
 func helmPrunes(_, o *Object) bool { return !o.Untracked && o.GetAnnotations()[helmPolicy] != "keep" }
 
-// helmCascades is more lenient about the annotation than an upgrade is, as helm uninstall is.
+// helmCascades follows helm uninstall, which unlike an upgrade ignores case and spaces in the keep annotation.
 func helmCascades(owner, o *Object) bool {
 	keep := strings.EqualFold(strings.TrimSpace(o.GetAnnotations()[helmPolicy]), "keep")
 	return owner.spec("suspend") != true && !o.Untracked && !keep
@@ -126,7 +126,7 @@ func objectSyncOptions(o *Object) []string {
 	return options
 }
 
-// applicationSyncOptions accepts nil.
+// applicationSyncOptions returns the sync options of an Application, which may be nil.
 func applicationSyncOptions(application *Object) (options []string) {
 	if application != nil {
 		options, _, _ = unstructured.NestedStringSlice(application.Object, "spec", "syncPolicy", "syncOptions")
@@ -152,10 +152,12 @@ func argoCascades(owner, o *Object) bool {
 		syncOption(owner, o, "Delete") != "false" && o.GetAnnotations()[helmPolicy] != "keep"
 }
 
-func setPrunes(owner, _ *Object) bool {
+func applicationSetPrunes(owner, _ *Object) bool {
 	policy := owner.specString("syncPolicy", "applicationsSync")
 	return policy != "create-only" && policy != "create-update"
 }
 
-// setCascades: Kubernetes collects the Applications, unless a finalizer lets the controller release them first.
-func setCascades(owner, o *Object) bool { return setPrunes(owner, o) || !hasArgoFinalizer(owner) }
+// applicationSetCascades is true unless a finalizer lets the controller orphan the Applications before their deletion.
+func applicationSetCascades(owner, o *Object) bool {
+	return applicationSetPrunes(owner, o) || !hasArgoFinalizer(owner)
+}

@@ -24,9 +24,9 @@ type Cluster struct {
 	byName map[string]*node
 	// pods are indexed by namespace and name.
 	pods map[string]map[string]*placement
-	// repelling are the pods whose required anti-affinity reaches into other namespaces.
-	repelling map[*placement]bool
-	undo      []func()
+	// wideAntiAffinity has the pods whose required anti-affinity covers other namespaces.
+	wideAntiAffinity map[*placement]bool
+	undo             []func()
 	// driversOf returns the CSI driver of each of a pod's volumes. It is nil without LimitVolumes.
 	driversOf func(*corev1.Pod) []string
 }
@@ -48,7 +48,7 @@ type placement struct {
 // New returns a cluster with the pods on their nodes. Finished pods take no capacity, and neither do expendable ones.
 // Of equally suitable nodes, the earlier one is chosen.
 func New(nodes []*corev1.Node, pods []*corev1.Pod) *Cluster {
-	c := &Cluster{byName: map[string]*node{}, pods: map[string]map[string]*placement{}, repelling: map[*placement]bool{}}
+	c := &Cluster{byName: map[string]*node{}, pods: map[string]map[string]*placement{}, wideAntiAffinity: map[*placement]bool{}}
 	for _, n := range nodes {
 		c.AddNode(n)
 	}
@@ -99,7 +99,7 @@ func (c *Cluster) Exclude(name string) {
 	}
 }
 
-// LimitFree withholds a node's free CPU and memory beyond these amounts, which may be negative.
+// LimitFree caps the CPU and memory that count as free on a node, and withholds the rest. The caps may be negative.
 func (c *Cluster) LimitFree(name string, milliCPU, memory int64) {
 	if n := c.byName[name]; n != nil {
 		before := n.withheld
@@ -157,13 +157,13 @@ func (c *Cluster) attach(p *placement) {
 	p.node.requested.add(p.requests, 1)
 	p.node.ports = append(p.node.ports, hostPorts(p.pod)...)
 	if slices.ContainsFunc(antiAffinityTerms(p.pod), spansNamespaces) {
-		c.repelling[p] = true
+		c.wideAntiAffinity[p] = true
 	}
 }
 
 func (c *Cluster) detach(p *placement) {
 	delete(c.pods[p.pod.Namespace], p.pod.Name)
-	delete(c.repelling, p)
+	delete(c.wideAntiAffinity, p)
 	p.node.requested.add(p.requests, -1)
 	for _, port := range hostPorts(p.pod) {
 		i := slices.Index(p.node.ports, port)

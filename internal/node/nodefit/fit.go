@@ -14,7 +14,7 @@ import (
 	"k8s.io/klog/v2"
 )
 
-// candidate is a pod with all that can be computed once for every node.
+// candidate is a pod to be placed, with the values that are computed once and then checked against every node.
 type candidate struct {
 	pod         *corev1.Pod
 	requests    resources

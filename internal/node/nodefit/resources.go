@@ -87,7 +87,7 @@ func (n *node) lacksOther(r resources) (first corev1.ResourceName) {
 	return first
 }
 
-// shares returns the requested shares of CPU and memory with further requests.
+// shares returns the fractions of the node's CPU and memory that would be requested after adding r.
 func (n *node) shares(r resources) (cpu, memory float64) {
 	return float64(n.requested.milliCPU+r.milliCPU) / float64(max(1, n.allocatable.milliCPU)),
 		float64(n.requested.memory+r.memory) / float64(max(1, n.allocatable.memory))

@@ -12,7 +12,7 @@ import (
 // domain is the set of nodes with one value of a topology label.
 type domain struct{ key, value string }
 
-// topology holds what the other pods mean for one pod.
+// topology holds the constraints that pod affinity, anti-affinity and topology spread put on one pod.
 type topology struct {
 	// forbidden are the domains that anti-affinity excludes, in either direction.
 	forbidden map[domain]bool
@@ -77,7 +77,7 @@ func spansNamespaces(term corev1.PodAffinityTerm) bool {
 	return len(term.Namespaces) > 0 || term.NamespaceSelector != nil
 }
 
-// coversNamespace takes any namespace selector to match, because the labels of namespaces are not known here.
+// coversNamespace assumes that any namespace selector matches, because the labels of namespaces are not known here.
 func coversNamespace(owner *corev1.Pod, term corev1.PodAffinityTerm, namespace string) bool {
 	if !spansNamespaces(term) {
 		return namespace == owner.Namespace
@@ -123,7 +123,7 @@ func (c *Cluster) forbiddenDomains(pod *corev1.Pod) map[domain]bool {
 			forbidden[domain{term.TopologyKey, value}] = true
 		}
 	}
-	repel := func(other *placement) {
+	applyAntiAffinityOf := func(other *placement) {
 		for _, term := range antiAffinityTerms(other.pod) {
 			if value, labeled := other.node.Labels[term.TopologyKey]; labeled && termMatches(other.pod, term, pod) {
 				forbidden[domain{term.TopologyKey, value}] = true
@@ -131,10 +131,10 @@ func (c *Cluster) forbiddenDomains(pod *corev1.Pod) map[domain]bool {
 		}
 	}
 	for _, other := range c.pods[pod.Namespace] {
-		repel(other)
+		applyAntiAffinityOf(other)
 	}
-	for other := range c.repelling {
-		repel(other)
+	for other := range c.wideAntiAffinity {
+		applyAntiAffinityOf(other)
 	}
 	return forbidden
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Marks are what packing sets on a node. The zero value is that of a node that is not packed.
+// Marks are the annotation (Packed) and the taint (Full) that packing sets on a node. An unpacked node has neither.
 type Marks struct{ Packed, Full bool }
 
 func isFullTaint(t corev1.Taint) bool { return t.Key == v1alpha1.FullTaint }
@@ -29,8 +29,8 @@ func packedByEarlierRelease(node *corev1.Node, now time.Time) bool {
 	return err == nil && now.Before(until)
 }
 
-// On returns a copy of the node with these marks, and whether it differs. The taint is soft, so that a pod whose volume
-// is on a full node, or that fits nowhere else, is still scheduled.
+// On returns a copy of the node with these marks, and whether it differs. The taint is PreferNoSchedule, so that a pod
+// whose volume is on a full node, or that fits nowhere else, is still scheduled.
 func (m Marks) On(node *corev1.Node, now time.Time) (marked *corev1.Node, changed bool) {
 	result := *node
 	result.Annotations = maps.Clone(node.Annotations)

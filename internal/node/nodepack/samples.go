@@ -39,7 +39,7 @@ func Amounts(list corev1.ResourceList) Sample {
 // Samples are the recent readings for one node, the oldest first.
 type Samples []Sample
 
-// With returns the samples with a further one, unless that is not newer. A gap starts them again.
+// With appends a sample, unless it is not newer than the last. After more than maxGap, the older samples are dropped.
 func (all Samples) With(s Sample) Samples {
 	if len(all) > 0 {
 		switch gap := s.At.Sub(all[len(all)-1].At); {
@@ -73,8 +73,8 @@ func (all Samples) Average(now time.Time, window time.Duration) (average, latest
 	return sum / max(n, 1), last.CPU, true
 }
 
-// Hot returns the resource of which more than a percentage is in use, or "". CPU has to stay there for the window, because
-// a spike only slows pods down. Memory counts at once, because the kubelet evicts pods when it runs out.
+// Hot returns the resource whose usage exceeds percent, or "". CPU must exceed it on average over the window, because a
+// spike only slows pods down. Memory counts at once, because the kubelet evicts pods when it runs out.
 func (all Samples) Hot(now time.Time, window time.Duration, allocatable Sample, percent int64) corev1.ResourceName {
 	average, latest, known := all.Average(now, window)
 	switch {
@@ -90,7 +90,7 @@ func (all Samples) Hot(now time.Time, window time.Duration, allocatable Sample, 
 
 // Usage is what the metrics API has reported.
 type Usage struct {
-	// Nodes have the summed usage of their pods. The system's own processes are outside the allocatable CPU.
+	// Nodes has the summed usage of each node's pods. System daemons are left out, as they are from allocatable.
 	Nodes map[string]Samples
 	// Pods have their last sample, by namespace/name.
 	Pods map[string]Sample
@@ -100,7 +100,7 @@ type Usage struct {
 	Since time.Time
 }
 
-// Watches reports whether a node's usage is being reported. The previous answer holds through a restart or a short outage.
+// Watches reports whether a node's usage is being reported. After a restart, it returns previous for up to maxOutage.
 func (u Usage) Watches(node string, now time.Time, previous bool) bool {
 	if all := u.Nodes[node]; len(all) > 0 {
 		return now.Sub(all[len(all)-1].At) < maxOutage

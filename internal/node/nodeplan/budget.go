@@ -18,11 +18,11 @@ const (
 	UpdateBudget = "Update"
 )
 
-// checkBudget compares the budgets that cover a pod with the one that Metapilot keeps for its component.
+// checkBudget compares the PodDisruptionBudgets that cover a pod with the one that Metapilot keeps for its component.
 func (p *Planner) checkBudget(m *Move) {
 	ownName, minAvailable := p.ownBudget(m)
 	own, foreign := p.findBudgets(m, ownName)
-	// A single API server needs no guard if the user has given it a budget.
+	// A single API server needs no temporary PodDisruptionBudget if the user has created one.
 	if m.Strategy == v1alpha1.SurgeStrategy && own == nil && len(foreign) > 0 {
 		ownName = ""
 	}
@@ -63,7 +63,7 @@ func blockForOverlap(m *Move, own string, foreign []string) {
 		"that has more than one; delete or narrow the others", strings.Join(foreign, ", "))
 }
 
-// ownBudget returns the name and the least minAvailable of the budget that the pod's controller keeps, if it has one.
+// ownBudget returns the name and the lowest valid minAvailable of Metapilot's PodDisruptionBudget for a pod, if any.
 func (p *Planner) ownBudget(m *Move) (name string, minAvailable int) {
 	component := m.Pod.Labels[v1alpha1.ComponentLabel]
 	if m.Etcd != nil {
@@ -88,7 +88,7 @@ func repairOf(own *policyv1.PodDisruptionBudget, m *Move, minAvailable int) stri
 	return ""
 }
 
-// checkForeignBudget blocks a pod whose budget will never allow an eviction. Metapilot changes no budget of a user.
+// checkForeignBudget blocks a pod whose user-owned budget never allows an eviction. Metapilot does not edit it.
 func checkForeignBudget(m *Move) {
 	budget := m.DisruptionBudget
 	if budget == nil || !IsReady(m.Pod) {

@@ -31,8 +31,8 @@ func (p *Planner) LocalClaims() map[string][]string {
 	return byNode
 }
 
-// isNarrowerThanZone tells a local volume from a network disk whose zone happens to have one node. CSI drivers have
-// topology keys of their own, such as topology.ebs.csi.aws.com/zone.
+// isNarrowerThanZone distinguishes a local volume from a network disk whose zone happens to have one node. It matches
+// key suffixes, because CSI drivers have topology keys of their own, such as topology.ebs.csi.aws.com/zone.
 func isNarrowerThanZone(volume *corev1.PersistentVolume) bool {
 	if volume == nil || volume.Spec.NodeAffinity == nil || volume.Spec.NodeAffinity.Required == nil {
 		return false

@@ -23,7 +23,7 @@ func DesiredMembers(ec *v1alpha1.EtcdCluster) int {
 	return n
 }
 
-// chooseMemberStrategy assumes that the volume can follow the member, until place finds that it cannot.
+// chooseMemberStrategy picks how an etcd member moves. It assumes that the volume can follow; place corrects that.
 func (p *Planner) chooseMemberStrategy(m *Move, node *corev1.Node) {
 	m.Etcd, m.Strategy = p.etcdOf(m.Pod), v1alpha1.MoveMemberStrategy
 	if m.Pod.UID == "" {
@@ -38,7 +38,7 @@ func (p *Planner) chooseMemberStrategy(m *Move, node *corev1.Node) {
 	switch {
 	case DesiredMembers(m.Etcd) == 1 || (request != nil && request.Grow):
 		m.Strategy, m.volumes = v1alpha1.GrowAndMoveStrategy, nil
-	case !nodefit.IsReady(node): // Its pod would terminate, and hold the volume, until the node returns.
+	case !nodefit.IsReady(node): // The old pod would hold the volume until the node returns.
 		m.Strategy, m.volumes = v1alpha1.ReplaceMemberStrategy, nil
 	}
 	checkCluster(m)
@@ -58,7 +58,7 @@ func checkCluster(m *Move) {
 	}
 }
 
-// placeGrown needs capacity for the temporary members too, and keeps only that of the member itself.
+// placeGrown places a single etcd member. The temporary members must fit too, but only its own capacity is reserved.
 func (p *Planner) placeGrown(m *Move) {
 	mark := p.fit.Mark()
 	var why string

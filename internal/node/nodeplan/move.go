@@ -36,7 +36,7 @@ type Move struct {
 	volumes []*corev1.PersistentVolume
 }
 
-// block keeps the first cause.
+// block marks the move as blocked, unless it already is.
 func (m *Move) block(reason, format string, args ...any) {
 	if m.BlockedBy == "" {
 		m.BlockedBy, m.Message, m.Destination = reason, fmt.Sprintf(format, args...), ""

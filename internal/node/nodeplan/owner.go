@@ -35,7 +35,7 @@ func etcdClusterKey(o metav1.Object) (types.NamespacedName, bool) {
 	return key, isEtcd
 }
 
-// isMember reports whether a pod is an etcd member. A preflight pod has the labels of one, and no StatefulSet.
+// isMember reports whether a pod is an etcd member. A preflight pod has the same labels, but no StatefulSet.
 func isMember(pod *corev1.Pod) bool {
 	_, labeled := etcdClusterKey(pod)
 	owner := metav1.GetControllerOfNoCopy(pod)

@@ -44,7 +44,7 @@ func (p *Planner) NodesOf(op *v1alpha1.NodeOperation) (nodes []*corev1.Node) {
 	return nodes
 }
 
-// IsRunning reports whether an operation has taken its nodes, and has not finished.
+// IsRunning reports whether an operation has selected its nodes and has not finished.
 func IsRunning(op *v1alpha1.NodeOperation) bool {
 	return slices.Contains([]string{
 		v1alpha1.NodeOperationPreparing, v1alpha1.NodeOperationDraining, v1alpha1.NodeOperationCancelling,
@@ -83,7 +83,7 @@ func (p *Planner) try(spec v1alpha1.NodeOperationSpec, nodes []*corev1.Node) Res
 	return p.Reserve(spec, nodes)
 }
 
-// Reserve plans the drain of given nodes. Later plans find the capacity at the destinations taken.
+// Reserve plans the drain of the given nodes, and reserves the destinations' capacity against later plans.
 func (p *Planner) Reserve(spec v1alpha1.NodeOperationSpec, nodes []*corev1.Node) Result {
 	r := Result{Nodes: nodes, Partial: len(spec.Pods) > 0 || spec.Mode == v1alpha1.NodeOperationFollow}
 	for _, node := range nodes {
@@ -96,8 +96,8 @@ func (p *Planner) Reserve(spec v1alpha1.NodeOperationSpec, nodes []*corev1.Node)
 	return r
 }
 
-// movesOf takes etcd members first, because growing a single one moves its API server too, and then the largest pods,
-// which are the hardest to place.
+// movesOf plans the moves off a node: etcd members first, because growing a single member moves its API server too, and
+// then the largest pods, which are the hardest to place.
 func (p *Planner) movesOf(spec v1alpha1.NodeOperationSpec, node *corev1.Node) (moves []Move) {
 	type entry struct {
 		pod    *corev1.Pod
@@ -147,7 +147,7 @@ func FirstBlocked(moves []Move) Problem {
 	return Problem{first.BlockedBy, message}
 }
 
-// Summary returns the plan as the API has it, with at most limit pods and the blocked ones first.
+// Summary converts the plan for the status, with at most limit pods and the blocked ones first.
 func (r Result) Summary(limit int) *v1alpha1.DrainPlan {
 	plan, tenants := &v1alpha1.DrainPlan{Freed: r.freed()}, map[string]bool{}
 	for _, blocked := range []bool{true, false} {
@@ -180,7 +180,7 @@ func (r Result) freed() map[string]resource.Quantity {
 	return freed
 }
 
-// NodeStatuses returns the nodes as the API has them.
+// NodeStatuses converts the nodes for the status.
 func (r Result) NodeStatuses() (nodes []v1alpha1.DrainedNode) {
 	remaining := map[string]int32{}
 	for _, m := range r.Moves {

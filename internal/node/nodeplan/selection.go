@@ -60,7 +60,7 @@ func (p *Planner) meets(s v1alpha1.NodeSelection, n *corev1.Node) bool {
 	return s.OlderThan == nil || p.now.Sub(n.CreationTimestamp.Time) >= s.OlderThan.Duration
 }
 
-// rank is lower for a node that goes earlier.
+// rank returns a node's sort key. Nodes with lower values are drained first.
 func (p *Planner) rank(order v1alpha1.NodeOrder, n *corev1.Node) float64 {
 	switch order {
 	case v1alpha1.NameOrder:
@@ -70,7 +70,7 @@ func (p *Planner) rank(order v1alpha1.NodeOrder, n *corev1.Node) float64 {
 	case v1alpha1.LeastUtilizedOrder:
 		return p.fit.Utilization(n.Name)
 	default:
-		impact := p.fit.Utilization(n.Name) / 1000 // It only breaks ties.
+		impact := p.fit.Utilization(n.Name) / 1000 // Utilization only breaks ties.
 		for _, pod := range p.residents[n.Name] {
 			impact += p.impact(pod)
 		}
@@ -78,7 +78,7 @@ func (p *Planner) rank(order v1alpha1.NodeOrder, n *corev1.Node) float64 {
 	}
 }
 
-// impact weighs what moving a pod means to a tenant. Growing a single member restarts its API servers twice.
+// impact scores how much moving a pod disrupts its tenant. Growing a single member restarts its API servers twice.
 func (p *Planner) impact(pod *corev1.Pod) float64 {
 	if _, ours := tenantKey(pod); !ours {
 		return 0
@@ -102,7 +102,7 @@ func (p *Planner) impact(pod *corev1.Pod) float64 {
 // earlier ones. A node that is cordoned already is taken only if it is named.
 func (p *Planner) planSome(spec v1alpha1.NodeOperationSpec, candidates []*corev1.Node) Result {
 	chosen, firstSkipped := p.choose(spec, candidates)
-	for ; len(chosen) > 0; chosen = chosen[:len(chosen)-1] { // Placing the pods afresh may pack them less tightly.
+	for ; len(chosen) > 0; chosen = chosen[:len(chosen)-1] { // A fresh placement may pack the pods less tightly.
 		if r := p.try(spec, chosen); r.Problem == (Problem{}) {
 			return r
 		}
@@ -130,7 +130,7 @@ func (p *Planner) choose(spec v1alpha1.NodeOperationSpec, candidates []*corev1.N
 		mark := p.fit.Mark()
 		p.fit.Exclude(node.Name)
 		moves := p.movesOf(spec, node)
-		for _, m := range arrivals[node.Name] { // Earlier nodes' pods need another destination now.
+		for _, m := range arrivals[node.Name] { // Pods that were planned to move here need another destination.
 			p.place(&m)
 			moves = append(moves, m)
 		}

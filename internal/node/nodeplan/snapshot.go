@@ -41,7 +41,7 @@ type Planner struct {
 	// nodes are sorted by name.
 	nodes      []*corev1.Node
 	nodeByName map[string]*corev1.Node
-	// residents are the pods that keep a node from being empty.
+	// residents has, by node, the pods that a drain has to move.
 	residents map[string][]*corev1.Pod
 	// pods and budgets are indexed by namespace.
 	pods    map[string][]*corev1.Pod
@@ -113,8 +113,8 @@ func (p *Planner) IsGone(pod *corev1.Pod) bool {
 	return pod.DeletionTimestamp != nil && p.now.After(pod.DeletionTimestamp.Time) && (node == nil || !nodefit.IsReady(node))
 }
 
-// addStrandedMember makes an etcd member that does not run a resident of the only node that can reach its volume. A
-// member without a pod is represented by one without a UID.
+// addStrandedMember assigns a stopped etcd member to the only node that can reach its volume, so that a drain of that
+// node accounts for it. A member without a pod is represented by a placeholder pod without a UID.
 func (p *Planner) addStrandedMember(claim *corev1.PersistentVolumeClaim) {
 	name, isMember := memberOfClaim(claim)
 	if !isMember || claim.DeletionTimestamp != nil {

@@ -11,9 +11,9 @@ import (
 const (
 	// packedShare is how full a well-packed node is.
 	packedShare = 0.9
-	// minNodes keeps the three members of an etcd apart.
+	// minNodes lets the three members of an etcd cluster run on separate nodes.
 	minNodes = 3
-	// imbalance is how much fuller than its CPU or memory a node has to be before another configuration is advised.
+	// imbalance is the factor by which the fullest limit must exceed CPU or memory usage to advise other machines.
 	imbalance = 1.25
 )
 
@@ -30,7 +30,7 @@ func (u Usage) Status() *v1alpha1.NodeUsage {
 	}
 }
 
-// Wasteful reports whether another configuration of the same machines would save at least a fifth of them, and two.
+// Wasteful reports whether the CPU and memory requests would fit on at least 20% fewer nodes, and at least two fewer.
 func (u Usage) Wasteful() bool {
 	saved := u.Nodes - u.needed(u.cpu, u.memory)
 	return saved >= 2 && saved*5 >= u.Nodes

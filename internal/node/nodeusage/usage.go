@@ -1,4 +1,4 @@
-// Package nodeusage finds the limit that decides how many nodes a set of pods needs. It does no I/O.
+// Package nodeusage finds which limit (CPU, memory, pods or volumes) decides how many nodes pods need. It does no I/O.
 package nodeusage
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
-// amount is one limit, summed over nodes.
+// amount is the capacity and usage of one resource, summed over nodes.
 type amount struct {
 	allocatable, used int64
 	// perNode is the part of used that DaemonSets and static pods take, which goes away with their node.
@@ -28,13 +28,13 @@ func (a *amount) use(n int64, staysOnNode bool) {
 
 func (a amount) share() float64 { return float64(a.used) / float64(max(1, a.allocatable)) }
 
-// Usage is the sum over the schedulable ones of some nodes.
+// Usage is the summed capacity and requests of the schedulable nodes in a set.
 type Usage struct {
-	// Nodes is their number.
+	// Nodes is the number of schedulable nodes.
 	Nodes int
 
 	cpu, memory, pods amount
-	// volumes is of the CSI driver with the highest share.
+	// volumes counts the attachments of driver, the CSI driver that is closest to its limit.
 	volumes amount
 	driver  string
 }
@@ -68,7 +68,7 @@ func NewMeter(s nodeplan.Snapshot) *Meter {
 	return m
 }
 
-// Measure leaves out the nodes that are cordoned or not Ready, with their pods.
+// Measure sums the usage of nodes. It leaves out those that are cordoned or not Ready, and their pods.
 func (m *Meter) Measure(nodes []*corev1.Node) (u Usage) {
 	drivers := map[string]amount{}
 	for _, node := range nodes {
@@ -95,7 +95,7 @@ func (m *Meter) Measure(nodes []*corev1.Node) (u Usage) {
 	return u
 }
 
-// addVolumes counts only for the drivers that have a limit on the node.
+// addVolumes adds a node's volume attachments, for the CSI drivers that have a limit on it.
 func (m *Meter) addVolumes(drivers map[string]amount, node string) {
 	csiNode := m.csiNodes[node]
 	if csiNode == nil {

@@ -28,8 +28,8 @@ type auditEvent struct {
 	RequestReceivedTimestamp, StageTimestamp    time.Time
 }
 
-// connections are the subresources whose requests last for as long as their clients want.
-var connections = []string{"exec", "attach", "portforward", "proxy"}
+// proxiedSubresources are the subresources whose requests last for as long as their clients want.
+var proxiedSubresources = []string{"exec", "attach", "portforward", "proxy"}
 
 func (a *auditLog) event(object []byte) {
 	var e auditEvent
@@ -48,12 +48,12 @@ func (a *auditLog) event(object []byte) {
 	}
 }
 
-// counts reports whether the event is the one that shows its request's cost.
+// counts reports whether to count this event. A request is counted at its end, and a watch at its start.
 func (a *auditLog) counts(e *auditEvent) bool {
 	ended := e.Stage == "ResponseComplete" || e.Stage == "Panic"
 	switch e.Verb {
 	case "list", "create", "update", "patch", "delete", "deletecollection":
-		if slices.Contains(connections, e.ObjectRef.Subresource) {
+		if slices.Contains(proxiedSubresources, e.ObjectRef.Subresource) {
 			return false
 		}
 		delete(a.unfinished, e.AuditID)

@@ -10,13 +10,13 @@ const (
 	anyUser               = "*"
 )
 
-// Alike is the number of users from which a ranking shows them as one.
+// Alike is the minimum number of similar users, such as nodes, that a ranking merges into one pattern.
 const Alike = 10
 
-// IsPattern reports whether a user stands for all whose names start with what precedes its asterisk.
+// IsPattern reports whether a user is a pattern with a trailing asterisk, such as system:node:*.
 func IsPattern(user string) bool { return strings.HasSuffix(user, "*") }
 
-// folded returns the key under which a client is summed with alike ones, and whether there is one.
+// folded returns the key, with a user pattern, under which similar clients are summed, and whether there is one.
 func (k Key) folded() (Key, bool) {
 	user := k.User
 	k.User, k.UserAgent = anyUser, Product(k.UserAgent)
@@ -35,8 +35,8 @@ type alikeClients struct {
 	users   map[string]float64
 }
 
-// Fold sums the clients of one kind that run the same program against the same resource, if there are at least so
-// many, and ranks the result. A user who stands out among them stays apart.
+// Fold merges the users of one kind, such as nodes, that run the same program against the same resource, and ranks the
+// result. least is the smallest group to merge. A user with an outsized share of the cost is listed separately.
 func Fold(clients []Usage, least int) []Usage {
 	groups := map[Key]*alikeClients{}
 	for i := range clients {
@@ -63,7 +63,7 @@ func Fold(clients []Usage, least int) []Usage {
 	return Rank(all)
 }
 
-// keepMinorUsers drops the users who are not to be summed under the pattern.
+// keepMinorUsers keeps the users to merge: those with at most 1.2/least of the group's cost, if there are enough.
 func (g *alikeClients) keepMinorUsers(pattern string, least int) {
 	_, begun := g.users[pattern]
 	for user, seconds := range g.users {

@@ -1,8 +1,8 @@
-// Package listcost ranks the clients of an API server by the cost of their lists, watches and writes. The figures come from API
-// gateways, from an audit log or from trace lines; all of them yield the same Usage, in bounded memory.
+// Package listcost ranks the clients of an API server by the cost of their lists, watches and writes. The figures come
+// from API gateways, an audit log or trace lines; all of them yield the same Usage, in bounded memory.
 //
-// The cost of a request is the time that it took to serve, because every source has it and it covers both large responses
-// and long scans.
+// The cost of a request is the time that it took to serve, because every source has it and it covers both large
+// responses and long scans.
 package listcost
 
 import (
@@ -136,9 +136,9 @@ func TotalSeconds(all []Usage) (seconds float64) {
 	return seconds
 }
 
-// Table sums usage under a bounded number of keys, by the Space-Saving algorithm: a client with more than 1/capacity
-// of the total cost is always present. Evicted clients are summed as Fold would if they have many alike, and
-// otherwise under Other. It is not safe for concurrent use.
+// Table sums usage under a bounded number of keys, by the Space-Saving algorithm: a client with more than 1/capacity of
+// the total cost is always present. An evicted client is summed under its pattern, as in Fold, if it has enough similar
+// ones, and otherwise under Other. It is not safe for concurrent use.
 type Table struct {
 	capacity int
 	index    map[Key]int

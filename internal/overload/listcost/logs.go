@@ -92,7 +92,7 @@ func (t *tally) text(line []byte) {
 	t.fromGKE = t.fromGKE || t.found == 0 && bytes.Contains(line, []byte("protoPayload"))
 }
 
-func (t *tally) read(r io.Reader, into entries) (Log, error) {
+func (t *tally) read(r io.Reader, into entrySink) (Log, error) {
 	text, err := decode(r)
 	if err != nil {
 		return Log{}, err

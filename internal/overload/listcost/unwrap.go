@@ -29,15 +29,15 @@ const (
 var (
 	gzipMagic, base64GzipMagic = []byte{0x1f, 0x8b}, []byte(`"H4sI`)
 	auditKey, traceMarker      = []byte("auditID"), []byte("Trace[")
-	// lateKey is near the end of every event.
+	// lateKey is a JSON key near the end of every audit event. It identifies an event whose start is missing.
 	lateKey = []byte("stageTimestamp")
 	// criPrefix precedes each piece of a line in a container runtime's log. P marks all but the last.
 	criPrefix = regexp.MustCompile(`^\S+ std(?:out|err) ([PF]) `)
 	csvQuote  = regexp.MustCompile(`""(?:auditID|[A-Z][a-z]+)""`)
 )
 
-// entries receives what is found in a log.
-type entries interface {
+// entrySink receives the events and lines that are found in a log.
+type entrySink interface {
 	// event takes a JSON object that has the key auditID.
 	event(object []byte)
 	// text takes each line, at every level of wrapping.
@@ -50,7 +50,7 @@ type entries interface {
 func decode(r io.Reader) (io.Reader, error) {
 	for range maxNesting {
 		buffered := bufio.NewReader(r)
-		if magic, _ := buffered.Peek(len(gzipMagic)); !bytes.Equal(magic, gzipMagic) { // the next read repeats an error
+		if magic, _ := buffered.Peek(len(gzipMagic)); !bytes.Equal(magic, gzipMagic) { // The next read repeats any error.
 			return transform.NewReader(buffered, unicode.BOMOverride(transform.Nop)), nil
 		}
 		var err error
@@ -61,30 +61,30 @@ func decode(r io.Reader) (io.Reader, error) {
 	return r, nil
 }
 
-// unwrapper finds entries wherever a log export has put them: after a prefix, in arrays and objects of any size and
-// layout, in JSON strings and in CSV fields. It tolerates any other text.
+// unwrapper is a streaming scanner that finds audit events and traces wherever a log export has put them: after a
+// prefix, in JSON arrays and objects of any size and layout, in JSON strings and in CSV fields. It skips other text.
 type unwrapper struct {
-	entries
+	entrySink
 	nesting int
 
-	data     []byte // from the start of the outermost open object or string
+	data     []byte // input since the start of the outermost open object or string
 	open     []object
-	events   int // among open
-	stringAt int // -1 outside a string
+	events   int // number of audit events in open
+	stringAt int // offset of the open string in data, or -1
 	escaped  bool
-	partial  []byte // of a line that Docker has split
-	// explained is whether the current line has had a part in an event, a nested text or a report of damage.
-	explained bool
+	partial  []byte // the pieces so far of a line that Docker has split
+	// lineHandled is true if the current line was part of an event or of nested text, or was reported as damaged.
+	lineHandled bool
 }
 
 type object struct {
-	at      int // negative if its start has been dropped
+	at      int // offset in data; negative if trim has dropped the start
 	isEvent bool
 }
 
 // unwrap reads a log to its end, or to its first error.
-func unwrap(r io.Reader, into entries, nesting, bufferBytes int) error {
-	u := &unwrapper{entries: into, nesting: nesting, stringAt: -1}
+func unwrap(r io.Reader, into entrySink, nesting, bufferBytes int) error {
+	u := &unwrapper{entrySink: into, nesting: nesting, stringAt: -1}
 	defer u.close()
 	lines := bufio.NewReaderSize(&lineFeeds{from: r}, bufferBytes)
 	for atStart := true; ; {
@@ -121,16 +121,16 @@ func (u *unwrapper) line(line []byte, atStart bool) {
 		}
 	}
 	u.text(line)
-	u.explained = len(u.open) > 0
+	u.lineHandled = len(u.open) > 0
 	u.scan(line)
-	if !u.explained && len(u.open) == 0 && u.partial == nil && bytes.Contains(line, lateKey) {
+	if !u.lineHandled && len(u.open) == 0 && u.partial == nil && bytes.Contains(line, lateKey) {
 		u.damaged() // The event has lost its start.
 	}
 }
 
 func (u *unwrapper) damaged() {
-	u.explained = true
-	u.entries.damaged()
+	u.lineHandled = true
+	u.entrySink.damaged()
 }
 
 func (u *unwrapper) csvRecord(line []byte) {
@@ -181,7 +181,7 @@ func (u *unwrapper) inString(i int) {
 	}
 }
 
-// takeString leaves the strings in an event alone: its clients have written them.
+// takeString looks for entries nested in a JSON string. It ignores strings inside an event, which clients control.
 func (u *unwrapper) takeString(literal []byte) {
 	switch content := literal[1 : len(literal)-1]; {
 	case u.events > 0:
@@ -205,7 +205,7 @@ func (u *unwrapper) followsLogKey(literal []byte) bool {
 	return bytes.HasSuffix(bytes.TrimRight(u.data[:cap(u.data)-cap(literal)], " "), []byte(`{"log":`))
 }
 
-// join puts the pieces of a line together.
+// join reassembles a line that Docker has split, and scans it once it is complete.
 func (u *unwrapper) join(text []byte, mayBeSplit bool) {
 	u.partial = append(u.partial, text...)
 	if mayBeSplit && len(text) >= dockerChunk && len(u.partial) < maxEntryBytes &&
@@ -217,7 +217,7 @@ func (u *unwrapper) join(text []byte, mayBeSplit bool) {
 }
 
 func (u *unwrapper) nested(text []byte) {
-	u.explained = true
+	u.lineHandled = true
 	if u.nesting >= maxNesting {
 		u.damaged()
 		return
@@ -226,7 +226,7 @@ func (u *unwrapper) nested(text []byte) {
 	if bytes.HasPrefix(text, base64GzipMagic[1:]) { // CloudWatch subscriptions
 		r, err = decode(base64.NewDecoder(base64.StdEncoding, r))
 	}
-	if err != nil || unwrap(r, u.entries, u.nesting+1, size) != nil {
+	if err != nil || unwrap(r, u.entrySink, u.nesting+1, size) != nil {
 		u.damaged()
 	}
 }
@@ -242,11 +242,11 @@ func (u *unwrapper) closeObject(end int) {
 		u.damaged()
 		return
 	}
-	u.explained = true
+	u.lineHandled = true
 	u.event(u.data[o.at : end+1])
 }
 
-// trim bounds the memory. The start of a large wrapper is not needed.
+// trim bounds the buffer by dropping its oldest data. The start of a large enclosing object is not needed.
 func (u *unwrapper) trim() {
 	if len(u.open) == 0 && u.stringAt < 0 {
 		u.data = u.data[:0]

@@ -68,7 +68,7 @@ func (t Target) List(ctx context.Context, client *http.Client, host string) erro
 // Counts has the results of a storm's requests so far.
 type Counts struct{ Answered, Failed atomic.Int64 }
 
-// Start starts clients that repeat a request until the context ends. They take the users in turn.
+// Start starts clients that repeat a request until the context ends. Users are assigned to clients round-robin.
 func Start(ctx context.Context, request Request, clients int, users ...*rest.Config) (*Counts, error) {
 	var connections []*http.Client
 	for _, config := range users {

@@ -12,10 +12,10 @@ import (
 // The API server uses the same status codes for admission, authorization and its own warm-up, so only the message
 // tells them apart. The patterns are those of Kubernetes 1.36.
 var (
-	// denied: a validating webhook or policy, which may choose any status code.
+	// denied matches a denial by a validating webhook or policy, which may use any status code.
 	denied = regexp.MustCompile(`admission webhook ".*" denied the request|ValidatingAdmissionPolicy '.*' denied request`)
 
-	// inconclusive errors say nothing about the pod.
+	// inconclusive matches errors that say nothing about whether the pod's size is acceptable.
 	inconclusive = regexp.MustCompile(strings.Join([]string{
 		`User ".*" cannot \w+ resource`,
 		`status unknown for quota`,
@@ -28,7 +28,7 @@ var (
 		`metadata\.uid: Invalid value`, // the pod was replaced meanwhile
 	}, "|"))
 
-	// unsupported: this pod cannot be resized in place, but a new pod may well have the size.
+	// unsupported matches errors for a pod that cannot be resized in place, although a new pod may get the size.
 	unsupported = regexp.MustCompile(strings.Join([]string{
 		`QOS Class may not change`,
 		`cannot be resized`,

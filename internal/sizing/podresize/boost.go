@@ -15,17 +15,17 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// boostPrefix, with a container's name, is the annotation of a CPU boost. It is written before the request rises and
-// removed after it has fallen, so that a boosted request is never mistaken for the container's size.
+// boostPrefix plus a container's name is the annotation that records a temporary CPU boost. It is set before the
+// request rises and removed after it falls, so that a boosted request is never mistaken for the container's size.
 const boostPrefix = "metapilot.io/resize-boost."
 
-// boostNote holds the CPU request without and with the boost, in millicores.
-type boostNote struct {
+// boostRecord holds the CPU request without and with the boost, in millicores.
+type boostRecord struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
 }
 
-func boostOf(pod *corev1.Pod, container string) (n boostNote, found bool) {
+func boostOf(pod *corev1.Pod, container string) (n boostRecord, found bool) {
 	raw, found := pod.Annotations[containerKey(boostPrefix, container)]
 	return n, found && json.Unmarshal([]byte(raw), &n) == nil
 }
@@ -60,7 +60,7 @@ func Boost(
 	ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements,
 	boosts []v1alpha1.Boost, now time.Time,
 ) (expiresIn time.Duration, err error) {
-	want := boostNote{From: size.Requests.Cpu().MilliValue()}
+	want := boostRecord{From: size.Requests.Cpu().MilliValue()}
 	if want.From == 0 || Container(pod, container) == nil || !pod.DeletionTimestamp.IsZero() {
 		return 0, nil
 	}
@@ -76,8 +76,8 @@ func EndBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container s
 	return client.IgnoreNotFound(endBoost(ctx, c, pod, container, BoostedFrom(pod, container)))
 }
 
-// advanceBoost takes the next step towards the wanted boost. A request rises only while no other resize is under way.
-func advanceBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, want boostNote, hasSize bool) error {
+// advanceBoost starts, withdraws or ends a boost. It raises the request only if hasSize says that no resize is pending.
+func advanceBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, want boostRecord, hasSize bool) error {
 	last, boosted := boostOf(pod, container)
 	deferred, _ := pending(pod)
 	switch wanted, has := want.To > want.From, cpuRequest(pod, container); {
@@ -91,12 +91,12 @@ func advanceBoost(ctx context.Context, c client.Client, pod *corev1.Pod, contain
 	return nil
 }
 
-func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, n boostNote) error {
+func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, n boostRecord) error {
 	raw, err := json.Marshal(n)
 	if err != nil {
 		return err
 	}
-	if err := noteBoost(ctx, c, pod, container, string(raw)); err != nil {
+	if err := annotateBoost(ctx, c, pod, container, string(raw)); err != nil {
 		return err
 	}
 	err = setCPURequest(ctx, c, pod, container, n.To)
@@ -113,10 +113,10 @@ func endBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container s
 	if neverRaised := refusalMessage(err) != "" && cpuRequest(pod, container) <= request; err != nil && !neverRaised {
 		return err
 	}
-	return noteBoost(ctx, c, pod, container, nil)
+	return annotateBoost(ctx, c, pod, container, nil)
 }
 
-func noteBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, value any) error {
+func annotateBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, value any) error {
 	return annotate(ctx, c, pod, containerKey(boostPrefix, container), value)
 }
 

@@ -12,14 +12,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// verdict is what admission would do to new pods.
-type verdict struct {
+// admissionResult is the outcome of a dry-run creation of a pod.
+type admissionResult struct {
 	refusal    string
-	overridden bool        // the refusal is that they would be admitted with a size that does not help
+	overridden bool        // admission would accept the pod, but change its size to one that does not help
 	admitted   *corev1.Pod // as the API server would store it; nil if the dry run did not get that far
 }
 
-// CheckSize returns why the given number of new pods would not all be admitted in place of pods; "" if they would.
+// CheckSize returns why admission would reject replacing pods with the given number of new ones, or "" if it would not.
 func CheckSize(ctx context.Context, c client.Client, pods []*corev1.Pod, replicas int, r Replacement) (refusal string, err error) {
 	v, err := check(ctx, c, pods, replicas, r)
 	return v.refusal, err
@@ -35,18 +35,18 @@ func AdmittedSize(ctx context.Context, c client.Client, r Replacement) (*corev1.
 	return v.sizeOf(r.Container), err
 }
 
-func (v verdict) sizeOf(container string) *corev1.ResourceRequirements {
+func (v admissionResult) sizeOf(container string) *corev1.ResourceRequirements {
 	if v.admitted == nil || Container(v.admitted, container) == nil {
 		return nil
 	}
 	return &Container(v.admitted, container).Resources
 }
 
-// checkReplacement finds why the pod's replacement would be refused, or would be no better than the pod. After an error
-// the answer is unknown, and the pod must not be deleted.
+// checkReplacement finds out whether the pod's replacement would be rejected, or would be no better than the pod. After
+// an error the answer is unknown, and the pod must not be deleted.
 //
 // It needs RBAC to get and create pods and to list ResourceQuotas. It changes nothing.
-func checkReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (verdict, error) {
+func checkReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (admissionResult, error) {
 	v, err := check(ctx, c, []*corev1.Pod{pod}, 1, r)
 	if size := v.sizeOf(r.Container); size != nil && !helps(*size, pod, r) {
 		v.refusal, v.overridden = "admission would give a new pod "+Describe(*size), true
@@ -64,12 +64,12 @@ func helps(admitted corev1.ResourceRequirements, pod *corev1.Pod, r Replacement)
 	return memory >= r.Size.Limits.Memory().Value() && (old == nil || !equalRequirements(admitted, old.Resources))
 }
 
-// check creates one pod as a dry run. Quota admission counts it on top of the old pods, but it runs last: if only
-// quota refuses, everything else has passed, and the quotas are evaluated here without the old pods.
-func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int, r Replacement) (verdict, error) {
+// check creates one pod as a dry run. Quota admission counts it on top of the old pods, but runs last. So if only quota
+// rejects it, all other checks have passed, and the quotas are evaluated here without the old pods.
+func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int, r Replacement) (admissionResult, error) {
 	pod, err := r.newPod()
 	if err != nil {
-		return verdict{}, err
+		return admissionResult{}, err
 	}
 	v, err := dryRun(ctx, c, pod)
 	if conclusive := !exceedsQuota(v.refusal) && (v.refusal != "" || replicas <= 1); err != nil || conclusive {
@@ -77,7 +77,7 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	}
 	old, err = livePods(ctx, c, old)
 	if err != nil {
-		return verdict{}, err
+		return admissionResult{}, err
 	}
 	d := demand{pod: v.admitted, replicas: replicas, old: old, reported: v.refusal}
 	if d.pod == nil {
@@ -87,15 +87,15 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	return v, err
 }
 
-func dryRun(ctx context.Context, c client.Client, pod *corev1.Pod) (verdict, error) {
+func dryRun(ctx context.Context, c client.Client, pod *corev1.Pod) (admissionResult, error) {
 	admitted := pod.DeepCopy()
 	err := c.Create(ctx, admitted, client.DryRunAll)
 	if message := refusalMessage(err); message != "" {
-		return verdict{refusal: message}, nil
+		return admissionResult{refusal: message}, nil
 	} else if err != nil {
-		return verdict{}, fmt.Errorf("creating a pod in namespace %s as a dry run to check admission: %w", pod.Namespace, err)
+		return admissionResult{}, fmt.Errorf("creating a pod in namespace %s as a dry run to check admission: %w", pod.Namespace, err)
 	}
-	return verdict{admitted: admitted}, nil
+	return admissionResult{admitted: admitted}, nil
 }
 
 // newPod builds a pod the way the owner's controller would.

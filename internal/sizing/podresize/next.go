@@ -16,7 +16,7 @@ const (
 	Done     Step = ""
 	InPlace  Step = "InPlace"
 	Recreate Step = "Recreate" // delete it, so that its replacement gets the size
-	Settle   Step = "Settle"   // it has the size, which has to be recorded
+	Settle   Step = "Settle"   // it runs with the size, which MarkSettled has to record
 	Held     Step = "Held"     // the resize is waiting or impossible
 )
 
@@ -59,7 +59,7 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	return held(pod, container)
 }
 
-// held returns Held if the kubelet has a pending resize, unless that is for another container. Otherwise it returns Done.
+// held returns Held if the kubelet has a pending resize, unless that is for another container, and otherwise Done.
 func held(pod *corev1.Pod, container string) (Step, string) {
 	if step, why := pending(pod); step == Held && !ResizesOthers(pod, container) {
 		return step, why
@@ -107,7 +107,7 @@ func runsWithSize(status *corev1.ContainerStatus, want corev1.ResourceRequiremen
 	return status != nil && status.State.Running != nil && status.Resources != nil && equalRequirements(*status.Resources, want)
 }
 
-// killBelow returns the last kill if it happened below the wanted memory limit.
+// killBelow returns the last OOM kill if it happened at a memory limit below the wanted one.
 func killBelow(pod *corev1.Pod, container string, want corev1.ResourceRequirements) *Kill {
 	kills := Kills(pod, container)
 	if len(kills) == 0 {

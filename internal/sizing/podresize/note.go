@@ -7,8 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// resizeNote is the value of Annotation.
-type resizeNote struct {
+// resizeRecord describes a container's last resize. It is stored as JSON in Annotation.
+type resizeRecord struct {
 	At            time.Time `json:"at"`
 	From          int64     `json:"from"`              // memory limit before the resize
 	To            int64     `json:"to"`                // memory limit after it
@@ -17,45 +17,45 @@ type resizeNote struct {
 	LastExitLimit int64     `json:"endedAt,omitempty"` // its memory limit
 	Settled       bool      `json:"settled,omitempty"` // a running container was reported with the new size
 
-	// Running and Started are the ID and the start time of that container. Notes of earlier releases lack them.
+	// Running and Started are the ID and the start time of that container. Records of earlier releases lack them.
 	Running string    `json:"running,omitempty"`
 	Started time.Time `json:"started,omitzero"`
 }
 
 // appliesTo reports whether a container that has ended is the one that was seen with the new size, or a later one.
-func (n *resizeNote) appliesTo(end *corev1.ContainerStateTerminated) bool {
+func (n *resizeRecord) appliesTo(end *corev1.ContainerStateTerminated) bool {
 	return n.Settled && (end.ContainerID == n.Running || end.FinishedAt.After(n.Started))
 }
 
 // settle records that the running container has the new size.
-func (n *resizeNote) settle(status *corev1.ContainerStatus) {
+func (n *resizeRecord) settle(status *corev1.ContainerStatus) {
 	n.Settled = true
 	if status != nil && status.State.Running != nil {
 		n.Running, n.Started = status.ContainerID, status.State.Running.StartedAt.UTC()
 	}
 }
 
-// lastResize returns the container's note, or nil if it is missing or invalid. Earlier releases wrote one note for the
-// whole pod, which belongs to the container that has its limit.
-func lastResize(pod *corev1.Pod, container string) *resizeNote {
+// lastResize returns the container's record, or nil if it is missing or invalid. Earlier releases wrote one record for
+// the whole pod, which belongs to the container whose memory limit it names.
+func lastResize(pod *corev1.Pod, container string) *resizeRecord {
 	if raw, found := pod.Annotations[annotationOf(pod, container)]; found {
-		return parseNote(raw)
+		return parseResizeRecord(raw)
 	}
-	if n := parseNote(pod.Annotations[Annotation]); n != nil && (n.To == 0 || n.To == specLimit(pod, container)) {
+	if n := parseResizeRecord(pod.Annotations[Annotation]); n != nil && (n.To == 0 || n.To == specLimit(pod, container)) {
 		return n
 	}
 	return nil
 }
 
-func parseNote(raw string) *resizeNote {
-	var n resizeNote
+func parseResizeRecord(raw string) *resizeRecord {
+	var n resizeRecord
 	if raw == "" || json.Unmarshal([]byte(raw), &n) != nil || n.At.IsZero() {
 		return nil
 	}
 	return &n
 }
 
-func (n resizeNote) String() string {
+func (n resizeRecord) String() string {
 	raw, err := json.Marshal(n)
 	if err != nil {
 		panic(err) // all fields can be marshaled
@@ -63,9 +63,9 @@ func (n resizeNote) String() string {
 	return string(raw)
 }
 
-// newResizeNote describes a resize to a memory limit. From is the last limit that is known to have been in effect.
-func newResizeNote(pod *corev1.Pod, container string, to int64, now time.Time) resizeNote {
-	n := resizeNote{At: now.UTC(), From: specLimit(pod, container), To: to}
+// newResizeRecord describes a resize to a memory limit. From is the last limit that is known to have been in effect.
+func newResizeRecord(pod *corev1.Pod, container string, to int64, now time.Time) resizeRecord {
+	n := resizeRecord{At: now.UTC(), From: specLimit(pod, container), To: to}
 	switch last := lastResize(pod, container); {
 	case last == nil:
 	case !last.Settled:

@@ -14,7 +14,7 @@ import (
 // kubelet sync that delays the resize by up to a second.
 const Annotation = "metapilot.io/resized"
 
-// annotationOf is Annotation in a pod with one container. In other pods each container has its own.
+// annotationOf returns the key of a container's resize record: Annotation, plus its name if the pod has several.
 func annotationOf(pod *corev1.Pod, container string) string {
 	if len(resizableContainers(pod)) <= 1 {
 		return Annotation
@@ -22,7 +22,7 @@ func annotationOf(pod *corev1.Pod, container string) string {
 	return containerKey(Annotation+".", container)
 }
 
-// containerKey keeps an annotation's name within 63 characters, which a container's name alone may have.
+// containerKey appends a container's name to an annotation prefix, shortened to keep the name part within 63 bytes.
 func containerKey(prefix, container string) string {
 	_, name, _ := strings.Cut(prefix, "/")
 	return prefix + container[max(0, len(container)+len(name)-63):]

@@ -150,7 +150,7 @@ func TestKillOfAnotherContainerIsNotTold(t *testing.T) {
 	}
 }
 
-// A note has the container that had ended last by then, so that a kill that comes while a pod is resized is known as another one.
+// A record has the container that had ended last by then, so that a kill that comes while a pod is resized is known as another one.
 func TestNoteNamesTheContainerThatHasEndedLast(t *testing.T) {
 	for name, tc := range map[string]struct {
 		pod  *corev1.Pod
@@ -163,14 +163,14 @@ func TestNoteNamesTheContainerThatHasEndedLast(t *testing.T) {
 		"there is no limit":                 {running(has(size("50m", "96Mi", "", ""))), `{"at":"2026-11-23T12:00:00.5Z","from":0,"to":805306368}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := newResizeNote(tc.pod, "etcd", 768*mi, noon.Add(500*time.Millisecond)).String(); got != tc.want {
+			if got := newResizeRecord(tc.pod, "etcd", 768*mi, noon.Add(500*time.Millisecond)).String(); got != tc.want {
 				t.Errorf("the note is %q, want %q", got, tc.want)
 			}
 		})
 	}
 }
 
-// A note that could not be written is made up for by the next one.
+// A record that could not be written is made up for by the next one.
 func TestNoteGoesOnFromTheOneBefore(t *testing.T) {
 	larger := size("50m", "96Mi", "", "768Mi")
 	for name, test := range map[string]struct {
@@ -182,7 +182,7 @@ func TestNoteGoesOnFromTheOneBefore(t *testing.T) {
 		"of an older version":                   {running(noted(`{"at":"2026-11-23T12:00:00Z","from":1,"settled":true}`)), 512 * mi},
 		"after which there was one without any": {running(resized(noon, larger), hasSettled, has(size("50m", "96Mi", "", "1Gi"))), 768 * mi},
 	} {
-		if n := newResizeNote(test.pod, "etcd", 2048*mi, noon.Add(time.Minute)); n.From != test.from {
+		if n := newResizeRecord(test.pod, "etcd", 2048*mi, noon.Add(time.Minute)); n.From != test.from {
 			t.Errorf("the note after one %s begins at %d MiB, want %d", name, n.From/mi, test.from/mi)
 		}
 	}
@@ -191,7 +191,7 @@ func TestNoteGoesOnFromTheOneBefore(t *testing.T) {
 func TestNoteIsReadAsItWasWritten(t *testing.T) {
 	pod := running(state(started(), killed("containerd://0123", noon)))
 	at := time.Date(2026, 11, 23, 13, 0, 0, 123456789, time.FixedZone("elsewhere", 3600))
-	pod.Annotations[Annotation+".etcd"] = newResizeNote(pod, "etcd", 768*mi, at).String()
+	pod.Annotations[Annotation+".etcd"] = newResizeRecord(pod, "etcd", 768*mi, at).String()
 	if got := lastResize(pod, "etcd"); got.LastExitID != "containerd://0123" || !got.At.Equal(at) || got.From != 512*mi {
 		t.Errorf("%q is read as %+v", pod.Annotations[Annotation+".etcd"], got)
 	}

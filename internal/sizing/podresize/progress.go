@@ -15,7 +15,7 @@ import (
 // applies no resize while it is stopping a container that failed its liveness probe.
 const stuckAfter = 10 * time.Second
 
-// Progress is where a pod stands on the way to its size.
+// Progress is the next step of a pod's resize, and when to check it again.
 type Progress struct {
 	Step   Step
 	Reason string
@@ -29,7 +29,7 @@ type Progress struct {
 	Refusal string
 }
 
-// Assess is Next with a clock: it retries old refusals and gives up on a resize that is stuck.
+// Assess is like Next, but also considers time: it retries expired refusals, and recreates a pod whose resize is stuck.
 func Assess(pod *corev1.Pod, container string, want corev1.ResourceRequirements, now time.Time) Progress {
 	var p Progress
 	p.Step, p.Reason = next(pod, container, want)
@@ -47,14 +47,14 @@ func Assess(pod *corev1.Pod, container string, want corev1.ResourceRequirements,
 	return p
 }
 
-// starved adjusts the progress of an unready pod that runs below the wanted memory limit.
+// starved adjusts the progress of an unready pod below its wanted memory limit: once wait is over, it is recreated.
 func (p Progress) starved(pod *corev1.Pod, wait time.Duration) Progress {
 	switch {
 	case !pod.DeletionTimestamp.IsZero():
 		if canShorten(pod) {
 			p.RequeueAfter = max(wait, stuckAfter/2) // for Expedite
 		}
-	case p.Step == InPlace, p.Step == Held, p.Step == Settle: // the resize has not been requested, or the node has no room for it
+	case p.Step == InPlace, p.Step == Held, p.Step == Settle: // not requested yet, deferred or already applied
 	case wait > 0:
 		p.RequeueAfter = wait
 	default:
@@ -118,10 +118,10 @@ func Advance(
 	return p, client.IgnoreNotFound(err)
 }
 
-// dropRefusal removes an expired refusal from a pod that has its size, so that the refused size can be tried again.
-// It leaves time to renew the refusal first.
+// dropRefusal removes an expired refusal from a pod that has its size, so that the refused size can be tried again. It
+// waits half a retry period longer, so that a caller can renew the refusal first.
 func dropRefusal(ctx context.Context, c client.Client, pod *corev1.Pod, container string, p *Progress, now time.Time) error {
-	r := recorded(pod, container)
+	r := recordedRefusal(pod, container)
 	if r == nil || !pod.DeletionTimestamp.IsZero() {
 		return nil
 	}
@@ -129,7 +129,7 @@ func dropRefusal(ctx context.Context, c client.Client, pod *corev1.Pod, containe
 		p.RequeueAfter = Sooner(p.RequeueAfter, wait)
 		return nil
 	}
-	return record(ctx, c, pod, container, nil)
+	return recordRefusal(ctx, c, pod, container, nil)
 }
 
 // Sooner returns the shorter of two RequeueAfter values, where zero means never.

@@ -16,12 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// demand is what replacing pods asks of the quotas of their namespace.
+// demand describes a replacement of pods, to be checked against the ResourceQuotas of their namespace.
 type demand struct {
 	pod      *corev1.Pod // a new pod
 	replicas int
 	old      []*corev1.Pod
-	reported string // how quota admission refused one new pod beside the old ones; may be empty
+	reported string // quota admission's message for one new pod on top of the old ones; may be empty
 }
 
 var quotaRefusal = regexp.MustCompile(`^exceeded quota: (\S+), requested: (\S+), used: `)
@@ -52,7 +52,7 @@ func (d demand) exceeds(quota *corev1.ResourceQuota) string {
 	if named != quota.Name && !inScope(d.pod, quota) {
 		return ""
 	}
-	each := union(usage(d.pod), requested) // the API server's own figures beat the estimate
+	each := union(usage(d.pod), requested) // Prefer the API server's own figures to the estimate.
 	for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
 		need, hard, used := each[name].DeepCopy(), quota.Status.Hard[name], quota.Status.Used[name].DeepCopy()
 		if need.IsZero() {
@@ -114,7 +114,7 @@ func inScope(pod *corev1.Pod, quota *corev1.ResourceQuota) bool {
 	return !slices.ContainsFunc(scopes, func(s corev1.ScopedResourceSelectorRequirement) bool { return !matchesScope(pod, s) })
 }
 
-// matchesScope takes a scope that it cannot evaluate as matching, which errs on the side of keeping a pod.
+// matchesScope treats a scope that it cannot evaluate as matching, which errs on the side of keeping a pod.
 func matchesScope(pod *corev1.Pod, scope corev1.ScopedResourceSelectorRequirement) bool {
 	switch scope.ScopeName {
 	case corev1.ResourceQuotaScopeTerminating:

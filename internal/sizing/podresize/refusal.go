@@ -29,7 +29,7 @@ const (
 	notResizable refusalKind = "NotResizable"
 )
 
-// refusal records that admission did not let a container have a size.
+// refusal records that admission rejected or changed a container's size. It is stored in an annotation of the pod.
 type refusal struct {
 	Kind    refusalKind `json:"kind"`
 	Size    string      `json:"size"` // sizeKey of the completed size
@@ -59,7 +59,7 @@ func (r *refusal) reason() string {
 	return "admission rejected the new size: " + r.Message
 }
 
-// reported is the message that callers act on; empty for no refusal.
+// reported returns the message for callers, or "" if r is nil or only rules out an in-place resize.
 func (r *refusal) reported() string {
 	if r == nil || r.Kind == notResizable {
 		return ""
@@ -72,8 +72,7 @@ func (r *refusal) retryIn(now time.Time) time.Duration {
 	return r.At.Add(RetryRefusedAfter).Sub(now)
 }
 
-// Refused is why admission does not let the container, or that of a replacement, have the size; empty if that is not
-// known.
+// Refused returns the recorded reason why admission rejected this size for the container or its replacement, or "".
 func Refused(pod *corev1.Pod, container string, size corev1.ResourceRequirements) string {
 	if len(pod.Annotations) == 0 {
 		return ""
@@ -91,12 +90,12 @@ func RefuseReplacement(
 		return nil
 	}
 	size := Complete(r.Size, pod, r.Container)
-	return client.IgnoreNotFound(record(ctx, c, pod, r.Container, newRefusal(replacementRefused, size, message, now)))
+	return client.IgnoreNotFound(recordRefusal(ctx, c, pod, r.Container, newRefusal(replacementRefused, size, message, now)))
 }
 
 // refusalOf returns the recorded refusal of this size; nil if there is none.
 func refusalOf(pod *corev1.Pod, container string, size corev1.ResourceRequirements) *refusal {
-	r := recorded(pod, container)
+	r := recordedRefusal(pod, container)
 	if key, message, found := strings.Cut(pod.Annotations[refusedAnnotation], ";"); r == nil && found {
 		r = &refusal{Kind: resizeRefused, Size: key, Message: message}
 	}
@@ -106,8 +105,8 @@ func refusalOf(pod *corev1.Pod, container string, size corev1.ResourceRequiremen
 	return r
 }
 
-// recorded returns the container's last refusal, of whatever size.
-func recorded(pod *corev1.Pod, container string) *refusal {
+// recordedRefusal returns the container's last refusal, of whatever size.
+func recordedRefusal(pod *corev1.Pod, container string) *refusal {
 	raw, found := pod.Annotations[refusalKey(container)]
 	var r refusal
 	if !found || json.Unmarshal([]byte(raw), &r) != nil {
@@ -116,10 +115,10 @@ func recorded(pod *corev1.Pod, container string) *refusal {
 	return &r
 }
 
-// record writes the container's refusal, or removes it if r is nil.
-func record(ctx context.Context, c client.Client, pod *corev1.Pod, container string, r *refusal) error {
+// recordRefusal writes the container's refusal, or removes it if r is nil.
+func recordRefusal(ctx context.Context, c client.Client, pod *corev1.Pod, container string, r *refusal) error {
 	if r == nil {
-		if recorded(pod, container) == nil {
+		if recordedRefusal(pod, container) == nil {
 			return nil
 		}
 		return annotate(ctx, c, pod, refusalKey(container), nil)

@@ -62,9 +62,9 @@ func Replace(
 	return remove(ctx, c, pod, opts...)
 }
 
-// Expedite shortens the grace period of a terminating pod that was unready before its deletion and for a while, runs
-// below the wanted memory limit and keeps its replacement from being created. It does nothing to other pods: one that
-// turned unready afterwards is shutting down, and may be flushing data.
+// Expedite shortens the grace period of a terminating pod that blocks the creation of its replacement, runs below the
+// wanted memory limit, and has been unready for stuckAfter and since before its deletion. A pod that turned unready
+// later is left alone, because it is shutting down and may be flushing data.
 func Expedite(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time) error {
 	wait, starved := starvedFor(pod, r.Container, r.Size, now)
 	if r.KeepGracePeriod || !canShorten(pod) || !starved || wait > 0 || !waitsForOldPod(r.Owner) {

@@ -34,7 +34,7 @@ func resize(
 	target, err := patchResize(ctx, c, pod, container, size)
 	if message := refusalMessage(err); message != "" {
 		r := newRefusal(resizeKind(message), size, message, now)
-		return 0, r, record(ctx, c, pod, container, r)
+		return 0, r, recordRefusal(ctx, c, pod, container, r)
 	} else if err != nil {
 		return 0, nil, fmt.Errorf("resizing pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
@@ -42,14 +42,14 @@ func resize(
 	if admitted := Container(target, container); admitted != nil {
 		granted = *admitted.Resources.DeepCopy()
 	}
-	// If admission turned the resize into a no-op, writing a note would only trigger another attempt.
+	// If admission turned the resize into a no-op, writing a record would only trigger another attempt.
 	if generation == 0 || generation != pod.Generation {
-		n := newResizeNote(pod, container, granted.Limits.Memory().Value(), now)
+		n := newResizeRecord(pod, container, granted.Limits.Memory().Value(), now)
 		n.Generation = generation
-		err = writeNote(ctx, c, pod, annotationOf(pod, container), n)
+		err = writeResizeRecord(ctx, c, pod, annotationOf(pod, container), n)
 	}
 	r := overridden(specLimit(pod, container), size, granted, now)
-	return generation, r, errors.Join(err, record(ctx, c, pod, container, r))
+	return generation, r, errors.Join(err, recordRefusal(ctx, c, pod, container, r))
 }
 
 // overridden returns a refusal if mutating admission changed a resize; nil if it did not. A resize that still changed
@@ -65,8 +65,8 @@ func overridden(limitBefore int64, size, granted corev1.ResourceRequirements, no
 	return newRefusal(kind, size, "a mutating admission webhook or policy changes the size to "+Describe(granted), now)
 }
 
-// writeNote retries and ignores cancellation, because the note cannot be reconstructed later.
-func writeNote(ctx context.Context, c client.Client, pod *corev1.Pod, key string, n resizeNote) error {
+// writeResizeRecord retries and ignores cancellation, because the record cannot be reconstructed later.
+func writeResizeRecord(ctx context.Context, c client.Client, pod *corev1.Pod, key string, n resizeRecord) error {
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	var err error

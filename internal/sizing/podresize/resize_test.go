@@ -71,7 +71,7 @@ func (a *api) take(to string, o client.Object, p client.Patch) error {
 	return nil
 }
 
-// The note comes after the resize: the kubelet would look at the pod for the note, and not at once again for the resize.
+// The record comes after the resize: the kubelet would look at the pod for the record, and not at once again for the resize.
 func TestResizeIsNotedAfterIt(t *testing.T) {
 	pod, a := running(state(started(), killed("a", noon))), &api{}
 	generation, err := Resize(t.Context(), a, pod, "etcd", size("50m", "512Mi", "", "768Mi"), noon)
@@ -119,7 +119,7 @@ func TestResizeThatChangesNothingIsNotNoted(t *testing.T) {
 	}
 }
 
-// Nobody could make up for a note that is lost: it is tried again, and written also when the program is being ended.
+// Nobody could make up for a record that is lost: it is tried again, and written also when the program is being ended.
 func TestNoteIsNotLost(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	for name, a := range map[string]*api{

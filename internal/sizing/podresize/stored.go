@@ -16,8 +16,8 @@ import (
 const (
 	// SizingPrefix begins the annotations with a tenant's sizes.
 	SizingPrefix = "sizing.metapilot.io/"
-	// CheckAnnotation on a dry-run pod makes the admission policies leave it alone, so that a size can be tried before
-	// it is stored.
+	// CheckAnnotation on a dry-run pod makes the admission policies skip it, so that a size can be tested before it is
+	// stored.
 	CheckAnnotation = SizingPrefix + "check"
 	// WorkloadsLabel is on the namespaces that store sizes for other operators' workloads.
 	WorkloadsLabel = SizingPrefix + "workloads"
@@ -25,7 +25,7 @@ const (
 
 var sizedResources = [...]corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory}
 
-// Candidate returns a copy of a workload for trying a size in dry runs.
+// Candidate returns a copy of a workload with CheckAnnotation, for testing a size in dry runs.
 func Candidate(workload client.Object) client.Object {
 	workload = workload.DeepCopyObject().(client.Object)
 	metav1.SetMetaDataAnnotation(&Template(workload).ObjectMeta, CheckAnnotation, "true")

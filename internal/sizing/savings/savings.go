@@ -18,11 +18,11 @@ import (
 const (
 	remedy          = "set savings.enabled=true in the metapilot chart, and remove any scaling or packing mode other than Auto"
 	workloadsRemedy = "set mode.up and mode.down to Auto in the ScalingPolicy, and turn off any VerticalPodAutoscaler for them"
-	// minNodes keeps the three members of an etcd apart.
+	// minNodes lets the three members of an etcd cluster run on separate nodes.
 	minNodes = 3
 )
 
-// Sum is by how much the requests of some components would fall with mode.down Auto on packed nodes.
+// Sum totals how far the requests of components would fall with mode.down Auto on packed nodes.
 type Sum struct {
 	MilliCPU, Memory int64
 
@@ -52,14 +52,14 @@ type Fleet struct {
 	unused                 Sum
 	requested, allocatable amounts
 	nodes                  int
-	hasTenants             bool // among the components in unused
+	hasTenants             bool // whether unused includes a tenant's component
 }
 
 type amounts struct{ milliCPU, memory, pods int64 }
 
 // AddScaler counts the running components of a control plane. It ignores workloads that are sized in their template.
 func (f *Fleet) AddScaler(cs *v1alpha1.ClusterScaler) {
-	counted := map[string]bool{} // workloads, whose containers share pods
+	counted := map[string]bool{} // Count each workload's pods once.
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		pods := int64(c.Replicas)

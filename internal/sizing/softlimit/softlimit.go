@@ -12,7 +12,7 @@ import (
 
 const period = 5 * time.Second
 
-// Rule derives the soft limit from the container's limit: Base up to a limit of At, plus three quarters of the rest.
+// Rule derives the soft limit: Base, plus three quarters of the amount by which the container's limit exceeds At.
 type Rule struct{ Base, At int64 }
 
 // Follow applies the rule until the context ends. Outside a pod, or without a readable limit, it changes nothing.

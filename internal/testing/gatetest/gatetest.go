@@ -1,4 +1,4 @@
-// Package gatetest checks a controller's decision against the table of package disruption.
+// Package gatetest checks that a controller starts an operation only when disruption.Table allows it.
 package gatetest
 
 import (
@@ -13,8 +13,8 @@ import (
 // Begin records a running operation in a tenant and its EtcdCluster, as its controller does.
 type Begin func(*v1alpha1.TenantCluster, *v1alpha1.EtcdCluster)
 
-// Check calls starts without a running operation, and then once with each that leaves a record, except the skipped ones.
-// starts prepares objects that ask for op, passes them to begin, and reports whether the controller then starts op.
+// Check calls starts once with nothing running, and then once for each operation that is not skipped. starts must
+// prepare objects that request op, pass them to begin, and report whether the controller then starts op.
 func Check(t *testing.T, op disruption.Operation, starts func(begin Begin) bool, skipped ...disruption.Operation) {
 	t.Helper()
 	if !starts(func(*v1alpha1.TenantCluster, *v1alpha1.EtcdCluster) {}) {

@@ -33,7 +33,7 @@ const common = "controllers"
 // fleetMetrics are those of the master-operator that other programs' alerts may use.
 var fleetMetrics = []string{"metapilot_tenant_ready", "metapilot_tenant_hibernated"}
 
-// Check also requires that every metric is used and documented. Call it from a test in cmd/<program>.
+// Check verifies a program's alerts, dashboards and metrics reference against its metrics. Call it from cmd/<program>.
 func Check(t *testing.T, program string, exported ...prometheus.Collector) {
 	t.Helper()
 	known, used := labelsByMetric(exported), map[string]bool{}

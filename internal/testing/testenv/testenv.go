@@ -62,7 +62,7 @@ func Start(t testing.TB, o Options) *Env {
 	}
 	env.Config, err = env.Environment.Start()
 	if err != nil {
-		if env.Environment.Config != nil { // Both are running, and the CRDs were refused.
+		if env.Environment.Config != nil { // The servers started, but installing the CRDs failed.
 			err = errors.Join(err, env.Stop())
 		}
 		t.Fatalf("starting etcd and kube-apiserver from %s: %v", folder, err)

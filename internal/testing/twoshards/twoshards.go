@@ -20,7 +20,7 @@ import (
 // Label puts a TenantCluster into the second shard, whatever its value.
 const Label = "metapilot.io/shard"
 
-// Shard is one of the two. The nil Shard stands for a program without shards.
+// Shard is one of the two shards. A nil *Shard stands for a program without sharding.
 type Shard struct {
 	// Intercept, if set, is called before each request. If it returns an error, the request fails.
 	Intercept func(*http.Request) error

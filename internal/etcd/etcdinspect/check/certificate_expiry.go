@@ -27,7 +27,7 @@ func checkCertificateExpiry(d *Data, o *outcome) {
 
 func checkCertificate(d *Data, o *outcome, c Certificate) {
 	warningAt, criticalAt := warningExpiry, criticalExpiry
-	if !d.Cluster.Imported { // The operator renews certificates with a third of their validity left, however short.
+	if !d.Cluster.Imported { // The operator renews with a third of the validity left, so scale the thresholds.
 		validity := c.NotAfter.Sub(c.NotBefore)
 		warningAt, criticalAt = min(warningAt, validity/5), min(criticalAt, validity/10)
 	}

@@ -154,7 +154,7 @@ func CompareSeverity(a, b string) int {
 
 func bySeverity(a, b v1alpha1.EtcdFinding) int { return CompareSeverity(b.Severity, a.Severity) }
 
-// outcome gathers what one check reports.
+// outcome collects the findings of one check.
 type outcome struct {
 	findings []v1alpha1.EtcdFinding
 	// gaps lists the data that was missing. A check with a gap never passes.

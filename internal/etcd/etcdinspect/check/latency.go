@@ -37,7 +37,7 @@ func checkLatency(d *Data, o *outcome) {
 		}
 		for _, l := range latencies {
 			series := m.Metrics.Histograms[l.metric]
-			if len(series) == 0 && l.metric != PeerRoundTripMetric { // That has no series before a peer is probed.
+			if len(series) == 0 && l.metric != PeerRoundTripMetric { // A peer has no series until it is probed.
 				o.missing(m.Name + " does not export " + l.metric)
 			}
 			for _, peer := range slices.Sorted(maps.Keys(series)) {
@@ -59,7 +59,7 @@ func latencySeverity(latency time.Duration) string {
 	return warning
 }
 
-// peerSuffix names the peer of a series. etcd keeps the series of removed members, which are not current.
+// peerSuffix names the peer of a series. current is false for a removed member, whose series etcd keeps.
 func (d *Data) peerSuffix(peer string) (suffix string, current bool) {
 	if peer == "" {
 		return "", true

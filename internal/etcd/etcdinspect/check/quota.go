@@ -17,7 +17,7 @@ func checkQuota(d *Data, o *outcome) {
 	var highest int64
 	for _, m := range d.responding(o) {
 		checkFragmentation(d, o, m)
-		if m.Quota == 0 { // Before etcd 3.6, only the metrics have it.
+		if m.Quota == 0 { // Before etcd 3.6, only the metrics report the quota.
 			o.missing("the quota of " + m.Name + " is unknown: " + cmp.Or(m.MetricsError, "it does not export "+QuotaMetric))
 		}
 		if m.Quota > 0 { // A negative quota disables it.

@@ -2,7 +2,7 @@ package check
 
 import "github.com/metapilot/metapilot/internal/format/render"
 
-// checkSlowWatchers uses the lower of two scrapes, because every watch that starts in the past is briefly slow.
+// checkSlowWatchers uses the lower of two scrapes, because every watch from an old revision is briefly slow.
 func checkSlowWatchers(d *Data, o *outcome) {
 	for _, m := range d.scraped(o) {
 		if _, ok := m.value(o, SlowWatchersMetric); ok && m.SlowWatchers > 0 {
