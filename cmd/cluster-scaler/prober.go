@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/probes"
 )
 
-// prober probes the tenants of this shard.
+// prober returns the source that probes the API servers of this shard's tenants, or nil if probes are disabled.
 func (b *sourceBuilder) prober() (source.Source, error) {
 	if b.probes.Period == 0 {
 		return nil, nil
@@ -28,8 +28,8 @@ func (b *sourceBuilder) prober() (source.Source, error) {
 	return probes.New(tenants, b.cluster.GetAPIReader(), clock.RealClock{}, b.probes, b.outageReporter(b.recorder)), nil
 }
 
-// eachProbedTenant visits the tenants of this shard. It skips those whose status.namespace is not their own, because a
-// probe uses the credentials in that namespace.
+// eachProbedTenant calls visit for each tenant of this shard. It skips a tenant whose status.namespace names a
+// namespace that does not belong to it, because a probe uses the credentials in that namespace.
 func eachProbedTenant(ctx context.Context, cache client.Reader, visit func(*v1alpha1.TenantCluster)) error {
 	var list v1alpha1.TenantClusterList
 	if err := cache.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
@@ -40,7 +40,7 @@ func eachProbedTenant(ctx context.Context, cache client.Reader, visit func(*v1al
 		if namespace, err := tenanttrust.Namespace(ctx, cache, tc); err != nil || namespace == "" {
 			continue
 		}
-		// Unlike Owns, Enter waits until a new leader knows its tenants.
+		// Unlike Shard.Owns, Shard.Enter waits until a newly elected leader knows which tenants it owns.
 		if leave, ok := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(tc)); ok {
 			visit(tc)
 			leave()

@@ -65,7 +65,7 @@ type scraper interface {
 	WithPrometheus(promclient.Polling) source.Source
 }
 
-// apply returns the source, reading from Prometheus if there is one.
+// apply returns the scraper, configured to read from Prometheus if --prometheus-url is set.
 func (q *prometheusFlags) apply(s scraper) (source.Source, error) {
 	if q.client.URL == "" {
 		return s, nil

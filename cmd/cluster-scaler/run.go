@@ -22,7 +22,6 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/probes"
 )
 
-// options are the flags.
 type options struct {
 	program.Options
 	period   time.Duration

@@ -59,9 +59,9 @@ func (s *scrapeFlags) check() error {
 	return nil
 }
 
-// registry lists the constructors of all sources. One returns nil if flags disable it. The scrapers come last, because
-// they prioritize the components that earlier sources report as degraded.
-var registry = []func(*sourceBuilder) (source.Source, error){
+// sourceConstructors lists the constructors of all signal sources. A constructor returns nil if the flags disable its
+// source. The scrapers come last, because they prioritize the components that earlier sources report as degraded.
+var sourceConstructors = []func(*sourceBuilder) (source.Source, error){
 	func(*sourceBuilder) (source.Source, error) { return oom.Source{}, nil },
 	(*sourceBuilder).utilization,
 	(*sourceBuilder).pressure,
@@ -81,7 +81,7 @@ type sourceBuilder struct {
 // sources returns the enabled sources, in order.
 func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all []source.Source, _ error) {
 	b := &sourceBuilder{o, c, recorder, exposition.NewBudget(o.scraping.bytes)}
-	for _, build := range registry {
+	for _, build := range sourceConstructors {
 		s, err := build(b)
 		if err != nil {
 			return nil, err
@@ -111,7 +111,7 @@ func (b *sourceBuilder) pressure() (source.Source, error) {
 	return s, err
 }
 
-// kubelets scrapes CPU throttling and memory reclaim.
+// kubelets returns the source that scrapes CPU throttling and memory reclaim from kubelets, or nil if it is disabled.
 func (b *sourceBuilder) kubelets() (source.Source, error) {
 	if b.scraping.bytes == 0 || b.scraping.account == "" {
 		return nil, nil
@@ -128,7 +128,7 @@ func (b *sourceBuilder) kubelets() (source.Source, error) {
 	return b.scraping.prometheus.apply(kubelets.New(c, kubelets.TokenOf(c, account), tlsConfig, clock.RealClock{}, b.bandwidth))
 }
 
-// programs scrapes API servers and etcd members.
+// programs returns the source that scrapes API servers and etcd members, or nil if scraping is disabled.
 func (b *sourceBuilder) programs() (source.Source, error) {
 	if b.scraping.bytes == 0 {
 		return nil, nil

@@ -102,7 +102,8 @@ func (o *options) console(ctx context.Context) (_ *console.Console, err error) {
 	return console.NewShared(ctx, o.region)
 }
 
-// tlsConfig never allows plain HTTP, because every request carries a viewer's token.
+// tlsConfig uses the certificate in --cert-dir, or else a self-signed one. The UI is never served over plain HTTP,
+// because every request carries a viewer's token.
 func (o *options) tlsConfig(ctx context.Context, group *errgroup.Group) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	if o.certDir == "" {
@@ -123,7 +124,7 @@ func (o *options) tlsConfig(ctx context.Context, group *errgroup.Group) (*tls.Co
 	return config, nil
 }
 
-// serveHealth reports ready without waiting for the caches: the UI explains why they are empty.
+// serveHealth serves the probes. It reports ready before the caches have synced, as the UI explains missing data.
 func serveHealth(ctx context.Context, address string) error {
 	mux := http.NewServeMux()
 	for _, pattern := range []string{"GET /healthz", "GET /readyz"} {

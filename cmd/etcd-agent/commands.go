@@ -25,12 +25,12 @@ const (
 	terminationLog = "/dev/termination-log"
 	// maxMessageBytes keeps a result below the kubelet's limit of 4096 bytes.
 	maxMessageBytes = 1500
-	// backupMemoryLimit makes the garbage collector work harder before the agent passes 128 MiB.
+	// backupMemoryLimit is the Go soft memory limit of the backup agent, chosen to keep the process below 128 MiB.
 	backupMemoryLimit = 80 << 20
 	// backupInitialLimit is the container's default memory limit.
 	backupInitialLimit = 256 << 20
-	// idleInterval is shorter than the history that API servers keep. The operator does not pass it, so that it can
-	// run an agent of the previous release, which lacks the flag.
+	// idleInterval is how long an upload may wait while only routine keys such as Leases change. It is shorter than the
+	// history that API servers keep. The operator does not set the flag, because the previous release's agent lacks it.
 	idleInterval = 2 * time.Minute
 )
 
@@ -89,8 +89,8 @@ func seedCommand() *cobra.Command {
 	})
 }
 
-// report prints the result and makes it the termination message. A run that a signal has interrupted has no result,
-// so that it is retried instead of being taken for a refusal.
+// report prints the result as JSON and writes it to path, which defaults to the container's termination log. A run that
+// a signal interrupted writes no result, so that the operator retries it instead of treating it as refused.
 func report(cmd *cobra.Command, path string, result agentapi.Result, cause error) error {
 	if cause != nil && cmd.Context().Err() != nil {
 		return errors.New("interrupted")

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/kmscheck"
 )
 
-// kmsTimeout includes the start of the plugins.
+// kmsTimeout limits the check-kms command, including the time that the KMS plugins need to start.
 const kmsTimeout = time.Minute
 
 func checkKMSCommand() *cobra.Command {

@@ -10,7 +10,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// migrateMemoryLimit leaves space below 128 MiB for the program's text and the mapped pages of a snapshot.
+// migrateMemoryLimit is the Go soft memory limit. It leaves headroom below 128 MiB for the binary and for the
+// memory-mapped pages of a snapshot.
 const migrateMemoryLimit = 64 << 20
 
 func migrateCommand() *cobra.Command {

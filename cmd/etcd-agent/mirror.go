@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// mirrorMemoryLimit makes the garbage collector work harder before the agent passes 128 MiB.
+// mirrorMemoryLimit is the Go soft memory limit of the mirror agents, chosen to keep the process below 128 MiB.
 const mirrorMemoryLimit = 80 << 20
 
 func mirrorCommand() *cobra.Command {
@@ -26,6 +26,7 @@ func learnerCommand() *cobra.Command {
 		o.Register, func(cmd *cobra.Command) error { return runMirror(cmd, mirror.NewLearner, o) })
 }
 
+// runMirror builds a mirror or learner agent with create, runs it, and reports a failure as the termination message.
 func runMirror[Options any, Agent interface{ Run(context.Context) error }](
 	cmd *cobra.Command, create func(Options, *slog.Logger) (Agent, error), o Options,
 ) error {

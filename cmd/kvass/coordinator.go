@@ -89,15 +89,15 @@ func run(ctx context.Context, o *options) error {
 	}
 	go targets.Run(ctx)
 	go c.Run(ctx)
-	go func() { failed <- campaign(ctx, candidate, c, log) }()
+	go func() { failed <- runLeaderElection(ctx, candidate, c, log) }()
 	return <-failed
 }
 
-// rejoinDelay lets another coordinator take over after this one has lost its term.
+// rejoinDelay is the wait after losing leadership, which gives another coordinator time to take over.
 const rejoinDelay = 10 * time.Second
 
-// campaign takes part in the leader election until ctx is canceled.
-func campaign(ctx context.Context, candidate lead.Candidate, c *coordinator.Coordinator, log *slog.Logger) error {
+// runLeaderElection takes part in the leader election, and rejoins it after each loss, until ctx is canceled.
+func runLeaderElection(ctx context.Context, candidate lead.Candidate, c *coordinator.Coordinator, log *slog.Logger) error {
 	for ctx.Err() == nil {
 		if err := candidate.Run(ctx, c.Lead); err != nil {
 			return err
@@ -125,8 +125,8 @@ func (o *options) kubernetesClient() (kubernetes.Interface, error) {
 
 // lastGoodStore returns nil without --config.last-good-secret.
 func (o *options) lastGoodStore(client kubernetes.Interface) coordinator.Store {
-	namespace, name, targets := strings.Cut(o.lastGoodSecret, "/")
-	if !targets {
+	namespace, name, found := strings.Cut(o.lastGoodSecret, "/")
+	if !found {
 		return nil
 	}
 	return coordinator.SecretStore{Client: client, Namespace: namespace, Name: name}

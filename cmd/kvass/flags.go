@@ -99,8 +99,9 @@ func (o *options) shardFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.leaderLease, "leader.lease", "", "Kubernetes Lease for leader election, as namespace/name.")
 }
 
-// policyFlags use the planner's defaults, except that the number of shards is fixed unless --shards.max is set.
-// 750,000 series is what tkestack/kvass 0.3 plans for a shard with 8 GiB of memory.
+// policyFlags registers the flags for shard capacity and target assignment. They use the planner's defaults, except
+// that the number of shards is fixed unless --shards.max is set. The default of 750,000 series is what tkestack/kvass
+// 0.3 plans for a shard with 8 GiB of memory.
 func (o *options) policyFlags(f *pflag.FlagSet) {
 	defaults := assign.Defaults()
 	f.Float64Var(&o.Cap.Series, "cap.series", 750_000, "Capacity of a shard in series. 0 means unlimited.")

@@ -37,6 +37,7 @@ type options struct {
 	lastGoodSecret string // namespace/name
 }
 
+// check validates the flags, and fills in the coordinator options that are derived from them.
 func (o *options) check() error {
 	switch {
 	case o.storageMode != string(assign.Dedup) && o.storageMode != string(assign.Single):

@@ -10,7 +10,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// requireCRDs fails at once, where the manager would wait for its caches for half an hour.
+// requireCRDs returns an error if a CRD that the operators need is not installed. Without this check, the manager would
+// wait half an hour for its caches to sync before it failed.
 func requireCRDs(mapper apimeta.RESTMapper) error {
 	var missing []string
 	for _, kind := range []string{

@@ -17,11 +17,10 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// options are the flags.
 type options struct {
 	program.Options
-	images plan.Images
-	policy bool // the MutatingAdmissionPolicy of the chart gives pods their sizes
+	images       plan.Images
+	sizingPolicy bool // the MutatingAdmissionPolicy of the chart gives pods their sizes
 
 	maxStarting, probeRate                        int
 	agentImage, apiGatewayImage, etcdGatewayImage string
@@ -58,7 +57,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Number of new or waking tenants that may start at the same time. 0 allows one for every two cores of the meta cluster.")
 	f.IntVar(&o.probeRate, "probe-rate", prober.DefaultRate,
 		"Most probes of tenants, etcd clusters and agents that start in a second. Each needs one every 30 seconds.")
-	f.BoolVar(&o.policy, "sizing-policy", true,
+	f.BoolVar(&o.sizingPolicy, "sizing-policy", true,
 		"Set pod resources through the MutatingAdmissionPolicy sizing.metapilot.io. "+
 			"If false, resources are part of the pod template, and every resize restarts the pods.")
 	f.StringArrayVar(&o.pullSecretFlags, "image-pull-secret", nil,

@@ -45,7 +45,7 @@ func run(ctx context.Context, o options) error {
 		},
 		AgentImage: o.agentImage, GatewayImage: o.etcdGatewayImage, Workers: o.Workers, Shard: o.Shard(),
 		RequireSecretLabel: o.requireSecretLabel,
-		Sizer:              &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: !o.policy},
+		Sizer:              &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: !o.sizingPolicy},
 	}))
 	if err == nil && o.Shard().IsDefault() {
 		err = setupFleetControllers(m, o)
@@ -56,7 +56,7 @@ func run(ctx context.Context, o options) error {
 	return program.Run(ctx, m)
 }
 
-// setupFleetControllers registers what decides for the tenants of all shards.
+// setupFleetControllers registers the controllers that act across all shards. Only the default shard runs them.
 func setupFleetControllers(m ctrl.Manager, o options) error {
 	policies := &upgradepolicy.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
@@ -70,7 +70,7 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	cached, direct, now := m.GetClient(), m.GetAPIReader(), clock.RealClock{}
 	recorder := m.GetEventRecorder(tenantcluster.Owner)
 	config := plan.Config{
-		Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs,
+		Images: o.images, SizeInTemplate: !o.sizingPolicy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs,
 		APIGatewayImage: o.apiGatewayImage, GuardSinglePods: o.followDrains,
 		NamespaceLabels: o.template.labels, NamespaceQuota: o.template.quota,
 	}

@@ -8,10 +8,12 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 )
 
-// shardRules drop the objects of other shards' tenants. Namespaces and the etcd kinds stay, because name conflicts,
-// restores and mirrors involve several tenants.
+// shardRules lists the kinds that a sharded master-operator caches only for its own tenants, to save memory. Namespaces
+// and the etcd kinds have no rule, so every shard caches all of them: name conflicts, restores and mirrors can involve
+// tenants of different shards.
 func shardRules() []shard.CacheRule {
-	rules := []shard.CacheRule{{Kind: &v1alpha1.ClusterScaler{}, ExceptDefault: true}} // NodeGroups read them all.
+	// The default shard caches every ClusterScaler, because it runs the NodeGroup controller, which reads them all.
+	rules := []shard.CacheRule{{Kind: &v1alpha1.ClusterScaler{}, ExceptDefault: true}}
 	for _, kind := range tenantcluster.Watched() {
 		if _, isNamespace := kind.(*corev1.Namespace); !isNamespace {
 			rules = append(rules, shard.CacheRule{Kind: kind})

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// namespaceTemplate is what every tenant's namespace gets.
+// namespaceTemplate holds the labels and the ResourceQuota limits that are applied to every tenant's namespace.
 type namespaceTemplate struct {
 	labels map[string]string
 	quota  corev1.ResourceList

@@ -1,4 +1,4 @@
-// Command workload-recommender learns what workloads really use, and what size each container should have.
+// Command workload-recommender records the resource usage of workloads, and recommends a size for each container.
 package main
 
 import (

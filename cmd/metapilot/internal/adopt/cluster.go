@@ -22,7 +22,8 @@ import (
 // clusterDomainPrefix precedes the cluster's DNS domain in a name of the API servers' certificate.
 const clusterDomainPrefix = "kubernetes.default.svc."
 
-// cluster describes a kubeadm cluster. Any field may be unknown. The exported ones are those of its ClusterConfiguration.
+// cluster describes the kubeadm cluster that is being adopted. Any field may be empty if the source does not provide
+// it. The exported fields are decoded from kubeadm's ClusterConfiguration.
 type cluster struct {
 	KubernetesVersion    string `json:"kubernetesVersion"`
 	ControlPlaneEndpoint string `json:"controlPlaneEndpoint"`
@@ -35,11 +36,11 @@ type cluster struct {
 	ControllerManager component `json:"controllerManager"`
 	Scheduler         component `json:"scheduler"`
 
-	// servingNames are those of the API servers' certificate.
+	// servingNames are the DNS names and IP addresses in the API servers' certificate.
 	servingNames []string
-	// kubelet is the configuration that joining nodes get.
+	// kubelet is the KubeletConfiguration for joining nodes.
 	kubelet object
-	// nodeRanges has the pod ranges of each node.
+	// nodeRanges maps each node's name to its pod CIDRs.
 	nodeRanges map[string][]string
 }
 
@@ -49,7 +50,7 @@ type component struct {
 
 type extraArgs []v1alpha1.Arg
 
-// UnmarshalJSON reads the list of kubeadm's v1beta4, and the map of its v1beta3.
+// UnmarshalJSON accepts both forms of extraArgs: a list in kubeadm's v1beta4, and a map in v1beta3.
 func (a *extraArgs) UnmarshalJSON(raw []byte) error {
 	var byName map[string]string
 	if json.Unmarshal(raw, &byName) != nil {
@@ -92,7 +93,7 @@ func describeCluster(data content, servingNames []string) (*cluster, error) {
 			c.Networking.DNSDomain = cmp.Or(c.Networking.DNSDomain, domain)
 		}
 	}
-	for _, key := range data.below(nodePrefix) {
+	for _, key := range data.keysWithPrefix(nodePrefix) {
 		var node corev1.Node
 		if err := data.decode(key, &node); err != nil {
 			return nil, err
@@ -102,7 +103,7 @@ func describeCluster(data content, servingNames []string) (*cluster, error) {
 	return c, nil
 }
 
-// publishedEndpoint is the host and port that joining nodes were given.
+// publishedEndpoint returns the host and port in the cluster-info kubeconfig, or "" if there is none.
 func publishedEndpoint(kubeconfig string) string {
 	config, err := clientcmd.Load([]byte(kubeconfig))
 	if err != nil {

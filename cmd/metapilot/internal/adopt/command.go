@@ -16,7 +16,6 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// options are the flags of metapilot adopt.
 type options struct {
 	exportDir, pkiDir, snapshot string
 	encryptionConfig, overrides string

@@ -14,7 +14,7 @@ import (
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 )
 
-// Keys of a cluster's etcd that describe it.
+// These etcd keys hold the objects from which the source cluster's configuration is read.
 const (
 	kubeadmConfigKey  = "/registry/configmaps/kube-system/kubeadm-config"
 	kubeletConfigKey  = "/registry/configmaps/kube-system/kubelet-config"
@@ -26,18 +26,18 @@ const (
 	apiServerPrefix = "/registry/masterleases/"
 )
 
-// revisionSize is the size of a key in etcd's database. That of a deletion is longer.
+// revisionSize is the length of a revision key in etcd's bbolt database. The key of a tombstone is longer.
 const revisionSize = 17
 
-// content is what adoption needs to know of a cluster's data.
+// content holds the parts of an etcd snapshot that the adoption needs.
 type content struct {
-	// values has the current values of the keys above, decrypted.
+	// values maps each key that describes the cluster to its current, decrypted value.
 	values map[string][]byte
-	// unreadable has the current keys that cannot be decrypted.
+	// unreadable is the set of keys whose current value cannot be decrypted.
 	unreadable map[string]bool
 }
 
-// readContent scans a verified snapshot.
+// readContent replays all revisions in a verified snapshot file to find the current value of each key.
 func readContent(ctx context.Context, file string, keys decrypter) (content, error) {
 	c := content{values: map[string][]byte{}, unreadable: map[string]bool{}}
 	db, err := bolt.Open(file, 0o600, &bolt.Options{ReadOnly: true})
@@ -72,12 +72,12 @@ func describesCluster(key string) bool {
 		strings.HasPrefix(key, nodePrefix) || strings.HasPrefix(key, apiServerPrefix)
 }
 
-// below lists the current keys with a prefix, in order.
-func (c content) below(prefix string) []string {
+// keysWithPrefix returns the keys in values that have the prefix, sorted.
+func (c content) keysWithPrefix(prefix string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.values)), func(key string) bool { return !strings.HasPrefix(key, prefix) })
 }
 
-// decode leaves the object as it is if the key does not exist.
+// decode decodes the value of a key into an object. It leaves the object unchanged if the key does not exist.
 func (c content) decode(key string, into runtime.Object) error {
 	raw, exists := c.values[key]
 	if !exists {

@@ -20,11 +20,11 @@ import (
 
 const encryptedPrefix = "k8s:enc:"
 
-// decrypter has the keys of an EncryptionConfiguration, by the prefix of the values that they have encrypted. Several
-// resources may use the same name for different keys.
+// decrypter holds the keys of an EncryptionConfiguration, indexed by the prefix of the values that they encrypt. One
+// prefix can have several keys, because different resources may use the same key name.
 type decrypter map[string][]value.Transformer
 
-// parseEncryptionConfig quotes nothing of the file, which holds keys.
+// parseEncryptionConfig parses an EncryptionConfiguration. Its errors never quote the text, which contains keys.
 func parseEncryptionConfig(text []byte) (decrypter, error) {
 	var config apiserverv1.EncryptionConfiguration
 	if err := yaml.UnmarshalStrict(text, &config); err != nil || config.Kind != "EncryptionConfiguration" {
@@ -109,7 +109,7 @@ func hasStorageEncoding(plain []byte) bool {
 
 var parserPosition = regexp.MustCompile(`line (\d+):|unknown field "(.*)"|struct field \S*\.(\w+) of type`)
 
-// positionOf returns the place that a parser's error is about, without any of the text.
+// positionOf turns a parse error into a hint at the line number, without quoting the text. It returns "" if it cannot.
 func positionOf(err error, text []byte) string {
 	match := parserPosition.FindStringSubmatch(fmt.Sprint(err))
 	switch {

@@ -42,7 +42,8 @@ func (e *etcdSource) connect(ctx context.Context, pkiDir string) (*clientv3.Clie
 	return etcdaccess.Connect(etcdaccess.Credentials{CA: ca, Cert: cert, Key: key}, []string{e.endpoint}, etcdaccess.WithContext(ctx))
 }
 
-// save writes a snapshot, and returns a key that was written during or after it, if watch is set and there is one.
+// save writes a snapshot of etcd to file. If watch is set, it then checks that the cluster is no longer being written:
+// it returns the first key that was written during or shortly after the snapshot, or "" if there is none.
 func (e *etcdSource) save(ctx context.Context, pkiDir, file string, watch bool) (written string, _ error) {
 	etcd, err := e.connect(ctx, pkiDir)
 	if err != nil {
@@ -78,7 +79,8 @@ func saveSnapshot(ctx context.Context, etcd *clientv3.Client, file string) error
 	return nil
 }
 
-// firstWrite watches for quietPeriod. It ignores deletions, because Events expire without a client.
+// firstWrite returns the first key written since the revision from, or "" if there is none within quietPeriod. It
+// ignores deletions, because Events expire even when no client is running.
 func firstWrite(ctx context.Context, etcd *clientv3.Client, from int64) (key string, _ error) {
 	quiet, cancel := context.WithTimeout(ctx, quietPeriod)
 	defer cancel()

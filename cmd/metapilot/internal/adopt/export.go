@@ -58,6 +58,7 @@ The tenant stays hibernated. The files are not encrypted, and contain its CAs an
 	})
 }
 
+// exporter hibernates a tenant, and writes its etcd snapshots, credentials and manifest to a directory.
 type exporter struct {
 	client   client.Client
 	dial     etcdaccess.Dialer
@@ -92,7 +93,7 @@ func makeEmptyDir(dir string) error {
 	if dir == "" {
 		return errors.New("--dir is required")
 	}
-	if entries, _ := os.ReadDir(dir); len(entries) > 0 { // Creating it names any other problem.
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 { // MkdirAll reports any other problem.
 		return fmt.Errorf("%s is not empty; choose another --dir", dir)
 	}
 	return os.MkdirAll(dir, 0o700)
@@ -106,7 +107,7 @@ func (e *exporter) patch(ctx context.Context, format string) error {
 	return nil
 }
 
-// write stores the manifest last, which marks the export as complete.
+// write writes the files of the export. The manifest is written last, so its presence marks the export as complete.
 func (e *exporter) write(ctx context.Context) error {
 	generation := e.tenant.Generation
 	if err := poll(ctx, e.progress, func() (string, error) { return e.awaitStopped(ctx) }); err != nil {
@@ -149,7 +150,7 @@ func (e *exporter) saveEncryptionConfig(ctx context.Context) error {
 	if len(secret.Data[ref.Key]) == 0 {
 		return fmt.Errorf("reading the encryption configuration: Secret %s lacks the key %s", ref.Name, ref.Key)
 	}
-	// The author chooses the Secret, and the export may be handed to the author.
+	// The tenant's author could name any Secret here and may receive the export, so check that it may be disclosed.
 	if err := tenanttrust.CheckSecret(secret, !bytes.Contains(secret.Data[ref.Key], []byte("EncryptionConfiguration"))); err != nil {
 		return fmt.Errorf("the Secret %s is not exported as the encryption configuration, because %w", ref.Name, err)
 	}
@@ -178,7 +179,8 @@ func (e *exporter) awaitStopped(ctx context.Context) (waiting string, _ error) {
 	return "", nil
 }
 
-// saveEtcd waits for the etcd of a tenant that was hibernated before.
+// saveEtcd saves a snapshot of the etcd that stores a resource. If that etcd is not ready, for example because the
+// tenant was already hibernated, it returns the reason to wait instead.
 func (e *exporter) saveEtcd(ctx context.Context, resource v1alpha1.DedicatedResource) (waiting string, _ error) {
 	ec, err := etcdops.GetCluster(ctx, e.client, client.ObjectKey{Namespace: e.key.Namespace, Name: e.tenant.ServingEtcdCluster(resource)})
 	if err != nil {
@@ -198,7 +200,7 @@ func (e *exporter) saveEtcd(ctx context.Context, resource v1alpha1.DedicatedReso
 	return "", saveSnapshot(ctx, session.Client, filepath.Join(e.dir, snapshotFile(resource)))
 }
 
-// manifest returns the TenantCluster without what ties it to this meta cluster.
+// manifest returns the TenantCluster as YAML, without the fields that are specific to this meta cluster.
 func (e *exporter) manifest(ctx context.Context, generation int64) ([]byte, error) {
 	tc := &unstructured.Unstructured{}
 	tc.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantCluster"))
@@ -215,7 +217,7 @@ func (e *exporter) manifest(ctx context.Context, generation int64) ([]byte, erro
 	for _, field := range dropped {
 		unstructured.RemoveNestedField(tc.Object, "spec", field)
 	}
-	// An upgrade that is pending is left to the user, and etcd must be able to read the snapshots.
+	// Export the running versions: a pending upgrade is left to the user, and etcd must be able to read the snapshots.
 	spec := tc.Object["spec"].(object)
 	merge(spec, object{"version": e.tenant.Status.Version, "etcd": object{"version": e.tenant.Status.Etcd.Version}})
 	exported := &unstructured.Unstructured{Object: object{"spec": spec}}

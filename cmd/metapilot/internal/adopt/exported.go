@@ -32,7 +32,7 @@ func parseBundle(raw []byte) (bundle tenantbundle.Bundle, _ error) {
 	return bundle, nil
 }
 
-// storedResources are the resources that have an etcd of their own, after "" for the main etcd.
+// storedResources returns "" for the main etcd, followed by each resource that is stored in a dedicated etcd.
 func storedResources(bundle tenantbundle.Bundle) []v1alpha1.DedicatedResource {
 	resources := []v1alpha1.DedicatedResource{""}
 	for _, dedicated := range bundle.DedicatedEtcds {
@@ -86,7 +86,8 @@ func ownEncryptionConfig(spec v1alpha1.TenantClusterSpec) *v1alpha1.FileKeyRef {
 	return nil
 }
 
-// readExportedEncryption keeps the keys with the data, which cannot be read without them.
+// readExportedEncryption loads the export's EncryptionConfiguration. It fails if the export has one but the spec does
+// not refer to it, because the data cannot be read without its keys.
 func (a *options) readExportedEncryption(s *source, spec v1alpha1.TenantClusterSpec) error {
 	ref := ownEncryptionConfig(spec)
 	if ref == nil {

@@ -25,18 +25,20 @@ import (
 const (
 	fieldManager = "metapilot-adopt"
 	pollInterval = time.Second
-	// stallGrace outlasts the stall with which a tenant has waited for its restore.
+	// stallGrace is how long a tenant may stay Stalled after its restore. The condition is set while the tenant waits
+	// for its data, and takes some time to clear.
 	stallGrace = time.Minute
 )
 
-// installer creates the tenant of a source. Each step continues what an interrupted run has begun.
+// installer creates a tenant from a source. Every step can resume the work of an interrupted run.
 type installer struct {
 	*source
 	client client.Client
 	dial   etcdaccess.Dialer
 }
 
-// create returns the TenantCluster, which waits for its data.
+// create creates the TenantCluster after a server-side dry run, or returns the one that an interrupted run created. The
+// tenant does not start until its data is restored.
 func (in *installer) create(ctx context.Context, dryRun bool) (*v1alpha1.TenantCluster, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := in.client.Get(ctx, in.key, tc); err == nil {
@@ -46,7 +48,7 @@ func (in *installer) create(ctx context.Context, dryRun bool) (*v1alpha1.TenantC
 	}
 	tc, err := in.createObjects(ctx, client.NewDryRunClient(in.client))
 	if err == nil {
-		err = in.checkStarts(ctx, tc)
+		err = in.checkCanStart(ctx, tc)
 	}
 	if err != nil || dryRun {
 		return tc, err
@@ -65,7 +67,8 @@ func (in *installer) createObjects(ctx context.Context, c client.Client) (*v1alp
 	return tc, runtime.DefaultUnstructuredConverter.FromUnstructured(created.Object, tc)
 }
 
-// createEncryptionSecret gives the Secret no owner, because backups need its keys for longer than the tenant exists.
+// createEncryptionSecret stores the source's EncryptionConfiguration in a Secret. The Secret has no owner reference,
+// because backups still need its keys after the tenant is deleted.
 func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client) error {
 	if in.encryptionConfig == nil {
 		return nil
@@ -90,7 +93,7 @@ func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client
 	return nil
 }
 
-// checkResumable accepts a tenant that has never had data, or only that of this source.
+// checkResumable returns an error unless the existing tenant has no data yet, or only the data of this source.
 func (in *installer) checkResumable(ctx context.Context, tc *v1alpha1.TenantCluster) error {
 	exists := fmt.Errorf("TenantCluster %s exists, and is not an unfinished adoption of this source; choose another name", in.key)
 	identity, ca := tc.Spec.Identity, keyring.Digest(in.bundle.Secrets[tenantplan.CA][corev1.TLSCertKey])
@@ -111,7 +114,7 @@ func (in *installer) checkResumable(ctx context.Context, tc *v1alpha1.TenantClus
 	return nil
 }
 
-// restoreAll gives each etcd its data, and waits until the tenant serves.
+// restoreAll restores each snapshot into its etcd, and waits until the tenant is Available.
 func (in *installer) restoreAll(ctx context.Context, tc *v1alpha1.TenantCluster) (*v1alpha1.TenantCluster, error) {
 	for _, s := range in.snapshots {
 		if err := in.restore(ctx, s); errors.Is(err, errOtherData) {
@@ -136,7 +139,7 @@ func (in *installer) restoreAll(ctx context.Context, tc *v1alpha1.TenantCluster)
 	})
 }
 
-// poll runs check until it fails or has nothing to wait for, and reports each new reason to wait.
+// poll calls check until it returns an error or an empty reason to wait. Each new reason is passed to progress.
 func poll(ctx context.Context, progress func(string), check func() (waiting string, err error)) error {
 	last := ""
 	err := wait.PollUntilContextCancel(ctx, pollInterval, true, func(context.Context) (bool, error) {

@@ -107,7 +107,7 @@ func (a *options) checkCAs(s *source, data content) error {
 }
 
 func (a *options) checkStopped(s *source, data content) error {
-	running := data.below(apiServerPrefix)
+	running := data.keysWithPrefix(apiServerPrefix)
 	if len(running) == 0 {
 		return nil
 	}

@@ -31,13 +31,15 @@ const (
 	defaultNodes      = 100
 )
 
-// carriedFlags change what a cluster's objects and tokens mean, and name no file or address.
-var carriedFlags = []string{
+// copiedFlags are the component flags that are copied to the tenant. They affect how objects and tokens are
+// interpreted, and refer to no file or address of the source.
+var copiedFlags = []string{
 	"api-audiences", "cloud-provider", "disable-admission-plugins", "enable-admission-plugins", "feature-gates", "runtime-config",
 	"service-node-port-range",
 }
 
-// toManifest sets the TenantCluster that continues the cluster, and refuses one that cannot.
+// toManifest builds the TenantCluster manifest for the cluster, merges the overrides file into it, and stores it in s.
+// It returns an error if the resulting spec is incompatible with the cluster's data.
 func (c *cluster) toManifest(s *source, overridesFile string) error {
 	var base object
 	raw, err := json.Marshal(object{"spec": c.spec(s.snapshots[0].EtcdVersion)})
@@ -54,7 +56,7 @@ func (c *cluster) toManifest(s *source, overridesFile string) error {
 	if err := cmp.Or(c.checkFlags(s, spec), c.checkVersion(spec), c.checkNetwork(spec)); err != nil {
 		return err
 	}
-	c.warnOfEndpoint(s, spec)
+	c.warnAboutEndpoint(s, spec)
 	if spec.Preset == "" && (len(c.nodeRanges) > defaultNodes || s.snapshots[0].SizeBytes >= defaultQuotaBytes/2) {
 		s.warn("the cluster has %d nodes and %d MiB of data; set spec.preset with -f, because the default is for %d nodes and "+
 			"has a quota of 2 GiB.", len(c.nodeRanges), s.snapshots[0].SizeBytes>>20, defaultNodes)
@@ -64,10 +66,11 @@ func (c *cluster) toManifest(s *source, overridesFile string) error {
 		s.addFlags("scheduler", c.Scheduler.ExtraArgs, spec.Scheduler.ExtraArgs))
 }
 
-// spec leaves the cluster its own CoreDNS and kube-proxy.
+// spec returns the TenantCluster spec that matches the cluster. The CoreDNS and kube-proxy add-ons are disabled,
+// because the cluster already has its own.
 func (c *cluster) spec(etcdVersion string) object {
 	host, _ := c.endpoint()
-	// The endpoint's name stays valid if the user gives the tenant another.
+	// Keep the old endpoint's name in the certificate, even if the user gives the tenant another host name.
 	names := slices.DeleteFunc(append([]string{host}, c.servingNames...), func(name string) bool {
 		return name == "" || name == "kubernetes" || strings.HasPrefix(name, "kubernetes.default")
 	})
@@ -84,7 +87,7 @@ func (c *cluster) spec(etcdVersion string) object {
 		"serviceCIDRs": splitList(c.Networking.ServiceSubnet), "podCIDRs": splitList(c.Networking.PodSubnet), "clusterDomain": c.Networking.DNSDomain,
 	}
 	for _, mask := range slices.Concat(c.ControllerManager.ExtraArgs.values(nodeMaskFlag), c.ControllerManager.ExtraArgs.values(nodeMaskFlag+"-ipv4")) {
-		network["nodeCIDRMaskSize"], _ = strconv.Atoi(mask) // The CRD refuses 0.
+		network["nodeCIDRMaskSize"], _ = strconv.Atoi(mask) // An invalid mask becomes 0, which the CRD rejects.
 	}
 	spec["network"] = withoutEmpty(network)
 	if issuers := c.APIServer.ExtraArgs.values(issuerFlag); len(issuers) > 0 {
@@ -157,7 +160,7 @@ func covers(outer, inner string) bool {
 	return outerErr == nil && innerErr == nil && o.Bits() <= i.Bits() && o.Contains(i.Addr())
 }
 
-func (c *cluster) warnOfEndpoint(s *source, spec v1alpha1.TenantClusterSpec) {
+func (c *cluster) warnAboutEndpoint(s *source, spec v1alpha1.TenantClusterSpec) {
 	host, port := c.endpoint()
 	if _, err := netip.ParseAddr(host); err == nil {
 		s.warn("nodes use the address %s, which has to move to the tenant; otherwise change their kubeconfigs.", host)
@@ -176,13 +179,13 @@ func (c *cluster) warnOfEndpoint(s *source, spec v1alpha1.TenantClusterSpec) {
 	}
 }
 
-// addFlags copies the flags that carry over, unless the user has set them, and warns of the others.
+// addFlags copies a component's copiedFlags to the manifest unless the user has set them, and warns about other flags.
 func (s *source) addFlags(field string, had, given extraArgs) error {
 	for _, arg := range had {
 		hasField := arg.Name == issuerFlag || arg.Name == encryptionFlag || arg.Name == nodeMaskFlag || arg.Name == nodeMaskFlag+"-ipv4"
 		switch {
 		case hasField || len(given.values(arg.Name)) > 0:
-		case slices.Contains(carriedFlags, arg.Name):
+		case slices.Contains(copiedFlags, arg.Name):
 			if err := s.appendTo(field, "extraArgs", object{"name": arg.Name, "value": arg.Value}); err != nil {
 				return err
 			}

@@ -22,11 +22,11 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// kubeadmCAs are the CAs that carry over. kubeadm's files have the names of the tenant's Secrets.
+// kubeadmCAs are the CAs that the tenant takes over. kubeadm's files have the same names as the tenant's Secrets.
 var kubeadmCAs = []string{tenantplan.CA, tenantplan.FrontProxyCA}
 
-// readPKI returns the CAs and the service account key of a kubeadm cluster. The etcd CAs are new, so that the old API
-// servers cannot reach the tenant's etcd.
+// readPKI returns the CAs and the service account key of a kubeadm cluster. It generates new etcd CAs, so that the old
+// API servers cannot connect to the tenant's etcd.
 func readPKI(dir string, now time.Time) (tenantbundle.Secrets, error) {
 	files, err := readFiles(dir, "ca.crt", "ca.key", "front-proxy-ca.crt", "front-proxy-ca.key", "sa.pub", "sa.key")
 	if err != nil {
@@ -59,7 +59,7 @@ func secretOf(pair pki.Pair) map[string][]byte {
 	return map[string][]byte{corev1.TLSCertKey: pair.Cert, corev1.TLSPrivateKeyKey: pair.Key}
 }
 
-// readFiles names all files that are missing at once.
+// readFiles reads the named files in dir. Its error lists all missing files at once.
 func readFiles(dir string, names ...string) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	var missing []string
@@ -105,7 +105,7 @@ func checkSigningKey(publicPEM, privatePEM []byte) error {
 	return errors.New("the private key does not match the public key")
 }
 
-// trusts reports whether a PEM bundle has the first certificate of another.
+// trusts reports whether the PEM bundle contains the first certificate in ca.
 func trusts(bundle string, ca []byte) bool {
 	all, _ := cert.ParseCertsPEM([]byte(bundle)) // An invalid bundle trusts nothing.
 	wanted, err := cert.ParseCertsPEM(ca)

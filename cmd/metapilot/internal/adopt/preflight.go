@@ -11,8 +11,9 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// checkStarts refuses a tenant that the CRD accepts, but that would stall after the source has been stopped.
-func (in *installer) checkStarts(ctx context.Context, tc *v1alpha1.TenantCluster) error {
+// checkCanStart returns an error for a spec that the CRD accepts but that could not start, such as one that refers to a
+// missing Secret. Otherwise the tenant would stall when the source has already been stopped.
+func (in *installer) checkCanStart(ctx context.Context, tc *v1alpha1.TenantCluster) error {
 	if _, err := tenantplan.Replacements(tc, tc); err != nil {
 		return fmt.Errorf("the tenant would not start: %w; nothing was created", err)
 	}

@@ -22,12 +22,12 @@ import (
 
 var errOtherData = errors.New("the tenant has other data")
 
-// restoreKey names the one EtcdRestore of an adoption, within the 50 characters that its name may have.
+// restoreKey returns the name of the adoption's EtcdRestore for a cluster, within the limit of 50 characters.
 func restoreKey(ec *v1alpha1.EtcdCluster) client.ObjectKey {
 	return client.ObjectKey{Namespace: ec.Namespace, Name: fmt.Sprintf("%.35s-adopt-%.8s", ec.Name, ec.UID)}
 }
 
-// restore runs an EtcdRestore, and uploads the snapshot whenever its pod has none.
+// restore runs an EtcdRestore to completion. It uploads the snapshot whenever the restore's pod is waiting for one.
 func (in *installer) restore(ctx context.Context, s snapshot) error {
 	er, err := in.createRestore(ctx, s)
 	if err != nil {
@@ -51,7 +51,8 @@ func (in *installer) restore(ctx context.Context, s snapshot) error {
 	return err
 }
 
-// createRestore sets no replaceClusterID, so the restore can never replace data.
+// createRestore returns the adoption's EtcdRestore for a snapshot, and creates it if it is missing or has failed. It
+// does not set replaceClusterID, so the restore can never overwrite existing data.
 func (in *installer) createRestore(ctx context.Context, s snapshot) (*v1alpha1.EtcdRestore, error) {
 	ec, key := &v1alpha1.EtcdCluster{}, in.key
 	if s.resource != "" {
@@ -76,7 +77,7 @@ func (in *installer) createRestore(ctx context.Context, s snapshot) (*v1alpha1.E
 	})
 }
 
-// upload returns an error only if trying again cannot help.
+// upload sends the snapshot to the prepare pod if the pod is waiting for it. It returns only permanent errors.
 func (in *installer) upload(ctx context.Context, er *v1alpha1.EtcdRestore, s snapshot) error {
 	agent, err := in.prepareAgent(ctx, er)
 	var result agentapi.Result
@@ -111,7 +112,7 @@ func (in *installer) send(ctx context.Context, agent *agentapi.Client, s snapsho
 	return agent.Upload(ctx, bundle, file)
 }
 
-// prepareAgent returns a client for the restore's prepare pod; nil unless that runs.
+// prepareAgent returns a client for the restore's prepare pod, or nil if that pod is not running.
 func (in *installer) prepareAgent(ctx context.Context, er *v1alpha1.EtcdRestore) (*agentapi.Client, error) {
 	pod, secret := &corev1.Pod{}, &corev1.Secret{}
 	err := in.client.Get(ctx, client.ObjectKey{Namespace: er.Namespace, Name: restoreplan.PrepareName(er)}, pod)
@@ -126,7 +127,7 @@ func (in *installer) prepareAgent(ctx context.Context, er *v1alpha1.EtcdRestore)
 	if err := in.client.Get(ctx, client.ObjectKey{Namespace: er.Namespace, Name: secret.Name}, secret); err != nil {
 		return nil, err
 	}
-	url := fmt.Sprintf("https://%s.agent.%s.svc:%d", pod.Name, pod.Namespace, agentapi.Port) // as the dialer reads it
+	url := fmt.Sprintf("https://%s.agent.%s.svc:%d", pod.Name, pod.Namespace, agentapi.Port) // Parsed by the dialer.
 	agent, err := agentapi.NewClient(url, secret.Data[agentapi.CAFile], secret.Data[agentapi.CertFile], secret.Data[agentapi.KeyFile])
 	if err == nil {
 		agent.SetDialer(in.dial)

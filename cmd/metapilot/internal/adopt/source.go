@@ -25,7 +25,7 @@ import (
 // object is a JSON object. Manifests stay untyped, so that only the fields that were given are sent.
 type object = map[string]any
 
-// source is all that the new tenant is made of.
+// source holds everything that the new tenant is created from.
 type source struct {
 	key        client.ObjectKey
 	scratchDir string
@@ -33,7 +33,7 @@ type source struct {
 
 	manifest *unstructured.Unstructured
 	bundle   tenantbundle.Bundle
-	// snapshots has that of the main etcd first.
+	// snapshots has one entry for each etcd, starting with the main etcd.
 	snapshots []snapshot
 	// encryptionConfig is the user's own file for the API servers, if any. The tenant reads it from encryptionRef.
 	encryptionConfig []byte
@@ -52,7 +52,7 @@ func (s *source) warn(format string, args ...any) {
 	s.progress("Warning: " + render.Sanitize(fmt.Sprintf(format, args...)))
 }
 
-// addSnapshot verifies a file of etcdctl snapshot save as a restore does, and keeps a copy that nobody else can change.
+// addSnapshot verifies a file written by etcdctl snapshot save, as a restore would, and keeps a private copy of it.
 func (s *source) addSnapshot(ctx context.Context, file string, resource v1alpha1.DedicatedResource) error {
 	absolute, err := filepath.Abs(file)
 	if err != nil {
@@ -118,7 +118,7 @@ func checkOverrides(file string) error {
 
 var tenantKind = v1alpha1.GroupVersion.WithKind("TenantCluster")
 
-// setManifest merges files over what the source gives. It skips an empty name.
+// setManifest merges the files over base in order, validates the result and stores it. Empty file names are skipped.
 func (s *source) setManifest(base object, files ...string) error {
 	var layers []*manifest.Object
 	for _, file := range files {
@@ -145,8 +145,8 @@ func (s *source) setManifest(base object, files ...string) error {
 	return cmp.Or(validateLayers(given, layers), err)
 }
 
-// validateLayers reports what the API server would reject, in the last file that sets it. What comes from the source
-// cluster is checked later, with more specific advice.
+// validateLayers reports each field that the API server would reject, at its line in the last file that sets it. Values
+// from the source cluster are checked later, with more specific advice.
 func validateLayers(merged *unstructured.Unstructured, layers []*manifest.Object) error {
 	problems, err := manifest.Validate(merged, nil)
 	for _, p := range problems {

@@ -49,7 +49,7 @@ func RunWithOutput(cmd *cobra.Command, run func(cmd *cobra.Command, args []strin
 	return cmd
 }
 
-// List is what kubectl get prints.
+// List is a list of objects in the format that kubectl get prints.
 type List[T any] struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
-// ErrNoScaler means that FindScaler found none.
+// ErrNoScaler is wrapped by the error of FindScaler if no ClusterScaler matches.
 var ErrNoScaler = errors.New("no ClusterScaler")
 
 // FindScaler returns the ClusterScaler of the named tenant, or else the named ClusterScaler of plain workloads.

@@ -19,7 +19,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// checkTenantPolicy names the limits for tenants' authors that are not installed.
+// checkTenantPolicy warns about missing parts of the chart's tenantPolicy, which keeps the users who write
+// TenantClusters from affecting other tenants.
 func (c *cluster) checkTenantPolicy(ctx context.Context) (Result, error) {
 	operator, err := c.deployment(masterOperator)
 	if operator == nil {
@@ -27,7 +28,7 @@ func (c *cluster) checkTenantPolicy(ctx context.Context) (Result, error) {
 	}
 	bound, bindingsErr := c.activeBindings(ctx)
 	tenants, tenantsErr := c.tenants()
-	parts := []part{
+	parts := []requirement{
 		{"enabled", bound.Has("tenants.metapilot.io")},
 		{"strict", bound.HasAll("tenantclusters.strict.metapilot.io", "status.strict.metapilot.io")},
 		{"requireSecretLabel", flagValue(operator, "require-secret-label") == "true"},
@@ -39,7 +40,7 @@ func (c *cluster) checkTenantPolicy(ctx context.Context) (Result, error) {
 		}
 	}
 	for _, namespace := range sets.List(withHostnames) {
-		parts = append(parts, part{namespace + " in namespaces", bound.Has(namespace + ".hostnames.metapilot.io")})
+		parts = append(parts, requirement{namespace + " in namespaces", bound.Has(namespace + ".hostnames.metapilot.io")})
 	}
 	err = errors.Join(bindingsErr, tenantsErr)
 	if gaps := missing(parts...); len(gaps) > 0 {
@@ -49,7 +50,7 @@ func (c *cluster) checkTenantPolicy(ctx context.Context) (Result, error) {
 	return pass("the strict tenant policy is installed, and Secrets must opt in"), err
 }
 
-// activeBindings returns the names of the bindings that deny, and whose policies exist.
+// activeBindings returns the names of the ValidatingAdmissionPolicyBindings that deny requests and whose policy exists.
 func (c *cluster) activeBindings(ctx context.Context) (sets.Set[string], error) {
 	var policies admissionregistrationv1.ValidatingAdmissionPolicyList
 	var bindings admissionregistrationv1.ValidatingAdmissionPolicyBindingList
@@ -66,7 +67,8 @@ func (c *cluster) activeBindings(ctx context.Context) (sets.Set[string], error) 
 	return active, err
 }
 
-// checkBackupIsolation finds private keys in fleet namespaces, and keys or S3 users that namespaces share.
+// checkBackupIsolation warns about backup Secrets that contain a private key, and about encryption keys or S3 users
+// that are shared between namespaces.
 func (c *cluster) checkBackupIsolation(ctx context.Context) (Result, error) {
 	keys, err := c.backupSecrets(ctx)
 	if len(keys) == 0 {

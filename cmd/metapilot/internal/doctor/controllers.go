@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Names that the chart gives to the controllers' Deployments, and the controllers to their Leases.
+// These are the names of the controllers' Deployments in the chart, and also the names of their Leases.
 const (
 	masterOperator      = "master-operator"
 	workloadRecommender = "workload-recommender"
@@ -131,8 +131,7 @@ func podProblem(pod *corev1.Pod) string {
 	return ""
 }
 
-// checkAgentImage finds installations whose values name no image for etcd-agent, which nothing else shows until the
-// first backup.
+// checkAgentImage warns if no etcd-agent image is set, which would otherwise go unnoticed until the first backup.
 func (c *cluster) checkAgentImage(context.Context) (Result, error) {
 	operator, err := c.deployment(masterOperator)
 	if operator == nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// checkCRDs compares the installed schemas with this build's Go types. Helm's release version would not do: CRDs
-// outlive their release and can be applied without Helm.
+// checkCRDs compares the installed schemas with this build's Go types. It does not rely on the Helm release version,
+// because CRDs outlive their release and can be applied without Helm.
 func (c *cluster) checkCRDs(ctx context.Context) (Result, error) {
 	kinds := c.kinds()
 	var problems []string

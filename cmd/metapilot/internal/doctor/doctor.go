@@ -26,7 +26,7 @@ import (
 
 const connectionCheck = "api-server"
 
-// cluster is what the checks share.
+// cluster holds the clients and the data that all checks share.
 type cluster struct {
 	client    client.Client
 	discovery *discovery.DiscoveryClient
@@ -43,8 +43,8 @@ type cluster struct {
 type check struct {
 	name string
 	run  func(context.Context) (Result, error)
-	// unverified is the status if run returns an error. A requirement that cannot be verified fails; advice warns.
-	unverified Status
+	// statusOnError is the status if run returns an error: Fail for a requirement, and Warn for a recommendation.
+	statusOnError Status
 }
 
 func (c *cluster) checks() []check {
@@ -78,8 +78,8 @@ func (c *cluster) checks() []check {
 	}
 }
 
-// Run checks the cluster, in which Metapilot is or will be installed in the namespace. If the API server cannot be
-// reached, that is the only result. The caller bounds each request with config.Timeout.
+// Run runs all checks against a cluster. Metapilot is, or will be, installed in the given namespace. If the API server
+// cannot be reached, the report has only that result. The caller limits each request with config.Timeout.
 func Run(ctx context.Context, config *rest.Config, namespace string) Report {
 	c, err := connect(ctx, config, namespace)
 	if err != nil {
@@ -89,7 +89,7 @@ func Run(ctx context.Context, config *rest.Config, namespace string) Report {
 	for _, check := range c.checks() {
 		result, err := check.run(ctx)
 		if err != nil {
-			result = Result{Status: check.unverified, Message: "could not check: " + err.Error(), Remedy: remedyFor(err)}
+			result = Result{Status: check.statusOnError, Message: "could not check: " + err.Error(), Remedy: remedyFor(err)}
 		}
 		result.Name = check.name
 		results = append(results, result)

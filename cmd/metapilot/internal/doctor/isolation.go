@@ -18,7 +18,8 @@ import (
 
 const scopePolicy = "operator-scope.metapilot.io"
 
-// checkSecretAccess checks a master-operator whose access to Secrets is narrowed.
+// checkSecretAccess checks that the master-operator's access to Secrets is limited to certain namespaces, and that the
+// admission policy that enforces the limit is installed.
 func (c *cluster) checkSecretAccess(ctx context.Context) (Result, error) {
 	operator, err := c.deployment(masterOperator)
 	if operator == nil {

@@ -64,7 +64,7 @@ func unusableReason(node *corev1.Node) string {
 	return ""
 }
 
-// readyNodesExcept ignores an error in listing nodes, which checkNodes reports.
+// readyNodesExcept returns the Ready nodes that are not excluded. It ignores a list error, which checkNodes reports.
 func (c *cluster) readyNodesExcept(excluded map[string]bool) []string {
 	nodes, _ := c.nodes()
 	var names []string

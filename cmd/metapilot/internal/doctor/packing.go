@@ -15,7 +15,8 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodeusage"
 )
 
-// checkPacking measures the nodes that run tenants, and the others that accept any pod.
+// checkPacking reports which resource limits the number of pods per node, and warns if capacity is wasted. It covers
+// the nodes that run tenant pods, and the other nodes that are Ready, schedulable and untainted.
 func (c *cluster) checkPacking(ctx context.Context) (Result, error) {
 	nodes, nodesErr := c.nodes()
 	pods, podsErr := list[corev1.Pod](ctx, c, &corev1.PodList{})

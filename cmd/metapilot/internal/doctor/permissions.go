@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// checkInstallPermissions samples the cluster-scoped objects that the charts create.
+// checkInstallPermissions checks that the user may create the main cluster-scoped kinds that the charts install.
 func (c *cluster) checkInstallPermissions(ctx context.Context) (Result, error) {
 	if deployments, _ := c.deployments(); len(deployments) > 0 {
 		return skip("already installed"), nil
@@ -50,10 +50,11 @@ func (c *cluster) workloadNamespaces() ([]string, error) {
 	return slices.Compact(namespaces), err
 }
 
-// mayResize is false if the modes keep a ClusterScaler from changing anything. Scale-downs also need mode.up.
+// mayResize reports whether a ClusterScaler can change any size. It checks only mode.up and overrides, because
+// scale-downs also require mode.up to be Auto.
 func mayResize(cs *v1alpha1.ClusterScaler) bool {
 	for _, v := range cs.Status.Policy {
-		if v.Field == "mode.up" && v.Value == string(v1alpha1.ModeAuto) { // of one component
+		if v.Field == "mode.up" && v.Value == string(v1alpha1.ModeAuto) { // A policy enables it for a component.
 			return true
 		}
 	}

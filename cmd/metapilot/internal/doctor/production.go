@@ -14,11 +14,11 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// etcdFeatures describes the features enabled for an EtcdCluster. Suspended ones do not count.
+// etcdFeatures records which backup and inspection features are active for an EtcdCluster. Suspended ones do not count.
 type etcdFeatures struct{ backup, encryptedBackup, workingBackup, drill, inspection bool }
 
-// checkProduction lists the tenants that lack a part of what the region chart's production value turns on. A backup
-// counts only once it has reported that it works.
+// checkProduction warns about tenants that lack a setting that defaults.production in the region chart would enable. A
+// backup counts only after it has reported that it works.
 func (c *cluster) checkProduction(ctx context.Context) (Result, error) {
 	tenants, err := c.tenants()
 	if len(tenants) == 0 {
@@ -81,19 +81,19 @@ func isWorking(backup *v1alpha1.EtcdBackupStatus) bool {
 		(backup.LastDrill == nil || backup.LastDrill.Succeeded)
 }
 
-// isStacked reports whether one node holds etcd's quorum.
-func isStacked(t *v1alpha1.TenantCluster) bool {
+// quorumOnOneNode reports whether a majority of the tenant's etcd members run on one node.
+func quorumOnOneNode(t *v1alpha1.TenantCluster) bool {
 	spread := apimeta.FindStatusCondition(t.Status.Conditions, v1alpha1.QuorumSpreadCondition)
 	return spread != nil && spread.Reason == "SharedNode"
 }
 
-// part is a part of the production set, and whether a tenant has it.
-type part struct {
+// requirement is a recommended setting, and whether it is present.
+type requirement struct {
 	name    string
 	present bool
 }
 
-func missing(parts ...part) (names []string) {
+func missing(parts ...requirement) (names []string) {
 	for _, p := range parts {
 		if !p.present {
 			names = append(names, p.name)
@@ -104,20 +104,20 @@ func missing(parts ...part) (names []string) {
 
 func specGaps(spec *v1alpha1.TenantClusterSpec) []string {
 	return missing(
-		part{"a second API server (replicas)", spec.Replicas != nil && *spec.Replicas >= 2},
-		part{"standbyControllers", spec.StandbyControllers},
-		part{"three etcd members (etcd.members)", spec.Etcd.Members >= 3},
-		part{"encryption", spec.Encryption != nil},
-		part{"networkPolicy", spec.NetworkPolicy != nil},
-		part{"apiGateway", spec.APIGateway != nil},
-		part{"placement.priorityClassName", spec.Placement != nil && spec.Placement.PriorityClassName != ""},
-		part{"a deletionPolicy that keeps the data",
+		requirement{"a second API server (replicas)", spec.Replicas != nil && *spec.Replicas >= 2},
+		requirement{"standbyControllers", spec.StandbyControllers},
+		requirement{"three etcd members (etcd.members)", spec.Etcd.Members >= 3},
+		requirement{"encryption", spec.Encryption != nil},
+		requirement{"networkPolicy", spec.NetworkPolicy != nil},
+		requirement{"apiGateway", spec.APIGateway != nil},
+		requirement{"placement.priorityClassName", spec.Placement != nil && spec.Placement.PriorityClassName != ""},
+		requirement{"a deletionPolicy that keeps the data",
 			spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete || spec.DeletionPolicy == v1alpha1.DeletionPolicyRetain},
-		part{"upgrade.requireBackup", spec.Upgrade != nil && spec.Upgrade.RequireBackup},
+		requirement{"upgrade.requireBackup", spec.Upgrade != nil && spec.Upgrade.RequireBackup},
 	)
 }
 
-// etcdGaps checks each EtcdCluster that has data of the tenant. After a migration that is the target.
+// etcdGaps returns the production settings that the tenant's EtcdClusters lack. After a migration it checks the target.
 func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatures) (gaps []string) {
 	names := []string{t.ServingEtcdCluster("")}
 	for _, dedicated := range t.Status.DedicatedEtcds {
@@ -128,12 +128,12 @@ func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatu
 	for _, name := range names {
 		f := features[client.ObjectKey{Namespace: t.Namespace, Name: name}]
 		gaps = append(gaps, missing(
-			part{"an active EtcdBackup of " + name, f.backup},
-			part{"a current and intact backup of " + name, f.workingBackup || !f.backup},
-			part{"encryption of the backup of " + name, f.encryptedBackup || !f.backup},
-			part{"a drillSchedule for the backup of " + name, f.drill || !f.backup},
-			part{"an active EtcdInspection of " + name, f.inspection},
+			requirement{"an active EtcdBackup of " + name, f.backup},
+			requirement{"a current and intact backup of " + name, f.workingBackup || !f.backup},
+			requirement{"encryption of the backup of " + name, f.encryptedBackup || !f.backup},
+			requirement{"a drillSchedule for the backup of " + name, f.drill || !f.backup},
+			requirement{"an active EtcdInspection of " + name, f.inspection},
 		)...)
 	}
-	return append(gaps, missing(part{"etcd members on different nodes", !isStacked(t)})...)
+	return append(gaps, missing(requirement{"etcd members on different nodes", !quorumOnOneNode(t)})...)
 }

@@ -15,7 +15,7 @@ import (
 // quotaWarningShare is the used share of a quota above which a scale-up is likely to be capped.
 const quotaWarningShare = 0.75
 
-// quotaResources are those that a scale-up or a surge pod uses more of.
+// quotaResources are the quota entries whose usage a scale-up or a surge pod increases.
 var quotaResources = []corev1.ResourceName{
 	corev1.ResourceMemory, corev1.ResourceRequestsMemory, corev1.ResourceLimitsMemory,
 	corev1.ResourceCPU, corev1.ResourceRequestsCPU, corev1.ResourceLimitsCPU, corev1.ResourcePods, "count/pods",

@@ -26,7 +26,8 @@ func (c *cluster) checkEndpoints(context.Context) (Result, error) {
 		func(t *v1alpha1.TenantCluster) bool { return plan.IsExposed(t) && !t.Spec.Expose.SkipProbe })
 }
 
-// checkProbes sums up a condition that the master-operator sets from a probe, for the running tenants that need it.
+// checkProbes summarizes a condition that the master-operator sets from a probe, across the running tenants for which
+// applies is true.
 func (c *cluster) checkProbes(conditionType, remedy string, applies func(*v1alpha1.TenantCluster) bool) (Result, error) {
 	tenants, err := c.tenants()
 	var passed, failed, unknown, details []string
@@ -54,7 +55,7 @@ func (c *cluster) checkProbes(conditionType, remedy string, applies func(*v1alph
 	return pass("%s is true for %s", conditionType, render.Count(len(passed), "tenant")), err
 }
 
-// checkPriority finds controllers that a tenant's pod can preempt.
+// checkPriority warns about controllers whose priority is so low that a tenant's pod can preempt them.
 func (c *cluster) checkPriority(ctx context.Context) (Result, error) {
 	deployments, deploymentsErr := c.deployments()
 	tenants, tenantsErr := c.tenants()

@@ -7,7 +7,8 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/savings"
 )
 
-// checkSavings reports what it costs that scale-down or packing is off. It warns from one node on.
+// checkSavings reports how much capacity could be saved by enabling scale-down or packing. It warns if the saving is at
+// least one node.
 func (c *cluster) checkSavings(context.Context) (Result, error) {
 	scalers, scalersErr := c.scalers()
 	nodes, nodesErr := c.nodes()

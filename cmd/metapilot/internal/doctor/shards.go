@@ -18,7 +18,7 @@ type controllerShard struct {
 	selector labels.Selector // Empty without shards.
 }
 
-// shardsOf returns no Deployment if the controller is not installed.
+// shardsOf returns the Deployments of a controller with their selectors, or none if it is not installed.
 func (c *cluster) shardsOf(controller string) (shards []controllerShard, _ error) {
 	deployments, err := c.deployments()
 	for i := range deployments {

@@ -51,7 +51,7 @@ func isDefaultClass(class metav1.ObjectMeta) bool {
 		class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
 }
 
-// checkProvisioner checks that a class can create volumes. The role explains why the class matters.
+// checkProvisioner checks that a class can provision volumes. role describes the class in messages.
 func (c *cluster) checkProvisioner(ctx context.Context, class *storagev1.StorageClass, role string) (Result, error) {
 	subject := class.Name + " is " + role
 	if class.Provisioner == "kubernetes.io/no-provisioner" {

@@ -60,8 +60,8 @@ func memberDialer(o *cli.Options, ec *v1alpha1.EtcdCluster, direct bool) (etcdac
 	return o.PortForward()
 }
 
-// typedName reports whether the user confirms by typing the name. It reads in the background, so that Ctrl-C ends it.
-func typedName(cmd *cobra.Command, name string) bool {
+// confirmByName reports whether the user types the name. It reads in a goroutine, so that Ctrl-C ends the wait.
+func confirmByName(cmd *cobra.Command, name string) bool {
 	answers := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // The end of the input confirms nothing.

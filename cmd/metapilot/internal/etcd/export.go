@@ -18,7 +18,6 @@ import (
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
-// exportOptions are the flags of an export.
 type exportOptions struct {
 	storage            restore.Storage
 	point              pointInTime

@@ -44,8 +44,8 @@ func (m *moveOptions) check(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// givenDuration is nil for a flag that is not given, so that the API's default applies.
-func givenDuration(flags *pflag.FlagSet, name string, value time.Duration) *metav1.Duration {
+// durationIfSet returns the flag's value, or nil if the flag is not set, so that the API's default applies.
+func durationIfSet(flags *pflag.FlagSet, name string, value time.Duration) *metav1.Duration {
 	if !flags.Changed(name) {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (m *migrateOptions) start(cmd *cobra.Command, o *cli.Options, from, to stri
 		ObjectMeta: metav1.ObjectMeta{Namespace: source.Namespace, GenerateName: from[:min(len(from), 50)] + "-"},
 		Spec: v1alpha1.EtcdMigrationSpec{
 			Source: v1alpha1.EtcdClusterRef{Name: from}, Target: v1alpha1.EtcdClusterRef{Name: to}, Mode: mode, DryRun: m.dryRun,
-			Soak: givenDuration(cmd.Flags(), "soak", m.soak), MaxPause: givenDuration(cmd.Flags(), "max-pause", m.maxPause),
+			Soak: durationIfSet(cmd.Flags(), "soak", m.soak), MaxPause: durationIfSet(cmd.Flags(), "max-pause", m.maxPause),
 		},
 	}
 	if err := c.Create(cmd.Context(), migration); err != nil {

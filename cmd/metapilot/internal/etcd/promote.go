@@ -15,7 +15,6 @@ import (
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
-// promoteOptions are the flags of a promotion.
 type promoteOptions struct {
 	force, dryRun, yes bool
 	waiting            cli.WaitOptions
@@ -73,7 +72,7 @@ func confirmPromotion(cmd *cobra.Command, m *v1alpha1.EtcdMirror) bool {
 	fmt.Fprintf(cmd.ErrOrStderr(), "EtcdCluster %s will stop following %s for good. Make sure that no client writes to %[2]s.\n"+
 		"Possible loss: %s.\nType the name of the mirror to continue: ",
 		render.Sanitize(m.Spec.Target.Name), render.Sanitize(m.Spec.Source.Name), render.Sanitize(m.Status.PossibleLoss))
-	return typedName(cmd, m.Name)
+	return confirmByName(cmd, m.Name)
 }
 
 func writeMirror(out *render.Text, m *v1alpha1.EtcdMirror) {

@@ -43,7 +43,7 @@ EtcdCluster and take effect within seconds. Each gateway replica enforces the li
 	return cmd
 }
 
-// editQoS changes the rules of a cluster, unless the result is invalid.
+// editQoS applies edit to the gateway's QoS settings in an EtcdCluster, and writes them if the result is valid.
 func editQoS(cmd *cobra.Command, o *cli.Options, cluster string, enable bool, edit func(*v1alpha1.EtcdQoS) error) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		c, before, err := connectCluster(cmd, o, cluster)
@@ -66,7 +66,7 @@ func editQoS(cmd *cobra.Command, o *cli.Options, cluster string, enable bool, ed
 	})
 }
 
-// runQoSEdit makes a command with the arguments CLUSTER NAME edit the rules, and print what it has done.
+// runQoSEdit completes a command with the arguments CLUSTER NAME, so that it calls edit and prints a confirmation.
 func runQoSEdit(o *cli.Options, cmd *cobra.Command, kind string, edit func(*v1alpha1.EtcdQoS, string) error) *cobra.Command {
 	enable, done := false, "Deleted %s %s from"
 	if cmd.Name() == "add" {

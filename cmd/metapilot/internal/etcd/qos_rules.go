@@ -69,7 +69,7 @@ func addQoSRuleCommand(o *cli.Options) *cobra.Command {
 	})
 }
 
-// qosOperations accepts any case, and leaves unknown names to the validation.
+// qosOperations converts names to operations, ignoring case. Unknown names are kept, so that validation rejects them.
 func qosOperations(names []string) (operations []v1alpha1.EtcdOperation) {
 	for _, name := range names {
 		op := v1alpha1.EtcdOperation(name)
@@ -83,8 +83,8 @@ func qosOperations(names []string) (operations []v1alpha1.EtcdOperation) {
 	return operations
 }
 
-// ifSet formats a value other than zero.
-func ifSet[T comparable](format string, value T) string {
+// formatNonZero formats a value, or returns "" for the zero value.
+func formatNonZero[T comparable](format string, value T) string {
 	if value == *new(T) {
 		return ""
 	}
@@ -109,7 +109,7 @@ func listQoSClasses(q v1alpha1.EtcdQoS) (any, *render.Table) {
 		if q.ObserveOnly || c.ObserveOnly {
 			mode = "observe"
 		}
-		table.Add(c.Name, ifSet("%d", c.QPS), ifSet("%d", cmp.Or(c.Burst, c.QPS)), ifSet("%d", c.MaxInFlight),
+		table.Add(c.Name, formatNonZero("%d", c.QPS), formatNonZero("%d", cmp.Or(c.Burst, c.QPS)), formatNonZero("%d", c.MaxInFlight),
 			wait.Duration.String(), mode, qosSource(etcdgatewayapi.HasClass(q, c.Name)))
 	}
 	return cli.NewList(classes), table
@@ -122,8 +122,8 @@ func listQoSRules(q v1alpha1.EtcdQoS) (any, *render.Table) {
 	}}
 	rules := etcdgatewayapi.Expand(q).Rules
 	for _, r := range rules {
-		conditions := ifSet("keys>%d ", r.KeysScannedAbove) + ifSet("response>%s ", r.ResponseSizeAbove) +
-			ifSet("quota>%d%%", r.QuotaUsedAbovePercent)
+		conditions := formatNonZero("keys>%d ", r.KeysScannedAbove) + formatNonZero("response>%s ", r.ResponseSizeAbove) +
+			formatNonZero("quota>%d%%", r.QuotaUsedAbovePercent)
 		operations := strings.ReplaceAll(strings.Trim(fmt.Sprint(r.Operations), "[]"), " ", ",")
 		table.Add(r.Name, fmt.Sprint(r.Priority), r.Class, strings.Join(r.Prefixes, ","), operations,
 			strings.TrimSpace(conditions), qosSource(etcdgatewayapi.HasRule(q, r.Name)))

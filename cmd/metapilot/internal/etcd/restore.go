@@ -46,7 +46,6 @@ func (p *pointInTime) parse(flags *pflag.FlagSet) (time.Time, error) {
 	return t, nil
 }
 
-// restoreOptions are the flags of a restore.
 type restoreOptions struct {
 	backup                       v1alpha1.RestoreFromBackup
 	point                        pointInTime
@@ -161,7 +160,7 @@ func (r *restoreOptions) run(cmd *cobra.Command, o *cli.Options, name string) (*
 func confirmRestore(cmd *cobra.Command, er *v1alpha1.EtcdRestore) error {
 	name := er.Spec.ClusterRef.Name
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s\nType the name of the cluster to continue: ", render.Sanitize(etcdops.Consequence(er)))
-	if typedName(cmd, name) {
+	if confirmByName(cmd, name) {
 		return nil
 	}
 	return fmt.Errorf("the restore was not confirmed, and nothing has changed; type %s or pass --yes", name)

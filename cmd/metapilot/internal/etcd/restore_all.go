@@ -14,7 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// runAll restores all etcds of a tenant. It takes a second round for those that a rebuilt tenant learns of from its backup.
+// runAll restores all etcds of a tenant. It makes two rounds, because a recreated tenant learns about its dedicated
+// etcds only when its main etcd has been restored.
 func (r *restoreOptions) runAll(cmd *cobra.Command, o *cli.Options, name string) (cli.Result, error) {
 	spec, err := r.spec(cmd.Flags())
 	if err != nil {
@@ -47,8 +48,8 @@ func (r *restoreOptions) runAll(cmd *cobra.Command, o *cli.Options, name string)
 	}}, nil
 }
 
-// newTenantRestores returns a restore for each etcd that holds data of the tenant and has none yet. It fails, before
-// anything is created, if one has no backup.
+// newTenantRestores builds an EtcdRestore for each etcd of the tenant that has none in done. It creates nothing, and
+// fails if one of these etcds has no backup.
 func newTenantRestores(
 	ctx context.Context, c client.Client, key client.ObjectKey, spec *v1alpha1.EtcdRestoreSpec, done []v1alpha1.EtcdRestore,
 ) (restores []v1alpha1.EtcdRestore, _ error) {
@@ -70,7 +71,7 @@ func newTenantRestores(
 		if slices.ContainsFunc(done, func(er v1alpha1.EtcdRestore) bool { return er.Spec.ClusterRef.Name == ec.Name }) {
 			continue
 		}
-		er, err := newUncontestedRestore(ctx, c, ec, spec)
+		er, err := newRestoreUnlessBusy(ctx, c, ec, spec)
 		if err != nil {
 			return nil, err
 		}
@@ -79,8 +80,9 @@ func newTenantRestores(
 	return restores, nil
 }
 
-// newUncontestedRestore refuses a cluster that a migration or a mirror writes to, which a dry run only mentions.
-func newUncontestedRestore(
+// newRestoreUnlessBusy builds an EtcdRestore, or fails if another operation, such as a migration or a mirror, is
+// writing to the cluster. A dry run is allowed in that case.
+func newRestoreUnlessBusy(
 	ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, spec *v1alpha1.EtcdRestoreSpec,
 ) (*v1alpha1.EtcdRestore, error) {
 	for _, claim := range ec.Status.Operations {
@@ -101,7 +103,8 @@ func servingCluster(ctx context.Context, c client.Client, key client.ObjectKey) 
 	return etcdops.GetCluster(ctx, c, client.ObjectKey{Namespace: key.Namespace, Name: ec.RoutedTo("")})
 }
 
-// confirmAndVerify makes a dry run of each of several restores, so that a bad backup does not leave some etcds restored.
+// confirmAndVerify asks the user for confirmation. If there are several restores, it then runs each as a dry run, so
+// that one bad backup does not leave the tenant with only some of its etcds restored.
 func (r *restoreOptions) confirmAndVerify(
 	ctx context.Context, cmd *cobra.Command, c client.Client, restores []v1alpha1.EtcdRestore,
 ) error {
@@ -125,7 +128,7 @@ func (r *restoreOptions) confirmAndVerify(
 	return nil
 }
 
-// verifyRestore keeps the EtcdRestore of a dry run that fails, for its conditions.
+// verifyRestore runs a restore as a dry run. If that fails, the EtcdRestore is kept so that its conditions can be read.
 func verifyRestore(ctx context.Context, c client.Client, er *v1alpha1.EtcdRestore, progress etcdops.Progress) error {
 	er.Spec.DryRun = true
 	if err := c.Create(ctx, er); err != nil {

@@ -71,7 +71,7 @@ func (s *splitOptions) editTenant(cmd *cobra.Command, c client.Client, tc *v1alp
 	}
 	patch := client.MergeFromWithOptions(tc.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	etcd := &tc.Spec.Etcd
-	etcd.Dedicated, etcd.SplitSoak = s.dedicated(tc), cmp.Or(givenDuration(cmd.Flags(), "soak", s.soak), etcd.SplitSoak)
+	etcd.Dedicated, etcd.SplitSoak = s.dedicated(tc), cmp.Or(durationIfSet(cmd.Flags(), "soak", s.soak), etcd.SplitSoak)
 	options := []client.PatchOption{client.FieldOwner(splitManager), client.FieldValidation(metav1.FieldValidationStrict)}
 	if s.dryRun {
 		options = append(options, client.DryRunAll)
@@ -96,7 +96,7 @@ func (s *splitOptions) checkTenant(tc *v1alpha1.TenantCluster) error {
 	return nil
 }
 
-// dedicated returns the new spec.etcd.dedicated. Without one, it starts from the etcds that the preset has given.
+// dedicated returns the new spec.etcd.dedicated. If the field is unset, it starts from the preset's dedicated etcds.
 func (s *splitOptions) dedicated(tc *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
 	all := append([]v1alpha1.DedicatedResource{}, tc.Spec.Etcd.Dedicated...)
 	if tc.Spec.Etcd.Dedicated == nil {

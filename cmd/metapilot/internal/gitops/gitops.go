@@ -63,7 +63,7 @@ func initRegionCommand(ro *repositoryOptions) *cobra.Command {
 				product, version, _ := strings.Cut(p, "=")
 				n.Cells = append(n.Cells, gitops.NewCell{Product: product, Version: version})
 			}
-			file, err := ro.begin(cmd.Context(), &n)
+			file, err := ro.createRegion(cmd.Context(), &n)
 			if err != nil {
 				return err
 			}
@@ -76,8 +76,8 @@ func initRegionCommand(ro *repositoryOptions) *cobra.Command {
 	return cmd
 }
 
-// begin writes the file of a new region, and removes it again if it cannot be rendered.
-func (ro *repositoryOptions) begin(ctx context.Context, n *gitops.NewRegion) (string, error) {
+// createRegion writes the file of a new region and returns its path. It removes the file if the region fails to render.
+func (ro *repositoryOptions) createRegion(ctx context.Context, n *gitops.NewRegion) (string, error) {
 	tree, err := gitops.Open(ctx, ro.folder, "")
 	if err != nil {
 		return "", err

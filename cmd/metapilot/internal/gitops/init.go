@@ -33,7 +33,6 @@ var (
 	registryName  = regexp.MustCompile(`^[a-z0-9][a-z0-9._:/-]*[a-z0-9]$`)
 )
 
-// initOptions are the flags of init.
 type initOptions struct {
 	example           bool
 	version, registry string
@@ -86,7 +85,7 @@ func (o *initOptions) run(cmd *cobra.Command, folder string) error {
 	return nil
 }
 
-// installableVersion returns what go install needs for a build, or the empty string if it has uncommitted changes.
+// installableVersion returns the tag or commit that go install needs for a build, or "" if it has uncommitted changes.
 func installableVersion(build string) string {
 	release, _, _ := strings.Cut(build, " ")
 	if tag := "v" + strings.TrimPrefix(release, "v"); pinnedVersion.MatchString(tag) {
@@ -151,7 +150,8 @@ func readFiles(files map[string][]byte, folder string, from fs.FS) error {
 	})
 }
 
-// createFiles writes nothing if a file exists, except for those that hosting services put into a new repository.
+// createFiles writes the files, or nothing if one of them already exists. An existing README.md or .gitignore is kept
+// instead, because hosting services add those to new repositories.
 func createFiles(folder string, files map[string][]byte) error {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if _, err := os.Lstat(filepath.Join(folder, name)); err != nil {

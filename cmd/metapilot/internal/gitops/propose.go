@@ -19,14 +19,13 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// proposalOptions are the flags of propose.
 type proposalOptions struct {
-	repository          *repositoryOptions
-	snapshots, revision string
-	limits              proposal.Limits
-	lasts, stale        time.Duration
-	branches, format    string
-	created             []createdBranch
+	repository                   *repositoryOptions
+	snapshots, revision          string
+	limits                       proposal.Limits
+	expiresAfter, maxSnapshotAge time.Duration
+	branches, format             string
+	created                      []createdBranch
 }
 
 // createdBranch is a proposal in the output of propose.
@@ -44,7 +43,7 @@ var proposalFormats = map[string]func(io.Writer, []createdBranch) error{
 	"wide": writeBranchTable,
 }
 
-// writeBranchNames prints nothing else, for programs that push them.
+// writeBranchNames prints only the branch names, so that a script can push them.
 func writeBranchNames(out io.Writer, all []createdBranch) error {
 	for _, b := range all {
 		if _, err := fmt.Fprintln(out, b.Branch); err != nil {
@@ -79,11 +78,11 @@ branch with manual commits.`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return po.run(cmd) },
 	}
 	f := cmd.Flags()
-	addSnapshotFlags(f, &po.snapshots, &po.stale, "Reject snapshots that are this much older than the revision.")
+	addSnapshotFlags(f, &po.snapshots, &po.maxSnapshotAge, "Reject snapshots that are this much older than the revision.")
 	f.StringVar(&po.revision, "revision", "HEAD", "Git revision that the branches start from.")
 	f.Int64Var(&po.limits.Least, "min-change-percent", 10, "Smallest change to a bound that is proposed.")
 	f.Int64Var(&po.limits.Most, "max-change-percent", 100, "Largest change to a bound in one proposal.")
-	cli.DurationVar(f, &po.lasts, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
+	cli.DurationVar(f, &po.expiresAfter, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
 	f.StringVar(&po.branches, "branch-prefix", "proposals", "Branches are named PREFIX/CELL.")
 	f.StringVarP(&po.format, "output", "o", "name", "Output format: name for the branch names alone, wide, json or yaml.")
 	cli.AliasFlag(f, "least", "min-change-percent")
@@ -99,8 +98,8 @@ func (po *proposalOptions) check() error {
 		return fmt.Errorf("invalid --min-change-percent %d: must be between 1 and 100", po.limits.Least)
 	case po.limits.Most < 10 || po.limits.Most > 1000:
 		return fmt.Errorf("invalid --max-change-percent %d: must be between 10 and 1000", po.limits.Most)
-	case po.lasts < 24*time.Hour:
-		return fmt.Errorf("invalid --expires-after %s: must be at least 24h", po.lasts)
+	case po.expiresAfter < 24*time.Hour:
+		return fmt.Errorf("invalid --expires-after %s: must be at least 24h", po.expiresAfter)
 	case po.revision == "":
 		return errors.New("--revision must name a commit, such as HEAD")
 	}
@@ -119,13 +118,13 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	config, err := configOf(cmd, tree, po.snapshots)
+	config, err := forecastConfig(cmd, tree, po.snapshots)
 	if err != nil {
 		return err
 	}
-	config.Stale = po.stale
+	config.Stale = po.maxSnapshotAge
 	blocking, skipped, err := forecast.BlockingBounds(cmd.Context(), fleet.Cells, config)
-	err = errors.Join(tenantErrors(fleet), err) // The rest is proposed all the same.
+	err = errors.Join(tenantErrors(fleet), err) // Cells without errors still get proposals.
 	for _, message := range slices.Compact(skipped) {
 		fmt.Fprintln(cmd.ErrOrStderr(), render.Sanitize(message))
 	}
@@ -137,8 +136,8 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 			continue
 		}
 		proposed++
-		if wrong := po.propose(cmd, tree, fleet, c, bounds); wrong != nil {
-			err = errors.Join(err, fmt.Errorf("cell %s: %w", c.Name, wrong))
+		if proposeErr := po.propose(cmd, tree, fleet, c, bounds); proposeErr != nil {
+			err = errors.Join(err, fmt.Errorf("cell %s: %w", c.Name, proposeErr))
 		}
 	}
 	if proposed == 0 && err == nil {
@@ -147,7 +146,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 	return errors.Join(err, proposalFormats[po.format](cmd.OutOrStdout(), po.created))
 }
 
-// tenantErrors returns the mistakes in the cells that may have tenants. Others do not affect proposals.
+// tenantErrors returns the rendering errors of the cells that may contain tenants. Other cells do not affect proposals.
 func tenantErrors(fleet *gitops.Fleet) error {
 	relevant := &gitops.Fleet{Cells: slices.DeleteFunc(slices.Clone(fleet.Cells), func(c gitops.Cell) bool {
 		described := c.Details()
@@ -157,9 +156,9 @@ func tenantErrors(fleet *gitops.Fleet) error {
 	return relevant.Err()
 }
 
-// propose proposes a change to one cell.
+// propose creates the branch that relaxes the bounds of one cell.
 func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound) error {
-	until := tree.Time.Add(po.lasts)
+	until := tree.Time.Add(po.expiresAfter)
 	files, err := proposalFiles(tree, fleet, c, bounds, until)
 	if err != nil {
 		return err
@@ -183,13 +182,13 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet 
 	return nil
 }
 
-// proposalFiles returns the files that add a proposal to a cell, at the first of its homes where it has that effect
-// and no other.
+// proposalFiles returns the edited files that add a ScalingPolicy to a cell. It tries each place where the cell could
+// hold one (a Home), and uses the first where the policy is applied and no other cell changes.
 func proposalFiles(tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
 	reasons := []error{errors.New("found no file to which a ScalingPolicy can be added for this cell alone; change the bounds by hand")}
 	for _, home := range c.Homes() {
 		files, err := editHome(tree, home, c.Namespace, bounds, until)
-		// The inline values of a product's release belong to its cell alone, which saves a rendering for each cell.
+		// The inline values of a product's HelmRelease affect only its own cell, so the costly check is skipped.
 		if err == nil && (home.Values == "" || c.Product == "") {
 			err = checkProposal(tree, fleet, c, files)
 		}
@@ -201,6 +200,7 @@ func proposalFiles(tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bound
 	return nil, errors.Join(reasons...)
 }
 
+// editHome adds the ScalingPolicy to the Helm values or the manifest folder of home, and returns the edited files.
 func editHome(tree *gitops.Tree, home gitops.Home, namespace string, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	edit := func(name string, change func(text []byte) ([]byte, error)) error {

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// objectFilter is the flags that select rendered objects, and the output format.
+// objectFilter holds the flags that select rendered objects and the output format.
 type objectFilter struct {
 	format, selector string
 	allNamespaces    bool
@@ -117,7 +117,7 @@ func writeFleet(cmd *cobra.Command, f *gitops.Fleet, filter *objectFilter, only 
 		return gitops.UnknownCells(f.Cells)[only]
 	}
 	writeNotes(cmd.ErrOrStderr(), f)
-	return complete(cmd.ErrOrStderr(), f, "")
+	return checkAllRendered(cmd.ErrOrStderr(), f, "")
 }
 
 func cellNames(cells []gitops.Cell) string {
@@ -161,7 +161,7 @@ func writeObjectTable(out io.Writer, all []renderedObject, wide bool) error {
 	return render.WriteText(out, &render.Document{Tables: []render.Table{t}}, wide)
 }
 
-// writeNotes names what is not rendered without being an error.
+// writeNotes prints the warnings, and a summary of the files that were skipped because they hold no Kubernetes objects.
 func writeNotes(info io.Writer, f *gitops.Fleet, more ...string) {
 	for _, warning := range slices.Concat(more, f.Warnings) {
 		fmt.Fprintln(info, "Warning:", render.Sanitize(warning))
@@ -171,8 +171,8 @@ func writeNotes(info io.Writer, f *gitops.Fleet, more ...string) {
 	}
 }
 
-// complete prints how many cells were rendered, and fails if that is not all.
-func complete(info io.Writer, f *gitops.Fleet, of string) error {
+// checkAllRendered prints how many cells were rendered, and returns an error if any cell failed to render.
+func checkAllRendered(info io.Writer, f *gitops.Fleet, of string) error {
 	fmt.Fprintf(info, "%d of %d cells rendered%s\n", f.Rendered(), len(f.Cells), of)
 	return f.Err()
 }
@@ -236,7 +236,7 @@ func diffCommand(ro *repositoryOptions) *cobra.Command {
 			info := cmd.ErrOrStderr()
 			err = diffFormats[filter.format](cmd.OutOrStdout(), changes)
 			writeNotes(info, after.Fleet, warnings...)
-			if err = errors.Join(err, complete(info, before.Fleet, " before"), complete(info, after.Fleet, " after")); err == nil {
+			if err = errors.Join(err, checkAllRendered(info, before.Fleet, " before"), checkAllRendered(info, after.Fleet, " after")); err == nil {
 				return nil
 			}
 			review, reviewErr := comparison.Review(cmd.Context())

@@ -32,17 +32,16 @@ const snapshotsFolder = "snapshots"
 // defaultMaxSnapshotAge is the default of --max-snapshot-age.
 const defaultMaxSnapshotAge = 7 * 24 * time.Hour
 
-// changeOptions are the flags of report.
 type changeOptions struct {
-	repository *repositoryOptions
-	snapshots  string
-	stale      time.Duration
-	node       struct{ cpu, memory string }
-	limits     report.Limits
-	outputs    []string
-	failOn     string
-	accepted   []string
-	filter     objectFilter
+	repository     *repositoryOptions
+	snapshots      string
+	maxSnapshotAge time.Duration
+	node           struct{ cpu, memory string }
+	limits         report.Limits
+	outputs        []string
+	failOn         string
+	accepted       []string
+	filter         objectFilter
 }
 
 func impactReportCommand(ro *repositoryOptions) *cobra.Command {
@@ -69,7 +68,7 @@ under-provisions components.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return co.run(cmd, args) },
 	}
 	f := cmd.Flags()
-	addSnapshotFlags(f, &co.snapshots, &co.stale, "Warn about snapshots that are this much older than the change.")
+	addSnapshotFlags(f, &co.snapshots, &co.maxSnapshotAge, "Warn about snapshots that are this much older than the change.")
 	f.StringVar(&co.node.cpu, "node-cpu", "16", "CPU cores per node, to estimate the node count.")
 	f.StringVar(&co.node.memory, "node-memory", "64Gi", "Memory per node, to estimate the node count.")
 	cli.AddLimitFlag(f, &co.limits.Top, 20, "Maximum number of rows in each table.")
@@ -136,7 +135,7 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// summarize repeats the errors only if the report is not on the standard output.
+// summarize returns the command's error. It includes the messages only if the report was not printed to stdout.
 func (co *changeOptions) summarize(messages []string) error {
 	if slices.ContainsFunc(co.outputs, func(o string) bool { return !strings.Contains(o, "=") || strings.HasSuffix(o, "=-") }) {
 		return fmt.Errorf("the report has %s", render.Count(len(messages), "error"))
@@ -153,7 +152,7 @@ func writeReport(stdout io.Writer, output string, r *report.Report, l report.Lim
 	return cli.WriteOutput(stdout, file, func(out io.Writer) error { return report.Renderers[format](out, r, l) })
 }
 
-// compare compares two revisions of the repository.
+// compare renders two revisions of the repository, and builds the report of their differences and forecast effects.
 func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Report, error) {
 	ctx := cmd.Context()
 	old, next, warnings, err := co.repository.renderBoth(cmd, args)
@@ -177,12 +176,12 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 		}
 		r.Manifests = append(r.Manifests, report.Manifest{Cell: c.Cell, Object: fmt.Sprintf("%s %s/%s", c.Kind, c.Namespace, c.Name), Diff: c.String()})
 	}
-	config, err := configOf(cmd, next.tree, co.snapshots)
+	config, err := forecastConfig(cmd, next.tree, co.snapshots)
 	if err != nil {
 		return nil, err
 	}
 	r.Warnings = append(r.Warnings, co.accept(review.Findings)...)
-	config.Stale, config.Review = co.stale, review.Review
+	config.Stale, config.Review = co.maxSnapshotAge, review.Review
 	if err := forecast.Compare(ctx, before.Cells, after.Cells, config, r); err != nil {
 		return nil, err
 	}
@@ -192,7 +191,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	return r, nil
 }
 
-// accept keeps the findings of --accept from failing the report, and returns a warning for each path.
+// accept marks the findings for the paths in --accept as harmless, and returns a warning for each path.
 func (co *changeOptions) accept(findings []rendered.Finding) (warnings []string) {
 	for _, name := range co.accepted {
 		warning := "--accept " + name + " has no effect; use the path that a \"not assessed\" error names"
@@ -239,8 +238,8 @@ func (f *objectFilter) narrowEffects(r *report.Report, cells []gitops.Cell) {
 	r.Warnings = append(r.Warnings, "only the selected objects are listed; errors and node counts cover the whole repository")
 }
 
-// configOf configures a forecast from the snapshots in a folder. The default folder may be missing.
-func configOf(cmd *cobra.Command, tree *gitops.Tree, snapshots string) (*forecast.Config, error) {
+// forecastConfig configures a forecast from the snapshots in a folder. The default folder may be missing.
+func forecastConfig(cmd *cobra.Command, tree *gitops.Tree, snapshots string) (*forecast.Config, error) {
 	c := &forecast.Config{
 		At: tree.Time, Folder: snapshots,
 		Simulation: simulate.Simulation{

@@ -49,7 +49,7 @@ func (ro *repositoryOptions) open(ctx context.Context, name string) (*gitops.Tre
 	return tree, nil
 }
 
-// render returns an empty fleet together with gitops.ErrNoManifests.
+// render renders a revision. If it has no manifests, the result is an empty fleet together with gitops.ErrNoManifests.
 func (ro *repositoryOptions) render(ctx context.Context, name string) (*revision, error) {
 	tree, err := ro.open(ctx, name)
 	if err != nil {
@@ -64,10 +64,10 @@ func (ro *repositoryOptions) render(ctx context.Context, name string) (*revision
 	return r, err
 }
 
-// revisionRange is what the arguments "[FROM [TO]]", "FROM...TO" or "FROM..TO" compare.
+// revisionRange holds the two revisions that the arguments "[FROM [TO]]", "FROM...TO" or "FROM..TO" select.
 type revisionRange struct {
-	from, to string // The latter is empty for the working tree.
-	label    string // For from, if that has been replaced by the merge base.
+	from, to string // to is empty for the working tree.
+	label    string // The display name of from, if from was replaced by the merge base.
 	warnings []string
 }
 
@@ -92,7 +92,8 @@ func (ro *repositoryOptions) parseRange(ctx context.Context, args []string) (rev
 	return r, r.useMergeBase(ctx, ro.folder, threeDots)
 }
 
-// useMergeBase replaces from. Unless it is required, a shallow clone may lack the merge base.
+// useMergeBase replaces r.from with the merge base of both revisions. A shallow clone may lack the merge base, which is
+// an error if required is set, and a warning otherwise.
 func (r *revisionRange) useMergeBase(ctx context.Context, folder string, required bool) error {
 	to := cmp.Or(r.to, "HEAD")
 	from, err := gitops.Open(ctx, folder, r.from)

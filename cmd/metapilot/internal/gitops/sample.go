@@ -16,7 +16,7 @@ import (
 
 const sampleSnapshotFile = snapshotsFolder + "/sample.snapshot"
 
-// sampleTenants are those of the example repository. Load is their daily peak as a share of their size.
+// sampleTenants are the tenants of the example repository. load is the daily peak usage as a fraction of the size.
 var sampleTenants = []struct {
 	id       string
 	replicas int32

@@ -29,7 +29,7 @@ var nodeOrders = map[string]v1alpha1.NodeOrder{
 	"age": v1alpha1.OldestOrder, "name": v1alpha1.NameOrder,
 }
 
-// drainOptions are the flags that decide the plan.
+// drainOptions are the flags that select the nodes and pods to drain.
 type drainOptions struct {
 	spec            v1alpha1.NodeOperationSpec
 	selector, order string
@@ -109,7 +109,7 @@ A node is selected if it meets all criteria. The exit code is 1 if the drain wou
 	return cmd
 }
 
-// planDrain plans as the controller does, beside the operations that are running.
+// planDrain computes the plan as the controller would, taking the existing NodeOperations into account.
 func planDrain(ctx context.Context, o *cli.Options, d drainOptions, names []string) (client.Client, drainPlan, error) {
 	spec, err := d.toSpec(names)
 	if err != nil {
@@ -138,7 +138,7 @@ func planDrain(ctx context.Context, o *cli.Options, d drainOptions, names []stri
 	return c, drainPlan{r.Summary(math.MaxInt), r.NodeStatuses(), r.Problem.Reason, r.Problem.Message, spec}, nil
 }
 
-// operation names the planned nodes, so that the controller cannot choose others.
+// operation returns a NodeOperation that lists the planned nodes by name, so that the controller cannot choose others.
 func (p drainPlan) operation(namespace, name string, limits v1alpha1.MoveLimits) *v1alpha1.NodeOperation {
 	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}, Spec: p.spec}
 	if name == "" {

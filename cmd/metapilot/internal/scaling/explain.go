@@ -37,7 +37,7 @@ For plain workloads, use the name of their ClusterScaler as TENANT.`,
 		if err != nil {
 			return cli.Result{}, err
 		}
-		return cli.Result{Data: dataOf(e), Text: e.Write}, nil
+		return cli.Result{Data: newExplanationData(e), Text: e.Write}, nil
 	})
 }
 
@@ -53,7 +53,7 @@ type explanationData struct {
 	Records  []v1alpha1.ScalingRecord `json:"scalingRecords"`
 }
 
-func dataOf(e *explain.Explanation) explanationData {
+func newExplanationData(e *explain.Explanation) explanationData {
 	h := e.Headline()
 	d := explanationData{
 		Summary: h.Summary, Reason: h.Reason, Change: h.Change, Remedy: h.Remedy, Warnings: e.Warnings,

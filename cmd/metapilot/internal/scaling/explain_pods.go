@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// readWorkloadPods returns the pods of a ClusterScaler's plain workloads. No status reports their health.
+// readWorkloadPods returns the pods of a ClusterScaler's plain workloads, because no status field reports their health.
 func readWorkloadPods(ctx context.Context, c client.Reader, cs *v1alpha1.ClusterScaler) (pods []corev1.Pod, err error) {
 	for _, ref := range cs.Spec.Workloads {
 		podSelector, err := readPodSelector(ctx, c, ref.Kind, client.ObjectKey{Namespace: cs.Namespace, Name: ref.Name})

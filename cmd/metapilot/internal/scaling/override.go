@@ -31,7 +31,6 @@ import (
 // overrideManager is the field manager of overrides. Flux removes the fields of managers named kubectl*.
 const overrideManager = "metapilot-override"
 
-// overrideFlags are the flags of metapilot override.
 type overrideFlags struct {
 	cpu, memory, reason string
 	duration            time.Duration
@@ -165,7 +164,7 @@ func (f overrideFlags) set(
 	return nil
 }
 
-// scalerIsDown reports whether the shard that acts on a ClusterScaler is known to have no leader.
+// scalerIsDown reports whether the cluster-scaler shard that manages a ClusterScaler is known to have no leader.
 func scalerIsDown(ctx context.Context, c client.Client, cs *v1alpha1.ClusterScaler, system string) bool {
 	var tenant v1alpha1.TenantCluster
 	if name := scaler.TenantOf(cs); name != "" {
@@ -228,7 +227,7 @@ func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 	return names
 }
 
-// overrideNotes warns about effects that a user might wrongly expect of the override.
+// overrideNotes returns notes for the cases in which an override does less than the user may expect.
 func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes string) {
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
@@ -254,8 +253,8 @@ func exceeds(have, floor *resource.Quantity) bool {
 	return have != nil && floor != nil && have.Cmp(*floor) > 0
 }
 
-// writeDirectly raises spec.sizing of the tenant to an override. It writes as the cluster-scaler's field manager, so
-// that the scaler continues from that size when it is back, and does not yield to another writer.
+// writeDirectly raises the tenant's spec.sizing to the override. It uses the cluster-scaler's field manager, so that
+// the cluster-scaler later continues from this size instead of treating the field as owned by someone else.
 func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) error {
 	key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
 	tenant := actuator.Tenant{Client: c, Live: c}

@@ -40,7 +40,7 @@ the values that it overrides. The name of a tenant also works.`,
 	})
 }
 
-// readPolicyLayers accepts the name of a ClusterScaler or of its tenant.
+// readPolicyLayers reads the policies that apply to a ClusterScaler. name is that of the ClusterScaler or its tenant.
 func readPolicyLayers(ctx context.Context, c client.Client, namespace, name string) (*policy.Layers, error) {
 	cs := &v1alpha1.ClusterScaler{}
 	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, cs)

@@ -127,7 +127,8 @@ func containerFields(c *v1alpha1.ContainerProfile, now time.Time) (fields []rend
 
 var bars = []rune("▁▂▃▄▅▆▇█")
 
-// sparkline draws the last day's peaks relative to the target. Peaks are in the given number of milli-units.
+// sparkline draws the last day's peaks relative to the target. milliUnits is the unit of the peaks, in thousandths of a
+// core or of a byte.
 func sparkline(r *v1alpha1.ResourceProfile, milliUnits int64) string {
 	if r.Target == nil {
 		return ""

@@ -46,7 +46,7 @@ func (s *usageSource) Used(ctx context.Context, namespace string, from, to time.
 	return s.warnIfPartial(s.prometheus.Used(ctx, namespace, from, to, step, into))
 }
 
-// warnIfPartial returns its argument, so that the report or snapshot is marked as incomplete too.
+// warnIfPartial prints a partial-response error once. It returns err, so that the output is marked as incomplete too.
 func (s *usageSource) warnIfPartial(err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -110,7 +110,7 @@ func recordTable(records []v1alpha1.ScalingRecord, withNamespace bool, now time.
 	return table
 }
 
-// isBoost reports whether a decision raises the CPU request only until the need is over, or takes such an increase back.
+// isBoost reports whether a decision starts or ends a boost, which is a temporary increase of the CPU request.
 func isBoost(s *v1alpha1.ScalingRecordSpec) bool {
 	from, to := s.From.Requests.CPU, s.To.Requests.CPU
 	raised := s.Decision == v1alpha1.DecisionUp && from != nil && to != nil && to.Cmp(*from) > 0

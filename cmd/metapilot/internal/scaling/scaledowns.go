@@ -82,7 +82,7 @@ func readFleet(ctx context.Context, c client.Client) (*scaler.Fleet, error) {
 	var records v1alpha1.ScalingRecordList
 	err = cli.EachPage(ctx, c, "ScalingRecords", "", &records, func() {
 		for i := range records.Items {
-			// Only these count against budgets, and a fleet has too many others to keep.
+			// Only scale-downs and disruptive changes count against budgets. The other records are too many to keep.
 			if r := &records.Items[i]; r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Disruptive {
 				f.Records = append(f.Records, *r.DeepCopy())
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler"
 )
 
-// tenantLabels describes what -l matches in the commands that use selectScalers.
+// tenantLabels is the help text for the objects that -l matches in the commands that use selectScalers.
 const tenantLabels = "a ClusterScaler and its TenantCluster"
 
 // scalerSet is a set of ClusterScalers. The nil set contains all.
@@ -22,7 +22,7 @@ func (s scalerSet) has(namespace, name string) bool {
 	return s == nil || s[client.ObjectKey{Namespace: namespace, Name: name}]
 }
 
-// selectScalers returns the ClusterScalers that match -l. Each has its tenant's labels in addition to its own.
+// selectScalers returns the ClusterScalers that match -l, by their own labels merged with those of their tenant.
 func selectScalers(ctx context.Context, o *cli.Options, c client.Client, namespace string) (scalerSet, error) {
 	if o.Selector == nil {
 		return nil, nil
@@ -57,6 +57,7 @@ func connectSelected(ctx context.Context, o *cli.Options) (client.Client, string
 	return selectingClient{Client: c, selected: selected}, namespace, err
 }
 
+// selectingClient removes the ClusterScalers that are not selected, and their ScalingRecords, from List results.
 type selectingClient struct {
 	client.Client
 	selected scalerSet

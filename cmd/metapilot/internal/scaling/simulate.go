@@ -20,7 +20,6 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// simulateOptions are the flags of simulate.
 type simulateOptions struct {
 	from      string
 	policies  []string

@@ -20,7 +20,6 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// snapshotOptions are the flags of snapshot.
 type snapshotOptions struct {
 	since, step time.Duration
 	until       time.Time // zero means the present
@@ -63,7 +62,7 @@ Without --prometheus-url, usage comes from the workload-recommender's checkpoint
 	return cmd
 }
 
-// flags registers the flags that simulate shares.
+// flags registers the flags that snapshot shares with simulate.
 func (so *snapshotOptions) flags(f *pflag.FlagSet, o *cli.Options) {
 	o.AddAllNamespacesFlag(f, allNamespacesByDefault)
 	o.AddSelectorFlag(f, tenantLabels)
@@ -96,7 +95,7 @@ func (so *snapshotOptions) check() error {
 	return nil
 }
 
-// header aligns the period to the clock, because stored usage is aligned to it.
+// header returns the snapshot's header. The period is aligned to multiples of adviceInterval, like the stored usage.
 func (so *snapshotOptions) header(now time.Time) snapshot.Header {
 	to := cmp.Or(so.until, now).UTC().Truncate(adviceInterval)
 	return snapshot.Header{

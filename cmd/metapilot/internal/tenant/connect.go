@@ -61,14 +61,14 @@ You need permission to read the tenant's kubeconfig Secret, and to list and port
 	}
 }
 
-// withLocalPort calls use with the path of a kubeconfig for a forwarded port. Both last until it returns, even if the
-// context ends, so that an interrupted command can still clean up.
+// withLocalPort forwards a local port to the tenant, and calls use with the path of a kubeconfig for it. The port and
+// the file last until use returns, even if ctx is canceled, so that an interrupted command can still clean up.
 func (t *tunnel) withLocalPort(ctx context.Context, warnings *log.Logger, use func(kubeconfig string) error) error {
 	admin, err := t.admin(ctx)
 	if err != nil {
 		return err
 	}
-	probe, err := t.dial(ctx) // A client of the port would see only a closed connection, without the cause.
+	probe, err := t.dial(ctx) // Fail early: a client of the port would see only a closed connection.
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// hibernateManager is the field manager of what these commands set. Flux removes the fields of managers named kubectl*.
+// hibernateManager is the field manager of hibernate and wake. Flux removes the fields of managers named kubectl*.
 const hibernateManager = "metapilot-hibernate"
 
 // HibernateCommand returns metapilot hibernate.
@@ -71,7 +71,7 @@ func wakePatch(tc *v1alpha1.TenantCluster, duration time.Duration) (map[string]a
 	return spec, nil
 }
 
-// resumeTime returns until when the schedule has to be suspended, or zero if it does not hibernate the tenant.
+// resumeTime returns the time until which the hibernation schedule must be suspended, or zero if that is not needed.
 func resumeTime(tc *v1alpha1.TenantCluster, duration time.Duration) (until time.Time) {
 	switch state := tc.Status.HibernationSchedule; {
 	case duration > 0:
@@ -124,7 +124,7 @@ func patchSpec(ctx context.Context, c client.Client, key client.ObjectKey, patch
 	if err != nil {
 		return nil, err
 	}
-	// A new object, because decoding would keep the fields that the patch removes.
+	// Decode into a new object, because the old one would keep the fields that the patch removes.
 	tc = &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	// Strict, because a CRD of an earlier release would drop the field silently.
 	if err := c.Patch(ctx, tc, client.RawPatch(types.MergePatchType, body),

@@ -162,7 +162,7 @@ func disabledAddonWarnings(w *v1alpha1.Workers) (warnings []string) {
 
 var shellSafe = regexp.MustCompile(`^[a-zA-Z0-9_.:/-]+$`)
 
-// shellCommand joins arguments for a POSIX shell. An IPv6 endpoint has brackets, and a host can be any text.
+// shellCommand quotes and joins arguments for a POSIX shell. An endpoint may contain brackets or any other text.
 func shellCommand(args []string) string {
 	words := make([]string, 0, len(args))
 	for _, arg := range args {

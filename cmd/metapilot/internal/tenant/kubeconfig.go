@@ -73,7 +73,8 @@ func tenantKubeconfig(cmd *cobra.Command, o *cli.Options, tenant string, identit
 	return identity.kubeconfig(cmd, o, c, client.ObjectKey{Namespace: namespace, Name: tenant}, admin)
 }
 
-// readKubeconfig rebuilds the admin kubeconfig, so that nothing that was added to its Secret reaches the caller.
+// readKubeconfig returns a tenant's admin kubeconfig. It parses and encodes the Secret's value again, so that anything
+// that someone added to the Secret is dropped.
 func readKubeconfig(ctx context.Context, c client.Client, namespace, tenant string) ([]byte, error) {
 	var secret corev1.Secret
 	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.KubeconfigSecret(tenant)}, &secret)

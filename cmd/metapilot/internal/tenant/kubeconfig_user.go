@@ -28,7 +28,7 @@ import (
 // signTimeout bounds the requests to the tenant.
 const signTimeout = 30 * time.Second
 
-// userOptions select another identity than the admin's.
+// userOptions are the flags that request a kubeconfig for a user or for OIDC, instead of the admin's.
 type userOptions struct {
 	user           string
 	groups, scopes []string
@@ -44,7 +44,7 @@ func (u *userOptions) register(f *pflag.FlagSet) {
 	f.StringArrayVar(&u.scopes, "oidc-scope", nil, "Further scope for --oidc, such as groups. May be repeated.")
 }
 
-// check keeps a mistake from printing the admin's kubeconfig.
+// check rejects incomplete or conflicting flags, so that a mistake never prints the admin kubeconfig instead.
 func (u *userOptions) check(f *pflag.FlagSet) error {
 	badName := func(name string) bool { return name == "" || strings.TrimSpace(name) != name }
 	switch hasUser := f.Changed("user"); {
@@ -60,7 +60,7 @@ func (u *userOptions) check(f *pflag.FlagSet) error {
 	return checkCertificateTTL(u.ttl)
 }
 
-// reservedName returns the user or a group if it belongs to Kubernetes or Metapilot.
+// reservedName returns the first user or group name with a prefix that Kubernetes or Metapilot reserves, or "".
 func (u *userOptions) reservedName() string {
 	for _, name := range append([]string{u.user}, u.groups...) {
 		if strings.HasPrefix(name, "system:") || strings.HasPrefix(name, "metapilot:") {
@@ -115,7 +115,7 @@ func (u *userOptions) kubeconfig(cmd *cobra.Command, o *cli.Options, c client.Cl
 	return userconfig.Write(tc.Namespace+"/"+tc.Name, server, u.user, credentials)
 }
 
-// forwardUnlessExposed reaches a tenant without an outside address through a port-forward to an API server.
+// forwardUnlessExposed routes the connections of server through a port-forward if the tenant has no external address.
 func forwardUnlessExposed(o *cli.Options, c client.Client, tc *v1alpha1.TenantCluster, server *rest.Config) error {
 	if plan.IsExposed(tc) {
 		return nil
@@ -142,7 +142,7 @@ func (u *userOptions) oidcKubeconfig(ctx context.Context, c client.Client, tc *v
 	return userconfig.Write(tc.Namespace+"/"+tc.Name, server, "oidc", credentials)
 }
 
-// readFileSource returns nothing for a nil source.
+// readFileSource returns the content of a Secret or ConfigMap key, or nil if source is nil.
 func readFileSource(ctx context.Context, c client.Client, namespace string, source *v1alpha1.FileSource) (content []byte, err error) {
 	switch {
 	case source == nil:

@@ -123,7 +123,7 @@ func setRequest(tc *v1alpha1.TenantCluster, request v1alpha1.RotationRequest) {
 	tc.Spec.Rotation.Requests = slices.Concat(others, []v1alpha1.RotationRequest{request})
 }
 
-// editRotation changes a tenant's spec, and reports that with the given sentence.
+// editRotation applies edit to a TenantCluster and patches it. done is the message to print on success.
 func editRotation(cmd *cobra.Command, o *cli.Options, tenant, done string, edit func(*v1alpha1.TenantCluster) error) (cli.Result, error) {
 	var tc *v1alpha1.TenantCluster
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() (err error) {

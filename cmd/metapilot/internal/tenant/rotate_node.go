@@ -56,7 +56,8 @@ func signsWithOldCA(s v1alpha1.RotationStatus) bool {
 	return s.Phase == v1alpha1.RotationPending || s.Phase == v1alpha1.RotationPreparing || s.Phase == v1alpha1.RotationSwitching
 }
 
-// nodeScript encodes the certificates again, so that no other text of the kubeconfig reaches a root shell.
+// nodeScript fills the script's template with the CAs of a kubeconfig. It parses and encodes the certificates again, so
+// that no other text from the kubeconfig reaches a root shell.
 func nodeScript(kubeconfig []byte) (string, error) {
 	config, err := clientcmd.Load(kubeconfig)
 	if err != nil {

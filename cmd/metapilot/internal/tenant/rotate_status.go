@@ -63,8 +63,8 @@ func rotationStates(tc *v1alpha1.TenantCluster) (all []v1alpha1.RotationStatus) 
 	return all
 }
 
-// isMoving reports whether a rotation is expected to leave its phase without the user.
-func isMoving(tc *v1alpha1.TenantCluster, s v1alpha1.RotationStatus) bool {
+// isProgressing reports whether a rotation is expected to leave its current phase without any action by the user.
+func isProgressing(tc *v1alpha1.TenantCluster, s v1alpha1.RotationStatus) bool {
 	request := tc.RotationRequest(s.Name)
 	switch {
 	case s.Phase == v1alpha1.RotationWaitingForClients:
@@ -85,7 +85,7 @@ func awaitRotations(
 			return false, err
 		}
 		tc = current
-		moving := slices.DeleteFunc(rotationStates(tc), func(s v1alpha1.RotationStatus) bool { return !isMoving(tc, s) })
+		moving := slices.DeleteFunc(rotationStates(tc), func(s v1alpha1.RotationStatus) bool { return !isProgressing(tc, s) })
 		for _, s := range moving {
 			if line := fmt.Sprintf("%s: %s: %s", s.Name, s.Phase, s.Message); printed[s.Name] != line {
 				printed[s.Name] = line

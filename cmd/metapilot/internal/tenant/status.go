@@ -68,14 +68,14 @@ func runStatus(cmd *cobra.Command, o *cli.Options, args []string) (cli.Result, e
 	}
 	tc := &tenants[i]
 	pods, err := readPods(cmd.Context(), c, tc)
-	verdict := readVerdicts(cmd.Context(), o, c, tc.Namespace, tenants[i:i+1]).of(tc)
-	return cli.Result{Data: cli.WithKind(tc), Text: func(out *render.Text) { writeTenant(out, tc, verdict, pods) }}, err
+	headline := readHeadlines(cmd.Context(), o, c, tc.Namespace, tenants[i:i+1]).ofTenant(tc)
+	return cli.Result{Data: cli.WithKind(tc), Text: func(out *render.Text) { writeTenant(out, tc, headline, pods) }}, err
 }
 
 func tenantsResult(
 	ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster,
 ) (cli.Result, error) {
-	verdicts := readVerdicts(ctx, o, c, namespace, tenants)
+	headlines := readHeadlines(ctx, o, c, namespace, tenants)
 	table := render.Table{
 		Empty: "No tenants found " + cli.InNamespace(namespace) + ".",
 		Columns: []render.Column{
@@ -99,17 +99,17 @@ func tenantsResult(
 			ready = condition.Status
 		}
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
-			requests.formatRequests(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(verdicts.of(tc)))
+			requests.formatRequests(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), statusLine(headlines.ofTenant(tc)))
 	}
-	others := verdicts.workloadsTable(o)
+	others := headlines.workloadsTable(o)
 	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { writeTables(out, &table, others) }}, nil
 }
 
-func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.Headline, pods []podSummary) {
+func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, headline *explain.Headline, pods []podSummary) {
 	now := time.Now()
 	out.Fields("", cli.Field("Tenant", tc.Namespace+"/"+tc.Name), cli.Field("Version", tc.Status.Version),
-		cli.Field("Pod namespace", tc.Status.Namespace), cli.Field("Status", verdict.Summary), cli.Field("Reason", verdict.Reason),
-		cli.Field("Remedy", verdict.Remedy))
+		cli.Field("Pod namespace", tc.Status.Namespace), cli.Field("Status", headline.Summary), cli.Field("Reason", headline.Reason),
+		cli.Field("Remedy", headline.Remedy))
 	podTable := render.Table{Empty: "No pods found.", Columns: []render.Column{
 		{Name: "Pod"}, {Name: "Ready"}, {Name: "Restarts"}, {Name: "Requests"}, {Name: "Mem limit"}, {Name: "Usage"},
 		{Name: "Age"}, cli.WideColumn("Node"),
@@ -130,18 +130,18 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.
 	}
 }
 
-// verdicts gives tenants the headline that explain and the console give them.
-type verdicts struct {
+// headlines holds the objects needed to compute the one-line status that metapilot explain and the console also show.
+type headlines struct {
 	scalers   map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
 	rules     map[client.ObjectKey][]v1alpha1.ScalingRecord // by ClusterScaler
 	downtime  map[string]time.Duration                      // of the cluster-scaler, by shard
 	workloads []*v1alpha1.ClusterScaler                     // those without a TenantCluster
-	// unreadable is why a verdict may be incomplete.
-	unreadable error
+	// readErr is set if these objects could not all be read, so that a headline may be incomplete.
+	readErr error
 }
 
-func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *verdicts {
-	v := &verdicts{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
+func readHeadlines(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *headlines {
+	v := &headlines{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
 	v.downtime = map[string]time.Duration{}
 	for i := range tenants {
 		shard := shardlease.ShardOf(&tenants[i])
@@ -150,7 +150,7 @@ func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespac
 		}
 	}
 	var scalers v1alpha1.ClusterScalerList
-	v.unreadable = cli.EachPage(ctx, c, "ClusterScalers", namespace, &scalers, func() {
+	v.readErr = cli.EachPage(ctx, c, "ClusterScalers", namespace, &scalers, func() {
 		for i := range scalers.Items {
 			cs := &scalers.Items[i]
 			if len(cs.Spec.Workloads) > 0 {
@@ -165,14 +165,14 @@ func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespac
 	if shard := shardlease.ShardOf(nil); len(v.workloads) > 0 {
 		v.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard)
 	}
-	if v.unreadable == nil && slices.ContainsFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Spec.APIGateway != nil }) {
-		v.unreadable = v.readRules(ctx, c, namespace)
+	if v.readErr == nil && slices.ContainsFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Spec.APIGateway != nil }) {
+		v.readErr = v.readRules(ctx, c, namespace)
 	}
 	return v
 }
 
-// readRules keeps the only records that a headline depends on: those of API gateway rules.
-func (v *verdicts) readRules(ctx context.Context, c client.Client, namespace string) error {
+// readRules reads the ScalingRecords of API gateway rules, which are the only records that a headline depends on.
+func (v *headlines) readRules(ctx context.Context, c client.Client, namespace string) error {
 	var records v1alpha1.ScalingRecordList
 	return cli.EachPage(ctx, c, "ScalingRecords", namespace, &records, func() {
 		for i := range records.Items {
@@ -184,7 +184,7 @@ func (v *verdicts) readRules(ctx context.Context, c client.Client, namespace str
 	})
 }
 
-func (v *verdicts) of(tc *v1alpha1.TenantCluster) *explain.Headline {
+func (v *headlines) ofTenant(tc *v1alpha1.TenantCluster) *explain.Headline {
 	e := &explain.Explanation{Tenant: tc, Scaler: v.scalers[client.ObjectKeyFromObject(tc)], Now: time.Now()}
 	e.Downtime = v.downtime[shardlease.ShardOf(tc)]
 	if e.Scaler != nil {
@@ -192,8 +192,8 @@ func (v *verdicts) of(tc *v1alpha1.TenantCluster) *explain.Headline {
 		slices.SortFunc(e.Records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
 	}
 	h := e.Headline()
-	if v.unreadable != nil && h.Severity <= explain.Info {
-		return &explain.Headline{Severity: explain.Info, Summary: "Unknown: the tenant's autoscaling", Reason: v.unreadable.Error()}
+	if v.readErr != nil && h.Severity <= explain.Info {
+		return &explain.Headline{Severity: explain.Info, Summary: "Unknown: the tenant's autoscaling", Reason: v.readErr.Error()}
 	}
 	return h
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// podSummary is what status shows of a control-plane pod.
+// podSummary holds the columns that metapilot status shows for a control-plane pod.
 type podSummary struct {
 	name, node      string
 	ready           bool

@@ -16,12 +16,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-func (v *verdicts) ofWorkloads(cs *v1alpha1.ClusterScaler) *explain.Headline {
+// ofWorkloads returns the one-line status of a ClusterScaler that manages plain workloads instead of a TenantCluster.
+func (v *headlines) ofWorkloads(cs *v1alpha1.ClusterScaler) *explain.Headline {
 	return (&explain.Explanation{Scaler: cs, Now: time.Now(), Downtime: v.downtime[shardlease.ShardOf(nil)]}).Headline()
 }
 
 // workloadsTable lists the ClusterScalers that have no TenantCluster.
-func (v *verdicts) workloadsTable(o *cli.Options) *render.Table {
+func (v *headlines) workloadsTable(o *cli.Options) *render.Table {
 	table := &render.Table{Columns: []render.Column{
 		{Name: "Control plane"}, {Name: "Up"}, {Name: "Down"}, {Name: "Components"}, {Name: "Requests"}, {Name: "Age"},
 		cli.BelowColumn("Status"),
@@ -42,7 +43,7 @@ func (v *verdicts) workloadsTable(o *cli.Options) *render.Table {
 	return table
 }
 
-// writeTables leaves out an empty table, unless both are empty.
+// writeTables prints the tables that have rows. If both are empty, it prints the tenant table's empty message.
 func writeTables(out *render.Text, tenants, others *render.Table) {
 	switch {
 	case len(others.Rows) == 0:
@@ -57,12 +58,12 @@ func writeTables(out *render.Text, tenants, others *render.Table) {
 
 // workloadsResult shows the components of one ClusterScaler that has no TenantCluster.
 func workloadsResult(ctx context.Context, o *cli.Options, c client.Client, key client.ObjectKey) (cli.Result, error) {
-	v := readVerdicts(ctx, o, c, key.Namespace, nil)
+	v := readHeadlines(ctx, o, c, key.Namespace, nil)
 	i := slices.IndexFunc(v.workloads, func(cs *v1alpha1.ClusterScaler) bool { return cs.Name == key.Name })
 	if i < 0 {
 		return cli.Result{}, cli.TenantNotFound(key.Namespace, key.Name)
 	}
-	cs, verdict := v.workloads[i], v.ofWorkloads(v.workloads[i])
+	cs, headline := v.workloads[i], v.ofWorkloads(v.workloads[i])
 	table := render.Table{Empty: "No components found.", Columns: []render.Column{
 		{Name: "Component"}, {Name: "Workload"}, {Name: "Pods"}, cli.WrappedColumn("Size"),
 	}}
@@ -72,8 +73,8 @@ func workloadsResult(ctx context.Context, o *cli.Options, c client.Client, key c
 		table.Add(component.Name, ref.Kind+"/"+ref.Workload, fmt.Sprint(component.Replicas), explain.FormatSize(component.Size))
 	}
 	return cli.Result{Data: cli.WithKind(cs), Text: func(out *render.Text) {
-		out.Fields("", cli.Field("Control plane", cs.Namespace+"/"+cs.Name), cli.Field("Status", verdict.Summary),
-			cli.Field("Reason", verdict.Reason), cli.Field("Remedy", verdict.Remedy))
+		out.Fields("", cli.Field("Control plane", cs.Namespace+"/"+cs.Name), cli.Field("Status", headline.Summary),
+			cli.Field("Reason", headline.Reason), cli.Field("Remedy", headline.Remedy))
 		out.Blank()
 		out.Table("", &table)
 	}}, nil

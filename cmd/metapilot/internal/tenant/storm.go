@@ -64,18 +64,18 @@ To protect tenants that are in use, it refuses one that has nodes, or whose anno
 	}
 }
 
-// storm is one run of the command.
+// storm is one run of metapilot storm, which overloads a test tenant with list requests until it runs out of memory.
 type storm struct {
 	*tunnel
 	out          io.Writer
 	objects      int
 	waveDuration time.Duration
 
-	config  *rest.Config
-	api     kubernetes.Interface
-	scaler  string
-	earlier map[string]bool // ScalingRecords from before the storm, by name, because clocks may differ.
-	printed map[string]bool
+	config         *rest.Config
+	api            kubernetes.Interface
+	scaler         string
+	earlierRecords map[string]bool // Names of the records from before the storm. Timestamps could be skewed.
+	printed        map[string]bool
 }
 
 func (s *storm) run(ctx context.Context) error {
@@ -94,7 +94,7 @@ func (s *storm) run(ctx context.Context) error {
 	return nil
 }
 
-// prepare writes nothing until all checks have passed.
+// prepare checks that the tenant may be overloaded, and only then fills it with Events.
 func (s *storm) prepare(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, stormStepTimeout)
 	defer cancel()
@@ -112,9 +112,9 @@ func (s *storm) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.earlier, s.printed = map[string]bool{}, map[string]bool{}
+	s.earlierRecords, s.printed = map[string]bool{}, map[string]bool{}
 	for i := range records {
-		s.earlier[records[i].Name] = true
+		s.earlierRecords[records[i].Name] = true
 	}
 	fmt.Fprintf(s.out, "Writing %d MB of Events to tenant %s.\n", s.objects*liststorm.ObjectBytes/1e6, s.tenant.Name)
 	if err := liststorm.Fill(ctx, s.config, liststorm.EtcdScan, s.objects, liststorm.ObjectBytes); err != nil {
@@ -179,11 +179,11 @@ func (s *storm) overload(ctx context.Context) error {
 	return errors.New("the cluster-scaler reported no lack of memory: the tenant may be large enough already, or have a gateway")
 }
 
-// reportRescues returns the rescues since the storm began, and prints each one once.
+// reportRescues returns the ScalingRecords of emergency scale-ups since the storm began, and prints each one once.
 func (s *storm) reportRescues(ctx context.Context) ([]v1alpha1.ScalingRecord, error) {
 	records, err := cli.ListRecords(ctx, s.meta, s.tenant.Namespace, s.scaler)
 	records = slices.DeleteFunc(records, func(r v1alpha1.ScalingRecord) bool {
-		return s.earlier[r.Name] || !model.IsRescue(r.Spec.Source)
+		return s.earlierRecords[r.Name] || !model.IsRescue(r.Spec.Source)
 	})
 	for _, r := range slices.Backward(records) {
 		if !s.printed[r.Name] {
@@ -194,7 +194,7 @@ func (s *storm) reportRescues(ctx context.Context) ([]v1alpha1.ScalingRecord, er
 	return records, err
 }
 
-// recovered reports whether the rescues have reached the containers, and the API is ready.
+// recovered reports whether the emergency scale-ups have taken effect in the containers, and the API is ready.
 func (s *storm) recovered(ctx context.Context) (bool, error) {
 	rescues, err := s.reportRescues(ctx)
 	effective := slices.ContainsFunc(rescues, func(r v1alpha1.ScalingRecord) bool { return r.Status.EffectiveAt != nil })

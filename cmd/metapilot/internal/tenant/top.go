@@ -28,7 +28,6 @@ func TopCommand(o *cli.Options) *cobra.Command {
 	return cmd
 }
 
-// topClientsOptions are the flags of top clients.
 type topClientsOptions struct {
 	auditLog, traces logFiles
 	limit            int
@@ -71,7 +70,7 @@ func (t *topClientsOptions) rank(cmd *cobra.Command, o *cli.Options, args []stri
 	switch audit, traces := len(t.auditLog) > 0, len(t.traces) > 0; {
 	case len(args) == 1 && !audit && !traces:
 		return rankTenant(cmd.Context(), o, args[0])
-	case slices.ContainsFunc(args, isNoFile): // The shell makes arguments of the further files of a glob.
+	case slices.ContainsFunc(args, looksLikeTenantName): // Other arguments are further files from a shell glob.
 	case audit && !traces:
 		return rankLogs(cmd.InOrStdin(), slices.Concat(t.auditLog, args), listcost.ReadAuditLog)
 	case traces && !audit:
@@ -92,8 +91,8 @@ func rankTenant(ctx context.Context, o *cli.Options, name string) (none gatewayt
 	return gatewaytop.Collect(ctx, c, dial, tc)
 }
 
-// isNoFile reports whether an argument is likely the name of a tenant.
-func isNoFile(arg string) bool {
+// looksLikeTenantName reports whether an argument is a DNS label and not an existing file.
+func looksLikeTenantName(arg string) bool {
 	_, err := os.Stat(arg)
 	return err != nil && len(validation.IsDNS1123Label(arg)) == 0
 }

@@ -30,7 +30,7 @@ func (f *logFiles) Set(name string) error {
 
 type logReader func(io.Reader, listcost.Seen) (listcost.Log, error)
 
-// rankLogs ranks several logs together. One without entries is a warning, unless all are.
+// rankLogs ranks the clients of several logs together. An empty log is a warning, or an error if all logs are empty.
 func rankLogs(in io.Reader, patterns []string, read logReader) (r gatewaytop.Ranking, _ error) {
 	names, err := expandPatterns(patterns)
 	if err != nil {
@@ -55,7 +55,7 @@ func rankLogs(in io.Reader, patterns []string, read logReader) (r gatewaytop.Ran
 	return r, nil
 }
 
-// expandPatterns returns each file once.
+// expandPatterns expands file names and globs, and removes duplicates.
 func expandPatterns(patterns []string) (names []string, _ error) {
 	for _, pattern := range patterns {
 		matches := []string{pattern}

@@ -25,12 +25,12 @@ import (
 // dialTimeout is how long a new connection waits for an API server that is restarting.
 const dialTimeout = time.Minute
 
-// loopback is in the serving certificate of every tenant.
+// loopback is the address that clients of the tunnel use. Every tenant's serving certificate includes it.
 const loopback = "127.0.0.1"
 
 var errNoAPIServer = errors.New("no API server is ready")
 
-// tunnel reaches a tenant's API through the meta cluster's API server. TLS still ends at the tenant.
+// tunnel connects to a tenant's API by port-forwarding through the meta cluster. TLS is still terminated by the tenant.
 type tunnel struct {
 	meta        client.Client
 	tenant      *v1alpha1.TenantCluster
@@ -49,7 +49,7 @@ func newTunnel(ctx context.Context, o *cli.Options, name string) (*tunnel, error
 	return &tunnel{meta: c, tenant: tc, portForward: portForward}, err
 }
 
-// dial picks a pod for each connection, so that the tunnel outlasts restarts and rollouts.
+// dial connects to a ready API server pod. It picks one for each connection, so the tunnel survives pod restarts.
 func (t *tunnel) dial(ctx context.Context) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// upgradeFieldManager owns what the upgrade commands write.
+// upgradeFieldManager is the field manager of the upgrade commands.
 const upgradeFieldManager = client.FieldOwner("metapilot-upgrade")
 
 // UpgradeCommand returns metapilot upgrade.

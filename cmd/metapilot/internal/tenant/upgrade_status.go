@@ -119,7 +119,7 @@ func upgradePhase(tc *v1alpha1.TenantCluster) string {
 	return string(tc.Status.Upgrade.Phase)
 }
 
-// upgradeMessage adds why a rollout does not get on.
+// upgradeMessage returns the upgrade's status message, with the Stalled condition added if that holds up the rollout.
 func upgradeMessage(tc *v1alpha1.TenantCluster) string {
 	u := tc.Status.Upgrade
 	if stalled := explain.TrueCondition(tc.Status.Conditions, v1alpha1.StalledCondition); stalled != nil && u.Pending() && len(u.BlockedBy) == 0 {
