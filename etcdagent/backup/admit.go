@@ -14,28 +14,29 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// history is how etcd's history relates to the backup's.
-type history int
+// historyRelation is the result of comparing etcd's revision history with the one in the backup.
+type historyRelation int
 
 const (
-	// historyMatches: etcd has the backup's last revision, with the same content.
-	historyMatches history = iota
-	// historyContinues: etcd has everything after that revision, but its content cannot be compared.
+	// historyMatches means that etcd has the backup's last revision, with the same content.
+	historyMatches historyRelation = iota
+	// historyContinues means that etcd has all changes after that revision, but the content cannot be compared.
 	historyContinues
-	// historyUnknown: the backup cannot be continued, and needs a new snapshot.
+	// historyUnknown means that deltas cannot continue the backup, so it needs a new snapshot.
 	historyUnknown
+	// historyDiffers means that etcd's data contradicts the backup.
 	historyDiffers
 )
 
 const (
 	overlapTimeout = time.Minute
-	// maxBacklog is the number of revisions beyond which a snapshot replaces catching up. etcd decodes the whole backlog
-	// for every thousand revisions that it sends, and blocks writes meanwhile.
+	// maxBacklog is the number of revisions that the backup may lag before it takes a snapshot instead of catching up.
+	// etcd decodes the whole backlog for every thousand revisions that it sends, and blocks writes meanwhile.
 	maxBacklog = 20_000
 )
 
-// admit refuses a cluster that contradicts the backup, and otherwise claims the store. It reports whether the
-// timeline can be continued.
+// admit checks that etcd is the cluster that the backup came from, and makes this agent the store's writer. It reports
+// whether deltas can continue the current timeline; if not, a new snapshot is needed.
 func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replica.Mark) (bool, error) {
 	if problem := s.checkIdentity(catalog, mark); problem != "" {
 		return false, mismatch(problem)
@@ -47,8 +48,8 @@ func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replic
 	if err != nil {
 		return false, err
 	}
-	// A member that starts empty has the same cluster ID. The head remembers that, because the evidence is gone once
-	// the new history is longer than the backup's and has been compacted.
+	// A member that restarts without data keeps its cluster ID. The divergence is recorded in the head, because it can
+	// no longer be detected once the new history is longer than the backup's and has been compacted.
 	diverged := found == historyDiffers || s.head.Diverged && found != historyMatches
 	if !diverged || !s.head.Diverged {
 		if err := s.claim(ctx, diverged); err != nil {
@@ -67,6 +68,7 @@ func mismatch(problem string) error {
 		"%s; restore the cluster, or choose another prefix to back up its present data", problem)
 }
 
+// checkIdentity describes why etcd's cluster ID or revision is not acceptable for this backup, or returns "".
 func (s *session) checkIdentity(catalog *store.Catalog, mark replica.Mark) string {
 	want := s.options.ClusterID
 	switch {
@@ -76,8 +78,9 @@ func (s *session) checkIdentity(catalog *store.Catalog, mark replica.Mark) strin
 		return fmt.Sprintf("etcd is at revision %d, but had reached %d", mark.Revision, s.options.MinRevision)
 	case s.head.Timeline == "" || mark.ClusterID == s.head.ClusterID:
 		return ""
-	// Every restore raises the revision. The expected ID proves nothing here, because a meta cluster that was rebuilt
-	// elsewhere still expects its old one, also after retention has removed the snapshots that the loop below needs.
+	// A new cluster ID is valid only after a restore, which always raises the revision. A match with the expected ID
+	// proves nothing: a meta cluster that was rebuilt elsewhere still expects its old ID, even after retention has
+	// removed the snapshots that the loop below needs.
 	case mark.Revision <= s.head.Revision:
 		return fmt.Sprintf("etcd has the cluster ID %s and revision %d, but the backup has %s and %d",
 			mark.ClusterID, mark.Revision, s.head.ClusterID, s.head.Revision)
@@ -90,7 +93,7 @@ func (s *session) checkIdentity(catalog *store.Catalog, mark replica.Mark) strin
 	return ""
 }
 
-func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, mark replica.Mark) (history, error) {
+func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, mark replica.Mark) (historyRelation, error) {
 	if mark.Revision < catalog.End(s.head.Timeline).Revision {
 		return historyDiffers, nil
 	}
@@ -105,8 +108,8 @@ func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, ma
 	return s.compareHash(ctx)
 }
 
-// compareDigest reads the backup's last revision from etcd again.
-func (s *session) compareDigest(ctx context.Context, digest hash.Hash) (history, error) {
+// compareDigest reads the events of the backup's last revision from etcd again, and compares their digest.
+func (s *session) compareDigest(ctx context.Context, digest hash.Hash) (historyRelation, error) {
 	watchCtx, cancel := context.WithTimeout(ctx, overlapTimeout)
 	defer cancel()
 	errComplete := errors.New("complete")
@@ -132,14 +135,14 @@ func (s *session) compareDigest(ctx context.Context, digest hash.Hash) (history,
 	if compacted, readErr := s.member.Compacted(ctx, s.head.Revision-1); compacted || readErr != nil {
 		return historyUnknown, errRestart
 	}
-	if !errors.Is(err, errComplete) && !errors.Is(err, replica.ErrCompacted) { // The latter: etcd never had the revision.
+	if !errors.Is(err, errComplete) && !errors.Is(err, replica.ErrCompacted) { // Or etcd never had it.
 		return historyUnknown, err
 	}
 	return historyDiffers, nil
 }
 
-// compareHash is for a backup that ends with a snapshot.
-func (s *session) compareHash(ctx context.Context) (history, error) {
+// compareHash compares etcd's HashKV with the head's checkpoint. It is used if the head has no usable digest.
+func (s *session) compareHash(ctx context.Context) (historyRelation, error) {
 	recorded := s.head.Checkpoint
 	if recorded.Revision != s.head.Revision {
 		return historyContinues, nil

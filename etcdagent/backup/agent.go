@@ -1,5 +1,8 @@
 // Package backup continuously backs up an etcd cluster.
 //
+// A backup consists of chains: a full snapshot, followed by deltas that hold the changes from a watch. A timeline is a
+// run of revisions without a gap, and the head is the object that records the backup's current state.
+//
 // The agent works in sessions. A session reads the store, connects to one member, checks that both agree, and then
 // writes until anything fails. All progress is in the store, so a failure and a restart are handled alike.
 package backup
@@ -51,9 +54,9 @@ type Agent struct {
 	metrics  *metrics
 	writerID string
 
-	// These belong to the current session.
+	// The fields below outlast a session, but only the running session uses them.
 	nextEndpoint  int
-	rival         rival
+	otherWriter   otherWriter
 	snapshotDelay time.Duration
 	snapshotAfter time.Time
 	hashedAt      time.Time
@@ -61,7 +64,7 @@ type Agent struct {
 	audits        audits
 	// chainBytes is the size of the changes that this process has stored since the last snapshot, before compression.
 	chainBytes atomic.Int64
-	ledger     ledger
+	digestLog  digestLog
 
 	mu              sync.Mutex
 	status          Status
@@ -139,7 +142,7 @@ func (a *Agent) Run(ctx context.Context) error {
 }
 
 func (a *Agent) runSessions(ctx context.Context) error {
-	defer func() { a.ledger.digests.close() }()
+	defer func() { a.digestLog.digests.close() }()
 	delay := minRetryDelay
 	for {
 		start := time.Now()
@@ -147,7 +150,7 @@ func (a *Agent) runSessions(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		a.reportFailure(blob.NameNoSpace(err))
+		a.reportFailure(blob.ClassifyNoSpace(err))
 		delay = min(2*delay, maxRetryDelay)
 		if time.Since(start) > 2*maxRetryDelay {
 			delay = minRetryDelay
@@ -158,7 +161,7 @@ func (a *Agent) runSessions(ctx context.Context) error {
 	}
 }
 
-// Status returns what is durably stored.
+// Status returns the agent's status, which covers only data that is durably stored.
 func (a *Agent) Status() Status {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -172,7 +175,7 @@ func (a *Agent) Status() Status {
 	return status
 }
 
-// RequestSnapshot takes a snapshot, unless the request is the one that was handled last.
+// RequestSnapshot schedules a snapshot. request identifies it, and is ignored if it equals the last handled one.
 func (a *Agent) RequestSnapshot(request string) {
 	a.locked(func() { a.request = request })
 }
@@ -202,13 +205,14 @@ func (a *Agent) reportFailure(err error) {
 	})
 }
 
-// reportHead publishes a head that is in the store.
+// reportHead updates the status from a head that has been stored, and from the manifest of its snapshot.
 func (a *Agent) reportHead(head format.Head, latest format.Manifest) {
 	a.locked(func() {
 		a.status.ClusterID, a.status.HandledRequest = latest.ClusterID, head.Request
 		a.status.IncludesCredentials = head.Credentials
 		a.status.Revision = max(head.Revision, latest.Revision)
-		a.status.BackedUpUntil = timeutil.Later(a.status.BackedUpUntil, timeutil.Later(head.Until, latest.Until)) // It may cover held changes.
+		// BackedUpUntil may already be later than the head, because it also covers deferred uploads.
+		a.status.BackedUpUntil = timeutil.Later(a.status.BackedUpUntil, timeutil.Later(head.Until, latest.Until))
 		a.status.LastSnapshot = &agentapi.Snapshot{Time: latest.Time, Revision: latest.Revision, SizeBytes: latest.SizeBytes}
 	})
 }
@@ -222,7 +226,7 @@ func (a *Agent) reportProgress() {
 	})
 }
 
-// scratchFile returns a file without a name, so that a kill leaves nothing behind.
+// scratchFile returns an open temporary file that is already unlinked, so that a killed agent leaves nothing behind.
 func (a *Agent) scratchFile() (*os.File, error) {
 	file, err := os.CreateTemp(a.options.ScratchDir, "etcd-agent-")
 	if err != nil {

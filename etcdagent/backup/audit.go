@@ -11,27 +11,27 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// The storage is checked for objects that something else has removed, such as a lifecycle rule. S3 charges for a
-// listing as for a write, so the more a check lists, the less often it runs.
+// The agent periodically checks the storage for objects that something else, such as a lifecycle rule, has removed. S3
+// charges as much for a listing as for a write, so checks that list more objects run less often.
 const (
-	// statInterval is for the latest snapshot, without which nothing current can be restored.
+	// statInterval is how often the latest snapshot is checked, without which no current data can be restored.
 	statInterval = 30 * time.Second
-	// auditInterval is for all snapshots, and the deltas of the latest chain.
+	// auditInterval is how often all snapshots and the deltas of the latest chain are checked.
 	auditInterval = 5 * time.Minute
-	// historyInterval is for the deltas of the older chains.
+	// historyInterval is how often the deltas of the older chains are checked.
 	historyInterval = time.Hour
 )
 
 // audits records when each check has last run.
 type audits struct {
 	statTime, auditTime, historyTime time.Time
-	// inventory describes the catalog from which the history was read.
+	// inventory is a fingerprint of the catalog when the history was last read. A change triggers a new read.
 	inventory string
 }
 
 func (s *session) auditIfDue(ctx context.Context) error {
 	if time.Since(s.audits.auditTime) > auditInterval {
-		return s.auditAgain(ctx)
+		return s.reaudit(ctx)
 	}
 	if time.Since(s.audits.statTime) < statInterval {
 		return nil
@@ -39,13 +39,13 @@ func (s *session) auditIfDue(ctx context.Context) error {
 	s.audits.statTime = time.Now()
 	_, latest := s.state()
 	if size, err := s.store.Size(ctx, store.SnapshotName(latest.ID)); err != nil || size != latest.SizeBytes {
-		return s.auditAgain(ctx)
+		return s.reaudit(ctx)
 	}
 	return nil
 }
 
-// auditAgain ends the session if the latest chain has become incomplete.
-func (s *session) auditAgain(ctx context.Context) error {
+// reaudit reads the catalog again, and returns errRestart if the latest chain has become incomplete.
+func (s *session) reaudit(ctx context.Context) error {
 	head, _ := s.state()
 	catalog, err := s.store.Catalog(ctx)
 	if err != nil {
@@ -65,7 +65,7 @@ func (s *session) auditAgain(ctx context.Context) error {
 	return err
 }
 
-// audit reports whether the objects that the head needs are all there, and publishes the history.
+// audit reports whether all objects of the latest chain exist, and updates the history in the status.
 func (s *session) audit(ctx context.Context, catalog *store.Catalog) (intact bool, _ error) {
 	s.audits.statTime, s.audits.auditTime = time.Now(), time.Now()
 	if latest, found := catalog.Find(catalog.Head.Snapshot); found && latest.StoredBytes == latest.SizeBytes {

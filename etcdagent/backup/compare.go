@@ -17,12 +17,13 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// catchUpTimeout is how long the deltas get to reach a snapshot, besides their interval.
+// catchUpTimeout is how long the deltas may take to reach a snapshot's revision, in addition to two delta intervals.
 const catchUpTimeout = time.Minute
 
-// inspect hashes a snapshot, writes the digests of its keys, and refuses it if it differs from the latest one with all
-// changes since. The stored objects have checksums and etcd's file has none, so it is the member that is damaged.
-func (s *session) inspect(ctx context.Context, file *os.File, m *format.Manifest, latest format.Manifest, keys *digestFile) error {
+// verifySnapshot hashes a new snapshot and writes the digests of its keys to keys. It returns an error if the snapshot
+// differs from the latest one plus all changes since. The member is then considered damaged, because the stored objects
+// have checksums and etcd's database file has none.
+func (s *session) verifySnapshot(ctx context.Context, file *os.File, m *format.Manifest, latest format.Manifest, keys *digestFile) error {
 	summary, checkpoint, err := database.Fingerprint(pathOf(file), func(revision int64, key, encoded []byte) {
 		keys.add(digestOf(revision, key, encoded))
 	})
@@ -34,7 +35,7 @@ func (s *session) inspect(ctx context.Context, file *os.File, m *format.Manifest
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case err != nil: // The new snapshot is then needed all the more.
+	case err != nil: // The old chain may be unusable, so the new snapshot must not be rejected.
 		m.UncomparedHash = summary.Hash
 		s.log.Warn("leaving the comparison of the snapshot with the previous chain to the next drill", "cause", err)
 	case !equal:
@@ -45,28 +46,29 @@ func (s *session) inspect(ctx context.Context, file *os.File, m *format.Manifest
 	return nil
 }
 
-// compare replays the stored chain, which also proves that it can be restored. It uses the ledger instead if the agent
-// cannot read the chain, or someone is waiting for a snapshot that was only requested.
+// compare reports whether a new snapshot equals the latest chain at the same revision. It prefers to replay the stored
+// chain, which also proves that the chain can be restored. It uses the faster digestLog if the agent cannot decrypt the
+// chain, or if the snapshot was taken on request and someone is waiting for it.
 func (s *session) compare(ctx context.Context, latest format.Manifest, snapshot database.Summary, sum uint64) (bool, error) {
-	inLedger, _ := s.ledger.covers(latest.ID)
-	if !s.store.Keys.WriteOnly() && (s.chainIsOver(latest) || !inLedger) {
+	inDigestLog, _ := s.digestLog.covers(latest.ID)
+	if !s.store.Keys.WriteOnly() && (s.needsNewChain(latest) || !inDigestLog) {
 		replayed, err := s.replayChain(ctx, snapshot.Revision)
 		if err == nil {
 			return replayed.Hash == snapshot.Hash, nil
 		}
 		s.metrics.failures.WithLabelValues("ComparisonFailed").Inc()
-		if !inLedger {
+		if !inDigestLog {
 			return false, err
 		}
 	}
 	err := s.await(ctx, snapshot.Revision, func() bool {
-		covered, last := s.ledger.covers(latest.ID)
+		covered, last := s.digestLog.covers(latest.ID)
 		return !covered || last >= snapshot.Revision
 	})
 	if err != nil {
 		return false, err
 	}
-	expected, err := s.ledger.checksum(latest.ID, snapshot.Revision)
+	expected, err := s.digestLog.checksum(latest.ID, snapshot.Revision)
 	return expected == sum, err
 }
 
@@ -82,7 +84,7 @@ func (s *session) replayChain(ctx context.Context, revision int64) (restore.Resu
 	if err != nil {
 		return restore.Result{}, err
 	}
-	// The name is fixed, so that what a killed agent has left is removed.
+	// The directory's name is fixed, so that the leftovers of a killed agent are removed.
 	owner := sha256.Sum256([]byte(s.options.Owner))
 	dir := filepath.Join(cmp.Or(s.options.ScratchDir, os.TempDir()), fmt.Sprintf("etcd-compare-%x", owner[:8]))
 	defer os.RemoveAll(dir)

@@ -12,28 +12,28 @@ import (
 )
 
 const (
-	// takeoverDelay is how long another agent must be silent, besides the idle interval, before a displaced agent
-	// writes again.
+	// takeoverDelay is how long another agent must not have written, in addition to the idle interval, before the agent
+	// that it displaced writes again.
 	takeoverDelay = 30 * time.Second
 	claimAttempts = 10
 )
 
-// rival is what an agent has seen of another that writes to its store. A new agent takes over at once, because its
-// predecessor has normally ended. An agent that is displaced waits for the other to stop.
-type rival struct {
-	claimed bool
-	written time.Time
-	seenAt  time.Time
+// otherWriter tracks another agent that writes to the same store. A new agent takes over at once, because its
+// predecessor has normally exited. An agent that has been displaced waits until the other one stops writing.
+type otherWriter struct {
+	claimed bool      // this agent has been the writer before
+	written time.Time // the other agent's last Head.Written
+	seenAt  time.Time // when this agent first saw that value
 }
 
-func (s *session) checkRival() error {
-	if !s.rival.claimed || s.head.Writer == "" || s.head.Writer == s.writerID {
+func (s *session) checkOtherWriter() error {
+	if !s.otherWriter.claimed || s.head.Writer == "" || s.head.Writer == s.writerID {
 		return nil
 	}
-	if !s.head.Written.Equal(s.rival.written) {
-		s.rival.written, s.rival.seenAt = s.head.Written, time.Now()
+	if !s.head.Written.Equal(s.otherWriter.written) {
+		s.otherWriter.written, s.otherWriter.seenAt = s.head.Written, time.Now()
 	}
-	if time.Since(s.rival.seenAt) < takeoverDelay+s.options.IdleInterval {
+	if time.Since(s.otherWriter.seenAt) < takeoverDelay+s.options.IdleInterval {
 		return s.conflict()
 	}
 	return nil
@@ -43,7 +43,8 @@ func (s *session) conflict() error {
 	return agentapi.Refuse(agentapi.ReasonConflict, "another agent writes to %s; give each backup its own prefix", s.store)
 }
 
-// recordMove does not wait for etcd, which no client needs after a migration.
+// recordMove records in the head that a migration has moved the cluster's data. It runs before the agent connects,
+// because the old etcd may already be unavailable.
 func (s *session) recordMove(ctx context.Context) error {
 	if id := s.options.ClusterID; id == "" || id != s.head.ClusterID || s.head.Moved == s.options.Moved {
 		return nil
@@ -51,13 +52,14 @@ func (s *session) recordMove(ctx context.Context) error {
 	return s.claim(ctx, s.head.Diverged)
 }
 
-// claim makes this agent the writer, by storing the next head. An agent that keeps failing stores only one.
+// claim makes this agent the writer by storing the next head. It stores none if the current head is already this
+// agent's and unchanged, so that failing sessions do not pile up heads.
 func (s *session) claim(ctx context.Context, diverged bool) error {
 	head := s.head
 	head.Owner, head.Cluster, head.Moved, head.Diverged = s.options.Owner, s.options.Cluster, s.options.Moved, diverged
 	head.Credentials = head.Credentials && s.store.Keys.CanEncrypt()
 	if head == s.head && head.Writer == s.writerID {
-		s.rival.claimed = true
+		s.otherWriter.claimed = true
 		return nil
 	}
 	for range claimAttempts { // The previous writer may still store heads.
@@ -67,7 +69,7 @@ func (s *session) claim(ctx context.Context, diverged bool) error {
 		}
 		s.headSequence = last
 		if err := s.putHead(ctx, head); !errors.Is(err, fs.ErrExist) {
-			s.rival.claimed = s.rival.claimed || err == nil
+			s.otherWriter.claimed = s.otherWriter.claimed || err == nil
 			return err
 		}
 	}
@@ -90,8 +92,8 @@ func (s *session) putHead(ctx context.Context, head format.Head) (err error) {
 	return err
 }
 
-// checkWriter fails unless the newest head is this agent's. It reads by number, because S3 charges for a listing as
-// for a write. The caller holds headMu.
+// checkWriter fails unless this agent wrote the newest head. It reads heads by sequence number instead of listing them,
+// because S3 charges as much for a listing as for a write. The caller holds headMu.
 func (s *session) checkWriter(ctx context.Context) error {
 	for sequence := s.headSequence; ; sequence++ {
 		switch stored, err := s.store.GetHead(ctx, sequence); {
@@ -105,7 +107,7 @@ func (s *session) checkWriter(ctx context.Context) error {
 		case stored.Writer != s.writerID:
 			return s.conflict()
 		}
-		s.headSequence = sequence // It is higher if a write has succeeded without a response.
+		s.headSequence = sequence // A write may have succeeded although its response was lost.
 	}
 }
 
@@ -139,7 +141,8 @@ func (s *session) updateHead(ctx context.Context, change func(*format.Head)) err
 	return nil
 }
 
-// advanceHead publishes the position of a stored delta. Its name records that, so no head is stored.
+// advanceHead moves the in-memory head to the end of a stored delta. The delta's name records that position, so no new
+// head is stored.
 func (s *session) advanceHead(position format.Position) {
 	s.headMu.Lock()
 	defer s.headMu.Unlock()

@@ -8,26 +8,27 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// maxHeldRevisions keeps what a killed agent has to catch up with well below maxBacklog.
-const maxHeldRevisions = maxBacklog / 4
+// maxDeferredRevisions limits the revisions that wait for upload, so that a restarted agent is well within maxBacklog.
+const maxDeferredRevisions = maxBacklog / 4
 
-// isRoutine reports whether an idle Kubernetes cluster keeps changing a key: Leases, Events, and the tenant's canary.
+// isRoutine reports whether a key changes even in an idle Kubernetes cluster, as Leases, Events and the canary do.
 func isRoutine(key []byte) bool {
 	folders := []string{"/registry/leases/", "/registry/masterleases/", "/registry/peerserverleases/", "/registry/events/"}
 	return slices.ContainsFunc(folders, func(folder string) bool { return bytes.HasPrefix(key, []byte(folder)) }) ||
 		string(key) == "compact_rev_key" || string(key) == "/registry/configmaps/kube-system/metapilot-canary"
 }
 
-// mayHold reports whether the upload can wait, because there are only routine changes. A snapshot waits for the deltas.
-func (r *streamer) mayHold() bool {
-	if r.urgent || r.snapshotting.Load() || time.Since(r.lastUpload) >= r.options.IdleInterval {
+// mayDeferUpload reports whether the upload of the current delta can wait, because it has only routine changes. It
+// never waits during a snapshot, whose verification needs the deltas.
+func (r *streamer) mayDeferUpload() bool {
+	if r.hasNonRoutine || r.snapshotting.Load() || time.Since(r.lastUpload) >= r.options.IdleInterval {
 		return false
 	}
-	return r.segment == nil || r.segment.rawBytes < maxSegmentBytes && r.position.Revision-r.segment.delta.First < maxHeldRevisions
+	return r.segment == nil || r.segment.rawBytes < maxSegmentBytes && r.position.Revision-r.segment.delta.First < maxDeferredRevisions
 }
 
-// reportHeld publishes the time up to which nothing but routine changes is missing from the store.
-func (s *session) reportHeld(c cut) {
+// reportDeferred advances BackedUpUntil in the status for a deferred upload: the store lacks only routine changes.
+func (s *session) reportDeferred(c cut) {
 	if head, _ := s.state(); head.Timeline == c.position.Timeline {
 		s.locked(func() { s.status.BackedUpUntil = timeutil.Later(s.status.BackedUpUntil, c.position.Until) })
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 )
 
-// digest stands for one version of a key. The value of a deletion is 0.
+// digest holds the hashes of a key and its value at one revision. value is 0 for a deletion.
 type digest struct {
 	revision   int64
 	key, value uint64
@@ -26,11 +26,11 @@ func digestOf(revision int64, key, encoded []byte) digest {
 
 const digestSize = 24
 
-// digestFile is a scratch file of digests. It keeps the first write error until it is read.
+// digestFile is a scratch file of digests. A write error is returned by the next call to each.
 type digestFile struct {
 	file   *os.File
 	buffer *bufio.Writer
-	// sum adds up all values, which is the checksum of a file that has one version of each key.
+	// sum is the sum of all value hashes. It is the checksum of the data if the file has one version of each key.
 	sum uint64
 }
 
@@ -67,20 +67,21 @@ func (f *digestFile) each(visit func(digest)) error {
 	}
 }
 
-// ledger has the digests of the last snapshot's keys and of all changes since, so that the next snapshot can be checked
-// without reading the backup. It lasts as long as the process.
-type ledger struct {
+// digestLog holds the digests of the last snapshot's keys and of all changes since, so that the next snapshot can be
+// verified without reading the backup. It is lost when the process exits.
+type digestLog struct {
 	mu       sync.Mutex
 	digests  *digestFile
 	timeline string
-	// snapshot is the ID of the snapshot that the digests start with. Without one they have only changes.
+	// snapshot is the ID of the snapshot that the digests start with, or "" if they cover only changes.
 	snapshot string
-	// The changes after first are recorded, and are complete up to last.
+	// The log has all changes after the revision first, up to and including the revision last.
 	first, last int64
 }
 
-// resume prepares for the changes after a position. Unless the ledger ends there, it starts again with the empty file.
-func (l *ledger) resume(from format.Position, empty *digestFile) {
+// resume prepares the log for the changes after a position. If the log does not end at that position, it starts over in
+// the given empty file. The file that is no longer needed is closed.
+func (l *digestLog) resume(from format.Position, empty *digestFile) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if from.Timeline != l.timeline || max(from.Revision, l.first) != l.last {
@@ -90,7 +91,7 @@ func (l *ledger) resume(from format.Position, empty *digestFile) {
 	empty.close()
 }
 
-func (l *ledger) add(d digest, endsRevision bool) {
+func (l *digestLog) add(d digest, endsRevision bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if d.revision <= l.last {
@@ -102,15 +103,15 @@ func (l *ledger) add(d digest, endsRevision bool) {
 	}
 }
 
-// covers reports whether the ledger starts with a snapshot, and how far it reaches.
-func (l *ledger) covers(snapshot string) (ok bool, last int64) {
+// covers reports whether the log starts with the given snapshot, and returns the last revision that it has.
+func (l *digestLog) covers(snapshot string) (ok bool, last int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.snapshot == snapshot, l.last
 }
 
-// checksum returns the sum of the keys that exist at a revision.
-func (l *ledger) checksum(snapshot string, revision int64) (sum uint64, err error) {
+// checksum returns the sum of the value hashes of all keys that exist at a revision.
+func (l *digestLog) checksum(snapshot string, revision int64) (sum uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.snapshot != snapshot {
@@ -131,8 +132,9 @@ func (l *ledger) checksum(snapshot string, revision int64) (sum uint64, err erro
 	return sum, err
 }
 
-// rebase starts again from the keys of a stored snapshot, and takes over their file.
-func (l *ledger) rebase(snapshot format.Manifest, keys *digestFile) {
+// rebase makes the log start with a newly stored snapshot. It appends the later changes to keys, which has the
+// snapshot's digests, and then swaps the two files.
+func (l *digestLog) rebase(snapshot format.Manifest, keys *digestFile) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	keep := func(d digest) {

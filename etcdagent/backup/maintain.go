@@ -21,8 +21,8 @@ type storedBundle struct {
 	content     []byte
 }
 
-// maintain does everything but the deltas, one task at a time. It outlasts an unreachable storage, so that the spool
-// does.
+// maintain runs everything except the delta stream, one task at a time: snapshots, credentials, hashes and audits. It
+// retries while the storage is unreachable, because ending the session would discard the spooled deltas.
 func (s *session) maintain(ctx context.Context) error {
 	failed := false
 	for delay := time.Duration(0); replica.Sleep(ctx, delay) == nil; {
@@ -75,10 +75,10 @@ func (s *session) snapshotIsDue() bool {
 	head, latest := s.state()
 	request, now := s.pendingRequest(), time.Now()
 	requested := request != "" && request != head.Request
-	return (requested || s.chainIsOver(latest)) && now.After(s.snapshotAfter)
+	return (requested || s.needsNewChain(latest)) && now.After(s.snapshotAfter)
 }
 
-// storeBundle uploads the credentials bundle if it has changed. A bundle that disappears stays in the store.
+// storeBundle uploads the credentials bundle if it has changed. If the file disappears, the stored bundle is kept.
 func (s *session) storeBundle(ctx context.Context) error {
 	if s.options.BundleFile == "" || !s.store.Keys.CanEncrypt() {
 		return nil
@@ -108,7 +108,7 @@ func (s *session) hasStored(bundle []byte) bool {
 		bytes.Equal(bundle, s.bundle.content)
 }
 
-// recordHash gets etcd's hash at the last stored revision. The head and the next delta carry it.
+// recordHash gets etcd's HashKV at the last stored revision, and records it in the head and in the next delta.
 func (s *session) recordHash(ctx context.Context) error {
 	s.hashedAt = time.Now()
 	head, _ := s.state()

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// maxScheduleOffset is how far the snapshots of clusters with one schedule are spread.
+	// maxScheduleOffset is the longest delay that spreads out the snapshots of clusters with the same schedule.
 	maxScheduleOffset = 30 * time.Minute
-	// minChainBytes of changes never cause a snapshot, however small the database is.
+	// minChainBytes is the size that the deltas may always reach without triggering a snapshot.
 	minChainBytes = 128 << 20
 )
 
@@ -24,16 +24,16 @@ func (a *Agent) period() time.Duration {
 	return a.schedule.Next(next).Sub(next)
 }
 
-// offset delays every scheduled snapshot of this cluster, so that a fleet does not copy all its databases at once.
+// offset returns this cluster's delay for scheduled snapshots, so that a fleet does not copy all databases at once.
 func (a *Agent) offset() time.Duration {
 	hash := fnv.New32a()
 	_, _ = hash.Write([]byte(a.options.Owner)) // It never fails.
 	return min(a.period()/4, maxScheduleOffset) / 1024 * time.Duration(hash.Sum32()%1024)
 }
 
-// chainIsOver reports whether the schedule calls for a snapshot, or the deltas have outgrown the database. A restore
-// needs time and scratch space for all of them.
-func (a *Agent) chainIsOver(latest format.Manifest) bool {
+// needsNewChain reports whether a scheduled snapshot is due, or the deltas have grown larger than the database. The
+// size matters because a restore needs time and scratch space for all deltas of a chain.
+func (a *Agent) needsNewChain(latest format.Manifest) bool {
 	if a.chainBytes.Load() > max(latest.DatabaseBytes, minChainBytes) {
 		return true
 	}
@@ -41,7 +41,8 @@ func (a *Agent) chainIsOver(latest format.Manifest) bool {
 	return a.schedule != nil && !a.schedule.Next(latest.Time.Add(-offset)).Add(offset).After(time.Now())
 }
 
-// retention keeps the period that the scheduled snapshots alone would cover, however many others are taken.
+// retention returns the retention policy. MinAge keeps the time span that the scheduled snapshots alone would cover, so
+// that additional snapshots do not shorten the history.
 func (a *Agent) retention() store.Retention {
 	period := a.period()
 	return store.Retention{

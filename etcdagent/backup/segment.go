@@ -40,7 +40,7 @@ func (g *segment) add(record format.Record) error {
 	return record.Encode(g.object)
 }
 
-// finish completes the object at a position, and releases the buffers.
+// finish completes the delta, which ends at the given position, and releases the buffers.
 func (g *segment) finish(end format.Position) error {
 	if err := g.object.Close(); err != nil {
 		return err

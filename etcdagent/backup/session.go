@@ -17,7 +17,7 @@ import (
 // errRestart ends a session without a failure.
 var errRestart = errors.New("restarting the session")
 
-// session writes one timeline from one member.
+// session is one attempt to back up from one etcd member. It writes one timeline, and ends at the first failure.
 type session struct {
 	*Agent
 	store  *store.Store
@@ -25,7 +25,7 @@ type session struct {
 	origin format.Origin
 	// lastID is the highest snapshot ID in use.
 	lastID string
-	// liveHash is the last hash between snapshots, for the next delta.
+	// liveHash is the last HashKV result between snapshots, which is written to the next delta.
 	liveHash     atomic.Pointer[format.Checkpoint]
 	snapshotting atomic.Bool
 	// spooling is true while the storage does not accept the deltas.
@@ -33,7 +33,7 @@ type session struct {
 
 	// headMu serializes writes of the head, and guards the fields below.
 	headMu sync.Mutex
-	// head is the stored head, advanced by the deltas since, and headSequence is its number.
+	// head is the last stored head, advanced to the end of the stored deltas. headSequence is its sequence number.
 	head         format.Head
 	headSequence int64
 	latest       format.Manifest
@@ -90,7 +90,7 @@ func (s *session) openStore(ctx context.Context) (catalog *store.Catalog, intact
 	}
 	s.head, s.headSequence, s.lastID = catalog.Head, catalog.HeadSequence, catalog.LastID
 	readable := catalog.Readable()
-	if catalog.HeadDamage != nil && len(readable) > 0 { // The manifests still say what etcd must not contradict.
+	if catalog.HeadDamage != nil && len(readable) > 0 { // The newest manifest replaces a damaged head.
 		newest := readable[len(readable)-1]
 		s.head = format.Head{Origin: newest.Origin, Position: newest.Position, Snapshot: newest.ID, Checkpoint: newest.Checkpoint}
 	}
@@ -108,7 +108,7 @@ func (s *session) openStore(ctx context.Context) (catalog *store.Catalog, intact
 		s.bundle = storedBundle{}
 		s.locked(func() { s.status = Status{Refusal: s.status.Refusal, History: s.status.History} })
 	}
-	return catalog, intact, s.checkRival()
+	return catalog, intact, s.checkOtherWriter()
 }
 
 func (s *session) checkOwner(snapshots []store.Snapshot) error {
@@ -125,7 +125,7 @@ func (s *session) checkOwner(snapshots []store.Snapshot) error {
 	return nil
 }
 
-// foreignRemedy recognizes a cluster that was deleted and created again.
+// foreignRemedy returns the advice for a store of another owner, with a special case for a recreated cluster.
 func (s *session) foreignRemedy() string {
 	if s.head.Cluster == "" || s.head.Cluster != s.options.Cluster {
 		return "choose another prefix"
@@ -135,7 +135,7 @@ func (s *session) foreignRemedy() string {
 		"To keep the present one, choose another prefix"
 }
 
-// connect tries each member once. It starts after the one used last, which may be why the last session ended.
+// connect tries each member once. It starts with the one after the last used, which may have caused the last failure.
 func (s *session) connect(ctx context.Context) (mark replica.Mark, err error) {
 	etcd := replica.Cluster{Next: s.nextEndpoint}
 	etcd.Endpoints, etcd.CredentialsDir = s.options.Endpoints, s.options.EtcdCredentialsDir
@@ -148,7 +148,7 @@ func (s *session) connect(ctx context.Context) (mark replica.Mark, err error) {
 	return s.member.Initial, nil
 }
 
-// state returns the head and the manifest that it names.
+// state returns the head and the manifest of its snapshot.
 func (s *session) state() (format.Head, format.Manifest) {
 	s.headMu.Lock()
 	defer s.headMu.Unlock()

@@ -16,14 +16,15 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// snapshotWithBackoff takes a snapshot. If startTimeline is not nil, the snapshot starts a new timeline, and the
-// function is called before the upload, so that a slow upload cannot lose deltas to a compaction.
+// snapshotWithBackoff takes a snapshot, after a delay if the previous attempt failed. If startTimeline is not nil, the
+// snapshot starts a new timeline. The function is called before the upload, so that the watch starts before etcd can
+// compact the changes that follow the snapshot.
 func (s *session) snapshotWithBackoff(ctx context.Context, startTimeline func(format.Position)) error {
 	if err := replica.Sleep(ctx, min(time.Until(s.snapshotAfter), s.snapshotDelay)); err != nil {
 		return err
 	}
 	s.snapshotting.Store(true)
-	err := blob.NameNoSpace(s.snapshot(ctx, startTimeline))
+	err := blob.ClassifyNoSpace(s.snapshot(ctx, startTimeline))
 	s.snapshotting.Store(false)
 	if err != nil {
 		s.snapshotDelay = min(max(2*s.snapshotDelay, time.Second), maxSnapshotDelay)
@@ -65,14 +66,14 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 		return err
 	}
 	defer keys.close()
-	if err := s.inspect(ctx, file, &manifest, latest, keys); err != nil {
+	if err := s.verifySnapshot(ctx, file, &manifest, latest, keys); err != nil {
 		return err
 	}
 	if err := s.upload(ctx, file, &manifest); err != nil {
 		return err
 	}
 	s.log.Info("stored a snapshot", "id", manifest.ID, "revision", manifest.Revision, "bytes", manifest.SizeBytes)
-	s.ledger.rebase(manifest, keys)
+	s.digestLog.rebase(manifest, keys)
 	s.locked(func() { s.status.History = withSnapshot(*s.status.History, manifest) })
 	return s.commitSnapshot(ctx, manifest, request)
 }
@@ -98,7 +99,8 @@ func (s *session) commitSnapshot(ctx context.Context, manifest format.Manifest, 
 
 func pathOf(scratch *os.File) string { return fmt.Sprint("/dev/fd/", scratch.Fd()) }
 
-// receiveSnapshot writes to a file first. That reveals the exact revision, and keeps etcd's read transaction short.
+// receiveSnapshot downloads etcd's snapshot to a file instead of streaming it to the storage. That reveals its exact
+// revision, and keeps etcd's read transaction short.
 func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Manifest, error) {
 	mark, err := s.member.Mark(ctx)
 	if err != nil {
@@ -106,7 +108,7 @@ func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Ma
 	}
 	head, _ := s.state()
 	if mark.ClusterID != s.origin.ClusterID || mark.ClusterID == head.ClusterID && mark.Revision < head.Revision {
-		return format.Manifest{}, errRestart // The next session names the mismatch.
+		return format.Manifest{}, errRestart // The next session reports the mismatch.
 	}
 	received, err := s.member.Snapshot(ctx, file)
 	if err != nil {
@@ -127,7 +129,7 @@ func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Ma
 	}, nil
 }
 
-// upload stores the data, reads it back, and commits it. Retention relies on that check.
+// upload stores the snapshot, reads it back, and then stores its manifest. Retention relies on that verification.
 func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Manifest) (err error) {
 	if err := s.storeBundle(ctx); err != nil {
 		return err
@@ -150,7 +152,7 @@ func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Ma
 
 // prune applies retention. Its failure does not stop the backup: a bucket may forbid deletion on purpose.
 func (s *session) prune(ctx context.Context) error {
-	s.bundle = storedBundle{} // Stored again, it is as young as the snapshot for the bucket's lifecycle rules.
+	s.bundle = storedBundle{} // Upload it again, so that lifecycle rules do not expire it before the snapshot.
 	switch err := s.applyRetention(ctx); {
 	case errors.Is(err, store.ErrDeleteRefused):
 		s.metrics.failures.WithLabelValues("DeleteRefused").Inc()
@@ -159,10 +161,10 @@ func (s *session) prune(ctx context.Context) error {
 		s.metrics.failures.WithLabelValues("RetentionFailed").Inc()
 		s.log.Warn("cannot remove old chains; retrying after the next snapshot", "error", err)
 	}
-	return s.auditAgain(ctx)
+	return s.reaudit(ctx)
 }
 
-// applyRetention records what stays before it removes the rest, so that the removal is not taken for a loss.
+// applyRetention records in the head what is kept before it deletes the rest, so that audits do not report data loss.
 func (s *session) applyRetention(ctx context.Context) error {
 	catalog, err := s.store.Catalog(ctx)
 	if err != nil {

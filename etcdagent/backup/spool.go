@@ -18,16 +18,16 @@ const (
 	flushTimeout = 5 * time.Second
 )
 
-// spool holds the cuts that are not stored yet, so that the watch never waits for the storage.
+// spool queues the cuts that are not uploaded yet, so that the watch never waits for the storage.
 type spool struct {
 	cuts chan cut
-	// pending also counts the cut that is being uploaded.
+	// pending is the number of queued cuts, including the one that is being uploaded.
 	pending atomic.Int32
 }
 
 func newSpool() *spool { return &spool{cuts: make(chan cut, maxSpooledCuts+1)} }
 
-// add does not block, provided that no more than one cut follows the one that has filled the spool.
+// add queues a cut, and reports whether the spool is now full. One more cut can then be added without blocking.
 func (q *spool) add(c cut) (full bool) {
 	full = q.pending.Add(1) >= maxSpooledCuts
 	q.cuts <- c
@@ -47,18 +47,19 @@ func (c cut) close() {
 	}
 }
 
-// cut adds the delta to the spool. While an earlier one is waiting there, the delta grows instead until it is full.
+// cut ends the current delta and queues it for upload. While an earlier one is still queued, the delta keeps growing
+// until it reaches maxSegmentBytes.
 func (r *streamer) cut() (err error) {
 	if r.spool.pending.Load() > 0 && (r.segment == nil || r.segment.rawBytes < maxSegmentBytes) {
 		return nil
 	}
-	c := cut{position: r.position, held: r.mayHold()}
+	c := cut{position: r.position, deferred: r.mayDeferUpload()}
 	r.lastCut, r.cutUntil = time.Now(), r.position.Until
-	if !c.held {
+	if !c.deferred {
 		if c, err = r.finishCut(); err != nil {
 			return err
 		}
-		r.urgent, r.lastUpload = false, r.lastCut
+		r.hasNonRoutine, r.lastUpload = false, r.lastCut
 	}
 	if r.spool.add(c) {
 		r.log.Warn("the spool is full; the watch resumes once it is stored")
@@ -80,7 +81,7 @@ func (r *streamer) finishCut() (cut, error) {
 	return c, nil
 }
 
-// flush closes the spool with what has been received, so that a restore knows up to which time the backup is complete.
+// flush queues what has been received and closes the spool, so that a restore knows until when the backup is complete.
 func (r *streamer) flush(start format.Position) {
 	defer close(r.spool.cuts)
 	if !r.partial && r.position != start {
@@ -122,11 +123,11 @@ func isStorageUnreachable(err error) bool {
 	return err != nil && agentapi.AsRefusal(err).Reason == agentapi.ReasonStorageUnreachable
 }
 
-// uploadCut stores one object: the delta, or a head if only the time has advanced. After the last delta it stores a
-// head too, which reveals the loss of that delta.
+// uploadCut stores the cut's delta, or a head if only the time has advanced. After the last delta of a stream it also
+// stores a head, so that a loss of that delta can be detected.
 func (s *session) uploadCut(ctx context.Context, c cut) error {
-	if c.held {
-		s.reportHeld(c)
+	if c.deferred {
+		s.reportDeferred(c)
 		return nil
 	}
 	if err := s.storeDelta(ctx, c); err != nil {

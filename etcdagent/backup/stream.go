@@ -16,7 +16,7 @@ import (
 
 const (
 	maxMarkInterval = time.Second
-	// maxSegmentBytes ends a delta early.
+	// maxSegmentBytes is the uncompressed size at which a delta ends before its interval is over.
 	maxSegmentBytes = 32 << 20
 	// stallTimeout ends a watch that delivers nothing although etcd is ahead of it.
 	stallTimeout    = 15 * time.Second
@@ -24,40 +24,42 @@ const (
 	maxCachedLeases = 1 << 16
 )
 
-// cut is a position, and the delta that leads to it unless nothing has changed.
+// cut is one unit of upload: a position in the stream, and the delta that leads to it if anything has changed.
 type cut struct {
 	position format.Position
 	segment  *segment
-	// held is true if the position is not to be stored yet. There is no segment then.
-	held bool
+	// deferred is true if the upload is postponed because all changes are routine. segment is then nil.
+	deferred bool
 	// last is true at the end of a stream.
 	last bool
 }
 
-// streamer turns the watch into deltas. It runs in one goroutine.
+// streamer turns the events of a watch into deltas. It runs in one goroutine. Periodic reads of etcd's revision (marks)
+// tell it until what time the received events are complete.
 type streamer struct {
 	*session
 	spool *spool
-	// position has the last revision received, and the last mark that it satisfies.
+	// position has the last revision received, and the time of the last mark at or below that revision.
 	position format.Position
 	// partial is true while that revision may have more events.
 	partial bool
 	digest  hash.Hash
 	segment *segment
-	// marks are those that the watch has not reached yet.
+	// marks are the marks whose revisions the watch has not delivered yet.
 	marks    []replica.Mark
 	leases   map[int64]int64
 	recorded format.Checkpoint
 
-	// urgent is true if the segment has more than routine changes.
-	urgent bool
+	// hasNonRoutine is true if the segment has a change for which isRoutine is false.
+	hasNonRoutine bool
 
 	// cutUntil is the time of the last cut's position.
 	cutUntil                       time.Time
 	lastCut, lastUpload, lastEvent time.Time
 }
 
-// keepStreaming outlasts a slow etcd while a snapshot is under way, which the end of the session would cancel.
+// keepStreaming runs the stream. While a snapshot is in progress, it retries if etcd is unreachable or slow, because
+// ending the session would cancel the snapshot.
 func (s *session) keepStreaming(ctx context.Context, from format.Position) error {
 	for {
 		err := s.stream(ctx, from)
@@ -76,13 +78,14 @@ func (s *session) keepStreaming(ctx context.Context, from format.Position) error
 	}
 }
 
-// stream returns when the watch has ended and the spool is stored, or when the storage refuses it.
+// stream watches etcd and uploads deltas. It returns when the watch has ended and the spool is uploaded, or when the
+// storage rejects an upload.
 func (s *session) stream(ctx context.Context, from format.Position) error {
 	digests, err := s.newDigestFile()
 	if err != nil {
 		return err
 	}
-	s.ledger.resume(from, digests)
+	s.digestLog.resume(from, digests)
 	r := &streamer{
 		session: s, spool: newSpool(), position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{},
 		lastEvent: time.Now(),
@@ -105,7 +108,7 @@ func (r *streamer) receive(ctx context.Context) error {
 	group.Go(func() error {
 		return r.member.Watch(ctx, replica.Watch{After: from}, func(batch replica.Revision) error { return send(ctx, batches, batch) })
 	})
-	group.Go(func() error { return r.makeMarks(ctx, from, marks) })
+	group.Go(func() error { return r.pollMarks(ctx, from, marks) })
 	group.Go(func() error { return r.run(ctx, batches, marks) })
 	return group.Wait()
 }
@@ -119,8 +122,8 @@ func send[T any](ctx context.Context, to chan<- T, value T) error {
 	}
 }
 
-// makeMarks tolerates one failure in a row, which a leader election can cause.
-func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- replica.Mark) error {
+// pollMarks reads etcd's revision periodically. It tolerates a single failure, which a leader election can cause.
+func (s *session) pollMarks(ctx context.Context, revision int64, marks chan<- replica.Mark) error {
 	for failed := false; ; {
 		mark, err := s.member.Mark(ctx)
 		switch {
@@ -128,7 +131,7 @@ func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- re
 			return err
 		case err != nil:
 		case mark.ClusterID != s.origin.ClusterID || mark.Revision < revision:
-			return errRestart // The next session names the mismatch.
+			return errRestart // The next session reports the mismatch.
 		default:
 			revision = mark.Revision
 			_ = send(ctx, marks, mark) // If the context has ended, Sleep reports it.
@@ -181,7 +184,8 @@ func (r *streamer) confirmMarks() (advanced bool) {
 	return advanced
 }
 
-// cutIsDue prefers the moment at which a mark is confirmed, because the delta's time is then the most recent.
+// cutIsDue reports whether to end the current delta. It prefers the moment when a mark has just been confirmed, because
+// the delta's time is then the most recent.
 func (r *streamer) cutIsDue(confirmed bool) bool {
 	interval, elapsed := r.options.DeltaInterval, time.Since(r.lastCut)
 	if confirmed {
@@ -199,7 +203,7 @@ func (r *streamer) addBatch(ctx context.Context, batch replica.Revision) error {
 		}
 	}
 	for i, event := range batch.Events {
-		r.urgent = r.urgent || !isRoutine(event.Kv.Key)
+		r.hasNonRoutine = r.hasNonRoutine || !isRoutine(event.Kv.Key)
 		if err := r.addEvent(ctx, event, !batch.Partial && i == len(batch.Events)-1); err != nil {
 			return err
 		}
@@ -245,12 +249,13 @@ func (r *streamer) addEvent(ctx context.Context, event *mvccpb.Event, endsRevisi
 	if event.Type == mvccpb.DELETE {
 		change.value = 0
 	}
-	r.ledger.add(change, endsRevision)
+	r.digestLog.add(change, endsRevision)
 	_ = record.Encode(r.digest) // A hash never fails.
 	return r.segment.add(record)
 }
 
-// addLease records a lease with each use, because a watch does not report grants and a restore may start anywhere.
+// addLease records a lease at every put that uses it, because a watch does not report lease grants, and a restore may
+// start from any snapshot.
 func (r *streamer) addLease(ctx context.Context, id int64) (err error) {
 	ttl, cached := r.leases[id]
 	if !cached {

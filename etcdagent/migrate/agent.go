@@ -1,9 +1,12 @@
 // Package migrate moves the keys of an etcd cluster, or those with a prefix, to another cluster while clients use them.
 // agentapi describes the steps that its caller takes.
 //
-// A target is exact if it is seeded from a snapshot of all keys: each revision of the source is then replayed as the
-// same revision. Every other target gets the same content at higher revisions, by copying what differs and replaying
-// from there. An exact target falls back to that whenever the replay cannot go on.
+// A target is "exact" if it is seeded from a snapshot of all keys: each revision of the source is then replayed with
+// the same revision number. Any other target gets the same content at higher revisions, by copying the keys that differ
+// and replaying from there. An exact target falls back to that method if the replay cannot continue.
+//
+// At the cutover, the caller pauses the clients and "seals" the target. The agent then catches up and records the seal
+// in the target, after which no agent writes to it. A "fence" is the ID of the caller's cutover attempt.
 package migrate
 
 import (
@@ -36,17 +39,18 @@ var (
 	errAwaitingSeed = errors.New("the target is not seeded yet")
 )
 
-// sealFunc seals the target of a session that is ready.
+// sealFunc seals the target for the given fence. A session provides one when it has verified the copy.
 type sealFunc func(ctx context.Context, fence string) (*agentapi.Seal, error)
 
-// agent runs one session after another. Each starts from the state in the target, so an error is handled like a crash.
+// agent runs the migration as a series of sessions. Each session starts from the state stored in the target, so an
+// error is handled in the same way as a crash.
 type agent struct {
 	Options
 	log       *slog.Logger
 	processed atomic.Int64
 	// sealing serializes the calls that seal and unseal.
 	sealing sync.Mutex
-	// seeded is true once a session has found the target claimed.
+	// seeded is true once a session has found this migration's state key in the target.
 	seeded bool
 
 	mu         sync.Mutex
@@ -116,7 +120,7 @@ func (a *agent) currentStatus() agentapi.MigrateStatus {
 	return status
 }
 
-// enter starts a phase. The last error stays in the status until the agent is ready again.
+// enter sets the phase in the status. The last error stays in the status while the agent copies and verifies.
 func (a *agent) enter(phase agentapi.MigratePhase) {
 	a.update(func(s *agentapi.MigrateStatus) {
 		if s.Phase != phase {
@@ -201,7 +205,7 @@ func (a *agent) runSession(ctx context.Context) error {
 	return a.replicate(ctx, t)
 }
 
-// claim writes the first state. A seeded target gets it with its database instead.
+// claim writes the initial state key to the target. With --seed it offers a seed database instead, which has the key.
 func (a *agent) claim(ctx context.Context, t *target) error {
 	if a.seeded {
 		return agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s has lost the key %s; start a new migration", t.Name, t.key)

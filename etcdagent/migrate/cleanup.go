@@ -89,7 +89,7 @@ func cleanSource(ctx context.Context, o agentapi.CleanupOptions, t *target, log 
 	return result, err
 }
 
-// checkNoRollback refuses a source into which a later migration has moved the keys back.
+// checkNoRollback returns an error if a later migration has moved the keys back into the source.
 func checkNoRollback(ctx context.Context, c *replica.Member, sealed state) error {
 	id, err := findMigration(ctx, c, func(later state, revision int64) bool {
 		return revision > sealed.SourceRevision && !later.Discarded &&
@@ -104,7 +104,7 @@ func checkNoRollback(ctx context.Context, c *replica.Member, sealed state) error
 
 type refuseFunc func(*mvccpb.KeyValue) error
 
-// checkUnchanged refuses the first key of a scope that is newer than a revision.
+// checkUnchanged returns the error of refuse for the first key in the scope that was modified after the revision.
 func checkUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, revision int64, refuse refuseFunc) error {
 	return c.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error {
 		if kv.ModRevision > revision {
@@ -144,7 +144,8 @@ func deleteUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, re
 	return deleted, err
 }
 
-// defragment needs all members to be healthy, because each blocks while it is defragmented.
+// defragment compacts the source and defragments its members, the leader last. All members must be healthy, because
+// each one stops serving while it is defragmented.
 func defragment(ctx context.Context, c *replica.Member, e agentapi.Etcd) error {
 	var followers, leaders []*replica.Member
 	for _, endpoint := range e.Endpoints {

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// difference describes how the target's key falls short of the source's, or is "".
+// difference describes how a key in the target differs from the source, or returns "" if the copy is acceptable.
 func difference(p replica.Pair, exact bool) string {
 	switch from, to, content := p.From, p.To, p.Difference(); {
 	case content != "":
@@ -32,7 +32,7 @@ func (s *session) copyDifferences(ctx context.Context, revision int64) error {
 	s.enter(agentapi.MigrateCopying)
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	// The empty write keeps the writes of earlier sessions from arriving later.
+	// The empty write advances the state key, so that delayed writes of earlier sessions fail their condition.
 	if err := s.target.write(ctx, nil); err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *session) copyDifferences(ctx context.Context, revision int64) error {
 	return err
 }
 
-// verify compares all keys at a pair of revisions while the replay goes on, and then makes the agent ready.
+// verify compares all keys at a matching pair of revisions while the replay continues, and then reports Ready.
 func (s *session) verify(ctx context.Context) error {
 	for {
 		s.writing.Lock()

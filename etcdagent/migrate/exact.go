@@ -16,14 +16,14 @@ import (
 const (
 	// minWindow and maxWindow bound the transactions that are sent without waiting for a response.
 	minWindow, maxWindow = 4, 64
-	// nestedOps is the size of a nested transaction. etcd limits the sum over the levels, which allows three.
+	// nestedOps is the number of operations in a nested transaction. etcd limits the sum over all levels, so three fit.
 	nestedOps = 32
 )
 
 // applyExactly writes each revision as one transaction, which has the same revision in the target.
 //
-// One at a time would be slower than a source with many clients, so a window of them is sent at once. etcd may reorder
-// these. Then the condition on the state fails for the one that comes early and all after it, and they are sent again.
+// Sending one at a time would be slower than a source with many clients, so several are sent at once. If etcd reorders
+// them, the condition on the state key fails for the early one and all later ones, which are sent again.
 func (s *session) applyExactly(ctx context.Context, revisions []replica.Revision) error {
 	for window := 4 * minWindow; len(revisions) > 0; {
 		if s.target.UsesPassword() {
@@ -74,7 +74,8 @@ func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) 
 	return applied, err
 }
 
-// send returns a function that waits for the response. With pipelined, the request is on its way when send returns.
+// send starts a transaction, and returns a function that waits for the response. If pipelined is true, the request is
+// sent before send returns; otherwise it is sent when the function is called.
 func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined bool) func() (*pb.TxnResponse, error) {
 	if !pipelined {
 		return func() (*pb.TxnResponse, error) { return t.KV.Txn(ctx, request) }
@@ -92,7 +93,8 @@ func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined boo
 	}
 }
 
-// nest fits a large revision, such as the end of a lease with 1,000 events, within etcd's limit of 128 operations.
+// nest groups operations into nested transactions, so that a large revision, such as the expiry of a lease with 1,000
+// keys, fits etcd's limit of 128 operations.
 func nest(ops []*pb.RequestOp) []*pb.RequestOp {
 	if len(ops) <= replica.MaxBatchOps {
 		return ops

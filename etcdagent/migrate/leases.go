@@ -14,20 +14,20 @@ import (
 // leaseInterval is a quarter of etcd's shortest TTL.
 const leaseInterval = 500 * time.Millisecond
 
-// leaseKeeper gives the target the source's leases with their IDs and TTLs, and renews them, so that keys are deleted
-// only by the replay. It revokes none, because a revocation cannot be conditional on the state: a lease that has ended
-// in the source loses its keys and then expires.
+// leaseKeeper copies the source's leases to the target with the same IDs and TTLs, and keeps them alive, so that only
+// the replay deletes keys. It never revokes a lease, because a revocation cannot be made conditional on the state key.
+// Instead, the replay deletes the keys of a lease that has ended in the source, and the lease then expires.
 type leaseKeeper struct {
 	replica.LeaseCopier
 	source *replica.Member
 	// copyAll also grants the leases without keys, which a client may be about to use.
 	copyAll bool
-	// keepEnded renews the leases that only the target has, until applied has passed their end.
+	// keepEnded keeps renewing leases that have ended in the source, until the replay (applied) has passed their end.
 	keepEnded bool
 	applied   *atomic.Int64
 
 	mu sync.Mutex
-	// ended has a revision of the source by which each such lease had ended.
+	// ended maps each of those leases to a source revision by which it had ended.
 	ended map[int64]int64
 }
 

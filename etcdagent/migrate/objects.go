@@ -20,7 +20,8 @@ const (
 
 var protobufMagic = []byte("k8s\x00")
 
-// objects reads the source, so that a comparison with an API server that uses the target covers the whole way.
+// objects returns the identities of the Kubernetes objects under a prefix at the time of the seal. It reads the source,
+// so that comparing the result with an API server on the target checks the migration end to end.
 func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.ObjectSet, err error) {
 	seal := a.currentStatus().Seal
 	switch {
@@ -46,7 +47,7 @@ func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.Object
 	return set, err
 }
 
-// identify reads an object's identity. If the value is encrypted, the path has all of it but the UID.
+// identify returns the identity of a stored object. For an encrypted value, it takes the namespace and name from path.
 func identify(path string, value []byte) (namespace, name, uid string) {
 	if envelope, found := bytes.CutPrefix(value, protobufMagic); found {
 		meta := field(field(envelope, rawField), metadataField)
@@ -64,7 +65,7 @@ func identify(path string, value []byte) (namespace, name, uid string) {
 	return "", path, ""
 }
 
-// field returns the first length-delimited field with a number, or nil.
+// field returns the first length-delimited protobuf field with the wanted number, or nil.
 func field(message []byte, wanted protowire.Number) []byte {
 	for {
 		number, kind, length := protowire.ConsumeField(message)

@@ -14,15 +14,15 @@ import (
 const (
 	// entryOverhead estimates what etcd stores for a revision besides its key and value.
 	entryOverhead = 100
-	// maxRevisionGap bounds the writes that raise a target without a seed.
+	// maxRevisionGap is the most revisions by which a target without a seed may be raised with filler writes.
 	maxRevisionGap = 5_000_000
 )
 
-// survey is what preflight learns of the source.
-type survey struct {
+// sourceInfo is what the preflight checks learn about the source.
+type sourceInfo struct {
 	agentapi.Result
 	id string
-	// storedBytes is what the keys take in the target, with the history that is copied.
+	// storedBytes estimates the space that the keys need in the target, including the history that is copied.
 	storedBytes int64
 	hasAuth     bool
 }
@@ -37,11 +37,11 @@ func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
 	if err != nil {
 		return agentapi.Result{}, err
 	}
-	surveySource := surveyV3
+	inspectSource := inspectV3
 	if o.FromV2 {
-		surveySource = surveyV2
+		inspectSource = inspectV2
 	}
-	s, err := surveySource(ctx, o)
+	s, err := inspectSource(ctx, o)
 	if err != nil {
 		return agentapi.Result{}, err
 	}
@@ -53,7 +53,8 @@ func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
 		checkAuth(ctx, o, s, t), checkRevisionGap(o, s, t), checkQuota(o, s, t, status))
 }
 
-// hasAuth falls back to the agent's own login, because etcd 3.4 does not report it.
+// hasAuth reports whether authentication is enabled. etcd 3.4 cannot report that, so it falls back to whether the agent
+// logs in with a password.
 func hasAuth(ctx context.Context, c *replica.Member) bool {
 	response, err := replica.Call(ctx, c, pb.NewAuthClient(c.Conn).AuthStatus, &pb.AuthStatusRequest{})
 	if err != nil {
@@ -62,13 +63,13 @@ func hasAuth(ctx context.Context, c *replica.Member) bool {
 	return response.Enabled
 }
 
-func (s *survey) count(kv *mvccpb.KeyValue) error {
+func (s *sourceInfo) count(kv *mvccpb.KeyValue) error {
 	size := replica.SizeOf(kv)
 	s.Keys, s.SizeBytes, s.storedBytes = s.Keys+1, s.SizeBytes+size, s.storedBytes+size+entryOverhead
 	return nil
 }
 
-func surveyV3(ctx context.Context, o Options) (s survey, err error) {
+func inspectV3(ctx context.Context, o Options) (s sourceInfo, err error) {
 	c, err := connect(ctx, "source", o.Source)
 	if err != nil {
 		return s, err
@@ -86,7 +87,7 @@ func surveyV3(ctx context.Context, o Options) (s survey, err error) {
 	return s, err
 }
 
-func surveyV2(ctx context.Context, o Options) (s survey, err error) {
+func inspectV2(ctx context.Context, o Options) (s sourceInfo, err error) {
 	store, err := connectV2(ctx, o.Source)
 	if err != nil {
 		return s, err
@@ -106,7 +107,8 @@ func checkDistinct(sourceID string, t *target) error {
 	return nil
 }
 
-// checkVersions allows what an upgrade in place would, and the rollback of that.
+// checkVersions allows the same or the next minor version, as an in-place upgrade would. A rollback (Overwrite) may
+// also go back one minor version.
 func checkVersions(o Options, source, target string) error {
 	from, _ := replica.ParseVersion(source)
 	to, _ := replica.ParseVersion(target)
@@ -121,7 +123,7 @@ func checkVersions(o Options, source, target string) error {
 		"later, and the target the source's minor version or the next", source, target, replica.OldestMinor)
 }
 
-func checkAuth(ctx context.Context, o Options, s survey, t *target) error {
+func checkAuth(ctx context.Context, o Options, s sourceInfo, t *target) error {
 	if !s.hasAuth || o.Overwrite || !o.Seed && hasAuth(ctx, t.Member) {
 		return nil
 	}
@@ -129,7 +131,7 @@ func checkAuth(ctx context.Context, o Options, s survey, t *target) error {
 		"not copied; migrate to an imported cluster in which they are set up, or disable authentication first")
 }
 
-func checkRevisionGap(o Options, s survey, t *target) error {
+func checkRevisionGap(o Options, s sourceInfo, t *target) error {
 	if gap := s.Revision - t.lastRevision; !o.Seed && gap > maxRevisionGap {
 		return agentapi.Refuse(agentapi.ReasonRevisionGap, "%s is %d revisions below the source, and at most %d can be made up "+
 			"with writes; use a managed target, or restore an empty snapshot into it with etcdutl's --bump-revision=%d "+
@@ -138,7 +140,7 @@ func checkRevisionGap(o Options, s survey, t *target) error {
 	return nil
 }
 
-func checkQuota(o Options, s survey, t *target, status *pb.StatusResponse) error {
+func checkQuota(o Options, s sourceInfo, t *target, status *pb.StatusResponse) error {
 	var other int64
 	if !o.Seed {
 		if replica.HasAlarm(status, pb.AlarmType_NOSPACE) {

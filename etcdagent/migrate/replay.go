@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
-// maxQueuedBytes bounds one revision, and the changes that are received and not written. etcd holds the rest.
+// maxQueuedBytes limits the size of one revision, and of the changes that are received but not yet written.
 const maxQueuedBytes = 12 << 20
 
 // replay applies the source's changes until it fails. It watches all keys even for a prefix, so that it sees every
@@ -35,7 +35,7 @@ func (s *session) apply(ctx context.Context, revisions []replica.Revision) error
 		return s.applyExactly(ctx, revisions)
 	}
 	last := revisions[len(revisions)-1].Number
-	// Raising first gives each key a revision above all that it has had in the source.
+	// Raise the target first, so that each key gets a higher revision than it ever had in the source.
 	if err := s.target.raiseAbove(ctx, last); err != nil {
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// connectSource refuses a rollback from a cluster that has lost the migrated data, such as one that was recreated empty.
-// It would delete the only copy that is left.
+// connectSource connects to the source. For a rollback (Overwrite), it fails if the source has lost the migrated data,
+// for example because it was recreated empty. Copying from it would delete the only remaining copy.
 func (a *agent) connectSource(ctx context.Context) (*replica.Member, error) {
 	c, err := connect(ctx, "source", a.Source)
 	if err != nil || !a.Overwrite {
@@ -24,7 +24,7 @@ func (a *agent) connectSource(ctx context.Context) (*replica.Member, error) {
 	return c, nil
 }
 
-// checkWasSealed refuses a cluster into which no migration has moved the keys with a prefix.
+// checkWasSealed returns an error unless a sealed migration has moved the keys with the prefix into the cluster.
 func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error {
 	id, err := findMigration(ctx, c, func(s state, _ int64) bool { return s.Fence != "" && s.Prefix == prefix })
 	if err != nil || id != "" {
@@ -34,7 +34,7 @@ func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error
 		"delete the EtcdMigration, and restore that cluster from a backup", c.Name)
 }
 
-// findMigration returns the ID of a migration into a cluster whose state and its revision match, or "".
+// findMigration returns the ID of a migration into the cluster, or "". matches gets each state and its ModRevision.
 func findMigration(ctx context.Context, c *replica.Member, matches func(state, int64) bool) (id string, err error) {
 	err = c.Scan(ctx, replica.Scope{Prefix: agentapi.MigrationKeyPrefix}, 0, func(kv *mvccpb.KeyValue) error {
 		var s state

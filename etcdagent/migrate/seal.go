@@ -23,6 +23,7 @@ func notReady(format string, args ...any) error {
 	return agentapi.Refuse(agentapi.ReasonNotReady, format, args...)
 }
 
+// sealFor handles a request to seal the target. Repeating a request with the same fence returns the same seal.
 func (a *agent) sealFor(ctx context.Context, fence string) (*agentapi.Seal, error) {
 	a.sealing.Lock()
 	defer a.sealing.Unlock()
@@ -44,7 +45,8 @@ func (a *agent) sealFor(ctx context.Context, fence string) (*agentapi.Seal, erro
 	return sealer(ctx, fence)
 }
 
-// writeSeal ends the session whatever the outcome, which the next one reads from the target.
+// writeSeal records the seal in the target's state key. It ends the session even on an error, because the write may
+// have succeeded, and the next session reads the outcome from the target.
 func (a *agent) writeSeal(ctx context.Context, t *target, fence string, sourceRevision int64) (*agentapi.Seal, error) {
 	sealed := t.state
 	sealed.Fence, sealed.SourceRevision = fence, sourceRevision
@@ -59,6 +61,7 @@ func (a *agent) writeSeal(ctx context.Context, t *target, fence string, sourceRe
 	return t.seal(), err
 }
 
+// seal waits until the target has all changes of the source and has been audited, and then writes the seal.
 func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error) {
 	if err := s.leases.sync(ctx); err != nil {
 		return nil, err
@@ -67,7 +70,7 @@ func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error
 	if err != nil {
 		return nil, err
 	}
-	if !reaches(ctx, &s.applied, cut) {
+	if !waitUntilAtLeast(ctx, &s.applied, cut) {
 		return nil, notReady("the target is %d revisions behind the source", cut-s.applied.Load())
 	}
 	s.writing.Lock()
@@ -76,14 +79,14 @@ func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error
 	if err != nil {
 		return nil, err
 	}
-	if !reaches(ctx, &s.audited, current) {
+	if !waitUntilAtLeast(ctx, &s.audited, current) {
 		return nil, notReady("the last changes of the target could not be checked")
 	}
 	s.sealed = true
 	return s.writeSeal(ctx, s.target, fence, s.applied.Load())
 }
 
-func reaches(ctx context.Context, value *atomic.Int64, goal int64) bool {
+func waitUntilAtLeast(ctx context.Context, value *atomic.Int64, goal int64) bool {
 	for value.Load() < goal {
 		if replica.Sleep(ctx, catchUpInterval) != nil {
 			return false
@@ -92,6 +95,7 @@ func reaches(ctx context.Context, value *atomic.Int64, goal int64) bool {
 	return true
 }
 
+// unseal reverts the seal with the given fence after an aborted cutover, unless clients have written to the target.
 func (a *agent) unseal(ctx context.Context, fence string) error {
 	a.sealing.Lock()
 	defer a.sealing.Unlock()
@@ -128,11 +132,11 @@ func checkUnused(ctx context.Context, t *target) error {
 	})
 }
 
-// watchSealed bridges the time until clients renew their leases in the target, and reports writes that have passed the
-// gateway by.
+// watchSealed runs after the seal. It keeps the leases alive until clients renew them in the target, and reports writes
+// to the source by clients that bypass the gateway.
 func (a *agent) watchSealed(ctx context.Context, t *target) error {
 	a.enter(agentapi.MigrateSealed)
-	// Clients that later connect without the gateway then also learn that their revisions are void.
+	// Compact the target, so that clients that later connect without the gateway also find their old revisions invalid.
 	if seal := t.seal(); seal.MinRevision > 0 && !a.sharedTarget() {
 		if err := t.Compact(ctx, seal.MinRevision); err != nil {
 			return err
@@ -163,7 +167,7 @@ func (a *agent) watchSealed(ctx context.Context, t *target) error {
 	return group.Wait()
 }
 
-// reportLateWrites ignores deletions, because the source's leases expire.
+// reportLateWrites reports puts to the source after the seal. It ignores deletions, which expiring leases also cause.
 func (a *agent) reportLateWrites(events []*mvccpb.Event) {
 	for _, event := range events {
 		if event.Type == mvccpb.PUT && scope(a.Prefix).Contains(event.Kv.Key) {

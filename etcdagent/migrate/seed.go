@@ -13,8 +13,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// revisionBump puts a seed that is not exact above the source. It is small, because a rollback has to raise the source
-// as far with writes.
+// revisionBump raises the revision of a seed that is not exact above that of the source. It is small, because a
+// rollback has to raise the source by the same amount with one write per revision.
 const revisionBump = 10_000
 
 // The names are fixed, so that a restarted container reuses the space.
@@ -36,15 +36,15 @@ func (a *agent) dropSeed() {
 	}
 }
 
-// offerSeed builds the database unless it exists. unreachable is why the target did not answer, which is expected while
-// it is being seeded.
+// offerSeed builds the seed database unless it exists, and waits for the operator to install it in the target.
+// unreachable is the error from connecting to the target, which is expected while the target is being seeded.
 func (a *agent) offerSeed(ctx context.Context, unreachable error) error {
 	if !a.currentSeed().Done {
 		a.enter(agentapi.MigrateSnapshotting)
 		a.dropSeed()
 		result, err := a.buildSeed(ctx)
 		if err != nil {
-			return blob.NameNoSpace(err)
+			return blob.ClassifyNoSpace(err)
 		}
 		a.mu.Lock()
 		a.seed = result

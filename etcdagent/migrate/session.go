@@ -33,10 +33,10 @@ type session struct {
 	scope  replica.Scope
 	exact  bool
 	leases *leaseKeeper
-	// applied is the last revision of the source that the target has, and audited the last checked one of the target.
+	// applied is the last source revision that the target has. audited is the last target revision that audit checked.
 	applied, audited atomic.Int64
 
-	// writing guards target and sealed, and makes applied and the target's revision a pair with equal content.
+	// writing guards target and sealed. While it is held, the target's content equals that of the source at applied.
 	writing sync.Mutex
 	target  *target
 	sealed  bool
@@ -95,7 +95,7 @@ func (s *session) resume(ctx context.Context) error {
 	return nil
 }
 
-// fallBack makes the next session copy the differences.
+// fallBack handles a divergence: it marks the target as not exact, so that the next session copies the differences.
 func (s *session) fallBack(ctx context.Context, d divergence) error {
 	s.log.Warn("copying the differences", "cause", d.cause)
 	s.update(func(status *agentapi.MigrateStatus) { status.Notice = d.cause })
@@ -147,17 +147,17 @@ func (s *session) followCompaction(ctx context.Context) error {
 	})
 }
 
-// audit watches the target for changes that no agent has made. With the verification that starts after it, it shows
-// that the target is still equal at the seal, without reading all keys while clients wait.
+// audit watches the target for changes that no agent has made. Together with verify, which starts after it, this proves
+// that the target still equals the source at the seal, without reading all keys while clients are paused.
 func (s *session) audit(ctx context.Context) error {
-	var own int64
+	var agentRevision int64
 	err := s.target.Watch(ctx, replica.Watch{After: s.audited.Load()}, func(r replica.Revision) error {
 		for _, event := range r.Events {
 			kv := event.Kv
 			if string(kv.Key) == string(s.target.key) {
-				own = kv.ModRevision
+				agentRevision = kv.ModRevision
 			}
-			if kv.ModRevision != own && (s.exact || s.scope.Contains(kv.Key)) {
+			if kv.ModRevision != agentRevision && (s.exact || s.scope.Contains(kv.Key)) {
 				return diverged("the key %.200q was changed in the target, by a client or by the end of its lease", kv.Key)
 			}
 		}

@@ -15,21 +15,21 @@ import (
 )
 
 const (
-	// revisionLead is how far a target that is not exact stays above the source. It covers the reads that are in flight
-	// when the gateway pauses reads.
+	// revisionLead is how many revisions a target that is not exact stays ahead of the source. The margin covers reads
+	// that are in flight when the gateway pauses reads.
 	revisionLead = 1000
-	// raiseWorkers write at once to raise the revision, so that etcd commits them together.
+	// raiseWorkers is the number of concurrent writers that raise the revision, so that etcd commits them in batches.
 	raiseWorkers = 128
 	fillerSuffix = "/filler"
 )
 
-// state is the value of the migration's key in the target. Every write of an agent is conditional on that key and puts
-// it again. So writes apply once and in order, and none applies after the seal, however many agents run.
+// state is the value of the migration's key in the target. Every write of an agent is conditional on this key and also
+// rewrites it. Writes therefore apply once and in order, and never after the seal, however many agents run.
 type state struct {
 	// Source is the source's cluster ID.
 	Source string `json:"source"`
 	Prefix string `json:"prefix,omitempty"`
-	// Exact means that the target has the source's revisions, up to that of this key.
+	// Exact means that the target has the same revisions as the source, up to the ModRevision of this key.
 	Exact bool `json:"exact,omitempty"`
 	// Fence and SourceRevision are set by the seal.
 	Fence          string `json:"fence,omitempty"`
@@ -42,10 +42,10 @@ func (s state) encode() []byte {
 	return value
 }
 
-// errStateChanged means that another agent has written, or an earlier write whose outcome was unknown.
+// errStateChanged means that the state key was written by another agent, or by an earlier write of unknown outcome.
 var errStateChanged = agentapi.Refuse(agentapi.ReasonConflict, "the migration's state in the target has changed")
 
-// target writes to the target. It is not safe for concurrent use.
+// target is a connection to the target cluster, with the last known state key. It is not safe for concurrent use.
 type target struct {
 	*replica.Member
 	key   []byte
@@ -61,7 +61,7 @@ func stateKey(id string) []byte { return []byte(agentapi.MigrationKeyPrefix + id
 
 func isState(key []byte) bool { return bytes.HasPrefix(key, []byte(agentapi.MigrationKeyPrefix)) }
 
-// scope returns the keys that move.
+// scope returns the keys to migrate: those with the prefix, except the state keys of migrations.
 func scope(prefix string) replica.Scope { return replica.Scope{Prefix: prefix, Exclude: isState} }
 
 // connect starts with a random member, so that retries avoid a slow one.
@@ -125,7 +125,8 @@ func (t *target) seal() *agentapi.Seal {
 	return seal
 }
 
-// txn applies operations if the state is the known one at a revision. The state's event is the first of the revision.
+// txn builds a transaction that applies ops only if the state key is unchanged and has the given ModRevision. It first
+// writes value to the state key, so that audit sees that event first in the revision.
 func (t *target) txn(stateRevision int64, value []byte, ops []*pb.RequestOp) *pb.TxnRequest {
 	compares := []*pb.Compare{replica.ModifiedAt(string(t.key), stateRevision)}
 	if t.claimed() {
@@ -160,8 +161,8 @@ func (t *target) setState(ctx context.Context, s state) error {
 	return err
 }
 
-// raiseAbove keeps the target's revision ahead of one of the source, so that no client sees a revision fall. A running
-// etcd has no other way to that than one write per revision.
+// raiseAbove keeps the target's revision ahead of sourceRevision, so that no client sees revisions go backwards. It
+// writes a filler key once per revision, which is the only way to raise the revision of a running etcd.
 func (t *target) raiseAbove(ctx context.Context, sourceRevision int64) (err error) {
 	if t.lastRevision >= sourceRevision+revisionLead {
 		return nil

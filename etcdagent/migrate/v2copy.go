@@ -15,7 +15,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// v2LeasePeriod is the period in which keys that expire share a lease, which ends up to twice as much later.
+// v2LeasePeriod groups keys with a TTL: those that expire in the same period share a lease, which ends up to two
+// periods later than the key would have.
 const v2LeasePeriod = time.Minute
 
 // v2Session copies a v2 store. The store's history is too short to replay, so a change starts the copy again.
@@ -24,7 +25,7 @@ type v2Session struct {
 	store *v2Store
 	scope replica.Scope
 
-	// writing guards the target, and the index up to which it has the store's changes.
+	// writing guards target and index, which is the store's index up to which the target has all changes.
 	writing sync.Mutex
 	target  *target
 	index   int64
@@ -92,8 +93,8 @@ func (s *v2Session) seal(ctx context.Context, fence string) (*agentapi.Seal, err
 	return s.writeSeal(ctx, s.target, fence, s.index)
 }
 
-// v2Pass compares every key of the store with the target's, and writes those that differ. The store's order is not that
-// of v3, so it looks the keys up, and keeps 8 bytes of each to find those that only the target has.
+// v2Pass compares every key of the v2 store with the target, and writes those that differ. v2 sorts keys differently
+// from v3, so it looks up each key, and keeps an 8-byte hash of each to find the keys that only the target has.
 type v2Pass struct {
 	target   *target
 	content  *digest
@@ -107,7 +108,7 @@ func (s *v2Session) pass(ctx context.Context) (v agentapi.Verification, differed
 	keys := replica.Batch{Write: p.writeDifferences}
 	s.index, err = s.store.walk(ctx, s.scope, func(n v2Node) error {
 		kv := n.keyValue()
-		if !n.Expiration.IsZero() { // The lease's ID is its end in Unix time, so that each pass picks the same.
+		if !n.Expiration.IsZero() { // The lease ID is its expiry in Unix time, so every pass picks the same ID.
 			kv.Lease = n.Expiration.Truncate(v2LeasePeriod).Add(2 * v2LeasePeriod).Unix()
 		}
 		p.seen = append(p.seen, maphash.Bytes(p.seed, kv.Key))

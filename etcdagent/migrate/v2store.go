@@ -40,7 +40,7 @@ type v2Store struct {
 type v2Node struct {
 	Key, Value string
 	Dir        bool
-	// Expiration is the key's, or the earliest of its directories'.
+	// Expiration is the earliest expiration of the key and of its parent directories.
 	Expiration time.Time
 }
 
@@ -110,7 +110,7 @@ func (s *v2Store) indexOf(response *http.Response) (int64, error) {
 func (s *v2Store) position(ctx context.Context) (id string, index int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, replica.RequestTimeout)
 	defer cancel()
-	response, err := s.get(ctx, v2KeysPath+agentapi.MigrationKeyPrefix, "quorum=true") // It does not exist.
+	response, err := s.get(ctx, v2KeysPath+agentapi.MigrationKeyPrefix, "quorum=true") // Only the headers matter.
 	if err != nil {
 		return "", 0, err
 	}
@@ -154,7 +154,7 @@ func (s *v2Store) unchangedSince(ctx context.Context, keys replica.Scope, index 
 			}
 		}
 		query := fmt.Sprint("wait=true&recursive=true&waitIndex=", index+1)
-		// An index without an event, as after a change of members, cannot be judged.
+		// An index without an event, as after a membership change, is treated as a change to be safe.
 		known := s.getJSON(ctx, v2EventTimeout, v2KeysPath+"/", query, &event) == nil && event.Node.ModifiedIndex > index
 		related := keys.Contains([]byte(event.Node.Key)) || strings.HasPrefix(keys.Prefix, event.Node.Key)
 		if !known || related && event.Action != "expire" {
@@ -165,11 +165,11 @@ func (s *v2Store) unchangedSince(ctx context.Context, keys replica.Scope, index 
 	return current, true, nil
 }
 
-// walk visits the keys of a scope as they were at one index, which it returns. It holds one key at a time.
+// walk streams the keys of a scope, as they were at one index, to visit. It returns that index.
 func (s *v2Store) walk(ctx context.Context, keys replica.Scope, visit func(v2Node) error) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, v2WalkTimeout)
 	defer cancel()
-	// Only the root has the expirations of all directories.
+	// Read from the root, because only then does the response have the expirations of all parent directories.
 	response, err := s.get(ctx, v2KeysPath+"/", "recursive=true&sorted=true&quorum=true")
 	if err != nil {
 		return 0, err
@@ -200,12 +200,13 @@ func (s *v2Store) walk(ctx context.Context, keys replica.Scope, visit func(v2Nod
 	return index, err
 }
 
+// v2Decoder parses the recursive JSON listing of a v2 store as a stream, and calls visit for each key.
 type v2Decoder struct {
 	*json.Decoder
 	visit func(v2Node) error
 }
 
-// within reads an array or object, and calls each for each of its members.
+// within reads a JSON array or object, and calls the function each once per member.
 func (d v2Decoder) within(opening json.Delim, each func() error) error {
 	token, err := d.Token()
 	if err == nil && token != opening {
@@ -230,7 +231,7 @@ func (d v2Decoder) object(member func(name string) error) error {
 	})
 }
 
-// node relies on etcd writing a directory's expiration before its nodes.
+// node reads one node and its children. It relies on etcd sending a directory's expiration before its children.
 func (d v2Decoder) node(inherited time.Time) error {
 	n := v2Node{Expiration: inherited}
 	err := d.object(func(name string) error {

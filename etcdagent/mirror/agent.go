@@ -24,7 +24,7 @@ import (
 const (
 	defaultWorkers = 4
 	retryInterval  = time.Second
-	// refusalHold is how long a session has to last before the previous one's error is taken to be over.
+	// refusalHold is how long a session must run before the previous session's error is cleared from the status.
 	refusalHold = 3 * time.Second
 )
 
@@ -37,9 +37,9 @@ type Agent struct {
 	// workers limits the key ranges in progress, and with them the memory.
 	workers    chan struct{}
 	copiedKeys atomic.Int64
-	// recopy makes the next term copy all prefixes again.
-	recopy  atomic.Bool
-	history history
+	// recopy makes the next leadership term copy all prefixes again.
+	recopy         atomic.Bool
+	nextCompaction nextCompaction
 
 	mu       sync.Mutex
 	status   agentapi.MirrorStatus
@@ -49,7 +49,7 @@ type Agent struct {
 	sessionStart time.Time
 }
 
-// requests are what the operator has asked for.
+// requests holds the promotion and the consistency checks that the operator has requested.
 type requests struct {
 	promote, force bool
 	check          string
@@ -85,7 +85,7 @@ func targetCluster(e agentapi.Etcd) *replica.Cluster {
 	return &replica.Cluster{Etcd: e, Name: "the target", UnreachableReason: agentapi.ReasonMirrorTargetUnreachable}
 }
 
-// Run mirrors, or stands by for the replica that does, until the context ends.
+// Run mirrors, or waits on standby while another replica is the leader, until the context ends.
 func (a *Agent) Run(ctx context.Context) error {
 	return server.Run(ctx, a.options.Server, a.routes(), prometheus.NewRegistry(), func(ctx context.Context) error {
 		for ctx.Err() == nil {
@@ -144,7 +144,7 @@ func (a *Agent) Promote(force bool) {
 	}
 }
 
-// Check requests a check of the current data unless request is empty, and one at a revision unless that is 0.
+// Check requests consistency checks: of the current data if request is not empty, and at revision if that is not 0.
 func (a *Agent) Check(request string, revision int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -163,7 +163,7 @@ func (a *Agent) update(change func(*agentapi.MirrorStatus)) {
 	change(&a.status)
 }
 
-// publish reports the target's state.
+// publish copies the state that was read from the target into the agent's status.
 func (a *Agent) publish(s state) {
 	lowest, highest := s.revisions()
 	a.update(func(status *agentapi.MirrorStatus) {

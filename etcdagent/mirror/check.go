@@ -15,7 +15,7 @@ import (
 
 const (
 	maxExamples = 5
-	// recheckAfter replaces the interval after a check that has found differences or had no result.
+	// recheckAfter is the longest wait for the next check after one that has found differences to repair.
 	recheckAfter = time.Minute
 )
 
@@ -24,6 +24,7 @@ var errRepair = errors.New("a consistency check has found differences, which a c
 // position pairs a revision of the source with the revision of the target that must equal it.
 type position struct{ source, target int64 }
 
+// runDueChecks runs a consistency check between the source and the target, if one is requested or due.
 func (t *term) runDueChecks(ctx context.Context, s state) error {
 	if !s.complete() {
 		return nil
@@ -78,7 +79,7 @@ func (t *term) isDue(last *agentapi.MirrorCheck) bool {
 	return interval > 0 && time.Since(last.Time) >= interval
 }
 
-// locate finds the first checkpoint of a prefix that includes a revision, by bisecting the target's history.
+// locate finds the first checkpoint of a prefix that includes a source revision, by bisecting the target's history.
 func (t *term) locate(ctx context.Context, s state, prefix int, revision int64) (position, error) {
 	found, low, lowIsCompacted := position{s.checkpoints[prefix].Revision, s.targetRevision}, s.owner.BaseRevision, false
 	for found.target-low > 1 {
@@ -99,9 +100,9 @@ func (t *term) locate(ctx context.Context, s state, prefix int, revision int64) 
 	return found, nil
 }
 
-// compare reads both clusters at past revisions, so the mirror continues meanwhile.
+// compare counts the keys that differ. It reads both clusters at past revisions, so mirroring continues meanwhile.
 func (t *term) compare(ctx context.Context, positionOf func(prefix int) (position, error)) (*agentapi.MirrorCheck, error) {
-	var total tally
+	var total diffCounter
 	for i, prefix := range t.agent.options.Prefixes {
 		at, err := positionOf(i)
 		if err == nil {
@@ -127,12 +128,12 @@ func (t *term) diff(prefix string, at position) replica.Diff {
 	}
 }
 
-type tally struct {
+type diffCounter struct {
 	mu     sync.Mutex
 	result agentapi.MirrorCheck
 }
 
-func (t *tally) add(_ context.Context, pairs []replica.Pair) error {
+func (t *diffCounter) add(_ context.Context, pairs []replica.Pair) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, p := range pairs {

@@ -11,7 +11,7 @@ import (
 
 var errFenced = errors.New("another replica has taken over")
 
-// writer writes to the target for as long as the owner key has its epoch.
+// writer makes fenced writes to the target: they succeed only while the owner key's ModRevision equals epoch.
 type writer struct {
 	target *replica.Member
 	epoch  int64
@@ -23,13 +23,13 @@ func (w writer) commit(ctx context.Context, ops ...*pb.RequestOp) error {
 	return err
 }
 
-// confirm proves that the writer is not fenced. The read makes the transaction linearizable.
+// confirm returns errFenced if the writer has been fenced. It includes a read, to make the transaction linearizable.
 func (w writer) confirm(ctx context.Context) error {
 	return w.commit(ctx, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte(ownerKey)}}})
 }
 
-// succeed stores an owner, which fences w and all earlier writers, and returns the next writer.
-func (w writer) succeed(ctx context.Context, o owner, conditions []*pb.Compare, ops ...*pb.RequestOp) (writer, error) {
+// writeOwner writes the owner key, which fences w and all earlier writers. It returns the writer for the new epoch.
+func (w writer) writeOwner(ctx context.Context, o owner, conditions []*pb.Compare, ops ...*pb.RequestOp) (writer, error) {
 	epoch, err := w.transact(ctx, conditions, append(ops, putJSON(ownerKey, o))...)
 	return writer{w.target, epoch}, err
 }

@@ -17,18 +17,18 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// A learner is read through its metrics, which need no login. It could not serve one without the source.
+// The learner's progress is read from these metrics. They need no login, which a learner cannot do without the source.
 const (
 	revisionMetric = "etcd_debugging_mvcc_current_revision"
 	appliedMetric  = "etcd_server_proposals_applied_total"
 )
 
-// Learner is the agent beside a learner.
+// Learner is the agent that runs next to an etcd learner member of the source cluster.
 type Learner struct {
 	options        agentapi.LearnerOptions
 	log            *slog.Logger
 	source, target *replica.Cluster
-	// lag follows raft indexes, which also count the changes of users and leases.
+	// lag compares raft indexes rather than revisions, because they also count changes to users and leases.
 	lag lagTracker
 
 	mu     sync.Mutex
@@ -49,7 +49,7 @@ func NewLearner(o agentapi.LearnerOptions, log *slog.Logger) (*Learner, error) {
 func (l *Learner) Run(ctx context.Context) error {
 	work := l.follow
 	if l.options.Promote {
-		work = l.offer
+		work = l.serveDatabase
 	}
 	return server.Run(ctx, l.options.Server, l.routes(), prometheus.NewRegistry(), func(ctx context.Context) error {
 		for {
@@ -63,8 +63,8 @@ func (l *Learner) Run(ctx context.Context) error {
 	})
 }
 
-// Status returns the learner's state. Only the operator, which outlasts this process, knows whether the learner has
-// ever caught up, so Complete says only that it has data.
+// Status returns the learner's state. Complete means only that the learner has data. Whether it has ever caught up is
+// tracked by the operator, which outlives this process.
 func (l *Learner) Status() agentapi.MirrorStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -126,9 +126,9 @@ func (l *Learner) hasData() bool {
 
 func (l *Learner) databasePath() string { return datadir.ToBackendFileName(l.options.DataDir) }
 
-// offer serves the database, and reports whether the target is still empty. It keeps serving if it is not, because the
-// restore that downloads the database stops the target.
-func (l *Learner) offer(ctx context.Context) error {
+// serveDatabase makes the learner's database available for download, and returns an error unless the target is empty.
+// The database stays available after such an error, because the restore that downloads it stops the target.
+func (l *Learner) serveDatabase(ctx context.Context) error {
 	if !l.Status().Promoted {
 		if err := l.describeDatabase(ctx); err != nil {
 			return err
@@ -153,7 +153,7 @@ func (l *Learner) describeDatabase(ctx context.Context) error {
 	if err != nil {
 		return agentapi.Refuse(agentapi.ReasonNoSurvivorData, "cannot read the learner's database: %v; restore a backup", err)
 	}
-	mark := lastContact(ctx, l.source)
+	mark := readSourceMark(ctx, l.source)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.result = agentapi.Result{Done: true, Revision: revision, SizeBytes: file.Size(), StartTime: time.Now().UTC()}

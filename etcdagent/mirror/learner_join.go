@@ -21,7 +21,7 @@ func (l *Learner) join(ctx context.Context, from *replica.Member) error {
 	if err != nil {
 		return err
 	}
-	hasData := l.hasData() // After the list: etcd creates its WAL before it publishes its name.
+	hasData := l.hasData() // Check after listing: etcd creates its WAL before it publishes its name.
 	i := slices.IndexFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(m.PeerURLs, l.options.PeerURL) })
 	switch {
 	case i < 0 && hasData:
@@ -89,7 +89,8 @@ func (l *Learner) add(ctx context.Context, from *replica.Member) error {
 	return nil
 }
 
-// checkAdmin refuses a source whose users would lock the operator out of the promoted target.
+// checkAdmin returns an error if the source has authentication enabled but no root user for the operator, which would
+// then be locked out of the promoted target.
 func (l *Learner) checkAdmin(ctx context.Context, from *replica.Member) error {
 	auth, name := pb.NewAuthClient(from.Conn), l.options.AdminUser
 	if name == "" {

@@ -13,14 +13,14 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
-// A lease of the standby has the source's ID, and must not expire: its keys are deleted when the source deletes them.
-// Its TTL is standbyTTL plus the real one, which therefore needs no record.
+// A lease in the standby has the same ID as in the source, and must not expire, because its keys are deleted only when
+// the source deletes them. Its TTL is therefore standbyTTL plus the real TTL, which also records the real TTL.
 //
-// etcd cannot change a TTL. A promotion moves the keys to a parked lease, grants the ID again, and moves them back. The
-// TTL of each lease shows which step is next, so another replica can resume.
+// etcd cannot change a TTL. To restore the real one, a promotion moves the keys to a temporary ("parked") lease, grants
+// the original ID again, and moves them back. Each lease's TTL shows which step is next, so another replica can resume.
 const (
 	standbyTTL, parkedTTL, maxRealTTL = 4_000_000_000, 2_000_000_000, 1_000_000_000
-	// parkedMask maps the ID of a lease to that of its parked one, and back.
+	// parkedMask is XORed with a lease's ID to get the ID of its parked lease, and the reverse.
 	parkedMask = 0x2d6d_6972_726f_7221
 )
 
@@ -37,7 +37,7 @@ func (t *term) write(ctx context.Context, ops []*pb.RequestOp) error {
 func (t *term) collectLeases(ctx context.Context) error {
 	ids, targetErr := t.target.LeaseIDs(ctx)
 	alive, sourceErr := t.source.LeaseIDs(ctx)
-	// etcd cannot fence a revocation. The confirmation proves that the list predates any promotion.
+	// A revocation cannot be fenced. Confirming the epoch proves that the lists were read before any promotion.
 	if err := errors.Join(targetErr, sourceErr, t.confirm(ctx)); err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (t *term) collectLeases(ctx context.Context) error {
 	})
 }
 
-// activateLeases gives every lease its real TTL. It repeats, because a fenced replica may still grant a lease.
+// activateLeases gives every lease its real TTL. It repeats, because a fenced replica may still be granting leases.
 func (w writer) activateLeases(ctx context.Context) error {
 	for {
 		parked, err := w.moveLeases(ctx, standbyTTL, parkedTTL)
@@ -66,7 +66,8 @@ func (w writer) activateLeases(ctx context.Context) error {
 	}
 }
 
-// moveLeases replaces each lease whose TTL is based on from by its counterpart, and returns their number.
+// moveLeases replaces each lease whose TTL is from plus a real TTL with one whose TTL is to plus the same real TTL,
+// switching between the original and the parked ID. It returns the number of leases moved.
 func (w writer) moveLeases(ctx context.Context, from, to int64) (int64, error) {
 	ids, err := w.target.LeaseIDs(ctx)
 	if err != nil {

@@ -7,16 +7,16 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
-// historyInterval is the least history that the target keeps, and what an API server keeps in the source.
+// historyInterval is the minimum history that the target keeps. An API server keeps as much in the source.
 const historyInterval = 5 * time.Minute
 
-// history is the revision to which the target is compacted next. It outlasts a term.
-type history struct {
+// nextCompaction is the revision to which the target is compacted next, and when it was chosen. It outlasts a term.
+type nextCompaction struct {
 	time     time.Time
 	revision int64
 }
 
-// maintain runs checks and compactions in turn, because a check needs its revision of the target until it ends.
+// maintain alternates consistency checks and compactions, so that a revision is never compacted while a check reads it.
 func (t *term) maintain(ctx context.Context) error {
 	for {
 		if err := replica.Sleep(ctx, retryInterval); err != nil {
@@ -29,19 +29,19 @@ func (t *term) maintain(ctx context.Context) error {
 		if err := t.runDueChecks(ctx, s); err != nil {
 			return err
 		}
-		if err := t.trim(ctx, s.targetRevision); err != nil {
+		if err := t.compactAndCollectLeases(ctx, s.targetRevision); err != nil {
 			return err
 		}
 	}
 }
 
-// trim does for the standby what its clients would do: it compacts the history, and lets leases end.
-func (t *term) trim(ctx context.Context, revision int64) error {
-	last := t.agent.history
+// compactAndCollectLeases does the housekeeping that clients would do on an active cluster, once per historyInterval.
+func (t *term) compactAndCollectLeases(ctx context.Context, revision int64) error {
+	last := t.agent.nextCompaction
 	if time.Since(last.time) < historyInterval {
 		return nil
 	}
-	t.agent.history = history{time.Now(), revision}
+	t.agent.nextCompaction = nextCompaction{time.Now(), revision}
 	if last.revision > 0 && last.revision < revision {
 		if err := t.target.Compact(ctx, last.revision); err != nil {
 			return err

@@ -183,7 +183,7 @@ func TestPromotionIsResumedInTheMiddleOfALease(t *testing.T) {
 	must(t, err, target.Grant(t.Context(), int64(lease)^parkedMask, parkedTTL+900))
 	put(t, f.to, "/leased/0-0", "", clientv3.WithIgnoreValue(), clientv3.WithLease(lease^parkedMask))
 	s.owner.Phase = promoting
-	_, err = writer{target, s.epoch}.succeed(t.Context(), s.owner, nil)
+	_, err = writer{target, s.epoch}.writeOwner(t.Context(), s.owner, nil)
 	must(t, err)
 
 	await(t, f.start(), "the promotion", isPromoted)

@@ -12,8 +12,8 @@ import (
 
 const quotaMetric = "etcd_server_quota_backend_bytes"
 
-// orderedProgressSince has, by minor version, the first patch release whose progress notifications cannot overtake
-// events. The checkpoint of a prefix relies on them.
+// orderedProgressSince maps a minor version to its first patch release in which progress notifications cannot overtake
+// events. Mirroring a prefix relies on that to advance its checkpoint.
 var orderedProgressSince = map[int]int{4: 31, 5: 13}
 
 // preflight checks that a mirror can start, and returns the position of the empty target. It only reads.
@@ -69,7 +69,7 @@ func checkEmpty(ctx context.Context, target *replica.Member) (replica.Mark, erro
 	return target.Mark(ctx)
 }
 
-// estimateSize returns the share of the database that the prefixes have by their number of keys.
+// estimateSize estimates the size of the prefixes from their share of all keys in a database of total bytes.
 func estimateSize(ctx context.Context, m *replica.Member, total int64, prefixes []string) (int64, error) {
 	if prefixes[0] == "" {
 		return total, nil
@@ -90,7 +90,8 @@ func estimateSize(ctx context.Context, m *replica.Member, total int64, prefixes 
 	return total / max(all, 1) * selected, nil
 }
 
-// checkHeadroom accepts half of MirrorHeadroom, so that the source may advance after the target was prepared.
+// checkHeadroom returns an error unless the target's revision is far enough above the source's. Half of MirrorHeadroom
+// is enough, because the source keeps advancing after the target was prepared.
 func checkHeadroom(sourceRevision, targetRevision int64) error {
 	if targetRevision-sourceRevision >= agentapi.MirrorHeadroom/2 {
 		return nil

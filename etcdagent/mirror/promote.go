@@ -13,12 +13,12 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// lastContactTimeout is how long a promotion tries to learn the source's revision.
-const lastContactTimeout = 3 * time.Second
+// sourceMarkTimeout is how long a promotion tries to learn the source's revision.
+const sourceMarkTimeout = 3 * time.Second
 
-// lastContact returns the source's position, or the zero value if it is unreachable.
-func lastContact(ctx context.Context, c *replica.Cluster) replica.Mark {
-	ctx, cancel := context.WithTimeout(ctx, lastContactTimeout)
+// readSourceMark returns the source's current revision and cluster ID, or the zero value if it is unreachable.
+func readSourceMark(ctx context.Context, c *replica.Cluster) replica.Mark {
+	ctx, cancel := context.WithTimeout(ctx, sourceMarkTimeout)
 	defer cancel()
 	m, err := c.Connect(ctx)
 	if err != nil {
@@ -28,9 +28,10 @@ func lastContact(ctx context.Context, c *replica.Cluster) replica.Mark {
 	return m.Initial
 }
 
-// promote fences the leader without waiting for it, and records what the source was last known to have.
+// promote turns the standby into a cluster for clients. It fences the leader without waiting for it, records the last
+// known revision of the source, and activates the leases.
 func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
-	mark := lastContact(ctx, a.source)
+	mark := readSourceMark(ctx, a.source)
 	s, err := a.read(ctx, target)
 	if err != nil || s.owner.Phase != mirroring {
 		return err
@@ -41,7 +42,7 @@ func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 			mark.Revision, s.owner.BaseRevision)
 	}
 	s.owner.Replica = a.replica
-	w, err := writer{target, s.epoch}.succeed(ctx, s.owner, nil)
+	w, err := writer{target, s.epoch}.writeOwner(ctx, s.owner, nil)
 	if err != nil {
 		return err
 	}
@@ -49,13 +50,14 @@ func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 		return err
 	}
 	s.owner.Phase, s.progress = promoting, finalProgress(s, mark)
-	if w, err = w.succeed(ctx, s.owner, nil, putJSON(progressKey, s.progress)); err != nil {
+	if w, err = w.writeOwner(ctx, s.owner, nil, putJSON(progressKey, s.progress)); err != nil {
 		return err
 	}
-	return a.handOver(ctx, w, s)
+	return a.finishPromotion(ctx, w, s)
 }
 
-// withdrawPromotion returns to mirroring if the leader was fenced in the middle of a copy or of a large revision.
+// withdrawPromotion cancels an unforced promotion if the leader was fenced in the middle of a copy or of a large
+// revision, and reports whether it did. Mirroring then resumes.
 func (a *Agent) withdrawPromotion(s state) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -63,7 +65,8 @@ func (a *Agent) withdrawPromotion(s state) bool {
 	return !a.requests.promote
 }
 
-// finalProgress trusts the source's position only if the source still has the history that was mirrored.
+// finalProgress returns the progress to record at a promotion. It uses mark only if the source still has the history
+// that was mirrored.
 func finalProgress(s state, mark replica.Mark) progress {
 	p := s.progress
 	if mark.ClusterID != s.owner.SourceClusterID || s.owner.Diverged != "" {
@@ -78,7 +81,7 @@ func finalProgress(s state, mark replica.Mark) progress {
 
 // resumePromotion completes the promotion of a replica that has failed.
 func (a *Agent) resumePromotion(ctx context.Context, target *replica.Member, s state) error {
-	s, err := a.awaitTurn(ctx, target, s, func(state) error { return nil })
+	s, err := a.awaitLeadership(ctx, target, s, func(state) error { return nil })
 	if err != nil {
 		return err
 	}
@@ -86,11 +89,11 @@ func (a *Agent) resumePromotion(ctx context.Context, target *replica.Member, s s
 	if err != nil {
 		return err
 	}
-	return a.handOver(ctx, w, s)
+	return a.finishPromotion(ctx, w, s)
 }
 
-// handOver activates the leases, and leaves the owner key behind as a fence for any replica that returns.
-func (a *Agent) handOver(ctx context.Context, w writer, s state) error {
+// finishPromotion activates the leases and sets the phase Promoted. The owner key stays, to fence replicas that return.
+func (a *Agent) finishPromotion(ctx context.Context, w writer, s state) error {
 	a.update(func(s *agentapi.MirrorStatus) { s.Leader, s.Refusal = true, nil })
 	done := errors.New("done")
 	group, groupCtx := errgroup.WithContext(ctx)
@@ -112,7 +115,7 @@ func (a *Agent) handOver(ctx context.Context, w writer, s state) error {
 		return err
 	}
 	s.owner.Phase, s.owner.Replica = promoted, ""
-	w, err := w.succeed(ctx, s.owner, nil)
+	w, err := w.writeOwner(ctx, s.owner, nil)
 	if err == nil {
 		a.log.Info("promoted the standby", "revision", w.epoch, "sourceRevision", s.progress.SourceRevision)
 	}

@@ -13,16 +13,17 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// The timing of a takeover affects only availability. Safety rests on the epoch.
+// These timings of a leader takeover affect only availability. Safety comes from the epoch of the owner key.
 const (
 	heartbeatInterval = 400 * time.Millisecond
 	pollInterval      = 200 * time.Millisecond
 	takeoverAfter     = 2 * time.Second
-	// takeoverPolls keeps a target that was slow for everybody from looking like a failed leader.
+	// takeoverPolls is the minimum number of polls without a heartbeat, so that a slow target is not mistaken for a
+	// failed leader.
 	takeoverPolls = 5
 )
 
-// session runs on one pair of connections until anything fails.
+// session connects to the target, and then mirrors or promotes according to its state, until anything fails.
 func (a *Agent) session(ctx context.Context) error {
 	target, err := a.target.Connect(ctx)
 	if err != nil {
@@ -44,7 +45,7 @@ func (a *Agent) session(ctx context.Context) error {
 	return a.mirror(ctx, target, s)
 }
 
-// read returns the target's state if it is this mirror's or nobody's.
+// read loads and publishes the target's state. It fails if the target belongs to another mirror.
 func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error) {
 	s, err := load(ctx, target, 0)
 	switch {
@@ -62,7 +63,7 @@ func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error)
 	return s, nil
 }
 
-// mirror competes for the leadership only while it reaches the source, so that a replica which does gets it.
+// mirror becomes the leader and then mirrors. A replica competes for leadership only while it can reach the source.
 func (a *Agent) mirror(ctx context.Context, target *replica.Member, s state) error {
 	probe, err := a.source.Connect(ctx)
 	if err != nil {
@@ -74,7 +75,7 @@ func (a *Agent) mirror(ctx context.Context, target *replica.Member, s state) err
 			return err
 		}
 	}
-	s, err = a.awaitTurn(ctx, target, s, func(s state) error {
+	s, err = a.awaitLeadership(ctx, target, s, func(s state) error {
 		_, err := a.checkSource(ctx, probe, writer{target, s.epoch}, s)
 		return err
 	})
@@ -88,7 +89,7 @@ func (a *Agent) mirror(ctx context.Context, target *replica.Member, s state) err
 	return a.lead(ctx, probe, w)
 }
 
-// admit runs the preflight, and returns the first owner.
+// admit runs the preflight checks for a new mirror, and returns the initial value of the owner key.
 func (a *Agent) admit(ctx context.Context, from, target *replica.Member) (owner, error) {
 	mark := from.Initial
 	empty, err := preflight(ctx, from, target, a.target.CredentialsDir, a.options.Prefixes)
@@ -100,7 +101,7 @@ func (a *Agent) admit(ctx context.Context, from, target *replica.Member) (owner,
 	}
 	if err != nil {
 		if now, loadErr := load(ctx, target, 0); loadErr == nil && now.epoch > 0 {
-			return owner{}, errFenced // The keys are those of a replica that was faster.
+			return owner{}, errFenced // Another replica has started mirroring first.
 		}
 		return owner{}, err
 	}
@@ -110,8 +111,9 @@ func (a *Agent) admit(ctx context.Context, from, target *replica.Member) (owner,
 	}, nil
 }
 
-// awaitTurn returns the state once the leader is this replica, is nobody, or has stopped its heartbeat.
-func (a *Agent) awaitTurn(ctx context.Context, target *replica.Member, s state, healthy func(state) error) (state, error) {
+// awaitLeadership waits until this replica may lead: it is the recorded leader, there is none, or the leader's
+// heartbeat has stopped. It returns the latest state, and gives up if healthy fails.
+func (a *Agent) awaitLeadership(ctx context.Context, target *replica.Member, s state, healthy func(state) error) (state, error) {
 	since, polls := time.Now(), 0
 	for {
 		if err := healthy(s); err != nil {
@@ -136,10 +138,10 @@ func (a *Agent) awaitTurn(ctx context.Context, target *replica.Member, s state, 
 	}
 }
 
-// takeOver fences the previous leader, unless that has sent a heartbeat since s was read.
+// takeOver makes this replica the leader and fences the previous one. It fails if s is older than the last heartbeat.
 func (a *Agent) takeOver(ctx context.Context, target *replica.Member, s state) (writer, error) {
 	s.owner.Replica = a.replica
-	w, err := writer{target, s.epoch}.succeed(ctx, s.owner, []*pb.Compare{replica.ModifiedAt(progressKey, s.heartbeat)})
+	w, err := writer{target, s.epoch}.writeOwner(ctx, s.owner, []*pb.Compare{replica.ModifiedAt(progressKey, s.heartbeat)})
 	if err == nil {
 		a.log.Info("leading the mirror", "epoch", w.epoch)
 		a.update(func(s *agentapi.MirrorStatus) { s.Leader = true })
@@ -147,7 +149,8 @@ func (a *Agent) takeOver(ctx context.Context, target *replica.Member, s state) (
 	return w, err
 }
 
-// checkSource returns the source's current position, unless that contradicts a state that was read before the call.
+// checkSource returns the source's current Mark. It fails if the source has another cluster ID, or a revision below a
+// checkpoint in s. The caller must have read s before the call.
 func (a *Agent) checkSource(ctx context.Context, probe *replica.Member, w writer, s state) (replica.Mark, error) {
 	const remedy = "; the standby is kept as it is. Promote it, or start a new mirror with an empty target"
 	if s.owner.Diverged != "" {
@@ -163,7 +166,7 @@ func (a *Agent) checkSource(ctx context.Context, probe *replica.Member, w writer
 			"after a restore%s", mark.ClusterID, s.owner.SourceClusterID, remedy)
 	case mark.Revision < highest:
 		s.owner.Diverged = fmt.Sprintf("the source went back from revision %d to %d", highest, mark.Revision)
-		_, err := w.succeed(ctx, s.owner, nil)
+		_, err := w.writeOwner(ctx, s.owner, nil)
 		return mark, errors.Join(agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s%s", s.owner.Diverged, remedy), err)
 	}
 	a.reportHealthy(mark.Revision)

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// The keys in the target. Their values are JSON, which later versions must still read.
+// These keys hold the mirror's state in the target. Their values are JSON, which later versions must still read.
 const (
 	ownerKey    = agentapi.MirrorKeyPrefix + "owner"
 	progressKey = agentapi.MirrorKeyPrefix + "progress"
@@ -31,7 +31,7 @@ const (
 	promoted  = "Promoted"
 )
 
-// owner says whose standby the target is. Its modification revision is the epoch that fences writes.
+// owner records which mirror and replica write to the target. Its ModRevision is the epoch that fences writes.
 type owner struct {
 	ID              string   `json:"id"`
 	Prefixes        []string `json:"prefixes"`
@@ -40,11 +40,11 @@ type owner struct {
 	BaseRevision int64  `json:"baseRevision"`
 	Phase        string `json:"phase"`
 	Replica      string `json:"replica,omitempty"`
-	// Diverged is set for good once the source has gone back in time, which its later writes would hide.
+	// Diverged is set permanently once the source's revision has gone backwards, which later writes would hide.
 	Diverged string `json:"diverged,omitempty"`
 }
 
-// progress is the leader's heartbeat.
+// progress is the replication status that the leader writes periodically. It also serves as the leader's heartbeat.
 type progress struct {
 	SourceRevision int64 `json:"sourceRevision"`
 	// SourceReachable is recorded by the promotion.
@@ -58,15 +58,15 @@ type progress struct {
 type checkpoint struct {
 	// Revision is the source's revision up to which all changes are applied. It is 0 before the first copy has ended.
 	Revision int64 `json:"revision"`
-	// Partial is true while some later changes are applied too. With Copying, they came from a copy, which has to be
-	// repeated. Otherwise they are part of one revision that exceeds a transaction.
+	// Partial is true while some changes after Revision are applied too. With Copying, they came from an unfinished
+	// copy, which must be repeated. Otherwise they belong to one revision that is too large for a transaction.
 	Partial bool `json:"partial,omitempty"`
 	Copying bool `json:"copying,omitempty"`
 }
 
 func (c checkpoint) complete() bool { return c.Revision > 0 && !c.Partial }
 
-// state is what the target had at one revision.
+// state is the content of the mirror's state keys at one revision of the target.
 type state struct {
 	owner       owner
 	progress    progress

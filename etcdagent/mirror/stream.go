@@ -83,7 +83,7 @@ func (s *stream) copy(ctx context.Context) error {
 	return s.save(ctx, checkpoint{Revision: revision})
 }
 
-// replay commits transactions of whole revisions. The further it is behind, the more it puts in each.
+// replay applies revisions to the target, with as many whole revisions in each transaction as fit.
 func (s *stream) replay(ctx context.Context, revisions []replica.Revision) error {
 	next := s.checkpoint
 	changes := replica.Batch{Write: func(ctx context.Context, ops []*pb.RequestOp) error { return s.save(ctx, next, ops...) }}

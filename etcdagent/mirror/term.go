@@ -11,18 +11,18 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// term is the work of a leader between its takeover and its first error.
+// term is one period of leadership of a replica, from its takeover to its first error.
 type term struct {
 	writer
 	agent *Agent
 	// source carries the data. Heartbeats use another connection, so that they do not queue behind it on a slow link.
 	source *replica.Member
-	// The heartbeat stores the results of checks.
+	// check and revisionCheck are the latest results of consistency checks, which the heartbeat stores in the target.
 	check, revisionCheck atomic.Pointer[agentapi.MirrorCheck]
 }
 
 func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error {
-	s, err := a.read(ctx, w.target) // Only now that the previous leader is fenced are the checkpoints final.
+	s, err := a.read(ctx, w.target) // The checkpoints are final only now that the previous leader is fenced.
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error
 		one := &stream{term: t, key: checkpointKey(i), prefix: prefix, checkpoint: s.checkpoints[i]}
 		group.Go(func() error { return one.run(ctx) })
 	}
-	group.Go(func() error { return t.beat(ctx, probe, s) })
+	group.Go(func() error { return t.runHeartbeat(ctx, probe, s) })
 	group.Go(func() error { return t.maintain(ctx) })
 	return group.Wait()
 }
@@ -61,8 +61,8 @@ func (t *term) requireCopy(ctx context.Context, checkpoints []checkpoint) error 
 	return nil
 }
 
-// beat measures the lag, and stores it as the sign that the leader is alive.
-func (t *term) beat(ctx context.Context, probe *replica.Member, s state) error {
+// runHeartbeat periodically measures the lag and writes it to the progress key, which shows that the leader is alive.
+func (t *term) runHeartbeat(ctx context.Context, probe *replica.Member, s state) error {
 	lag := lagTracker{syncedUntil: s.progress.SyncedUntil}
 	return replica.Every(ctx, heartbeatInterval, func(ctx context.Context) error {
 		mark, err := t.agent.checkSource(ctx, probe, t.writer, s)
@@ -85,8 +85,8 @@ func (t *term) beat(ctx context.Context, probe *replica.Member, s state) error {
 	})
 }
 
-// lagTracker finds a time before which the standby has every write. It follows one sample at a time, so it reports up
-// to twice the true lag, and never less.
+// lagTracker finds the time up to which the standby has every write of the source. It tracks one sample at a time, so
+// the lag that it reports is between the true lag and twice that.
 type lagTracker struct {
 	syncedUntil time.Time
 	// The source had pendingPosition at pendingTime, and the standby has not been seen there yet.
@@ -94,7 +94,7 @@ type lagTracker struct {
 	pendingPosition int64
 }
 
-// observe takes the source's position at a time, and the standby's.
+// observe records that the source had the position source at the given time, and that the standby now has standby.
 func (l *lagTracker) observe(at time.Time, source, standby int64) {
 	switch {
 	case standby >= source:

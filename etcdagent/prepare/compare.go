@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// compareSnapshots makes the comparisons that the agent has left out, as one without the private key must after
-// a restart. It overwrites the restored database.
+// compareSnapshots compares each snapshot with the chain before it, where the backup agent could not: after a restart,
+// an agent without the private key has nothing to compare with. It overwrites the restored database.
 func (p *preparer) compareSnapshots(ctx context.Context) error {
 	s, err := store.Open(p.options.Storage)
 	if err != nil {
@@ -23,7 +23,7 @@ func (p *preparer) compareSnapshots(ctx context.Context) error {
 	}
 	var previous store.Snapshot
 	for _, snapshot := range catalog.Chains() {
-		current := snapshot.ClusterID == catalog.Head.ClusterID // A restore has left older damage behind.
+		current := snapshot.ClusterID == catalog.Head.ClusterID // Damage from before a restore no longer matters.
 		if current && snapshot.UncomparedHash != "" && snapshot.Timeline == previous.Timeline && snapshot.Time.After(p.options.CompareSince) {
 			if err := p.compare(ctx, previous, snapshot); err != nil {
 				return err

@@ -31,7 +31,8 @@ type preparer struct {
 	bundle []byte
 }
 
-// Run restores, and then serves until the context ends. A drill, or a run without a listener, returns at once.
+// Run restores the backup, and then serves the result until the context ends. A drill, or a run without a listener,
+// returns right after the restore.
 func Run(ctx context.Context, o Options, log *slog.Logger) (restore.Result, error) {
 	if o.ScratchDir == "" {
 		dir, err := os.MkdirTemp("", "etcd-prepare-")
@@ -109,7 +110,7 @@ func (p *preparer) restore(ctx context.Context, backup *restore.Backup, request 
 	return nil
 }
 
-// open returns the backup, or waits for the snapshot that takes its place.
+// open opens the backup. With AwaitUpload, it instead waits for an uploaded snapshot and opens that.
 func (p *preparer) open(ctx context.Context) (*restore.Backup, error) {
 	if p.upload == nil {
 		return restore.Open(p.options.Storage)

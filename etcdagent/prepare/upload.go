@@ -14,7 +14,7 @@ import (
 // maxBundleBytes is the most that a Secret holds.
 const maxBundleBytes = 1 << 20
 
-// upload receives a credentials bundle and then a snapshot. One that is interrupted can be repeated.
+// upload receives a credentials bundle and then a snapshot over HTTP. An interrupted upload can be repeated.
 type upload struct {
 	dir string
 	// complete is closed once the snapshot is stored. Nothing changes after that.

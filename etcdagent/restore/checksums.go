@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 )
 
-// HasOnlyPublicKey reports whether the backup was opened with a key file that decrypts nothing.
+// HasOnlyPublicKey reports whether the backup was opened with a key file that has no private key.
 func (b *Backup) HasOnlyPublicKey() bool { return b.store.Keys.WriteOnly() }
 
 // VerifyChecksums reads every object that a restore of the latest revision needs. It needs no key, so it shows that

@@ -16,25 +16,25 @@ const (
 	headPoll    = time.Second
 )
 
-// catalogUntil waits for a requested time that the agent of an idle cluster has not recorded yet. Only its next upload
-// shows that nothing is missing.
+// catalogUntil returns the catalog. If the requested time is after the end of the backup and the cluster is idle, it
+// first waits for the agent's next upload, because only that shows that no change is missing.
 func (b *Backup) catalogUntil(ctx context.Context, request Request) (*store.Catalog, error) {
 	catalog, err := b.catalog(ctx)
 	if err != nil || !request.Time.After(catalog.Head.Until) || request.Time.After(time.Now()) {
 		return catalog, err
 	}
 	head := catalog.Head
-	patience := min(time.Until(head.Next.Add(uploadGrace)), maxIdleWait)
-	if patience <= 0 {
+	timeout := min(time.Until(head.Next.Add(uploadGrace)), maxIdleWait)
+	if timeout <= 0 {
 		return catalog, nil
 	}
 	request.report("the cluster is idle; waiting for the next upload, which is due at %s", timestamp(head.Next))
-	for start := time.Now(); request.Time.After(head.Until) && time.Since(start) < patience; {
+	for start := time.Now(); request.Time.After(head.Until) && time.Since(start) < timeout; {
 		if err := sleep.For(ctx, headPoll); err != nil {
 			return nil, err
 		}
 		if head, _, err = b.store.Head(ctx); err != nil {
-			break // The catalog names the cause.
+			break // Reading the catalog reports the error.
 		}
 	}
 	return b.catalog(ctx)

@@ -24,11 +24,11 @@ type Chain struct {
 	SizeBytes    int64     `json:"sizeBytes"`
 	Deltas       int       `json:"deltas"`
 	Encrypted    bool      `json:"encrypted"`
-	// Problem is what names and sizes reveal. Only Verify reads the data.
+	// Problem is damage that is evident from the names and sizes of objects. Only Verify reads the data.
 	Problem *Refusal `json:"problem,omitempty"`
 }
 
-// List returns the chains, oldest first. It needs no key, but names the chains that a key file does not cover.
+// List returns the chains, oldest first. It needs no key, but flags the chains whose key is not in a given key file.
 func (b *Backup) List(ctx context.Context) ([]Chain, error) {
 	catalog, err := b.catalog(ctx)
 	if err != nil {

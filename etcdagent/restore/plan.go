@@ -14,11 +14,11 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// plan is a snapshot and the deltas that follow it.
+// plan is what a restore reads: a snapshot and the deltas that follow it.
 type plan struct {
 	snapshot store.Snapshot
 	archived bool
-	// deltas lead to the revision reached without a gap.
+	// deltas follow the snapshot without a gap, up to the revision reached.
 	deltas  []store.Delta
 	reached int64
 	// end is where the timeline is known to end. If that is after reached, deltas are missing.
@@ -60,7 +60,7 @@ func (b *Backup) plan(ctx context.Context, request Request) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := b.follow(ctx, catalog, snapshot)
+	p, err := b.planFrom(ctx, catalog, snapshot)
 	switch {
 	case err != nil:
 		return nil, err
@@ -72,7 +72,7 @@ func (b *Backup) plan(ctx context.Context, request Request) (*plan, error) {
 	return p, nil
 }
 
-// latestSnapshot returns the snapshot that the head names, or a later one that was committed before the head was.
+// latestSnapshot returns the snapshot that the head names, or a newer one that the head does not record yet.
 func latestSnapshot(catalog *store.Catalog) (store.Snapshot, error) {
 	head := catalog.Head
 	for _, snapshot := range slices.Backward(catalog.Snapshots) {
@@ -104,8 +104,8 @@ func (p *plan) missingDeltas() error {
 		"the last revision before them that can be restored is %d", p.reached+1, p.missingUntil, p.reached)
 }
 
-// follow lists the deltas after a snapshot.
-func (b *Backup) follow(ctx context.Context, catalog *store.Catalog, snapshot store.Snapshot) (*plan, error) {
+// planFrom returns the plan for a snapshot and the deltas that follow it.
+func (b *Backup) planFrom(ctx context.Context, catalog *store.Catalog, snapshot store.Snapshot) (*plan, error) {
 	deltas, err := b.store.Deltas(ctx, snapshot.Timeline, snapshot.Revision)
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (b *Backup) planPoint(ctx context.Context, catalog *store.Catalog, request 
 		if !request.notBefore(snapshot) {
 			continue
 		}
-		p, err := b.follow(ctx, catalog, snapshot)
+		p, err := b.planFrom(ctx, catalog, snapshot)
 		switch {
 		case err != nil:
 			return nil, err

@@ -61,7 +61,7 @@ func (r Request) report(format string, args ...any) {
 	}
 }
 
-// describe checks the backup's origin, and starts the result.
+// describe checks that the backup belongs to the requested cluster, and returns a Result with the backup's origin.
 func (r Request) describe(origin format.Origin) (Result, error) {
 	result := Result{Owner: origin.Owner, Cluster: origin.Cluster}
 	got, want := origin.Owner, r.Owner
@@ -76,7 +76,8 @@ func (r Request) describe(origin format.Origin) (Result, error) {
 	return result, nil
 }
 
-// foreignRemedy recognizes a cluster that was deleted and created again, which allowForeign would leave with new CAs.
+// foreignRemedy returns the advice for a backup of another cluster. A recreated cluster is a special case, because
+// allowForeign would leave it with new CAs.
 func (r Request) foreignRemedy(origin format.Origin) string {
 	if r.Cluster == "" || r.Cluster != origin.Cluster {
 		return "check the prefix, or set allowForeign"
@@ -85,7 +86,8 @@ func (r Request) foreignRemedy(origin format.Origin) string {
 		"with initialData: Restore. allowForeign restores only the data, so its nodes, kubeconfigs and tokens stay invalid"
 }
 
-// Restore writes the verified database, without more than a little history, to path, which it removes again on failure. The file is not synced.
+// Restore writes the verified database to path, compacted if it has much history. It removes the file on failure, and
+// does not sync it.
 func (b *Backup) Restore(ctx context.Context, request Request, path string) (result Result, err error) {
 	start := time.Now()
 	switch plan, planErr := b.plan(ctx, request); {
@@ -100,7 +102,7 @@ func (b *Backup) Restore(ctx context.Context, request Request, path string) (res
 	}
 	if err != nil {
 		_ = os.Remove(path) // It may not exist.
-		return Result{}, blob.NameNoSpace(err)
+		return Result{}, blob.ClassifyNoSpace(err)
 	}
 	result.Done, result.StartTime, result.Seconds = true, start.UTC(), time.Since(start).Seconds()
 	return result, nil
@@ -128,7 +130,7 @@ func (b *Backup) build(ctx context.Context, request Request, plan *plan, path st
 	return finish(ctx, request, path, summary, result)
 }
 
-// finish completes the result, and removes the database's history.
+// finish fills in the result, and compacts the database if it is more than 20% larger than its current keys.
 func finish(ctx context.Context, request Request, path string, summary database.Summary, result *Result) (err error) {
 	result.Revision, result.HighestRevision = summary.Revision, max(result.HighestRevision, summary.Revision)
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
@@ -241,7 +243,7 @@ func (b *Backup) Export(ctx context.Context, request Request, path string) (Resu
 			return Result{}, fmt.Errorf("%s exists and is not an etcd snapshot, so it is not replaced; choose another file", path)
 		}
 	}
-	head, _, _ := b.store.Head(ctx) // The restore names a failure to read it.
+	head, _, _ := b.store.Head(ctx) // Restore reports a failure to read the head.
 	if err := head.Moved.Check(request.Revision, request.Time); err != nil {
 		return Result{}, err
 	}
@@ -256,7 +258,7 @@ func (b *Backup) Export(ctx context.Context, request Request, path string) (Resu
 		return Result{}, err
 	}
 	if err := appendChecksum(file.Name()); err != nil {
-		return Result{}, blob.NameNoSpace(err)
+		return Result{}, blob.ClassifyNoSpace(err)
 	}
 	return result, os.Rename(file.Name(), path)
 }

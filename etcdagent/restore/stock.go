@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// stockName is a file of "etcdctl snapshot save", which is restored from a prefix that holds no backup.
+	// stockName is the name of a file from "etcdctl snapshot save" (a stock snapshot). It is restored if the prefix
+	// holds no backup.
 	stockName = agentapi.StockSnapshotName
-	// stockAlignment divides the size of a database, after which etcd appends its SHA-256.
+	// stockAlignment is a divisor of every database size, so the remainder shows whether etcd appended its SHA-256.
 	stockAlignment = 512
 )
 
@@ -25,7 +26,7 @@ func isNoBackup(err error) bool {
 	return err != nil && agentapi.AsRefusal(err).Reason == agentapi.ReasonNoBackup
 }
 
-// openStock returns noBackup if the file is missing too.
+// openStock opens the stock snapshot. If there is none, it returns the error noBackup.
 func (b *Backup) openStock(ctx context.Context, request Request, noBackup error) (io.ReadCloser, Result, error) {
 	in, err := b.store.Get(ctx, stockName)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,7 +67,7 @@ func (b *Backup) restoreStock(ctx context.Context, request Request, path string,
 	return result, finish(ctx, request, path, summary, &result)
 }
 
-// saveStock verifies and removes the checksum, as etcdutl does.
+// saveStock writes a stock snapshot to path, and verifies and removes its checksum, as etcdutl does.
 func saveStock(ctx context.Context, in io.Reader, path string) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

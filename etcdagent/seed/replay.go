@@ -69,8 +69,8 @@ func (l raftLog) removesMember() bool {
 	return false
 }
 
-// replay applies the entries after an index to a database. That includes those that are not marked as committed: a
-// follower learns only later that a write was acknowledged, so etcd's --force-new-cluster, which drops them, loses it.
+// replay applies the entries after the index applied to a database, including those not marked as committed. A follower
+// learns only later that a write was acknowledged, so dropping them, as --force-new-cluster does, loses data.
 //
 // It runs etcd's state machine without its server, which would refuse the data of a later minor version.
 func (l raftLog) replay(ctx context.Context, path string, applied uint64) (err error) {
@@ -100,7 +100,7 @@ func (l raftLog) replay(ctx context.Context, path string, applied uint64) (err e
 	return errors.Join(err, ctx.Err(), keys.Close(), db.Close())
 }
 
-// dataChange returns nil for an entry that is about the old cluster's members, versions or logins.
+// dataChange decodes an entry's request. It returns nil for one about the old cluster's members, versions or logins.
 func dataChange(entry raftpb.Entry) *pb.InternalRaftRequest {
 	r := &pb.InternalRaftRequest{}
 	switch {
@@ -113,7 +113,7 @@ func dataChange(entry raftpb.Entry) *pb.InternalRaftRequest {
 	return nil
 }
 
-// noRaft fills in the headers of responses, which a replay discards.
+// noRaft is a stub for the raft status that etcd puts into response headers, which a replay discards.
 type noRaft struct{}
 
 func (noRaft) MemberID() types.ID     { return 0 }

@@ -20,7 +20,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// RevisionBump is added to the highest known revision, to pass those that were written but never recorded.
+// RevisionBump is added to the highest known revision, to exceed any revision that was written but never recorded.
 const RevisionBump = 1_000_000_000
 
 // maxPlausibleRevision keeps garbage in a damaged database from becoming the new revision.
@@ -44,7 +44,7 @@ func Run(ctx context.Context, o Options, log *slog.Logger) (Result, error) {
 	}
 	result, err := run(ctx, o, v, log)
 	if err != nil {
-		return Result{VolumeChanged: v.changed()}, blob.NameNoSpace(err)
+		return Result{VolumeChanged: v.changed()}, blob.ClassifyNoSpace(err)
 	}
 	return result, nil
 }
@@ -90,6 +90,7 @@ func run(ctx context.Context, o Options, v volume, log *slog.Logger) (Result, er
 	return v.finish(result)
 }
 
+// stage builds the complete new data directory in v.staging, and marks it as complete.
 func stage(ctx context.Context, o Options, v volume) (result Result, err error) {
 	if err := errors.Join(os.RemoveAll(v.staging), os.MkdirAll(v.staging, 0o700)); err != nil {
 		return Result{}, err
@@ -125,7 +126,7 @@ func stage(ctx context.Context, o Options, v volume) (result Result, err error) 
 }
 
 // bootstrap builds a data directory around a database. etcdutl would copy the database, which takes twice the time and
-// space, so it is given an empty one, whose membership is then moved into the real one.
+// space. It is therefore run on an empty database, whose membership is then copied into the real one.
 func bootstrap(o Options, dir, path string, revision int64) (clusterID string, err error) {
 	empty, output := filepath.Join(dir, "empty"), filepath.Join(dir, "output")
 	if err := database.Create(empty); err != nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// dryRunSurvivor recovers into a scratch directory, and does not write to the volume. etcd may be running.
+// dryRunSurvivor recovers the data of a member that survived a loss of quorum into a scratch directory. It does not
+// write to the volume, so etcd may be running.
 func dryRunSurvivor(ctx context.Context, v volume, scratchDir string) (Result, error) {
 	if err := v.checkSpaceForCopy(); err != nil {
 		return Result{}, err
@@ -26,7 +27,7 @@ func dryRunSurvivor(ctx context.Context, v volume, scratchDir string) (Result, e
 	}
 	defer os.RemoveAll(dir)
 	result, err := rebuildDatabase(ctx, v.data, filepath.Join(dir, "db"))
-	return result, blob.NameNoSpace(err)
+	return result, blob.ClassifyNoSpace(err)
 }
 
 func recoverSurvivor(ctx context.Context, v volume, path string) (Result, error) {
@@ -52,7 +53,7 @@ func rebuildDatabase(ctx context.Context, dataDir, path string) (Result, error) 
 	if err != nil {
 		return Result{}, err
 	}
-	if learner, _ := database.IsLearner(path, log.memberID); learner { // If it is not listed, the WAL has it.
+	if learner, _ := database.IsLearner(path, log.memberID); learner { // An unlisted member was added in the WAL.
 		return Result{}, noData(dataDir, errors.New("the member is a learner"))
 	}
 	if err := log.replay(ctx, path, applied); ctx.Err() != nil {
@@ -69,7 +70,7 @@ func rebuildDatabase(ctx context.Context, dataDir, path string) (Result, error) 
 }
 
 // copyDatabase copies the database that the WAL continues, and returns the index of its last entry. If the member
-// stopped while it installed a snapshot from the leader, that is the snapshot.
+// stopped while it was installing a snapshot from the leader, it copies that snapshot.
 func copyDatabase(dataDir string, snapshotIndex uint64, path string) (applied uint64, err error) {
 	received := filepath.Join(datadir.ToSnapDir(dataDir), fmt.Sprintf("%016x.snap.db", snapshotIndex))
 	for _, source := range []string{datadir.ToBackendFileName(dataDir), received} {
@@ -89,7 +90,7 @@ func copyDatabase(dataDir string, snapshotIndex uint64, path string) (applied ui
 	return 0, noData(dataDir, errors.New("its database is missing, or older than the start of its WAL"))
 }
 
-// copyUnchanged fails if the file is written meanwhile. A member that has no quorum does not write to its database.
+// copyUnchanged copies a file, and fails if the file changes meanwhile. Without quorum, etcd does not write to it.
 func copyUnchanged(source, target string) error {
 	from, err := os.Open(source)
 	if err != nil {

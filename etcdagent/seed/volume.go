@@ -154,7 +154,7 @@ func (v volume) changed() bool {
 var freeBytes = func(dir string) int64 {
 	var stat syscall.Statfs_t
 	if syscall.Statfs(dir, &stat) != nil || stat.Blocks == 0 {
-		return 1 << 60 // Unknown must not be a reason to remove data.
+		return 1 << 60 // If the free space is unknown, do not remove data.
 	}
 	return int64(stat.Bavail) * int64(stat.Bsize)
 }

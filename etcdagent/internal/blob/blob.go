@@ -19,13 +19,13 @@ type Object struct {
 	Size int64
 }
 
-// Store holds objects. A missing object is fs.ErrNotExist, and other storage errors are refusals.
+// Store holds named objects. A missing object yields fs.ErrNotExist, and other failures an *agentapi.Refusal.
 type Store interface {
-	// Put creates an object atomically, and returns when it is durable. A size of -1 means unknown. If the name is
-	// taken it returns fs.ErrExist, except in a storage that cannot tell.
+	// Put creates an object atomically, and returns when it is durable. A size of -1 means unknown. If the name exists,
+	// it returns fs.ErrExist, provided that the storage supports conditional writes.
 	Put(ctx context.Context, name string, content io.Reader, size int64) error
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
-	// Size returns the size of an object, at the price of a read and not of a listing.
+	// Size returns the size of an object. On S3 it costs a read request, which is cheaper than a listing.
 	Size(ctx context.Context, name string) (int64, error)
 	// List returns the objects in a folder whose names start with prefix and sort after after, in order.
 	List(ctx context.Context, folder, prefix, after string) ([]Object, error)
@@ -53,24 +53,24 @@ func Open(o agentapi.Storage) (Store, error) {
 	}
 }
 
-// NameNoSpace turns an error from a full disk into a refusal, and returns any other unchanged.
-func NameNoSpace(err error) error {
+// ClassifyNoSpace turns a full-disk error into a Refusal with the reason NoSpace, and returns other errors unchanged.
+func ClassifyNoSpace(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return agentapi.Refuse(agentapi.ReasonNoSpace, "%v; expand the volume", err)
 	}
 	return err
 }
 
-// namedReader gives read errors their names, so that a broken connection is not taken for a damaged object.
-type namedReader struct {
+// classifyingReader converts read errors to Refusals, so that a broken connection is not mistaken for a damaged object.
+type classifyingReader struct {
 	io.ReadCloser
-	name func(error) error
+	classify func(error) error
 }
 
-func (r namedReader) Read(p []byte) (int, error) {
+func (r classifyingReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
 	if err != nil && err != io.EOF { //nolint:errorlint // A wrapped EOF is a broken connection, not the end.
-		err = r.name(err)
+		err = r.classify(err)
 	}
 	return n, err
 }

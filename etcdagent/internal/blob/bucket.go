@@ -35,6 +35,7 @@ const (
 	connections  = 16
 )
 
+// bucket is a Store in an S3 bucket.
 type bucket struct {
 	client       *minio.Client
 	name, prefix string
@@ -99,20 +100,20 @@ func newTransport(credentialsDir string) (*http.Transport, error) {
 			if err != nil {
 				return nil, err
 			}
-			return stallingConn{conn}, nil
+			return idleTimeoutConn{conn}, nil
 		},
 	}, nil
 }
 
-// stallingConn fails after stallTimeout without traffic. A timeout per request would limit the size of snapshots.
-type stallingConn struct{ net.Conn }
+// idleTimeoutConn fails after stallTimeout without traffic. A timeout per request would limit the size of snapshots.
+type idleTimeoutConn struct{ net.Conn }
 
-func (c stallingConn) Read(p []byte) (int, error) {
+func (c idleTimeoutConn) Read(p []byte) (int, error) {
 	_ = c.SetDeadline(time.Now().Add(stallTimeout)) // It fails only on a closed connection, as Read does then.
 	return c.Conn.Read(p)
 }
 
-func (c stallingConn) Write(p []byte) (int, error) {
+func (c idleTimeoutConn) Write(p []byte) (int, error) {
 	_ = c.SetDeadline(time.Now().Add(stallTimeout))
 	return c.Conn.Write(p)
 }
@@ -121,7 +122,7 @@ func (b bucket) String() string { return "s3://" + path.Join(b.name, b.prefix) }
 
 func (b bucket) key(name string) string { return path.Join(b.prefix, name) }
 
-// upload returns minio's errors.
+// upload makes one attempt to store an object, and returns minio's error unclassified.
 func (b bucket) upload(ctx context.Context, name string, content io.Reader, size int64) error {
 	// Content-MD5 is the one checksum that every S3 implementation verifies, and object lock requires it. For Google
 	// Cloud Storage, minio sends a stream in one request and rejects the option. Snapshots are read back in any case.
@@ -135,19 +136,19 @@ func (b bucket) upload(ctx context.Context, name string, content io.Reader, size
 func (b bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 	body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.key(name), minio.GetObjectOptions{})
 	if err != nil {
-		return nil, b.nameError(err)
+		return nil, b.classifyError(err)
 	}
-	return namedReader{body, b.nameError}, nil
+	return classifyingReader{body, b.classifyError}, nil
 }
 
 func (b bucket) Size(ctx context.Context, name string) (int64, error) {
 	info, err := b.client.StatObject(ctx, b.name, b.key(name), minio.StatObjectOptions{})
-	return info.Size, b.nameError(err)
+	return info.Size, b.classifyError(err)
 }
 
 func (b bucket) List(ctx context.Context, folder, prefix, after string) ([]Object, error) {
 	objects, err := b.list(ctx, folder, prefix, after)
-	return objects, b.nameError(err)
+	return objects, b.classifyError(err)
 }
 
 func (b bucket) list(ctx context.Context, folder, prefix, after string) ([]Object, error) {
@@ -182,7 +183,7 @@ func (b bucket) Delete(ctx context.Context, names []string) (refused []string, e
 				mu.Lock()
 				defer mu.Unlock()
 				refused = append(refused, name)
-			} else if err = b.nameError(err); !errors.Is(err, fs.ErrNotExist) {
+			} else if err = b.classifyError(err); !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 			return nil
@@ -200,11 +201,12 @@ func (b bucket) Sweep(ctx context.Context, folder string, before time.Time) erro
 			err = core.AbortMultipartUpload(ctx, b.name, upload.Key, upload.UploadID)
 		}
 	}
-	return b.nameError(err)
+	return b.classifyError(err)
 }
 
-func (b bucket) nameError(err error) error {
-	if _, named := errors.AsType[*agentapi.Refusal](err); named || err == nil {
+// classifyError converts an error from minio to fs.ErrNotExist, or to a Refusal with a reason and a remedy.
+func (b bucket) classifyError(err error) error {
+	if _, classified := errors.AsType[*agentapi.Refusal](err); classified || err == nil {
 		return err
 	}
 	response, _ := errors.AsType[minio.ErrorResponse](err)

@@ -22,7 +22,8 @@ type createOnlyTransport struct {
 	unsupported *atomic.Bool
 }
 
-// unsupportedByBucket outlives a Store, whose first upload may be a stream that cannot be repeated without the header.
+// unsupportedByBucket remembers across Stores which buckets reject the header. A new Store's first upload may be a
+// stream, which could not be repeated without the header.
 var unsupportedByBucket sync.Map
 
 func newCreateOnlyTransport(next http.RoundTripper, endpoint, bucket string) *createOnlyTransport {
@@ -42,11 +43,13 @@ func (t *createOnlyTransport) RoundTrip(r *http.Request) (*http.Response, error)
 	return t.next.RoundTrip(r)
 }
 
+// Put creates an object. If the bucket rejects the upload although the object does not exist, it may not support
+// If-None-Match, so Put tries once more without the header.
 func (b bucket) Put(ctx context.Context, name string, content io.Reader, size int64) error {
 	err := b.upload(ctx, name, content, size)
 	rejected := hasStatus(err, http.StatusBadRequest, http.StatusPreconditionFailed, http.StatusNotImplemented)
 	if !rejected && !hasStatus(err, http.StatusForbidden, http.StatusConflict) {
-		return b.nameError(err)
+		return b.classifyError(err)
 	}
 	_, statErr := b.client.StatObject(ctx, b.name, b.key(name), minio.StatObjectOptions{})
 	if statErr == nil {
@@ -54,7 +57,7 @@ func (b bucket) Put(ctx context.Context, name string, content io.Reader, size in
 	}
 	seeker, canRepeat := content.(io.Seeker)
 	if !rejected || !canRepeat || b.transport.unsupported.Load() || !hasStatus(statErr, http.StatusNotFound) {
-		return b.nameError(err)
+		return b.classifyError(err)
 	}
 	if _, err := seeker.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -62,7 +65,7 @@ func (b bucket) Put(ctx context.Context, name string, content io.Reader, size in
 	if err = b.upload(context.WithValue(ctx, unconditionalKey{}, true), name, content, size); err == nil {
 		b.transport.unsupported.Store(true)
 	}
-	return b.nameError(err)
+	return b.classifyError(err)
 }
 
 func hasStatus(err error, codes ...int) bool {

@@ -13,8 +13,9 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// newCredentials uses the mounted Secret, else keys in the environment, else web identity or EKS Pod Identity.
-// minio's IAM provider is used only for the last, because it would fall back to the node's instance metadata.
+// newCredentials uses the first of these that is present: the mounted Secret, keys in the environment, web identity,
+// and EKS Pod Identity. minio's IAM provider is used only for the last, because it would otherwise fall back to the
+// node's instance metadata.
 func newCredentials(o agentapi.Storage) (*credentials.Credentials, error) {
 	files := secretFiles(o.CredentialsDir)
 	value, err := files.Retrieve()

@@ -16,6 +16,7 @@ import (
 
 const partialPrefix = ".partial-"
 
+// directory is a Store in a local directory.
 type directory struct{ root string }
 
 func openDirectory(dir, prefix string) (Store, error) {
@@ -30,24 +31,24 @@ func (d directory) String() string { return d.root }
 func (d directory) Put(_ context.Context, name string, content io.Reader, _ int64) error {
 	path := filepath.Join(d.root, name)
 	if err := makeDurableDir(filepath.Dir(path)); err != nil {
-		return nameFileError(err)
+		return classifyFileError(err)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), partialPrefix)
 	if err != nil {
-		return nameFileError(err)
+		return classifyFileError(err)
 	}
 	defer os.Remove(file.Name())
 	_, err = io.Copy(file, content)
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return nameFileError(err)
+		return classifyFileError(err)
 	}
 	if err = os.Link(file.Name(), path); err != nil && !errors.Is(err, fs.ErrExist) {
 		err = os.Rename(file.Name(), path) // Not every file system has hard links.
 	}
 	if err != nil {
-		return nameFileError(err)
+		return classifyFileError(err)
 	}
-	return nameFileError(Sync(filepath.Dir(path)))
+	return classifyFileError(Sync(filepath.Dir(path)))
 }
 
 func makeDurableDir(dir string) error {
@@ -76,15 +77,15 @@ func Sync(path string) error {
 func (d directory) Get(_ context.Context, name string) (io.ReadCloser, error) {
 	file, err := os.Open(filepath.Join(d.root, name))
 	if err != nil {
-		return nil, nameFileError(err)
+		return nil, classifyFileError(err)
 	}
-	return namedReader{file, nameFileError}, nil
+	return classifyingReader{file, classifyFileError}, nil
 }
 
 func (d directory) Size(_ context.Context, name string) (int64, error) {
 	info, err := os.Stat(filepath.Join(d.root, name))
 	if err != nil {
-		return 0, nameFileError(err)
+		return 0, classifyFileError(err)
 	}
 	return info.Size(), nil
 }
@@ -111,7 +112,7 @@ func (d directory) Sweep(_ context.Context, folder string, before time.Time) err
 func (d directory) walk(folder, prefix, after string, visit func(fs.FileInfo) error) error {
 	entries, err := os.ReadDir(filepath.Join(d.root, folder))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nameFileError(err)
+		return classifyFileError(err)
 	}
 	for _, entry := range entries {
 		if entry.IsDir() || !strings.HasPrefix(entry.Name(), prefix) || entry.Name() <= after {
@@ -122,7 +123,7 @@ func (d directory) walk(folder, prefix, after string, visit func(fs.FileInfo) er
 			err = visit(info)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nameFileError(err)
+			return classifyFileError(err)
 		}
 	}
 	return nil
@@ -134,17 +135,17 @@ func (d directory) Delete(_ context.Context, names []string) (refused []string, 
 		case errors.Is(err, fs.ErrPermission):
 			refused = append(refused, name)
 		case err != nil && !errors.Is(err, fs.ErrNotExist):
-			return refused, nameFileError(err)
+			return refused, classifyFileError(err)
 		}
 	}
 	return refused, nil
 }
 
-func nameFileError(err error) error {
-	err = NameNoSpace(err)
-	_, named := errors.AsType[*agentapi.Refusal](err)
+func classifyFileError(err error) error {
+	err = ClassifyNoSpace(err)
+	_, classified := errors.AsType[*agentapi.Refusal](err)
 	switch {
-	case err == nil, named, errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrExist):
+	case err == nil, classified, errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrExist):
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return agentapi.Refuse(agentapi.ReasonAccessDenied, "%v; check the volume's owner and access mode", err)

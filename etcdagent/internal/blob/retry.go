@@ -16,15 +16,16 @@ import (
 )
 
 const (
-	// A bucket that has never responded may have the wrong address, so it is given up sooner.
+	// firstContactTimeout limits retries if the bucket has never responded, because its address may be wrong.
 	firstContactTimeout = 10 * time.Second
 	outageTimeout       = 5 * time.Minute
 	maxRetryDelay       = 5 * time.Second
-	// smallObjectBytes are read again from the start, because the head and the bundle of format 1 may be replaced in between.
+	// smallObjectBytes is the size up to which an interrupted download restarts instead of resuming, because the head
+	// and the bundle of backup format 1 may be overwritten in between.
 	smallObjectBytes = 1 << 20
 )
 
-// WithRetries returns a store whose reads outlast throttling, short outages and cut connections.
+// WithRetries returns a store whose reads are retried after throttling, short outages and broken connections.
 func WithRetries(s Store) Store {
 	if b, ok := s.(bucket); ok {
 		return &retryingBucket{bucket: b}
@@ -49,7 +50,7 @@ func (b *retryingBucket) retry(ctx context.Context, request func() error) error 
 		if b.responded.Load() {
 			timeout = outageTimeout
 		}
-		if err = b.nameError(err); !isUnreachable(err) || time.Since(start) > timeout {
+		if err = b.classifyError(err); !isUnreachable(err) || time.Since(start) > timeout {
 			return err
 		}
 		if sleep.For(ctx, delay/2+rand.N(delay)) != nil { //nolint:gosec // The jitter only spreads the requests of a fleet.
@@ -90,7 +91,7 @@ func (b *retryingBucket) Get(ctx context.Context, name string) (reader io.ReadCl
 	return reader, err
 }
 
-// download continues from where a connection was cut. The object's checksum reveals one that was replaced meanwhile.
+// download resumes reading an object after a broken connection. Its checksum reveals if it was replaced meanwhile.
 type download struct {
 	ctx    context.Context //nolint:containedctx // Read has no parameter for it.
 	bucket *retryingBucket

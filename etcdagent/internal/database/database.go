@@ -42,7 +42,7 @@ func mainRevision(key []byte) int64 {
 
 func isTombstone(key []byte) bool { return len(key) > revisionSize }
 
-// open is for writing only on a private copy, because it changes the file before it has the lock.
+// open opens a bbolt file. Open only a private copy for writing, because the file is modified before it is locked.
 func open(path string, readOnly bool) (*bolt.DB, error) {
 	if !readOnly {
 		if err := storeEmptyFreelist(path); err != nil {

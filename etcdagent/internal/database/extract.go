@@ -20,7 +20,7 @@ type Extraction struct {
 	Keep func(key []byte) bool
 	// Revision is that of the new database. If it is above the snapshot's, it is marked as compacted.
 	Revision int64
-	// Key and Value are added as the last change of Revision.
+	// Key and Value are written as the last change in Revision.
 	Key, Value []byte
 }
 

@@ -9,7 +9,7 @@ import (
 	"os"
 )
 
-// Offsets in a page of bbolt's file format 2. The first two pages are meta pages, and the newer one counts.
+// These are offsets in a page of bbolt's file format 2. The first two pages are meta pages; the newer one is current.
 const (
 	pageFlagsAt  = 8
 	magicAt      = 16
@@ -41,9 +41,9 @@ func (m *metaPage) valid() bool {
 	return binary.NativeEndian.Uint32(m[versionAt:]) == 2 && m.field(checksumAt) == m.checksum()
 }
 
-// storeEmptyFreelist keeps bbolt from reading and indexing every page when it opens the file for writing, which it does
-// to find the free pages that etcd does not record. The next commit removes the list again, so etcd finds them all.
-// A file that has a list, or that is not recognized, is left for bbolt to judge.
+// storeEmptyFreelist writes an empty freelist to the file. etcd stores no freelist, so bbolt would otherwise scan every
+// page to rebuild one when it opens the file for writing. The next commit removes the list again, so etcd still finds
+// all free pages. A file that already has a list, or is not recognized, is left unchanged.
 func storeEmptyFreelist(path string) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -58,7 +58,7 @@ func storeEmptyFreelist(path string) (err error) {
 	}
 	number, page := meta.field(pageCountAt), make([]byte, meta.pageSize())
 	end := int64(number) * meta.pageSize()
-	if info, err := file.Stat(); err != nil || info.Size() < end { // Writing there would hide that the file is cut off.
+	if info, err := file.Stat(); err != nil || info.Size() < end { // Writing there would hide a truncation.
 		return err
 	}
 	binary.NativeEndian.PutUint64(page, number)

@@ -23,7 +23,7 @@ type Summary struct {
 	LiveBytes int64
 	// Hash covers the current keys with their values, revisions and leases. Compaction does not change it.
 	Hash string
-	// VerifiedRevision is that of the checkpoint that matched, or 0 if none could be compared.
+	// VerifiedRevision is the revision of the checkpoint whose hash matched, or 0 if none could be compared.
 	VerifiedRevision int64
 	// KMSPlugins and KMSSamples describe the current values that are encrypted with KMS. Only Summarize sets them.
 	KMSPlugins, KMSSamples string
@@ -61,7 +61,8 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 // Visitor receives each current key with its encoded mvccpb.KeyValue, in the order of their revisions.
 type Visitor func(revision int64, key, encoded []byte)
 
-// Fingerprint hashes a snapshot, and returns what etcd's HashKV would have, which blocks the member's writes.
+// Fingerprint hashes a snapshot. It also computes the result of etcd's HashKV, so that the live member need not run
+// that call, which blocks its writes.
 func Fingerprint(path string, visit Visitor) (summary Summary, checkpoint format.Checkpoint, err error) {
 	err = transact(path, false, func(tx *bolt.Tx) error {
 		at := format.Checkpoint{Revision: currentRevision(tx), CompactRevision: cmp.Or(compactRevision(tx), -1)}
@@ -71,7 +72,8 @@ func Fingerprint(path string, visit Visitor) (summary Summary, checkpoint format
 	return summary, checkpoint, err
 }
 
-// newestApplicable skips checkpoints that cover entries which the database does not have, or no longer has.
+// newestApplicable returns the newest checkpoint that can be verified: one that is not ahead of the database, and whose
+// entries have not been compacted since.
 func newestApplicable(checkpoints []format.Checkpoint, revision, compacted int64) (newest format.Checkpoint) {
 	for _, c := range checkpoints {
 		if c.Revision <= revision && max(c.CompactRevision, 0) >= compacted && c.Revision > newest.Revision {
@@ -81,8 +83,9 @@ func newestApplicable(checkpoints []format.Checkpoint, revision, compacted int64
 	return newest
 }
 
-// summarize also computes the hash of a checkpoint as etcd does: a CRC of the entries after the compaction, and of older
-// ones that are live. Without live keys there is none, because etcd then hashes whatever it has not removed yet.
+// summarize computes the Summary, and the hash of the checkpoint at as etcd does: a CRC of the entries after the
+// compaction and of older entries that are still live. Without live keys it returns no checkpoint, because etcd's hash
+// then depends on which entries it has not removed yet.
 func summarize(tx *bolt.Tx, at format.Checkpoint, visit Visitor) (Summary, format.Checkpoint) {
 	s := Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
 	table, content, anyLive := crc32.MakeTable(crc32.Castagnoli), xxhash.New(), false

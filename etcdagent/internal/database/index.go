@@ -32,7 +32,7 @@ func entries(tx *bolt.Tx) iter.Seq[entry] {
 	}
 }
 
-// keyID stands for a key, so that the index of a million keys takes about 50 MiB however long they are.
+// keyID is the hash of a key. With it, the index of a million keys takes about 50 MiB regardless of their length.
 type keyID [16]byte
 
 func (e entry) id() keyID {

@@ -7,14 +7,14 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// CompactionKey tells kube-apiservers the compacted revision. One that has seen it panics if it disappears.
+// CompactionKey is where kube-apiservers record the compacted revision. A running one panics if the key disappears.
 const CompactionKey = "compact_rev_key"
 
 // KubernetesPrefix is where kube-apiserver stores objects.
 const KubernetesPrefix = "/registry/"
 
-// AddCompactionKey writes CompactionKey at the revision to which the database was rebased, unless it exists. It does so
-// only if the database is known to be that of Kubernetes, or has its keys.
+// AddCompactionKey writes CompactionKey at the revision to which the database was rebased, unless the key exists. It
+// does so only if kubernetes is true, or the database has keys with KubernetesPrefix.
 func AddCompactionKey(path string, revision int64, kubernetes bool) error {
 	exists := false
 	err := transact(path, false, func(tx *bolt.Tx) error {

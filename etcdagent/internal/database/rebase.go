@@ -36,9 +36,9 @@ func Create(path string) error {
 	return errors.Join(err, db.Close())
 }
 
-// Rebase makes the database that of a new cluster. It takes the members and the raft position from template, drops
-// the alarms, and moves the revision to a higher one that is marked as compacted, as etcdutl's --bump-revision does.
-// Revision 0 keeps the revision and the history.
+// Rebase converts the database at path into that of a new cluster. It copies the members and the raft position from the
+// template database and drops the alarms. Like etcdutl's --bump-revision, it raises the revision to the given one and
+// marks that as compacted. A revision of 0 keeps the current revision and the history.
 func Rebase(path, template string, revision int64) error {
 	return transfer(template, path, func(from, to *bolt.Tx) error {
 		var errs []error

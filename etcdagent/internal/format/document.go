@@ -22,12 +22,12 @@ type Origin struct {
 
 // Position is a point on a timeline, which is a run of revisions without a gap.
 type Position struct {
-	// Timeline is the ID of the snapshot that started it.
+	// Timeline is the ID of the snapshot that started the timeline.
 	Timeline string `json:"timeline"`
 	Revision int64  `json:"revision"`
-	// Until is a time such that every write acknowledged before it has at most Revision.
+	// Until is the time up to which the position is complete: Revision includes every write acknowledged before it.
 	Until time.Time `json:"until"`
-	// Digest covers the events of Revision, if it came from a delta.
+	// Digest is a hash of the events of Revision. It is empty if the position is that of a snapshot.
 	Digest string `json:"digest,omitempty"`
 }
 
@@ -54,30 +54,30 @@ type Head struct {
 	Moved agentapi.Move `json:"moved,omitzero"`
 	// Diverged is set while the cluster with this ClusterID contradicts the backup.
 	Diverged bool `json:"diverged,omitempty"`
-	// Writer identifies the agent process, and Written is when it wrote.
+	// Writer identifies the agent process that stored this head, and Written is when it did.
 	Writer  string    `json:"writer"`
 	Written time.Time `json:"written"`
-	// Next is when the writer writes again at the latest, if it holds routine changes back.
+	// Next is the latest time of the writer's next upload, if it defers the uploads of an idle cluster.
 	Next time.Time `json:"next,omitzero"`
-	// FirstChain is the oldest snapshot whose deltas are kept, if there have been older ones without.
+	// FirstChain is the ID of the oldest snapshot that still has deltas, set if older ones are kept without deltas.
 	FirstChain string `json:"firstChain,omitempty"`
-	// Retained is written before retention removes anything.
+	// Retained describes what retention keeps. It is written before retention removes anything.
 	Retained agentapi.Retained `json:"retained,omitzero"`
 }
 
-// Manifest describes a snapshot, and commits it.
+// Manifest describes a snapshot. A snapshot counts as committed once its manifest is stored.
 type Manifest struct {
 	ID string `json:"id"`
 	Origin
 	Position
-	// Time is when the snapshot was taken. It has no later write.
+	// Time is when the snapshot was taken. The snapshot contains no write after that time.
 	Time          time.Time  `json:"time"`
 	EtcdVersion   string     `json:"etcdVersion"`
 	SizeBytes     int64      `json:"sizeBytes"`
 	DatabaseBytes int64      `json:"databaseBytes"`
 	KeyID         string     `json:"keyID,omitempty"`
 	Checkpoint    Checkpoint `json:"checkpoint,omitzero"`
-	// UncomparedHash is the hash of the live keys, if the agent has not compared them with the chain before.
+	// UncomparedHash is the hash of the live keys, set if the agent could not compare them with the previous chain.
 	UncomparedHash string `json:"uncomparedHash,omitempty"`
 	// Previous is the end of the previous timeline, if this snapshot starts a new one.
 	Previous Position `json:"previous,omitzero"`
@@ -108,7 +108,7 @@ func UnmarshalDocument(name string, encoded []byte, into any) error {
 		return agentapi.Refuse(agentapi.ReasonTruncated, "%s is truncated", name)
 	}
 	if d.Format > Version {
-		return newer(name, d.Format)
+		return newerFormatError(name, d.Format)
 	}
 	var data bytes.Buffer
 	if err == nil {

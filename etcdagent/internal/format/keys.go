@@ -63,7 +63,7 @@ func (k Keys) CanEncrypt() bool { return k.recipient != nil }
 // CanDecrypt reports whether there is a private key.
 func (k Keys) CanDecrypt() bool { return len(k.identities) > 0 }
 
-// WriteOnly reports whether what is written cannot be read again.
+// WriteOnly reports whether there is only a public key, so that objects can be encrypted but not decrypted.
 func (k Keys) WriteOnly() bool { return k.CanEncrypt() && !k.CanDecrypt() }
 
 // ID identifies the encrypting key without revealing its public key. It is empty without keys.
@@ -74,11 +74,11 @@ func (k Keys) ID() string {
 	return k.ids[0]
 }
 
-// Lacks reports whether there is a key file, and it lists neither half of the key with an ID.
+// Lacks reports whether a key file is loaded that has neither the public nor the private key with the given ID.
 func (k Keys) Lacks(id string) bool { return k.CanEncrypt() && id != "" && !slices.Contains(k.ids, id) }
 
-// NewDigest returns a hash that is keyed with the public key. The backup does not contain that, so the result can be
-// stored unencrypted.
+// NewDigest returns an HMAC that is keyed with the public key. The backup does not contain the public key, so the
+// result can be stored unencrypted.
 func (k Keys) NewDigest() hash.Hash {
 	if !k.CanEncrypt() {
 		return hmac.New(sha256.New, nil)
@@ -86,12 +86,12 @@ func (k Keys) NewDigest() hash.Hash {
 	return hmac.New(sha256.New, []byte(k.recipient.String()))
 }
 
-// DigestFor returns the hash that has made a stored digest, or nil if that needs a private key which is missing.
+// DigestFor returns the hash function that produced a stored digest, or nil if that needs a missing private key.
 func (k Keys) DigestFor(stored string) hash.Hash {
 	if len(stored) == 2*DigestBytes || !k.CanEncrypt() {
 		return k.NewDigest()
 	}
-	for _, identity := range k.identities { // Format 1 has used the private key.
+	for _, identity := range k.identities { // Format 1 keyed the HMAC with the private key.
 		if key, ok := identity.(*age.X25519Identity); ok && key.Recipient().String() == k.recipient.String() {
 			return hmac.New(sha256.New, []byte(key.String()))
 		}

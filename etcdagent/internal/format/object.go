@@ -86,7 +86,7 @@ func Read(in io.Reader, name string, keys Keys, label Label, consume func(*bufio
 	if consume != nil {
 		err = decode(body, name, keys, label, consume)
 	}
-	// Damage explains any other error, so it is reported first.
+	// A damaged object also causes decoding errors, so report the damage first.
 	if damage := body.verify(name); damage != nil {
 		return damage
 	}
@@ -99,7 +99,7 @@ func decode(body io.Reader, name string, keys Keys, label Label, consume func(*b
 		return Corrupt(name, "it has no valid header")
 	}
 	if version := int(header[len(startMagic)]); version > Version {
-		return newer(name, version)
+		return newerFormatError(name, version)
 	}
 	if header[len(startMagic)+1] != 0 {
 		var err error
@@ -152,12 +152,12 @@ func Corrupt(name, why string) error {
 	return agentapi.Refuse(agentapi.ReasonCorrupt, "%s is corrupt: %s", name, why)
 }
 
-func newer(name string, version int) error {
+func newerFormatError(name string, version int) error {
 	return agentapi.Refuse(agentapi.ReasonNewerFormat,
 		"%s has format version %d, and this release reads up to version %d; upgrade Metapilot", name, version, Version)
 }
 
-// contentReader names the errors of decryption and decompression.
+// contentReader reports errors of decryption and decompression as corruption of the named object.
 type contentReader struct {
 	io.Reader
 	name string

@@ -22,8 +22,8 @@ const (
 	KindCheckpoint Kind = 'H'
 )
 
-// numbers is how many 64-bit integers each kind has. Puts and deletes have an mvccpb.KeyValue instead.
-var numbers = map[Kind]int{KindRevision: 3, KindLease: 2, KindCheckpoint: 3, KindPut: 0, KindDelete: 0}
+// integersPerKind is the number of 64-bit integers in each kind of record. Puts and deletes hold an mvccpb.KeyValue.
+var integersPerKind = map[Kind]int{KindRevision: 3, KindLease: 2, KindCheckpoint: 3, KindPut: 0, KindDelete: 0}
 
 // Record is an entry of a delta.
 type Record struct {
@@ -31,7 +31,7 @@ type Record struct {
 	Body []byte
 }
 
-// Revision starts a revision, which was committed between After and Seen.
+// Revision is the record that starts a revision. The revision was committed between the times After and Seen.
 type Revision struct {
 	Number      int64
 	Seen, After time.Time
@@ -95,7 +95,7 @@ func ReadRecords(in *bufio.Reader, name string, visit func(Record) error) error 
 			return Corrupt(name, "a record is incomplete")
 		}
 		kind, size := Kind(header[0]), int(binary.BigEndian.Uint32(header[1:]))
-		if count, known := numbers[kind]; !known || size < 8*count {
+		if count, known := integersPerKind[kind]; !known || size < 8*count {
 			return Corrupt(name, fmt.Sprintf("it has a record of kind %q with %d bytes", kind, size))
 		}
 		body, err := readBody(in, size)
@@ -108,7 +108,7 @@ func ReadRecords(in *bufio.Reader, name string, visit func(Record) error) error 
 	}
 }
 
-// readBody does not allocate a large size in advance, because the checksum has not been verified yet.
+// readBody reads size bytes. It does not preallocate a large size, which is unverified until the checksum is read.
 func readBody(in io.Reader, size int) ([]byte, error) {
 	if size <= windowSize {
 		body := make([]byte, size)

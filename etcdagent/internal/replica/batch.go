@@ -7,7 +7,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 
-// A transaction stays within etcd's default limits of 128 operations and 1.5 MiB, with one left for the writer's state.
+// These limits keep a transaction within etcd's defaults of 128 operations and 1.5 MiB. One operation is reserved for
+// the writer's state key.
 const (
 	MaxBatchOps   = 127
 	maxBatchBytes = 1 << 20
@@ -33,7 +34,7 @@ func (b *Batch) Fits(ops ...*pb.RequestOp) bool {
 	return len(b.ops)+len(ops) <= MaxBatchOps && bytes <= maxBatchBytes
 }
 
-// Add writes the current transaction whenever the next operation does not fit into it.
+// Add adds operations to the batch. It writes the current transaction whenever the next operation does not fit.
 func (b *Batch) Add(ctx context.Context, ops ...*pb.RequestOp) error {
 	for _, op := range ops {
 		if !b.Fits(op) {
@@ -73,7 +74,7 @@ func WriteAll(ctx context.Context, ops []*pb.RequestOp, write WriteFunc) error {
 	return b.Flush(ctx)
 }
 
-// Ops returns the operations that repeat the events.
+// Ops returns the puts and deletes that reproduce the revision's events.
 func (r Revision) Ops() []*pb.RequestOp {
 	ops := make([]*pb.RequestOp, len(r.Events))
 	for i, event := range r.Events {

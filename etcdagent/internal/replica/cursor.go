@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	// etcd limits a page by its number of keys only. That number follows the size of the values to reach pageBytes, and
-	// gRPC rejects a page above maxPageBytes before it allocates it, unless it has one key.
+	// etcd limits a page only by its number of keys, so the cursor adapts that number to get pages of about pageBytes.
+	// gRPC rejects a page above maxPageBytes before allocating it, unless the page has only one key.
 	pageBytes, maxPageBytes    = 1 << 20, 3 << 20
 	firstPageKeys, maxPageKeys = 32, 10_000
 	// etcd counts all keys in a request's range, whatever the limit. Beyond maxCountedKeys the range is narrowed.
 	maxCountedKeys = 50_000
-	// noEnd is the end of a range that has none.
+	// noEnd is etcd's range end for "all following keys".
 	noEnd = "\x00"
 )
 
-// Scope is the keys with a prefix, except those that Exclude, if set, selects.
+// Scope selects the keys with a prefix, except those for which the optional Exclude returns true.
 type Scope struct {
 	Prefix  string
 	Exclude func(key []byte) bool
@@ -35,7 +35,7 @@ func (s Scope) Contains(key []byte) bool {
 	return bytes.HasPrefix(key, []byte(s.Prefix)) && (s.Exclude == nil || !s.Exclude(key))
 }
 
-// Span returns the range of a request for a prefix.
+// Span returns the key and the range end with which a request covers a prefix.
 func Span(prefix string) (key, end []byte) {
 	if prefix == "" {
 		return []byte{0}, []byte(noEnd)
@@ -67,7 +67,8 @@ func (m *Member) ScanKeys(ctx context.Context, s Scope, visit func(*mvccpb.KeyVa
 type cursor struct {
 	member *Member
 	scope  Scope
-	// request is that of the next page. It ends at end, or before that with the prefix folder.
+	// request is the request for the next page. end is the end of the whole range. If folder is not empty, the request
+	// is narrowed to the keys with that prefix, so that etcd has fewer keys to count.
 	request     pb.RangeRequest
 	end, folder []byte
 	done        bool
@@ -140,7 +141,7 @@ func (c *cursor) advance(response *pb.RangeResponse) {
 	}
 }
 
-// isBefore compares the ends of two ranges.
+// isBefore reports whether the range end a is before b, where noEnd is after every key.
 func isBefore(a, b []byte) bool {
 	return string(a) != noEnd && (string(b) == noEnd || bytes.Compare(a, b) < 0)
 }

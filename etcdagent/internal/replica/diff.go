@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// The search for folders ends after this many, or after this many keys that are in none.
+// These limit how far split searches: it stops after maxFolders folders, or maxLooseKeys keys outside any folder.
 const maxFolders, maxLooseKeys = 64, 4
 
-// Pair is one key in the source and in the target. The side that lacks it is nil.
+// Pair is one key as it is in the source (From) and in the target (To). A side that lacks the key is nil.
 type Pair struct{ From, To *mvccpb.KeyValue }
 
 // Key returns the key.
@@ -43,17 +43,17 @@ func (p Pair) Difference() string {
 type Diff struct {
 	Source, Target *Member
 	Scope          Scope
-	// TargetRevision 0 is the current one.
+	// SourceRevision and TargetRevision are the revisions to read. A TargetRevision of 0 means the current one.
 	SourceRevision, TargetRevision int64
-	// Workers limits the pages in progress, and with them the memory. With it, several folders and several pages of each
-	// are visited concurrently. Without it, the keys are visited in order.
+	// Workers is a semaphore that limits the pages in progress, and so the memory. If it is set, pages are visited
+	// concurrently. If it is nil, the keys are visited in order.
 	Workers chan struct{}
 }
 
 type visitFunc = func(context.Context, []Pair) error
 
-// Copy makes the target equal to the source, by writing the keys that stale selects. It therefore resumes an
-// interrupted copy.
+// Copy makes the target equal to the source by writing or deleting the keys for which stale returns true. Keys that are
+// already equal are skipped, so it also resumes an interrupted copy.
 func (d Diff) Copy(ctx context.Context, stale func(Pair) bool, write WriteFunc) error {
 	return d.Run(ctx, func(ctx context.Context, pairs []Pair) error {
 		var ops []*pb.RequestOp
@@ -87,7 +87,8 @@ func (d Diff) Run(ctx context.Context, visit visitFunc) (err error) {
 	return err
 }
 
-// split cuts the prefix into ranges that end with a folder, such as /registry/pods/. Together they cover all of it.
+// split divides the scope into consecutive ranges that each end with a folder, such as /registry/pods/, and calls start
+// for each of them.
 func (d Diff) split(ctx context.Context, start func(key, end []byte)) error {
 	key, end := Span(d.Scope.Prefix)
 	depth := max(3, strings.Count(d.Scope.Prefix, "/")+1)
@@ -127,8 +128,8 @@ func (d Diff) start(ctx context.Context, group *errgroup.Group, from *cursor, vi
 	})
 }
 
-// comparePage reads a page of the source, and the same range of the target. If the cursor has more, it calls handOver
-// as soon as it no longer needs the cursor.
+// comparePage reads a page of the source and the same range of the target, and visits the pairs. If the source has more
+// pages, it calls handOver as soon as it no longer needs the cursor, so that another worker can continue.
 func (d Diff) comparePage(ctx context.Context, from *cursor, visit visitFunc, handOver func()) error {
 	key := from.request.Key
 	wanted, err := from.next(ctx)
@@ -154,7 +155,8 @@ func (d Diff) comparePage(ctx context.Context, from *cursor, visit visitFunc, ha
 	return nil
 }
 
-// merge pairs two sorted pages. Unless present is the last one, it returns the wanted keys that come after it.
+// merge pairs the sorted keys of the source (wanted) with a page of the target (present). Unless that is the target's
+// last page, the source keys that sort after it are returned as rest.
 func merge(wanted, present []*mvccpb.KeyValue, last bool) (pairs []Pair, rest []*mvccpb.KeyValue) {
 	for len(present) > 0 || last && len(wanted) > 0 {
 		switch {

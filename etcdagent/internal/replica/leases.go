@@ -44,7 +44,7 @@ func (c LeaseCopier) CopyFor(ctx context.Context, ops []*pb.RequestOp) error {
 	return EachLease(ctx, maps.Keys(ids), c.Copy)
 }
 
-// Wrap returns a write that, if it fails for the lack of a lease, grants its leases and is repeated.
+// Wrap returns a WriteFunc that calls write and, if a lease is missing, grants the leases and calls write again.
 func (c LeaseCopier) Wrap(write WriteFunc) WriteFunc {
 	return func(ctx context.Context, ops []*pb.RequestOp) error {
 		if err := write(ctx, ops); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
@@ -67,7 +67,7 @@ func EachLease(ctx context.Context, ids iter.Seq[int64], visit func(context.Cont
 	return group.Wait()
 }
 
-// LeaseIDs lists the leases. The linearizable read before that makes the member apply all earlier grants.
+// LeaseIDs lists the leases. It first makes a linearizable read, so that the member has applied all earlier grants.
 func (m *Member) LeaseIDs(ctx context.Context) (map[int64]bool, error) {
 	if _, err := m.Revision(ctx); err != nil {
 		return nil, err

@@ -1,5 +1,5 @@
-// Package replica has what backups, migrations and mirrors share to read a live etcd and to copy it: connections,
-// watches, paging, comparison, batches, leases and preflight checks. Fencing and stored state are the callers' own.
+// Package replica holds the code that backups, migrations and mirrors share to read and copy a live etcd: connections,
+// watches, paging, comparison, batches, leases and preflight checks. Fencing and stored state are left to callers.
 //
 // It uses the gRPC API directly: clientv3's watcher buffers without limit, and its failover could take a snapshot from
 // a member other than the one that proved to be current.
@@ -30,17 +30,17 @@ type Cluster struct {
 	agentapi.Etcd
 	// Name is for messages, such as "the source".
 	Name string
-	// UnreachableReason, if set, replaces ReasonEtcdUnreachable, and excludes the requests that etcd has rejected.
+	// UnreachableReason, if set, replaces ReasonEtcdUnreachable. Requests that etcd rejects then get ReasonFailed.
 	UnreachableReason string
 	// Next selects the endpoint that Connect tries first. It advances when one fails.
 	Next int
 }
 
-// Member is a connection to one member. A balanced one would keep failing while any member is cut off.
+// Member is a connection to one etcd member. A load-balanced connection would keep failing while any member is cut off.
 type Member struct {
 	// Name is for messages, such as "the source at https://10.0.0.1:2379".
 	Name string
-	// Initial is the read that proved the member to be current when it was connected.
+	// Initial is the result of the linearizable read that was made when connecting.
 	Initial     Mark
 	Conn        *grpc.ClientConn
 	KV          pb.KVClient
@@ -62,7 +62,7 @@ func (c *Cluster) Connect(ctx context.Context) (m *Member, err error) {
 	return m, err
 }
 
-// ConnectTo reads the current credentials, and connects to a member if that has a quorum.
+// ConnectTo connects to one member with the current credentials. It fails if the member has no quorum.
 func (c *Cluster) ConnectTo(ctx context.Context, endpoint string) (*Member, error) {
 	m := &Member{Name: cmp.Or(c.Name, "etcd") + " at " + endpoint, endpoint: endpoint, unreachableReason: c.UnreachableReason}
 	config, err := clientConfig(ctx, endpoint, c.CredentialsDir)

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// OldestMinor is that of the oldest supported etcd 3.
+	// OldestMinor is the oldest supported minor version of etcd 3.
 	OldestMinor  = 4
 	defaultQuota = 2 << 30
 )
@@ -35,7 +35,7 @@ func (m *Member) Status(ctx context.Context) (*pb.StatusResponse, error) {
 	return Call(ctx, m, m.Maintenance.Status, &pb.StatusRequest{})
 }
 
-// HealthyStatus is Status that refuses a cluster with a CORRUPT alarm.
+// HealthyStatus is like Status, but returns an error if the cluster has a CORRUPT alarm.
 func (m *Member) HealthyStatus(ctx context.Context) (*pb.StatusResponse, error) {
 	status, err := m.Status(ctx)
 	if err == nil && HasAlarm(status, pb.AlarmType_CORRUPT) {
@@ -52,8 +52,8 @@ func (m *Member) CheckEmpty(ctx context.Context, s Scope) error {
 	})
 }
 
-// CheckQuota refuses a target that cannot take the copied bytes, a quarter more for changes, and its other bytes. A
-// quota of 0 is etcd's default, and a negative one is none.
+// CheckQuota returns an error unless the quota fits the copied bytes, 25% more for later changes, and the other bytes
+// that the target stores. A quota of 0 means etcd's default, and a negative one means no limit.
 func (m *Member) CheckQuota(quota, copied, other int64) error {
 	quota = cmp.Or(quota, defaultQuota)
 	if need := copied + copied/4 + other; quota > 0 && need > quota {

@@ -39,7 +39,7 @@ func WithTimeout(ctx context.Context, timeout time.Duration) (context.Context, c
 	return context.WithTimeout(clientv3.WithRequireLeader(ctx), timeout)
 }
 
-// Call makes one request with a timeout, and explains its error.
+// Call makes one request to a member with a timeout, and converts its error with Explain.
 func Call[Request, Response any](ctx context.Context, m *Member,
 	method func(context.Context, *Request, ...grpc.CallOption) (Response, error), request *Request,
 ) (Response, error) {
@@ -49,10 +49,11 @@ func Call[Request, Response any](ctx context.Context, m *Member,
 	return response, m.Explain("sending "+reflect.TypeFor[Request]().Name()+" to", err)
 }
 
-// Explain turns an error of etcd into ErrCompacted, or into a Refusal that also matches etcd's error in rpctypes.
+// Explain converts an error from etcd to ErrCompacted, or to a Refusal for which errors.Is still finds etcd's error
+// from rpctypes. doing describes the request for the message, such as "reading from".
 func (m *Member) Explain(doing string, err error) error {
 	cause, code := rpctypes.Error(err), status.Code(err)
-	refuse := func(reason, remedy string) error { // errors.Is finds the cause, which the message has already.
+	refuse := func(reason, remedy string) error { // %.0w wraps the cause without printing it twice.
 		return fmt.Errorf("%w%.0w", agentapi.Refuse(reason, "%s %s: %v%s", doing, m.Name, cause, remedy), cause)
 	}
 	switch {
@@ -77,7 +78,7 @@ func isTooLarge(cause error, code codes.Code) bool {
 		code == codes.ResourceExhausted && !errors.Is(cause, rpctypes.ErrTooManyRequests)
 }
 
-// Mark states that every write acknowledged before Time has at most Revision.
+// Mark is the cluster's revision at a point in time: Revision includes every write acknowledged before Time.
 type Mark struct {
 	Time     time.Time
 	Revision int64
@@ -85,7 +86,7 @@ type Mark struct {
 	ClusterID string
 }
 
-// Mark makes a linearizable read with a short timeout, which a member without a quorum cannot answer.
+// Mark returns the current Mark. It makes a linearizable read with a short timeout, which fails without quorum.
 func (m *Member) Mark(ctx context.Context) (Mark, error) {
 	before := time.Now().UTC()
 	header, err := m.read(ctx, 0, probeTimeout)
@@ -95,7 +96,7 @@ func (m *Member) Mark(ctx context.Context) (Mark, error) {
 	return Mark{before, header.Revision, fmt.Sprintf("%x", header.ClusterId)}, nil
 }
 
-// Revision returns the cluster's revision, by a linearizable read that may wait behind data in transit.
+// Revision returns the cluster's revision from a linearizable read. Its timeout allows for a busy connection.
 func (m *Member) Revision(ctx context.Context) (int64, error) {
 	header, err := m.read(ctx, 0, RequestTimeout)
 	return header.GetRevision(), err

@@ -15,7 +15,7 @@ import (
 
 // Snapshot describes a snapshot that was received.
 type Snapshot struct {
-	// Time is after every write in it.
+	// Time is when the first data arrived. Every write in the snapshot is earlier.
 	Time        time.Time
 	Size        int64
 	EtcdVersion string

@@ -20,19 +20,19 @@ const (
 	progressInterval   = 400 * time.Millisecond
 )
 
-// Watch selects changes.
+// Watch holds the options of a watch.
 type Watch struct {
-	// After is the last revision that the caller has.
+	// After is the last revision that the caller already has. The watch delivers the later ones.
 	After int64
 	// Prefix limits what etcd sends. Without one, every revision is received.
 	Prefix string
 	// Keep, if set, selects the events by their keys.
 	Keep func(key []byte) bool
-	// MaxBytes is the size above which a revision comes in parts, and that of Replay's queue. The default is 2 MiB.
+	// MaxBytes is the size above which a revision is split into parts, and that of Replay's queue. Default: 2 MiB.
 	MaxBytes int64
 }
 
-// Revision has the selected events of one revision, which may be none. No earlier revision follows it.
+// Revision holds the selected events of one revision, which may be none. Revisions are delivered in order.
 type Revision struct {
 	Number int64
 	Events []*mvccpb.Event
@@ -41,12 +41,12 @@ type Revision struct {
 	bytes   int64
 }
 
-// Watch passes each revision on to receive, until that or the watch fails. While receive blocks, flow control makes
-// etcd hold the events back. It returns ErrCompacted if a change may have been missed.
+// Watch calls receive for each revision, until receive or the watch fails. While receive blocks, gRPC flow control
+// makes etcd hold back further events. Watch returns ErrCompacted if a change may have been missed.
 func (m *Member) Watch(ctx context.Context, w Watch, receive func(Revision) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// It starts one revision early, because some etcd releases omit the deletions of a revision that they compacted at.
+	// Start one revision early, because some etcd releases omit the deletions of the revision at which they compacted.
 	stream, err := m.openWatch(ctx, w.Prefix, max(w.After, 1))
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (m *Member) Watch(ctx context.Context, w Watch, receive func(Revision) erro
 			err = ErrCompacted
 		case response.Canceled:
 			err = m.Explain("watching", errors.New(response.CancelReason))
-		case !response.Created: // That header has the current revision, which says nothing about the events.
+		case !response.Created: // The first response has the current revision, not that of the delivered events.
 			err = a.addResponse(response)
 		}
 	}
@@ -85,7 +85,7 @@ func (m *Member) openWatch(ctx context.Context, prefix string, from int64) (pb.W
 	return stream, m.Explain("watching", err)
 }
 
-// CompactedRevision returns the revision of the last compaction, or 0. Only a watch that fails reports it.
+// CompactedRevision returns the revision of the last compaction, or 0. etcd reports it only when it cancels a watch.
 func (m *Member) CompactedRevision(ctx context.Context) (int64, error) {
 	if compacted, err := m.Compacted(ctx, 1); !compacted {
 		return 0, err
@@ -107,7 +107,7 @@ func (m *Member) CompactedRevision(ctx context.Context) (int64, error) {
 type assembler struct {
 	Watch
 	receive func(Revision) error
-	// open may get further events, unless its number is 0.
+	// open is the revision that may still get further events. Its Number is 0 if there is none.
 	open Revision
 }
 
@@ -159,14 +159,14 @@ func (a *assembler) complete() error {
 	return a.receive(r)
 }
 
-// Replay watches while apply runs, and passes it all the revisions that have been queued meanwhile. If the watch fails,
-// the queue is applied first, so no write is left in flight.
+// Replay watches in the background, and calls apply with all revisions that were queued since its last call. If the
+// watch fails, the queue is still applied before Replay returns, so no write is left in flight.
 func (m *Member) Replay(ctx context.Context, w Watch, apply func(context.Context, []Revision) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	limit := cmp.Or(w.MaxBytes, defaultWatchBytes)
 	queue, budget := make(chan Revision, maxQueuedRevisions), semaphore.NewWeighted(limit)
-	// The least weight keeps the channel from filling up, so only the budget blocks.
+	// The minimum weight keeps the channel from filling up, so that only the semaphore blocks.
 	weight := func(r Revision) int64 { return min(max(r.bytes, limit/maxQueuedRevisions+1), limit) }
 	var watchErr error
 	go func() {

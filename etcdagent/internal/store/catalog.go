@@ -33,7 +33,7 @@ type Catalog struct {
 	uncommitted []string
 }
 
-// Catalog reads the head before the manifests, so that it never refers to something that is not listed yet.
+// Catalog reads the head and the manifests. It reads the head first, so that every snapshot the head names is listed.
 func (s *Store) Catalog(ctx context.Context) (*Catalog, error) {
 	c := &Catalog{}
 	c.Head, c.HeadSequence, c.HeadDamage = s.Head(ctx)

@@ -13,16 +13,16 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// Names from format 1, which rewrites its head and its bundle.
+// These names belong to backup format 1, which overwrites its head and its bundle in place.
 const (
 	V1HeadName   = "head.json"
 	V1BundleName = "credentials.bin"
-	// fenceID names a manifest without a snapshot. A release that knows only format 1 refuses it as too new. Otherwise
-	// it would ignore the new deltas, and restore old data.
+	// fenceID is the ID of a placeholder manifest in format 2. A release that knows only format 1 rejects it as too
+	// new. Without it, such a release would ignore the new deltas and restore old data.
 	fenceID = "0000000000-00000000"
 )
 
-// HeadName returns the name of a head. They are numbered from 1 without gaps, and 0 is that of format 1.
+// HeadName returns the object name of a head. Heads are numbered from 1 without gaps; 0 is the head of format 1.
 func HeadName(sequence int64) string {
 	if sequence == 0 {
 		return V1HeadName
@@ -45,7 +45,7 @@ func (s *Store) GetHead(ctx context.Context, sequence int64) (head format.Head, 
 	return head, err
 }
 
-// PutHead stores a head. It returns fs.ErrExist if another writer has taken the number.
+// PutHead stores a head. It returns fs.ErrExist if another writer has already used the sequence number.
 func (s *Store) PutHead(ctx context.Context, sequence int64, head format.Head) error {
 	err := s.putDocument(ctx, HeadName(sequence), head)
 	if !errors.Is(err, fs.ErrExist) {
@@ -58,7 +58,8 @@ func (s *Store) PutHead(ctx context.Context, sequence int64, head format.Head) e
 	return err
 }
 
-// LeaveV1 stores the first numbered head of a backup that has snapshots, and stops agents and readers of format 1.
+// LeaveV1 upgrades an existing backup from format 1. It stores the fenceID manifest, which stops the agents and readers
+// of that format, and then the first numbered head.
 func (s *Store) LeaveV1(ctx context.Context, head format.Head) error {
 	err := s.getDocument(ctx, ManifestName(fenceID), &format.Manifest{})
 	if errors.Is(err, fs.ErrNotExist) {
@@ -74,8 +75,8 @@ func (s *Store) LeaveV1(ctx context.Context, head format.Head) error {
 	return nil
 }
 
-// Head returns the newest head with the position that later deltas have reached, and its number. If that head is
-// missing or unusable, the error satisfies IsDamage and the number is still valid.
+// Head returns the newest head, advanced to the end of the deltas stored after it, and its sequence number. If that
+// head is missing or unusable, the error satisfies IsDamage and the sequence number is still valid.
 func (s *Store) Head(ctx context.Context) (head format.Head, sequence int64, err error) {
 	for range 2 { // An agent may remove the head between the listing and the read.
 		if sequence, err = s.LastHead(ctx); err != nil {

@@ -17,7 +17,7 @@ func Summarize(m format.Manifest) agentapi.StoredSnapshot {
 
 func (s Snapshot) isIntact() bool { return s.Damage == nil && s.StoredBytes == s.SizeBytes }
 
-// History finds what can be restored. It lists all deltas.
+// History returns the chains and archived snapshots that can be restored. It lists all deltas, which is expensive.
 func (s *Store) History(ctx context.Context, c *Catalog) (*agentapi.History, error) {
 	all, err := s.listDeltas(ctx, "", "")
 	if err != nil {
@@ -39,12 +39,12 @@ func (s *Store) History(ctx context.Context, c *Catalog) (*agentapi.History, err
 	return history, nil
 }
 
-// completeChains returns the chains after the last missing object.
+// completeChains returns the most recent chains that are complete, going back to the last missing snapshot or delta.
 func (c *Catalog) completeChains(deltas map[string][]Delta) []Snapshot {
 	if _, found := c.Find(c.Head.Snapshot); !found && c.HeadDamage == nil {
 		return nil
 	}
-	// A snapshot can be ahead of the deltas, so only the head and the start of the next timeline say where they end.
+	// A snapshot can be ahead of the deltas, so only the head and the start of the next timeline show where they end.
 	ends := map[string]int64{c.Head.Timeline: c.Head.Revision}
 	chains := c.Chains()
 	for _, chain := range chains {
@@ -62,8 +62,8 @@ func (c *Catalog) completeChains(deltas map[string][]Delta) []Snapshot {
 	return nil
 }
 
-// Outcome returns what Prune will keep at the given time. Removing the remains of a damaged chain does not count as
-// retention, so that it hides no loss.
+// Outcome returns what Prune will keep at the given time. Since advances only if an intact chain is removed, so that
+// deleting the remains of a damaged chain does not hide the loss.
 func (r Retention) Outcome(c *Catalog, now time.Time) agentapi.Retained {
 	latest, found := c.Find(c.Head.Snapshot)
 	if !found {

@@ -23,7 +23,7 @@ type Retention struct {
 	MaxAge time.Duration
 	// MinAge keeps a chain beyond Chains for this long after its end. MaxAge takes precedence.
 	MinAge time.Duration
-	// Daily and Weekly are the numbers of past days and weeks of which one snapshot stays. Zero means none.
+	// Daily and Weekly are the numbers of past days and weeks for which one snapshot each is kept. Zero means none.
 	Daily, Weekly int
 }
 
@@ -35,11 +35,11 @@ func (r Retention) keep(snapshots []Snapshot, latest Snapshot, now time.Time) []
 		if snapshot.ID >= latest.ID || snapshot.StoredBytes != snapshot.SizeBytes {
 			continue
 		}
-		// After a restore, the old cluster's last chain is the way back. It stays until the next snapshot.
-		wayBack := len(kept) == 1 && snapshot.ClusterID != latest.ClusterID
+		// After a restore, keep the old cluster's last chain until the next snapshot, so the restore can be undone.
+		beforeRestore := len(kept) == 1 && snapshot.ClusterID != latest.ClusterID
 		expired := r.MaxAge > 0 && now.Sub(next.Time) > r.MaxAge
 		surplus := r.Chains > 0 && len(kept) >= r.Chains && now.Sub(next.Time) >= r.MinAge
-		if !wayBack && (expired || surplus) {
+		if !beforeRestore && (expired || surplus) {
 			break
 		}
 		kept, next = append(kept, snapshot), snapshot
@@ -47,9 +47,9 @@ func (r Retention) keep(snapshots []Snapshot, latest Snapshot, now time.Time) []
 	return kept
 }
 
-// Prune removes the chains that retention does not keep, and the remains of interrupted snapshots. The caller must
-// have verified the snapshot with the ID latest. Manifests go first, so an interruption leaves no broken chain.
-// Before a snapshot that stays loses its deltas, recordFirstChain must store the head's FirstChain.
+// Prune deletes the chains that retention does not keep, and the remains of interrupted snapshots. The caller must have
+// verified the snapshot with the ID latest. Manifests are deleted first, so an interruption leaves no broken chain.
+// Before Prune deletes the deltas of a snapshot that it keeps, it calls recordFirstChain to store Head.FirstChain.
 func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.Time, recordFirstChain func(string) error) error {
 	catalog, err := s.Catalog(ctx)
 	if err != nil {
@@ -84,16 +84,17 @@ func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.
 type pruner struct {
 	*Store
 	catalog *Catalog
-	// kept are the chains that stay, newest first. archived are the IDs of other snapshots that stay.
+	// kept are the chains to keep, newest first. archived are the IDs of the snapshots that are kept without deltas.
 	kept     []Snapshot
 	archived []string
-	// unusedData are snapshots without a manifest.
+	// unusedData are the names of snapshot objects that have no manifest.
 	unusedData []string
 	refused    bool
 }
 
-// removeSnapshots deletes the expired manifests, newest first. A locked one keeps its whole chain, unless a later
-// snapshot is gone: one object under a legal hold must not keep all deltas since.
+// removeSnapshots deletes the manifests of expired snapshots, newest first, except those listed in tiers. If a manifest
+// is locked, its whole chain is kept. Once a later snapshot has been deleted, only the locked snapshot is kept, because
+// one object under a legal hold must not retain all deltas since.
 func (p *pruner) removeSnapshots(ctx context.Context, tiers []string) error {
 	latest, oldest := p.kept[0], p.kept[len(p.kept)-1]
 	first, unbroken := oldest.ID, true
@@ -117,7 +118,7 @@ func (p *pruner) removeSnapshots(ctx context.Context, tiers []string) error {
 	return nil
 }
 
-// keepFrom adds the older chains, from an ID on, to those that stay.
+// keepFrom adds the older chains whose IDs are at least first to p.kept.
 func (p *pruner) keepFrom(first string) {
 	for _, chain := range slices.Backward(p.catalog.Chains()) {
 		if chain.ID >= first && chain.ID < p.kept[len(p.kept)-1].ID {
@@ -149,7 +150,7 @@ func (p *pruner) removeUnused(ctx context.Context) error {
 	if p.catalog.Head.Bundle != "" {
 		v1 = append(v1, V1BundleName)
 	}
-	_, err := p.Delete(ctx, v1) // They may not exist, so a refusal means nothing.
+	_, err := p.Delete(ctx, v1) // They may not exist, so a refused deletion is ignored.
 	return err
 }
 

@@ -1,4 +1,4 @@
-// Package store is the layout of a backup: the names of its objects, its catalog and its retention.
+// Package store defines the layout of a backup: the names of its objects, its catalog and its retention.
 package store
 
 import (
@@ -37,7 +37,7 @@ var (
 	bundlePattern   = regexp.MustCompile(`^\d{10}-[0-9a-f]{8}\.bin$`)
 )
 
-// Store is one prefix of a bucket or directory. No name in it is written twice.
+// Store is a backup under one prefix of a bucket or directory. Its objects are never overwritten.
 type Store struct {
 	blob.Store
 	Keys format.Keys
@@ -58,7 +58,7 @@ func Open(o agentapi.Storage) (*Store, error) {
 	return &Store{blobs, keys, o.BeforeSnapshot}, nil
 }
 
-// NextID returns a snapshot ID that sorts after the given one. Its random part keeps two writers apart.
+// NextID returns a snapshot ID that sorts after the given one. A random suffix avoids collisions between two writers.
 func NextID(last string) string {
 	sequence, _ := strconv.Atoi(last[:min(len(last), 10)])
 	random := make([]byte, 4)
@@ -82,7 +82,7 @@ type Delta struct {
 	Digest string
 }
 
-// Name starts with the last revision, so that a listing can start after a snapshot.
+// Name returns the delta's object name. The last revision precedes the first, so a listing can start after a snapshot.
 func (d Delta) Name() string {
 	name := fmt.Sprintf("%s/%s_%019d_%019d", deltaFolder, d.Timeline, d.Last, d.First)
 	if d.Digest != "" {
@@ -91,7 +91,7 @@ func (d Delta) Name() string {
 	return name + ".delta"
 }
 
-// Place is the delta's place in its label. It has only what is known when the delta is started.
+// Place returns the name for the delta's format.Label. It omits the last revision, which is not known at the start.
 func (d Delta) Place() string { return fmt.Sprintf("%s/%s_%019d", deltaFolder, d.Timeline, d.First) }
 
 // Deltas returns the deltas of a timeline that have revisions after the given one, ordered by their last revision.
@@ -135,7 +135,8 @@ func (s *Store) listNames(ctx context.Context, folder string, pattern *regexp.Re
 	return names, err
 }
 
-// ignoreExisting is for a name that no other content has: an earlier attempt has succeeded, but its response was lost.
+// ignoreExisting treats fs.ErrExist as success. Use it for names that are unique to their content, where the error
+// means that an earlier attempt succeeded but its response was lost.
 func ignoreExisting(err error) error {
 	if errors.Is(err, fs.ErrExist) {
 		return nil
@@ -202,7 +203,7 @@ func (s *Store) PutBundle(ctx context.Context, owner string, bundle []byte) (str
 	return name, ignoreExisting(s.Put(ctx, name, bytes.NewReader(encoded.Bytes()), int64(encoded.Len())))
 }
 
-// NewestBundle returns the name of the bundle that was stored last. Without any, it is the name of format 1.
+// NewestBundle returns the name of the credentials bundle that was stored last, or V1BundleName if there is none.
 func (s *Store) NewestBundle(ctx context.Context) (string, error) {
 	names, err := s.listNames(ctx, bundleFolder, bundlePattern)
 	if len(names) == 0 {
