@@ -9,16 +9,12 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -31,6 +27,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 const clusterIndex = "spec.clusterRef.name"
@@ -67,7 +64,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(
 			func(ctx context.Context, cluster client.Object) []reconcile.Request {
 				return r.backupsOf(ctx, client.ObjectKeyFromObject(cluster))
-			}), builder.WithPredicates(clusterChanged)).
+			}), watches.OnChange(clusterInputs)).
 		Watches(&v1alpha1.EtcdRestore{}, agentrun.EnqueueOwner(drillRole))
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Secret{}, &appsv1.Deployment{}} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(backupRole, drillRole)))
@@ -78,18 +75,14 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-// clusterChanged passes what must stop or change an agent at once. The periodic check notices the rest.
-var clusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	inputs := func(o client.Object) []any {
-		ec := o.(*v1alpha1.EtcdCluster)
-		identity := cmp.Or(ec.Status.Identity, &v1alpha1.EtcdIdentity{})
-		return []any{
-			ec.UID, ec.Generation, identity.ID, identity.ClusterID, ec.Status.Endpoints, ec.Status.Serves, ec.RoutedTo(""),
-			plan.Pause(plan.Observed{Backup: &v1alpha1.EtcdBackup{}, Cluster: ec}),
-		}
+// clusterInputs has what must stop or change an agent at once. The periodic check notices the rest.
+func clusterInputs(ec *v1alpha1.EtcdCluster) any {
+	identity := cmp.Or(ec.Status.Identity, &v1alpha1.EtcdIdentity{})
+	return []any{
+		ec.UID, ec.Generation, identity.ID, identity.ClusterID, ec.Status.Endpoints, ec.Status.Serves, ec.RoutedTo(""),
+		plan.Pause(plan.Observed{Backup: &v1alpha1.EtcdBackup{}, Cluster: ec}),
 	}
-	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))
-}}
+}
 
 func (r *Reconciler) backupsOf(ctx context.Context, cluster client.ObjectKey) (requests []reconcile.Request) {
 	var backups v1alpha1.EtcdBackupList

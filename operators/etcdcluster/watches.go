@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -17,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 // clusterIndex indexes EtcdBackups and EtcdInspections by their cluster, and tenants by those that they were migrated to.
@@ -25,8 +25,8 @@ const clusterIndex = "etcdcluster.clusterRef"
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdcluster").
-		For(&v1alpha1.EtcdCluster{}, onChange(clusterInputs)).
-		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), onChange(tenantInputs)).
+		For(&v1alpha1.EtcdCluster{}, watches.OnChange(clusterInputs)).
+		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), watches.OnChange(tenantInputs)).
 		Watches(&corev1.Pod{}, etcdcache.EnqueueTenantCluster()).
 		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster()))
 	for _, kind := range []client.Object{&v1alpha1.EtcdBackup{}, &v1alpha1.EtcdInspection{}} {
@@ -35,7 +35,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 			return fmt.Errorf("indexing %T: %w", kind, err)
 		}
 		b = b.Watches(kind, handler.EnqueueRequestsFromMapFunc(clusterOfFeature),
-			onChange(func(o client.Object) any { return []string{featureOf(o).cluster, featureOf(o).state} }))
+			watches.OnChange(func(o client.Object) any { return []string{featureOf(o).cluster, featureOf(o).state} }))
 	}
 	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, clusterIndex, etcdcache.TargetsOf); err != nil {
 		return fmt.Errorf("indexing TenantClusters: %w", err)
@@ -45,11 +45,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-// onChange passes an update only if it changes the inputs, so that status writes cause no probes.
-func onChange[T client.Object](inputs func(T) any) builder.Predicates {
-	return builder.WithPredicates(etcdcache.Changes(inputs))
-}
-
+// clusterInputs leaves out most of the status, so that status writes cause no probes.
 func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 	workload := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
 	return []any{ec.UID, ec.Generation, ec.Annotations, ec.Status.Lock, workload}
@@ -64,5 +60,5 @@ func tenantInputs(tc *v1alpha1.TenantCluster) any {
 }
 
 func clusterOfFeature(_ context.Context, o client.Object) []reconcile.Request {
-	return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: featureOf(o).cluster}}}
+	return []reconcile.Request{watches.Request(o.GetNamespace(), featureOf(o).cluster)}
 }

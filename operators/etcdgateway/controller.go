@@ -6,10 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -19,7 +17,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -36,6 +33,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 // conflictRetry follows a write from a stale cache.
@@ -66,8 +64,7 @@ type Reconciler struct {
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdgateway").
-		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(predicate.Or(
-			predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}, membersChanged))).
+		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(predicate.Or(watches.SpecOrRequest, membersChanged))).
 		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant),
 			builder.WithPredicates(predicate.GenerationChangedPredicate{}))
 	for _, kind := range []client.Object{
@@ -82,18 +79,14 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client)})
 }
 
-var membersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	old, current := e.ObjectOld.(*v1alpha1.EtcdCluster), e.ObjectNew.(*v1alpha1.EtcdCluster)
-	before, after := old.Status, current.Status
-	return !slices.Equal(before.Endpoints, after.Endpoints) || before.Hibernated != after.Hibernated ||
-		before.Namespace != after.Namespace || drainapi.Requests(old) != drainapi.Requests(current)
-}}
+var membersChanged = watches.Changes(func(ec *v1alpha1.EtcdCluster) any {
+	return []any{ec.Status.Endpoints, ec.Status.Hibernated, ec.Status.Namespace, drainapi.Requests(ec)}
+})
 
 func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {
 	requests := []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(o)}}
 	for _, dedicated := range o.(*v1alpha1.TenantCluster).Status.DedicatedEtcds {
-		key := client.ObjectKey{Namespace: o.GetNamespace(), Name: dedicated.Resource.ClusterName(o.GetName())}
-		requests = append(requests, reconcile.Request{NamespacedName: key})
+		requests = append(requests, watches.Request(o.GetNamespace(), dedicated.Resource.ClusterName(o.GetName())))
 	}
 	return requests
 }
@@ -104,7 +97,7 @@ func clusterOf(_ context.Context, o client.Object) []reconcile.Request {
 		return nil
 	}
 	namespace := cmp.Or(labels[v1alpha1.FleetLabel], o.GetNamespace())
-	return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: namespace, Name: labels[v1alpha1.EtcdClusterLabel]}}}
+	return []reconcile.Request{watches.Request(namespace, labels[v1alpha1.EtcdClusterLabel])}
 }
 
 // Reconcile observes, acts and reports.

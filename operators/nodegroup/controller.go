@@ -9,7 +9,6 @@ import (
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
-	"github.com/fluxcd/pkg/runtime/predicates"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
@@ -19,12 +18,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
 )
 
@@ -57,9 +56,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	})
 	// One group's errors must not delay the others for longer than a scan.
 	retries := workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](time.Second, scanInterval)
-	changed := predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})
 	return ctrl.NewControllerManagedBy(m).Named("nodegroup").WithOptions(controller.Options{RateLimiter: retries}).
-		Watches(&v1alpha1.NodeGroup{}, all, builder.WithPredicates(changed)).Complete(r)
+		Watches(&v1alpha1.NodeGroup{}, all, builder.WithPredicates(watches.SpecOrRequest)).Complete(r)
 }
 
 // Reconcile observes the cluster, decides, and then acts and reports for each group.

@@ -10,19 +10,18 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -51,9 +50,7 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	phaseChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		return !equality.Semantic.DeepEqual(activeRotations(e.ObjectOld), activeRotations(e.ObjectNew))
-	}}
+	phaseChanged := watches.Changes(func(o client.Object) any { return activeRotations(o) })
 	isActive := predicate.NewPredicateFuncs(func(o client.Object) bool { return len(activeRotations(o)) > 0 })
 	gate := &shard.Gate{}
 	return ctrl.NewControllerManagedBy(m).Named("tenantrotation").WatchesRawSource(gate).

@@ -16,7 +16,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -25,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
@@ -58,7 +58,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("tenantworkers").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.Or(
 			predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{},
-			predicate.Funcs{UpdateFunc: controlPlaneChanged}))).
+			watches.Changes(controlPlaneInputs)))).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(tenantOf))
 	return prober.Complete(b, r, prober.Options{
@@ -66,15 +66,10 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-func controlPlaneChanged(e event.UpdateEvent) bool {
-	before, wasTenant := e.ObjectOld.(*v1alpha1.TenantCluster)
-	after, isTenant := e.ObjectNew.(*v1alpha1.TenantCluster)
-	return wasTenant && isTenant && (isServing(before) != isServing(after) || before.AddonVersion() != after.AddonVersion() ||
-		before.Status.Replicas != after.Status.Replicas || upgradesAddons(before) != upgradesAddons(after))
-}
-
-func upgradesAddons(tc *v1alpha1.TenantCluster) bool {
-	return tc.Status.Upgrade != nil && tc.Status.Upgrade.Phase == v1alpha1.UpgradeAddons
+// controlPlaneInputs has the parts of a tenant's status that the add-ons depend on.
+func controlPlaneInputs(tc *v1alpha1.TenantCluster) any {
+	upgradesAddons := tc.Status.Upgrade != nil && tc.Status.Upgrade.Phase == v1alpha1.UpgradeAddons
+	return []any{isServing(tc), tc.AddonVersion(), tc.Status.Replicas, upgradesAddons}
 }
 
 // tenantOf maps the Secret with the CA bundle, and the Services of the API servers and the tunnel, to their tenant.

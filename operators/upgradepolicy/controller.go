@@ -10,7 +10,6 @@ import (
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
-	"github.com/fluxcd/pkg/runtime/predicates"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
@@ -20,12 +19,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/upgradepolicy/plan"
 )
 
@@ -46,9 +45,8 @@ type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	policyChanged := predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})
 	return ctrl.NewControllerManagedBy(m).Named("upgradepolicy").
-		Watches(&v1alpha1.UpgradePolicy{}, enqueueNamespace(0), builder.WithPredicates(policyChanged)).
+		Watches(&v1alpha1.UpgradePolicy{}, enqueueNamespace(0), builder.WithPredicates(watches.SpecOrRequest)).
 		Watches(&v1alpha1.TenantCluster{}, enqueueNamespace(batchDelay)).
 		Complete(r)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 func workloadKinds() []client.Object {
@@ -37,7 +38,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 // needs neither Cache nor Config.
 func (r *Reconciler) SetupForTenants(m ctrl.Manager) error {
 	b := controllerFor(m, "tenant-etcdworkload", func(spec v1alpha1.EtcdClusterSpec) bool { return spec.Tenant != nil }).
-		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), builder.WithPredicates(etcdcache.Changes(tenantInputs)))
+		Watches(&v1alpha1.TenantCluster{}, etcdcache.EnqueueClustersOfTenant(), builder.WithPredicates(watches.Changes(tenantInputs)))
 	for _, kind := range workloadKinds() {
 		b = b.Watches(kind, etcdcache.EnqueueTenantCluster())
 	}
@@ -47,7 +48,7 @@ func (r *Reconciler) SetupForTenants(m ctrl.Manager) error {
 func controllerFor(m ctrl.Manager, name string, selects func(v1alpha1.EtcdClusterSpec) bool) *builder.Builder {
 	selected := predicate.NewPredicateFuncs(func(o client.Object) bool { return selects(o.(*v1alpha1.EtcdCluster).Spec) })
 	return ctrl.NewControllerManagedBy(m).Named(name).
-		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(selected, etcdcache.Changes(clusterInputs)))
+		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(selected, watches.Changes(clusterInputs)))
 }
 
 func (r *Reconciler) complete(b *builder.Builder, reconciler reconcile.Reconciler) error {

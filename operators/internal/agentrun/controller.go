@@ -4,19 +4,19 @@ import (
 	"context"
 	"slices"
 
-	"github.com/fluxcd/pkg/runtime/predicates"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 // Controller starts to build a controller that runs when an object's spec changes, or on a request by annotation.
 func Controller(m ctrl.Manager, name string, kind client.Object) *builder.Builder {
 	return ctrl.NewControllerManagedBy(m).Named(name).
-		For(kind, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})))
+		For(kind, builder.WithPredicates(watches.SpecOrRequest))
 }
 
 // EnqueueOwner reconciles the object for which an agent with one of the roles runs.
@@ -26,6 +26,6 @@ func EnqueueOwner(roles ...string) handler.EventHandler {
 		if labels[NameLabel] != Name || !slices.Contains(roles, labels[RoleLabel]) {
 			return nil
 		}
-		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[InstanceLabel]}}}
+		return []reconcile.Request{watches.Request(o.GetNamespace(), labels[InstanceLabel])}
 	})
 }

@@ -5,25 +5,14 @@ import (
 	"context"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
-
-// Changes passes an update only if it changes the inputs.
-func Changes[T client.Object](inputs func(T) any) predicate.Predicate {
-	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		before, isBefore := e.ObjectOld.(T)
-		after, isAfter := e.ObjectNew.(T)
-		return !isBefore || !isAfter || !equality.Semantic.DeepEqual(inputs(before), inputs(after))
-	}}
-}
 
 // enqueue ignores empty names.
 func enqueue(clustersOf func(client.Object) (namespace string, names []string)) handler.EventHandler {
@@ -31,7 +20,7 @@ func enqueue(clustersOf func(client.Object) (namespace string, names []string)) 
 		namespace, names := clustersOf(o)
 		for _, name := range names {
 			if namespace != "" && name != "" {
-				requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: namespace, Name: name}})
+				requests = append(requests, watches.Request(namespace, name))
 			}
 		}
 		return requests

@@ -14,15 +14,13 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/event"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 // Names from Cluster API's contracts.
@@ -60,14 +58,10 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager, workers int) error {
-	changed := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		before, after := e.ObjectOld.(*v1alpha1.TenantCluster), e.ObjectNew.(*v1alpha1.TenantCluster)
-		return before.Generation != after.Generation || upgradeWaits(before) != upgradeWaits(after) ||
-			(Owner(before) == nil) != (Owner(after) == nil)
-	}}
+	inputs := func(tc *v1alpha1.TenantCluster) any { return []any{tc.Generation, upgradeWaits(tc), Owner(tc) == nil} }
 	gate := &shard.Gate{}
 	return ctrl.NewControllerManagedBy(m).Named("clusterapi").
-		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(changed)).
+		For(&v1alpha1.TenantCluster{}, watches.OnChange(inputs)).
 		WatchesRawSource(gate).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
 		Complete(gate.Wrap(r))

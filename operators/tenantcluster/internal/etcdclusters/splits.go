@@ -1,21 +1,20 @@
 package etcdclusters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -23,23 +22,15 @@ import (
 
 // WatchSplits follows the phases of migrations, which are named as their targets, and the routes of gateways.
 func WatchSplits(b *builder.Builder) *builder.Builder {
-	phaseChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		before, after := e.ObjectOld.(*v1alpha1.EtcdMigration), e.ObjectNew.(*v1alpha1.EtcdMigration)
-		return before.Status.Phase != after.Status.Phase || len(before.Finalizers) != len(after.Finalizers)
-	}}
-	routingChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		return !equality.Semantic.DeepEqual(routingOf(e.ObjectOld), routingOf(e.ObjectNew))
-	}}
+	progressOf := func(m *v1alpha1.EtcdMigration) any { return []any{m.Status.Phase, len(m.Finalizers)} }
 	tenants := handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster)
-	return b.Watches(&v1alpha1.EtcdMigration{}, tenants, builder.WithPredicates(phaseChanged)).
-		Watches(&v1alpha1.EtcdCluster{}, tenants, builder.WithPredicates(routingChanged))
+	return b.Watches(&v1alpha1.EtcdMigration{}, tenants, watches.OnChange(progressOf)).
+		Watches(&v1alpha1.EtcdCluster{}, tenants, watches.OnChange(routingOf))
 }
 
-func routingOf(o client.Object) (routing v1alpha1.EtcdGatewayStatus) {
-	if g := o.(*v1alpha1.EtcdCluster).Status.Gateway; g != nil {
-		routing.Backends, routing.Routes = g.Backends, g.Routes
-	}
-	return routing
+func routingOf(ec *v1alpha1.EtcdCluster) any {
+	gateway := cmp.Or(ec.Status.Gateway, &v1alpha1.EtcdGatewayStatus{})
+	return []any{gateway.Backends, gateway.Routes}
 }
 
 // Migrations bypasses the cache while an etcd is not routed, because a missing EtcdMigration lets it be removed.

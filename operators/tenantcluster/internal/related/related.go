@@ -16,6 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
 )
 
@@ -63,11 +64,11 @@ func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
 // TenantsOfEtcdCluster also maps a migration's target, and a cluster that only takes a name which a tenant needs.
 func TenantsOfEtcdCluster(_ context.Context, o client.Object) (requests []reconcile.Request) {
 	if ec, isCluster := o.(*v1alpha1.EtcdCluster); isCluster && ec.Status.Serves != "" {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: ec.Namespace, Name: ec.Status.Serves}})
+		requests = append(requests, watches.Request(ec.Namespace, ec.Status.Serves))
 	}
 	for _, resource := range EtcdResources() {
 		if name, found := strings.CutSuffix(o.GetName(), resource.ClusterName("")); found {
-			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
+			requests = append(requests, watches.Request(o.GetNamespace(), name))
 		}
 	}
 	return requests

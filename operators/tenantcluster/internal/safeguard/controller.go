@@ -28,6 +28,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -67,15 +68,12 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager, workers int, tenantOf hand
 	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.EtcdBackup{}, backupIndex, clusterOfBackup); err != nil {
 		return err
 	}
-	tenantChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		before, after := e.ObjectOld.(*v1alpha1.TenantCluster), e.ObjectNew.(*v1alpha1.TenantCluster)
-		return before.Generation != after.Generation || isAvailable(before) != isAvailable(after) || isRunning(before) != isRunning(after)
-	}}
+	inputs := func(tc *v1alpha1.TenantCluster) any { return []any{tc.Generation, isAvailable(tc), isRunning(tc)} }
 	lost := func(o client.Object) bool { return podstate.OnLostNode(o.(*corev1.Pod)) }
 	nodeChanged := predicate.NewPredicateFuncs(lost)
 	nodeChanged.UpdateFunc = func(e event.UpdateEvent) bool { return lost(e.ObjectOld) || lost(e.ObjectNew) }
 	b := ctrl.NewControllerManagedBy(m).Named("tenantsafeguards").
-		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(tenantChanged)).
+		For(&v1alpha1.TenantCluster{}, watches.OnChange(inputs)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(tenantOf), builder.WithPredicates(nodeChanged))
 	return prober.Complete(b, r, prober.Options{Workers: workers, Gate: &shard.Gate{}, Forget: r.forget})
 }

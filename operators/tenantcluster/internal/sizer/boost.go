@@ -3,17 +3,15 @@ package sizer
 import (
 	"context"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
 // boostIndex finds the ClusterScalers that have boosts, by the name of their tenant.
@@ -28,16 +26,14 @@ func (s *Sizer) watchBoosts(m ctrl.Manager, b *builder.Builder) error {
 		return err
 	}
 	s.watchesBoosts = true
-	changed := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		return !equality.Semantic.DeepEqual(boostsOf(e.ObjectOld), boostsOf(e.ObjectNew))
-	}}
+	changed := watches.OnChange(func(cs client.Object) any { return boostsOf(cs) })
 	toTenant := func(_ context.Context, cs client.Object) (requests []reconcile.Request) {
 		for _, name := range boostedTenant(cs) {
-			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: cs.GetNamespace(), Name: name}})
+			requests = append(requests, watches.Request(cs.GetNamespace(), name))
 		}
 		return requests
 	}
-	b.Watches(&v1alpha1.ClusterScaler{}, handler.EnqueueRequestsFromMapFunc(toTenant), builder.WithPredicates(changed))
+	b.Watches(&v1alpha1.ClusterScaler{}, handler.EnqueueRequestsFromMapFunc(toTenant), changed)
 	return m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.ClusterScaler{}, boostIndex, boostedTenant)
 }
 

@@ -29,6 +29,7 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -97,7 +98,7 @@ func enqueueNewSize(_ context.Context, e event.UpdateEvent, queue workqueue.Type
 
 func tenantOfAgent(_ context.Context, pod client.Object) (requests []reconcile.Request) {
 	for _, name := range auxiliary.TenantsOf(pod.GetLabels()) {
-		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: pod.GetNamespace(), Name: name}})
+		requests = append(requests, watches.Request(pod.GetNamespace(), name))
 	}
 	return requests
 }

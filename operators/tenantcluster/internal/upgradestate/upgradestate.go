@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/upgradecheck"
+	"github.com/metapilot/metapilot/operators/internal/watches"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
@@ -61,8 +62,7 @@ func readVerdict(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantC
 func AdmittedTenants(_ context.Context, o client.Object) (requests []reconcile.Request) {
 	if policy, ok := o.(*v1alpha1.UpgradePolicy); ok {
 		for _, admitted := range policy.Status.Admitted {
-			key := client.ObjectKey{Namespace: policy.Namespace, Name: admitted.Name}
-			requests = append(requests, reconcile.Request{NamespacedName: key})
+			requests = append(requests, watches.Request(policy.Namespace, admitted.Name))
 		}
 	}
 	return requests
