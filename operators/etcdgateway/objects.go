@@ -183,10 +183,10 @@ func (g *gateway) mount(pod *agentrun.Pod) []string {
 
 // place prefers other nodes and zones, unless the tenant's placement says more.
 func (g *gateway) place(pod *corev1.PodSpec) {
-	tenant := &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{Placement: &v1alpha1.Placement{}}}
+	placement := &v1alpha1.Placement{}
 	if t := g.target.Tenant; t != nil && t.Spec.Placement != nil {
-		tenant = t
+		placement = t.Spec.Placement
 	}
-	tenantplan.Place(tenant, pod)
-	tenantplan.Spread(tenant, pod, g.selector(), false)
+	podspec.Place(placement, pod)
+	podspec.Spread(placement, pod, g.selector(), false)
 }

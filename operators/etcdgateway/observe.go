@@ -14,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -98,7 +99,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 func (g *gateway) listPods(ctx context.Context, reader client.Reader) error {
 	var pods corev1.PodList
 	err := reader.List(ctx, &pods, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector()))
-	g.pods = slices.DeleteFunc(pods.Items, finished)
+	g.pods = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return podresize.Finished(&p) })
 	return err
 }
 
@@ -113,10 +114,6 @@ func (g *gateway) readConfigMap() {
 	if err := json.Unmarshal([]byte(g.configMap.Data[specKey]), &g.spec); err != nil {
 		g.spec = nil
 	}
-}
-
-func finished(pod corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
 // observeClients finds out whether an API server uses the gateway, or may yet be created from a template that does.
@@ -141,5 +138,5 @@ func anyAPIServer(ctx context.Context, r client.Reader, namespace string, matche
 	}
 	var pods corev1.PodList
 	err = r.List(ctx, &pods, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha1.ComponentLabel: key.Name})
-	return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !finished(p) && matches(p.Spec) }), err
+	return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !podresize.Finished(&p) && matches(p.Spec) }), err
 }

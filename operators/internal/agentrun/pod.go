@@ -4,7 +4,6 @@ package agentrun
 import (
 	"cmp"
 	"path"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -15,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/cmdline"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
@@ -93,10 +93,9 @@ func NewPod(c Config, memoryLimit *resource.Quantity) *Pod {
 	if !c.OmitUserIDs {
 		security.FSGroupChangePolicy = new(corev1.FSGroupChangeOnRootMismatch)
 	}
-	return &Pod{corev1.PodSpec{
+	pod := &Pod{corev1.PodSpec{
 		RestartPolicy: corev1.RestartPolicyNever, AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
 		SecurityContext: security,
-		Tolerations:     []corev1.Toleration{leaveSoon(corev1.TaintNodeNotReady), leaveSoon(corev1.TaintNodeUnreachable)},
 		Containers: []corev1.Container{{
 			Name: agentpod.Container, Image: c.Image, ImagePullPolicy: corev1.PullIfNotPresent,
 			TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
@@ -107,13 +106,8 @@ func NewPod(c Config, memoryLimit *resource.Quantity) *Pod {
 			SecurityContext: podspec.ContainerSecurity(),
 		}},
 	}}
-}
-
-func leaveSoon(taint string) corev1.Toleration {
-	return corev1.Toleration{
-		Key: taint, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute,
-		TolerationSeconds: new(int64(nodeLossSeconds)),
-	}
+	podspec.LeaveLostNode(&pod.PodSpec, nodeLossSeconds)
+	return pod
 }
 
 // Container returns the agent's container.
@@ -190,8 +184,5 @@ func (p *Pod) PinToNode(node string) {
 
 // SetArgs sets the agent's arguments. It escapes them, because the kubelet would expand $(NAME) and $$ in a prefix.
 func (p *Pod) SetArgs(args []string) {
-	p.Container().Args = nil
-	for _, arg := range args {
-		p.Container().Args = append(p.Container().Args, strings.ReplaceAll(arg, "$", "$$"))
-	}
+	p.Container().Args = cmdline.Literals(args)
 }

@@ -4,6 +4,7 @@ package podspec
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -86,4 +87,12 @@ func OtherVersion(a, b string) bool {
 		return folder + base
 	}
 	return a != b && name(a) == name(b)
+}
+
+// FindContainer returns the container with a name, or nil.
+func FindContainer(all []corev1.Container, name string) *corev1.Container {
+	if i := slices.IndexFunc(all, func(c corev1.Container) bool { return c.Name == name }); i >= 0 {
+		return &all[i]
+	}
+	return nil
 }

@@ -1,7 +1,7 @@
 package plan
 
 import (
-	"slices"
+	"cmp"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -27,17 +27,12 @@ func Spread(t *v1alpha1.TenantCluster, pod *corev1.PodSpec, peers map[string]str
 
 // GatewayImage returns the image of a pod's API gateway; empty if it has none.
 func GatewayImage(spec corev1.PodSpec) string {
-	for _, c := range spec.Containers {
-		if c.Name == v1alpha1.APIGatewayComponent {
-			return c.Image
-		}
-	}
-	return ""
+	return cmp.Or(podspec.FindContainer(spec.Containers, v1alpha1.APIGatewayComponent), &corev1.Container{}).Image
 }
 
 // HasTunnelSidecar reports whether a pod runs the konnectivity server.
 func HasTunnelSidecar(pod *corev1.PodSpec) bool {
-	return slices.ContainsFunc(pod.InitContainers, func(c corev1.Container) bool { return c.Name == TunnelServer })
+	return podspec.FindContainer(pod.InitContainers, TunnelServer) != nil
 }
 
 // Sizing is the ConfigMap with the decided size of each component's pods.

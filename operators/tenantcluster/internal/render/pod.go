@@ -302,21 +302,14 @@ func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
 	} else {
 		podspec.LeaveLostNode(pod, nodeLossSeconds)
 	}
-	if gateway := findContainer(pod.Containers, v1alpha1.APIGatewayComponent); gateway != nil {
+	if gateway := podspec.FindContainer(pod.Containers, v1alpha1.APIGatewayComponent); gateway != nil {
 		podspec.RelaxProbes(gateway, podspec.GatewayReadiness)
 		gateway.Env = append(gateway.Env, podspec.MaxProcsEnv(tenant.APIServer))
 	}
-	if tunnel := findContainer(pod.InitContainers, expose.TunnelServer); tunnel != nil {
+	if tunnel := podspec.FindContainer(pod.InitContainers, expose.TunnelServer); tunnel != nil {
 		relaxTunnelProbes(tunnel)
 		tunnel.Env = append(tunnel.Env, podspec.MaxProcsEnv(tenant.APIServer))
 	}
-}
-
-func findContainer(all []corev1.Container, name string) *corev1.Container {
-	if i := slices.IndexFunc(all, func(c corev1.Container) bool { return c.Name == name }); i >= 0 {
-		return &all[i]
-	}
-	return nil
 }
 
 // applyUserTuning gives a component's own container the environment and the probe timing of the spec.

@@ -185,7 +185,7 @@ func (in Input) addExtraSidecars(pod *corev1.PodSpec) {
 		return
 	}
 	sockets := corev1.VolumeMount{Name: kmsplugin.SocketVolume, MountPath: kmsplugin.SocketDir}
-	server := findContainer(pod.Containers, tenant.APIServer)
+	server := podspec.FindContainer(pod.Containers, tenant.APIServer)
 	server.VolumeMounts = append(server.VolumeMounts, sockets)
 	pod.Volumes = append(pod.Volumes, podspec.EmptyDir(sockets.Name))
 	for _, spec := range sidecars {

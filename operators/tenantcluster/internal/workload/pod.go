@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -133,8 +134,5 @@ func whyNotReady(pod plan.Pod, detail string) string {
 
 // Container returns the zero value if the pod has no container of that name.
 func Container(pod *corev1.PodSpec, name string) corev1.Container {
-	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == name }); i >= 0 {
-		return pod.Containers[i]
-	}
-	return corev1.Container{}
+	return *cmp.Or(podspec.FindContainer(pod.Containers, name), &corev1.Container{})
 }
