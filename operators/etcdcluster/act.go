@@ -24,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 const (
@@ -77,7 +78,7 @@ func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) erro
 	case !isNotYet(err):
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to change the etcd cluster", "operation", operation, "subject", action.Name)
 		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, operation+"Failed", operation, "%s",
-			shorten(action.Name+": "+member.DescribeError(err)))
+			status.EventNote(action.Name+": "+member.DescribeError(err)))
 	}
 	return err
 }

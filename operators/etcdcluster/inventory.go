@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // learnerAnnotation on the join ConfigMap is the ID of the learner that it was made for, in hexadecimal.
@@ -129,10 +130,8 @@ func (s *session) podOf(pod *corev1.Pod) *plan.Pod {
 		UID: string(pod.UID), Created: pod.CreationTimestamp.Time, Terminating: !pod.DeletionTimestamp.IsZero(),
 		Joinable: s.isJoinable(pod.Spec), State: "starting",
 	}
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-			p.State = c.Reason + ": " + c.Message
-		}
+	if c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse); c != nil {
+		p.State = c.Reason + ": " + c.Message
 	}
 	for _, status := range pod.Status.ContainerStatuses {
 		if etcdnames.IsContainer(status.Name) {

@@ -25,8 +25,6 @@ import (
 const (
 	// driftInterval is how often the status is written for nothing but the revision and small changes of size.
 	driftInterval = 10 * time.Minute
-	// maxNoteBytes is the API server's limit for the note of an event.
-	maxNoteBytes = 1024
 )
 
 // report stores the status. It returns a conflict if the plan was made for an outdated EtcdCluster, which may have been
@@ -98,7 +96,7 @@ func (s *session) emitEvents(before, after *v1alpha1.EtcdCluster) {
 			continue
 		}
 		if eventType := eventTypeOf(previous, c); eventType != "" {
-			s.Recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", shorten(c.Message))
+			s.Recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", status.EventNote(c.Message))
 		}
 	}
 }
@@ -126,9 +124,5 @@ func eventNote(p plan.Plan, action plan.Action) string {
 		return action.Name
 	}
 	message, _, _ := strings.Cut(step.Message, plan.LastErrorPrefix)
-	return shorten(action.Name + ": " + message)
-}
-
-func shorten(note string) string {
-	return strings.ToValidUTF8(note[:min(len(note), maxNoteBytes)], "")
+	return status.EventNote(action.Name + ": " + message)
 }

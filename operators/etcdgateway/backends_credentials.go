@@ -30,10 +30,7 @@ func (r *Reconciler) applyBackendCredentials(ctx context.Context, g *gateway) (e
 	if err != nil {
 		return err
 	}
-	var old map[string][]byte
-	if stored != nil {
-		old = stored.Data
-	}
+	old := agentrun.Stored(stored)
 	secret := &corev1.Secret{ObjectMeta: g.meta(backendsSuffix)}
 	if secret.Data, err = r.backendFiles(ctx, g, old); err != nil || maps.EqualFunc(secret.Data, old, bytes.Equal) {
 		return errors.Join(err, r.refreshMounts(ctx, g, old))
@@ -50,7 +47,7 @@ func (r *Reconciler) applyBackendCredentials(ctx context.Context, g *gateway) (e
 
 // backendFiles keeps the stored files of a backend whose credentials cannot be loaded now.
 func (r *Reconciler) backendFiles(ctx context.Context, g *gateway, stored map[string][]byte) (map[string][]byte, error) {
-	all := map[string][]byte{}
+	all := agentrun.Files{}
 	for _, b := range g.config.Routing.Backends {
 		if !b.OwnCredentials {
 			continue
@@ -64,11 +61,7 @@ func (r *Reconciler) backendFiles(ctx context.Context, g *gateway, stored map[st
 				return nil, err
 			}
 		}
-		for name, content := range files {
-			if len(content) > 0 {
-				all[b.Name+"."+name] = content
-			}
-		}
+		all.Add(b.Name+".", files)
 	}
 	return all, nil
 }

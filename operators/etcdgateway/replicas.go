@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // Acknowledgement is a pod's response to a push.
@@ -78,10 +79,8 @@ func isRunning(pod *corev1.Pod) bool {
 }
 
 func whyNotRunning(pod *corev1.Pod) string {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-			return "it cannot be scheduled: " + c.Message
-		}
+	if c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse); c != nil {
+		return "it cannot be scheduled: " + c.Message
 	}
 	for _, s := range pod.Status.ContainerStatuses {
 		if exit := cmp.Or(s.State.Terminated, s.LastTerminationState.Terminated); exit != nil {
@@ -98,9 +97,7 @@ func (g *gateway) replica(pod *corev1.Pod, ack Acknowledgement) plan.Replica {
 	r := plan.Replica{
 		Name: pod.Name, Created: pod.CreationTimestamp.Time, Running: isRunning(pod),
 		Terminating: pod.DeletionTimestamp != nil, ConfigVersion: ack.Status.Version, HasCredentials: g.credentials == nil,
-		Ready: slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-			return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-		}),
+		Ready: podspec.IsReady(pod),
 	}
 	if c := g.credentials; c != nil {
 		r.HasCredentials = ack.Status.Credentials ==

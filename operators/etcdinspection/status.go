@@ -38,9 +38,6 @@ const (
 	ClusterInvalidReason = "ClusterInvalid"
 )
 
-// maxEventBytes is the API server's limit for the message of an event.
-const maxEventBytes = 1024
-
 func (r *Reconciler) setSuspended(ei *v1alpha1.EtcdInspection) {
 	conditions.Set(ei, r.Clock.Now(), conditions.Is(v1alpha1.ReadyCondition, SuspendedReason,
 		"inspections are suspended, so the status describes the last one"))
@@ -138,6 +135,5 @@ func (r *Reconciler) emitEvents(before, ei *v1alpha1.EtcdInspection) {
 }
 
 func (r *Reconciler) event(ei *v1alpha1.EtcdInspection, eventType, reason, action, message string) {
-	message = strings.ToValidUTF8(message[:min(len(message), maxEventBytes)], "")
-	r.Recorder.Eventf(ei, nil, eventType, reason, action, "%s", message)
+	r.Recorder.Eventf(ei, nil, eventType, reason, action, "%s", status.EventNote(message))
 }

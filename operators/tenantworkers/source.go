@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/operators/internal/tenantfiles"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
 
@@ -48,14 +49,7 @@ func (r *Reconciler) readFiles(ctx context.Context, namespace string, ref v1alph
 		}
 		return secret.Data, nil
 	}
-	var configMap corev1.ConfigMap
-	err := prober.Shared(r.Direct).Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.ConfigMap}, &configMap)
-	files := map[string][]byte{}
-	maps.Copy(files, configMap.BinaryData)
-	for key, text := range configMap.Data {
-		files[key] = []byte(text)
-	}
-	return files, err
+	return tenantfiles.ReadConfigMap(ctx, prober.Shared(r.Direct), client.ObjectKey{Namespace: namespace, Name: ref.ConfigMap})
 }
 
 // decodeFiles returns the objects of all files in the order of their names. Errors about secret files quote no content.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/phase"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // Container is the name of the agent's container.
@@ -137,11 +138,9 @@ func startProblem(pod *corev1.Pod, status corev1.ContainerStatus, age time.Durat
 	problem := func(reason, cause, remedy string, grace time.Duration) Problem {
 		return Problem{reason, fmt.Sprintf("pod %s %s; %s", pod.Name, Truncate(cause), remedy), age < grace}
 	}
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-			return problem(v1alpha1.UnschedulableReason, "cannot be scheduled: "+c.Message,
-				"add node capacity, or make the pod's volume available", capacityGrace)
-		}
+	if c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse); c != nil {
+		return problem(v1alpha1.UnschedulableReason, "cannot be scheduled: "+c.Message,
+			"add node capacity, or make the pod's volume available", capacityGrace)
 	}
 	for _, sidecar := range pod.Status.InitContainerStatuses {
 		if waiting := sidecar.State.Waiting; waiting != nil && waiting.Reason != "PodInitializing" {

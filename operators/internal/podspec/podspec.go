@@ -96,3 +96,18 @@ func FindContainer(all []corev1.Container, name string) *corev1.Container {
 	}
 	return nil
 }
+
+// IsReady reports whether a pod has the condition Ready, even if it is terminating.
+func IsReady(pod *corev1.Pod) bool {
+	return FindCondition(pod, corev1.PodReady, corev1.ConditionTrue) != nil
+}
+
+// FindCondition returns a pod's condition of a type if that has the given status, and otherwise nil.
+func FindCondition(pod *corev1.Pod, conditionType corev1.PodConditionType, status corev1.ConditionStatus) *corev1.PodCondition {
+	for i := range pod.Status.Conditions {
+		if c := &pod.Status.Conditions[i]; c.Type == conditionType && c.Status == status {
+			return c
+		}
+	}
+	return nil
+}

@@ -4,6 +4,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -77,6 +78,12 @@ func Announce(recorder events.EventRecorder, before, after conditions.Object, co
 	}
 	recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%.1000s", c.Message)
 	return true
+}
+
+// EventNote shortens a message to the API server's limit for the note of an event.
+func EventNote(message string) string {
+	const maxBytes = 1024
+	return strings.ToValidUTF8(message[:min(len(message), maxBytes)], "")
 }
 
 // IgnoreConflict is for a caller that the newer object will reconcile again.

@@ -18,7 +18,7 @@ func Read(ctx context.Context, r client.Reader, namespace string, object plan.Fi
 	if key := (client.ObjectKey{Namespace: namespace, Name: object.Name}); object.Secret {
 		data, err = readSecret(ctx, r, key, requireLabel)
 	} else {
-		data, err = readConfigMap(ctx, r, key)
+		data.Data, err = ReadConfigMap(ctx, r, key)
 	}
 	switch {
 	case apierrors.IsNotFound(err):
@@ -40,7 +40,8 @@ func readSecret(ctx context.Context, r client.Reader, key client.ObjectKey, requ
 	return plan.FileData{Data: secret.Data}, nil
 }
 
-func readConfigMap(ctx context.Context, r client.Reader, key client.ObjectKey) (plan.FileData, error) {
+// ReadConfigMap returns the text and the binary entries of a ConfigMap.
+func ReadConfigMap(ctx context.Context, r client.Reader, key client.ObjectKey) (map[string][]byte, error) {
 	var configMap corev1.ConfigMap
 	err := r.Get(ctx, key, &configMap)
 	data := map[string][]byte{}
@@ -48,5 +49,5 @@ func readConfigMap(ctx context.Context, r client.Reader, key client.ObjectKey) (
 	for name, text := range configMap.Data {
 		data[name] = []byte(text)
 	}
-	return plan.FileData{Data: data}, err
+	return data, err
 }

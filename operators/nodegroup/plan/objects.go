@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // nodeReady returns whether a node is Ready, and since when that has been so.
@@ -34,19 +35,9 @@ func isUsable(node *corev1.Node) bool {
 		!slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(startupTaints, t.Key) })
 }
 
-// podConditionFalse returns the condition if its status is False.
-func podConditionFalse(pod *corev1.Pod, conditionType corev1.PodConditionType) *corev1.PodCondition {
-	for i := range pod.Status.Conditions {
-		if c := &pod.Status.Conditions[i]; c.Type == conditionType && c.Status == corev1.ConditionFalse {
-			return c
-		}
-	}
-	return nil
-}
-
 // unschedulable reports whether the scheduler has found no node for a pod, not even by preemption.
 func unschedulable(pod *corev1.Pod) bool {
-	c := podConditionFalse(pod, corev1.PodScheduled)
+	c := podspec.FindCondition(pod, corev1.PodScheduled, corev1.ConditionFalse)
 	return c != nil && c.Reason == corev1.PodReasonUnschedulable && pod.Spec.NodeName == "" &&
 		pod.Status.NominatedNodeName == "" && pod.DeletionTimestamp == nil
 }

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // unreadyGrace is how long a pod on an updated node may be unready, as when a new label starts a DaemonSet.
@@ -25,7 +26,7 @@ func (d *decision) batchHealth(g *group, done, batch []*corev1.Node, started tim
 	}
 	for _, node := range batch {
 		for _, pod := range d.podsOn[node.Name] {
-			c := podConditionFalse(pod, corev1.PodReady)
+			c := podspec.FindCondition(pod, corev1.PodReady, corev1.ConditionFalse)
 			if c == nil || c.LastTransitionTime.Time.Before(started) || pod.DeletionTimestamp != nil {
 				continue
 			}

@@ -9,13 +9,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-func extra(t *v1alpha1.TenantCluster, component string) []v1alpha1.Arg {
-	return map[string][]v1alpha1.Arg{
-		tenant.Etcd: t.Spec.Etcd.ExtraArgs, tenant.APIServer: t.Spec.APIServer.ExtraArgs,
-		tenant.ControllerManager: t.Spec.ControllerManager.ExtraArgs, tenant.Scheduler: t.Spec.Scheduler.ExtraArgs,
-	}[component]
-}
-
 // fieldArgs are the flags that fields of the spec stand for. They are checked and merged like extraArgs.
 func fieldArgs(t *v1alpha1.TenantCluster, component string) (args []v1alpha1.Arg) {
 	if size := t.Spec.Network.NodeCIDRMaskSize; component == tenant.ControllerManager && size != 0 {
@@ -27,7 +20,7 @@ func fieldArgs(t *v1alpha1.TenantCluster, component string) (args []v1alpha1.Arg
 	for _, f := range fieldFiles(t) {
 		args = append(args, v1alpha1.Arg{Name: f.flag, Value: f.path})
 	}
-	setsLogPath := slices.ContainsFunc(extra(t, tenant.APIServer), func(a v1alpha1.Arg) bool { return a.Name == "audit-log-path" })
+	setsLogPath := slices.ContainsFunc(tenant.ComponentSpec(t, tenant.APIServer).ExtraArgs, func(a v1alpha1.Arg) bool { return a.Name == "audit-log-path" })
 	if t.Spec.Audit != nil && t.Spec.Audit.Webhook == nil && !setsLogPath {
 		args = append(args, v1alpha1.Arg{Name: "audit-log-path", Value: "-"})
 	}

@@ -100,10 +100,7 @@ func MountedFiles(t *v1alpha1.TenantCluster, component string) (all []MountedFil
 	if component == tenant.APIServer {
 		all = fieldFiles(t)
 	}
-	for _, f := range map[string][]v1alpha1.File{
-		tenant.APIServer: t.Spec.APIServer.Files, tenant.ControllerManager: t.Spec.ControllerManager.Files,
-		tenant.Scheduler: t.Spec.Scheduler.Files, tenant.Etcd: t.Spec.Etcd.Files,
-	}[component] {
+	for _, f := range tenant.ComponentSpec(t, component).Files {
 		all = append(all, newMountedFile(f.Path, f.FileSource, "spec."+tenant.SpecField[component]+".files", ""))
 	}
 	extra, _ := tenant.ExtraComponent(t, component)
@@ -236,7 +233,7 @@ func FileFlagsFault(in Component) tenant.Fault {
 
 // mayExist reports whether a file may come from one of Metapilot's volumes, or from the image.
 func mayExist(in Component, file string) bool {
-	return tenant.ImageOverride(in.Tenant, in.Name) != "" ||
+	return tenant.ComponentSpec(in.Tenant, in.Name).Image != "" ||
 		slices.ContainsFunc([]string{tenant.PKIFolder, tenant.ConfFolder, "/etc/ssl", "/dev"}, func(folder string) bool {
 			return strings.HasPrefix(path.Clean(file), folder+"/")
 		})

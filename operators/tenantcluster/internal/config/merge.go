@@ -60,7 +60,7 @@ func ParseArgs(args []string) Values {
 // UserFlags are the flags that a tenant's spec asks for, by its fields or its extraArgs.
 func UserFlags(t *v1alpha1.TenantCluster, component string) Values {
 	all := Values{}
-	for _, arg := range slices.Concat(fieldArgs(t, component), extra(t, component)) {
+	for _, arg := range slices.Concat(fieldArgs(t, component), tenant.ComponentSpec(t, component).ExtraArgs) {
 		all[arg.Name] = append(all[arg.Name], arg.Value)
 	}
 	return all

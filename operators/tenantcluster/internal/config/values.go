@@ -108,7 +108,7 @@ func checkValues(in Component, name, flagType string, values []string) string {
 // checkNames looks up feature gates and admission plugins. An image of the user's may have further ones.
 func checkNames(in Component, flag string, entries []string) string {
 	kind := map[string]string{FeatureGatesFlag: "gate", EnablePluginsFlag: "plugin", DisablePluginsFlag: "plugin"}[flag]
-	if kind == "" || tenant.ImageOverride(in.Tenant, in.Name) != "" || IsNewerThanKnown(in.Version) {
+	if kind == "" || tenant.ComponentSpec(in.Tenant, in.Name).Image != "" || IsNewerThanKnown(in.Version) {
 		return ""
 	}
 	names := cmdline.KnownNames(MinorSeries(in.Version), kind)

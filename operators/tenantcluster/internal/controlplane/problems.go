@@ -65,7 +65,7 @@ func (s State) Problems(component string) (all []podstate.Problem) {
 		})
 	}
 	for _, pod := range s.ActivePods(component) {
-		p, failing := podstate.ProblemOf(pod, KindOf(component))
+		p, failing := podstate.ProblemOf(pod, tenant.KindOf(component))
 		if !failing {
 			p, failing = s.readinessProblem(pod)
 		}

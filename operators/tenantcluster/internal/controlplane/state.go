@@ -83,14 +83,6 @@ func (s State) Etcd(component string) (datastore.Etcd, bool) {
 	return datastore.Etcd{}, false
 }
 
-// KindOf returns Etcd for a dedicated etcd, which spec.etcd configures too.
-func KindOf(component string) string {
-	if tenant.IsEtcd(component) {
-		return tenant.Etcd
-	}
-	return component
-}
-
 // DeployedVersion is the version in a workload's template; empty if there is none.
 func (s State) DeployedVersion(component string) string {
 	if e, isEtcd := s.Etcd(component); isEtcd {

@@ -4,7 +4,6 @@ package expose
 import (
 	"cmp"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -156,17 +156,13 @@ func APIHosts(in Input) []string {
 		"localhost", "127.0.0.1", in.Address, tenant.APIServer, tenant.APIServer + "." + tenant.Namespace(t), tenant.ServiceHost(t, tenant.APIServer),
 		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + t.Spec.Network.ClusterDomain,
 	}
-	for _, cidr := range t.Spec.Network.ServiceCIDRs {
-		if ip, err := firstAddress(string(cidr)); err == nil {
-			hosts = append(hosts, ip)
-		}
+	for _, services := range config.ParsedCIDRs(t.Spec.Network.ServiceCIDRs) {
+		hosts = append(hosts, services.Masked().Addr().Next().String()) // the cluster IP of the Service "kubernetes"
 	}
 	if t.Spec.Expose.Hostname != "" {
 		hosts = append(hosts, t.Spec.Expose.Hostname)
 	}
-	if e := t.Spec.ControlPlaneEndpoint; e != nil {
-		hosts = append(hosts, e.Host)
-	} else if e := Endpoint(in); e != nil {
+	if e := Endpoint(in); e != nil {
 		hosts = append(hosts, e.Host)
 	}
 	if address := t.Spec.Expose.AdvertiseAddress; address != "" {
@@ -179,15 +175,6 @@ func APIHosts(in Input) []string {
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
-}
-
-// firstAddress returns the ClusterIP of the tenant's "kubernetes" Service.
-func firstAddress(cidr string) (string, error) {
-	prefix, err := netip.ParsePrefix(cidr)
-	if err != nil {
-		return "", err
-	}
-	return prefix.Masked().Addr().Next().String(), nil
 }
 
 // WorkersState is what the workers feature has observed.

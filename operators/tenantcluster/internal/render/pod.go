@@ -314,10 +314,7 @@ func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
 
 // applyUserTuning gives a component's own container the environment and the probe timing of the spec.
 func applyUserTuning(t *v1alpha1.TenantCluster, component string, c *corev1.Container) {
-	spec := map[string]v1alpha1.Component{
-		tenant.Etcd:      {Env: t.Spec.Etcd.Env, Probes: t.Spec.Etcd.Probes},
-		tenant.APIServer: t.Spec.APIServer, tenant.ControllerManager: t.Spec.ControllerManager, tenant.Scheduler: t.Spec.Scheduler,
-	}[component]
+	spec := tenant.ComponentSpec(t, component)
 	podspec.OverrideProbes(c, spec.Probes)
 	setUserEnv(c, spec.Env)
 }

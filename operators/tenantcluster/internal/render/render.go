@@ -96,7 +96,7 @@ const (
 // deployed template, which its hash tells, that one is kept. Any change that replaces the pods anyway brings the latest.
 func (in Input) Template(component string) (corev1.PodTemplateSpec, error) {
 	latest, err := in.TemplateAt(component, LatestRevision)
-	if !slices.Contains(in.Latest, controlplane.KindOf(component)) {
+	if !slices.Contains(in.Latest, tenant.KindOf(component)) {
 		if kept, found := in.keptTemplate(component, latest); found {
 			return kept, nil
 		}
@@ -175,8 +175,8 @@ func (in Input) TemplateAt(component string, r Revision) (corev1.PodTemplateSpec
 	if r < RevisionPlatforms { // It did not know these settings, so they can be set during an upgrade.
 		in.Config.PullSecrets, in.Config.OmitUserIDs, in.Config.Images.sharedOnly = nil, false, true
 	}
-	p := programs[controlplane.KindOf(component)]
-	p.component, p.name, p.sizedAs = controlplane.KindOf(component), component, component
+	p := programs[tenant.KindOf(component)]
+	p.component, p.name, p.sizedAs = tenant.KindOf(component), component, component
 	t, err := in.unhashedTemplate(p, r)
 	hashed := t
 	if err == nil && p.name != p.component {
@@ -198,7 +198,7 @@ func (in Input) hashTemplate(t corev1.PodTemplateSpec, secrets []string) string 
 
 // IsTrusted is false while a CA or key of a component is unknown, without which its template would be another.
 func (in Input) IsTrusted(component string) bool {
-	return credential.Trusted(in.Keys, programs[controlplane.KindOf(component)].secrets)
+	return credential.Trusted(in.Keys, programs[tenant.KindOf(component)].secrets)
 }
 
 // Version returns the version that a component is to run. The controller manager and the scheduler must not be newer
@@ -226,7 +226,7 @@ type Images struct {
 
 // Image returns the image of etcd or a Kubernetes component. The spec takes precedence over the operator's configuration.
 func (in Input) Image(component string) (string, error) {
-	if image := tenant.ImageOverride(in.Tenant, component); image != "" {
+	if image := tenant.ComponentSpec(in.Tenant, component).Image; image != "" {
 		return image, nil
 	}
 	return in.Config.Images.forTenant(in.Tenant).find(component, in.Version(component))

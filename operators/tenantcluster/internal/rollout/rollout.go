@@ -12,7 +12,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
@@ -48,7 +47,7 @@ func (in Input) DesiredTemplate(component string) (*corev1.PodTemplateSpec, tena
 	if !in.CanRender {
 		return nil, tenant.Fault{}
 	}
-	if invalid := in.TemplateFault(controlplane.KindOf(component)); invalid != (tenant.Fault{}) || in.isHeld(component) {
+	if invalid := in.TemplateFault(tenant.KindOf(component)); invalid != (tenant.Fault{}) || in.isHeld(component) {
 		return nil, invalid
 	}
 	pods, err := in.Template(component)
@@ -59,7 +58,7 @@ func (in Input) DesiredTemplate(component string) (*corev1.PodTemplateSpec, tena
 }
 
 func (in Input) isHeld(component string) bool {
-	kind := controlplane.KindOf(component)
+	kind := tenant.KindOf(component)
 	return in.Hibernation.Queued || in.Hibernation.Holds(component) || in.Hibernation.KeepsStopped(component) ||
 		!in.IsTrusted(component) || rotation.AwaitsKeys(in.Keys, kind, in.HasAPIServer()) || in.awaitsCertificates(kind) ||
 		in.AwaitsPolicies && in.DeployedHash(kind) == "" || in.AwaitsUpgrade(kind) || in.awaitsAPIServers(component)
@@ -78,7 +77,7 @@ func (in Input) awaitsCertificates(component string) bool {
 // of the new version, and it must never be newer than an API server.
 func (in Input) awaitsAPIServers(component string) bool {
 	follower := component == tenant.ControllerManager || component == tenant.Scheduler
-	return follower && in.HasDeployment(component) && tenant.ImageOverride(in.Tenant, component) != "" &&
+	return follower && in.HasDeployment(component) && tenant.ComponentSpec(in.Tenant, component).Image != "" &&
 		in.Version(component) != in.Tenant.Spec.Version
 }
 

@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -65,10 +66,9 @@ func (c *check) isolatedMember(ctx context.Context) (*corev1.Pod, error) {
 	if slices.ContainsFunc(policy.Spec.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool { return len(rule.Ports) == 0 }) {
 		return nil, nil
 	}
-	isReady := func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }
 	for i := range c.pods {
 		pod := &c.pods[i]
-		if tenant.IsEtcd(pod.Labels[v1alpha1.ComponentLabel]) && pod.Status.PodIP != "" && slices.ContainsFunc(pod.Status.Conditions, isReady) {
+		if tenant.IsEtcd(pod.Labels[v1alpha1.ComponentLabel]) && pod.Status.PodIP != "" && podspec.IsReady(pod) {
 			return pod, nil
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -61,7 +62,7 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 	}
 	var access member.Access
 	restart := member.Restart{Pod: pod, Urgent: true, Delete: remove}
-	if isReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
+	if podspec.IsReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
 		target, err := etcdaccess.Resolve(ctx, s.Client, c.etcdCluster)
 		if err == nil {
 			access, err = member.AccessTo(ctx, s.Client, target, nil)
@@ -120,7 +121,7 @@ func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
 	progress := c.progress[pod.Name]
 	m := disruption.Member{
 		Name: pod.Name, Outdated: progress.Step == podresize.Recreate && !c.replacement().Covers(pod), Stuck: progress.Stuck,
-		Ready: isReady(pod), Healthy: isReady(pod), Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
+		Ready: podspec.IsReady(pod), Healthy: podspec.IsReady(pod), Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
 	}
 	if ec := c.etcdCluster; ec != nil {
 		m.Leader = ec.Status.Leader == pod.Name
@@ -134,9 +135,4 @@ func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
 func isRunning(pod *corev1.Pod, container string) bool {
 	status := podresize.Status(pod, container)
 	return status != nil && status.State.Running != nil
-}
-
-func isReady(pod *corev1.Pod) bool {
-	i := slices.IndexFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady })
-	return i >= 0 && pod.Status.Conditions[i].Status == corev1.ConditionTrue
 }

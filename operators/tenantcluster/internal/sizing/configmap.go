@@ -73,7 +73,7 @@ func Status(t *v1alpha1.TenantCluster, components []string) (all []v1alpha1.Comp
 	for _, component := range components {
 		all = append(all, v1alpha1.ComponentSize{
 			Name: component, Replicas: tenant.PodCount(t, component),
-			Size: EffectiveSize(t, component).api(), Initial: InitialSize(t, presetComponent(component)).api(),
+			Size: EffectiveSize(t, component).api(), Initial: InitialSize(t, tenant.KindOf(component)).api(),
 		})
 	}
 	return all

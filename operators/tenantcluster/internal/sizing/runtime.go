@@ -24,7 +24,7 @@ func RuntimeEnv(preset v1alpha1.Preset, component string) []corev1.EnvVar {
 // maxProcs is GOMAXPROCS for a component of this size. It does not fall below that of the preset. Servers get at least
 // two, so that one expensive request does not delay all others.
 func maxProcs(t *v1alpha1.TenantCluster, component string, size Size) int64 {
-	initial := InitialSize(t, presetComponent(component))
+	initial := InitialSize(t, tenant.KindOf(component))
 	millicores := burstFactor * max(size.Requests.CPU.MilliValue(), initial.Requests.CPU.MilliValue())
 	procs := (millicores + 999) / 1000
 	if component == tenant.APIServer || tenant.IsEtcd(component) {

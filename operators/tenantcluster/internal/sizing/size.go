@@ -30,7 +30,7 @@ var presetS = map[string]Size{
 
 // EffectiveSize is the initial size overridden by spec.sizing. If a request exceeds its limit, spec.sizing wins.
 func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
-	size, decided := InitialSize(t, presetComponent(component)), decidedResources(t, component)
+	size, decided := InitialSize(t, tenant.KindOf(component)), decidedResources(t, component)
 	size.Requests.override(decided.Requests)
 	size.Limits.override(decided.Limits)
 	size.Requests.CPU, size.Limits.CPU = resolveConflict(size.Requests.CPU, size.Limits.CPU, decided.Limits.CPU != nil)
@@ -39,15 +39,7 @@ func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
 }
 
 // PresetSize is the size of a component for which nothing is decided.
-func PresetSize(component string) Size { return presetS[presetComponent(component)] }
-
-// presetComponent gives a dedicated etcd the initial size of the main one.
-func presetComponent(component string) string {
-	if tenant.IsEtcd(component) {
-		return tenant.Etcd
-	}
-	return component
-}
+func PresetSize(component string) Size { return presetS[tenant.KindOf(component)] }
 
 // Equal reports whether two sizes have the same amounts, however they are written.
 func (s Size) Equal(other Size) bool {

@@ -41,6 +41,15 @@ func IsEtcd(component string) bool {
 	return isEtcd
 }
 
+// KindOf returns Etcd for a dedicated etcd, which has the main one's settings and initial size. Any other component is
+// its own kind.
+func KindOf(component string) string {
+	if IsEtcd(component) {
+		return Etcd
+	}
+	return component
+}
+
 // IsComponent reports whether a tenant can have a component of this name.
 func IsComponent(name string) bool { return IsEtcd(name) || slices.Contains(Components, name) }
 
@@ -70,11 +79,12 @@ func RecordedDigests(t *v1alpha1.TenantCluster) map[string]string {
 	return digests
 }
 
-// ImageOverride is the image that the spec sets for a component.
-func ImageOverride(t *v1alpha1.TenantCluster, component string) string {
-	return map[string]string{
-		Etcd: t.Spec.Etcd.Image, APIServer: t.Spec.APIServer.Image,
-		ControllerManager: t.Spec.ControllerManager.Image, Scheduler: t.Spec.Scheduler.Image,
+// ComponentSpec is the part of the spec that configures etcd or a Kubernetes component. It is empty for other names.
+func ComponentSpec(t *v1alpha1.TenantCluster, component string) v1alpha1.Component {
+	etcd := &t.Spec.Etcd
+	return map[string]v1alpha1.Component{
+		Etcd:      {Image: etcd.Image, ExtraArgs: etcd.ExtraArgs, Files: etcd.Files, Env: etcd.Env, Probes: etcd.Probes},
+		APIServer: t.Spec.APIServer, ControllerManager: t.Spec.ControllerManager, Scheduler: t.Spec.Scheduler,
 	}[component]
 }
 
