@@ -52,12 +52,8 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 	if s.Cluster, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, clusterKey(b)); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context, *state) error{
-		r.observeObjects, r.observeMove, r.render, r.observeAgent, r.observeDrill,
-	} {
-		if err := step(ctx, s); err != nil {
-			return nil, err
-		}
+	if err := agentrun.Observe(ctx, s, r.observeObjects, r.observeMove, r.render, r.observeAgent, r.observeDrill); err != nil {
+		return nil, err
 	}
 	tenant := s.keyOwner() // A dedicated etcd has no Secrets, and a rebuild takes the keys from the main one's backup.
 	s.EncryptedAtRest = tenant != nil && tenant.Spec.Encryption != nil && b.Spec.ClusterRef.Name == tenant.ServingEtcdCluster("")

@@ -53,15 +53,9 @@ func (s *state) claim() v1alpha1.EtcdOperationClaim {
 // observe reads the gateway last, because the plan compares its state with the time.
 func (r *Reconciler) observe(ctx context.Context, s *state) error {
 	s.Now = r.Clock.Now()
-	for _, step := range []func(context.Context, *state) error{
+	return agentrun.Observe(ctx, s,
 		r.observeClusters, r.observeRoutes, r.observeSecret, r.observePods, r.observeRestore, r.observeBackups,
-		r.observeOwner, r.observeGateway, r.observeObjects,
-	} {
-		if err := step(ctx, s); err != nil {
-			return err
-		}
-	}
-	return nil
+		r.observeOwner, r.observeGateway, r.observeObjects)
 }
 
 // noteUnresolved records an error that is about a cluster's objects, and returns any other.

@@ -71,12 +71,7 @@ func (r *Reconciler) observe(ctx context.Context, m *v1alpha1.EtcdMirror) (*stat
 	if m.Status.Phase != v1alpha1.MirrorPromoted && m.DeletionTimestamp == nil {
 		steps = append(steps, r.observeInputs, r.observeLearnerInputs)
 	}
-	for _, step := range steps {
-		if err := step(ctx, s); err != nil {
-			return nil, err
-		}
-	}
-	return s, nil
+	return s, agentrun.Observe(ctx, s, steps...)
 }
 
 func (r *Reconciler) observeClusters(ctx context.Context, s *state) (err error) {

@@ -56,15 +56,9 @@ type state struct {
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
-	for _, step := range []func(context.Context, *state) error{
+	return s, agentrun.Observe(ctx, s,
 		r.observeCluster, r.observeTenant, r.observeOthers, r.observeOperations, r.observeWorkload, r.observeSource,
-		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck,
-	} {
-		if err := step(ctx, s); err != nil {
-			return nil, err
-		}
-	}
-	return s, nil
+		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck)
 }
 
 func (s *state) key(name string) client.ObjectKey {

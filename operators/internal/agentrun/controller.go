@@ -29,3 +29,13 @@ func EnqueueOwner(roles ...string) handler.EventHandler {
 		return []reconcile.Request{watches.Request(o.GetNamespace(), labels[InstanceLabel])}
 	})
 }
+
+// Observe runs the steps that fill in the state of a reconcile, in order, and stops at the first that fails.
+func Observe[S any](ctx context.Context, state S, steps ...func(context.Context, S) error) error {
+	for _, step := range steps {
+		if err := step(ctx, state); err != nil {
+			return err
+		}
+	}
+	return nil
+}
