@@ -71,7 +71,7 @@ func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
 	}
 	dedicated, _ := v1alpha1.EtcdComponent(g.target.Name)
 	component := auxiliary.EtcdGateway(dedicated)
-	size, err := templatesize.Of(ctx, r.Client, g.target.Tenant, component, component.InitialSize(g.memoryLimit()))
+	size, err := templatesize.Of(ctx, r.Client, g.target.Tenant, component, component.InitialSize(g.requested().MemoryLimit))
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package etcdgateway
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -9,7 +10,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
@@ -46,15 +46,13 @@ func (g *gateway) meta(suffix string) metav1.ObjectMeta {
 	return meta
 }
 
-func (g *gateway) servingSecretRef() *v1alpha1.SecretRef {
-	if spec := g.Cluster.Spec.Gateway; spec != nil {
-		return spec.TLSSecretRef
-	}
-	return nil
+// requested returns spec.gateway. It is empty for a gateway that is being removed.
+func (g *gateway) requested() *v1alpha1.EtcdGateway {
+	return cmp.Or(g.Cluster.Spec.Gateway, &v1alpha1.EtcdGateway{})
 }
 
 func (g *gateway) url() string {
-	if g.target.Imported && g.servingSecretRef() == nil {
+	if g.target.Imported && g.requested().TLSSecretRef == nil {
 		return strings.Replace(tenantplan.EtcdGatewayURL(g.target.Cluster), "https:", "http:", 1)
 	}
 	return tenantplan.EtcdGatewayURL(g.target.Cluster)
@@ -77,14 +75,6 @@ func (g *gateway) replicas() int32 {
 		return max(*g.deployment.Spec.Replicas, plan.MinReplicas)
 	}
 	return plan.MinReplicas
-}
-
-// memoryLimit is the user's setting, or nil.
-func (g *gateway) memoryLimit() *resource.Quantity {
-	if spec := g.Cluster.Spec.Gateway; spec != nil {
-		return spec.MemoryLimit
-	}
-	return nil
 }
 
 func (g *gateway) disruptionBudget() *policyv1.PodDisruptionBudget {
@@ -172,7 +162,7 @@ func (g *gateway) mount(pod *agentrun.Pod) []string {
 		dir := secret("credentials", g.name()+credentialsSuffix)
 		return append(args, "--tls-dir="+dir, "--etcd-credentials-dir="+dir)
 	}
-	if ref := g.servingSecretRef(); ref != nil {
+	if ref := g.requested().TLSSecretRef; ref != nil {
 		args = append(args, "--tls-dir="+secret("serving", ref.Name))
 	}
 	if imported.SecretRef != nil {

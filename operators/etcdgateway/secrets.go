@@ -114,7 +114,7 @@ func (r *Reconciler) checkImportedSecrets(ctx context.Context, g *gateway) error
 	if _, err := etcdaccess.LoadCredentials(ctx, r.Direct, g.target, "", 0); err != nil {
 		return err
 	}
-	ref := g.servingSecretRef()
+	ref := g.requested().TLSSecretRef
 	if ref == nil {
 		if strings.HasPrefix(g.target.Endpoints()[0], "https:") {
 			return problem("the cluster uses TLS, so its gateway needs a serving certificate; set spec.gateway.tlsSecretRef")

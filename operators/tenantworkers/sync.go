@@ -208,7 +208,6 @@ func (api *tenantAPI) apply(ctx context.Context, t target) (*unstructured.Unstru
 	if err != nil {
 		return nil, err
 	}
-	force := true
 	return api.client(t).Patch(ctx, t.GetName(), types.ApplyPatchType, raw,
-		metav1.PatchOptions{FieldManager: fieldManager, Force: &force, FieldValidation: metav1.FieldValidationStrict})
+		metav1.PatchOptions{FieldManager: fieldManager, Force: new(true), FieldValidation: metav1.FieldValidationStrict})
 }

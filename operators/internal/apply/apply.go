@@ -8,8 +8,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 )
@@ -126,21 +126,13 @@ func (a Applier) convert(wanted client.Object) (*unstructured.Unstructured, erro
 	}
 	delete(content, "status")
 	prune(content)
-	return stamp(&unstructured.Unstructured{Object: content}, gvk)
-}
-
-func stamp(u *unstructured.Unstructured, gvk schema.GroupVersionKind) (*unstructured.Unstructured, error) {
+	u := &unstructured.Unstructured{Object: content}
 	u.SetGroupVersionKind(gvk)
 	digest, err := digest(u.Object)
 	if err != nil {
 		return nil, err
 	}
-	annotations := u.GetAnnotations()
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	annotations[digestAnnotation] = digest
-	u.SetAnnotations(annotations)
+	u.SetAnnotations(labels.Merge(u.GetAnnotations(), labels.Set{digestAnnotation: digest}))
 	return u, nil
 }
 

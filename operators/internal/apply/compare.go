@@ -18,15 +18,7 @@ func Includes(have, want any) bool {
 		return ok && includesAll(have, want)
 	case []any:
 		have, ok := have.([]any)
-		if !ok || len(have) != len(want) {
-			return false
-		}
-		for i := range want {
-			if !Includes(have[i], want[i]) {
-				return false
-			}
-		}
-		return true
+		return ok && slices.EqualFunc(have, want, Includes)
 	}
 	return reflect.DeepEqual(have, want)
 }

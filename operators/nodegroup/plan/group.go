@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/render"
 	"github.com/metapilot/metapilot/internal/format/units"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // Reasons of a NodeGroup's conditions.
@@ -95,12 +96,7 @@ func (d *decision) newGroup(observed Group) *group {
 }
 
 func (g *group) set(conditionType string, ok bool, reason, message string) {
-	status := metav1.ConditionFalse
-	if ok {
-		status = metav1.ConditionTrue
-	}
-	g.out.Status.Conditions = append(g.out.Status.Conditions,
-		metav1.Condition{Type: conditionType, Status: status, Reason: reason, Message: message})
+	g.out.Status.Conditions = append(g.out.Status.Conditions, phase.Condition(conditionType, ok, reason, message))
 }
 
 func (g *group) stall(reason, message string) {

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 )
 
 // DefaultQuota is the database quota of preset S, in bytes (research: 2 GiB up to 100 nodes; etcd's own default).
@@ -23,9 +24,7 @@ func (f Flags) Args() []string { return f.values().args() }
 
 // Add sets more flags, and returns f.
 func (f Flags) Add(more Flags) Flags {
-	for name, value := range more {
-		f[name] = value
-	}
+	maps.Copy(f, more)
 	return f
 }
 

@@ -4,6 +4,7 @@ package credential
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -305,12 +306,7 @@ func CertificateStatus(in Input) []v1alpha1.CertificateStatus {
 			first[r.Signer] = v1alpha1.CertificateStatus{Name: r.Name, NotAfter: tenant.TimeOf(have.NotAfter)}
 		}
 	}
-	var all []v1alpha1.CertificateStatus
-	for _, f := range first {
-		all = append(all, f)
-	}
-	slices.SortFunc(all, func(a, b v1alpha1.CertificateStatus) int { return cmp.Compare(a.Name, b.Name) })
-	return all
+	return slices.SortedFunc(maps.Values(first), func(a, b v1alpha1.CertificateStatus) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // Credential is what a Secret of the tenant holds, as far as it was checked.

@@ -1,6 +1,7 @@
 package datastore
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -50,10 +51,7 @@ func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
 
 // Workload is the EtcdCluster's condition WorkloadReady, or empty.
 func (e Etcd) Workload() metav1.Condition {
-	if c := tenant.FindCondition(e.Status().Conditions, v1alpha1.WorkloadReadyCondition); c != nil {
-		return *c
-	}
-	return metav1.Condition{}
+	return *cmp.Or(tenant.FindCondition(e.Status().Conditions, v1alpha1.WorkloadReadyCondition), &metav1.Condition{})
 }
 
 // Outcome is Workload, unless that describes an earlier Spec than the given one.

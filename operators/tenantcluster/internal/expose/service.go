@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -88,10 +89,7 @@ func trafficPolicy(t *v1alpha1.TenantCluster) corev1.ServiceExternalTrafficPolic
 }
 
 func configureLoadBalancer(s *corev1.Service, lb *v1alpha1.ExposeLoadBalancerOptions, annotations map[string]string) {
-	own := s.Annotations
-	s.Annotations = map[string]string{}
-	maps.Copy(s.Annotations, annotations)
-	maps.Copy(s.Annotations, own)
+	s.Annotations = labels.Merge(annotations, s.Annotations)
 	if class := lb.Class; class != "" {
 		s.Spec.LoadBalancerClass = &class
 	}

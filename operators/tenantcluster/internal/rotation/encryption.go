@@ -1,9 +1,10 @@
 package rotation
 
 import (
-	"maps"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
@@ -65,9 +66,7 @@ func withClusterIDs(in Input, e keyring.Encryption) (_ keyring.Encryption, resto
 			continue
 		}
 		restored = restored || e.ClusterIDs[component] != ""
-		ids := map[string]string{}
-		maps.Copy(ids, e.ClusterIDs)
-		ids[component], e.ClusterIDs = identity.ClusterID, ids
+		e.ClusterIDs = labels.Merge(e.ClusterIDs, labels.Set{component: identity.ClusterID})
 		if restored || e.Restored {
 			e = e.WithRestoredPlugins(component, in.RestoredPlugins[identity.ClusterID])
 		}
@@ -80,9 +79,7 @@ func withClusterIDs(in Input, e keyring.Encryption) (_ keyring.Encryption, resto
 func withAcceptedLosses(in Input, e keyring.Encryption) (_ keyring.Encryption, accepted bool) {
 	for component, token := range in.AcceptedLosses {
 		if len(e.Keys) > 0 && token != "" && token != e.AcceptedLosses[component] {
-			tokens := map[string]string{}
-			maps.Copy(tokens, e.AcceptedLosses)
-			tokens[component], e.AcceptedLosses, accepted = token, tokens, true
+			e.AcceptedLosses, accepted = labels.Merge(e.AcceptedLosses, labels.Set{component: token}), true
 		}
 	}
 	return e, accepted

@@ -89,9 +89,7 @@ func decidedResources(t *v1alpha1.TenantCluster, component string) v1alpha1.Reso
 		if s := t.Spec.Sizing.EtcdFor(resource); s != nil {
 			return s.Resources
 		}
-		return v1alpha1.Resources{}
-	}
-	if s := tenant.DecidedSizing(t, component); s != nil {
+	} else if s := tenant.DecidedSizing(t, component); s != nil {
 		return s.Resources
 	}
 	return v1alpha1.Resources{}

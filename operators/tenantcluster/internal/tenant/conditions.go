@@ -40,8 +40,7 @@ func Stall(reason, message string) Fault { return Fault{Reason: reason, Message:
 
 // IsFalse reports whether a condition exists and is False.
 func IsFalse(conditions []metav1.Condition, conditionType string) bool {
-	c := FindCondition(conditions, conditionType)
-	return c != nil && c.Status == metav1.ConditionFalse
+	return apimeta.IsStatusConditionFalse(conditions, conditionType)
 }
 
 // EndpointReason returns why EndpointReachable is false, or "" if it is not.

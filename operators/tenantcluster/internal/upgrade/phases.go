@@ -31,10 +31,7 @@ func Reached(u *v1alpha1.UpgradeStatus, component string) bool {
 
 // Spec returns spec.upgrade, which is empty if it is not set.
 func Spec(t *v1alpha1.TenantCluster) v1alpha1.TenantUpgrade {
-	if t.Spec.Upgrade == nil {
-		return v1alpha1.TenantUpgrade{}
-	}
-	return *t.Spec.Upgrade
+	return *cmp.Or(t.Spec.Upgrade, &v1alpha1.TenantUpgrade{})
 }
 
 // addonRolloutLimit is how long an upgrade waits for the pods of an add-on.
