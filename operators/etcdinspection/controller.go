@@ -3,6 +3,7 @@
 package etcdinspection
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -10,6 +11,7 @@ import (
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -199,10 +201,7 @@ func (r reader) List(ctx context.Context, list client.ObjectList, options ...cli
 }
 
 func interval(ei *v1alpha1.EtcdInspection) time.Duration {
-	if ei.Spec.Interval == nil {
-		return defaultInterval
-	}
-	return ei.Spec.Interval.Duration
+	return cmp.Or(ei.Spec.Interval, &metav1.Duration{Duration: defaultInterval}).Duration
 }
 
 func nextInspection(ei *v1alpha1.EtcdInspection) time.Duration {

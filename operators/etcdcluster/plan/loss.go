@@ -277,8 +277,5 @@ func (c *cluster) neverReturns(m member) string {
 }
 
 func (c *cluster) replaceAfter() time.Duration {
-	if d := c.Cluster.Spec.Maintenance.ReplaceAfter; d != nil {
-		return d.Duration
-	}
-	return defaultReplaceAfter
+	return cmp.Or(c.Cluster.Spec.Maintenance.ReplaceAfter, &metav1.Duration{Duration: defaultReplaceAfter}).Duration
 }

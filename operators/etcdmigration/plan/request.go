@@ -1,9 +1,12 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -89,8 +92,5 @@ func maxPause(spec v1alpha1.EtcdMigrationSpec) time.Duration {
 }
 
 func soak(spec v1alpha1.EtcdMigrationSpec) time.Duration {
-	if spec.Soak != nil {
-		return spec.Soak.Duration
-	}
-	return defaultSoak
+	return cmp.Or(spec.Soak, &metav1.Duration{Duration: defaultSoak}).Duration
 }

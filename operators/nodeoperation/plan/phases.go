@@ -208,8 +208,5 @@ func (r *run) progress(result nodeplan.Result) phase.Outcome {
 }
 
 func (r *run) moveTimeout() time.Duration {
-	if r.spec.MoveTimeout == nil {
-		return 15 * time.Minute
-	}
-	return r.spec.MoveTimeout.Duration
+	return cmp.Or(r.spec.MoveTimeout, &metav1.Duration{Duration: 15 * time.Minute}).Duration
 }
