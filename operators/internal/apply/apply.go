@@ -104,10 +104,7 @@ func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstr
 
 // live returns the cached object, or nil.
 func (a Applier) live(ctx context.Context, wanted client.Object) (map[string]any, error) {
-	have, ok := wanted.DeepCopyObject().(client.Object)
-	if !ok {
-		return nil, fmt.Errorf("%T is not an API object", wanted)
-	}
+	have := wanted.DeepCopyObject().(client.Object)
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(wanted), have); err != nil {
 		return nil, client.IgnoreNotFound(err)
 	}

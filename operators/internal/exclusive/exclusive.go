@@ -18,9 +18,6 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
-// Reason is the condition reason of an operation that is refused because of another.
-const Reason = "OperationInProgress"
-
 // ClaimOf returns the claim of an operation's object.
 func ClaimOf(kind string, o metav1.Object, readOnly bool) v1alpha1.EtcdOperationClaim {
 	return v1alpha1.EtcdOperationClaim{Kind: kind, Name: o.GetName(), UID: string(o.GetUID()), ReadOnly: readOnly}
