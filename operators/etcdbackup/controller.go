@@ -32,7 +32,7 @@ import (
 
 const clusterIndex = "spec.clusterRef.name"
 
-// checkPeriod is how often a backup at rest is checked. A plan that waits as long is at rest.
+// checkPeriod is how often a backup at rest is checked. A plan with at least this Recheck counts as at rest.
 const checkPeriod = 30 * time.Second
 
 // Config holds the operator's settings for agent pods.

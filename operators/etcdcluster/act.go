@@ -31,10 +31,10 @@ const (
 	requestTimeout = 10 * time.Second
 	// rewriteTimeout is for requests that rewrite the database.
 	rewriteTimeout = 10 * time.Minute
-	// notYetRetry follows a refusal that time resolves, and failureRetry any other error.
-	notYetRetry  = time.Second
+	// refusalRetry follows a refusal that time resolves, and failureRetry any other error.
+	refusalRetry = time.Second
 	failureRetry = 5 * time.Second
-	// learnerGraceSeconds is the time to shut down for a pod that does not serve.
+	// learnerGraceSeconds is the grace period for deleting a pod that serves no clients.
 	learnerGraceSeconds = 1
 )
 
@@ -48,8 +48,8 @@ func (s *session) act(ctx context.Context, p plan.Plan) time.Duration {
 		}
 	}
 	for _, action := range p.Actions {
-		if err := s.run(ctx, p, action); isNotYet(err) {
-			return notYetRetry
+		if err := s.run(ctx, p, action); isTransientRefusal(err) {
+			return refusalRetry
 		} else if err != nil {
 			return failureRetry
 		}
@@ -57,9 +57,9 @@ func (s *session) act(ctx context.Context, p plan.Plan) time.Duration {
 	return wait
 }
 
-// isNotYet recognizes expected refusals: etcd accepts a change only after its members have been connected for 5 seconds,
+// isTransientRefusal recognizes expected refusals: etcd accepts a change only after its members have been connected for 5 seconds,
 // and promotes only a learner that has caught up. A PodDisruptionBudget refuses an eviction with 429.
-func isNotYet(err error) bool {
+func isTransientRefusal(err error) bool {
 	return apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err) || slices.ContainsFunc(
 		[]error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberLearnerNotReady, rpctypes.ErrMemberNotEnoughStarted},
 		func(expected error) bool { return errors.Is(err, expected) })
@@ -75,7 +75,7 @@ func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) erro
 		countOperation(s.cluster, action.Operation)
 		ctrl.LoggerFrom(ctx).Info("Changed the etcd cluster", "operation", operation, "subject", action.Name)
 		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeNormal, operation, operation, "%s", eventNote(p, action))
-	case !isNotYet(err):
+	case !isTransientRefusal(err):
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to change the etcd cluster", "operation", operation, "subject", action.Name)
 		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, operation+"Failed", operation, "%s",
 			status.EventNote(action.Name+": "+member.DescribeError(err)))

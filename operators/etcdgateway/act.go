@@ -32,13 +32,13 @@ func (r *Reconciler) act(ctx context.Context, g *gateway) error {
 	if config.Routing, err = r.maintainRouting(ctx, g); err != nil {
 		return err
 	}
-	if err := g.note(r.storeConfig(ctx, g, config)); err != nil {
+	if err := g.recordProblem(r.storeConfig(ctx, g, config)); err != nil {
 		return err
 	}
 	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) { // Those pods need spec.gateway's Secret.
-		err = g.note(r.applyObjects(ctx, g))
+		err = g.recordProblem(r.applyObjects(ctx, g))
 	}
-	err = errors.Join(err, g.note(r.applyBackendCredentials(ctx, g)))
+	err = errors.Join(err, g.recordProblem(r.applyBackendCredentials(ctx, g)))
 	g.ConfigVersion, g.Problem = g.config.Version, cmp.Or(g.Problem, g.backendProblem, g.replicaFailure())
 	g.Backends, g.Routes = g.describeRouting()
 	for i, ack := range r.push(ctx, g) {

@@ -152,8 +152,8 @@ type problem string
 
 func (p problem) Error() string { return string(p) }
 
-// note records an error that retrying does not resolve, and returns any other.
-func (g *gateway) note(err error) error {
+// recordProblem records an error that retrying does not resolve, and returns any other.
+func (g *gateway) recordProblem(err error) error {
 	if _, ok := errors.AsType[problem](err); ok || agentrun.IsRefused(err) || etcdaccess.IsUnresolved(err) {
 		g.Problem = cmp.Or(g.Problem, agentpod.Truncate(err.Error()))
 		return nil

@@ -75,7 +75,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 	g := &gateway{Observed: plan.Observed{Now: r.Clock.Now(), Cluster: ec}}
 	var err error
 	if g.target, err = etcdaccess.Resolve(ctx, r.Client, ec); err != nil {
-		return g, g.note(err)
+		return g, g.recordProblem(err)
 	}
 	g.configMap = findOwn[corev1.ConfigMap](ctx, reader, g, "", &err)
 	g.deployment = findOwn[appsv1.Deployment](ctx, reader, g, "", &err)
@@ -88,7 +88,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 	g.readConfigMap()
 	err = errors.Join(err, g.listPods(ctx, reader))
 	if err == nil && g.config.Version == 0 {
-		err = g.note(r.recoverConfig(ctx, g))
+		err = g.recordProblem(r.recoverConfig(ctx, g))
 	}
 	if ec.Spec.Gateway == nil && g.target.Tenant != nil {
 		err = errors.Join(err, r.observeClients(ctx, g))

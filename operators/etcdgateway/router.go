@@ -18,8 +18,8 @@ var ErrNoGateway = errors.New("has no gateway")
 
 // Router changes the routes and fences of one gateway. It reads no cache, and is not safe for concurrent use.
 type Router struct {
-	r *Reconciler
-	g *gateway
+	reconciler *Reconciler
+	gateway    *gateway
 }
 
 // Router returns the router of a cluster's gateway, or ErrNoGateway.
@@ -38,29 +38,29 @@ func (r *Reconciler) Router(ctx context.Context, ec *v1alpha1.EtcdCluster) (*Rou
 
 // Routing returns a copy of the stored routing.
 func (r *Router) Routing() etcdgatewayapi.Routing {
-	stored := r.g.config.Routing
+	stored := r.gateway.config.Routing
 	return etcdgatewayapi.Routing{
 		Backends: slices.Clone(stored.Backends), Routes: slices.Clone(stored.Routes), Fences: slices.Clone(stored.Fences),
 	}
 }
 
 // BackendName returns the name of the backend that stands for an EtcdCluster.
-func (r *Router) BackendName(cluster string) string { return r.g.backendName(cluster) }
+func (r *Router) BackendName(cluster string) string { return r.gateway.backendName(cluster) }
 
 // ClusterName is the inverse of BackendName.
-func (r *Router) ClusterName(backend string) string { return r.g.clusterName(backend) }
+func (r *Router) ClusterName(backend string) string { return r.gateway.clusterName(backend) }
 
 // Bypassed reports whether an API server of the gateway's tenant may connect to etcd directly, or is being replaced.
 func (r *Router) Bypassed(ctx context.Context) (bool, error) {
-	if r.g.target.Tenant == nil {
+	if r.gateway.target.Tenant == nil {
 		return false, nil
 	}
-	return anyAPIServer(ctx, r.r.Direct, r.g.target.Namespace, func(pod corev1.PodSpec) bool { return !hasArg(pod, r.g.url()) })
+	return anyAPIServer(ctx, r.reconciler.Direct, r.gateway.target.Namespace, func(pod corev1.PodSpec) bool { return !hasArg(pod, r.gateway.url()) })
 }
 
 // Backend returns the backend for another EtcdCluster. The controller then keeps its endpoints and credentials current.
 func (r *Router) Backend(ec *v1alpha1.EtcdCluster, t etcdaccess.Target) etcdgatewayapi.Backend {
-	return r.g.backend(ec, t)
+	return r.gateway.backend(ec, t)
 }
 
 // Store replaces the routing. It returns a conflict if the configuration has changed since it was read.
@@ -68,19 +68,19 @@ func (r *Router) Store(ctx context.Context, routing etcdgatewayapi.Routing) erro
 	if err := routing.Validate(); err != nil {
 		return err
 	}
-	config := r.g.config
+	config := r.gateway.config
 	config.Routing = routing
-	return r.r.storeConfig(ctx, r.g, config)
+	return r.reconciler.storeConfig(ctx, r.gateway, config)
 }
 
 // Push sends the stored configuration to each pod that may serve, also to a terminating one. A step of
 // etcdgatewayapi.Routing is complete once every Acknowledgement has no error and shows it.
 func (r *Router) Push(ctx context.Context) ([]Acknowledgement, error) {
 	// The pods are listed anew, because one that was created before the last write may have the earlier configuration.
-	if err := r.g.listPods(ctx, r.r.Direct); err != nil {
+	if err := r.gateway.listPods(ctx, r.reconciler.Direct); err != nil {
 		return nil, err
 	}
-	return r.r.push(ctx, r.g), nil
+	return r.reconciler.push(ctx, r.gateway), nil
 }
 
 // Route stores a routing and pushes it. Call it again with the same routing to poll.

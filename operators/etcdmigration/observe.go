@@ -127,7 +127,7 @@ func (r *Reconciler) observePods(ctx context.Context, s *state) error {
 	return nil
 }
 
-// transientReasons are the agent's refusals that are no verdict on the request.
+// transientReasons are the agent's refusals that a retry may overcome.
 var transientReasons = []string{
 	agentapi.ReasonFailed, agentapi.ReasonEtcdUnreachable, agentapi.ReasonNotReady, agentapi.ReasonContentMismatch,
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
-// noise includes the request's UID, which would change the status with every probe.
+// noise matches what clean removes: boilerplate, and the request's UID, which would change the status with every probe.
 var noise = regexp.MustCompile(`(?i)internal (server error|error occurred): |uid="[^"]*", `)
 
 // Failure returns the API server's own report; "" if it has none or does not respond. A plugin with the wrong key

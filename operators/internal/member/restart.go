@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-// Restart replaces the pod of a member. The caller has asked package disruption.
+// Restart replaces the pod of a member. The caller must have checked with package disruption that it may.
 type Restart struct {
 	Pod *corev1.Pod
 	// Leader is the member's endpoint if it may be the leader. It then hands over, so that no write waits for an election.

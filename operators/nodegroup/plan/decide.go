@@ -72,10 +72,10 @@ type decision struct {
 	targetIndex map[string][]*target // by indexKey; nil until it is needed
 	localClaims map[string][]string  // by node; nil until it is needed
 
-	catchAll  *group // the first valid one, or nil
-	demand    []*demand
-	homeless  []string // demand that fits no template
-	shrinking bool     // this decision has started a scale-in
+	catchAll    *group // the first valid one, or nil
+	demand      []*demand
+	unplaceable []string // demand that fits no template
+	shrinking   bool     // this decision has started a scale-in
 }
 
 // Decide returns a plan for each group, in their order.

@@ -85,7 +85,7 @@ func (d *decision) collectDisplaced(g *group) {
 	}
 	pods := d.movablePods(g.replace.Name)
 	if op := g.operations[g.replaceFor]; op == nil || op.Status.Phase == v1alpha1.NodeOperationPlanning {
-		for _, m := range d.planDrain(g.replace.Name).Moves { // A single etcd member has company while it moves.
+		for _, m := range d.planDrain(g.replace.Name).Moves { // A single etcd member is scaled out while it moves.
 			for i := 1; m.Strategy == v1alpha1.GrowAndMoveStrategy && i < drainapi.GrownMembers; i++ {
 				extra := *m.Pod
 				extra.Name = fmt.Sprintf("%s+%d", extra.Name, i)

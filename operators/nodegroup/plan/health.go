@@ -38,7 +38,7 @@ func (g *group) leaving(node *corev1.Node) bool {
 }
 
 func (d *decision) countNodes(g *group) {
-	var joined int32 // Machines that need no waiting for
+	var joined int32 // Machines whose node has joined
 	for _, node := range g.nodes {
 		machine := g.machines[node.Name]
 		if d.starting(g, node) && !g.leaving(node) {

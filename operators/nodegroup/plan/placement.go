@@ -37,7 +37,7 @@ func (d *decision) placeDemand(groups []*group) {
 	unplaced = slices.DeleteFunc(unplaced, func(w *demand) bool { return p.placeOnFuture(w, false) || d.leaveToAutoscaler(w) })
 	for _, w := range unplaced {
 		if !p.placeOnFuture(w, true) && len(p.groups) > 0 {
-			d.homeless = append(d.homeless, w.description)
+			d.unplaceable = append(d.unplaceable, w.description)
 		}
 	}
 }

@@ -66,8 +66,8 @@ func (d *decision) reportCapacity(g *group, need string) {
 		lacks(ReasonNodesNeeded, "dry run: would request "+need, note)
 	case g.upcoming+g.granted > 0:
 		lacks(ReasonScalingOut, "waiting for "+need, g.progress)
-	case len(d.homeless) > 0:
-		lacks(ReasonNoTemplateFits, "no node and no group's template fits "+units.Abridge(d.homeless, 3, ", ")+
+	case len(d.unplaceable) > 0:
+		lacks(ReasonNoTemplateFits, "no node and no group's template fits "+units.Abridge(d.unplaceable, 3, ", ")+
 			"; compare its requests, node selector, tolerations and volumes with spec.template", note)
 	default:
 		g.set(v1alpha1.CapacityAvailableCondition, true, ReasonEnoughNodes, "the group needs no further node")

@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Replacement of all pods of a component, one after the other.
+// Replacement is a rollout that replaces all pods of a component.
 type Replacement struct {
 	Component string
 	Pods      int32
@@ -39,14 +39,14 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 			continue
 		}
 		if was.Annotations[HashAnnotation] != is.Annotations[HashAnnotation] {
-			all = append(all, Replacement{component, PodCount(after, component), because(old, next, component)})
+			all = append(all, Replacement{component, PodCount(after, component), describeChange(old, next, component)})
 		}
 	}
 	return all, err
 }
 
-// because describes the change of version or flags that replaces the pods.
-func because(old, next render.Input, component string) string {
+// describeChange describes the change of version or flags that replaces the pods.
+func describeChange(old, next render.Input, component string) string {
 	var parts []string
 	if was, is := old.Version(component), next.Version(component); was != is {
 		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))

@@ -32,7 +32,7 @@ func CheckFlags(in Component, own Flags) string {
 	if len(user) == 0 && SupportedVersion(in.Version) {
 		return ""
 	}
-	types, err := knownTable(in.Name, in.Version)
+	types, err := knownFlagTypes(in.Name, in.Version)
 	if err != nil {
 		return err.Error()
 	}

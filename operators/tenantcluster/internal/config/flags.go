@@ -5,7 +5,7 @@ import (
 	"maps"
 )
 
-// DefaultQuota is the database quota of preset S, in bytes (research: 2 GiB up to 100 nodes; etcd's own default).
+// DefaultQuota is the database quota of preset S, in bytes. It is etcd's default, and suffices for 100 nodes.
 const DefaultQuota = 2 << 30
 
 // Flags is a set of flags by name.
@@ -51,7 +51,8 @@ func APIServerDefaults() Flags {
 	}
 }
 
-// ShutdownDelay and watchDrain, in seconds, are the steps of an API server's graceful end (hosted-control-planes report, section 4.3).
+// The steps of an API server's graceful shutdown, in seconds: it keeps serving for ShutdownDelay, and then closes its
+// watches over WatchDrain.
 const (
 	ShutdownDelay = 15
 	WatchDrain    = 25

@@ -19,7 +19,7 @@ func DesiredIssuers(t *v1alpha1.TenantCluster) []string {
 	if auth := t.Spec.Authentication; auth != nil && auth.ServiceAccountIssuer != "" {
 		signing = string(auth.ServiceAccountIssuer)
 	}
-	return firstOccurrences(slices.Concat([]string{signing}, UserFlags(t, tenant.APIServer)[IssuerFlag], []string{DefaultIssuer(t)}))
+	return withoutDuplicates(slices.Concat([]string{signing}, UserFlags(t, tenant.APIServer)[IssuerFlag], []string{DefaultIssuer(t)}))
 }
 
 // deployedIssuer is the issuer that signs in the Deployment's template; empty if no token can depend on it.
@@ -42,7 +42,7 @@ func Issuers(in Component) []string {
 	if signing == "" || !rejected {
 		return desired
 	}
-	return firstOccurrences(slices.Concat([]string{signing}, desired))
+	return withoutDuplicates(slices.Concat([]string{signing}, desired))
 }
 
 // IssuerFault keeps a change of the spec from invalidating all tokens at once.

@@ -25,7 +25,7 @@ const (
 // Values holds the values of flags by name, one for each time that the flag is given.
 type Values map[string][]string
 
-// Last is the value that counts for a flag that is no list; empty if the flag is not given.
+// Last returns the effective value of a flag that takes a single value; empty if the flag is not given.
 func (f Values) Last(name string) string {
 	if len(f[name]) == 0 {
 		return ""
@@ -38,7 +38,7 @@ func (f Values) Entries(name string) []string { return cmdline.SplitEntries(f[na
 
 func (f Values) args() (args []string) {
 	names := tenant.SortedKeys(f)
-	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+"=", b+"=") }) // as released
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+"=", b+"=") }) // Released templates were hashed in this order.
 	for _, name := range names {
 		for _, value := range f[name] {
 			args = append(args, "--"+name+"="+value)
@@ -66,7 +66,7 @@ func UserFlags(t *v1alpha1.TenantCluster, component string) Values {
 	return all
 }
 
-// ReplacedArgs is mergedArgs as earlier releases had it: a user's flag replaced Metapilot's, and the kubelet expanded
+// ReplacedArgs is MergedArgs as earlier releases had it: a user's flag replaced Metapilot's, and the kubelet expanded
 // variables in it.
 func ReplacedArgs(in Component, own Flags) []string {
 	all := own.values()
@@ -74,7 +74,7 @@ func ReplacedArgs(in Component, own Flags) []string {
 	return all.args()
 }
 
-// MergedArgs are Metapilot's flags together with the user's, which checkFlags has to accept.
+// MergedArgs are Metapilot's flags together with the user's, which must have passed CheckFlags.
 func MergedArgs(in Component, own Flags) []string {
 	all, user := own.values(), UserFlags(in.Tenant, in.Name)
 	for name := range user {
@@ -139,13 +139,13 @@ func mergeControllers(own, user []string) []string {
 
 // joinEntries returns one value with the distinct entries of all lists, or no value if there are none.
 func joinEntries(lists ...[]string) []string {
-	if entries := firstOccurrences(slices.Concat(lists...)); len(entries) > 0 {
+	if entries := withoutDuplicates(slices.Concat(lists...)); len(entries) > 0 {
 		return []string{strings.Join(entries, ",")}
 	}
 	return nil
 }
 
-func firstOccurrences(all []string) (distinct []string) {
+func withoutDuplicates(all []string) (distinct []string) {
 	for _, entry := range all {
 		if !slices.Contains(distinct, entry) {
 			distinct = append(distinct, entry)

@@ -10,11 +10,11 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// kubernetesMinor is what differs between Kubernetes versions, besides the names in known.
+// kubernetesMinor is what differs between Kubernetes versions, besides the flags that package cmdline knows.
 type kubernetesMinor struct {
-	// configVersions are the API versions in which a kind of configuration file is read, the preferred one first.
+	// ConfigVersions are the API versions in which a kind of configuration file is read, the preferred one first.
 	ConfigVersions map[string][]string
-	// warmCacheGates make an API server wait for its watch caches before it is ready; empty if that is the default.
+	// WarmCacheGates make an API server wait for its watch caches before it is ready; empty if that is the default.
 	WarmCacheGates string
 }
 
@@ -81,8 +81,8 @@ func patchLevel(version string) int {
 	return patch
 }
 
-// knownTable returns the flags of a component with their types.
-func knownTable(component, version string) (map[string]string, error) {
+// knownFlagTypes returns the flags of a component with their types.
+func knownFlagTypes(component, version string) (map[string]string, error) {
 	if types := cmdline.Types(component, nearestSeries(version)); len(types) > 0 {
 		return types, nil
 	}
@@ -91,6 +91,6 @@ func knownTable(component, version string) (map[string]string, error) {
 
 // KnownFlags lists the flags of a component's minor version.
 func KnownFlags(component, version string) ([]string, error) {
-	types, err := knownTable(component, version)
+	types, err := knownFlagTypes(component, version)
 	return tenant.SortedKeys(types), err
 }

@@ -72,7 +72,7 @@ const (
 	Keyring    Kind = "Keyring"
 )
 
-// Request says what a credential is for. Field names as in internal/credentials/pki.
+// Request describes a credential that the tenant needs. The fields of a certificate are those of pki.Request.
 type Request struct {
 	Name          string
 	Kind          Kind
@@ -81,11 +81,11 @@ type Request struct {
 	Organizations []string
 	Hosts         []string
 	Client        bool
-	Server        string // host and port in the kubeconfig around it
+	Server        string // host and port for the kubeconfig that contains it
 	Validity      time.Duration
-	Why           string // why it has to be made
-	Renewal       bool   // what is there can still be used, or nothing of the tenant rests on it
-	Beside        bool   // the tenant works as well without it
+	Why           string // why it has to be issued
+	Renewal       bool   // the existing one still works, or the tenant does not depend on it
+	Beside        bool   // it is optional: no pod mounts it
 	From          string // the Source of the copy from which a CA or signing key is restored; empty to generate it
 }
 
@@ -113,7 +113,7 @@ type Input struct {
 	// Endpoint and APIHosts are nil until the API servers have their address.
 	Endpoint *v1alpha1.Endpoint
 	APIHosts []string
-	// Further are the certificates of optional parts.
+	// Further are the certificates of the tunnel and of extra components.
 	Further []Request
 }
 
@@ -130,11 +130,11 @@ func Requests(in Input) []Request {
 		Client(t, FrontProxyClient, FrontProxyCA, "front-proxy-client"),
 		controller(t, ControllerIdentity),
 		controller(t, SchedulerIdentity),
-		beside(Client(t, ScalerIdentity, CA, "cluster-scaler", monitoringGroup)),
-		beside(Client(t, v1alpha1.ProbesSecret, CA, v1alpha1.ProbesUser)),
+		optional(Client(t, ScalerIdentity, CA, "cluster-scaler", monitoringGroup)),
+		optional(Client(t, v1alpha1.ProbesSecret, CA, v1alpha1.ProbesUser)),
 	}
 	if expectsKeyring(in) {
-		all = slices.Insert(all, 0, beside(Request{Name: v1alpha1.KeyringSecret, Kind: Keyring}))
+		all = slices.Insert(all, 0, optional(Request{Name: v1alpha1.KeyringSecret, Kind: Keyring}))
 	}
 	if e := in.Endpoint; e != nil {
 		admin := Client(t, Admin, CA, AdminUser, AdminGroup)
@@ -174,8 +174,8 @@ func Client(t *v1alpha1.TenantCluster, name, signer, user string, groups ...stri
 	}
 }
 
-// beside marks a credential as optional: no pod mounts it, and the tenant is ready without it.
-func beside(r Request) Request {
+// optional marks a credential as optional: no pod mounts it, and the tenant is ready without it.
+func optional(r Request) Request {
 	r.Beside = true
 	return r
 }
@@ -230,13 +230,13 @@ func keepsKubeconfig(in Input, r Request) bool {
 }
 
 func whyIssue(in Input, r Request) (why string, renewal bool) {
-	have, there := in.Credentials[r.Name]
+	have, exists := in.Credentials[r.Name]
 	switch {
 	case have.Fault == OutdatedFault, WrongSigner(in, r.Name) && have.Fault == "":
 		return OutdatedFault, true
-	case !there:
+	case !exists:
 		return "it is missing", false
-	case r.Kind != Leaf: // only a rotation may replace a CA or key; see credentialsFault
+	case r.Kind != Leaf: // only a rotation may replace a CA or key; see Fault
 		return "", false
 	case have.Fault != "":
 		return have.Fault, false
@@ -309,7 +309,7 @@ func CertificateStatus(in Input) []v1alpha1.CertificateStatus {
 	return slices.SortedFunc(maps.Values(first), func(a, b v1alpha1.CertificateStatus) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// Credential is what a Secret of the tenant holds, as far as it was checked.
+// Credential is the result of validating one of the tenant's Secrets.
 type Credential struct {
 	Fault     string    // why it cannot be used; empty if it can
 	NotBefore time.Time // zero if it does not expire, as for a signing key

@@ -100,7 +100,7 @@ func (e Etcd) Quorum() int32 {
 	return cmp.Or(etcdset.Voters(e.Status()), e.Replicas(), e.Tenant.Spec.Etcd.Members)/2 + 1
 }
 
-// pod returns the zero value unless the member has a pod that is not ending.
+// pod returns a member's pod, or the zero value if it is missing, terminating or finished.
 func (e Etcd) pod(member string) podstate.Pod {
 	if i := slices.IndexFunc(e.Pods, func(p podstate.Pod) bool { return p.Name == member && !p.Terminating && !p.Finished }); i >= 0 {
 		return e.Pods[i]
@@ -108,7 +108,7 @@ func (e Etcd) pod(member string) podstate.Pod {
 	return podstate.Pod{}
 }
 
-// isHealthy also looks at the pod, because the status may predate its restart.
+// isHealthy checks the pod besides the EtcdCluster's status, because the status may predate its restart.
 func (e Etcd) isHealthy(member string) bool {
 	return e.pod(member).Running &&
 		slices.ContainsFunc(e.Status().Members, func(m v1alpha1.EtcdMember) bool { return m.Name == member && m.Healthy })
@@ -162,7 +162,7 @@ func (e Etcd) healthyMembers() (n int32) {
 	return n
 }
 
-// Named adds which dedicated etcd a message is about.
+// Named prefixes a message with the name of a dedicated etcd. Messages about the main etcd stay as they are.
 func (e Etcd) Named(message string) string {
 	if e.Resource == "" || message == "" {
 		return message

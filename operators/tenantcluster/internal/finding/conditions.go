@@ -223,7 +223,7 @@ func (in Input) RestartForRoles() Restart {
 	etcdServes := tenant.IsTrue(in.MainEtcd().Serving().Conditions, v1alpha1.ReadyCondition) && in.MainEtcd().DataLoss().Reason == ""
 	// The condition is stored first, so that its time tells whether a restart has made a difference.
 	reported := tenant.IsFalse(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
-	if !in.lacksPermissions() || !reported || !etcdServes || in.ShouldSleep() || in.restartedInVain() {
+	if !in.lacksPermissions() || !reported || !etcdServes || in.ShouldSleep() || in.restartDidNotHelp() {
 		return Restart{}
 	}
 	return Restart{Cause: in.restartCause(), At: in.Now}
@@ -239,13 +239,13 @@ func (in Input) restartCause() string {
 	return keyring.Digest(fmt.Append(nil, in.deniedComponents(), in.Tenant.Annotations[tenant.RequestedAtAnnotation]))
 }
 
-func (in Input) restartedInVain() bool {
+func (in Input) restartDidNotHelp() bool {
 	last, c := in.Findings.LastRestart, tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	return last.Cause == in.restartCause() && in.Now.Sub(last.At) < rolesRetry &&
 		c != nil && c.Status == metav1.ConditionFalse && !c.LastTransitionTime.After(last.At)
 }
 
-// Fault is a finding that only a person can end.
+// Fault returns the first finding that only a user can resolve.
 func (in Input) Fault() tenant.Fault {
 	found := in.Findings
 	lasts := func(conditionType string) bool {
@@ -254,7 +254,7 @@ func (in Input) Fault() tenant.Fault {
 	}
 	switch {
 	case in.ShouldSleep():
-	case in.lacksPermissions() && in.restartedInVain():
+	case in.lacksPermissions() && in.restartDidNotHelp():
 		return tenant.Stall(v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of "+
 			strings.Join(in.deniedComponents(), ", ")+"; in the tenant, remove the annotation "+
 			"rbac.authorization.kubernetes.io/autoupdate=false from their roles and bindings, and exempt those from admission "+

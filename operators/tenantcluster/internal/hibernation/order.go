@@ -193,7 +193,7 @@ func (in Input) wakeStatus(s *v1alpha1.TenantClusterStatus, desired []metav1.Con
 	waking := in.inPhase(v1alpha1.PhaseWaking)
 	started := !slices.ContainsFunc(tenant.Components[1:], func(component string) bool { return in.Deployments[component].Replicas == 0 })
 	if started && (tenant.Serving(desired) || in.Now.Sub(waking.Since.Time) >= wakeTimeout) {
-		held := slices.ContainsFunc(tenant.Components, in.Holds) // This plan cannot tell whether the spec is rolled out.
+		held := slices.ContainsFunc(tenant.Components, in.Holds) // A held template may differ from the spec.
 		if tenant.Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && held {
 			*tenant.FindCondition(desired, v1alpha1.RollingOutCondition) = tenant.ConditionTrue(v1alpha1.RollingOutCondition,
 				"RollingOut", "checking for changes that were made during the hibernation")

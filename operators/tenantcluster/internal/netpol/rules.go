@@ -63,7 +63,7 @@ func localPeers(selectors ...*metav1.LabelSelector) (all []networkingv1.NetworkP
 	return all
 }
 
-// userPeers converts peers that networkPolicyFault has accepted.
+// userPeers converts peers that Check has accepted.
 func userPeers(peers []v1alpha1.NetworkPeer) []networkingv1.NetworkPolicyPeer {
 	all := make([]networkingv1.NetworkPolicyPeer, len(peers))
 	for i, peer := range peers {

@@ -52,7 +52,7 @@ type Reconciler struct {
 	states sync.Map // key of a TenantCluster -> *probeState
 }
 
-// probeState is what a restart may lose. The passes of one tenant never overlap.
+// probeState is kept in memory between the passes over one tenant, which never overlap. Losing it is harmless.
 type probeState struct {
 	uid                              types.UID
 	endpointFailures, policyFailures int

@@ -65,7 +65,7 @@ func (c *check) reportAnswer(ctx context.Context) error {
 	}
 	condition := tenant.ConditionTrue(v1alpha1.EndpointReachableCondition, "Reachable",
 		"the API answers at "+c.tenant.Spec.ControlPlaneEndpoint.HostPort())
-	if why := shortcut(service); why != "" && !expose.UsesRoute(c.tenant) {
+	if why := kubeProxyBypass(service); why != "" && !expose.UsesRoute(c.tenant) {
 		condition.Status, condition.Reason = metav1.ConditionUnknown, "ReachableFromInside"
 		condition.Message += ", but " + why + "; monitor the endpoint from outside the meta cluster"
 	}
@@ -73,8 +73,8 @@ func (c *check) reportAnswer(ctx context.Context) error {
 	return nil
 }
 
-// shortcut explains how kube-proxy treats a pod's connections to a Service differently from an outside client's.
-func shortcut(s *corev1.Service) string {
+// kubeProxyBypass explains how kube-proxy treats a pod's connections to a Service differently from an outside client's.
+func kubeProxyBypass(s *corev1.Service) string {
 	if s.Spec.Type == corev1.ServiceTypeNodePort && s.Spec.ExternalTrafficPolicy == corev1.ServiceExternalTrafficPolicyLocal {
 		return "externalTrafficPolicy Local does not apply to pods, so a node without an API server answers the master-operator too"
 	}
@@ -111,7 +111,7 @@ func (c *check) handshake(ctx context.Context, at *v1alpha1.Endpoint, roots *x50
 func (c *check) unreachable(failure error) metav1.Condition {
 	const conditionType = v1alpha1.EndpointReachableCondition
 	message := fmt.Sprintf("the API servers work, but not at the endpoint %s: %s; check its DNS name, load balancer or route, and firewall",
-		c.tenant.Spec.ControlPlaneEndpoint.HostPort(), describe(failure))
+		c.tenant.Spec.ControlPlaneEndpoint.HostPort(), describeFailure(failure))
 	reason := v1alpha1.EndpointUnreachableReason
 	if last := c.find(conditionType); last == nil || last.Reason == v1alpha1.EndpointNeverReachedReason {
 		reason = v1alpha1.EndpointNeverReachedReason
@@ -119,8 +119,8 @@ func (c *check) unreachable(failure error) metav1.Condition {
 	return tenant.ConditionFalse(conditionType, reason, message+"; if the meta cluster cannot reach it by design, set spec.expose.skipProbe")
 }
 
-// describe quotes nothing of the error: its ports change with each attempt, and the author chooses who answers.
-func describe(failure error) string {
+// describeFailure quotes nothing of the error: its ports change with each attempt, and the tenant's author chooses the server.
+func describeFailure(failure error) string {
 	var lookup *net.DNSError
 	var certificate *tls.CertificateVerificationError
 	switch {

@@ -183,7 +183,7 @@ func TestOnlySomeLoadBalancersSeeAPodsConnections(t *testing.T) {
 	} {
 		s := &corev1.Service{Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeLoadBalancer}}
 		s.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{test.ingress}
-		if got := shortcut(s); (got != "") != test.bypassed {
+		if got := kubeProxyBypass(s); (got != "") != test.bypassed {
 			t.Errorf("%s: got %q", name, got)
 		}
 	}

@@ -31,7 +31,7 @@ import (
 // Issue generates and stores credentials. A failure blocks only the credentials that depend on it.
 func (v *Vault) Issue(ctx context.Context, requests []plan.Request, at *v1alpha1.Endpoint) (problem error) {
 	for _, request := range requests {
-		data, err := v.make(request, at)
+		data, err := v.generate(request, at)
 		if err == nil {
 			err = v.write(ctx, request, data)
 		}
@@ -46,7 +46,8 @@ func (v *Vault) Issue(ctx context.Context, requests []plan.Request, at *v1alpha1
 	return problem
 }
 
-func (v *Vault) make(request plan.Request, at *v1alpha1.Endpoint) (map[string][]byte, error) {
+// generate returns the data of a credential's Secret: from the keyring or a copy if the request names one, else new.
+func (v *Vault) generate(request plan.Request, at *v1alpha1.Endpoint) (map[string][]byte, error) {
 	if request.From == plan.SourceKeyring {
 		signer := v.rotation(request.Name).Signer()
 		public, private := pairKeys(request.Name)
@@ -98,7 +99,7 @@ func (v *Vault) sign(request plan.Request, at *v1alpha1.Endpoint) (map[string][]
 	if err != nil || request.Name != plan.Admin {
 		return map[string][]byte{certKey: pair.Cert, keyKey: pair.Key, caKey: trust}, err
 	}
-	raw, err := userconfig.Admin{Server: server(at), CA: trust, Cert: pair.Cert, Key: pair.Key}.Encode()
+	raw, err := userconfig.Admin{Server: serverURL(at), CA: trust, Cert: pair.Cert, Key: pair.Key}.Encode()
 	return map[string][]byte{kubeconfigKey: raw}, err
 }
 

@@ -39,7 +39,7 @@ func (v *Vault) adoptSecret(ctx context.Context, wanted *corev1.Secret, request 
 	if request.Kind == plan.Leaf {
 		have.Data = wanted.Data
 	}
-	identify(have, wanted)
+	addMetadata(have, wanted)
 	if err := v.client.Update(ctx, have, client.FieldOwner(metacluster.Owner)); err != nil {
 		return fmt.Errorf("adopting Secret %s: %w", client.ObjectKeyFromObject(have), err)
 	}
@@ -48,8 +48,8 @@ func (v *Vault) adoptSecret(ctx context.Context, wanted *corev1.Secret, request 
 	return nil
 }
 
-// identify adds the wanted labels, annotations and finalizers, and reports whether any were missing.
-func identify(have, wanted *corev1.Secret) (changed bool) {
+// addMetadata adds the wanted labels, annotations and finalizers, and reports whether any were missing.
+func addMetadata(have, wanted *corev1.Secret) (changed bool) {
 	before := have.ObjectMeta
 	have.Labels = labels.Merge(have.Labels, wanted.Labels)
 	have.Annotations = labels.Merge(have.Annotations, wanted.Annotations)
@@ -67,7 +67,7 @@ func (v *Vault) RepairMetadata(ctx context.Context) (changed bool, err error) {
 			continue
 		}
 		have := s.DeepCopy()
-		if !identify(have, v.secret(request)) {
+		if !addMetadata(have, v.secret(request)) {
 			continue
 		}
 		// The cache can show a Secret without its finalizer that a rotation has replaced since.

@@ -105,7 +105,7 @@ func (v *Vault) Credentials(now time.Time) map[string]plan.Credential {
 	for _, request := range plan.Requests(v.tenant) {
 		if s := v.secrets[request.Name]; s != nil {
 			c := v.validate(request, s, now)
-			if at := v.tenant.Spec.ControlPlaneEndpoint; request.Name == plan.Admin && at != nil && !userconfig.IsUnedited(s.Data[kubeconfigKey], server(at)) {
+			if at := v.tenant.Spec.ControlPlaneEndpoint; request.Name == plan.Admin && at != nil && !userconfig.IsUnedited(s.Data[kubeconfigKey], serverURL(at)) {
 				c.Fault = cmp.Or(c.Fault, "the kubeconfig was edited")
 			}
 			c.Request = s.Annotations[requestAnnotation]
@@ -129,7 +129,7 @@ func (v *Vault) validate(request plan.Request, s *corev1.Secret, now time.Time) 
 	}
 }
 
-// KindLabel says what kind of credential a Secret holds.
+// KindLabel on a Secret is the kind of credential that it holds.
 const KindLabel = "metapilot.io/credential"
 
 // validateKeyring takes the keyring's ID for its digest, because its content changes with every phase.
@@ -246,4 +246,4 @@ func (v *Vault) rotation(name string) keyring.Rotation {
 	return v.Keyring().Rotation(v1alpha1.Credential(name))
 }
 
-func server(e *v1alpha1.Endpoint) string { return "https://" + e.HostPort() }
+func serverURL(e *v1alpha1.Endpoint) string { return "https://" + e.HostPort() }

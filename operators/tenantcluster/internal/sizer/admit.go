@@ -216,7 +216,7 @@ func (s *Sizer) checkOverride(ctx context.Context, c *sizedComponent) error {
 	switch {
 	case err != nil:
 		return err
-	case size == nil || podresize.Matches(*size, c.stored.Size.Requirements()): // without an answer, the next pod will tell
+	case size == nil || podresize.Matches(*size, c.stored.Size.Requirements()): // If unknown, the next new pod is checked.
 		c.stored.Override = nil
 	default:
 		c.setOverride(*size, now)

@@ -28,7 +28,7 @@ type auxiliaryComponent struct {
 }
 
 // AgentIndex names a cache index of backup agents' Deployments by tenant. A fleet namespace has thousands of them.
-// Without one, they are selected by label.
+// If it is empty, they are selected by label.
 type AgentIndex string
 
 // NewAgentIndex adds the index for one controller.

@@ -17,7 +17,7 @@ type Preset struct {
 	Flags           map[string]config.Flags
 	sizes           map[string]Size
 	dedicated       []string // resources that get an etcd of their own at creation
-	// warmCache makes an API server wait for its watch caches before it is ready, where that is not the default yet.
+	// WarmCache makes an API server wait for its watch caches before it is ready, where that is not the default yet.
 	WarmCache bool
 }
 

@@ -21,7 +21,7 @@ const Finalizer = "metapilot.io/tenantcluster"
 
 // Folders inside the containers.
 const (
-	PKIFolder  = "/etc/metapilot/pki"  // one folder a Secret below it
+	PKIFolder  = "/etc/metapilot/pki"  // has a subfolder for each mounted Secret
 	ConfFolder = "/etc/metapilot/conf" // kubeconfig of the controller manager and the scheduler
 	TmpFolder  = "/tmp"
 )
@@ -120,7 +120,7 @@ const (
 	MetricsPort    = 2381
 	ControllerPort = 10257
 	SchedulerPort  = 10259
-	UIDInName      = 8 // characters of the UID: tenants of one name, one after another, never share a namespace
+	UIDInName      = 8 // characters of the UID in a namespace's name, so that a recreated tenant gets a new one
 	managedBy      = "metapilot"
 	partOf         = "metapilot-tenant"
 )
@@ -143,7 +143,7 @@ func DerivedNamespace(t *v1alpha1.TenantCluster) string {
 // KubeconfigSecret is the name of the Secret with the administrator's kubeconfig, as Cluster API names it.
 func KubeconfigSecret(tenant string) string { return tenant + "-kubeconfig" }
 
-// ComponentLabels are those of everything of a tenant; component may be empty.
+// ComponentLabels returns the labels of a tenant's objects. component is empty for objects that belong to none.
 func ComponentLabels(t *v1alpha1.TenantCluster, component string) map[string]string {
 	l := map[string]string{
 		"app.kubernetes.io/instance": t.Name, "app.kubernetes.io/managed-by": managedBy, "app.kubernetes.io/part-of": partOf,
@@ -155,7 +155,7 @@ func ComponentLabels(t *v1alpha1.TenantCluster, component string) map[string]str
 	return l
 }
 
-// Labels are those of what belongs to a tenant and to no component.
+// Labels returns the labels of a tenant's objects that belong to no component.
 func Labels(t *v1alpha1.TenantCluster) map[string]string { return ComponentLabels(t, "") }
 
 // Selector are the labels by which workloads and Services find pods; the namespace holds one tenant.
@@ -221,7 +221,8 @@ func DecidedSizing(t *v1alpha1.TenantCluster, component string) *v1alpha1.Compon
 	}[component]
 }
 
-// Replicas of a stateless component: as sized, but at least what spec.replicas or spec.standbyControllers asks for.
+// Replicas returns the number of pods of a stateless component: that of spec.sizing, but at least what spec.replicas or
+// spec.standbyControllers asks for.
 func Replicas(t *v1alpha1.TenantCluster, component string) int32 {
 	if component == APIServer {
 		return t.APIServers()

@@ -22,7 +22,7 @@ import (
 type FailedCheck struct {
 	Name    v1alpha1.UpgradeCheck
 	Message string
-	// reason is that of the Stalled condition; empty if the failure ends by itself, or other conditions report it.
+	// Reason is that of the Stalled condition; empty if the failure ends by itself, or other conditions report it.
 	Reason string
 	Grace  time.Duration // from the start of the phase until Stalled
 }

@@ -70,38 +70,39 @@ type Result struct {
 	Request string
 }
 
+// upgrader holds the state of one call of Advance.
 type upgrader struct {
 	in     Input
 	result Result
-	t      *v1alpha1.TenantCluster
-	u      *v1alpha1.UpgradeStatus // a copy; nil if there has been no upgrade
+	tenant *v1alpha1.TenantCluster
+	status *v1alpha1.UpgradeStatus // a copy; nil if there has been no upgrade
 }
 
 // Advance takes one step from the stored status.
 func Advance(in Input) Result {
-	m := upgrader{in: in, t: in.Versions.Tenant, u: in.Versions.Tenant.Status.Upgrade.DeepCopy()}
+	m := upgrader{in: in, tenant: in.Versions.Tenant, status: in.Versions.Tenant.Status.Upgrade.DeepCopy()}
 	m.advance()
-	m.result.Status = m.u
+	m.result.Status = m.status
 	return m.result
 }
 
 func (m *upgrader) advance() {
 	switch {
-	case !m.u.Pending():
+	case !m.status.Pending():
 		m.startIfRequested()
-	case !m.u.InProgress() || m.u.Phase == v1alpha1.UpgradeBackup:
+	case !m.status.InProgress() || m.status.Phase == v1alpha1.UpgradeBackup:
 		m.prepare()
-	case m.t.Awake():
+	case m.tenant.Awake():
 		m.followCorrection()
 		m.rollOut()
 	case m.in.Waking: // Time in hibernation does not count toward the timeouts of a phase.
-		m.u.PhaseStartedAt = tenant.TimeOf(m.in.Now)
+		m.status.PhaseStartedAt = tenant.TimeOf(m.in.Now)
 	}
 }
 
 // request returns what the spec and the policies ask for, and whether that differs from what is deployed.
 func (m *upgrader) request() (to v1alpha1.UpgradeVersions, templates, needed bool) {
-	own := Spec(m.t).PodTemplates
+	own := Spec(m.tenant).PodTemplates
 	wantsLatest := own == v1alpha1.PodTemplatesLatest || own == "" && m.in.LatestTemplates
 	to, templates = NextVersions(m.in.Versions), wantsLatest && len(m.in.Outdated) > 0
 	return to, templates, templates || to != DeployedVersions(m.in.Versions)
@@ -114,36 +115,36 @@ func (m *upgrader) startIfRequested() {
 		return
 	}
 	var last int64
-	if m.u != nil {
-		last = m.u.Attempt
+	if m.status != nil {
+		last = m.status.Attempt
 	}
 	// The time keeps attempts growing when the status is lost.
-	m.u = &v1alpha1.UpgradeStatus{
+	m.status = &v1alpha1.UpgradeStatus{
 		From: RunningVersions(m.in.Versions), To: to, PodTemplates: templates, Attempt: max(last+1, m.in.Now.Unix()),
 	}
 	m.enter(v1alpha1.UpgradePreflight, "running the preflight checks")
 }
 
 func (m *upgrader) enter(phase v1alpha1.UpgradePhase, message string) {
-	m.u.Phase, m.u.Message, m.u.PhaseStartedAt, m.u.BlockedBy = phase, message, tenant.TimeOf(m.in.Now), nil
+	m.status.Phase, m.status.Message, m.status.PhaseStartedAt, m.status.BlockedBy = phase, message, tenant.TimeOf(m.in.Now), nil
 }
 
 // prepare runs the phases that change nothing, so that the request can still change freely.
 func (m *upgrader) prepare() {
 	to, templates, needed := m.request()
-	paused := Spec(m.t).Paused
-	interrupted := m.u.Phase != v1alpha1.UpgradePreflight && (paused || !m.t.Awake())
+	paused := Spec(m.tenant).Paused
+	interrupted := m.status.Phase != v1alpha1.UpgradePreflight && (paused || !m.tenant.Awake())
 	switch {
 	case !needed:
 		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed anything")
-	case to != m.u.To || templates != m.u.PodTemplates || interrupted:
+	case to != m.status.To || templates != m.status.PodTemplates || interrupted:
 		m.startIfRequested() // After a pause, checks and snapshots would be out of date.
 	case paused:
-		m.u.Message, m.u.BlockedBy, m.u.CheckedAt = "paused before the preflight checks", nil, nil
-	case m.u.Phase == v1alpha1.UpgradeBackup:
+		m.status.Message, m.status.BlockedBy, m.status.CheckedAt = "paused before the preflight checks", nil, nil
+	case m.status.Phase == v1alpha1.UpgradeBackup:
 		m.backUp()
-	case m.u.Phase == v1alpha1.UpgradeQueued && len(m.in.WaitsFor) > 0:
-		m.u.Message = m.waitingForPolicies()
+	case m.status.Phase == v1alpha1.UpgradeQueued && len(m.in.WaitsFor) > 0:
+		m.status.Message = m.waitingForPolicies()
 	default:
 		m.preflight()
 	}
@@ -160,36 +161,36 @@ func (m *upgrader) preflight() {
 	}
 	result := m.in.Checks()
 	if m.in.Inspected {
-		m.u.CheckedAt = new(tenant.TimeOf(m.in.Now))
+		m.status.CheckedAt = new(tenant.TimeOf(m.in.Now))
 	}
 	switch {
-	case len(result.Failed) > 0 && m.u.Phase == v1alpha1.UpgradeQueued:
+	case len(result.Failed) > 0 && m.status.Phase == v1alpha1.UpgradeQueued:
 		m.startIfRequested() // The policy gets its slot back.
 	case len(result.Failed) > 0:
-		m.u.Skipped = result.Skipped
+		m.status.Skipped = result.Skipped
 		m.block(result.Failed)
 	case result.Waiting != "":
-		m.u.Message, m.u.BlockedBy = result.Waiting, nil
+		m.status.Message, m.status.BlockedBy = result.Waiting, nil
 	case len(m.in.WaitsFor) > 0:
-		m.u.Skipped = result.Skipped
+		m.status.Skipped = result.Skipped
 		m.enter(v1alpha1.UpgradeQueued, m.waitingForPolicies())
 	default:
-		m.u.Skipped, m.u.StartedAt = result.Skipped, new(tenant.TimeOf(m.in.Now))
+		m.status.Skipped, m.status.StartedAt = result.Skipped, new(tenant.TimeOf(m.in.Now))
 		m.enter(v1alpha1.UpgradeBackup, "requesting a snapshot")
 	}
 }
 
 // block reports failed checks, and stalls the tenant if one of them needs a user.
 func (m *upgrader) block(failed []FailedCheck) {
-	m.u.BlockedBy = BlockersOf(failed)
+	m.status.BlockedBy = BlockersOf(failed)
 	var causes []string
-	for _, b := range m.u.BlockedBy {
+	for _, b := range m.status.BlockedBy {
 		causes = append(causes, fmt.Sprintf("%s (%s)", b.Name, b.Message))
 	}
-	m.u.Message = "blocked by " + strings.Join(causes, " and ")
+	m.status.Message = "blocked by " + strings.Join(causes, " and ")
 	for _, f := range failed {
-		if f.Reason != "" && m.in.Now.Sub(m.u.PhaseStartedAt.Time) >= f.Grace {
-			m.result.Stall = tenant.Stall(f.Reason, Describe(m.u)+" is "+m.u.Message+
+		if f.Reason != "" && m.in.Now.Sub(m.status.PhaseStartedAt.Time) >= f.Grace {
+			m.result.Stall = tenant.Stall(f.Reason, Describe(m.status)+" is "+m.status.Message+
 				"; to upgrade anyway, add the check to spec.upgrade.skipChecks")
 			return
 		}
@@ -199,36 +200,36 @@ func (m *upgrader) block(failed []FailedCheck) {
 // followCorrection lets a user correct the version of an upgrade that has stalled. Any other change waits for its end.
 func (m *upgrader) followCorrection() {
 	to := NextVersions(m.in.Versions)
-	if to == m.u.To || !tenant.IsTrue(m.t.Status.Conditions, v1alpha1.StalledCondition) {
+	if to == m.status.To || !tenant.IsTrue(m.tenant.Status.Conditions, v1alpha1.StalledCondition) {
 		return
 	}
-	if MinorNumber(to.Kubernetes) != MinorNumber(m.u.To.Kubernetes) {
+	if MinorNumber(to.Kubernetes) != MinorNumber(m.status.To.Kubernetes) {
 		// If the spec is back at the deployed versions, no new attempt replaces this one.
 		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed the API servers")
 		m.startIfRequested()
 		return
 	}
-	m.u.To = to
+	m.status.To = to
 	m.enter(v1alpha1.UpgradeEtcd, "")
 }
 
 // rollOut moves to the first phase that has something left to do.
 func (m *upgrader) rollOut() {
-	if !m.u.InProgress() {
+	if !m.status.InProgress() {
 		return
 	}
-	for _, phase := range phases[slices.Index(phases, m.u.Phase):] {
+	for _, phase := range phases[slices.Index(phases, m.status.Phase):] {
 		left := m.remaining(phase)
 		switch {
 		case phase == v1alpha1.UpgradeCompleted:
-			m.enter(phase, "finished "+Describe(m.u))
+			m.enter(phase, "finished "+Describe(m.status))
 			m.startIfRequested() // In the same write, so that the status never claims that the spec has been reached.
 		case left == "":
 			continue
-		case phase == m.u.Phase:
-			m.u.Message = left
-		case Spec(m.t).Paused:
-			m.u.Message = "paused before phase " + string(phase)
+		case phase == m.status.Phase:
+			m.status.Message = left
+		case Spec(m.tenant).Paused:
+			m.status.Message = "paused before phase " + string(phase)
 		default:
 			m.enter(phase, left)
 		}
@@ -250,9 +251,9 @@ func (m *upgrader) remaining(phase v1alpha1.UpgradePhase) string {
 	case len(left) == 0:
 		return ""
 	case phase == v1alpha1.UpgradeEtcd:
-		return "rolling out etcd " + m.u.To.Etcd + ", one member at a time"
+		return "rolling out etcd " + m.status.To.Etcd + ", one member at a time"
 	}
-	return "rolling out " + strings.Join(left, " and ") + " " + m.u.To.Kubernetes
+	return "rolling out " + strings.Join(left, " and ") + " " + m.status.To.Kubernetes
 }
 
 // OutdatedAddons names the add-ons that keep the image of an earlier release, unless they cannot be applied anyway.
@@ -268,29 +269,29 @@ func OutdatedAddons(t *v1alpha1.TenantCluster) (names []string) {
 // remainingAddons waits until the add-ons are applied for the new version. Their pods get a limited time, because a node
 // that is down would keep them from ever being updated.
 func (m *upgrader) remainingAddons() string {
-	workers, newVersion := m.t.Status.Workers, m.u.From.Kubernetes != m.u.To.Kubernetes
-	if workers == nil || !newVersion && !m.u.PodTemplates {
+	workers, newVersion := m.tenant.Status.Workers, m.status.From.Kubernetes != m.status.To.Kubernetes
+	if workers == nil || !newVersion && !m.status.PodTemplates {
 		return ""
 	}
-	if newVersion && workers.Version != m.u.To.Kubernetes {
+	if newVersion && workers.Version != m.status.To.Kubernetes {
 		m.stallOnFailedAddon(workers.Addons)
-		return "waiting for the add-ons to be applied for " + m.u.To.Kubernetes + "; see status.workers.addons"
+		return "waiting for the add-ons to be applied for " + m.status.To.Kubernetes + "; see status.workers.addons"
 	}
-	if outdated := OutdatedAddons(m.t); len(outdated) > 0 {
+	if outdated := OutdatedAddons(m.tenant); len(outdated) > 0 {
 		return "updating " + strings.Join(outdated, " and ")
 	}
 	return m.rollingAddon(workers.Addons)
 }
 
 func (m *upgrader) rollingAddon(addons []v1alpha1.AddonStatus) string {
-	if m.u.Phase == v1alpha1.UpgradeAddons && m.in.Now.Sub(m.u.PhaseStartedAt.Time) >= addonRolloutLimit {
+	if m.status.Phase == v1alpha1.UpgradeAddons && m.in.Now.Sub(m.status.PhaseStartedAt.Time) >= addonRolloutLimit {
 		return ""
 	}
 	for _, a := range addons {
 		switch {
 		case a.State != v1alpha1.AddonProgressing:
 		case a.Name == tenant.KubeProxy:
-			return "rolling out kube-proxy " + m.u.To.Kubernetes
+			return "rolling out kube-proxy " + m.status.To.Kubernetes
 		case a.Image != "": // It is built in.
 			return "rolling out " + a.Name
 		}
@@ -300,44 +301,44 @@ func (m *upgrader) rollingAddon(addons []v1alpha1.AddonStatus) string {
 
 // stallOnFailedAddon reports an add-on that keeps the upgrade from ending, and with it rotations and further upgrades.
 func (m *upgrader) stallOnFailedAddon(addons []v1alpha1.AddonStatus) {
-	if m.u.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit {
+	if m.status.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.status.PhaseStartedAt.Time) < addonRolloutLimit {
 		return
 	}
 	for _, a := range addons {
 		if a.State == v1alpha1.AddonFailed && (a.Name == tenant.KubeProxy || a.Name == bootstrapAddon) {
 			m.result.Stall = tenant.Stall(v1alpha1.UpgradeBlockedReason,
-				fmt.Sprintf("%s cannot finish, because add-on %s has failed: %s", Describe(m.u), a.Name, a.Message))
+				fmt.Sprintf("%s cannot finish, because add-on %s has failed: %s", Describe(m.status), a.Name, a.Message))
 			return
 		}
 	}
 }
 
 func (m *upgrader) upgraded(component string) bool {
-	if m.u.PodTemplates && slices.Contains(m.in.Outdated, component) {
+	if m.status.PodTemplates && slices.Contains(m.in.Outdated, component) {
 		return false
 	}
 	if component == tenant.Etcd {
 		return m.etcdUpgraded()
 	}
-	to := m.u.To.Kubernetes
+	to := m.status.To.Kubernetes
 	// A terminating pod counts: an old API server still answers while it drains.
 	old := slices.ContainsFunc(m.in.Versions.Pods, func(p VersionedPod) bool { return p.Component == component && p.Version != to })
 	if m.in.Versions.Deployed[component] != to || old {
 		return false
 	}
-	return m.u.Phase != phaseOf[component] || m.in.RolledOut[component]
+	return m.status.Phase != phaseOf[component] || m.in.RolledOut[component]
 }
 
 // etcdUpgraded covers the dedicated etcds too. Health counts only if the members have been restarted.
 func (m *upgrader) etcdUpgraded() bool {
-	restarted := m.u.Phase == v1alpha1.UpgradeEtcd
-	needsHealth := restarted && !SkipsCheck(m.t, v1alpha1.CheckEtcdHealth)
+	restarted := m.status.Phase == v1alpha1.UpgradeEtcd
+	needsHealth := restarted && !SkipsCheck(m.tenant, v1alpha1.CheckEtcdHealth)
 	for _, pod := range m.in.Versions.Pods {
-		if IsEtcdPod(pod) && (pod.Version != m.u.To.Etcd || needsHealth && !pod.Ready) {
+		if IsEtcdPod(pod) && (pod.Version != m.status.To.Etcd || needsHealth && !pod.Ready) {
 			return false
 		}
 	}
-	return DeployedVersions(m.in.Versions).Etcd == m.u.To.Etcd && (!restarted || m.in.RolledOut[tenant.Etcd] && (!needsHealth || m.in.EtcdHealthy))
+	return DeployedVersions(m.in.Versions).Etcd == m.status.To.Etcd && (!restarted || m.in.RolledOut[tenant.Etcd] && (!needsHealth || m.in.EtcdHealthy))
 }
 
 // IsEtcdPod includes the pods of dedicated etcds.
