@@ -57,7 +57,7 @@ func (r *Reconciler) backendFiles(ctx context.Context, g *gateway, stored map[st
 			files[name] = stored[b.Name+"."+name]
 		}
 		if t, resolved := g.backends[b.Name]; resolved {
-			if err := g.note(r.renewBackendFiles(ctx, g, t, files)); err != nil {
+			if err := g.recordProblem(r.renewBackendFiles(ctx, g, t, files)); err != nil {
 				return nil, err
 			}
 		}

@@ -69,7 +69,8 @@ func describeChange(old, next render.Input, component string) string {
 }
 
 func imageChanges(before, after *v1alpha1.TenantCluster, component string) (parts []string) {
-	if tenant.ComponentSpec(before, component).Image != tenant.ComponentSpec(after, component).Image || before.Spec.ImageRepository != after.Spec.ImageRepository {
+	if tenant.ComponentSpec(before, component).Image != tenant.ComponentSpec(after, component).Image ||
+		before.Spec.ImageRepository != after.Spec.ImageRepository {
 		parts = append(parts, "image changed")
 	}
 	if !slices.Equal(before.Spec.ImagePullSecrets, after.Spec.ImagePullSecrets) {

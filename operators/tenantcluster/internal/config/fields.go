@@ -20,7 +20,8 @@ func fieldArgs(t *v1alpha1.TenantCluster, component string) (args []v1alpha1.Arg
 	for _, f := range fieldFiles(t) {
 		args = append(args, v1alpha1.Arg{Name: f.flag, Value: f.path})
 	}
-	setsLogPath := slices.ContainsFunc(tenant.ComponentSpec(t, tenant.APIServer).ExtraArgs, func(a v1alpha1.Arg) bool { return a.Name == "audit-log-path" })
+	setsLogPath := slices.ContainsFunc(tenant.ComponentSpec(t, tenant.APIServer).ExtraArgs,
+		func(a v1alpha1.Arg) bool { return a.Name == "audit-log-path" })
 	if t.Spec.Audit != nil && t.Spec.Audit.Webhook == nil && !setsLogPath {
 		args = append(args, v1alpha1.Arg{Name: "audit-log-path", Value: "-"})
 	}

@@ -121,7 +121,8 @@ func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
 	progress := c.progress[pod.Name]
 	m := disruption.Member{
 		Name: pod.Name, Outdated: progress.Step == podresize.Recreate && !c.replacement().Covers(pod), Stuck: progress.Stuck,
-		Ready: podspec.IsReady(pod), Healthy: podspec.IsReady(pod), Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
+		Ready: podspec.IsReady(pod), Healthy: podspec.IsReady(pod),
+		Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
 	}
 	if ec := c.etcdCluster; ec != nil {
 		m.Leader = ec.Status.Leader == pod.Name

@@ -81,11 +81,18 @@ func RecordedDigests(t *v1alpha1.TenantCluster) map[string]string {
 
 // ComponentSpec is the part of the spec that configures etcd or a Kubernetes component. It is empty for other names.
 func ComponentSpec(t *v1alpha1.TenantCluster, component string) v1alpha1.Component {
-	etcd := &t.Spec.Etcd
-	return map[string]v1alpha1.Component{
-		Etcd:      {Image: etcd.Image, ExtraArgs: etcd.ExtraArgs, Files: etcd.Files, Env: etcd.Env, Probes: etcd.Probes},
-		APIServer: t.Spec.APIServer, ControllerManager: t.Spec.ControllerManager, Scheduler: t.Spec.Scheduler,
-	}[component]
+	switch component {
+	case Etcd:
+		etcd := &t.Spec.Etcd
+		return v1alpha1.Component{Image: etcd.Image, ExtraArgs: etcd.ExtraArgs, Files: etcd.Files, Env: etcd.Env, Probes: etcd.Probes}
+	case APIServer:
+		return t.Spec.APIServer
+	case ControllerManager:
+		return t.Spec.ControllerManager
+	case Scheduler:
+		return t.Spec.Scheduler
+	}
+	return v1alpha1.Component{}
 }
 
 // RecordedNamespace is the namespace that the TenantCluster itself names. The status, which users do not write, wins.
