@@ -150,3 +150,11 @@ func withChartRBAC(t *testing.T, config *rest.Config, admin client.Client) clien
 }
 
 var must = require.NoError
+
+func TestStartupCountsForACronJobWithoutPods(t *testing.T) {
+	p := &v1alpha1.WorkloadProfile{}
+	p.Spec.TargetRef.Kind = "CronJob"
+	if !(&Recommender{}).countsStartup(p, target{}) {
+		t.Error("a backfill would drop the startup of the past runs")
+	}
+}

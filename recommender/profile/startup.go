@@ -22,7 +22,8 @@ func (r *Recommender) countsStartup(p *v1alpha1.WorkloadProfile, t target) bool 
 			return true
 		}
 	}
-	return p.Spec.TargetRef.Kind == "Job" || r.matchesVPA(p, t)
+	kind := p.Spec.TargetRef.Kind // A CronJob has no pods between its runs.
+	return kind == "Job" || kind == "CronJob" || r.matchesVPA(p, t)
 }
 
 // duringStartup reports whether a reading may include the CPU usage of its container's startup. That is also assumed
