@@ -27,6 +27,7 @@ func probe(ctx context.Context, config *rest.Config) *prober {
 		defer close(p.done)
 		client, err := kubernetes.NewForConfig(config)
 		if err != nil {
+			p.failed++ // Otherwise a prober that sends nothing would report no failures.
 			return
 		}
 		p.run(ctx, client)
