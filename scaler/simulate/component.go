@@ -69,10 +69,13 @@ type replayResult struct {
 	totals    replay.Totals
 }
 
-func (c *replayResult) toReport() report.Outcome {
-	converted := report.Outcome{Side: report.SideOf(&c.totals), From: plan.InAPI(c.from), To: plan.InAPI(c.to), Lowest: c.lowest, Killed: c.firstKill}
-	if held := c.finalPlan.Held; held != nil {
-		converted.Held = &report.BlockedChange{Guard: held.Guard, Says: held.Says, Wants: plan.InAPI(c.finalPlan.Wants)}
+func (result *replayResult) toReport() report.Outcome {
+	converted := report.Outcome{
+		Side: report.SideOf(&result.totals), From: plan.InAPI(result.from), To: plan.InAPI(result.to),
+		Lowest: result.lowest, Killed: result.firstKill,
+	}
+	if held := result.finalPlan.Held; held != nil {
+		converted.Held = &report.BlockedChange{Guard: held.Guard, Says: held.Says, Wants: plan.InAPI(result.finalPlan.Wants)}
 	}
 	return converted
 }

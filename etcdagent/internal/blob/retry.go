@@ -108,8 +108,8 @@ func (d *download) Read(p []byte) (n int, err error) {
 		}
 		n, err = d.body.Read(p)
 		d.offset += int64(n)
-		ended = err == io.EOF
-		if err == nil || ended { //nolint:errorlint // A wrapped EOF is a broken connection.
+		ended = err == io.EOF //nolint:errorlint // A wrapped EOF is a broken connection.
+		if err == nil || ended {
 			return nil
 		}
 		_ = d.Close()

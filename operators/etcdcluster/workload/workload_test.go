@@ -12,7 +12,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -284,7 +284,7 @@ func testWithdrawnRestore(t *testing.T, c *cluster) {
 }
 
 func testBrokenWebhook(t *testing.T, c *cluster) {
-	webhook := &admissionv1.ValidatingWebhookConfiguration{}
+	webhook := &admissionregistrationv1.ValidatingWebhookConfiguration{}
 	must(t, yaml.Unmarshal(fmt.Appendf(nil, `
 metadata: {name: %[1]s}
 webhooks:

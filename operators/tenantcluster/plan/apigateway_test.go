@@ -62,7 +62,7 @@ func TestAPIGatewayRulesRestartNoPod(t *testing.T) {
 		{Name: "current", Rules: rules, Running: true, Updated: true, Errors: []string{"broken"}},
 	}
 	p := Decide(w.o, w.c)
-	if !maps.Equal(before, hashes(t, w)) || !reflect.DeepEqual(p.APIGateway, APIGatewaySteps{rules, []string{"new", "old"}}) {
+	if !maps.Equal(before, hashes(t, w)) || !reflect.DeepEqual(p.APIGateway, APIGatewaySteps{Rules: rules, Annotate: []string{"new", "old"}}) {
 		t.Errorf("got %+v, or a template changed", p.APIGateway)
 	}
 	want := &v1alpha1.APIGatewayStatus{Gateways: 2, UpdatedGateways: 1, Errors: []string{"broken"}}

@@ -87,7 +87,7 @@ func TestDedicatedEtcdRefersToNothingOfTheMainOne(t *testing.T) {
 	if found := regexp.MustCompile(`.{40}(:"etcd"|\.etcd\.|etcd-bootstrap|etcd-join)`).Find(raw); found != nil {
 		t.Errorf("the StatefulSet has %s", found)
 	}
-	if _, routed := flagsOf(w.o, APIServer)[datastore.OverridesFlag]; routed || p.DedicatedEtcd.Clusters[0].Bootstrap == nil {
+	if _, routed := apiServerFlags(w.o)[datastore.OverridesFlag]; routed || p.DedicatedEtcd.Clusters[0].Bootstrap == nil {
 		t.Errorf("an etcd that is added must bootstrap, and not be routed yet: %+v", p.DedicatedEtcd)
 	}
 }

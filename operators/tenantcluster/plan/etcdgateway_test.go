@@ -46,7 +46,7 @@ func TestAPIServersSwitchToAndFromTheEtcdGateway(t *testing.T) {
 		w.o.Tenant.Spec.Etcd.Members = 3
 		w.run()
 		w.o.EtcdCluster, w.o.EtcdGateway.Gateways = c.cluster, map[string]ObservedEtcdGateway{Etcd: c.seen}
-		servers := flagsOf(effective(w.o, w.c), APIServer)["etcd-servers"]
+		servers := apiServerFlags(effective(w.o, w.c))["etcd-servers"]
 		if c.uses != (servers == EtcdGatewayURL(EtcdNames(w.o))) || !c.uses && strings.Count(servers, ",") != 2 {
 			t.Errorf("%s: --etcd-servers=%s", name, servers)
 		}
@@ -69,7 +69,7 @@ func TestDedicatedEtcdHasItsOwnGateway(t *testing.T) {
 	cluster.Spec.Tenant.Resource = events.Resource
 	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{events.Resource: {Cluster: cluster}}
 	want := "/events#https://etcd-events-gateway." + Namespace(w.o.Tenant) + ".svc:2379"
-	if f := flagsOf(w.o, APIServer); f[datastore.OverridesFlag] != want || strings.Contains(f["etcd-servers"], "gateway") {
+	if f := apiServerFlags(w.o); f[datastore.OverridesFlag] != want || strings.Contains(f["etcd-servers"], "gateway") {
 		t.Fatalf("got %s and %s", f[datastore.OverridesFlag], f["etcd-servers"])
 	}
 	w.o.Configuration.APIServerArgs = []string{"--" + datastore.OverridesFlag + "=" + want}

@@ -30,9 +30,9 @@ func componentArgs(o Observed, component string) []string {
 	return renderOf(o, Config{}).Args(component)
 }
 
-func flagsOf(o Observed, component string) config.Flags {
+func apiServerFlags(o Observed) config.Flags {
 	f := config.Flags{}
-	for name, values := range config.ParseArgs(componentArgs(o, component)) {
+	for name, values := range config.ParseArgs(componentArgs(o, APIServer)) {
 		f[name] = strings.Join(values, " ")
 	}
 	return f

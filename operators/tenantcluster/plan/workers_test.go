@@ -95,7 +95,7 @@ func TestURLWebhooksOfAnIsolatedTenantUseTheTunnel(t *testing.T) {
 	} {
 		w := newWorld()
 		w.configure(t, "workers: {}\n"+spec)
-		file := path.Base(flagsOf(w.o, APIServer)["egress-selector-config-file"])
+		file := path.Base(apiServerFlags(w.o)["egress-selector-config-file"])
 		objects, _ := renderOf(w.o, w.c).TunnelObjects()
 		var config struct{ EgressSelections []struct{ Name string } }
 		if err := yaml.Unmarshal([]byte(objects[1].(*corev1.ConfigMap).Data[file]), &config); err != nil {
