@@ -3,7 +3,9 @@ package etcdtest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -160,17 +162,19 @@ func Address(t testing.TB) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { syscall.Close(socket) })
-	if err := syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
+	var port int
+	for range 100 { // Below the ephemeral range, from which envtest picks ports that it binds only later.
+		port = 20000 + rand.IntN(10000)
+		err = syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: port})
+		if !errors.Is(err, syscall.EADDRINUSE) {
+			break
+		}
+	}
+	// The option is set after the bind, which could otherwise share a port that another test has reserved.
+	if err := errors.Join(err, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)); err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err != nil {
-		t.Fatal(err)
-	}
-	bound, err := syscall.Getsockname(socket)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprint("127.0.0.1:", bound.(*syscall.SockaddrInet4).Port)
+	return fmt.Sprint("127.0.0.1:", port)
 }
 
 // dial checks that the port is open, because a gRPC client that connects too early backs off for a second.
