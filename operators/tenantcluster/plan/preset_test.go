@@ -92,7 +92,7 @@ func TestPresetReferenceIsTrue(t *testing.T) {
 	for _, component := range Components {
 		for _, name := range tenant.SortedKeys(sizing.Presets[v1alpha1.PresetXL].Flags[component]) {
 			expectRow(fmt.Sprintf("| %s | `%s` |", component, name), func(o Observed) string {
-				return cmp.Or(config.ParseArgs(componentArgs(o, APIServer)).Last(name), "unset")
+				return cmp.Or(config.ParseArgs(componentArgs(o, component)).Last(name), "unset")
 			})
 		}
 		expectRow("| "+component+" |", func(o Observed) string {

@@ -103,8 +103,7 @@ func Summarize(t *v1alpha1.TenantCluster, parts []metav1.Condition, stall Fault)
 		return InProgress(nil, c.Reason, c.Message)
 	}
 	endpoint := cmp.Or(t.Spec.ControlPlaneEndpoint, ServiceEndpoint(t))
-	ready := ConditionTrue(v1alpha1.ReadyCondition, "Usable",
-		fmt.Sprintf("the control plane is serving at %s:%d", endpoint.Host, endpoint.Port))
+	ready := ConditionTrue(v1alpha1.ReadyCondition, "Usable", "the control plane is serving at "+endpoint.HostPort())
 	if EndpointReason(t) == v1alpha1.EndpointNeverReachedReason {
 		ready.Message = "the control plane is serving, but the master-operator has never reached it at " + endpoint.HostPort()
 	}

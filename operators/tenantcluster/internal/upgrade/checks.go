@@ -165,7 +165,7 @@ func (in Planner) unhealthyEtcd() string {
 }
 
 func configuredEtcdQuota(args []string) int64 {
-	quota, _ := strconv.ParseInt(config.ParseArgs(args).Last(config.QuotaFlag), 10, 64)
+	quota, _ := strconv.ParseInt(config.ParseArgs(args).Last(config.QuotaFlag), 0, 64)
 	return cmp.Or(max(quota, 0), config.DefaultQuota)
 }
 
