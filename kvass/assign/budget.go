@@ -67,8 +67,8 @@ func (t *tenantIndex) shards(target int) []uint64 {
 // surplus describes a tenant that is over its budget.
 type surplus struct {
 	tenant  int32
-	series  float64 // the tenant's total
-	targets []item  // targets to quarantine
+	series  float64          // the tenant's total
+	targets []weightedTarget // targets to quarantine
 }
 
 // quarantineShare is the share of series from over-budget tenants at which a shard counts as a quarantine shard.
@@ -94,7 +94,7 @@ func (d *planner) applyBudgets() {
 	// If the surplus is most of a shard, it is cheaper to quarantine that shard and move the other targets away.
 	d.markQuarantineShards(d.surplusOn(d.surpluses()), 0.5)
 	for i, kind := range d.kinds {
-		if kind == shared && d.quarantined(i) && over[d.tenant(i)] {
+		if kind == shared && d.onQuarantineShard(i) && over[d.tenant(i)] {
 			d.kinds[i] = quarantine
 		}
 	}
@@ -146,7 +146,8 @@ func (d *planner) surplusOn(all []surplus) []float64 {
 	return series
 }
 
-func (d *planner) quarantined(i int) bool {
+// onQuarantineShard reports whether target i is planned on a shard for over-budget tenants.
+func (d *planner) onQuarantineShard(i int) bool {
 	on := d.plan.On[i]
 	return on != None && d.shards[on].kind == quarantine
 }
@@ -164,7 +165,7 @@ func (d *planner) surpluses() []surplus {
 	for i, n := range d.tenants.byTarget {
 		if n != None && position[n] > 0 && d.countsTowardsBudget(i) {
 			s := &all[position[n]-1]
-			s.targets = append(s.targets, item{int32(i), d.fleet.Targets[i].Load.Series})
+			s.targets = append(s.targets, weightedTarget{int32(i), d.fleet.Targets[i].Load.Series})
 		}
 	}
 	for i := range all {
@@ -184,12 +185,14 @@ func (d *planner) sharedSeries() []float64 {
 	return series
 }
 
-func (d *planner) countsTowardsBudget(i int) bool { return d.kinds[i] == shared && !d.quarantined(i) }
+func (d *planner) countsTowardsBudget(i int) bool {
+	return d.kinds[i] == shared && !d.onQuarantineShard(i)
+}
 
 // pickSurplus selects targets with at least the given series. It prefers unassigned ones, which need no move.
-func (d *planner) pickSurplus(all []item, series float64) []item {
+func (d *planner) pickSurplus(all []weightedTarget, series float64) []weightedTarget {
 	slices.SortFunc(all, heaviestFirst)
-	var unassigned, rest []item
+	var unassigned, rest []weightedTarget
 	for _, it := range all {
 		if d.plan.On[it.target] == None {
 			unassigned = append(unassigned, it)

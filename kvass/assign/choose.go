@@ -11,9 +11,9 @@ import (
 type fit uint8
 
 const (
-	fitsFully        fit = iota // the shard stays below Policy.High
-	fitsWithoutStale            // it does so only if its stale series are ignored
-	fitsOverloaded              // it stays below maxOverload, which is tolerable until more shards start
+	fitsFully        fit = iota // the shard stays below the utilization limit, Policy.High
+	fitsWithoutStale            // the same, but only without the series of targets that have left
+	fitsOverloaded              // the shard stays below maxOverload, which is tolerable until more shards start
 	doesNotFit
 )
 
@@ -39,7 +39,7 @@ func (d *planner) fitOn(s *shard, l Load) (fit, float64) {
 	return doesNotFit, withStale
 }
 
-// chooseShard returns the least loaded of the shards that fit target i best, or None if no fit is at least worst.
+// chooseShard returns the least loaded of the shards that fit target i best, or None if all fit worse than worst.
 func (d *planner) chooseShard(i int, k kind, worst fit) int {
 	if k == dedicated {
 		return d.leastLoaded(i, k, doesNotFit) // An oversized target fits nowhere.
@@ -59,7 +59,7 @@ const maxCandidates = 8
 // leastLoaded returns the fitting shard that has the lowest utilization with target i, or None.
 func (d *planner) leastLoaded(i int, k kind, worst fit) int {
 	c := shardChoice{d: d, target: i, kind: k, worst: worst, best: None, lowest: math.Inf(1)}
-	zone := int32(0)
+	zone := int32(0) // 0 if no shard is in the target's zone
 	if len(d.zones) > 0 {
 		zone = d.zones[d.fleet.Targets[i].Zone]
 	}
@@ -79,6 +79,7 @@ func (d *planner) leastLoaded(i int, k kind, worst fit) int {
 			break
 		}
 	}
+	// Also consider every shard that has other targets of the same tenant. The shards are stored as a bitset.
 	for word, shards := range d.tenants.shards(i) {
 		for ; shards != 0; shards &= shards - 1 {
 			n := 64*word + bits.TrailingZeros64(shards)

@@ -20,7 +20,8 @@ func Decide(f *Fleet, p *Policy) Plan {
 	return d.plan
 }
 
-// planner is the working state of Decide. Targets and shards are identified by their index in the Fleet.
+// planner is the working state of Decide. Targets and shards are identified by their index in the Fleet. plan.On[i] is
+// the shard planned for target i, and Targets[i].On is its shard in the previous plan.
 type planner struct {
 	*Policy
 	fleet       *Fleet
@@ -29,8 +30,8 @@ type planner struct {
 	kinds       []kind // by target
 	tenants     tenantIndex
 	zones       map[string]int32 // IDs of the shards' zones, from 1
-	unassigned  []item           // new targets, and those of lost shards
-	overflow    []item           // targets that need an additional shard
+	unassigned  []weightedTarget // new targets, and those of lost shards
+	overflow    []weightedTarget // targets that need an additional shard
 	movesLeft   int
 	partitioned bool    // most shards are unreachable, which suggests a network fault
 	order       []int32 // shards by increasing utilization
@@ -38,14 +39,14 @@ type planner struct {
 	skipEmpty   bool    // do not use empty shards, or a drain would never reduce their number
 }
 
-// item is a target index with a weight for sorting and packing.
-type item struct {
+// weightedTarget is a target index with a weight for sorting and packing.
+type weightedTarget struct {
 	target int32
 	weight float64
 }
 
 // heaviestFirst breaks ties by index, so that the order is deterministic.
-func heaviestFirst(a, b item) int {
+func heaviestFirst(a, b weightedTarget) int {
 	if a.weight != b.weight {
 		return cmp.Compare(b.weight, a.weight)
 	}
@@ -56,7 +57,7 @@ func newPlanner(f *Fleet, p *Policy) *planner {
 	d := &planner{
 		Policy: p, fleet: f, movesLeft: p.Moves, draining: None, zones: map[string]int32{},
 		shards: make([]shard, len(f.Shards)), order: make([]int32, len(f.Shards)),
-		kinds: make([]kind, len(f.Targets)), unassigned: make([]item, 0, len(f.Targets)),
+		kinds: make([]kind, len(f.Targets)), unassigned: make([]weightedTarget, 0, len(f.Targets)),
 		plan: Plan{On: make([]int, len(f.Targets)), Shards: len(f.Shards)},
 	}
 	for n := range f.Shards {
@@ -88,25 +89,28 @@ func (d *planner) addTarget(i int, largest *shard) {
 	if t.Isolated {
 		s := &d.shards[t.On]
 		s.add(t.Load)
-		s.kind, s.owner, s.open, s.isolated = dedicated, i, false, true
+		s.kind, s.dedicatedTo = dedicated, i
+		s.isolated, s.schedulable = true, false
 		d.kinds[i], d.plan.On[i] = dedicated, t.On
 		return
 	}
-	weight, assigned := largest.share(t.Load), d.fleet.mayBeScraping(t.On)
-	// Also check the target's own shard, whose capacity is lowered by churn that would follow the target anywhere.
+	weight := largest.share(t.Load)
+	assigned := d.fleet.mayBeScraping(t.On)
+	// A target is oversized if it alone exceeds the utilization limit (High) of the largest shard, or of its own shard,
+	// whose capacity is lowered by series churn that would follow the target anywhere.
 	if weight > d.High || assigned && d.shards[t.On].share(t.Load) > d.High {
 		d.kinds[i] = dedicated
 	}
 	d.plan.On[i] = t.On
 	if !assigned {
 		d.plan.On[i] = None
-		d.unassigned = append(d.unassigned, item{int32(i), weight})
+		d.unassigned = append(d.unassigned, weightedTarget{int32(i), weight})
 		return
 	}
 	s := &d.shards[t.On]
 	s.add(t.Load)
-	if d.kinds[i] == dedicated && !s.isolated && (s.owner == None || weight > largest.share(d.fleet.Targets[s.owner].Load)) {
-		s.kind, s.owner = dedicated, i
+	if d.kinds[i] == dedicated && !s.isolated && (s.dedicatedTo == None || weight > largest.share(d.fleet.Targets[s.dedicatedTo].Load)) {
+		s.kind, s.dedicatedTo = dedicated, i // Of several oversized targets, the heaviest keeps the shard.
 	}
 }
 
@@ -155,7 +159,7 @@ func partitioned(shards []Shard) bool {
 
 // chooseWithFallback returns a shard with capacity, or else the one that an overload harms least. During a network
 // partition the overload is bounded, because the reachable shards would otherwise crash one after another.
-func (d *planner) chooseWithFallback(it item) int {
+func (d *planner) chooseWithFallback(it weightedTarget) int {
 	k := d.kinds[it.target]
 	to := d.chooseShard(int(it.target), k, fitsWithoutStale)
 	if to != None {
@@ -190,7 +194,7 @@ func (d *planner) assign(i, to int) {
 		s.kind = d.kinds[i]
 	}
 	if d.kinds[i] == dedicated {
-		s.owner = i
+		s.dedicatedTo = i
 	}
 	d.addLoad(to, d.fleet.Targets[i].Load)
 	d.plan.On[i] = to
@@ -213,7 +217,7 @@ func (d *planner) tryMove(i int, reason Reason) bool {
 }
 
 func (d *planner) move(i, from, to int, reason Reason) {
-	if d.shards[from].utilization() <= 1 {
+	if d.shards[from].utilization() <= 1 { // Moves off an overloaded shard do not use up the budget.
 		d.movesLeft--
 	}
 	d.removeLoad(from, d.fleet.Targets[i].Load)
@@ -228,11 +232,11 @@ func (d *planner) mayMove(i int) bool {
 
 // inMoveBackoff reports whether a move of target i failed recently. Each attempt can lose scrapes.
 func (d *planner) inMoveBackoff(i int) bool {
-	back := d.fleet.Targets[i].Back
-	return !back.IsZero() && d.fleet.Now.Sub(back) < failedMoveCooldowns*d.Cool
+	failedAt := d.fleet.Targets[i].Back
+	return !failedAt.IsZero() && d.fleet.Now.Sub(failedAt) < failedMoveCooldowns*d.Cool
 }
 
-// failedMoveCooldowns is the backoff after a failed move, in multiples of Policy.Cool.
+// failedMoveCooldowns is the backoff after a failed move, in multiples of the move cooldown (Policy.Cool).
 const failedMoveCooldowns = 6
 
 func (d *planner) inCooldown(i int) bool {

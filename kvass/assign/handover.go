@@ -47,7 +47,9 @@ func (h *Holdings) keepInPlace(orders Orders, i int) {
 	}
 }
 
-// handOver adds a target to the orders of its new shard, and of the old replicas that cannot stop yet.
+// handOver adds target i to the scrape lists of its planned shard (on), and of the replicas of other shards (old) that
+// cannot stop yet. With Dedup, replica n of the new shard starts once the replicas before it have scraped the target,
+// and replica n of the old shard stops once its counterpart has.
 func (h *Holdings) handOver(orders Orders, i, on int, old []*holding, mode StorageMode) {
 	ready, anyConfirmed := h.progress(i, on)
 	for replica := range orders[on] {
@@ -85,9 +87,10 @@ func (h *Holdings) progress(i, on int) (ready int, anyConfirmed bool) {
 	blocked := false
 	for replica := range h.reports[on] {
 		held := h.held(i, on, replica)
-		done := held != nil && held.confirmed(before.Up)
+		done := held != nil && held.confirmed(before.Up) // If the target was up before, it must be up here too.
 		anyConfirmed = anyConfirmed || done
-		blocked = blocked || !done && h.reports[on][replica].Answers
+		reachable := h.reports[on][replica].Answers
+		blocked = blocked || !done && reachable
 		if !blocked {
 			ready++
 		}

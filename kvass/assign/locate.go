@@ -58,6 +58,7 @@ type Holdings struct {
 	all     []holding
 }
 
+// holding records that one replica has one target. That replica is called a holder of the target.
 type holding struct {
 	*Held
 	shard, replica int
@@ -70,6 +71,7 @@ func Locate(f *Fleet, reports [][]Report) (*Holdings, []Note) {
 	h := newHoldings(f, reports)
 	for n := range f.Shards {
 		f.Shards[n].State = h.state(n)
+		// A shard that still has targets is not safe to remove (Saved), even if its data is uploaded.
 		f.Shards[n].Saved = f.Shards[n].Saved && !slices.ContainsFunc(reports[n], func(r Report) bool { return len(r.Holds) > 0 })
 	}
 	var notes []Note
@@ -118,9 +120,9 @@ func (h *Holdings) addReplica(f *Fleet, shard, replica int) (minInterval time.Du
 
 func stateOf(now time.Time, r *Report, minInterval time.Duration) State {
 	switch {
-	case r.Answers:
+	case r.Answers: // reachable and ready
 		return Responding
-	case r.Heard.IsZero():
+	case r.Heard.IsZero(): // has never responded
 		return Starting
 	case now.Sub(r.Heard) < max(UnreachableTimeout, 2*minInterval):
 		return Suspected
@@ -159,16 +161,18 @@ func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
 		t.From, t.Up = previous.shard, previous.Up
 	}
 	if h.moveFailed(f, i) {
-		t.On, t.Moved, t.Back = t.From, f.Now, f.Now
+		t.On = t.From                  // Return the target to the shard that last scraped it.
+		t.Moved, t.Back = f.Now, f.Now // Start the cooldown, and the backoff after a failed move.
 		return on.shard
 	}
-	if t.From == t.On || !f.mayBeScraping(t.From) || on.confirmed(t.Up) {
+	moveComplete := t.From == t.On || !f.mayBeScraping(t.From) || on.confirmed(t.Up)
+	if moveComplete {
 		t.From, t.Up = t.On, on.Up
 	}
 	return None
 }
 
-// moveInProgress reports whether the planned shard is still expected to receive the target.
+// moveInProgress reports whether the planned shard (t.On) is still expected to receive the target.
 func (f *Fleet) moveInProgress(t *Target, last *holding) bool {
 	return f.state(t.On) == Responding &&
 		(last == nil || last.shard != t.On && t.Moved.After(last.Since) && f.Now.Sub(t.Moved) < handoverTimeout)
@@ -194,7 +198,7 @@ func (h *Holdings) previousHolder(i, on int) (previous *holding) {
 	return previous
 }
 
-// moveFailed reports whether a replica of the new shard has not confirmed target i in time.
+// moveFailed reports whether the new shard has not scraped target i in time, and the old shard (From) can take it back.
 func (h *Holdings) moveFailed(f *Fleet, i int) bool {
 	t := &f.Targets[i]
 	if t.From == t.On || f.state(t.From) != Responding || f.Now.Sub(t.Moved) < fileSDDelay+3*t.Interval {
@@ -211,8 +215,8 @@ func (h *Holdings) moveFailed(f *Fleet, i int) bool {
 
 // isNewer reports whether a got the target after b. An active holder always wins over an inactive one.
 func (h *Holdings) isNewer(a, b *holding) bool {
-	if ga, gb := h.inactive(a), h.inactive(b); ga != gb {
-		return gb
+	if aInactive, bInactive := h.inactive(a), h.inactive(b); aInactive != bInactive {
+		return bInactive
 	}
 	if !a.Since.Equal(b.Since) {
 		return a.Since.After(b.Since)

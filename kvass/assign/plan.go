@@ -5,11 +5,9 @@ import "time"
 // Policy holds the user's settings.
 type Policy struct {
 	Min, Max int // number of shards
-	// A shard with a utilization above High sheds targets until it reaches Low, or a higher level if all shards are
-	// busy.
+	// A shard above the utilization High sheds targets until it reaches Low, or a higher level if all shards are busy.
 	High, Low float64
-	// Moves limits the moves per plan, and Cool is a target's cooldown after one. Lost and overloaded shards are
-	// exempt.
+	// Moves limits the moves per plan. Cool is a target's cooldown after a move. Lost and overloaded shards are exempt.
 	Moves int
 	Cool  time.Duration
 	// A shard is removed once the others could have stayed below the utilization Shrink for the duration Hold.

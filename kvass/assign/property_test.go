@@ -15,9 +15,9 @@ func TestSubsetIsEnoughAndLittleMore(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	worst := 1.0
 	for range 3000 {
-		all := make([]item, 1+r.IntN(11))
+		all := make([]weightedTarget, 1+r.IntN(11))
 		for n := range all {
-			all[n] = item{int32(n), math.Exp(r.NormFloat64())}
+			all[n] = weightedTarget{int32(n), math.Exp(r.NormFloat64())}
 		}
 		slices.SortFunc(all, heaviestFirst)
 		need := r.Float64() * totalWeight(all)

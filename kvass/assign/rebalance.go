@@ -16,15 +16,15 @@ func (d *planner) moveMisplaced() {
 	if !slices.ContainsFunc(d.shards, func(s shard) bool { return s.kind != shared }) && !slices.Contains(d.kinds, quarantine) {
 		return
 	}
-	var misplaced []item
+	var misplaced []weightedTarget
 	for i, on := range d.plan.On {
 		if on != None && d.misplaced(i, on) {
-			misplaced = append(misplaced, item{int32(i), d.shards[on].share(d.fleet.Targets[i].Load)})
+			misplaced = append(misplaced, weightedTarget{int32(i), d.shards[on].share(d.fleet.Targets[i].Load)})
 		}
 	}
 	for _, it := range d.sortForPacking(misplaced) {
 		reason := Oversized
-		if d.kinds[it.target] == quarantine || d.quarantined(int(it.target)) {
+		if d.kinds[it.target] == quarantine || d.onQuarantineShard(int(it.target)) {
 			reason = OverBudget
 		} else if d.shards[d.plan.On[it.target]].isolated {
 			reason = Isolated
@@ -43,14 +43,14 @@ func (d *planner) misplaced(i, on int) bool {
 	if s.isolated {
 		return !d.fleet.Targets[i].Isolated
 	}
-	return d.fleet.Shards[on].State == Responding && s.kind != d.kinds[i] || s.kind == dedicated && s.owner != i
+	return d.fleet.Shards[on].State == Responding && s.kind != d.kinds[i] || s.kind == dedicated && s.dedicatedTo != i
 }
 
 // sortForPacking puts targets that need a separate shard first, and the heaviest first within each kind. It is a stable
 // counting sort on rounded weights, which preserves memory locality and makes large plans twice as fast.
-func (d *planner) sortForPacking(all []item) []item {
+func (d *planner) sortForPacking(all []weightedTarget) []weightedTarget {
 	const weights = 1 << 10 // buckets per kind: the exponent and top two mantissa bits of a float32
-	bucket := func(it item) int {
+	bucket := func(it weightedTarget) int {
 		return int(anyKind-d.kinds[it.target])*weights + weights - 1 - int(math.Float32bits(float32(it.weight))>>21)
 	}
 	var next [(int(anyKind) + 1) * weights]int32
@@ -61,7 +61,7 @@ func (d *planner) sortForPacking(all []item) []item {
 	for n, count := range next {
 		next[n], sum = sum, sum+count
 	}
-	sorted := make([]item, len(all))
+	sorted := make([]weightedTarget, len(all))
 	for _, it := range all {
 		n := &next[bucket(it)]
 		sorted[*n] = it
@@ -70,9 +70,9 @@ func (d *planner) sortForPacking(all []item) []item {
 	return sorted
 }
 
-// relieveOverloaded moves targets off shards above Policy.High. It ignores stale series, which a move does not free. If
-// the mean utilization is above Policy.Low, it moves less, so that the other shards do not overflow in turn. If all
-// shards are full, a tolerable overload waits for a new shard, so that no target moves twice.
+// relieveOverloaded brings shards above the utilization Policy.High down to Policy.Low. It ignores stale series, which
+// a move does not free. If the mean is above Policy.Low, it moves less, so that other shards do not overflow in turn.
+// If all shards are full, a tolerable overload waits for a new shard, so that no target moves twice.
 func (d *planner) relieveOverloaded() {
 	mean := d.meanUtilization()
 	goal := d.Low
@@ -84,6 +84,7 @@ func (d *planner) relieveOverloaded() {
 		s := &d.shards[n]
 		switch {
 		case s.kind == dedicated || d.fleet.Shards[n].State != Responding || s.steadyUtilization() <= d.High:
+			// The shard is not overloaded, or its targets cannot be moved.
 		case awaitScaleUp && s.steadyUtilization() <= maxOverload:
 			d.overflow = append(d.overflow, d.excessTargets(n, d.High)...)
 		default:
@@ -92,7 +93,7 @@ func (d *planner) relieveOverloaded() {
 	}
 }
 
-// shedLoad brings shard n down to goal or, failing that, below Policy.High. The remaining excess becomes overflow.
+// shedLoad brings shard n down to goal or, failing that, below Policy.High. Targets that fit nowhere cause a scale-up.
 func (d *planner) shedLoad(n int, goal float64) {
 	for _, it := range d.excessTargets(n, goal) {
 		if d.tryMove(int(it.target), ShardFull) && d.plan.On[it.target] == n {
@@ -119,7 +120,8 @@ func (d *planner) shedLoad(n int, goal float64) {
 
 // rebalance evens out the load, unless a scale-up, scale-down or outage is in progress.
 func (d *planner) rebalance() {
-	if d.plan.Spare != (Spare{}) || len(d.overflow) > 0 || !d.noShardWorseThan(Responding) {
+	scaleDownPending := d.plan.Spare != (Spare{})
+	if scaleDownPending || len(d.overflow) > 0 || !d.noShardWorseThan(Responding) {
 		return
 	}
 	mean := d.meanUtilization()
@@ -138,7 +140,7 @@ func (d *planner) noShardWorseThan(worst State) bool {
 func (d *planner) meanUtilization() float64 {
 	sum, n := 0.0, 0
 	for i := range d.shards {
-		if s := &d.shards[i]; s.open && s.kind == shared {
+		if s := &d.shards[i]; s.schedulable && s.kind == shared {
 			sum, n = sum+s.utilization(), n+1
 		}
 	}
@@ -156,7 +158,7 @@ func (d *planner) rebalanceShard(n int, goal float64) {
 }
 
 // excessTargets returns targets whose removal brings shard n down to goal. It prefers those not in cooldown.
-func (d *planner) excessTargets(n int, goal float64) []item {
+func (d *planner) excessTargets(n int, goal float64) []weightedTarget {
 	s := &d.shards[n]
 	need := s.bottleneckShare()(s.assigned.minus(s.temporary)) - goal
 	ready, cooling := d.movableTargets(n)
@@ -168,13 +170,13 @@ func (d *planner) excessTargets(n int, goal float64) []item {
 }
 
 // movableTargets returns shard n's targets, heaviest first. Those in cooldown are returned only if n is overloaded.
-func (d *planner) movableTargets(n int) (ready, cooling []item) {
+func (d *planner) movableTargets(n int) (ready, cooling []weightedTarget) {
 	weigh, over := d.shards[n].bottleneckShare(), d.shards[n].utilization() > 1
 	for i, on := range d.plan.On {
 		if on != n || d.fleet.Targets[i].On != n || d.inMoveBackoff(i) {
 			continue
 		}
-		it := item{int32(i), weigh(d.fleet.Targets[i].Load)}
+		it := weightedTarget{int32(i), weigh(d.fleet.Targets[i].Load)}
 		if !d.inCooldown(i) {
 			ready = append(ready, it)
 		} else if over {
@@ -186,7 +188,7 @@ func (d *planner) movableTargets(n int) (ready, cooling []item) {
 	return ready, cooling
 }
 
-func totalWeight(all []item) (weight float64) {
+func totalWeight(all []weightedTarget) (weight float64) {
 	for _, it := range all {
 		weight += it.weight
 	}
@@ -195,12 +197,12 @@ func totalWeight(all []item) (weight float64) {
 
 // coveringSubset picks items whose total weight just reaches need, from a list sorted heaviest first. It returns the
 // greedy selection, or a single sufficient item if that is lighter.
-func coveringSubset(all []item, need float64) []item {
+func coveringSubset(all []weightedTarget, need float64) []weightedTarget {
 	if need <= 0 || len(all) == 0 {
 		return nil
 	}
-	var taken []item
-	sum, last, alone := 0.0, None, None
+	var taken []weightedTarget
+	sum, last, alone := 0.0, None, None // The lightest item not taken, and the lightest that suffices by itself.
 	for n, it := range all {
 		switch {
 		case it.weight >= need:

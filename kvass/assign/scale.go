@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// scaleDown drains a shard that has been spare for Policy.Hold, and removes the last shard once it is empty.
+// scaleDown drains a shard that has been unneeded for the duration Policy.Hold, or at once if there are more shards
+// than Policy.Max. It removes the last shard when that is empty and its data is no longer needed (Saved).
 func (d *planner) scaleDown() {
 	d.reserveLastShard()
 	candidate, last := d.shardToDrain(), len(d.shards)-1
-	d.plan.Spare = d.spareSince(candidate)
+	d.plan.Spare = d.scaleDownTimer(candidate)
 	if candidate == None || d.fleet.Now.Sub(d.plan.Spare.Since) < d.Hold && len(d.shards) <= d.Max {
 		return
 	}
@@ -18,7 +19,7 @@ func (d *planner) scaleDown() {
 	if empty && (!d.fleet.Shards[last].Saved || d.hasUnconfirmedMoves(last)) {
 		return // The shard cannot be removed yet, so it remains available.
 	}
-	d.shards[candidate].open = false
+	d.shards[candidate].schedulable = false
 	if empty {
 		d.plan.Shards = last
 	}
@@ -37,19 +38,20 @@ func (d *planner) hasUnconfirmedMoves(from int) bool {
 	return slices.ContainsFunc(d.fleet.Targets, func(t Target) bool { return t.From == from && t.On != from })
 }
 
-// reserveLastShard keeps a spare, empty last shard empty. A new target would restart its retention period.
+// reserveLastShard keeps an unneeded last shard empty, because a new target would restart its retention period.
 func (d *planner) reserveLastShard() {
 	if last := len(d.shards) - 1; last >= max(d.Min, 1) && d.shards[last].count == 0 && d.hasCapacityWithout(shared, last) {
 		d.shards[last].reserved = true
 	}
 }
 
-// spareSince updates the scale-down timer. A briefly unreachable shard does not reset it.
-func (d *planner) spareSince(candidate int) Spare {
+// scaleDownTimer updates the scale-down timer. A briefly unreachable shard does not reset it.
+func (d *planner) scaleDownTimer(candidate int) Spare {
 	last := len(d.shards) - 1
-	known := d.fleet.Spare.Shards == last && !d.fleet.Spare.Since.IsZero()
+	timerRuns := d.fleet.Spare.Shards == last && !d.fleet.Spare.Since.IsZero()
+	brieflyUnreachable := !d.noShardWorseThan(Responding) && d.noShardWorseThan(Suspected)
 	switch {
-	case known && (candidate != None || !d.noShardWorseThan(Responding) && d.noShardWorseThan(Suspected)):
+	case timerRuns && (candidate != None || brieflyUnreachable):
 		return d.fleet.Spare
 	case candidate != None:
 		return Spare{Shards: last, Since: d.fleet.Now}
@@ -61,7 +63,7 @@ func (d *planner) spareSince(candidate int) Spare {
 // removed, so if its targets need a quarantine or dedicated shard, another shard is drained for them first.
 func (d *planner) shardToDrain() int {
 	last := len(d.shards) - 1
-	needsSeparateShard := func(it item) bool { return d.kinds[it.target] != shared }
+	needsSeparateShard := func(it weightedTarget) bool { return d.kinds[it.target] != shared }
 	if last < max(d.Min, 1) || !d.noShardWorseThan(Responding) || slices.ContainsFunc(d.unassigned, needsSeparateShard) {
 		return None
 	}
@@ -103,7 +105,8 @@ func (d *planner) drainCandidates(k kind) []int {
 	return slices.Compact([]int{last, least})
 }
 
-// hasCapacityWithout reports whether the other shards of a kind could take all its load below Policy.Shrink.
+// hasCapacityWithout reports whether the shards of a kind, without the removed one, could carry all load of that kind
+// and stay below the scale-down utilization, Policy.Shrink.
 func (d *planner) hasCapacityWithout(k kind, removed int) bool {
 	var total, limit Load
 	for _, it := range d.unassigned {
@@ -139,7 +142,7 @@ func (d *planner) canDrain(candidate int) bool {
 	}
 	simulation := *d
 	simulation.shards, simulation.order = slices.Clone(d.shards), slices.Clone(d.order)
-	simulation.shards[candidate].open, simulation.skipEmpty = false, candidate != len(d.shards)-1
+	simulation.shards[candidate].schedulable, simulation.skipEmpty = false, candidate != len(d.shards)-1
 	for i, on := range d.plan.On {
 		if on != candidate {
 			continue
@@ -156,7 +159,7 @@ func (d *planner) canDrain(candidate int) bool {
 	return true
 }
 
-// scaleUp adds enough shards for the overflow, counting those that are starting. It adds none during a partition.
+// scaleUp adds shards for the targets that fit nowhere, counting starting ones. It adds none in a network partition.
 func (d *planner) scaleUp() {
 	n := len(d.shards)
 	if n == 0 {
@@ -189,13 +192,13 @@ const nearlyFull = 0.995
 // shardsForOverflow bin-packs the overflow into shards like the last one, and returns their number.
 func (d *planner) shardsForOverflow() int {
 	var bins []shard
-	empty, open := newShard(&Shard{Cap: d.fleet.Shards[len(d.fleet.Shards)-1].Cap}), 0
+	empty, firstNotFull := newShard(&Shard{Cap: d.fleet.Shards[len(d.fleet.Shards)-1].Cap}), 0
 	for _, it := range d.sortForPacking(d.overflow) {
 		load, k := d.fleet.Targets[it.target].Load, d.kinds[it.target]
-		for open < len(bins) && bins[open].utilization() > nearlyFull*d.High {
-			open++
+		for firstNotFull < len(bins) && bins[firstNotFull].utilization() > nearlyFull*d.High {
+			firstNotFull++
 		}
-		n := open
+		n := firstNotFull
 		for n < len(bins) && !(bins[n].accepts(k) && bins[n].utilizationWith(load) <= d.High) {
 			n++
 		}

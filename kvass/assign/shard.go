@@ -24,8 +24,8 @@ type shard struct {
 	zone            int32   // zone ID, or None
 	count           int     // targets
 	kind            kind
-	owner           int  // the target of a dedicated shard
-	open            bool // accepts more targets
+	dedicatedTo     int  // the target of a dedicated shard
+	schedulable     bool // accepts more targets
 	// A reserved shard is empty, and gets targets only if they fit nowhere else.
 	reserved bool
 	isolated bool // It has isolated targets.
@@ -40,7 +40,7 @@ func newShard(s *Shard) shard {
 	}
 	result := shard{
 		inverseCapacity: Load{Series: inverse(s.Cap.Series), Samples: inverse(s.Cap.Samples), Bytes: inverse(s.Cap.Bytes)},
-		stale:           max(s.StaleSeries, s.Debt), zone: None, owner: None, open: s.State == Responding,
+		stale:           max(s.StaleSeries, s.Debt), zone: None, dedicatedTo: None, schedulable: s.State == Responding,
 	}
 	result.updateWithStale()
 	return result
@@ -53,6 +53,7 @@ func (s *shard) share(l Load) float64 {
 
 func (s *shard) utilization() float64 { return s.share(s.assigned) }
 
+// steadyUtilization excludes the targets that only stay until more shards exist.
 func (s *shard) steadyUtilization() float64 { return s.share(s.assigned.minus(s.temporary)) }
 
 func (s *shard) utilizationWith(l Load) float64 { return s.share(s.assigned.plus(l)) }
@@ -76,7 +77,8 @@ func (s *shard) add(l Load) {
 
 // remove takes a target off the shard. Its series become stale.
 func (s *shard) remove(l Load) {
-	s.assigned, s.count, s.stale = s.assigned.minus(l), s.count-1, s.stale+l.Series
+	s.assigned, s.count = s.assigned.minus(l), s.count-1
+	s.stale += l.Series
 	s.updateWithStale()
 }
 
@@ -87,7 +89,7 @@ func (s *shard) updateWithStale() {
 // accepts reports whether a target of the kind may join the shard.
 func (s *shard) accepts(k kind) bool {
 	switch {
-	case !s.open:
+	case !s.schedulable:
 		return false
 	case k == anyKind:
 		return true
