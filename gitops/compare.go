@@ -13,9 +13,9 @@ import (
 // A comparison renders both revisions with the same ones, so that only changed files make them differ.
 type assumptions struct {
 	excludes            func(name string, isDir bool) bool // If set, it replaces .metapilotignore.
-	unskipped           map[string]bool                    // The scopes of owners whose skip annotation is ignored.
+	ignoredSkips        map[string]bool                    // The IDs of objects whose skip annotation is ignored.
 	qualifyClusterNames bool                               // Prefix remote clusters with their manager's name.
-	omits               func(folder, entry string) bool    // If set, it selects entries that are not roots.
+	omits               func(folder, entry string) bool    // If set, it selects files and folders not to render.
 	sharesCluster       map[string]bool                    // Root folders that may share a cluster with any other root.
 	aliases             map[string]string                  // Maps a destination to the canonical name of its cluster.
 }
@@ -57,11 +57,11 @@ func (c *Comparison) renderWith(f *Fleet, assumed assumptions) *Fleet {
 func (c *Comparison) alignSettings() {
 	old, next := c.Before.repo, c.After.repo
 	assumed := assumptions{
-		excludes:  func(name string, isDir bool) bool { return old.Excludes(name, isDir) && next.Excludes(name, isDir) },
-		unskipped: toggledSkips(c.Before, c.After), qualifyClusterNames: old.ambiguous || next.ambiguous,
+		excludes:     func(name string, isDir bool) bool { return old.Excludes(name, isDir) && next.Excludes(name, isDir) },
+		ignoredSkips: toggledSkips(c.Before, c.After), qualifyClusterNames: old.kubeconfigNameClash || next.kubeconfigNameClash,
 		aliases: destinationAliases(c.Before, c.After),
 	}
-	if len(assumed.unskipped)+len(assumed.aliases) == 0 && old.ambiguous == next.ambiguous &&
+	if len(assumed.ignoredSkips)+len(assumed.aliases) == 0 && old.kubeconfigNameClash == next.kubeconfigNameClash &&
 		bytes.Equal(old.Text(source.ExclusionFile), next.Text(source.ExclusionFile)) {
 		return
 	}
@@ -70,13 +70,13 @@ func (c *Comparison) alignSettings() {
 	c.excluded = objectsMissingFrom(standalone, c.After)
 }
 
-// objectsMissingFrom returns Metapilot's objects that a root applies only in the full rendering of a revision.
+// objectsMissingFrom returns the Metapilot objects that a root folder (Scopes[0]) applies only in the full rendering.
 func objectsMissingFrom(partial, full *Fleet) (missing []string) {
 	visible := map[[2]string]bool{}
-	for _, o := range rendered.Objects(describeAll(partial.Cells)) {
+	for _, o := range rendered.Objects(detailsOf(partial.Cells)) {
 		visible[[2]string{o.Scopes[0], o.Key}] = true
 	}
-	for _, o := range rendered.Objects(describeAll(full.Cells)) {
+	for _, o := range rendered.Objects(detailsOf(full.Cells)) {
 		if o.IsMetapilot() && !visible[[2]string{o.Scopes[0], o.Key}] {
 			missing = append(missing, o.String())
 		}
@@ -84,22 +84,22 @@ func objectsMissingFrom(partial, full *Fleet) (missing []string) {
 	return missing
 }
 
-// toggledSkips returns the scopes of the owners that get or lose the skip annotation.
+// toggledSkips returns the IDs of the objects that get or lose the skip annotation.
 func toggledSkips(before, after *Fleet) map[string]bool {
 	skipped, toggled := map[string]bool{}, map[string]bool{}
-	for _, o := range before.origins() {
-		skipped[o.Scope()] = isSkipped(o)
+	for _, o := range before.builtObjects() {
+		skipped[o.ID()] = isSkipped(o)
 	}
-	for _, o := range after.origins() {
-		if was, existed := skipped[o.Scope()]; existed && was != isSkipped(o) {
-			toggled[o.Scope()] = true
+	for _, o := range after.builtObjects() {
+		if was, existed := skipped[o.ID()]; existed && was != isSkipped(o) {
+			toggled[o.ID()] = true
 		}
 	}
 	return toggled
 }
 
-// alignRoots stops treating a folder as a root if the other revision shows that the folder is not applied by itself. An
-// example is a kustomize base whose only overlay is added or removed by the change.
+// alignRoots stops treating a folder as a root, which is rendered by itself, if the other revision shows that it is not
+// applied by itself. An example is a kustomize base whose only overlay is added or removed by the change.
 func (c *Comparison) alignRoots() {
 	old, next := c.Before.repo, c.After.repo
 	if folders := next.rootsRuledOutBy(old); len(folders) > 0 {
@@ -120,7 +120,7 @@ func (c *Comparison) alignRoots() {
 	}
 }
 
-// rulesOutRoot reports whether this revision knows the entry, but does not render its folder as a root.
+// rulesOutRoot reports whether this revision knows a file or folder (entry), but does not render its folder as a root.
 func (r *renderer) rulesOutRoot(folder, entry string) bool {
 	_, isRoot := r.roots[folder]
 	return !isRoot && (r.IsReferenced(entry) || r.candidates[entry])
@@ -140,12 +140,12 @@ func (r *renderer) rootsRuledOutBy(other *renderer) (folders []string) {
 func (c *Comparison) isOnlyEnabled(folder string) bool {
 	old, next := c.Before.repo, c.After.repo
 	applied := map[string]bool{}
-	for _, o := range c.After.origins() {
+	for _, o := range c.After.builtObjects() {
 		if _, existed := old.roots[o.RootFolder()]; existed {
 			applied[o.File] = true
 		}
 	}
-	return !slices.ContainsFunc(c.Before.origins(), func(o *build.Object) bool {
+	return !slices.ContainsFunc(c.Before.builtObjects(), func(o *build.Object) bool {
 		files := append([]string{o.File}, o.Patches...)
 		for _, l := range o.Layers {
 			files = append(files, l.File)
@@ -155,10 +155,10 @@ func (c *Comparison) isOnlyEnabled(folder string) bool {
 	})
 }
 
-func (f *Fleet) origins() (all []*build.Object) {
+func (f *Fleet) builtObjects() (all []*build.Object) {
 	for i := range f.Cells {
-		for j := range f.Cells[i].origins {
-			all = append(all, &f.Cells[i].origins[j])
+		for j := range f.Cells[i].builtObjects {
+			all = append(all, &f.Cells[i].builtObjects[j])
 		}
 	}
 	return all

@@ -20,17 +20,17 @@ import (
 // Change is the difference in one object between two fleets.
 type Change struct {
 	Cell, Region, Kind, Namespace, Name string
-	Old, New                            *unstructured.Unstructured // nil if it is not there; Secrets are masked
+	Old, New                            *unstructured.Unstructured // nil if the object is absent; Secrets are masked
 
 	kept bool // The object is removed from Git, but stays in the cluster.
 }
 
-// Diff compares two fleets by cell, kind and name. It omits an object that may be missing from one of them only because
-// something fails to render there.
+// Diff compares two fleets by cell (region and namespace), kind and name. It omits an object that may be missing from
+// one fleet only because something fails to render there.
 func Diff(before, after *Fleet) (all []Change) {
 	aligned := after.CompareWith(before)
 	before, after = aligned.Before, aligned.After
-	comparison := rendered.Compare(describeAll(before.Cells), describeAll(after.Cells))
+	comparison := rendered.Compare(detailsOf(before.Cells), detailsOf(after.Cells))
 	pairs := map[string]*[2]Cell{}
 	for i, f := range []*Fleet{before, after} {
 		for _, c := range f.Cells {
@@ -51,7 +51,7 @@ func Diff(before, after *Fleet) (all []Change) {
 	return all
 }
 
-// knownChanges returns the changes of a cell, except for objects that seem added or removed only because of a gap.
+// knownChanges returns a cell's changes, except for objects that are invalid or unrendered in the other revision.
 func knownChanges(comparison *rendered.Comparison, before, after *Cell) (known []Change) {
 	old, next := byManifest(before), byManifest(after)
 	for _, c := range changes(*before, *after) {
@@ -115,7 +115,7 @@ func withoutMoves(all []Change, regions regionPlacements) (kept []Change) {
 		if c := &all[i]; c.Old == nil {
 			from := removed[build.Identity(c.New, c.Namespace)]
 			j := slices.IndexFunc(from, func(j int) bool {
-				return !moved[j] && !regions.separate(all[j].Region, c.Region) && reflect.DeepEqual(all[j].Old, c.New)
+				return !moved[j] && !regions.areDifferentClusters(all[j].Region, c.Region) && reflect.DeepEqual(all[j].Old, c.New)
 			})
 			if j >= 0 {
 				moved[i], moved[from[j]] = true, true

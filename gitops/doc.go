@@ -8,7 +8,8 @@
 //	root   a folder that nothing else refers to, where rendering starts, such as a kustomize overlay
 //	owner  a Flux Kustomization, HelmRelease or Argo CD Application, which applies other objects
 //	cell   the objects that one region puts into one namespace; an invalid file fails only its own cell
-//	gap    a part that is not rendered; one that is valid, such as a remote chart, only causes a warning
+//
+// A part of the repository that is valid but cannot be rendered, such as a remote chart, only causes a warning.
 //
 // The fleet layout is the folder structure that metapilot gitops init creates. Its cells are named after its folders:
 //
@@ -18,5 +19,5 @@
 //	clusters/<meta cluster>/  the Flux Kustomizations of a meta cluster
 //
 // This package finds the roots and groups the objects into cells. The packages below internal read the files (source),
-// render them (kustomize, helm, flux, argocd), and assess changes to the gaps (review).
+// render them (kustomize, helm, flux, argocd), and assess changes to what is not rendered (review).
 package gitops

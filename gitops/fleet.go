@@ -29,23 +29,23 @@ type Cell struct {
 	// Err joins the errors in the cell's files. The objects that they affect are missing from Objects.
 	Err error
 
-	placement    build.Placement
-	origins      []build.Object
-	files        *source.Files
-	scopes       []string       // The root folders, Kustomizations and Applications that apply its objects.
-	failedScopes []string       // The scopes whose rendering failure this cell reports.
-	details      *rendered.Cell // Nil for a cell that was not rendered from a repository.
+	placement        build.Placement
+	builtObjects     []build.Object // The objects with their source locations, including invalid ones.
+	files            *source.Files
+	applierIDs       []string       // The root folders, Kustomizations and Applications that apply its objects.
+	failedApplierIDs []string       // Those appliers whose rendering failure this cell reports.
+	details          *rendered.Cell // Nil for a cell that was not rendered from a repository.
 }
 
-// Details returns the cell with its owners and gaps. It is for use within this module.
+// Details returns the cell with its owners and unrendered parts. It is for use within this module.
 func (c *Cell) Details() *rendered.Cell {
 	if c.details != nil {
 		return c.details
 	}
-	return rendered.Plain(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
+	return rendered.CellWithoutOwners(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
 }
 
-func describeAll(cells []Cell) []*rendered.Cell {
+func detailsOf(cells []Cell) []*rendered.Cell {
 	all := make([]*rendered.Cell, len(cells))
 	for i := range cells {
 		all[i] = cells[i].Details()
@@ -62,7 +62,7 @@ type Fleet struct {
 	OtherFiles []string
 
 	repo       *renderer
-	reach      *review.Reach
+	graph      *review.DependencyGraph
 	standalone *Fleet // The revision as it renders by itself. It is nil for a side of a comparison.
 }
 
@@ -99,8 +99,8 @@ func UnknownCells(revisions ...[]Cell) map[string]error {
 		failed := &all[i]
 		for j := 0; failed.Err != nil && j < len(all); j++ {
 			c := &all[j]
-			if strings.HasPrefix(c.Name+"/", failed.Name+"/") ||
-				slices.ContainsFunc(failed.failedScopes, func(scope string) bool { return slices.Contains(c.scopes, scope) }) {
+			appliesToCell := func(id string) bool { return slices.Contains(c.applierIDs, id) }
+			if strings.HasPrefix(c.Name+"/", failed.Name+"/") || slices.ContainsFunc(failed.failedApplierIDs, appliesToCell) {
 				unknown[c.Name] = cmp.Or(unknown[c.Name], failed.Err)
 			}
 		}
@@ -111,8 +111,8 @@ func UnknownCells(revisions ...[]Cell) map[string]error {
 // Locate returns the file and line that set a field of one of the cell's objects, such as spec.version. It returns the
 // empty string if the cell has no such object.
 func (c *Cell) Locate(object *unstructured.Unstructured, field string) string {
-	for i := range c.origins {
-		if o := &c.origins[i]; build.Identity(o.Unstructured, c.Namespace) == build.Identity(object, c.Namespace) {
+	for i := range c.builtObjects {
+		if o := &c.builtObjects[i]; build.Identity(o.Unstructured, c.Namespace) == build.Identity(object, c.Namespace) {
 			return build.Locate(c.files, o, field)
 		}
 	}

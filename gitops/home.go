@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// Home is a place in the repository where a ScalingPolicy for a cell can be added. Either Values or Folder is set.
+// Home is a place in the repository where a ScalingPolicy for a [Cell] can be added. Either Values or Folder is set.
 type Home struct {
 	// Values is a file with Helm values that define tenants. Line is the line of their first key.
 	Values string
@@ -18,11 +18,11 @@ type Home struct {
 
 // Homes returns the places that the cell's ClusterScalers come from, the most specific first.
 func (c *Cell) Homes() (homes []Home) {
-	for i := range c.origins {
-		if c.origins[i].GetKind() != "ClusterScaler" {
+	for i := range c.builtObjects {
+		if c.builtObjects[i].GetKind() != "ClusterScaler" {
 			continue
 		}
-		for _, home := range c.origins[i].Homes {
+		for _, home := range c.builtObjects[i].Homes {
 			if !slices.Contains(homes, Home(home)) {
 				homes = append(homes, Home(home))
 			}

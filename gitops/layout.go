@@ -17,7 +17,8 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/source"
 )
 
-// Folders of the fleet layout.
+// Folders of the fleet layout, which is the repository structure that metapilot gitops init creates. In this layout the
+// folder of an object decides its cell, the group of objects that one region puts into one namespace.
 const (
 	baseFolder    = "base"
 	clusterFolder = "clusters"
@@ -34,71 +35,71 @@ func (r *renderer) hasFleetLayout() bool {
 	return r.IsDir(regionsFolder) && r.IsDir(chartsFolder) || r.IsDir(chartsFolder+"/region") && r.Exists(baseFolder+"/metapilot.yaml")
 }
 
-// partOf returns the folder of the layout that a file or folder belongs to: base, regions/NAME or clusters/NAME. A
-// region may also be a single file.
-func partOf(name string) (folder, part string) {
+// splitLayoutPath returns the top folder of a path (base, regions or clusters) and the name of its region or cluster. A
+// region may also be a single file. Both results are empty for a path outside those folders.
+func splitLayoutPath(name string) (folder, subfolder string) {
 	folder, rest, _ := strings.Cut(name, "/")
-	part, _, nested := strings.Cut(rest, "/")
+	subfolder, _, nested := strings.Cut(rest, "/")
 	switch {
 	case folder == baseFolder:
 		return folder, ""
-	case folder != regionsFolder && folder != clusterFolder || part == "":
+	case folder != regionsFolder && folder != clusterFolder || subfolder == "":
 		return "", ""
-	case !nested && source.IsYAML(part):
-		part = strings.TrimSuffix(part, path.Ext(part))
+	case !nested && source.IsYAML(subfolder):
+		subfolder = strings.TrimSuffix(subfolder, path.Ext(subfolder))
 	}
-	return folder, part
+	return folder, subfolder
 }
 
-// partOfObject is partOf for the folder that produced an object, or for its file if that folder has several regions.
-func partOfObject(o *build.Object) (folder, part string) {
-	folder, part = partOf(o.Entry)
+// layoutPathOf splits the path of the folder that produced an object, or of its file if that folder spans regions.
+func layoutPathOf(o *build.Object) (folder, subfolder string) {
+	folder, subfolder = splitLayoutPath(o.Entry)
 	if folder != "" || o.Entry != regionsFolder && o.Entry != "." {
-		return folder, part
+		return folder, subfolder
 	}
-	return partOf(o.File)
+	return splitLayoutPath(o.File)
 }
 
-// deployFleet renders each folder in clusters/. If none has a deployer, it builds base and regions as Flux would.
-func (r *renderer) deployFleet() (deployments []*deployment) {
+// deployFleet renders each folder in clusters/. If none applies other files, it builds base and regions as Flux would.
+func (r *renderer) deployFleet() (appliedRoots []*appliedRoot) {
 	s := r.WithSourceIgnore("")
 	folders, _ := r.List(clusterFolder) // The folder is optional.
 	for _, folder := range folders {
 		if r.IsDir(folder) && !source.IsHidden(folder) && !r.IsReferenced(folder) {
-			deployments = append(deployments, r.deployCluster(folder))
+			appliedRoots = append(appliedRoots, r.deployCluster(folder))
 		}
 	}
-	if slices.ContainsFunc(deployments, func(d *deployment) bool { return len(d.seen) > 0 }) {
-		return deployments
+	if slices.ContainsFunc(appliedRoots, func(d *appliedRoot) bool { return len(d.seen) > 0 }) {
+		return appliedRoots
 	}
 	built := flux.BuildFolder(r.Repository, s, baseFolder, nil)
 	if r.IsDir(regionsFolder) {
 		regions := flux.BuildFolder(r.Repository, s, regionsFolder, nil)
 		built.Merge(regions)
 	}
-	return append(deployments, r.newDeployment(".").applyRecursively(built))
+	return append(appliedRoots, r.newAppliedRoot(".").applyRecursively(built))
 }
 
-// unappliedParts returns a placeholder cluster with the regions, and the base, that no meta cluster applies. pruned is
-// true if Flux would prune them, and false if they may be missing only because something failed to render.
-func (r *renderer) unappliedParts(clusters []*build.Cluster) (rest *build.Cluster, pruned bool) {
+// unappliedFolders returns a placeholder cluster with the regions, and the base, that no meta cluster applies. pruned
+// is true if Flux would prune them, and false if they may be missing only because something failed to render.
+func (r *renderer) unappliedFolders(clusters []*build.Cluster) (rest *build.Cluster, pruned bool) {
 	rest, pruned = build.NewCluster(""), true
 	rest.Fallback = build.NewCluster("")
 	applied := map[string]bool{}
 	for _, c := range clusters {
 		rest.Fallback.Index(c.Objects)
 		for i := range c.Objects {
-			applied[path.Join(partOfObject(&c.Objects[i]))] = true
+			applied[path.Join(layoutPathOf(&c.Objects[i]))] = true
 		}
-		for _, f := range slices.DeleteFunc(slices.Clone(c.Failures), r.appliesNothingHere) {
-			folder, part := partOf(f.Entry)
-			applied[cmp.Or(path.Join(folder, part), f.Entry)] = true
+		for _, f := range slices.DeleteFunc(slices.Clone(c.Failures), r.appliesOnlyRemoteFiles) {
+			folder, subfolder := splitLayoutPath(f.Entry)
+			applied[cmp.Or(path.Join(folder, subfolder), f.Entry)] = true
 			pruned = pruned && (folder == baseFolder || folder == regionsFolder)
 		}
 	}
 	for _, name := range append([]string{baseFolder}, r.regionEntries()...) {
-		if !applied[path.Join(partOf(name))] && !applied[path.Dir(name)] && !r.IsReferenced(name) {
-			rest.AddResult(r.buildPart(name))
+		if !applied[path.Join(splitLayoutPath(name))] && !applied[path.Dir(name)] && !r.IsReferenced(name) {
+			rest.AddResult(r.buildLayoutFolder(name))
 		}
 	}
 	for _, c := range clusters {
@@ -108,7 +109,7 @@ func (r *renderer) unappliedParts(clusters []*build.Cluster) (rest *build.Cluste
 	return rest, pruned
 }
 
-func (r *renderer) buildPart(name string) (built build.Result) {
+func (r *renderer) buildLayoutFolder(name string) (built build.Result) {
 	s := r.WithSourceIgnore("")
 	if r.IsDir(name) {
 		return flux.BuildFolder(r.Repository, s, name, nil)
@@ -127,12 +128,12 @@ func (r *renderer) regionEntries() []string {
 	})
 }
 
-func (r *renderer) prunedError(d *draft) error {
+func (r *renderer) prunedError(b *cellBuilder) error {
 	folder := baseFolder
-	if d.Region != "" {
-		folder = path.Join(regionsFolder, d.Region)
+	if b.Region != "" {
+		folder = path.Join(regionsFolder, b.Region)
 	}
-	if file := r.KustomizationFile(regionsFolder); file != "" && d.Region != "" {
+	if file := r.KustomizationFile(regionsFolder); file != "" && b.Region != "" {
 		return fmt.Errorf("%s leaves out %s, so Flux would prune its objects; add it to resources, or delete the region", file, folder)
 	}
 	return fmt.Errorf("no Kustomization in %s applies %s, so Flux would prune its objects; add one with path: ./%s",
@@ -141,11 +142,11 @@ func (r *renderer) prunedError(d *draft) error {
 
 // fleetCell returns an object's cell in the fleet layout. The name is empty for an object from any other folder.
 func fleetCell(o *build.Object, namespace string) Cell {
-	switch folder, part := partOfObject(o); folder {
+	switch folder, subfolder := layoutPathOf(o); folder {
 	case baseFolder, regionsFolder:
-		return Cell{Name: cmp.Or(part, folder) + "/" + strings.TrimPrefix(namespace, part+"-"), Region: part, Namespace: namespace}
+		return Cell{Name: cmp.Or(subfolder, folder) + "/" + strings.TrimPrefix(namespace, subfolder+"-"), Region: subfolder, Namespace: namespace}
 	case clusterFolder:
-		return Cell{Name: folder + "/" + part, Namespace: folder + "/" + part}
+		return Cell{Name: folder + "/" + subfolder, Namespace: folder + "/" + subfolder}
 	}
 	return Cell{}
 }
@@ -157,52 +158,55 @@ func (r *renderer) failedFleetCells(f build.Failure) (cells []Cell) {
 		entries = r.regionEntries()
 	}
 	for _, entry := range entries {
-		switch folder, part := partOf(entry); folder {
+		switch folder, subfolder := splitLayoutPath(entry); folder {
 		case baseFolder, regionsFolder:
-			cells = append(cells, Cell{Name: cmp.Or(part, folder), Region: part})
+			cells = append(cells, Cell{Name: cmp.Or(subfolder, folder), Region: subfolder})
 		case clusterFolder:
-			cells = append(cells, Cell{Name: folder + "/" + part, Namespace: folder + "/" + part})
+			cells = append(cells, Cell{Name: folder + "/" + subfolder, Namespace: folder + "/" + subfolder})
 		}
 	}
 	return cells
 }
 
-// errNoBase is the error of all regions if their layers of values are unknown.
+// errNoBase is the error of the regions if the Helm values in base are unknown.
 var errNoBase = fmt.Errorf("%s cannot be read", baseFolder)
 
 // failWithoutBase fails and empties the regions' cells that need Helm values from base, which could not be read.
-func failWithoutBase(drafts []*draft) {
-	for _, d := range drafts {
-		if d.Region == "" || !slices.ContainsFunc(d.written, func(o build.Object) bool { return build.IsRelease(&o) || isLayer(&o) }) {
+func failWithoutBase(builders []*cellBuilder) {
+	for _, b := range builders {
+		if b.Region == "" || !slices.ContainsFunc(b.manifests, func(o build.Object) bool { return build.IsRelease(&o) || isValuesConfigMap(&o) }) {
 			continue
 		}
-		if !d.hasOnlyLayers() && d.Err == nil {
-			d.fail(errNoBase)
+		if !b.hasOnlyValuesConfigMaps() && b.Err == nil {
+			b.failCell(errNoBase)
 		}
-		d.written = nil
+		b.manifests = nil
 	}
 }
 
-// hasOnlyLayers reports whether the draft holds only ConfigMaps with Helm values, which do not form a cell.
-func (d *draft) hasOnlyLayers() bool {
-	return d.Err == nil && !slices.ContainsFunc(d.written, func(o build.Object) bool { return !isLayer(&o) })
+// hasOnlyValuesConfigMaps reports whether the builder has only ConfigMaps with Helm values, which do not form a cell.
+func (b *cellBuilder) hasOnlyValuesConfigMaps() bool {
+	return b.Err == nil && !slices.ContainsFunc(b.manifests, func(o build.Object) bool { return !isValuesConfigMap(&o) })
 }
 
 // layerKinds are the name prefixes of the ConfigMaps that hold Helm values, in the order of increasing precedence.
 var layerKinds = []string{"product", "version", "environment", "region"}
 
-func isLayer(o *build.Object) bool { return o.GetKind() == "ConfigMap" && layerKind(o.GetName()) >= 0 }
+func isValuesConfigMap(o *build.Object) bool {
+	return o.GetKind() == "ConfigMap" && layerKind(o.GetName()) >= 0
+}
 
 func layerKind(name string) int {
 	kind, _, _ := strings.Cut(name, "-")
 	return slices.Index(layerKinds, kind)
 }
 
-// identifyLayers sets the cell's product, version and environment from the layers that its releases use.
-func (d *draft) identifyLayers() {
-	region := d.Region
-	identity := []*string{&d.Product, &d.Version, &d.Environment, &region}
-	for _, o := range d.written {
+// identifyFromValues sets the cell's product, version and environment from the ConfigMap names in the valuesFrom of its
+// HelmReleases, such as product-general. It fails the cell if they are out of order or contradict each other.
+func (b *cellBuilder) identifyFromValues() {
+	region := b.Region
+	identity := []*string{&b.Product, &b.Version, &b.Environment, &region}
+	for _, o := range b.manifests {
 		refs, _, _ := unstructured.NestedSlice(o.Object, "spec", "valuesFrom")
 		last := 0
 		for i, ref := range refs {
@@ -216,10 +220,10 @@ func (d *draft) identifyLayers() {
 			where, _ := o.At("spec", "valuesFrom", strconv.Itoa(i))
 			switch {
 			case kind < last:
-				d.fail(fmt.Errorf("%s: %s would override the %s layer; list layers in the order %s",
+				b.failCell(fmt.Errorf("%s: %s would override the %s layer; list layers in the order %s",
 					where, name, layerKinds[last], strings.Join(layerKinds, ", ")))
 			case *identity[kind] != "" && *identity[kind] != value:
-				d.fail(fmt.Errorf("%s: %s does not match the cell's %s, which is %s", where, name, layerKinds[kind], *identity[kind]))
+				b.failCell(fmt.Errorf("%s: %s does not match the cell's %s, which is %s", where, name, layerKinds[kind], *identity[kind]))
 			}
 			last, *identity[kind] = kind, value
 		}
@@ -227,31 +231,33 @@ func (d *draft) identifyLayers() {
 }
 
 // mergeCopies merges equal cells that several meta clusters apply. A copy that differs is renamed to NAME@CLUSTER.
-func mergeCopies(drafts []*draft) (kept []*draft) {
-	first := map[string]*draft{}
-	for _, d := range drafts {
-		other := first[d.Name]
+func mergeCopies(builders []*cellBuilder) (kept []*cellBuilder) {
+	first := map[string]*cellBuilder{}
+	for _, b := range builders {
+		other := first[b.Name]
 		switch {
 		case other == nil:
-			first[d.Name] = d
-		case fmt.Sprint(other.Err) == fmt.Sprint(d.Err) && reflect.DeepEqual(other.Objects, d.Objects):
-			other.details.Objects, other.details.Gaps = append(other.details.Objects, d.details.Objects...), append(other.details.Gaps, d.details.Gaps...)
-			other.scopes, other.failedScopes = append(other.scopes, d.scopes...), append(other.failedScopes, d.failedScopes...)
+			first[b.Name] = b
+		case fmt.Sprint(other.Err) == fmt.Sprint(b.Err) && reflect.DeepEqual(other.Objects, b.Objects):
+			other.details.Objects = append(other.details.Objects, b.details.Objects...)
+			other.details.Gaps = append(other.details.Gaps, b.details.Gaps...)
+			other.applierIDs = append(other.applierIDs, b.applierIDs...)
+			other.failedApplierIDs = append(other.failedApplierIDs, b.failedApplierIDs...)
 			continue
 		default:
-			d.Name += "@" + d.cluster.Name
-			if d.Region != "" {
-				d.Region += "@" + d.cluster.Name
+			b.Name += "@" + b.cluster.Name
+			if b.Region != "" {
+				b.Region += "@" + b.cluster.Name
 			}
 		}
-		kept = append(kept, d)
+		kept = append(kept, b)
 	}
 	return kept
 }
 
-// appliesNothingHere reports whether a failure is an owner whose files are all outside this repository.
-func (r *renderer) appliesNothingHere(f build.Failure) bool {
+// appliesOnlyRemoteFiles reports whether a failure is a Flux or Argo CD object whose files are all in other places.
+func (r *renderer) appliesOnlyRemoteFiles(f build.Failure) bool {
 	review.TraceFailure(r.Repository, &f)
-	return !f.IsMistake() && f.Entry == "" &&
-		!slices.ContainsFunc(f.Evidence, func(name string) bool { return r.Exists(name) || strings.Contains(name, "*") })
+	mayBeLocal := func(name string) bool { return r.Exists(name) || strings.Contains(name, "*") }
+	return !f.HasInvalidFiles() && f.Entry == "" && !slices.ContainsFunc(f.Evidence, mayBeLocal)
 }

@@ -24,7 +24,7 @@ func Moves(before, after []Cell) (moves []Move) {
 		for _, from := range old[object] {
 			for _, to := range next[object] {
 				if !slices.Contains(next[object], from) && !slices.Contains(old[object], to) {
-					moves = append(moves, Move{Object: object, From: from, To: to, ChangesCluster: regions.separate(from, to)})
+					moves = append(moves, Move{Object: object, From: from, To: to, ChangesCluster: regions.areDifferentClusters(from, to)})
 				}
 			}
 		}
@@ -59,12 +59,13 @@ func compareRegions(before, after []Cell) (p regionPlacements) {
 	return p
 }
 
-// separate reports whether a region of the old revision and one of the new are evidently different meta clusters. Two
-// folders count as different clusters if both exist in the same revision, which rules out a rename.
-func (p regionPlacements) separate(from, to string) bool {
+// areDifferentClusters reports whether a region of the old revision and one of the new are evidently different meta
+// clusters. Two folders count as different clusters if both exist in the same revision, which rules out a rename.
+func (p regionPlacements) areDifferentClusters(from, to string) bool {
 	old, next := p[0][from], p[1][to]
 	if from == to || old == build.AnyCluster || next == build.AnyCluster {
 		return false
 	}
-	return old == build.NamedCluster || next == build.NamedCluster || p[0][to] != build.AnyCluster || p[1][from] != build.AnyCluster
+	coexist := p[0][to] != build.AnyCluster || p[1][from] != build.AnyCluster // A missing region yields AnyCluster.
+	return old == build.NamedCluster || next == build.NamedCluster || coexist
 }

@@ -19,7 +19,8 @@ import (
 var ErrNoManifests = errors.New("found no Kubernetes manifests, kustomizations or Helm charts; " +
 	"check the directory, or create a repository with metapilot gitops init")
 
-// Render renders every cell of a repository. The error is for the repository as a whole; each cell has its own.
+// Render computes the objects of a repository, grouped into cells, one for each region and namespace. The returned
+// error is for the repository as a whole; each cell has its own.
 func Render(tree fs.FS) (*Fleet, error) {
 	builds := &sync.Map{}
 	if t, ok := tree.(*Tree); ok {
@@ -40,16 +41,17 @@ func RenderAfter(tree fs.FS, previous *Fleet) (*Fleet, error) {
 	return &after, nil
 }
 
-// renderer finds the roots of one revision, follows their owners, and groups the objects into cells.
+// renderer renders one revision. It finds the roots, which are the folders that nothing else refers to, follows the
+// Flux and Argo CD objects in them, and groups the resulting objects into cells.
 type renderer struct {
 	*build.Repository
 	assumed assumptions
 
 	kustomizeReferenced map[string]bool     // Names that any kustomization refers to, even an unapplied one.
-	candidates          map[string]bool     // The entries of all possible roots, whether or not they are rendered.
-	roots               map[string][]string // The entries of the roots that are rendered, by folder.
-	hubs                map[string]string   // For each kubeconfig name, a Flux cluster that uses it.
-	ambiguous           bool                // Several Flux clusters have a kubeconfig of the same name.
+	candidates          map[string]bool     // The folders and files of all possible roots, rendered or not.
+	roots               map[string][]string // The same for the roots that are rendered, by folder.
+	kubeconfigUsers     map[string]string   // For each kubeconfig name, a Flux cluster that uses it.
+	kubeconfigNameClash bool                // Several Flux clusters have a kubeconfig of the same name.
 	warnings            []string
 }
 
@@ -59,7 +61,7 @@ func newRenderer(repo *build.Repository, assumed assumptions) *renderer {
 	}
 	return &renderer{
 		Repository: repo, assumed: assumed, kustomizeReferenced: map[string]bool{}, candidates: map[string]bool{},
-		roots: map[string][]string{}, hubs: map[string]string{},
+		roots: map[string][]string{}, kubeconfigUsers: map[string]string{},
 	}
 }
 
@@ -70,18 +72,18 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 	}
 	r.findOwnURLs()
 	roots := r.findRoots()
-	var deployments []*deployment
+	var appliedRoots []*appliedRoot
 	r.FleetLayout = r.hasFleetLayout()
 	if r.FleetLayout {
-		deployments = r.deployFleet()
+		appliedRoots = r.deployFleet()
 	} else {
-		deployments = r.deployAll(roots)
+		appliedRoots = r.deployAll(roots)
 	}
-	for _, d := range deployments {
+	for _, d := range appliedRoots {
 		r.roots[d.folder] = d.entries
 	}
-	f := r.finish(r.clustersOf(deployments))
-	if r.ambiguous && !assumed.qualifyClusterNames {
+	f := r.finish(r.clustersOf(appliedRoots))
+	if r.kubeconfigNameClash && !assumed.qualifyClusterNames {
 		assumed.qualifyClusterNames = true
 		return renderSource(s, builds, assumed)
 	}
@@ -94,75 +96,81 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 
 // finish groups the clusters' objects into cells, renders their HelmReleases and validates the result.
 func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
-	var drafts [][]*draft
+	var builders [][]*cellBuilder
 	clusters = r.withReleaseTargets(clusters)
 	for _, c := range clusters {
-		c.Settled, c.Bootstrapped = true, c.Bootstrapped || r.FleetLayout
-		drafts = append(drafts, r.draftsOf(c))
+		c.ConfigsComplete = true
+		c.Bootstrapped = c.Bootstrapped || r.FleetLayout
+		builders = append(builders, r.newCellBuilders(c))
 	}
 	if r.FleetLayout {
-		rest, pruned := r.unappliedParts(clusters)
-		unapplied := r.draftsOf(rest)
-		for _, d := range unapplied {
-			if pruned && !d.hasOnlyLayers() {
-				d.fail(r.prunedError(d))
+		rest, pruned := r.unappliedFolders(clusters)
+		unapplied := r.newCellBuilders(rest)
+		for _, b := range unapplied {
+			if pruned && !b.hasOnlyValuesConfigMaps() {
+				b.failCell(r.prunedError(b))
 			}
 		}
-		clusters, drafts = append(clusters, rest), append(drafts, unapplied)
+		clusters = append(clusters, rest)
+		builders = append(builders, unapplied)
 	}
-	r.renderDrafts(slices.Concat(drafts...))
-	for _, some := range drafts {
-		slices.SortFunc(some, func(a, b *draft) int { return cmp.Compare(a.Name, b.Name) })
-		checkReleaseConflicts(some)
-		collectObjects(some)
+	r.renderCells(slices.Concat(builders...))
+	for _, ofCluster := range builders {
+		slices.SortFunc(ofCluster, func(x, y *cellBuilder) int { return cmp.Compare(x.Name, y.Name) })
+		checkReleaseConflicts(ofCluster)
+		collectObjects(ofCluster)
 	}
 	r.warnOfUnapplied(clusters)
-	return r.fleetOf(mergeCopies(slices.Concat(drafts...)))
+	return r.fleetOf(mergeCopies(slices.Concat(builders...)))
 }
 
-// renderDrafts renders the drafts concurrently, which is safe because they do not modify what they share.
-func (r *renderer) renderDrafts(drafts []*draft) {
+// renderCells runs the builders concurrently, which is safe because they do not modify what they share.
+func (r *renderer) renderCells(builders []*cellBuilder) {
 	var all sync.WaitGroup
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
-	for _, d := range drafts {
+	for _, b := range builders {
 		slots <- struct{}{}
 		all.Go(func() {
-			d.render(r)
+			b.render(r)
 			<-slots
 		})
 	}
 	all.Wait()
 }
 
-func (r *renderer) fleetOf(drafts []*draft) *Fleet {
-	f := &Fleet{Warnings: append(r.warnings, r.unsetWarning()...), repo: r}
-	f.reach = review.NewReach(r.Repository, func() []*rendered.Cell { return describeAll(f.Cells) })
-	hasContent := func(d *draft) bool { return len(d.Objects) > 0 || d.Err != nil }
-	first := max(0, slices.IndexFunc(drafts, hasContent))
-	for i, d := range drafts {
-		for _, g := range d.details.Gaps {
-			if g.Class != rendered.Mistake {
-				f.Warnings = append(f.Warnings, build.Messages(g.Err)...)
+// fleetOf assembles the result. Failures that are not caused by invalid files become warnings. A cell without objects
+// or errors is dropped, and the first cell with content takes over its unrendered parts (Gaps).
+func (r *renderer) fleetOf(builders []*cellBuilder) *Fleet {
+	f := &Fleet{Warnings: append(r.warnings, r.unsetVariablesWarning()...), repo: r}
+	f.graph = review.NewDependencyGraph(r.Repository, func() []*rendered.Cell { return detailsOf(f.Cells) })
+	hasContent := func(b *cellBuilder) bool { return len(b.Objects) > 0 || b.Err != nil }
+	first := max(0, slices.IndexFunc(builders, hasContent))
+	for i, b := range builders {
+		for _, part := range b.details.Gaps {
+			if part.Class != rendered.InvalidFiles {
+				f.Warnings = append(f.Warnings, build.Messages(part.Err)...)
 			}
 		}
-		if !hasContent(d) && i != first { // A draft without objects or errors passes its gaps to another cell.
-			drafts[first].details.Gaps = append(drafts[first].details.Gaps, d.details.Gaps...)
-			d.details.Gaps = nil
+		if !hasContent(b) && i != first {
+			builders[first].details.Gaps = append(builders[first].details.Gaps, b.details.Gaps...)
+			b.details.Gaps = nil
 		}
 	}
-	for _, d := range drafts {
-		if hasContent(d) || len(d.details.Gaps) > 0 {
-			d.details.Exists, d.details.MayHold, d.Cell.details = r.Exists, f.reach.MayHold, &d.details
-			f.Cells = append(f.Cells, d.Cell)
+	for _, b := range builders {
+		if hasContent(b) || len(b.details.Gaps) > 0 {
+			b.details.Exists, b.details.MayHold = r.Exists, f.graph.MayHold
+			b.Cell.details = &b.details
+			f.Cells = append(f.Cells, b.Cell)
 		}
 	}
 	slices.SortFunc(f.Cells, func(a, b Cell) int { return cmp.Compare(a.Name, b.Name) })
 	slices.Sort(f.Warnings)
-	f.Warnings, f.OtherFiles = slices.Compact(f.Warnings), slices.DeleteFunc(slices.Clone(r.OtherFiles), r.IsReferenced)
+	f.Warnings = slices.Compact(f.Warnings)
+	f.OtherFiles = slices.DeleteFunc(slices.Clone(r.OtherFiles), r.IsReferenced)
 	return f
 }
 
-func (r *renderer) unsetWarning() []string {
+func (r *renderer) unsetVariablesWarning() []string {
 	if len(r.UnsetVariables) == 0 {
 		return nil
 	}

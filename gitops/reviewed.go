@@ -32,22 +32,22 @@ func (c *Comparison) Review(ctx context.Context) (*ReviewedChange, error) {
 		return nil, err
 	}
 	applied := [2]*Fleet{before, after}
-	strays := renderStrays(applied, changed)
+	unapplied := renderUnapplied(applied, changed)
 	var revisions [2]review.Revision
 	for i, f := range applied {
 		revisions[i] = review.Revision{
-			Reach: f.reach, Applied: describeAll(f.Cells), Strays: describeAll(strays[i].Cells), StrayFiles: strays[i].repo.Repository,
+			DependencyGraph: f.graph, Applied: detailsOf(f.Cells), Unapplied: detailsOf(unapplied[i].Cells), UnappliedRepo: unapplied[i].repo.Repository,
 		}
 	}
 	v := &ReviewedChange{
-		Verdict: review.Judge(ctx, revisions, changed),
-		Before:  &Fleet{Cells: mergeCells(before.Cells, strays[0].Cells), repo: before.repo},
-		After:   &Fleet{Cells: mergeCells(after.Cells, strays[1].Cells), repo: after.repo},
+		Verdict: review.Assess(ctx, revisions, changed),
+		Before:  &Fleet{Cells: mergeCells(before.Cells, unapplied[0].Cells), repo: before.repo},
+		After:   &Fleet{Cells: mergeCells(after.Cells, unapplied[1].Cells), repo: after.repo},
 		Mask:    redact.New(before.secrets(true), after.secrets(true)).Text,
 	}
-	adoptStrays(strays[0], before)
-	adoptStrays(strays[1], after)
-	v.Warnings = append(after.repo.unsetWarning(), v.Warnings...)
+	inferOwners(unapplied[0], before)
+	inferOwners(unapplied[1], after)
+	v.Warnings = append(after.repo.unsetVariablesWarning(), v.Warnings...)
 	if len(c.excluded) > 0 {
 		v.Warnings = append(v.Warnings, "no longer reviewed after this change, which excludes them: "+units.Abridge(c.excluded, 3, ", "))
 	}

@@ -133,31 +133,33 @@ func (r *renderer) bootstrapFolder(k root) string {
 	return ""
 }
 
-// deployRoots renders the roots that contain deployers, and drops any root that another root applies.
-func (r *renderer) deployRoots(roots []root) (deployments []*deployment) {
-	all, reaches := r.Referenced, map[*deployment]*sync.Map{}
+// deployRoots renders the roots with Flux Kustomizations or Applications, and drops those that another root applies.
+func (r *renderer) deployRoots(roots []root) (appliedRoots []*appliedRoot) {
+	all, referencedBy := r.Referenced, map[*appliedRoot]*sync.Map{}
 	for _, k := range roots {
 		bootstrap := r.bootstrapFolder(k)
-		if slices.ContainsFunc(deployments, func(d *deployment) bool { return d.folder == bootstrap }) {
+		if slices.ContainsFunc(appliedRoots, func(d *appliedRoot) bool { return d.folder == bootstrap }) {
 			continue
 		}
 		r.Referenced = &sync.Map{}
-		var d *deployment
+		var d *appliedRoot
 		if bootstrap != "" {
 			d = r.deployCluster(bootstrap)
 			d.entries = k.entries()
 		} else {
 			d = r.deployRoot(k)
 		}
-		d.files, deployments, reaches[d] = r.entryFiles(k), append(deployments, d), r.Referenced
+		d.files = r.entryFiles(k)
+		referencedBy[d] = r.Referenced
+		appliedRoots = append(appliedRoots, d)
 		r.Referenced.Range(func(name, _ any) bool { all.Store(name, true); return true })
 	}
 	r.Referenced = all
-	return outermost(deployments, reaches)
+	return outermost(appliedRoots, referencedBy)
 }
 
-// entryFiles returns the files that another deployment must read to apply a root. The resources of a kustomization are
-// not among them, because the overlays of several clusters share those.
+// entryFiles returns the files that another root must read to apply this root. The resources of a kustomization are not
+// among them, because the overlays of several clusters share those.
 func (r *renderer) entryFiles(k root) []string {
 	if k.kustomized {
 		return []string{r.KustomizationFile(k.folder)}
@@ -165,17 +167,17 @@ func (r *renderer) entryFiles(k root) []string {
 	return slices.DeleteFunc(slices.Clone(k.files), func(name string) bool { return !r.AnyObject([]string{name}, build.IsDeployer) })
 }
 
-// outermost returns the deployments that no other deployment applies. If two apply each other, the first is kept.
-func outermost(deployments []*deployment, reaches map[*deployment]*sync.Map) (kept []*deployment) {
-	applies := func(outer, inner *deployment) bool {
+// outermost returns the roots that no other root applies. If two apply each other, the first is kept.
+func outermost(appliedRoots []*appliedRoot, referencedBy map[*appliedRoot]*sync.Map) (kept []*appliedRoot) {
+	applies := func(outer, inner *appliedRoot) bool {
 		return slices.ContainsFunc(inner.files, func(name string) bool {
-			_, used := reaches[outer].Load(name)
+			_, used := referencedBy[outer].Load(name)
 			return used
 		})
 	}
-	for i, inner := range deployments {
+	for i, inner := range appliedRoots {
 		covered := false
-		for j, outer := range deployments {
+		for j, outer := range appliedRoots {
 			covered = covered || i != j && applies(outer, inner) && (j < i || !applies(inner, outer))
 		}
 		if !covered {
@@ -187,7 +189,7 @@ func outermost(deployments []*deployment, reaches map[*deployment]*sync.Map) (ke
 
 // deployAll renders a repository without the fleet layout. If Flux or Argo CD apply any of its folders, only what they
 // apply is rendered. Otherwise every root is rendered.
-func (r *renderer) deployAll(roots []root) []*deployment {
+func (r *renderer) deployAll(roots []root) []*appliedRoot {
 	var deployers, others []root
 	for _, k := range roots {
 		if r.AnyObject(k.files, build.IsDeployer) {
@@ -196,23 +198,23 @@ func (r *renderer) deployAll(roots []root) []*deployment {
 			others = append(others, k)
 		}
 	}
-	deployments := r.deployRoots(deployers)
-	isLocal := func(d *deployment) bool { return d.local }
-	if !slices.ContainsFunc(deployments, isLocal) {
-		deployments = append(deployments, r.deployEach(r.withoutOmitted(r.chartRoots(r.makesApplications)))...)
+	appliedRoots := r.deployRoots(deployers)
+	isLocal := func(d *appliedRoot) bool { return d.local }
+	if !slices.ContainsFunc(appliedRoots, isLocal) {
+		appliedRoots = append(appliedRoots, r.deployEach(r.withoutOmitted(r.chartRoots(r.makesApplications)))...)
 	}
-	if slices.ContainsFunc(deployments, isLocal) {
-		return deployments
+	if slices.ContainsFunc(appliedRoots, isLocal) {
+		return appliedRoots
 	}
-	deployments = append(deployments, r.deployEach(others)...)
-	if len(deployments) > 0 {
-		return deployments
+	appliedRoots = append(appliedRoots, r.deployEach(others)...)
+	if len(appliedRoots) > 0 {
+		return appliedRoots
 	}
 	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true })))
 }
 
 // deployEach renders roots that no deployer is known to apply.
-func (r *renderer) deployEach(roots []root) (deployments []*deployment) {
+func (r *renderer) deployEach(roots []root) (appliedRoots []*appliedRoot) {
 	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {
 		if r.IsReferenced(k.folder) && !k.chart {
@@ -226,15 +228,15 @@ func (r *renderer) deployEach(roots []root) (deployments []*deployment) {
 				c.Placement = build.AnyCluster
 			}
 		}
-		deployments = append(deployments, d)
+		appliedRoots = append(appliedRoots, d)
 	}
-	return deployments
+	return appliedRoots
 }
 
-// clustersOf merges the deployments' clusters that have the same name.
-func (r *renderer) clustersOf(deployments []*deployment) (all []*build.Cluster) {
+// clustersOf returns the clusters of all roots, and merges those that have the same name.
+func (r *renderer) clustersOf(appliedRoots []*appliedRoot) (all []*build.Cluster) {
 	byName := map[string]*build.Cluster{}
-	for _, d := range deployments {
+	for _, d := range appliedRoots {
 		for _, name := range slices.Sorted(maps.Keys(d.clusters)) {
 			if c := d.clusters[name]; byName[name] == nil {
 				all, byName[name] = append(all, c), c
@@ -263,9 +265,9 @@ func (r *renderer) appliedFiles(clusters []*build.Cluster) map[string]bool {
 	return resolved
 }
 
-// warnOfUnapplied names the manifests and charts that may matter to tenants but are in no cell.
+// warnOfUnapplied names the manifests and charts that may matter to tenants but that nothing applies.
 func (r *renderer) warnOfUnapplied(clusters []*build.Cluster) {
-	if slices.ContainsFunc(clusters, func(c *build.Cluster) bool { return slices.ContainsFunc(c.Failures, build.Failure.IsMistake) }) {
+	if slices.ContainsFunc(clusters, func(c *build.Cluster) bool { return slices.ContainsFunc(c.Failures, build.Failure.HasInvalidFiles) }) {
 		return // What the failed parts would apply is unknown.
 	}
 	applied := r.appliedFiles(clusters)

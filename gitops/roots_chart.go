@@ -14,7 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// chartRoots returns roots for the selected charts that nothing installs: one for the defaults, one per values file.
+// chartRoots returns the selected charts that nothing installs as roots, which are rendered by themselves: once with
+// their default values, and once for each values file.
 func (r *renderer) chartRoots(selected func(folder string) bool) (roots []root) {
 	for _, folder := range r.ChartFolders {
 		if !r.IsBuilt(folder) && selected(folder) {
@@ -61,8 +62,8 @@ func (r *renderer) buildChartRoot(k root) (built build.Result) {
 	for i := range built.Failures {
 		f := &built.Failures[i]
 		f.Entry = k.folder
-		if k.values != "" && err == nil { // The file may be meant to be combined with others.
-			f.Class, f.Remedy = rendered.Opaque, build.CommitOwner
+		if k.values != "" && err == nil { // Only warn: the values file may be meant to be combined with others.
+			f.Class, f.Remedy = rendered.NotRenderable, build.CommitOwner
 		}
 	}
 	var output []any

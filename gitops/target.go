@@ -10,14 +10,15 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/flux"
 )
 
-// targetOf returns the name of the remote cluster in a Flux owner's kubeConfig, if any. hub is the owner's cluster.
+// targetOf returns the name of the remote cluster in the kubeConfig of a Flux object, if any. hub is the cluster of
+// that object. If several hubs use the same kubeconfig name, it records the clash, so that names get a prefix.
 func (r *renderer) targetOf(hub *build.Cluster, o *build.Object) string {
 	name := flux.KubeConfigName(o)
 	if name == "" || !hub.Bootstrapped {
 		return name
 	}
-	r.hubs[name] = cmp.Or(r.hubs[name], hub.Name)
-	r.ambiguous = r.ambiguous || r.hubs[name] != hub.Name
+	r.kubeconfigUsers[name] = cmp.Or(r.kubeconfigUsers[name], hub.Name)
+	r.kubeconfigNameClash = r.kubeconfigNameClash || r.kubeconfigUsers[name] != hub.Name
 	if r.assumed.qualifyClusterNames {
 		return hub.Name + "-" + name
 	}
@@ -25,7 +26,7 @@ func (r *renderer) targetOf(hub *build.Cluster, o *build.Object) string {
 }
 
 // withReleaseTargets adds the remote clusters that HelmReleases install into, and moves each such release there, to be
-// shown with its objects. In the fleet layout it stays, because its folder alone decides its cell.
+// shown with its objects. In the fleet layout a release is not moved, because its folder decides where it is shown.
 func (r *renderer) withReleaseTargets(clusters []*build.Cluster) []*build.Cluster {
 	named := func(name string) *build.Cluster {
 		i := slices.IndexFunc(clusters, func(c *build.Cluster) bool { return c.Name == name })
@@ -42,7 +43,7 @@ func (r *renderer) withReleaseTargets(clusters []*build.Cluster) []*build.Cluste
 			shownIn := hub
 			if build.IsRelease(&o) && o.Target == nil && flux.KubeConfigName(&o) != "" {
 				o.Target = named(r.targetOf(hub, &o))
-				if _, layered := r.cellOf(hub, &o); !layered {
+				if _, inFleetLayout := r.cellOf(hub, &o); !inFleetLayout {
 					shownIn = o.Target
 				}
 			}
@@ -63,14 +64,14 @@ func destinationOf(o *build.Object) string {
 // destinationAliases finds the Applications that switch between the name and the address of one cluster.
 func destinationAliases(before, after *Fleet) map[string]string {
 	aliases, applications := map[string]string{}, map[string]*build.Object{}
-	for _, o := range before.origins() {
+	for _, o := range before.builtObjects() {
 		if build.IsApplication(o) {
-			applications[o.Scope()] = o
+			applications[o.ID()] = o
 		}
 	}
 	oldConfig, nextConfig := sync.OnceValue(before.argoConfig), sync.OnceValue(after.argoConfig)
-	for _, next := range after.origins() {
-		old := applications[next.Scope()]
+	for _, next := range after.builtObjects() {
+		old := applications[next.ID()]
 		if old == nil || old.Origin.Target == next.Origin.Target {
 			continue
 		}
@@ -88,7 +89,7 @@ func destinationAliases(before, after *Fleet) map[string]string {
 
 func (f *Fleet) argoConfig() *argocd.Config {
 	config := &argocd.Config{}
-	for _, o := range f.origins() {
+	for _, o := range f.builtObjects() {
 		config.Add(o.Object)
 	}
 	return config

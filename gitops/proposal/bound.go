@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Bound is one of a policy's bounds, with its current and its desired value.
+// Bound is a minimum or maximum of CPU or memory in a ScalingPolicy, with its current and its desired value.
 type Bound struct {
 	Component string
 	Which     string // min or max
@@ -22,7 +22,7 @@ type Limits struct {
 }
 
 // Choose returns one change for each bound: the highest desired maximum, or the lowest desired minimum. It drops
-// changes below l.Least, and caps those above l.Most.
+// changes below l.Least percent, and caps those above l.Most percent.
 func Choose(all []Bound, l Limits) (chosen []Bound) {
 	slices.SortFunc(all, func(a, b Bound) int {
 		return cmp.Or(cmp.Compare(a.Component, b.Component), cmp.Compare(a.Which, b.Which), cmp.Compare(a.Resource, b.Resource), mostExtremeFirst(&a, &b))

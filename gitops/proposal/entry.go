@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// setting is the value of one bound in a proposal.
+// setting is the value of one bound in a proposal, which is a generated ScalingPolicy that widens bounds.
 type setting struct{ component, minOrMax, resource, amount string }
 
 // settingsOf returns the bounds of an earlier proposal. Any other fields are dropped.
@@ -54,7 +54,7 @@ func mergeSettings(old []setting, bounds []Bound) []setting {
 	return list
 }
 
-// entry formats a proposal as chart values. Its selector and priority put it above the cell's other policies.
+// entry formats a proposal as chart values. Its selector and priority put it above the namespace's other policies.
 func entry(spaces int, name string, all []setting) string {
 	return indented(spaces, name+":") +
 		indented(spaces+2, "priority: 1000") +

@@ -16,8 +16,8 @@ import (
 // ErrNoCell means that a file has no HelmRelease with tenants in the namespace.
 var ErrNoCell = errors.New("no HelmRelease defines tenants in that namespace")
 
-// Write adds a proposal to the policies of a namespace's HelmRelease. It replaces earlier proposals but keeps their
-// bounds, because the original bounds would otherwise block the cluster-scaler again.
+// Write adds a proposal, which is a policy with wider bounds, to the values of a namespace's HelmRelease. It replaces
+// earlier proposals but keeps their bounds, because the original bounds would otherwise block the cluster-scaler again.
 func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]byte, error) {
 	values, err := valuesOf(file, namespace)
 	if err != nil {

@@ -21,7 +21,7 @@ const (
 	Disrupted               // something other than a restart interrupts clients, or puts data at risk
 	Changed                 // a setting changes without a disruption
 	NotAssessed             // the effect is unknown
-	Unaffected              // a replay ends as it does without the change
+	Unaffected              // replaying recorded usage gives the same result as without the change
 	kinds       = Unaffected + 1
 )
 

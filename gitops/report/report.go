@@ -14,14 +14,14 @@ import (
 type Report struct {
 	Old Revision `json:"old"`
 	New Revision `json:"new"`
-	// Expected is the number of cells in the new revision, and Rendered the number of those without errors.
+	// Expected counts the cells (one per region and namespace) of the new revision, and Rendered those without errors.
 	Expected int `json:"cellsExpected"`
 	Rendered int `json:"cellsRendered"`
 	// Red lists the errors. With any of them, the report may be incomplete.
 	Red      []string `json:"red,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	Fleet    Fleet    `json:"fleet"`
-	Unknown  []string `json:"unknown,omitempty"`
+	Unknown  []string `json:"unknown,omitempty"` // notes on what the report does not cover
 	// Manifests has the diff of each changed object.
 	Manifests  []Manifest  `json:"manifests"`
 	Effects    []Effect    `json:"effects"`

@@ -25,7 +25,7 @@ var headings = [kinds]struct{ count, title, description string }{
 	Unaffected:  {"unaffected", "Unaffected", "Their settings change, but their sizes and restarts do not."},
 }
 
-// replayNote starts the description of each table of a replay.
+// replayNote starts the description of each table whose effects come from replaying recorded usage.
 const replayNote = "Totals over the recorded usage, compared with the old revision. "
 
 func objectName(e *Effect) string { return strings.TrimPrefix(e.Namespace+"/", "/") + e.Name }

@@ -150,7 +150,7 @@ func (e *expansion) matrix(config any) (all []params, err error) {
 	return all, nil
 }
 
-// interpolate fills parameters into a generator. A Git generator's values are kept for later: they may use its own.
+// interpolate fills parameters into a generator, except into Git values, which may use that generator's own parameters.
 func (e *expansion) interpolate(generator map[string]any, p params) (map[string]any, error) {
 	generator = runtime.DeepCopyJSON(generator)
 	git, _ := generator["git"].(map[string]any)
@@ -183,7 +183,7 @@ func (e *expansion) application(template map[string]any, p params) (*unstructure
 	}
 	finalizers := application.GetFinalizers()
 	application.Object = build.MergePatch(application.Object, patch)
-	if patched := application.GetFinalizers(); patched != nil && !slices.Equal(patched, finalizers) { // The patch is strategic.
+	if patched := application.GetFinalizers(); patched != nil && !slices.Equal(patched, finalizers) { // Keep both.
 		application.SetFinalizers(slices.Compact(slices.Sorted(slices.Values(slices.Concat(finalizers, patched)))))
 	}
 	application.SetAPIVersion("argoproj.io/v1alpha1")

@@ -60,11 +60,11 @@ func (b *argoBuild) buildSource(s *argoSource) build.Result {
 	for i := range built.Failures {
 		f := &built.Failures[i]
 		f.Key += " " + strings.Join(s.field, ".")
-		if f.Inputs == "" && f.Entry == "" {
-			p := b.sourceFootprint(s)
+		if f.Inputs == "" && f.Entry == "" { // The source failed as a whole, not one of its files or dependencies.
+			p := b.sourceReferences(s)
 			b.MarkUsed(p.Reads...)
 			f.Evidence = f.Paths
-			f.AddFootprint(p)
+			f.AddFileReferences(p)
 			f.SetInputs(b.sourceInputs(s))
 		}
 		if s.Chart != "" {
@@ -77,7 +77,8 @@ func (b *argoBuild) buildSource(s *argoSource) build.Result {
 func (b *argoBuild) setNamespace(objects []build.Object) {
 	for i := range objects {
 		if o := &objects[i]; o.GetNamespace() == "" && !build.ClusterScoped[o.GetKind()] && b.spec.Destination.Namespace != "" {
-			o.Unstructured, o.Patches = o.DeepCopy(), append(slices.Clip(o.Patches), b.owner.File)
+			o.Unstructured = o.DeepCopy()
+			o.Patches = append(slices.Clip(o.Patches), b.owner.File)
 			o.SetNamespace(b.spec.Destination.Namespace)
 		}
 	}
@@ -90,8 +91,8 @@ func (b *argoBuild) errorAt(s *argoSource, field, format string, args ...any) er
 // pinnedRevision matches commit hashes, versions and version ranges, but not branch names.
 var pinnedRevision = regexp.MustCompile(`^([0-9a-f]{7,40}$|refs/tags/|[v<>=~^ ]*\d+\.[\d*x])`)
 
-func (b *argoBuild) opaqueAt(remedy rendered.Remedy, s *argoSource, field, format string, args ...any) error {
-	return b.owner.OpaqueAt(remedy, strings.Join(s.field, ".")+"."+field, format, args...)
+func (b *argoBuild) notRenderableAt(remedy rendered.Remedy, s *argoSource, field, format string, args ...any) error {
+	return b.owner.NotRenderableAt(remedy, strings.Join(s.field, ".")+"."+field, format, args...)
 }
 
 // repositoryOf returns the files of a Git source.
@@ -104,7 +105,7 @@ func (b *argoBuild) repositoryOf(s *argoSource) (*source.Files, error) {
 	}
 	files, err := b.RemoteRepository(s.RepoURL, s.TargetRevision)
 	if err != nil {
-		return nil, b.opaqueAt(build.FetchRemote, s, field, "%s%s", reason, source.RemoteNote(err))
+		return nil, b.notRenderableAt(build.FetchRemote, s, field, "%s%s", reason, source.RemoteNote(err))
 	}
 	return files, nil
 }
@@ -138,11 +139,11 @@ func (b *argoBuild) buildLocal(s *argoSource, folder string) (build.Result, erro
 		return build.Result{}, b.errorAt(s, tools[1], "its source has options for %s, and Argo CD accepts only one tool", strings.Join(tools, " and "))
 	}
 	if s.Plugin != nil {
-		return build.Result{}, b.opaqueAt(build.CommitOutput, s, "plugin", "it uses a plugin, and rendering executes no programs")
+		return build.Result{}, b.notRenderableAt(build.CommitOutput, s, "plugin", "it uses a plugin, and rendering executes no programs")
 	}
 	b.MarkUsed(folder)
 	switch {
-	case s.Directory != nil:
+	case s.Directory != nil: // Directory options rule out Helm and kustomize.
 	case s.Helm == nil && b.KustomizationFile(folder) != "":
 		return kustomize.Build(b.Repository, &b.Files, folder, s.Kustomize.overlay(&b.Files, folder, b.owner.File)), nil
 	case s.Kustomize != nil:
@@ -198,9 +199,9 @@ func (b *argoBuild) buildDirectory(s *argoSource, folder string) (built build.Re
 func (b *argoBuild) addDirectoryFile(name, folder string, built *build.Result) {
 	switch {
 	case path.Ext(name) == ".jsonnet":
-		built.Add(name, nil, build.Opaque(build.CommitOutput, fmt.Errorf("%s: Jsonnet is not rendered", name)))
+		built.Add(name, nil, build.NotRenderable(build.CommitOutput, fmt.Errorf("%s: Jsonnet is not rendered", name)))
 		b.MarkUsed(name)
-	case b.skipsRendering(name):
+	case b.skipsRendering(name): // Argo CD ignores the file.
 	case source.IsKustomizationFile(name) && len(b.File(name).Objects) > 0:
 		built.Add(name, nil, fmt.Errorf("%s: Application %s would apply this kustomization as an object; "+
 			"remove its directory options, or exclude the file", name, b.owner.GetName()))

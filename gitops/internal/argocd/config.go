@@ -28,7 +28,7 @@ type Config struct {
 type cluster struct {
 	Name, Server, Project string
 	Labels, Annotations   map[string]string
-	opaque                bool // The name is unknown, and Server is only a fingerprint of the cluster.
+	nameUnknown           bool // The name is not in Git, and Server is only a fingerprint of the cluster.
 }
 
 // Add collects the configuration in a manifest or in Helm values.
@@ -62,7 +62,8 @@ func (c *Config) addCluster(document *build.Object, secret *unstructured.Unstruc
 	}
 	if address := found.Name + found.Server; found.Name == "" || found.Server == "" || build.ToPattern(found.Name) != found.Name ||
 		strings.Contains(address, "{{") {
-		found.opaque, found.Server = true, fmt.Sprint(address, document.Object["spec"])
+		found.nameUnknown = true
+		found.Server = fmt.Sprint(address, document.Object["spec"])
 	}
 	c.clusters = append(c.clusters, found)
 }
@@ -116,22 +117,22 @@ func (c *Config) Server(o *build.Object) string {
 	return strings.TrimRight(build.StringAt(o, "spec", "destination", "server"), "/")
 }
 
-// serversNamed returns the addresses of the clusters that a destination name may mean. It may have placeholders.
+// serversNamed returns the addresses of the clusters that a destination name, which may have placeholders, may mean.
 func (c *Config) serversNamed(name string) []string {
 	if name == "" || name == "in-cluster" || len(c.clusters) == 0 {
 		return nil
 	}
-	var named, opaque []string
+	var named, unnamed []string
 	pattern := build.CompilePattern(build.ToPattern(name))
 	for _, one := range c.clusters {
-		if one.opaque {
-			opaque = append(opaque, one.Server)
+		if one.nameUnknown {
+			unnamed = append(unnamed, one.Server)
 		} else if pattern.MatchString(one.Name) {
 			named = append(named, one.Server)
 		}
 	}
 	if len(named) == 0 || build.ToPattern(name) != name {
-		named = append(named, opaque...)
+		named = append(named, unnamed...)
 	}
 	return sortedSet(named)
 }
@@ -197,7 +198,7 @@ func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 		return "the definition of a plugin that may render it changes"
 	}
 	name := spec.Destination.Name
-	if generates && build.ToPattern(name) != name {
+	if generates && build.ToPattern(name) != name { // The generator supplies the name, and was compared above.
 		return ""
 	}
 	remaining := next.serversNamed(name)

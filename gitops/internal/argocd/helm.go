@@ -21,7 +21,7 @@ func (b *argoBuild) buildRemoteChart(s *argoSource) (build.Result, error) {
 	}
 	name, err := b.RemoteChart(repository, s.Chart, s.TargetRevision)
 	if err != nil {
-		return build.Result{}, b.opaqueAt(build.FetchRemote, s, "chart", "the chart %s is in a remote repository%s", s.Chart, source.RemoteNote(err))
+		return build.Result{}, b.notRenderableAt(build.FetchRemote, s, "chart", "the chart %s is in a remote repository%s", s.Chart, source.RemoteNote(err))
 	}
 	return b.buildChart(s, name)
 }
@@ -64,7 +64,7 @@ func (b *argoBuild) valueFile(s *argoSource, folder, reference string) (string, 
 	}
 	switch {
 	case s.files == nil || source.IsRemote(reference) || strings.ContainsAny(reference, "*?[$"):
-		return "", b.opaqueAt(build.CommitValues, s, "helm.valueFiles", "%s is not the name of a file in this repository", source.WithoutCredentials(reference))
+		return "", b.notRenderableAt(build.CommitValues, s, "helm.valueFiles", "%s is not the name of a file in this repository", source.WithoutCredentials(reference))
 	case first == "":
 		return s.files.FromRoot(rest), nil
 	}

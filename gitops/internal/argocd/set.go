@@ -20,8 +20,9 @@ func ApplySet(r *build.Repository, o *build.Object) (built build.Result) {
 		built.Objects = append(built.Objects, build.Object{Unstructured: u, Place: build.Place{File: o.File}, Entry: o.Entry, Unknown: o.Unknown})
 	}
 	for _, one := range build.SplitErrors(err) {
-		if errors.Is(one, appset.ErrUnsupported) || errors.As(one, &build.Unrendered{}) || strings.Contains(one.Error(), "not defined") {
-			one = o.OpaqueAt(build.ListTargets, "spec.generators", "%v", one)
+		usesUnknownFunction := strings.Contains(one.Error(), "not defined")
+		if errors.Is(one, appset.ErrUnsupported) || errors.As(one, &build.NotRenderedError{}) || usesUnknownFunction {
+			one = o.NotRenderableAt(build.ListTargets, "spec.generators", "%v", one)
 		} else {
 			one = o.ErrorAt("spec", "ApplicationSet %s: %w", o.GetName(), one)
 		}
@@ -35,7 +36,7 @@ type generatorFiles struct{ *build.Repository }
 
 func (g generatorFiles) List(url, revision string, folders bool) (names []string, err error) {
 	if !g.IsOwnURL(url) || pinnedRevision.MatchString(revision) {
-		return nil, build.Opaque(build.ListTargets, fmt.Errorf("its git generator reads %s at %s", source.WithoutCredentials(url), cmp.Or(revision, "HEAD")))
+		return nil, build.NotRenderable(build.ListTargets, fmt.Errorf("its git generator reads %s at %s", source.WithoutCredentials(url), cmp.Or(revision, "HEAD")))
 	}
 	err = g.Walk(g.Relative("."), func(name string, isDir bool) bool {
 		if g.GitIgnored[g.Full(name)] || folders && source.IsHidden(name) {

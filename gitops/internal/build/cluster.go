@@ -12,11 +12,11 @@ import (
 // Cluster holds the rendered objects that a repository deploys to one meta cluster.
 type Cluster struct {
 	Result
-	Name      string
-	Placement Placement
-	Configs   map[string]Object // ConfigMaps, Secrets and Flux sources, by kind, namespace and name.
-	Fallback  *Cluster          // Searched after Configs. It indexes the parts of the repository whose cluster is unknown.
-	Settled   bool              // Configs is complete, so a missing entry is an error and not a reason to retry.
+	Name            string
+	Placement       Placement
+	Configs         map[string]Object // ConfigMaps, Secrets and Flux sources, by kind, namespace and name.
+	Fallback        *Cluster          // Searched after Configs. It has the objects whose cluster is unknown.
+	ConfigsComplete bool              // Configs is complete, so a missing entry is an error and not a reason to retry.
 
 	Bootstrapped bool // Flux applies its root folder.
 }
@@ -24,7 +24,7 @@ type Cluster struct {
 // NewCluster returns an empty cluster.
 func NewCluster(name string) *Cluster { return &Cluster{Name: name, Configs: map[string]Object{}} }
 
-// Index records the objects that owners may refer to, such as ConfigMaps, Secrets and Flux sources.
+// Index records the objects that Flux objects may refer to, such as ConfigMaps, Secrets and Flux sources.
 func (c *Cluster) Index(objects []Object) {
 	for _, o := range objects {
 		if kind := o.GetKind(); kind == "ConfigMap" || kind == "Secret" || o.is("source.toolkit.fluxcd.io", kind) {
@@ -42,7 +42,8 @@ func (c *Cluster) Index(objects []Object) {
 // AddResult adds the objects and failures of a build to the cluster, and indexes the objects.
 func (c *Cluster) AddResult(built Result) {
 	c.Index(built.Objects)
-	c.Objects, c.Failures = append(c.Objects, built.Objects...), append(c.Failures, built.Failures...)
+	c.Objects = append(c.Objects, built.Objects...)
+	c.Failures = append(c.Failures, built.Failures...)
 }
 
 // Config finds a ConfigMap, a Secret or a Flux source.
@@ -78,7 +79,7 @@ func (c *Cluster) Alternatives(kind, namespace, name string) string {
 func (c *Cluster) Describe(o *Object, namespace string) *rendered.Object {
 	described := &rendered.Object{
 		Unstructured: o.Unstructured, Origin: o.Origin, Key: Identity(o.Unstructured, namespace), File: o.File,
-		Scope: o.Scope(), Scopes: o.InnerScopes(),
+		Scope: o.ID(), Scopes: o.ApplierIDsWithSelf(),
 		Cluster: rendered.Cluster{Name: c.Name, Shared: c.Placement == AnyCluster, Named: c.Placement == NamedCluster},
 	}
 	if !ClusterScoped[o.GetKind()] {
@@ -115,8 +116,7 @@ const (
 // ExternalArtifact is the kind of source that an ArtifactGenerator produces.
 const ExternalArtifact = "ExternalArtifact"
 
-// SecretProducer is the pseudo-kind under which Configs lists a SealedSecret or ExternalSecret, by the name of the
-// Secret that it produces.
+// SecretProducer is the kind under which Configs lists a SealedSecret or ExternalSecret, by the name of its Secret.
 const SecretProducer = "SecretProducer"
 
 // ArtifactNames returns the ExternalArtifacts that an object generates.

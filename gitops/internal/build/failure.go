@@ -11,10 +11,10 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Unrendered wraps the error of a part that is valid but is not rendered, such as a remote chart.
-type Unrendered struct {
+// NotRenderedError wraps the error of a part that is valid but is not rendered, such as a remote chart.
+type NotRenderedError struct {
 	error
-	class  rendered.Class
+	class  rendered.FailureClass
 	remedy rendered.Remedy
 }
 
@@ -27,32 +27,37 @@ const (
 	ListTargets  rendered.Remedy = "generate its Applications from a list or from this repository"
 )
 
-// Opaque marks an error as that of a part which cannot be rendered from the repository alone.
-func Opaque(remedy rendered.Remedy, err error) error { return Unrendered{err, rendered.Opaque, remedy} }
-
-// Skipped returns the error for an owner that has the skip annotation.
-func Skipped(err error) error { return Unrendered{err, rendered.Skipped, "remove the annotation"} }
-
-// OpaqueAt returns the error for an object that needs something which is not in the repository.
-func (o *Object) OpaqueAt(remedy rendered.Remedy, field, format string, args ...any) error {
-	return Opaque(remedy, o.ErrorAt(field, "%s %s is not rendered, because %s", o.GetKind(), o.GetName(), fmt.Sprintf(format, args...)))
+// NotRenderable marks an error as a warning about a valid part that cannot be rendered from the repository alone.
+func NotRenderable(remedy rendered.Remedy, err error) error {
+	return NotRenderedError{err, rendered.NotRenderable, remedy}
 }
 
-// Failure is a part of a repository that was not rendered, so that its objects are unknown.
+// Skipped returns the error for an owner that has the skip annotation.
+func Skipped(err error) error {
+	return NotRenderedError{err, rendered.Skipped, "remove the annotation"}
+}
+
+// NotRenderableAt returns the warning for an object that needs something which is not in the repository. The message
+// starts with the position of field, or of the object if field is empty.
+func (o *Object) NotRenderableAt(remedy rendered.Remedy, field, format string, args ...any) error {
+	return NotRenderable(remedy, o.ErrorAt(field, "%s %s is not rendered, because %s", o.GetKind(), o.GetName(), fmt.Sprintf(format, args...)))
+}
+
+// Failure is a part that was not rendered. It is an error if its files are invalid, and otherwise a warning.
 type Failure struct {
-	rendered.Gap
+	rendered.UnrenderedPart
 	Owner *Object // The owner that would apply the objects, if it is known.
 	Entry string  // The file or folder that cannot be built, if that is the cause.
 	Name  string  // Distinguishes the failure's cell from the others of its region.
 }
 
-// NewFailure converts an error. The failure is a mistake in the files unless all joined errors are [Unrendered].
+// NewFailure converts an error. The files count as invalid unless all joined errors are a [NotRenderedError].
 func NewFailure(err error) (f Failure) {
 	f.Err = withoutQuotedInput(err)
 	for _, one := range SplitErrors(err) {
-		var u Unrendered
+		var u NotRenderedError
 		if !errors.As(one, &u) {
-			return Failure{Gap: rendered.Gap{Err: f.Err}}
+			return Failure{UnrenderedPart: rendered.UnrenderedPart{Err: f.Err}}
 		}
 		f.Class, f.Remedy = u.class, u.remedy
 	}
@@ -62,32 +67,48 @@ func NewFailure(err error) (f Failure) {
 // ObjectFailure returns the failure of a single object.
 func ObjectFailure(o *Object, err error) Failure {
 	f := NewFailure(err)
-	f.Key, f.Subject, f.File, f.Namespace = Identity(o.Unstructured, ""), subjectOf(o), o.File, o.GetNamespace()
+	f.Key = Identity(o.Unstructured, "")
+	f.Subject, f.File, f.Namespace = subjectOf(o), o.File, o.GetNamespace()
 	f.SetInputs(o.Object)
-	if !IsDeployer(o) && !IsRelease(o) {
+	if !IsDeployer(o) && !IsRelease(o) { // The object applies no others, so only its own kind matters.
 		f.Suspect, f.Sign = IsMetapilot(o), ""
 	}
 	return f
+}
+
+// DowngradeToUnknownValues turns the failure of an object into a warning that some of its values are unknown. isValid
+// is true if the object passes validation. It is then rendered, so only its unknown values need a review.
+func (f *Failure) DowngradeToUnknownValues(o *Object, isValid bool) {
+	f.Err = o.NotRenderableAt(CommitValues, "", "%s", o.Unknown.Reason)
+	f.Class, f.Remedy = rendered.NotRenderable, CommitValues
+	f.Partial = isValid
+	if isValid {
+		f.Inputs = o.Unknown.Inputs
+	} else {
+		f.Inputs += o.Unknown.Inputs
+	}
 }
 
 func subjectOf(o *Object) string {
 	return o.GetKind() + " " + strings.TrimPrefix(o.GetNamespace()+"/", "/") + o.GetName()
 }
 
-// IsMistake reports whether the files are wrong, as opposed to incomplete.
-func (f Failure) IsMistake() bool { return f.Class == rendered.Mistake }
+// HasInvalidFiles reports whether the files are wrong, as opposed to incomplete.
+func (f Failure) HasInvalidFiles() bool { return f.Class == rendered.InvalidFiles }
 
-// SetInputs records the values that determine the unrendered objects, and whether they suggest Metapilot's objects.
+// SetInputs records the values that determine the unrendered objects. If the values suggest Metapilot's objects, it
+// sets Suspect, so that a change to them fails the review, and puts the reason in Sign.
 func (f *Failure) SetInputs(inputs any) {
 	text, _ := json.Marshal(inputs) // They were decoded from YAML.
 	f.Inputs = strings.ReplaceAll(string(text), SkipAnnotation, "")
-	f.Sign = suspicionReason(inputs, f.Inputs)
+	f.Sign = metapilotHint(inputs, f.Inputs)
 	f.Suspect = f.Sign != ""
 }
 
-// SetScope records the scope in which the failure occurred, and makes its key unique to that scope.
-func (f *Failure) SetScope(scope string) {
-	f.Key, f.Scopes = strings.TrimSpace(scope+" "+f.Entry+" "+f.Key), []string{scope}
+// AttributeTo records the ID of the root folder or object whose rendering failed, and makes the key unique to that ID.
+func (f *Failure) AttributeTo(id string) {
+	f.Key = strings.TrimSpace(id + " " + f.Entry + " " + f.Key)
+	f.Scopes = []string{id}
 	f.Subject, f.File = cmp.Or(f.Subject, f.Entry), cmp.Or(f.File, f.Entry)
 	if f.Evidence == nil {
 		f.Evidence = f.Paths
@@ -126,11 +147,11 @@ func (b *Result) SetSource(folder, branch string) {
 	}
 }
 
-// TolerateTemplates marks unparsable files that contain {{ or {% as another tool's templates, instead of as mistakes.
+// TolerateTemplates only warns about unparsable files that contain {{ or {%, as they are another tool's templates.
 func (b *Result) TolerateTemplates(r *Repository) {
 	for i := range b.Failures {
 		if text, _ := r.ReadBytes(b.Failures[i].Entry); bytes.Contains(text, []byte("{{ ")) || bytes.Contains(text, []byte("{% ")) {
-			b.Failures[i].Class = rendered.Opaque
+			b.Failures[i].Class = rendered.NotRenderable
 		}
 	}
 }
@@ -161,22 +182,23 @@ func Messages(err error) (all []string) {
 // MissingFolder returns the error of an owner whose path does not exist.
 func (o *Object) MissingFolder(field, folder, branch string) error {
 	if branch != "" {
-		return o.OpaqueAt(CommitOutput, field, "its path %s is on the branch %s, and not in this revision", folder, branch)
+		return o.NotRenderableAt(CommitOutput, field, "its path %s is on the branch %s, and not in this revision", folder, branch)
 	}
 	return o.ErrorAt(field, "%s %s: %s is not a directory in this repository", o.GetKind(), o.GetName(), folder)
 }
 
-// SetFailureOwner records the owner on each failure. If the owner has unknown values, its failures are not mistakes.
+// SetFailureOwner records on each failure the Flux or Argo CD object that was being rendered. If that owner has unknown
+// values, its errors become warnings, because the real values may be valid.
 func (b *Result) SetFailureOwner(owner *Object) {
 	for i := range b.Failures {
 		f := &b.Failures[i]
-		if f.IsMistake() && (owner.Unknown != nil || IsEncrypted(owner)) {
-			f.Class, f.Remedy = rendered.Opaque, CommitValues
+		if f.HasInvalidFiles() && (owner.Unknown != nil || IsEncrypted(owner)) {
+			f.Class, f.Remedy = rendered.NotRenderable, CommitValues
 		}
-		if f.Entry == "" && f.Subject != "" { // It is about a single object.
+		if f.Entry == "" && f.Subject != "" { // The failure is about a single object that the owner applies.
 			continue
 		}
-		f.Owner, f.Gap.Owner = owner, owner.Cluster.Describe(owner, DefaultNamespace)
+		f.Owner, f.UnrenderedPart.Owner = owner, owner.Cluster.Describe(owner, DefaultNamespace)
 		if f.Entry == "" {
 			f.Subject, f.File = subjectOf(owner), owner.File
 		}

@@ -33,7 +33,7 @@ func IsApplication(o *Object) bool { return o.is("argoproj.io", "Application") }
 // IsApplicationSet reports whether an object is an Argo CD ApplicationSet.
 func IsApplicationSet(o *Object) bool { return o.is("argoproj.io", "ApplicationSet") }
 
-// IsDeployer reports whether an object makes Flux or Argo CD apply files. HelmReleases are rendered later, by cell.
+// IsDeployer reports whether an object makes Flux or Argo CD apply files. HelmReleases are rendered separately.
 func IsDeployer(o *Object) bool {
 	return IsFluxKustomization(o) || IsApplication(o) || IsApplicationSet(o) || o.is("fluxcd.controlplane.io", "ResourceSet")
 }
@@ -54,7 +54,8 @@ func checkDeployerKind(o *Object) error {
 	group := o.GroupVersionKind().Group
 	kinds := deployerKinds[group]
 	spec, _ := o.Object["spec"].(map[string]any)
-	if kinds == nil || slices.Contains(kinds, o.GetKind()) || group == "argoproj.io" && spec["destination"] == nil && spec["generators"] == nil {
+	isOtherArgoKind := group == "argoproj.io" && spec["destination"] == nil && spec["generators"] == nil
+	if kinds == nil || slices.Contains(kinds, o.GetKind()) || isOtherArgoKind {
 		return nil
 	}
 	return o.ErrorAt("kind", "%s has no kind %s; write %s", group, o.GetKind(), strings.Join(kinds, " or "))

@@ -156,8 +156,7 @@ func searchScalar(n *yamlv3.Node, value string) (line int) {
 	return line
 }
 
-// Check is [Validate], but evaluates the rules of Metapilot's CRDs only once for all namespaces, clusters and
-// revisions.
+// Check is [Validate], but evaluates the rules of Metapilot's CRDs only once for all clusters and revisions.
 func (r *Repository) Check(o *Object) error {
 	if !IsMetapilot(o) || !manifest.HasValidMetadata(o.Unstructured) {
 		return Validate(&r.Files, o)

@@ -70,20 +70,20 @@ func child(n *yamlv3.Node, step string) (key, value *yamlv3.Node) {
 type Object struct {
 	*unstructured.Unstructured
 	Place
-	Entry     string            // The file or kustomization folder that was built to produce it.
-	Cluster   *Cluster          // Where it is applied.
-	Target    *Cluster          // For a HelmRelease with a kubeConfig, where its objects are.
-	Via       []string          // The scopes of the root and the owners that apply it, outermost first.
-	Patches   []string          // Files that may have changed it since it was read, in the order of their application.
-	Generated map[string]string // For a generated ConfigMap or Secret, the file of each key.
-	Layers    []Layer           // For the output of a chart, its values.
-	Homes     []Home
-	Origin    rendered.Origin
-	Unknown   *UnknownValues // Nil unless some of its values are encrypted or not in the repository.
+	Entry      string            // The file or kustomization folder that was built to produce it.
+	Cluster    *Cluster          // Where it is applied.
+	Target     *Cluster          // For a HelmRelease with a kubeConfig, where its objects are.
+	ApplierIDs []string          // The root folder and the IDs of the owners that apply it, outermost first.
+	Patches    []string          // Files that may have changed it since it was read, in the order of their application.
+	Generated  map[string]string // For a generated ConfigMap or Secret, the file of each key.
+	Layers     []Layer           // For the output of a chart, its values.
+	Homes      []Home            // Where a ScalingPolicy can be added beside it.
+	Origin     rendered.Origin   // The owner (a Flux or Argo CD object) and the chart that apply it.
+	Unknown    *UnknownValues    // Nil unless some of its values are encrypted or not in the repository.
 }
 
-// Scope returns a key for the object within its root. An owner's scope also labels everything that the owner applies.
-func (o *Object) Scope() string {
+// ID identifies the object across revisions, by its root folder, its remote cluster if any, its kind and its name.
+func (o *Object) ID() string {
 	where := o.RootFolder()
 	if o.Cluster != nil && o.Cluster.Placement == NamedCluster {
 		where += " " + o.Cluster.Name
@@ -91,16 +91,16 @@ func (o *Object) Scope() string {
 	return strings.TrimSpace(where + " " + Identity(o.Unstructured, ""))
 }
 
-// RootFolder returns the root that leads to the object, or the empty string.
+// RootFolder returns the top-level folder whose rendering led to the object, or the empty string.
 func (o *Object) RootFolder() string {
-	if len(o.Via) == 0 {
+	if len(o.ApplierIDs) == 0 {
 		return ""
 	}
-	return o.Via[0]
+	return o.ApplierIDs[0]
 }
 
-// InnerScopes returns the Via of the objects that this object applies: its own Via, followed by its scope.
-func (o *Object) InnerScopes() []string { return append(slices.Clip(o.Via), o.Scope()) }
+// ApplierIDsWithSelf returns the ApplierIDs of the objects that this object applies: its own, followed by its ID.
+func (o *Object) ApplierIDsWithSelf() []string { return append(slices.Clip(o.ApplierIDs), o.ID()) }
 
 // Parse returns the objects of a file.
 func Parse(name string, text []byte) ([]Object, error) {

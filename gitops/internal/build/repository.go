@@ -14,7 +14,7 @@ import (
 // records which files are referenced and rendered. Only its sync.Map fields may be changed concurrently.
 type Repository struct {
 	source.Files
-	FleetLayout  bool                               // See package gitops for the fleet layout.
+	FleetLayout  bool                               // It has the folders that metapilot gitops init creates.
 	Excludes     func(name string, isDir bool) bool // Matches the paths in .metapilotignore.
 	parsed       map[string]*ParsedFile             // The cache of File.
 	BuildCache   *sync.Map                          // Kustomize, Helm and validation results, by input digest.
@@ -114,7 +114,7 @@ func (r *Repository) Scan() error {
 			return false
 		case isDir:
 			return r.scanFolder(name)
-		case !manifest.IsManifest(name) || source.IsKustomizationFile(name):
+		case !manifest.IsManifest(name) || source.IsKustomizationFile(name): // scanFolder finds kustomizations.
 		case r.File(name).IsManifest && !r.File(name).configuresTool():
 			r.Manifests = append(r.Manifests, name)
 		default:

@@ -16,8 +16,7 @@ func Merged[V any](first, second map[string]V) map[string]V {
 	return all
 }
 
-// MergePatch applies a JSON merge patch into a new map: maps are merged, null removes a key, and anything else
-// replaces.
+// MergePatch applies a JSON merge patch to a copy: maps are merged, null removes a key, and other values replace.
 func MergePatch(base, patch map[string]any) map[string]any {
 	all := Merged(base, nil)
 	for key, value := range patch {

@@ -40,8 +40,8 @@ type copyOperation struct {
 // artifact is the file tree that an ArtifactGenerator's copy operations build up.
 type artifact struct {
 	files     *vfs.Index
-	originals map[string]string
-	merged    []string // Files that are combined with others.
+	originals map[string]string // For each file of the artifact, the file that it is a copy of.
+	merged    []string          // Files that are combined with others.
 }
 
 // generateArtifact runs the copy operations of an artifact as source-watcher does, and mounts the result.
@@ -60,14 +60,14 @@ func generateArtifact(r *build.Repository, c *build.Cluster, generator *build.Ob
 			return nil, err
 		}
 		if op.Strategy == "Extract" {
-			return nil, generator.OpaqueAt(build.CommitOutput, field, "archives are not extracted")
+			return nil, generator.NotRenderableAt(build.CommitOutput, field, "archives are not extracted")
 		}
 		if err := a.copy(s, pattern, op); err != nil {
 			return nil, generator.ErrorAt(field, "ArtifactGenerator %s: %w", generator.GetName(), err)
 		}
 	}
 	r.MarkUsed(a.merged...)
-	mounted := r.Mount(fmt.Sprintf("%s %s %s", generator.Scope(), c.Name, name), a.files)
+	mounted := r.Mount(fmt.Sprintf("%s %s %s", generator.ID(), c.Name, name), a.files)
 	for name, original := range a.originals {
 		r.Copies.Store(path.Join(mounted.Root, name), original)
 	}
@@ -78,9 +78,9 @@ func aliasedSource(r *build.Repository, c *build.Cluster, generator *build.Objec
 	for i, from := range spec.Sources {
 		field := fmt.Sprintf("spec.sources[%d]", i)
 		switch {
-		case from.Alias != alias:
+		case from.Alias != alias: // Keep searching.
 		case from.Kind == build.ExternalArtifact:
-			return nil, generator.OpaqueAt(build.CommitOutput, field, "its source is another artifact")
+			return nil, generator.NotRenderableAt(build.CommitOutput, field, "its source is another artifact")
 		default:
 			return filesOf(r, c, generator, field, from.sourceRef)
 		}

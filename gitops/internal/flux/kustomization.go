@@ -99,7 +99,7 @@ func isFragment(o *build.Object) bool {
 }
 
 // BuildFolder builds a folder as Flux does: without a kustomization, it consists of all YAML files and kustomizations
-// below it. Those are built separately, so that one mistake does not hide the rest.
+// below it. Those are built separately, so that one invalid file does not hide the rest.
 func BuildFolder(r *build.Repository, s *source.Files, folder string, change *kustomize.Overlay) (built build.Result) {
 	r.MarkUsed(folder)
 	if s.KustomizationFile(folder) != "" {
@@ -140,7 +140,8 @@ func (m *commonMetadata) apply(objects []build.Object, file string) {
 	}
 	for i := range objects {
 		o := &objects[i]
-		o.Unstructured, o.Patches = o.DeepCopy(), append(slices.Clip(o.Patches), file)
+		o.Unstructured = o.DeepCopy()
+		o.Patches = append(slices.Clip(o.Patches), file)
 		if len(m.Labels) > 0 {
 			o.SetLabels(build.Merged(o.GetLabels(), m.Labels))
 		}

@@ -97,7 +97,7 @@ func findChart(r *build.Repository, c *build.Cluster, hr *Release, spec *helmv2.
 			return nil, "", err
 		}
 		if r.FleetLayout && s.Root == "" && !source.Within(r.Resolve("charts"), ".") {
-			s = &r.Files // The template of a fleet links to the charts that are copied into it.
+			s = &r.Files // The example repository links to its charts, and Flux's view would omit links.
 		}
 		return s, s.FromRoot(spec.Chart), nil
 	}
@@ -111,10 +111,10 @@ func findChart(r *build.Repository, c *build.Cluster, hr *Release, spec *helmv2.
 		name, err = r.RemoteChart(url, chart, version)
 	}
 	if err != nil {
-		return nil, "", hr.Origin.OpaqueAt(build.FetchRemote, field, "its chart is in the %s %s%s", ref.Kind, ref.Name, source.RemoteNote(err))
+		return nil, "", hr.Origin.NotRenderableAt(build.FetchRemote, field, "its chart is in the %s %s%s", ref.Kind, ref.Name, source.RemoteNote(err))
 	}
 	if len(spec.ValuesFiles) > 0 {
-		return nil, "", hr.Origin.OpaqueAt(build.CommitValues, "spec.chart.spec.valuesFiles", "its valuesFiles are in a remote chart")
+		return nil, "", hr.Origin.NotRenderableAt(build.CommitValues, "spec.chart.spec.valuesFiles", "its valuesFiles are in a remote chart")
 	}
 	return &r.Files, name, nil
 }
@@ -184,17 +184,17 @@ func addValuesFrom(r *build.Repository, c *build.Cluster, hr *Release, in *helm.
 }
 
 // unknownValues returns the error for a valuesFrom entry that is missing or encrypted. In the fleet layout, which keeps
-// all ConfigMaps in Git, a missing ConfigMap is a mistake.
+// all ConfigMaps in Git, a missing ConfigMap is an error instead of a warning.
 func unknownValues(r *build.Repository, c *build.Cluster, hr *Release, ref *helmv2.ValuesReference, field string) error {
 	switch _, found := c.Config(ref.Kind, hr.Namespace, ref.Name); {
 	case found:
-		return hr.Origin.OpaqueAt(build.CommitValues, field, "%s %s is encrypted", ref.Kind, ref.Name)
+		return hr.Origin.NotRenderableAt(build.CommitValues, field, "%s %s is encrypted", ref.Kind, ref.Name)
 	case ref.Optional && producerOf(c, hr.Namespace, ref.Name) == "":
 		return nil
 	case r.FleetLayout && ref.Kind == "ConfigMap":
 		return hr.Origin.ErrorAt(field, "%s %s not found; %s", ref.Kind, ref.Name, c.Alternatives(ref.Kind, hr.Namespace, ref.Name))
 	}
-	return hr.Origin.OpaqueAt(build.CommitValues, field, "%s %s is not in this repository", ref.Kind, ref.Name)
+	return hr.Origin.NotRenderableAt(build.CommitValues, field, "%s %s is not in this repository", ref.Kind, ref.Name)
 }
 
 func valuesPlace(config *build.Object, key string) build.Place {

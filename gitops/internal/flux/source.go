@@ -23,17 +23,16 @@ func sourceOf(r *build.Repository, c *build.Cluster, o *build.Object, ref source
 	return found, defined
 }
 
-// filesOf returns the files of a Flux source. A GitRepository that is not defined in the repository is taken for the
-// one that it was bootstrapped with.
+// filesOf returns the files of a Flux source. An undefined GitRepository is assumed to be this repository.
 func filesOf(r *build.Repository, c *build.Cluster, o *build.Object, field string, ref sourceRef) (*source.Files, error) {
 	repo, defined := sourceOf(r, c, o, ref)
 	switch {
 	case ref.Kind == build.ExternalArtifact && defined && len(build.ArtifactNames(&repo)) > 0:
 		return generateArtifact(r, c, &repo, ref.Name)
-	case ref.Kind == build.ExternalArtifact && !c.Settled:
+	case ref.Kind == build.ExternalArtifact && !c.ConfigsComplete:
 		return nil, ErrNotAppliedYet
 	case ref.Kind != "GitRepository" && ref.Kind != "":
-		return nil, o.OpaqueAt(build.CommitOutput, field, "its source is the %s %s", ref.Kind, ref.Name)
+		return nil, o.NotRenderableAt(build.CommitOutput, field, "its source is the %s %s", ref.Kind, ref.Name)
 	case !defined:
 		return r.WithSourceIgnore(""), nil
 	}
@@ -52,7 +51,7 @@ func gitSource(r *build.Repository, o *build.Object, field string, repo *build.O
 	}
 	s, err := r.RemoteRepository(url, cmp.Or(pin, build.StringAt(repo, "spec", "ref", "name"), build.StringAt(repo, "spec", "ref", "branch")))
 	if err != nil {
-		return nil, o.OpaqueAt(build.FetchRemote, field, "%s%s", reason, source.RemoteNote(err))
+		return nil, o.NotRenderableAt(build.FetchRemote, field, "%s%s", reason, source.RemoteNote(err))
 	}
 	return s.WithSourceIgnore(build.StringAt(repo, "spec", "ignore")), nil
 }

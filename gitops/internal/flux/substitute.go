@@ -48,11 +48,12 @@ func variablesOf(r *build.Repository, c *build.Cluster, owner *build.Object, p *
 	for i, from := range p.SubstituteFrom {
 		config, found := c.Config(from.Kind, owner.GetNamespace(), from.Name)
 		switch {
-		case !found && !c.Settled:
+		case !found && !c.ConfigsComplete:
 			return nil, ErrNotAppliedYet
 		case !found:
 			producer := producerOf(c, owner.GetNamespace(), from.Name)
-			v.missing, v.optional = from.Kind+" "+from.Name, v.optional && from.Optional && producer == ""
+			v.missing = from.Kind + " " + from.Name
+			v.optional = v.optional && from.Optional && producer == ""
 			v.missingInputs += v.missing + producer
 			continue
 		}
@@ -157,6 +158,7 @@ func (v *variables) lookup(o *build.Object, strict bool) func(string) (string, b
 	return func(name string) (string, bool) {
 		value, defined := v.values[name]
 		unknown := v.unknown[name]
+		// If the missing sources are optional, the strict pass leaves the variable unset, so that its default applies.
 		if !defined && v.missing != "" && (!strict || !v.optional) {
 			value, defined = placeholder(name), true
 			unknown = &build.UnknownValues{Reason: fmt.Sprintf("the variable %s may be in %s, which is not in this repository", name, v.missing)}

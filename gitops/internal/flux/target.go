@@ -15,8 +15,8 @@ func kubeConfigOf(o *build.Object) sourceRef {
 	return sourceRef{Kind: "ConfigMap", Name: build.StringAt(o, "spec", "kubeConfig", "configMapRef", "name")}
 }
 
-// KubeConfigName identifies the kubeconfig of an owner as [NAMESPACE-]NAME[-KEY], without the parts that have Flux's
-// defaults. It is empty for an owner that applies to its own cluster.
+// KubeConfigName identifies the kubeconfig of a Flux object as [NAMESPACE-]NAME[-KEY], without the parts that have
+// Flux's defaults. It is empty for an object that applies to its own cluster.
 func KubeConfigName(o *build.Object) string {
 	name := kubeConfigOf(o).Name
 	if name == "" {
@@ -34,9 +34,9 @@ func KubeConfigName(o *build.Object) string {
 // clusterAddress matches what selects the cluster in a kubeconfig, as opposed to its credentials.
 var clusterAddress = regexp.MustCompile(`\b(server|current-context)"?: *[^\s,}]+|ENC\[[^\]]*`)
 
-// HiddenSettings returns the settings that decide which files an owner gets and where it applies them, but that
+// UnsimulatedSettings returns the settings that decide which files an owner gets and where it applies them, but that
 // rendering does not simulate: its Git checkout and its kubeconfig. The keys are descriptions for messages.
-func HiddenSettings(r *build.Repository, o *build.Object) map[string]string {
+func UnsimulatedSettings(r *build.Repository, o *build.Object) map[string]string {
 	if !build.IsRelease(o) && !build.IsFluxKustomization(o) {
 		return nil
 	}

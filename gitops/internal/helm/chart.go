@@ -51,8 +51,7 @@ func Load(r *build.Repository, s *source.Files, name string) (*Chart, error) {
 	return once.(func() (*Chart, error))()
 }
 
-// chartFiles returns the files of a chart and of its dependencies. parents are the charts that depend on it, for
-// detecting cycles.
+// chartFiles returns the files of a chart and of its dependencies. parents lists its dependents, to detect cycles.
 func chartFiles(r *build.Repository, s *source.Files, folder string, parents []string) (files []*archive.BufferedFile, err error) {
 	r.MarkUsed(folder)
 	if strings.HasSuffix(folder, ".tgz") {
@@ -189,8 +188,7 @@ var capabilities = func() *common.Capabilities {
 
 const notDeterministic = "is not deterministic, so its output cannot be reviewed"
 
-// deterministicFuncs replace the template functions whose results vary. Helm disables lookup and getHostByName by
-// default.
+// deterministicFuncs replace the template functions whose results vary. Helm itself disables lookup and getHostByName.
 var deterministicFuncs = func() template.FuncMap {
 	f := template.FuncMap{"now": func() time.Time { return time.Unix(0, 0).UTC() }}
 	for _, name := range []string{

@@ -1,2 +1,2 @@
-// Package helm renders charts deterministically, and traces mistakes to the values that cause them.
+// Package helm renders charts deterministically, and traces errors to the values that cause them.
 package helm

@@ -29,7 +29,8 @@ func (in *Installation) execute(installed *chart.Chart, values common.Values) ([
 	})))
 	if cached, found := in.Chart.outputs.Load(key); found {
 		out := cached.(output)
-		in.tenantTemplates, in.calledLookup = slices.Concat(in.tenantTemplates, out.tenantTemplates), in.calledLookup || out.calledLookup
+		in.tenantTemplates = slices.Concat(in.tenantTemplates, out.tenantTemplates)
+		in.calledLookup = in.calledLookup || out.calledLookup
 		return slices.Clone(out.objects), nil
 	}
 	files, err := engine.Engine{CustomTemplateFuncs: build.Merged(deterministicFuncs, map[string]any{"lookup": in.lookup})}.Render(installed, values)

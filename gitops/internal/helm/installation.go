@@ -56,7 +56,7 @@ func (in *Installation) Build() (built build.Result) {
 	objects, err := in.render()
 	if err != nil {
 		if len(in.missing) > 0 || in.Unknown != nil || strings.Contains(err.Error(), notDeterministic) {
-			err = build.Opaque(build.CommitOutput, err)
+			err = build.NotRenderable(build.CommitOutput, err) // The chart may well render in the cluster.
 		}
 		f := build.NewFailure(err)
 		f.Paths = in.files()
@@ -65,7 +65,7 @@ func (in *Installation) Build() (built build.Result) {
 	built.Objects = objects
 	for _, d := range in.missing {
 		name := cmp.Or(d.Alias, d.Name)
-		f := build.NewFailure(in.Owner.OpaqueAt(build.FetchRemote, "", "the dependency %s of its chart is not in this repository", d.Name))
+		f := build.NewFailure(in.Owner.NotRenderableAt(build.FetchRemote, "", "the dependency %s of its chart is not in this repository", d.Name))
 		f.Key, f.Namespace = "dependency "+name, in.Namespace
 		f.SetInputs(map[string]any{"chart": d.Name, "url": d.Repository, "version": d.Version, "values": []any{
 			in.Chart.defaultValues()[name], in.Defaults[name], in.Values[name], in.Values["global"], in.switchesOf(d),
@@ -103,8 +103,10 @@ func (in *Installation) render() ([]build.Object, error) {
 	homes, inputs := in.homes(), in.files()
 	for i := range objects {
 		o := &objects[i]
-		o.Place, o.Entry, o.Via, o.Layers, o.Homes = in.Owner.Place, in.Owner.Entry, in.Owner.InnerScopes(), layers, homes
-		o.Unknown, o.Origin.Chart, o.Origin.ChartFiles = cmp.Or(in.Owner.Unknown, in.Unknown), installed.Name(), inputs
+		o.Place, o.Entry, o.ApplierIDs = in.Owner.Place, in.Owner.Entry, in.Owner.ApplierIDsWithSelf()
+		o.Layers, o.Homes = layers, homes
+		o.Unknown = cmp.Or(in.Owner.Unknown, in.Unknown)
+		o.Origin.Chart, o.Origin.ChartFiles = installed.Name(), inputs
 	}
 	return objects, nil
 }
@@ -193,7 +195,7 @@ func (in *Installation) objects(installed *chart.Chart, files map[string]string)
 	for i, m := range append(crds, manifests...) {
 		objects, failed := parseOutput(m)
 		for j := range objects {
-			objects[j].Origin.Untracked = i < len(crds) || i >= len(crds)+len(manifests)-len(hooks)
+			objects[j].Origin.Untracked = i < len(crds) || i >= len(crds)+len(manifests)-len(hooks) // A CRD or a hook.
 			if build.IsMetapilot(&objects[j]) || objects[j].GetKind() == "Namespace" {
 				in.tenantTemplates = append(in.tenantTemplates, m.Name)
 			}
@@ -203,8 +205,7 @@ func (in *Installation) objects(installed *chart.Chart, files map[string]string)
 	return all, err
 }
 
-// parseOutput reads what a template has produced. A single well-formed object needs no line numbers, which saves
-// parsing it twice.
+// parseOutput parses a template's output. A single well-formed object needs no line numbers, so it is parsed only once.
 func parseOutput(m releaseutil.Manifest) ([]build.Object, error) {
 	text, u := []byte(m.Content), &unstructured.Unstructured{}
 	if raw, err := yaml.YAMLToJSONStrict(text); err == nil && !strings.Contains(m.Content, "\n---") &&
@@ -214,7 +215,7 @@ func parseOutput(m releaseutil.Manifest) ([]build.Object, error) {
 	return build.Parse("the output of "+m.Name, text)
 }
 
-// homes returns the places for new policies: the values that define tenants, then the folder of the release itself.
+// homes returns where a ScalingPolicy can be added: the values that define tenants, then the folder of the release.
 func (in *Installation) homes() (homes []build.Home) {
 	for _, l := range slices.Backward(in.Layers) {
 		if l.Values["tenants"] != nil && l.Root != nil && l.LineOffset == 0 {

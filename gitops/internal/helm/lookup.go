@@ -13,8 +13,7 @@ var (
 	templateCall       = regexp.MustCompile(`\b(?:include|template)\s+"([^"]*)"`)
 	// mayCallLookup matches lookup, and also tpl and dynamic includes, whose content is unknown before rendering.
 	mayCallLookup = regexp.MustCompile(`\{\{[^}]*\b(lookup\b|tpl\b|include\s+[($.])`)
-	// reachesTenants matches a template that has one of Metapilot's objects, or that changes the values of other
-	// templates.
+	// reachesTenants matches a template that has a Metapilot object, or that changes the values of other templates.
 	reachesTenants = regexp.MustCompile(`apiVersion"?:\s*["']?metapilot\.io/|\b(set|unset|merge|mergeOverwrite)\s+[$\w]*\.Values`)
 )
 

@@ -21,7 +21,7 @@ func usesRevision(text []byte) bool {
 	return bytes.Contains(text, []byte("Revision")) && revisionField.Match(text) // The first test is much faster.
 }
 
-func usesOperation(text []byte) bool {
+func usesInstallOrUpgrade(text []byte) bool {
 	return bytes.Contains(text, []byte("IsInstall")) || bytes.Contains(text, []byte("IsUpgrade"))
 }
 
@@ -29,15 +29,18 @@ func usesOperation(text []byte) bool {
 // If the output depends on those and may contain Metapilot's objects, a failure is added to the result.
 func (in *Installation) BuildForFlux() build.Result {
 	built := in.Build()
-	if in.loaded == nil || len(built.Objects) == 0 && len(built.Failures) > len(in.missing) {
+	if in.loaded == nil || len(built.Objects) == 0 && len(built.Failures) > len(in.missing) { // Rendering has failed.
 		return built
 	}
-	known := in.upgradesAlike(built)
-	holdsOurs := slices.ContainsFunc(built.Objects, func(o build.Object) bool { return build.IsMetapilot(&o) })
-	if cause := in.stateDependence(built.Objects, known); cause != "" && (holdsOurs || anyTemplate(in.loaded, build.DefinesMetapilot.Match)) {
-		f := build.NewFailure(build.Opaque("make the chart depend on its values alone", in.Owner.ErrorAt("", "HelmRelease %s depends on the cluster, because its chart %s", in.Owner.GetName(), cause)))
+	upgradeMatchesInstall := in.upgradesAlike(built)
+	hasMetapilot := slices.ContainsFunc(built.Objects, func(o build.Object) bool { return build.IsMetapilot(&o) })
+	cause := in.stateDependence(built.Objects, upgradeMatchesInstall)
+	if cause != "" && (hasMetapilot || anyTemplate(in.loaded, build.DefinesMetapilot.Match)) {
+		err := in.Owner.ErrorAt("", "HelmRelease %s depends on the cluster, because its chart %s", in.Owner.GetName(), cause)
+		f := build.NewFailure(build.NotRenderable("make the chart depend on its values alone", err))
 		f.SetInputs(in.upgradeTriggers())
-		f.Key, f.Suspect = "cluster state", true
+		f.Key = "cluster state"
+		f.Suspect = true // A change that upgrades the release fails the review.
 		built.Failures = append(built.Failures, f)
 	}
 	return built
@@ -45,7 +48,7 @@ func (in *Installation) BuildForFlux() build.Result {
 
 // upgradesAlike reports whether an upgrade renders the same objects as an install. If not, the cluster may have either.
 func (in *Installation) upgradesAlike(install build.Result) bool {
-	if !anyTemplate(in.loaded, usesOperation) {
+	if !anyTemplate(in.loaded, usesInstallOrUpgrade) {
 		return true
 	}
 	other := *in
@@ -57,7 +60,7 @@ func (in *Installation) upgradesAlike(install build.Result) bool {
 }
 
 // stateDependence returns why the effect of an upgrade is unknown, or the empty string.
-func (in *Installation) stateDependence(objects []build.Object, operationKnown bool) string {
+func (in *Installation) stateDependence(objects []build.Object, upgradeMatchesInstall bool) string {
 	isUpgradeHook := func(o build.Object) bool {
 		return o.Origin.Untracked && build.IsMetapilot(&o) && strings.Contains(o.GetAnnotations()["helm.sh/hook"], "upgrade")
 	}
@@ -66,7 +69,7 @@ func (in *Installation) stateDependence(objects []build.Object, operationKnown b
 		return "calls lookup"
 	case anyTemplate(in.loaded, usesRevision):
 		return "uses .Release.Revision"
-	case !operationKnown:
+	case !upgradeMatchesInstall:
 		return "renders an install and an upgrade differently"
 	case slices.ContainsFunc(objects, isUpgradeHook):
 		return "has one of Metapilot's objects as an upgrade hook"

@@ -52,21 +52,27 @@ func Build(r *build.Repository, s *source.Files, folder string, change *Overlay)
 	objects, err := runChecked(r, refs, file, k)
 	if err != nil {
 		if refs.err == nil && len(refs.dropped) > 0 { // The kustomization may need what was dropped.
-			err = build.Opaque(refs.dropped[0].Remedy, fmt.Errorf("%w; without it: %w", refs.dropped[0].Err, err))
+			err = build.NotRenderable(refs.dropped[0].Remedy, fmt.Errorf("%w; without it: %w", refs.dropped[0].Err, err))
 		} else if refs.err == nil && change != nil && len(Build(r, s, folder, nil).Failures) == 0 {
-			err = fmt.Errorf("%s: %s", change.File, strings.TrimPrefix(err.Error(), file+": "))
+			err = fmt.Errorf("%s: %s", change.File, strings.TrimPrefix(err.Error(), file+": ")) // Blame the overlay.
 		}
-		built.Add(folder, nil, err)
-		built.Failures[0].Paths = refs.files()
-		for _, gap := range refs.gaps(folder, nil) {
-			built.Failures[0].Paths, built.Failures[0].Suspect = append(refs.files(), gap.Paths...), gap.Suspect
-		}
-		return built
+		return refs.failedBuild(folder, err)
 	}
 	for i := range objects {
 		objects[i].Entry = folder
 	}
-	return build.Result{Objects: objects, Failures: refs.gaps(folder, objects)}
+	return build.Result{Objects: objects, Failures: refs.droppedFailure(folder, objects)}
+}
+
+// failedBuild returns the result of a failed build. It is Suspect if the dropped parts may hold Metapilot's objects.
+func (c *References) failedBuild(folder string, err error) (built build.Result) {
+	built.Add(folder, nil, err)
+	built.Failures[0].Paths = c.files()
+	for _, dropped := range c.droppedFailure(folder, nil) {
+		built.Failures[0].Paths = append(c.files(), dropped.Paths...)
+		built.Failures[0].Suspect = dropped.Suspect
+	}
+	return built
 }
 
 // runChecked builds a kustomization unless its references have errors.
@@ -117,8 +123,7 @@ func run(r *build.Repository, refs *References, file string, k *types.Kustomizat
 	return objects, nil
 }
 
-// nameErrors finds the names that make kustomize fail with a message that has no line: missing ones, and those with a
-// comma, which it uses as a separator.
+// nameErrors reports missing names and names with a comma, on which kustomize fails without a line number.
 func nameErrors(r *build.Repository, files []string) (err error) {
 	for _, file := range files {
 		for _, o := range r.File(file).Objects {

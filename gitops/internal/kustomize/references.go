@@ -121,7 +121,7 @@ func (c *References) add(file, reference string) string {
 	case reference == "":
 		return ""
 	case source.IsRemote(reference):
-		c.err = errors.Join(c.err, build.Opaque(build.CommitOutput, c.errorAt(file, reference, "%s is not rendered, because it is remote", source.WithoutCredentials(reference))))
+		c.err = errors.Join(c.err, build.NotRenderable(build.CommitOutput, c.errorAt(file, reference, "%s is not rendered, because it is remote", source.WithoutCredentials(reference))))
 		return ""
 	case path.IsAbs(reference) || !c.Exists(name):
 		c.fail(file, reference, "%s is not a file or directory in this repository%s", reference, c.ExclusionNote(name))
@@ -175,8 +175,7 @@ func (c *References) addGenerator(file string, g *types.GeneratorArgs) {
 	}
 }
 
-// addPlugin accepts the configuration of kustomize's built-in generators and transformers, inline or in a file. It
-// reports whether the plugin can run.
+// addPlugin records a generator or transformer, inline or in a file, and reports whether it is built in and can run.
 func (c *References) addPlugin(file, reference string) bool {
 	text := []byte(reference)
 	if !isInline(reference) {

@@ -23,10 +23,11 @@ import (
 
 // drop records a part of a kustomization that is left out, and what it would be built from.
 func (c *References) drop(file string, err error, inputs any, paths ...string) {
-	f := build.NewFailure(build.Opaque(build.CommitOutput, err))
+	f := build.NewFailure(build.NotRenderable(build.CommitOutput, err))
 	f.Subject, f.File, f.Paths = c.Original(file), c.Original(file), paths
 	f.SetInputs(inputs)
-	c.dropped, c.rewritten = append(c.dropped, f), true
+	c.dropped = append(c.dropped, f)
+	c.rewritten = true
 }
 
 // dropCharts leaves out helmCharts, for which kustomize would run helm.
@@ -158,25 +159,30 @@ func (c *References) notePatch(target *types.Selector) {
 	}
 }
 
-// gaps merges everything that was dropped from a build into one failure. If a patch of a Metapilot kind matches none of
-// the built objects, the dropped parts are suspected of containing such objects.
-func (c *References) gaps(folder string, built []build.Object) []build.Failure {
+// droppedFailure merges everything that was dropped from a build into at most one failure. The failure is Suspect, so
+// that changing it fails the review, if the dropped parts may contain or transform Metapilot's objects.
+func (c *References) droppedFailure(folder string, built []build.Object) []build.Failure {
 	if len(c.dropped) == 0 {
 		return nil
 	}
 	all := build.Failure{Entry: folder}
-	all.Key, all.Class, all.Subject, all.File, all.Evidence = "dropped", rendered.Opaque, c.dropped[0].Subject, c.dropped[0].File, []string{}
+	all.Key = "dropped"
+	all.Class, all.Remedy = rendered.NotRenderable, c.dropped[0].Remedy
+	all.Subject, all.File = c.dropped[0].Subject, c.dropped[0].File
+	all.Evidence = []string{} // Not nil, or it would later default to Paths, which include the patches.
 	for _, f := range c.dropped {
-		all.Err, all.Inputs, all.Suspect = errors.Join(all.Err, f.Err), all.Inputs+f.Inputs, all.Suspect || f.Suspect
-		all.Sign = cmp.Or(all.Sign, f.Sign)
+		all.Err = errors.Join(all.Err, f.Err)
+		all.Inputs += f.Inputs
+		all.Suspect, all.Sign = all.Suspect || f.Suspect, cmp.Or(all.Sign, f.Sign)
 		all.Paths, all.Evidence = append(all.Paths, f.Paths...), append(all.Evidence, f.Paths...)
 	}
-	all.Paths, all.Remedy = append(all.Paths, c.patches...), c.dropped[0].Remedy
-	all.Suspect = all.Suspect || c.lacksTransformer && slices.ContainsFunc(built, func(o build.Object) bool { return build.IsMetapilot(&o) })
-	all.Suspect = all.Suspect || slices.ContainsFunc(c.metapilotPatches, func(p metapilotPatch) bool {
+	all.Paths = append(all.Paths, c.patches...)
+	mayTransform := c.lacksTransformer && slices.ContainsFunc(built, func(o build.Object) bool { return build.IsMetapilot(&o) })
+	matchesNothing := func(p metapilotPatch) bool { // The patched object must then be among the dropped parts.
 		name, err := regexp.Compile(p.name)
 		return err != nil || !slices.ContainsFunc(built, func(o build.Object) bool { return o.GetKind() == p.kind && name.MatchString(o.GetName()) })
-	})
+	}
+	all.Suspect = all.Suspect || mayTransform || slices.ContainsFunc(c.metapilotPatches, matchesNothing)
 	return []build.Failure{all}
 }
 

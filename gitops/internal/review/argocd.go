@@ -11,8 +11,8 @@ import (
 
 // argoConfigs collects Argo CD's own configuration from both revisions. Argo CD's chart is usually remote and not
 // rendered, so the changed values files are searched too.
-func (v *review) argoConfigs() (configs [2]*argocd.Config) {
-	for i, r := range v.sides {
+func (v *reviewer) argoConfigs() (configs [2]*argocd.Config) {
+	for i, r := range []Revision{v.before, v.after} {
 		configs[i] = &argocd.Config{}
 		for _, o := range r.objects() {
 			configs[i].Add(o.Object)
@@ -28,7 +28,7 @@ func (v *review) argoConfigs() (configs [2]*argocd.Config) {
 }
 
 // argoChange describes how a change to Argo CD's configuration affects an owner, if at all. The owner may be nil.
-func (v *review) argoChange(owner *rendered.Object) string {
+func (v *reviewer) argoChange(owner *rendered.Object) string {
 	if owner == nil {
 		return ""
 	}

@@ -17,11 +17,11 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// judgeChartVersions checks HelmReleases whose chart is in this repository. Unless reconcileStrategy is Revision, Flux
+// checkChartVersions checks HelmReleases whose chart is in this repository. Unless reconcileStrategy is Revision, Flux
 // packages the chart only when its version or spec.chart changes. Until then, the cluster has an older chart than the
-// one that is rendered, so a change to such a release cannot be assessed.
-func (v *review) judgeChartVersions(ctx context.Context) {
-	old, next := v.sides[0], v.sides[1]
+// one that is rendered, so a change to such a release cannot be assessed, and is reported as an error (Suspect).
+func (v *reviewer) checkChartVersions(ctx context.Context) {
+	old, next := v.before, v.after
 	comparison := rendered.Compare(old.Applied, next.Applied)
 	pending := memoize(func(names string) string { return old.pendingEdits(ctx, strings.Split(names, "\n")) })
 	for _, o := range rendered.Objects(old.Applied) {
@@ -50,7 +50,7 @@ func (r Revision) versionedChart(o *rendered.Object) []string {
 	if !build.IsRelease(release) || build.StringAt(release, "spec", "chart", "spec", "reconcileStrategy") == "Revision" {
 		return nil
 	}
-	p := footprintOf(r.repo, release)
+	p := fileReferencesOf(r.repo, release)
 	if len(p.Deploys) == 0 || !r.repo.IsBuilt(path.Join(p.Deploys[0], "Chart.yaml")) {
 		return nil
 	}
@@ -66,9 +66,9 @@ func (r Revision) packageOf(release *rendered.Object, folder string) string {
 	return fmt.Sprint(chart, build.Merged(map[string]any{"interval": interval}, spec))
 }
 
-// warnOfDeferredEdits warns if the change edits a tenants' chart without a new version. It describes the edits, if any.
-func (v *review) warnOfDeferredEdits(names []string) string {
-	if len(v.sides[0].inputsAmong(v.changed, names)) == 0 || !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(names...) }) {
+// warnOfDeferredEdits warns if a chart with tenants is edited without a new version, and describes the edits, if any.
+func (v *reviewer) warnOfDeferredEdits(names []string) string {
+	if len(v.before.inputsAmong(v.changed, names)) == 0 || !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(names...) }) {
 		return ""
 	}
 	warning := "Flux applies the changes to the chart " + names[0] + " only with its next version; " +
@@ -79,7 +79,7 @@ func (v *review) warnOfDeferredEdits(names []string) string {
 	return "this change's edits to " + names[0]
 }
 
-// pendingEdits describes the edits to a tenants' chart since its last version, which Flux may not have packaged yet.
+// pendingEdits describes the edits to a chart with tenants since its last version. Flux may not have them yet.
 func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 	var edited []string
 	commit, packaged, err := r.repo.AtLastChange(ctx, path.Join(names[0], "Chart.yaml"), "^version:")
@@ -89,7 +89,7 @@ func (r Revision) pendingEdits(ctx context.Context, names []string) string {
 	edited = r.inputsAmong(edited, names)
 	heldTenants := slices.ContainsFunc(edited, func(name string) bool { return build.HoldsMetapilot(packaged.Text(name)) })
 	switch {
-	case !heldTenants && !r.LeadsToMetapilot(names...):
+	case !heldTenants && !r.LeadsToMetapilot(names...): // The chart has no tenants, so its edits do not matter.
 	case err != nil:
 		return fmt.Sprintf("any edits to %s since its last version, which are unknown: %v", names[0], err)
 	case len(edited) > 0:

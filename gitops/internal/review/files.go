@@ -37,30 +37,37 @@ func isIrrelevant(name string) bool {
 	return toolFile.MatchString(name) || isDocumentation(name) && (path.Ext(name) != ".txt" || path.Base(name) == "NOTES.txt")
 }
 
-// judgeFile adds a finding for a changed file, unless the file is rendered with its real values.
-func (v *review) judgeFile(name string) {
+// checkFile adds a finding for a changed file, unless the file is rendered with its real values. A finding is an error
+// if the file may affect Metapilot's objects (Suspect). It always passes if the file cannot define tenants (Inert).
+func (v *reviewer) checkFile(name string) {
 	if !source.Within(name, ".") || isDocumentation(name) || v.inEither(func(r Revision) bool { return r.isRendered(name) }) {
 		return
 	}
+	isUnread := func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }
 	switch {
-	case !v.inEither(func(r Revision) bool { return r.repo.Exists(name) && !r.hasRead(name) }):
-		v.judgeGuessed(name)
+	case !v.inEither(isUnread):
+		v.checkFileWithoutOwner(name)
 	case !v.isRenamed(name):
-		v.judgeUnread(name)
+		v.checkUnreadFile(name)
 	}
 }
 
-// judgeGuessed checks a changed file that is rendered although its owner is unknown. A chart's values are then guessed,
-// so a change that does not show in the output may still show with the real values.
-func (v *review) judgeGuessed(name string) {
-	old, next := v.sides[0], v.sides[1]
+// checkFileWithoutOwner checks a changed file that is rendered although its owner is unknown. A chart's values are then
+// guessed, so a change that does not show in the output may still show with the real values.
+func (v *reviewer) checkFileWithoutOwner(name string) {
+	old, next := v.before, v.after
 	chart := cmp.Or(old.repo.ChartOf(name), next.repo.ChartOf(name))
 	f := rendered.Finding{Subject: name, File: name, Reason: "nothing in this repository applies this file", Remedy: build.CommitOwner, Inert: true}
+	affectsMetapilot := func(r Revision) bool {
+		return r.LeadsToMetapilot(cmp.Or(chart, name)) || r.rendersMetapilotIn(path.Dir(name))
+	}
+	sameOutput := old.guessedOutput(chart) != "" && old.guessedOutput(chart) == next.guessedOutput(chart)
 	switch {
-	case !v.inEither(func(r Revision) bool { return r.LeadsToMetapilot(cmp.Or(chart, name)) || r.hasScope(path.Dir(name)) }):
+	case !v.inEither(affectsMetapilot):
 		v.addFinding(f)
-	case old.guessedOutput(chart) != "" && old.guessedOutput(chart) == next.guessedOutput(chart) && !build.IsChartFile(name) && !v.changesOnlyComments(name):
-		f.Suspect, f.Reason = true, "the values of the chart "+chart+" are unknown, and those in its directory do not show the change"
+	case sameOutput && !build.IsChartFile(name) && !v.changesOnlyComments(name):
+		f.Suspect = true
+		f.Reason = "the values of the chart " + chart + " are unknown, and those in its directory do not show the change"
 		v.addFinding(f)
 	case !old.repo.IsBuilt(name) && !next.repo.IsBuilt(name):
 		v.Warnings = append(v.Warnings, name+" is assessed by itself, because no kustomization, Flux object or Argo CD Application is known to apply it")
@@ -69,18 +76,18 @@ func (v *review) judgeGuessed(name string) {
 
 var commentLine = regexp.MustCompile(`(?m)^[ \t]*(#[^{\n]*)?\r?(\n|\z)`)
 
-func (v *review) changesOnlyComments(name string) bool {
+func (v *reviewer) changesOnlyComments(name string) bool {
 	text := func(r Revision) []byte { return bytes.TrimSpace(commentLine.ReplaceAll(r.repo.Text(name), nil)) }
-	return bytes.Equal(text(v.sides[0]), text(v.sides[1]))
+	return bytes.Equal(text(v.before), text(v.after))
 }
 
-// judgeUnread checks a changed file that is not rendered at all.
-func (v *review) judgeUnread(name string) {
+// checkUnreadFile checks a changed file that is not rendered at all.
+func (v *reviewer) checkUnreadFile(name string) {
 	f := rendered.Finding{
 		Subject: name, File: name, Reason: "no rendering reads this file", Remedy: build.CommitOwner,
 		Inert: toolFile.MatchString(name) || !hasExtension(name, configuration) || v.inEither(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
 	}
-	consumer := cmp.Or(v.sides[0].consumerOf(name), v.sides[1].consumerOf(name))
+	consumer := cmp.Or(v.before.consumerOf(name), v.after.consumerOf(name))
 	f.Suspect = consumer != ""
 	if f.Suspect && consumer != name {
 		f.Reason += ", and it may have values for the tenants in " + consumer
@@ -106,7 +113,7 @@ func (r Revision) consumerOf(name string) string {
 		return ""
 	}
 	// Nothing is known about the inputs of a template that another tool fills in.
-	for _, template := range r.unowned() {
+	for _, template := range r.unownedTenantFiles() {
 		if r.repo.ChartOf(template) != "" || len(r.objectsIn(template)) == 0 {
 			return template
 		}
@@ -141,8 +148,8 @@ func (r Revision) countUsedKeys(chart string, values map[string]any) (used int) 
 	return used
 }
 
-// judgeSubmodule adds a finding for a submodule whose commit changes, because its files are in neither revision.
-func (v *review) judgeSubmodule(name string) {
+// checkSubmodule adds a finding for a submodule whose commit changes, because its files are in neither revision.
+func (v *reviewer) checkSubmodule(name string) {
 	v.addFinding(rendered.Finding{
 		Subject: name, File: name, Reason: "it is a submodule, whose files are not compared", Remedy: reviewByHand(name),
 		Suspect: v.inEither(func(r Revision) bool { return r.wouldRead(name) }),
@@ -152,7 +159,7 @@ func (v *review) judgeSubmodule(name string) {
 // wouldRead reports whether anything would apply the files of a folder that is missing.
 func (r Revision) wouldRead(folder string) bool {
 	for at := folder; at != path.Dir(at); at = path.Dir(at) {
-		if parent := path.Dir(at); r.repo.IsBuilt(parent) && r.repo.KustomizationFile(parent) == "" || r.hasScope(parent) {
+		if parent := path.Dir(at); r.repo.IsBuilt(parent) && r.repo.KustomizationFile(parent) == "" || r.rendersMetapilotIn(parent) {
 			return true
 		}
 	}
@@ -160,12 +167,12 @@ func (r Revision) wouldRead(folder string) bool {
 		fixed, _, variable := strings.Cut(pattern, "*")
 		return source.Within(pattern, folder) || source.Within(folder, pattern) || variable && strings.HasPrefix(folder, fixed)
 	}
-	needs := func(g *rendered.Gap) bool { // A kustomization's error names the missing folder.
-		return slices.ContainsFunc(slices.Concat(g.Paths, g.Deploys), overlaps) || strings.Contains(g.Err.Error(), path.Base(folder))
+	needs := func(part *rendered.UnrenderedPart) bool { // A kustomization's error names the missing folder.
+		return slices.ContainsFunc(slices.Concat(part.Paths, part.Deploys), overlaps) || strings.Contains(part.Err.Error(), path.Base(folder))
 	}
 	generates := func(o *rendered.Object) bool {
 		return o.GetKind() == "ApplicationSet" &&
-			slices.ContainsFunc(footprintOf(r.repo, &build.Object{Unstructured: o.Unstructured}).Names(), overlaps)
+			slices.ContainsFunc(fileReferencesOf(r.repo, &build.Object{Unstructured: o.Unstructured}).Names(), overlaps)
 	}
 	return slices.ContainsFunc(r.Applied, func(c *rendered.Cell) bool {
 		return slices.ContainsFunc(c.Gaps, needs) || slices.ContainsFunc(c.Objects, generates)

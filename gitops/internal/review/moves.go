@@ -10,8 +10,8 @@ import (
 )
 
 // findMoved returns the manifests and kustomizations from which Metapilot's objects move to another folder.
-func (v *review) findMoved() map[string]bool {
-	old, next := v.sides[0], v.sides[1]
+func (v *reviewer) findMoved() map[string]bool {
+	old, next := v.before, v.after
 	before, after, moved := old.definitions(v.changed), next.definitions(v.changed), map[string]bool{}
 	for key, files := range before {
 		for _, name := range files {
@@ -21,8 +21,9 @@ func (v *review) findMoved() map[string]bool {
 			}
 		}
 	}
-	comparison := rendered.Compare(slices.Concat(old.Applied, old.Strays), slices.Concat(next.Applied, next.Strays))
+	comparison := rendered.Compare(slices.Concat(old.Applied, old.Unapplied), slices.Concat(next.Applied, next.Unapplied))
 	for _, o := range old.objects() {
+		// Scopes[0] is the root folder whose rendering yields the object.
 		if to := comparison.Successor(o); o.IsMetapilot() && to != nil && to.Scopes[0] != o.Scopes[0] {
 			moved[old.repo.KustomizationFile(o.Scopes[0])] = true
 		}
@@ -44,15 +45,15 @@ func (r Revision) definitions(names []string) map[string][]string {
 	return files
 }
 
-// movesFrom reports whether Metapilot's objects move out of a folder that a gap deploys. Their manifests do not show
-// whether the move changes their owner or their cluster.
-func (v *review) movesFrom(g *rendered.Gap) bool {
-	return len(v.moved) > 0 && slices.ContainsFunc(v.sides[0].Inputs(g.Deploys...), func(name string) bool { return v.moved[name] })
+// movesFrom reports whether Metapilot's objects move out of a folder that an unrendered owner deploys. Their manifests
+// do not show whether the move changes their owner or their cluster.
+func (v *reviewer) movesFrom(part *rendered.UnrenderedPart) bool {
+	return len(v.moved) > 0 && slices.ContainsFunc(v.before.Inputs(part.Deploys...), func(name string) bool { return v.moved[name] })
 }
 
 // isRenamed reports whether the change only renames a rendered file to or from this name, such as a.yaml.off.
-func (v *review) isRenamed(name string) bool {
-	with, without := v.sides[0], v.sides[1]
+func (v *reviewer) isRenamed(name string) bool {
+	with, without := v.before, v.after
 	if !with.repo.Exists(name) {
 		with, without = without, with
 	}

@@ -17,8 +17,9 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// judgeOwners adds findings for changes to rendered owners whose effect on Metapilot's objects is not simulated.
-func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*rendered.Cell) {
+// checkOwners checks the rendered owners, which are the Flux and Argo CD objects that apply other objects. It reports
+// an error (a Suspect finding) for each change whose effect on Metapilot's objects is not simulated.
+func (v *reviewer) checkOwners(comparison *rendered.Comparison, cells [2][]*rendered.Cell) {
 	report := func(o *rendered.Object, reason string) {
 		v.addFinding(rendered.Finding{Subject: o.String(), File: o.File, Suspect: true, Reason: reason, Remedy: reviewByHand(o.File)})
 	}
@@ -27,7 +28,7 @@ func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*render
 			if next := comparison.Successor(at); next != nil && next.Owner != nil && next.Branch != at.Branch {
 				report(next.Owner, "its source changes to "+cmp.Or(next.Branch, "the default branch")+", whose files are not compared")
 			}
-			if reason := comparison.Uncertainty(at.Owner); reason != "" {
+			if reason := comparison.UncertaintyReason(at.Owner); reason != "" {
 				report(at.Owner, reason)
 			}
 			if comparison.Deletion(o) == "" && v.changesAfterOwnerRemoval(comparison, at) {
@@ -37,29 +38,29 @@ func (v *review) judgeOwners(comparison *rendered.Comparison, cells [2][]*render
 				})
 			}
 		}
-		if reason := v.hiddenChange(o, comparison.Successor(o)); reason != "" {
+		if reason := v.unsimulatedChange(o, comparison.Successor(o)); reason != "" {
 			report(o, reason)
 		}
 	}
 }
 
-// hiddenChange describes an effect of an object's change that rendering does not show, if any. next may be nil.
-func (v *review) hiddenChange(o, next *rendered.Object) string {
+// unsimulatedChange describes an effect of an object's change that rendering does not show, if any. next may be nil.
+func (v *reviewer) unsimulatedChange(o, next *rendered.Object) string {
 	if next == nil {
 		next = &rendered.Object{Unstructured: &unstructured.Unstructured{}}
 	}
 	for _, name := range slices.Sorted(maps.Keys(next.Settings)) {
-		if was, known := o.Settings[name]; known && was != next.Settings[name] && v.sides[0].ownsMetapilot(o) {
+		if was, known := o.Settings[name]; known && was != next.Settings[name] && v.before.ownsMetapilot(o) {
 			return name + " changes"
 		}
 	}
-	if next.GetKind() == "Application" && v.argoChange(next) != "" && v.sides[0].ownsMetapilot(o) {
+	if next.GetKind() == "Application" && v.argoChange(next) != "" && v.before.ownsMetapilot(o) {
 		return v.argoChange(next)
 	}
 	if reflect.DeepEqual(o.Object, next.Object) {
 		return ""
 	}
-	if was := v.sides[0].delegatedContent(o); was != nil && !reflect.DeepEqual(was, v.sides[1].delegatedContent(next)) {
+	if was := v.before.delegatedContent(o); was != nil && !reflect.DeepEqual(was, v.after.delegatedContent(next)) {
 		return "its controller may apply the manifests that it contains or names, and is not simulated"
 	}
 	return ""
@@ -81,8 +82,9 @@ var embeddedTenant = regexp.MustCompile(`(?s)kind"?: *"?(TenantCluster|EtcdClust
 // Such content embeds tenant manifests, or has this repository's URL and a path that leads to them.
 func (r Revision) delegatedContent(o *rendered.Object) any {
 	_, isValues := r.repo.UsedSecrets.Load(o.Unstructured)
-	if plain := (&build.Object{Unstructured: o.Unstructured}); isValues || o.IsMetapilot() || build.IsDeployer(plain) || build.IsRelease(plain) ||
-		o.GetKind() == "CustomResourceDefinition" {
+	plain := &build.Object{Unstructured: o.Unstructured}
+	hasKnownController := o.IsMetapilot() || build.IsDeployer(plain) || build.IsRelease(plain)
+	if isValues || hasKnownController || o.GetKind() == "CustomResourceDefinition" {
 		return nil
 	}
 	content := []any{o.Object["spec"], o.Object["data"], o.Object["stringData"], o.Object["objects"]}
@@ -112,13 +114,13 @@ func (r Revision) ownPaths(content any) (paths []string) {
 
 // changesAfterOwnerRemoval reports whether an object's files change while its owner is removed from Git. The new
 // revision does not render them, but the owner stays in the cluster, or may apply them before it is deleted.
-func (v *review) changesAfterOwnerRemoval(comparison *rendered.Comparison, o *rendered.Object) bool {
+func (v *reviewer) changesAfterOwnerRemoval(comparison *rendered.Comparison, o *rendered.Object) bool {
 	if comparison.Successor(o.Owner) != nil || comparison.HiddenBy(o.Owner) != nil {
 		return false
 	}
 	if next := comparison.Successor(o); next != nil && next.Folder == o.Folder {
 		return false
 	}
-	names := slices.DeleteFunc(append([]string{o.Folder}, o.ChartFiles...), func(name string) bool { return !v.sides[1].repo.Exists(name) })
-	return slices.ContainsFunc(v.sides[0].Inputs(names...), func(name string) bool { return v.isChanged(name) && name != o.Owner.File })
+	names := slices.DeleteFunc(append([]string{o.Folder}, o.ChartFiles...), func(name string) bool { return !v.after.repo.Exists(name) })
+	return slices.ContainsFunc(v.before.Inputs(names...), func(name string) bool { return v.isChanged(name) && name != o.Owner.File })
 }

@@ -10,26 +10,26 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Revision is the old or the new side of a change.
+// Revision is the old or the new side of a change. Its objects are grouped into cells, by region and namespace.
 type Revision struct {
-	*Reach
+	*DependencyGraph
 	Applied []*rendered.Cell
-	// Strays are the cells rendered from changed files that nothing is known to apply.
-	Strays     []*rendered.Cell
-	StrayFiles *build.Repository
+	// Unapplied are the cells rendered from changed files that nothing is known to apply.
+	Unapplied     []*rendered.Cell
+	UnappliedRepo *build.Repository // Records which files were read for Unapplied.
 }
 
 func (r Revision) objects() []*rendered.Object {
-	return rendered.Objects(slices.Concat(r.Applied, r.Strays))
+	return rendered.Objects(slices.Concat(r.Applied, r.Unapplied))
 }
 
 func (r Revision) hasRead(name string) bool {
-	return r.repo.IsBuilt(name) || r.StrayFiles.IsBuilt(name)
+	return r.repo.IsBuilt(name) || r.UnappliedRepo.IsBuilt(name)
 }
 
 // guessedOutput returns the output of a chart that nothing installs, or the empty string.
 func (r Revision) guessedOutput(chart string) string {
-	return r.repo.GuessedCharts[chart] + r.StrayFiles.GuessedCharts[chart]
+	return r.repo.GuessedCharts[chart] + r.UnappliedRepo.GuessedCharts[chart]
 }
 
 // Verdict is the result of a review: the findings, errors and warnings that a report adds to the rendered objects.
@@ -40,49 +40,51 @@ type Verdict struct {
 	Warnings, Caveats []string
 }
 
-type review struct {
+// reviewer collects the Verdict on one change.
+type reviewer struct {
 	Verdict
-	sides   [2]Revision
-	changed []string        // Sorted.
-	moved   map[string]bool // See findMoved.
-	argo    func() [2]*argocd.Config
+	before, after Revision
+	changed       []string        // Sorted.
+	moved         map[string]bool // The files from which Metapilot's objects move to another folder.
+	argo          func() [2]*argocd.Config
 }
 
-// Judge assesses the parts of a change that are not rendered. sides is the old and the new revision; changed is sorted.
-func Judge(ctx context.Context, sides [2]Revision, changed []string) Verdict {
-	v := &review{sides: sides, changed: changed}
+// Assess reviews the parts of a change that are not rendered. sides is the old and the new revision; changed is sorted.
+func Assess(ctx context.Context, sides [2]Revision, changed []string) Verdict {
 	old, next := sides[0], sides[1]
-	v.moved, v.argo = v.findMoved(), sync.OnceValue(v.argoConfigs)
+	v := &reviewer{before: old, after: next, changed: changed}
+	v.moved = v.findMoved()
+	v.argo = sync.OnceValue(v.argoConfigs)
 	v.Incomplete = func() bool {
 		return slices.ContainsFunc(next.Applied, func(c *rendered.Cell) bool { return len(c.Gaps) > 0 }) ||
-			slices.ContainsFunc(next.unowned(), func(name string) bool { return !next.isRendered(name) })
+			slices.ContainsFunc(next.unownedTenantFiles(), func(name string) bool { return !next.isRendered(name) })
 	}
-	v.judgeCells([2][]*rendered.Cell{old.Applied, next.Applied}, false)
-	v.judgeCells([2][]*rendered.Cell{old.Strays, next.Strays}, true)
-	v.judgeChartVersions(ctx)
+	v.checkUnrenderedParts([2][]*rendered.Cell{old.Applied, next.Applied}, false)
+	v.checkUnrenderedParts([2][]*rendered.Cell{old.Unapplied, next.Unapplied}, true)
+	v.checkChartVersions(ctx)
 	submodules := slices.Concat(old.repo.Submodules(), next.repo.Submodules())
 	for _, name := range changed {
 		if slices.Contains(submodules, name) {
-			v.judgeSubmodule(name)
+			v.checkSubmodule(name)
 		} else {
-			v.judgeFile(name)
+			v.checkFile(name)
 		}
 	}
 	return v.Verdict
 }
 
-func (v *review) isChanged(name string) bool {
+func (v *reviewer) isChanged(name string) bool {
 	_, found := slices.BinarySearch(v.changed, name)
 	return found
 }
 
-func (v *review) inEither(holds func(Revision) bool) bool {
-	return slices.ContainsFunc(v.sides[:], holds)
+func (v *reviewer) inEither(holds func(Revision) bool) bool {
+	return holds(v.before) || holds(v.after)
 }
 
 // addFinding records a finding, unless it is a duplicate or the user has excluded its file.
-func (v *review) addFinding(f rendered.Finding) {
-	if !v.sides[1].repo.IsExcluded(f.File) && !slices.Contains(v.Findings, f) {
+func (v *reviewer) addFinding(f rendered.Finding) {
+	if !v.after.repo.IsExcluded(f.File) && !slices.Contains(v.Findings, f) {
 		v.Findings = append(v.Findings, f)
 	}
 }

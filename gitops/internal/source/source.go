@@ -31,7 +31,7 @@ type Files struct {
 	Filter  string                             // Identifies Ignored in the keys of caches.
 
 	GitIgnored map[string]bool // Paths from the top that will not be committed. They are not searched for manifests.
-	git        *Subtree        // Nil for files that are not from Open.
+	git        *Subtree        // Nil for files that are not from gitops.Open.
 	Remote     rendered.Remote // Nil unless remote charts and bases are rendered.
 	Copies     *sync.Map       // For each file of a generated artifact, the file that it is a copy of.
 }

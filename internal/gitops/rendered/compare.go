@@ -2,25 +2,26 @@ package rendered
 
 import "slices"
 
-// revision indexes the objects and gaps of one Git revision.
+// revision indexes the objects and unrendered parts of one Git revision.
 type revision struct {
-	byKey    map[string][]*Object
-	clusters map[string]bool
-	gaps     map[string]*Gap // By key.
-	exists   func(name string) bool
-	// ownGaps are the gaps that the other revision does not have, by scope. A gap that both revisions have cannot
-	// explain why an object is rendered in only one of them.
-	ownGaps map[string]*Gap
+	byKey      map[string][]*Object
+	clusters   map[string]bool
+	unrendered map[string]*UnrenderedPart // By key.
+	exists     func(name string) bool
+	// exclusiveParts are the unrendered parts that the other revision does not have, by the ID of the folder, owner or
+	// cell that they affect. A part that is unrendered in both revisions cannot explain why only one has an object.
+	exclusiveParts map[string]*UnrenderedPart
 }
 
 func newRevision(cells []*Cell) *revision {
-	r := &revision{byKey: map[string][]*Object{}, clusters: map[string]bool{}, gaps: map[string]*Gap{}, ownGaps: map[string]*Gap{}}
+	r := &revision{byKey: map[string][]*Object{}, clusters: map[string]bool{}, unrendered: map[string]*UnrenderedPart{}, exclusiveParts: map[string]*UnrenderedPart{}}
 	for _, c := range cells {
 		for _, o := range c.Objects {
-			r.byKey[o.Key], r.clusters[o.Cluster.Name] = append(r.byKey[o.Key], o), true
+			r.byKey[o.Key] = append(r.byKey[o.Key], o)
+			r.clusters[o.Cluster.Name] = true
 		}
-		for _, g := range c.Gaps {
-			r.gaps[g.Key] = g
+		for _, part := range c.Gaps {
+			r.unrendered[part.Key] = part
 		}
 		if c.Exists != nil {
 			r.exists = c.Exists
@@ -30,19 +31,20 @@ func newRevision(cells []*Cell) *revision {
 		for _, o := range c.Objects {
 			// Also index owners that no cell has under this key, such as an Application that applies itself.
 			for owner := o.Owner; owner != nil && len(r.copies(owner)) == 0; owner = owner.Owner {
-				r.byKey[owner.Key], r.clusters[owner.Cluster.Name] = append(r.byKey[owner.Key], owner), true
+				r.byKey[owner.Key] = append(r.byKey[owner.Key], owner)
+				r.clusters[owner.Cluster.Name] = true
 			}
 		}
 	}
 	return r
 }
 
-func (r *revision) findOwnGaps(cells []*Cell, other *revision) {
+func (r *revision) findExclusiveParts(cells []*Cell, other *revision) {
 	for _, c := range cells {
-		for _, g := range c.Gaps {
-			for _, scope := range g.Scopes {
-				if other.gaps[g.Key] == nil && r.ownGaps[scope] == nil {
-					r.ownGaps[scope] = g
+		for _, part := range c.Gaps {
+			for _, scope := range part.Scopes {
+				if other.unrendered[part.Key] == nil && r.exclusiveParts[scope] == nil {
+					r.exclusiveParts[scope] = part
 				}
 			}
 		}
@@ -62,7 +64,8 @@ func (r *revision) counterpart(o *Object, from *revision) *Object {
 		found = slices.DeleteFunc(slices.Clone(r.byKey[o.Key]), func(other *Object) bool {
 			a, b := o.Cluster, other.Cluster
 			renamed := !a.Named && !b.Named && !r.clusters[a.Name] && !from.clusters[b.Name]
-			return !a.Shared && !b.Shared && !renamed || len(from.copies(other)) > 0
+			mayBeSameCluster := a.Shared || b.Shared || renamed
+			return !mayBeSameCluster || len(from.copies(other)) > 0 // An object that was already there has not moved.
 		})
 	}
 	if len(found) == 0 {
@@ -75,11 +78,11 @@ func sameOwner(a, b *Object) bool {
 	return a.Owner == b.Owner || a.Owner != nil && b.Owner != nil && a.Owner.Key == b.Owner.Key
 }
 
-// gapFor returns the gap that may hide an object which only the other revision renders, or nil.
-func (r *revision) gapFor(o *Object, from *revision) *Gap {
+// partHiding returns the unrendered part that may contain an object which only the other revision renders, or nil.
+func (r *revision) partHiding(o *Object, from *revision) *UnrenderedPart {
 	for _, scope := range o.Scopes {
-		if g := r.ownGaps[scope]; g != nil && r.counterpart(o, from) == nil {
-			return g
+		if part := r.exclusiveParts[scope]; part != nil && r.counterpart(o, from) == nil {
+			return part
 		}
 	}
 	return nil
@@ -95,22 +98,24 @@ type Comparison struct {
 // Compare indexes two revisions.
 func Compare(old, next []*Cell) *Comparison {
 	c := &Comparison{old: newRevision(old), next: newRevision(next), deletions: map[*Object]string{}}
-	c.old.findOwnGaps(old, c.next)
-	c.next.findOwnGaps(next, c.old)
+	c.old.findExclusiveParts(old, c.next)
+	c.next.findExclusiveParts(next, c.old)
 	return c
 }
 
 // Successor returns the new revision's version of an object of the old revision, or nil.
 func (c *Comparison) Successor(o *Object) *Object { return c.next.counterpart(o, c.old) }
 
-// HiddenBy returns the new gap that may explain why an object of the old revision is missing, or nil.
-func (c *Comparison) HiddenBy(o *Object) *Gap { return c.next.gapFor(o, c.old) }
+// HiddenBy returns the newly unrendered part that may explain why an object of the old revision is missing, or nil.
+func (c *Comparison) HiddenBy(o *Object) *UnrenderedPart { return c.next.partHiding(o, c.old) }
 
-// RevealedBy returns the old revision's gap that may have hidden an object of the new revision, or nil.
-func (c *Comparison) RevealedBy(o *Object) *Gap { return c.old.gapFor(o, c.next) }
+// RevealedBy returns the formerly unrendered part that may have contained an object of the new revision, or nil.
+func (c *Comparison) RevealedBy(o *Object) *UnrenderedPart { return c.old.partHiding(o, c.next) }
 
-// Gaps returns the gap with a key in each revision. Either may be nil.
-func (c *Comparison) Gaps(key string) (old, next *Gap) { return c.old.gaps[key], c.next.gaps[key] }
+// PartsByKey returns the unrendered part with a key in each revision. Either may be nil.
+func (c *Comparison) PartsByKey(key string) (old, next *UnrenderedPart) {
+	return c.old.unrendered[key], c.next.unrendered[key]
+}
 
 // Predecessor returns the old revision's version of an object of the new revision, or nil.
 func (c *Comparison) Predecessor(o *Object) *Object { return c.old.counterpart(o, c.next) }

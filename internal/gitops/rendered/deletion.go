@@ -24,6 +24,7 @@ func (c *Comparison) Deletion(o *Object) string {
 	return reason
 }
 
+// deletionByOwner returns why the Kustomization, HelmRelease or Application that applies an object deletes it, or "".
 func (c *Comparison) deletionByOwner(o *Object) string {
 	next, owner := c.Successor(o), c.ownerOf(o)
 	if owner == nil {
@@ -62,9 +63,9 @@ func (c *Comparison) pruning(o, next, owner, nextOwner *Object) string {
 	return reasonIf(prunes, "%s may prune it before its new owner applies it", owner)
 }
 
-// Uncertainty returns why the repository does not show whether a change to an object reaches the cluster, or "". This
-// matters for an object that applies others: with its old spec, it applies different files than were rendered.
-func (c *Comparison) Uncertainty(o *Object) string {
+// UncertaintyReason returns why the repository does not show whether a change to an object reaches the cluster, or "".
+// This matters for an object that applies others: with its old spec, it applies different files than were rendered.
+func (c *Comparison) UncertaintyReason(o *Object) string {
 	next, owner := c.Successor(o), c.ownerOf(o)
 	switch {
 	case owner == nil || c.Deletion(o) != "":
@@ -165,7 +166,7 @@ func reasonIf(condition bool, format string, args ...any) string {
 	return fmt.Sprintf(format, args...)
 }
 
-// Cascades reports whether the gap's objects are deleted with its owner, unless they are protected.
-func (g *Gap) Cascades() bool {
-	return g.Owner == nil || rulesOf(g.Owner).cascades(g.Owner, &Object{Unstructured: &unstructured.Unstructured{}})
+// Cascades reports whether the part's objects are deleted with its owner, unless they are protected.
+func (part *UnrenderedPart) Cascades() bool {
+	return part.Owner == nil || rulesOf(part.Owner).cascades(part.Owner, &Object{Unstructured: &unstructured.Unstructured{}})
 }

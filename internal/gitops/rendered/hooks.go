@@ -13,19 +13,20 @@ import (
 func (c *Comparison) deletionByAnnotation(o *Object) string {
 	next := c.Successor(o)
 	switch {
-	case next == nil:
+	case next == nil: // deletionByOwner handles objects that leave Git.
 	case next.Owner == nil && next.Tools&ArgoCD != 0:
 		return c.deletionByArgo(o, next, "Argo CD, if it applies it,")
-	case next.Owner == nil:
+	case next.Owner == nil: // Argo CD does not apply the object, and no HelmRelease is known to.
 	case next.Owner.GetKind() == "Application":
 		return c.deletionByArgo(o, next, next.Owner.String())
-	case next.Owner.GetKind() == "HelmRelease" && next.Untracked && sameOwner(o, next):
+	case next.Owner.GetKind() == "HelmRelease" && next.Untracked && sameOwner(o, next): // It is now a Helm hook.
 		return reasonIf(helmPrunes(nil, o), "%s prunes it, because a hook is not part of the release", next.Owner)
 	}
 	return ""
 }
 
-// deletionByArgo returns why Argo CD deletes it. A deletion at every sync counts only if it is new or a sync is due.
+// deletionByArgo returns why Argo CD deletes an object that stays in Git, or "". A deletion that happens at every sync
+// counts only if the change introduces it or causes a sync.
 func (c *Comparison) deletionByArgo(o, next *Object, owner string) string {
 	if cause := deletedAtSync(next); cause != "" && (deletedAtSync(o) == "" || c.isOutOfSync(next)) {
 		return fmt.Sprintf("%s deletes it at every sync, because %s", owner, cause)
@@ -69,8 +70,7 @@ func isForceReplaced(live, desired *Object) bool {
 		slices.Contains(append(options, applicationSyncOptions(desired.Owner)...), "Replace=true")
 }
 
-// isOutOfSync reports whether the change adds, alters or removes an object of the same owner. Without an owner, only
-// the object itself counts.
+// isOutOfSync reports whether the change adds, alters or removes an object of o's owner, or o itself if it has none.
 func (c *Comparison) isOutOfSync(o *Object) bool {
 	group := func(o *Object) string { return fmt.Sprint(o.Owner == nil, o.Cluster.Name, cmp.Or(o.Owner, o).Key) }
 	if c.outOfSync == nil {

@@ -1,5 +1,7 @@
 // Package rendered describes a rendered revision of a GitOps repository: its objects, the owner that applies each, and
-// the gaps that could not be rendered. From two revisions it derives what Flux, Helm and Argo CD would delete.
+// the parts that could not be rendered. From two revisions it derives what Flux, Helm and Argo CD would delete.
+//
+// Released packages expose the fields and methods of Cell, Review, Options and the types in them, so their names stay.
 package rendered
 
 import (
@@ -13,14 +15,14 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Cell is what one region of the repository puts into one namespace: its objects, even invalid ones, and its gaps.
+// Cell is what one region puts into one namespace: its objects, even invalid ones, and its unrendered parts (Gaps).
 type Cell struct {
 	Objects []*Object
-	Gaps    []*Gap
+	Gaps    []*UnrenderedPart
 	// Exists reports whether the revision has a file or folder. It may be nil.
 	Exists func(name string) bool
-	// MayHold reports whether one of its gaps may hold Metapilot's objects. It is nil if Exists is.
-	MayHold func(*Gap) bool
+	// MayHold reports whether an entry of Gaps may hold Metapilot's objects. It is nil if Exists is nil.
+	MayHold func(*UnrenderedPart) bool
 }
 
 // Cluster is a meta cluster as far as the repository shows it.
@@ -41,9 +43,10 @@ type Object struct {
 	Namespace string
 	Cluster   Cluster
 	File      string
-	// Scope is the name by which gaps refer to this object and to the objects that it applies.
+	// Scope is the ID of this object. It also appears in the Scopes of every object that this object applies.
 	Scope string
-	// Scopes are the folders, owners and cells that it belongs to. A gap in one of them may hide it.
+	// Scopes are the IDs of all that the object depends on: its root folder, its owners, itself and its cell. If an
+	// UnrenderedPart of another revision names one of them, the object may be missing there for that reason alone.
 	Scopes []string
 	// Invalid is true if it fails validation, so that its spec cannot be assessed.
 	Invalid bool
@@ -91,61 +94,62 @@ func (o *Object) IsMetapilot() bool {
 	return strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/")
 }
 
-// Class is the reason for a gap.
-type Class int
+// FailureClass is the reason why a part is not rendered. Only InvalidFiles is an error; the others are warnings.
+type FailureClass int
 
-// The values of Class.
+// The values of FailureClass.
 const (
-	Mistake Class = iota // The files are wrong.
-	Opaque               // It needs something that is not in the repository, such as a remote chart.
-	Skipped              // The user has left it out.
+	InvalidFiles  FailureClass = iota // The files are wrong, as with a syntax error.
+	NotRenderable                     // The part needs more than the repository, such as a remote chart.
+	Skipped                           // The user has excluded the part with an annotation.
 )
 
-// Gap is a part of a revision that could not be rendered, so that its objects are unknown.
-type Gap struct {
-	// Key is the same for the same gap in another revision.
+// UnrenderedPart is a file, folder or object that could not be rendered, so that its objects are unknown.
+type UnrenderedPart struct {
+	// Key identifies the part across revisions.
 	Key    string
-	Class  Class
+	Class  FailureClass
 	Err    error
 	Remedy Remedy
 	// Subject is the object or file that cannot be rendered, and File is where it is written.
 	Subject, File string
-	// Owner is the object that would apply the gap's objects, or nil if that is unknown.
+	// Owner is the object that would apply the part's objects, or nil if that is unknown.
 	Owner *Object
-	// Cell names the cell that fails to render, if Class is Mistake.
+	// Cell names the cell that fails to render, if Class is InvalidFiles.
 	Cell string
-	// Scopes name the objects that the gap may hide; see Object.Scopes.
+	// Scopes are the IDs of the folders, owners or cells whose objects may be missing; see Object.Scopes.
 	Scopes []string
 	// Namespace is where its objects go, if that is known.
 	Namespace string
 
-	// Inputs and the content of Paths determine the gap's objects. In any path of a Gap, * is a wildcard.
+	// Inputs and the content of Paths determine the part's objects. In all paths below, * is a wildcard.
 	Inputs string
 	Paths  []string
 	// Deploys are the folders that it applies. Transforms is true if it passes values, patches or variables to them.
 	Deploys    []string
 	Transforms bool
-	// Evidence lists the files and folders that indicate what the gap may contain.
+	// Evidence lists the files and folders that indicate what the part may contain.
 	Evidence []string
-	// Suspect is true if the gap's manifest suggests that it contains Metapilot's objects.
+	// Suspect is true if the part seems to contain Metapilot's objects, so that changing it fails the review.
 	Suspect bool
 	// Sign explains why Suspect is set. It is empty if that is obvious.
 	Sign string
-	// Partial is true if the object was rendered, and only the values of some fields are unknown.
+	// Partial is true if the object was rendered, and only the values of some fields are unknown. Adding or removing
+	// such an object shows in the diff, so the review only reports changes to the unknown values.
 	Partial bool
 }
 
-// CellScope is the scope of a cell, or of all cells of a region.
+// CellScope returns the ID that stands for a cell, or for all cells of a region, in Scopes.
 func CellScope(name string) string { return "cell " + name }
 
-// CellScopes returns the scopes of the objects in a cell.
+// CellScopes returns the IDs of a cell and of its region.
 func CellScopes(name string) []string {
 	region, _, _ := strings.Cut(name, "/")
 	return []string{CellScope(name), CellScope(region)}
 }
 
-// Plain describes a cell that was not rendered from a repository, so that nothing is known about its owners.
-func Plain(name, region, namespace string, objects []*unstructured.Unstructured, err error) *Cell {
+// CellWithoutOwners describes a cell that was not rendered from a repository, so that its owners are unknown.
+func CellWithoutOwners(name, region, namespace string, objects []*unstructured.Unstructured, err error) *Cell {
 	c := &Cell{}
 	for _, u := range objects {
 		o := &Object{
@@ -156,7 +160,7 @@ func Plain(name, region, namespace string, objects []*unstructured.Unstructured,
 		c.Objects = append(c.Objects, o)
 	}
 	if err != nil {
-		c.Gaps = []*Gap{{Key: name, Err: err, Subject: CellScope(name), Scopes: []string{CellScope(name)}}}
+		c.Gaps = []*UnrenderedPart{{Key: name, Err: err, Subject: CellScope(name), Scopes: []string{CellScope(name)}}}
 	}
 	return c
 }
@@ -167,11 +171,11 @@ type Finding struct {
 	Remedy          Remedy
 	// File is the path by which it can be excluded.
 	File string
-	// Suspect is true if it may hold Metapilot's objects.
+	// Suspect is true if the part may hold Metapilot's objects, which makes the finding an error of the report.
 	Suspect bool
 	// Sign explains why Suspect is set. It is empty if that is obvious.
 	Sign string
-	// Inert is true if it is known to define no tenant, whatever else is missing from the repository.
+	// Inert is true if the part defines no tenant, so that it passes even if a running tenant is rendered nowhere.
 	Inert bool
 	// Namespace is where its objects go, if that is known.
 	Namespace string
@@ -213,8 +217,8 @@ func Objects(cells []*Cell) (all []*Object) {
 	return all
 }
 
-// AppliesTo reports whether a namespace is the default namespace of the gap's objects.
-func (g *Gap) AppliesTo(namespace string) bool {
-	return g.Namespace == namespace || g.Owner != nil && namespace == cmp.Or(g.Owner.specString("targetNamespace"),
-		g.Owner.specString("destination", "namespace"), g.Owner.specString("template", "spec", "destination", "namespace"))
+// AppliesTo reports whether a namespace is the default namespace of the part's objects.
+func (part *UnrenderedPart) AppliesTo(namespace string) bool {
+	return part.Namespace == namespace || part.Owner != nil && namespace == cmp.Or(part.Owner.specString("targetNamespace"),
+		part.Owner.specString("destination", "namespace"), part.Owner.specString("template", "spec", "destination", "namespace"))
 }

@@ -8,8 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// rules are the conditions under which a GitOps tool deletes an object that it has applied. A deletion that is only
-// deferred, until an owner is resumed or a prune is confirmed, also counts, since no later review would show it.
+// rules are the conditions under which an owner (a Kustomization, HelmRelease, Application or ApplicationSet) deletes
+// an object that it has applied. A deletion that is only deferred, until an owner is resumed or a prune is confirmed,
+// also counts, since no later review would show it.
 type rules struct {
 	prunes   func(owner, o *Object) bool // When the owner no longer renders it.
 	cascades func(owner, o *Object) bool // When the owner is deleted.
@@ -140,7 +141,7 @@ func argoPrunes(owner, o *Object) bool {
 		syncOption(owner, o, "Prune") != "false"
 }
 
-// ArgoFinalizer makes Argo CD delete the objects of an Application with it. It may have a propagation policy as a suffix.
+// ArgoFinalizer makes Argo CD delete an Application's objects with it. It may have a propagation policy as a suffix.
 const ArgoFinalizer = "resources-finalizer.argocd.argoproj.io"
 
 func hasArgoFinalizer(o *Object) bool {

@@ -32,28 +32,30 @@ func (b *argoBuild) sourceInputs(s *argoSource) map[string]any {
 	return map[string]any{"name": b.owner.GetName(), "source": written, "destination": b.spec.Destination, "refs": refs.Sum(nil)}
 }
 
-// Footprint returns the files that an Application, or the Applications of an ApplicationSet, would read.
-func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
+// FileReferences returns the files that an Application, or the Applications of an ApplicationSet, would read.
+func FileReferences(r *build.Repository, o *build.Object) (p build.FileReferences) {
 	spec, _ := o.Object["spec"].(map[string]any)
 	b := argoBuild{Repository: r, owner: o}
 	if build.IsApplicationSet(o) {
-		p = generatorFootprint(r, spec)
+		p = generatorReferences(r, spec)
 		spec, _, _ = unstructured.NestedMap(spec, "template", "spec")
 	}
 	_ = build.Convert(spec, &b.spec) // A placeholder may have the wrong type. The other fields are still decoded.
 	for _, s := range b.spec.sources() {
 		for _, folder := range possiblePaths(o, s.Path) {
 			s.Path = folder
-			own := b.sourceFootprint(&s)
-			p.Reads, p.Deploys, p.LocalCopies = append(p.Reads, own.Reads...), append(p.Deploys, own.Deploys...), append(p.LocalCopies, own.LocalCopies...)
+			own := b.sourceReferences(&s)
+			p.Reads = append(p.Reads, own.Reads...)
+			p.Deploys = append(p.Deploys, own.Deploys...)
+			p.LocalCopies = append(p.LocalCopies, own.LocalCopies...)
 			p.Transforms = p.Transforms || own.Transforms
 		}
 	}
 	return p
 }
 
-// generatorFootprint returns the files that Git generators read, and the paths that override the template's path.
-func generatorFootprint(r *build.Repository, spec map[string]any) (p build.Footprint) {
+// generatorReferences returns the files that Git generators read, and the paths that override the template's path.
+func generatorReferences(r *build.Repository, spec map[string]any) (p build.FileReferences) {
 	build.VisitStrings("", spec["generators"], func(field, value string) {
 		switch overrides := strings.Contains(field, ".template.spec.source"); {
 		case strings.HasSuffix(field, ".git.files.path"):
@@ -74,8 +76,7 @@ func generatorFootprint(r *build.Repository, spec map[string]any) (p build.Footp
 
 var leadingParameter = regexp.MustCompile(`^\{\{\s*\.?([\w.]+)\s*\}\}`)
 
-// possiblePaths replaces a parameter at the start of a path by the values that the generators give it. Without that,
-// the path could be any folder.
+// possiblePaths replaces a path's leading parameter by the generators' values, or the path could be any folder.
 func possiblePaths(set *build.Object, template string) (paths []string) {
 	match := leadingParameter.FindStringSubmatch(template)
 	if match == nil {
@@ -100,19 +101,19 @@ func possiblePaths(set *build.Object, template string) (paths []string) {
 	return paths
 }
 
-func (b *argoBuild) sourceFootprint(s *argoSource) (p build.Footprint) {
+func (b *argoBuild) sourceReferences(s *argoSource) (p build.FileReferences) {
 	folder := b.FromRoot(build.ToPattern(s.Path))
 	local, referenced := b.valuePatterns(s, folder)
 	switch {
 	case s.Chart != "":
 		p.LocalCopies = b.ChartsNamed(s.Chart)
 	case s.Ref == "" || s.Path != "":
-		p = build.Footprint{Reads: local, Deploys: b.possibleFolders(s, folder), Transforms: s.Helm != nil || s.Kustomize != nil || s.Plugin != nil}
+		p = build.FileReferences{Reads: local, Deploys: b.possibleFolders(s, folder), Transforms: s.Helm != nil || s.Kustomize != nil || s.Plugin != nil}
 		for _, name := range cmp.Or(s.Kustomize, &argoKustomize{}).Components {
 			p.Reads = append(p.Reads, b.joinPattern(folder, build.ToPattern(name)))
 		}
 		p.Reads = append(p.Reads, b.pluginInputs(s, folder)...)
-		p = b.FootprintAt(p, b.mayBeOwn(s.RepoURL), pinnedRevision.MatchString(s.TargetRevision))
+		p = b.AdjustForSource(p, b.mayBeOwn(s.RepoURL), pinnedRevision.MatchString(s.TargetRevision))
 	}
 	p.Reads = append(p.Reads, referenced...)
 	return p

@@ -44,7 +44,7 @@ func specOf(o *build.Object) map[string]any {
 	return spec
 }
 
-// InputsOf returns what determines an owner's output: its spec, and the sources and values that it refers to.
+// InputsOf returns what determines a Flux object's output: its spec, and the sources and values that it refers to.
 func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 	refs := refsOf(o)
 	var sources, values []any
@@ -69,7 +69,7 @@ func InputsOf(r *build.Repository, o *build.Object) map[string]any {
 	if o.Unknown != nil {
 		values = append(values, o.Unknown.Inputs)
 	}
-	return map[string]any{"name": o.GetName(), "spec": specOf(o), "sources": sources, "values": append(values, HiddenSettings(r, o))}
+	return map[string]any{"name": o.GetName(), "spec": specOf(o), "sources": sources, "values": append(values, UnsimulatedSettings(r, o))}
 }
 
 // producerOf returns the spec of the SealedSecret or ExternalSecret for a Secret, or the empty string.
@@ -80,8 +80,8 @@ func producerOf(c *build.Cluster, namespace, name string) string {
 	return ""
 }
 
-// Footprint returns what a Kustomization, HelmRelease or ResourceSet would read.
-func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
+// FileReferences returns what a Kustomization, HelmRelease or ResourceSet would read.
+func FileReferences(r *build.Repository, o *build.Object) (p build.FileReferences) {
 	if isFragment(o) {
 		return p
 	}
@@ -90,7 +90,8 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 		for _, name := range build.PathsIn(text) {
 			p.Deploys = append(p.Deploys, r.FromRoot(name))
 		}
-		p.LocalCopies, p.Transforms = []string{build.Unowned}, transformField.Match(text)
+		p.LocalCopies = []string{build.UnownedTenantFiles}
+		p.Transforms = transformField.Match(text)
 		return p
 	}
 	refs := refsOf(o)
@@ -99,28 +100,28 @@ func Footprint(r *build.Repository, o *build.Object) (p build.Footprint) {
 		_ = build.Convert(from.Object["spec"], &refs.Chart.Spec) // What does not decode names no file.
 		refs.SourceRef = refs.Chart.Spec.SourceRef
 	}
-	p = localFootprint(r, o, &refs)
+	p = localReferences(r, o, &refs)
 	switch kind := refs.SourceRef.Kind; {
 	case kind != "GitRepository" && build.IsRelease(o): // The chart may be published from this repository.
 		name := refs.Chart.Spec.Chart
 		if defined {
 			name = cmp.Or(name, build.StringAt(&from, "spec", "url"))
 		}
-		return build.Footprint{LocalCopies: r.ChartsNamed(name)}
+		return build.FileReferences{LocalCopies: r.ChartsNamed(name)}
 	case kind != "GitRepository": // An artifact may be published from any folder of this repository.
-		p.Deploys, p.LocalCopies = r.WithoutCatchAll(p.Deploys), []string{build.Unowned}
+		p.Deploys, p.LocalCopies = r.WithoutCatchAll(p.Deploys), []string{build.UnownedTenantFiles}
 	case defined && build.IsGitRepository(&from):
-		return r.FootprintAt(p, isOwnSource(r, &from), pinOf(&from) != "")
+		return r.AdjustForSource(p, isOwnSource(r, &from), pinOf(&from) != "")
 	}
 	return p
 }
 
 var transformField = regexp.MustCompile(`\b(patches|components|postBuild|values|valuesFrom|valuesFiles|postRenderers):`)
 
-// localFootprint returns the footprint that an owner has if its source is this revision of this repository.
-func localFootprint(r *build.Repository, o *build.Object, refs *ownerRefs) build.Footprint {
+// localReferences returns the files that an owner reads if its source is this revision of this repository.
+func localReferences(r *build.Repository, o *build.Object, refs *ownerRefs) build.FileReferences {
 	folder := r.FromRoot(build.ToPattern(cmp.Or(refs.Chart.Spec.Chart, refs.Path)))
-	p := build.Footprint{Deploys: []string{folder}, Transforms: transformField.MatchString(fmt.Sprint(o.Object["spec"]))}
+	p := build.FileReferences{Deploys: []string{folder}, Transforms: transformField.MatchString(fmt.Sprint(o.Object["spec"]))}
 	for _, name := range refs.Components {
 		p.Reads = append(p.Reads, r.Join(folder, build.ToPattern(name)))
 	}

@@ -23,8 +23,8 @@ var (
 
 const ownKinds = `\b(TenantCluster|ClusterScaler|ScalingPolicy|EtcdRestore)\b`
 
-// suspicionReason returns why an unrendered part's inputs suggest Metapilot's objects, if they do. text is their JSON.
-func suspicionReason(inputs any, text string) string {
+// metapilotHint returns why an unrendered part's inputs suggest Metapilot's objects, or "". text is the inputs as JSON.
+func metapilotHint(inputs any, text string) string {
 	var decoded any
 	switch word := mentionsMetapilot.FindString(text); {
 	case word != "":
@@ -84,7 +84,7 @@ func namesTenants(value any) bool {
 		for key, inner := range v {
 			text, _ := inner.(string)
 			switch key {
-			case "values", "valuesObject", "valuesFrom", "helm", "postBuild", "labels", "secretRef":
+			case "values", "valuesObject", "valuesFrom", "helm", "postBuild", "labels", "secretRef": // Not searched.
 			case "name", "chart", "path", "url", "repoURL":
 				if tenantName.MatchString(text) {
 					return true

@@ -15,18 +15,18 @@ import (
 // maxNesting limits Kustomizations and Applications that apply further ones.
 const maxNesting = 20
 
-// deployment is everything that one root folder applies, directly or through deployers, which are Flux Kustomizations
-// and Argo CD Applications and ApplicationSets. It is not a Kubernetes Deployment.
-type deployment struct {
+// appliedRoot is everything that one top-level folder (a root) applies, directly or through deployers. Deployers are
+// Flux Kustomizations, and Argo CD Applications and ApplicationSets.
+type appliedRoot struct {
 	repo     *renderer
 	folder   string
-	entries  []string // See root.entries.
-	files    []string // See entryFiles.
+	entries  []string // The names by which a kustomization or deployer would refer to the root.
+	files    []string // The files that another root reads if it applies this one.
 	prefix   string   // Prefixes its destinations if the root is a chart with one of several values files.
 	clusters map[string]*build.Cluster
 	pending  []pendingDeployer
-	seen     map[string]bool
-	local    bool // A deployer applies files of this repository.
+	seen     map[string]bool // The deployers that were queued or applied, by deployerKey.
+	local    bool            // A deployer applies files of this repository.
 }
 
 type pendingDeployer struct {
@@ -34,12 +34,12 @@ type pendingDeployer struct {
 	cluster *build.Cluster
 }
 
-func (r *renderer) newDeployment(folder string) *deployment {
-	return &deployment{repo: r, folder: folder, clusters: map[string]*build.Cluster{}, seen: map[string]bool{}}
+func (r *renderer) newAppliedRoot(folder string) *appliedRoot {
+	return &appliedRoot{repo: r, folder: folder, clusters: map[string]*build.Cluster{}, seen: map[string]bool{}}
 }
 
-func (r *renderer) deployRoot(k root) *deployment {
-	d := r.newDeployment(k.name())
+func (r *renderer) deployRoot(k root) *appliedRoot {
+	d := r.newAppliedRoot(k.name())
 	if k.values == "" {
 		d.entries = k.entries()
 	} else {
@@ -49,33 +49,33 @@ func (r *renderer) deployRoot(k root) *deployment {
 }
 
 // deployCluster renders a folder that Flux is bootstrapped with, and everything that the folder applies.
-func (r *renderer) deployCluster(folder string) *deployment {
-	d := r.newDeployment(folder)
+func (r *renderer) deployCluster(folder string) *appliedRoot {
+	d := r.newAppliedRoot(folder)
 	d.cluster(regionName(folder)).Bootstrapped = true
 	return d.applyRecursively(flux.BuildFolder(r.Repository, r.WithSourceIgnore(""), folder, nil))
 }
 
 // applyRecursively renders the Kustomizations and Applications among a root's objects, and those that they apply.
-func (d *deployment) applyRecursively(built build.Result) *deployment {
+func (d *appliedRoot) applyRecursively(built build.Result) *appliedRoot {
 	home := d.cluster(regionName(d.folder))
 	if d.repo.assumed.sharesCluster[d.folder] {
 		home.Placement = build.AnyCluster
 	}
 	home.Index(built.Objects)
 	d.add(home, d.selfManaged(home, built), []string{d.folder}, "")
-	for settled := false; len(d.pending) > 0; {
-		settled = !d.applyPending(settled)
+	for configsComplete := false; len(d.pending) > 0; {
+		configsComplete = !d.applyPending(configsComplete)
 	}
 	return d
 }
 
-// applyPending applies the queued deployers, and reports whether it made progress. Unless settled is true, a
+// applyPending applies the queued deployers, and reports whether it made progress. Unless configsComplete is true, a
 // Kustomization whose variables are missing is queued again, because another deployer may still apply them.
-func (d *deployment) applyPending(settled bool) (progress bool) {
+func (d *appliedRoot) applyPending(configsComplete bool) (progress bool) {
 	pending := d.pending
 	d.pending = nil
 	for _, p := range pending {
-		p.cluster.Settled = settled
+		p.cluster.ConfigsComplete = configsComplete
 		if d.apply(p.cluster, &p.Object) {
 			progress = true
 		} else {
@@ -86,12 +86,12 @@ func (d *deployment) applyPending(settled bool) (progress bool) {
 }
 
 // selfManaged rebuilds the root folder through the Flux Kustomization that points at that folder, if there is one.
-func (d *deployment) selfManaged(home *build.Cluster, built build.Result) build.Result {
+func (d *appliedRoot) selfManaged(home *build.Cluster, built build.Result) build.Result {
 	for _, o := range built.Objects {
 		if !build.IsFluxKustomization(&o) || d.repo.FromRoot(build.StringAt(&o, "spec", "path")) != d.folder {
 			continue
 		}
-		home.Settled = true
+		home.ConfigsComplete = true
 		if own, err := flux.Apply(d.repo.Repository, home, &o); err == nil {
 			d.seen[deployerKey(home, &o)], d.local = true, true
 			home.SetOwner(&o, own.Objects)
@@ -101,7 +101,7 @@ func (d *deployment) selfManaged(home *build.Cluster, built build.Result) build.
 	return built
 }
 
-func (d *deployment) cluster(name string) *build.Cluster {
+func (d *appliedRoot) cluster(name string) *build.Cluster {
 	if d.clusters[name] == nil {
 		d.clusters[name] = build.NewCluster(name)
 		d.clusters[name].Placement = build.OwnCluster
@@ -117,32 +117,34 @@ func deployerKey(c *build.Cluster, o *build.Object) string {
 	return fmt.Sprint(c.Name, o.GetKind(), o.GetName(), o.Object["spec"])
 }
 
-// add adds a build's objects and failures to a cluster, and queues the deployers among the objects. via lists the
-// scopes that apply them, outermost first. name is used for the cell that reports the failures.
-func (d *deployment) add(c *build.Cluster, built build.Result, via []string, name string) {
+// add adds a build's objects and failures to a cluster, and queues the deployers among the objects. applierIDs lists
+// the root and the deployers that apply the objects, outermost first. Failures are reported under name.
+func (d *appliedRoot) add(c *build.Cluster, built build.Result, applierIDs []string, name string) {
 	for i := range built.Failures {
-		built.Failures[i].SetScope(via[len(via)-1])
+		built.Failures[i].AttributeTo(applierIDs[len(applierIDs)-1])
 		built.Failures[i].Name = name
 	}
 	applied := map[build.Place]bool{}
 	for i := range built.Objects {
 		o := &built.Objects[i]
 		o.Origin.Target = d.repo.assumed.canonical(destinationOf(o))
-		o.Via, o.Cluster, applied[o.Place] = via, c, o.Root != nil && o.Layers == nil
+		o.ApplierIDs, o.Cluster = applierIDs, c
+		applied[o.Place] = o.Root != nil && o.Layers == nil // True for a manifest, false for generated output.
 		if build.IsDeployer(o) && !d.seen[deployerKey(c, o)] {
-			d.seen[deployerKey(c, o)], d.pending = true, append(d.pending, pendingDeployer{*o, c})
+			d.seen[deployerKey(c, o)] = true
+			d.pending = append(d.pending, pendingDeployer{*o, c})
 		}
 	}
 	// If a deployer applies the root folder's own manifests, keep only the deployer's copy.
 	home := d.cluster(regionName(d.folder))
-	home.Objects = slices.DeleteFunc(home.Objects, func(o build.Object) bool { return len(o.Via) == 1 && applied[o.Place] })
+	home.Objects = slices.DeleteFunc(home.Objects, func(o build.Object) bool { return len(o.ApplierIDs) == 1 && applied[o.Place] })
 	c.AddResult(built)
 }
 
 // apply renders what a deployer applies. It returns false if the deployer needs an object that is not applied yet.
-func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
+func (d *appliedRoot) apply(c *build.Cluster, o *build.Object) bool {
 	built, destination, err := d.build(c, o)
-	if errors.Is(err, flux.ErrNotAppliedYet) && !c.Settled {
+	if errors.Is(err, flux.ErrNotAppliedYet) && !c.ConfigsComplete {
 		return false
 	}
 	if err != nil {
@@ -156,15 +158,15 @@ func (d *deployment) apply(c *build.Cluster, o *build.Object) bool {
 	}
 	c.SetOwner(o, built.Objects)
 	built.SetFailureOwner(o)
-	d.add(d.cluster(cmp.Or(destination, c.Name)), built, o.InnerScopes(), strings.ToLower(o.GetKind())+"/"+o.GetName())
+	d.add(d.cluster(cmp.Or(destination, c.Name)), built, o.ApplierIDsWithSelf(), strings.ToLower(o.GetKind())+"/"+o.GetName())
 	return true
 }
 
-func (d *deployment) build(c *build.Cluster, o *build.Object) (built build.Result, destination string, err error) {
+func (d *appliedRoot) build(c *build.Cluster, o *build.Object) (built build.Result, destination string, err error) {
 	err = d.repo.skipError(o)
 	switch {
-	case err != nil:
-	case len(o.Via) > maxNesting:
+	case err != nil: // The user has excluded the deployer from rendering.
+	case len(o.ApplierIDs) > maxNesting:
 		err = o.ErrorAt("", "%s %s is nested more than %d levels deep; check whether it applies itself", o.GetKind(), o.GetName(), maxNesting)
 	case build.IsFluxKustomization(o):
 		built, err = flux.Apply(d.repo.Repository, c, o)
@@ -174,14 +176,14 @@ func (d *deployment) build(c *build.Cluster, o *build.Object) (built build.Resul
 	case build.IsApplicationSet(o):
 		return argocd.ApplySet(d.repo.Repository, o), "", nil
 	default:
-		err = o.OpaqueAt(build.CommitOutput, "", "its templates are not expanded")
+		err = o.NotRenderableAt(build.CommitOutput, "", "its templates are not expanded")
 	}
 	return built, "", err
 }
 
 // skipError returns an error if the object has the skip annotation.
 func (r *renderer) skipError(o *build.Object) error {
-	if !isSkipped(o) || r.assumed.unskipped[o.Scope()] {
+	if !isSkipped(o) || r.assumed.ignoredSkips[o.ID()] {
 		return nil
 	}
 	return build.Skipped(o.ErrorAt("", "%s %s is not rendered, because it has the annotation %s", o.GetKind(), o.GetName(), build.SkipAnnotation))

@@ -9,23 +9,23 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// Footprint lists the files that an owner (a Kustomization, HelmRelease or Application) would read, judging by its
+// FileReferences lists the files that an owner (a Kustomization, HelmRelease or Application) would read, judging by its
 // manifest alone. The names are patterns, in which * stands for any text.
-type Footprint struct {
+type FileReferences struct {
 	Reads       []string // Files that may affect all of its objects, such as values.
 	Deploys     []string // Folders and charts that it applies from this revision.
 	LocalCopies []string // Local folders and charts that may be copies of what it applies from a remote source.
 	Transforms  bool     // It passes values, patches or variables to what it deploys.
 }
 
-// Unowned is a special pattern that matches all files which define tenants, but which no known owner applies.
-const Unowned = "(unowned)"
+// UnownedTenantFiles is a special pattern for all files that define tenants, but that no known owner applies.
+const UnownedTenantFiles = "(unowned)"
 
-// Names returns all patterns of the footprint.
-func (p Footprint) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.LocalCopies) }
+// Names returns all patterns.
+func (p FileReferences) Names() []string { return slices.Concat(p.Reads, p.Deploys, p.LocalCopies) }
 
-// AddFootprint records on a failure the files that its owner would have read.
-func (f *Failure) AddFootprint(p Footprint) {
+// AddFileReferences records on a failure the files that its owner would have read.
+func (f *Failure) AddFileReferences(p FileReferences) {
 	f.Evidence = slices.Concat(f.Evidence, p.Names())
 	if f.Class != rendered.Skipped {
 		f.Paths, f.Deploys, f.Transforms = slices.Concat(f.Paths, p.Reads), p.Deploys, p.Transforms
@@ -51,13 +51,13 @@ func PathsIn(text []byte) (patterns []string) {
 	return patterns
 }
 
-// FootprintAt adjusts a footprint for a source that may be another repository, or be pinned to another revision.
-func (r *Repository) FootprintAt(p Footprint, own, pinned bool) Footprint {
+// AdjustForSource adjusts references for a source that may be another repository, or be pinned to another revision.
+func (r *Repository) AdjustForSource(p FileReferences, own, pinned bool) FileReferences {
 	switch {
 	case !own:
-		return Footprint{LocalCopies: r.WithoutCatchAll(p.Names())}
+		return FileReferences{LocalCopies: r.WithoutCatchAll(p.Names())}
 	case pinned:
-		return Footprint{LocalCopies: p.Names()}
+		return FileReferences{LocalCopies: p.Names()}
 	}
 	return p
 }
