@@ -12,7 +12,7 @@ import (
 func cpuBound(d *detector) model.Cause {
 	c := model.Cause{
 		Says: "the container is using up its CPU request or is throttled at its CPU limit", Helps: "more CPU",
-		CPU: model.Helps,
+		CPU: model.Helps, // More CPU would help. Says and Helps above are the finding and the remedy, as text.
 	}
 	for i := range d.obs.Pods {
 		pod := &d.obs.Pods[i]
@@ -42,7 +42,7 @@ func (d *detector) needsBoost(pod *model.Pod, used cpuRange) bool {
 	switch {
 	case d.policy.CPU.Enabled && !trigger.Enabled: // the node has idle CPU
 		return false
-	case estimator.Follows(d.obs, d.policy):
+	case estimator.Follows(d.obs, d.policy): // the CPU request tracks the daily load (follow.enabled)
 		return d.aboveCPUThreshold(used)
 	}
 	return used.known && d.exceeds(float64(used.low), float64(trigger.Above))

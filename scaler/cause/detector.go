@@ -14,10 +14,10 @@ import (
 type detector struct {
 	obs    *model.Observed
 	policy *model.Policy
-	active bool // the previous reconcile diagnosed this cause
+	active bool // the previous reconcile diagnosed the cause that this rule detects
 }
 
-// hysteresisPercent lowers the thresholds of an active cause, so that it does not flap.
+// hysteresisPercent lowers the thresholds of a cause that is already diagnosed, so that the diagnosis does not flap.
 const hysteresisPercent = 80
 
 // exceeds compares a value with a threshold, with hysteresis. It is false for NaN.
@@ -67,8 +67,8 @@ func (d *detector) cpuUsage(pod *model.Pod) (c cpuRange) {
 // throttledPercent of the CFS periods is the threshold of kubernetes-mixin's alert CPUThrottlingHigh.
 const throttledPercent = 25
 
-// aboveCPUThreshold reports whether usage is high enough to trigger a scale-up. It applies no hysteresis if the request
-// follows the load, because the request is then raised at once.
+// aboveCPUThreshold reports whether usage is high enough to trigger a scale-up. It applies no hysteresis if the CPU
+// request tracks the daily load (follow.enabled), because the request is then raised at once.
 func (d *detector) aboveCPUThreshold(used cpuRange) bool {
 	if estimator.Follows(d.obs, d.policy) {
 		return used.known && used.low > d.cpuThreshold()

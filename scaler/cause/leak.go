@@ -72,7 +72,7 @@ func (d *detector) peaks() []model.Sample {
 	peaks := make([]model.Sample, 0, len(recent))
 	for i, peak := range recent {
 		at := d.obs.Profile.LastSample.Add(-time.Duration(len(recent)-1-i) * peakInterval)
-		if peak < 0 || !at.Add(-peakInterval).After(lastKill) {
+		if peak < 0 || !at.Add(-peakInterval).After(lastKill) { // A negative peak marks a half hour without samples.
 			peaks = peaks[:0]
 			continue
 		}

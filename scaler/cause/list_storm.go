@@ -52,6 +52,7 @@ func listStorm(d *detector) model.Cause {
 		c.Confidence = highConfidence
 	}
 	if d.isSustained() {
+		// Clearing CannotHelp lets CPU scale-ups pass again. c.Helps is the remedy's text.
 		c.CPU, c.Helps = "", c.Helps+". The load has lasted for hours, so CPU scale-up is no longer blocked"
 	} else {
 		c.Helps += ". The client would consume any additional CPU"
@@ -59,8 +60,8 @@ func listStorm(d *detector) model.Cause {
 	return c
 }
 
-// isSustained reports whether the storm has become normal load. It ignores the recommendation, which follows any storm
-// within two samples.
+// isSustained reports whether the storm has become normal load. It does not use the CPU recommendation, because that
+// rises within two samples of any storm.
 func (d *detector) isSustained() bool {
 	peaks, since := d.obs.Profile.CPU.Recent, d.obs.Causes["ListStorm"]
 	if since.IsZero() || d.obs.Now.Sub(since) < sustainedFor || d.obs.Profile.Problem(d.obs.Now) != "" {

@@ -17,13 +17,15 @@ const (
 	seatsFullPercent = 90
 )
 
-// seatsFull detects requests that are queued or rejected for lack of APF seats while the API server has idle CPU.
+// seatsFull detects requests that are queued or rejected for lack of seats (the concurrency units of API Priority and
+// Fairness) while the API server has idle CPU. The cause's CPU, Memory and Replicas say whether more of each would
+// help.
 func seatsFull(d *detector) model.Cause {
 	c := model.Cause{CPU: model.CannotHelp, Memory: model.CannotHelp, Replicas: model.Helps}
 	var full []string
 	d.eachAPIServer(func(pod *model.Pod, r *model.Reading) {
 		if d.wouldGetMoreCPU(pod) {
-			c.CPU = "" // this server may hold its seats longer because it lacks CPU
+			c.CPU = "" // unknown effect: this server may hold its seats longer because it lacks CPU
 			return
 		}
 		levels, rejects := d.fullLevels(pod, r.APIServer, &c)
@@ -32,7 +34,7 @@ func seatsFull(d *detector) model.Cause {
 			return
 		}
 		c.Confidence = max(c.Confidence, d.seatsConfidence(pod, rejects))
-		if !d.cpuUsage(pod).known {
+		if !d.cpuUsage(pod).known { // Without usage data, more CPU cannot be ruled out as a remedy.
 			c.CPU = ""
 		}
 	})

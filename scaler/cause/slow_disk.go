@@ -23,7 +23,7 @@ func slowDisk(d *detector) model.Cause {
 		Says:  "etcd disk latency is high",
 		Helps: "give etcd a faster or dedicated disk",
 	}
-	// Components that use etcd are judged by etcd's disks. A dedicated etcd depends only on its own disk.
+	// Beside has the tenant's other components. A client of etcd is judged by all etcds' disks, an etcd by its own.
 	if main := d.obs.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, d.obs.Component) {
 		etcd := slices.Clip(main)
 		for _, name := range dedicatedEtcds {

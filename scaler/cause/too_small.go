@@ -20,9 +20,12 @@ const (
 // tooSmallFromBirth detects a component that was OOM-killed or throttled in its first hour, without unusual load.
 func tooSmallFromBirth(d *detector) model.Cause {
 	o := d.obs
+	// The rule needs the creation time (Born), and a component that was never made smaller. Lowered is the record of
+	// the last scale-down. Shrunk is a time in the status, which also covers reverts and outlives that record.
 	if o.Born.IsZero() || !o.Lowered.At.IsZero() || !o.Shrunk.IsZero() {
 		return none
 	}
+	// Says is the finding and Helps the remedy, both as text for the user.
 	c := model.Cause{
 		Says:  "the initial size was too small: the component was OOM-killed or throttled within an hour of its creation",
 		Helps: "use a larger preset or bounds.min for similar tenants; the autoscaler scales this one up",
@@ -31,7 +34,7 @@ func tooSmallFromBirth(d *detector) model.Cause {
 		c.Confidence = d.undersizedConfidence(&k[0])
 	}
 	if k := o.Kills; c.Confidence > 0 {
-		c.Memory = model.Helps
+		c.Memory = model.Helps // The enum model.Helps, unlike the text c.Helps, means that more memory would help.
 		c.Evidence = append(c.Evidence, fmt.Sprintf("%s was killed at %s, %s after creation",
 			k[0].Pod, model.Short(model.Memory, k[0].Limit), model.ShortDuration(k[0].At.Sub(o.Born).Round(time.Second))))
 	}
@@ -47,7 +50,8 @@ func tooSmallFromBirth(d *detector) model.Cause {
 	return c
 }
 
-// killedAtStartup reports whether a series of kills began at the initial size in the startupPeriod, and is recent.
+// killedAtStartup reports whether the first kill at the memory limit came within startupPeriod of the creation (Born)
+// and before any scale-up (Grown), and whether the last kill is recent.
 func killedAtStartup(o *model.Observed, p *model.Policy) bool {
 	if len(o.Kills) == 0 || !o.Kills[0].AtLimit() {
 		return false
@@ -57,18 +61,18 @@ func killedAtStartup(o *model.Observed, p *model.Policy) bool {
 		(o.Grown.IsZero() || !o.Grown.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
 }
 
-// undersizedConfidence returns the confidence that ordinary usage, not a burst, caused a kill. It judges by the samples
-// before the scale-up. That scale-up may replace the pod and lose them, so an earlier diagnosis is then kept.
+// undersizedConfidence returns the confidence that ordinary usage, not a burst, caused a kill. A scale-up may replace
+// the pod and lose its usage samples. A diagnosis that the previous reconcile made (d.active) is then kept.
 func (d *detector) undersizedConfidence(kill *model.Kill) int64 {
 	samples := samplesBefore(d.obs, kill)
 	switch {
 	case slices.ContainsFunc(samples, func(u model.Sample) bool { return u.Memory*100 < kill.Limit*ampleMemoryPercent }):
 		return 0
-	case !d.obs.Grown.IsZero() && !d.active:
+	case !d.obs.Grown.IsZero() && !d.active: // A new diagnosis is not made after a scale-up.
 		return 0
-	case len(samples) > 0:
+	case len(samples) > 0: // Usage was high in all samples before the kill.
 		return highConfidence
-	case d.active, kill.At.Sub(d.obs.Born) <= preKillWindow:
+	case d.active, kill.At.Sub(d.obs.Born) <= preKillWindow: // No samples, but diagnosed before or killed very early.
 		return mediumConfidence
 	}
 	return 0

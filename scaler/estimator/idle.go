@@ -34,7 +34,7 @@ func pauseIdle(idle model.Idle, now time.Time, window time.Duration) model.Idle 
 	if idle.Since.IsZero() || idleExpired(&idle, now, window) {
 		return model.Idle{}
 	}
-	if idle.Unknown.IsZero() {
+	if idle.Unknown.IsZero() { // Unknown is since when metrics have been missing.
 		idle.Unknown = now
 	}
 	return idle
@@ -46,7 +46,7 @@ func extendIdle(idle model.Idle, now time.Time, need int64, window time.Duration
 		return model.Idle{Since: now, Seen: now, Highest: need}
 	}
 	interval := heartbeatInterval(window)
-	if gap := now.Sub(idle.Seen); gap > interval+negligibleGap {
+	if gap := now.Sub(idle.Seen); gap > interval+negligibleGap { // Seen is when the period was last confirmed.
 		idle.Since = idle.Since.Add(gap)
 	} else if !idle.Unknown.IsZero() && now.Sub(idle.Unknown) > negligibleGap {
 		idle.Since = idle.Since.Add(now.Sub(idle.Unknown))
@@ -63,7 +63,7 @@ func lastHeartbeat(now time.Time, interval time.Duration, target string) time.Ti
 	return now.Add(phase).Truncate(interval).Add(-phase)
 }
 
-// idleExpired reports whether a gap was too long, or the clock went backwards.
+// idleExpired reports whether metrics were missing for too long, or the clock went backwards.
 func idleExpired(idle *model.Idle, now time.Time, window time.Duration) bool {
 	return now.Before(idle.Seen) || now.Sub(idle.Seen) > heartbeatInterval(window)+maxGap ||
 		!idle.Unknown.IsZero() && now.Sub(idle.Unknown) > maxGap
@@ -75,9 +75,9 @@ func heartbeatInterval(window time.Duration) time.Duration {
 }
 
 const (
-	// negligibleGap is the longest gap that still counts as idle.
+	// negligibleGap is the longest time without metrics that still counts as idle.
 	negligibleGap = 3 * time.Minute
-	// maxGap is the longest gap that an idle period survives.
+	// maxGap is the longest time without metrics that an idle period survives.
 	maxGap = 10 * time.Minute
 )
 
@@ -86,7 +86,7 @@ func demandUnknown(o *model.Observed, p *model.Policy) bool {
 	return MissingUsage(o) != "" || p.Probe && o.Probe.Failing
 }
 
-// incidentDuringIdle reports whether a rollback or an OOM kill has happened during the idle period.
+// incidentDuringIdle reports whether a rollback (Regretted) or an OOM kill has happened during the idle period.
 func incidentDuringIdle(o *model.Observed, idle *model.Idle, r model.Resource) bool {
 	return o.Regretted.After(idle.Since) || r != model.CPU && o.LastKill().After(idle.Since)
 }

@@ -26,7 +26,8 @@ func initialLimitFloor(o *model.Observed, _ *model.Policy) model.Proposal {
 	return floor
 }
 
-// sourcePeer marks a memory limit that was raised because the component's etcd or API server ran out of memory.
+// sourcePeer marks a memory limit that was raised because the component's etcd or API server, its peer, ran out of
+// memory.
 const sourcePeer = "peer"
 
 // limitFromPeer raises an API server's memory limit in proportion after its etcd ran out of memory, and vice versa.
@@ -39,9 +40,9 @@ func limitFromPeer(o *model.Observed, p *model.Policy) model.Proposal {
 	switch {
 	case !p.OOM:
 		return abstain(model.Memory, disabled("sources.oom"))
-	case o.Peer.Name == "" || o.Now.Sub(o.Peer.Rescued) > p.RepeatWithin:
+	case o.Peer.Name == "" || o.Now.Sub(o.Peer.Rescued) > p.RepeatWithin: // Rescued is when its limit was raised.
 		return abstain(model.Memory, "no etcd or API server that it exchanges lists with was rescued")
-	case o.Replaced:
+	case o.Replaced: // The component cannot be resized in place.
 		return abstain(model.Memory, "changing the limit would replace the pods")
 	case limit <= o.Size.Requests.Memory:
 		return abstain(model.Memory, "the container has no memory limit above its request")
@@ -92,7 +93,7 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	return model.Proposal{Resource: model.Memory, Value: min(withHeadroom, limit), Floor: true, Says: message, Source: "profile"}
 }
 
-// sufficientHeadroomPercent of the wanted headroom is enough, because each increase may need a restart for GOMEMLIMIT.
+// sufficientHeadroomPercent of the wanted headroom is accepted, because a larger limit may need a restart (GOMEMLIMIT).
 const sufficientHeadroomPercent = 80
 
 var servesLists = map[string]bool{

@@ -36,7 +36,7 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 	if o.Now.Sub(last.At) > p.RepeatWithin {
 		return abstain(model.Memory, "the last OOM kill is older than estimators.oom.repeatWithin")
 	}
-	base := max(last.Limit, peak(o.Pods, model.Memory))
+	base := max(last.Limit, peak(o.Pods, model.Memory)) // the memory that is proven to be needed
 	level := escalations(kills[:at+1], p.RepeatWithin)
 	factor := p.Factors[min(level, len(p.Factors))-1]
 	return model.Proposal{

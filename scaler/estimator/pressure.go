@@ -79,7 +79,7 @@ func symptomOf(o *model.Observed, p *model.Policy, pod *model.Pod) string {
 			r.MajorFaults, r.LimitHits, r.StalledPercent)
 	case !pod.Ready:
 		return "is not ready"
-	case !p.Probe || !servesRequests:
+	case !p.Probe || !servesRequests: // The tenant's probe is disabled, or says nothing about this component.
 	case o.Probe.Failing:
 		return "the tenant's API probe is failing"
 	case o.Probe.Slow:
@@ -118,7 +118,7 @@ func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
 // limitKills returns the kills that show a memory limit to be too low, leaving out those of disabled sources.
 func limitKills(o *model.Observed, p *model.Policy) (kills []model.Kill) {
 	for _, k := range o.Kills {
-		if k.Cause == "" && p.OOM || k.Cause == model.ExitAtLimit && p.Pressure.Enabled {
+		if k.Cause == "" && p.OOM || k.Cause == model.ExitAtLimit && p.Pressure.Enabled { // An OOM kill has no Cause.
 			kills = append(kills, k)
 		}
 	}

@@ -52,7 +52,7 @@ func scaleUpTarget(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 		return 0
 	case r == model.MemoryRequest: // rise by at least the tolerance, so that not every new peak causes a resize
 		return o.Size.With(r, max(target, worthwhile), 0).Requests.Memory
-	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > current:
+	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > current: // Usage already exceeds the request.
 		return max(target, worthwhile)
 	case target >= worthwhile, r == model.CPU && roundCPU(target) >= worthwhile:
 		return target
@@ -98,7 +98,7 @@ func profileScaleDown(o *model.Observed, p *model.Policy, r model.Resource) mode
 	idle, current, rule := NextIdle(o, p, r), o.Size.Amount(r), ScaleDownRuleFor(o, p, r)
 	since := idle.Since.UTC().Format(time.DateTime)
 	switch why := MissingUsage(o); {
-	case idle.Since.IsZero() && why != "":
+	case idle.Since.IsZero() && why != "": // Since is zero unless the resource is idle.
 		return abstain(r, why)
 	case idle.Since.IsZero() && p.Probe && o.Probe.Failing:
 		return abstain(r, o.Probe.Problem())
@@ -138,7 +138,7 @@ func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, idle 
 		aboveRequest := o.Size.Amount(model.MemoryRequest) * model.HeadroomPercent / 100 // stay above the request
 		return max(idle.Highest, aboveRequest, smallestStableSize(o, p, r, p.Memory, p.MemoryTarget))
 	case packed(o, p, r):
-		return idle.Highest
+		return idle.Highest // the highest recommendation of the idle period
 	case r == model.MemoryRequest, Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(idle.Highest, peak(o.Pods, r))
 	}

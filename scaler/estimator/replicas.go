@@ -20,6 +20,7 @@ const Seats = "seats"
 func Replicas(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, others []model.Proposal) model.Proposal {
 	proposed := replicasForLoad(o, p, periods, others)
 	if current := o.Size.Replicas; current < p.Replicas.Min && proposed.Value <= current {
+		// No measurement triggers this, so the proposal has no source and no signal time.
 		return addReplica(o, "", time.Time{}, fmt.Sprintf("the replica count is %d, but replicas.min is %d",
 			current, p.Replicas.Min))
 	}
@@ -27,7 +28,7 @@ func Replicas(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, ot
 }
 
 func replicasForLoad(o *model.Observed, p *model.Policy, periods *model.IdlePeriods, others []model.Proposal) model.Proposal {
-	if !periods.Crowded.IsZero() {
+	if !periods.Crowded.IsZero() { // Crowded is since when requests have lacked APF seats.
 		return replicaForSeats(o, p, periods.Crowded)
 	}
 	if demand := largestCPUDemand(o, others); demand != nil {
@@ -76,7 +77,8 @@ func replicaForSeats(o *model.Observed, p *model.Policy, since time.Time) model.
 		since.UTC().Format(time.TimeOnly)))
 }
 
-// largestCPUDemand returns the largest CPU scale-up that is based on the component's own load, or nil.
+// largestCPUDemand returns the largest CPU scale-up that is based on the component's own load, or nil. It skips lower
+// bounds (Floor), rollbacks to an earlier size (Back), and estimates from the cluster's scale (source "size").
 func largestCPUDemand(o *model.Observed, others []model.Proposal) (demand *model.Proposal) {
 	maxCPU := o.Size.Requests.CPU
 	for i := range others {
@@ -92,6 +94,7 @@ func largestCPUDemand(o *model.Observed, others []model.Proposal) (demand *model
 func replicaForCPU(o *model.Observed, p *model.Policy, demand *model.Proposal, others []model.Proposal) model.Proposal {
 	capped, byNode := cpuCapped(o, p, demand, proposedCPU(others))
 	switch {
+	// Nothing caps the CPU, or a temporary boost already keeps the measured usage (Proven) within the threshold.
 	case capped == "", demand.Temporary && len(o.Boosts) > 0 && demand.Proven*100 <= boostedRequest(o)*boost.UsageTrigger(o, p).Above:
 		return abstain(model.Replicas, "the existing API servers can still get the CPU that they need")
 	case byNode && peak(o.Pods, model.CPU) < minCPUForReplica && (o.Size.Limits.CPU == 0 || o.Size.Limits.CPU > minCPUForReplica):
@@ -125,7 +128,7 @@ const minCPUForReplica = 500
 func cpuCapped(o *model.Observed, p *model.Policy, demand *model.Proposal, proposed int64) (why string, byNode bool) {
 	current := o.Size.Requests.CPU
 	next := roundCPU(min(proposed, current*p.MaxStep/100))
-	if demand.Temporary { // a boost has no maximum step, and counts as at a bound when within the tolerance of it
+	if demand.Temporary { // A boost has no maximum step, and counts as capped within the tolerance of bounds.max.
 		current, next = boostedRequest(o)*(100+p.Tolerance)/100, roundCPU(proposed)
 	}
 	if maxCPU := p.Max.CPU; maxCPU > 0 {
@@ -177,14 +180,15 @@ func totalUtilization(o *model.Observed) int64 {
 	return used * 100 / max(current, 1)
 }
 
-// TrackReplicas updates in next since when APF seats are exhausted, when all replicas were last needed, and since when
-// fewer would suffice. Any scale-down restarts that last period, because it was measured with larger servers.
+// TrackReplicas sets three times in next: since when APF seats are exhausted (Crowded), when all replicas were last
+// needed (Needed), and since when fewer replicas would suffice (Replicas, the idle period).
 func TrackReplicas(o *model.Observed, p *model.Policy, causes []model.Cause, next *model.IdlePeriods) {
 	previous, current := o.Idle.Replicas, o.Size.Replicas
 	next.Crowded, next.Needed = seatsExhaustedSince(o, causes), o.Idle.Needed
 	switch {
 	case !next.Crowded.IsZero():
 		next.Needed = lastNeeded(o)
+	// No idle period is tracked without a profile, or at the minimum that replicas.min or spec.replicas (Asked) sets.
 	case !p.Profile || current <= max(p.Replicas.Min, int64(o.Asked)):
 	case demandUnknown(o, p) || MissingSeatMetrics(o) != "":
 		next.Replicas = pauseIdle(previous, o.Now, p.DownWindow)
@@ -194,6 +198,7 @@ func TrackReplicas(o *model.Observed, p *model.Policy, causes []model.Cause, nex
 			next.Needed = lastNeeded(o)
 			return
 		}
+		// Start over after a scale-down (Shrunk) or a rollback (Regretted): the period was measured at another size.
 		if o.Shrunk.After(previous.Since) || o.Regretted.After(previous.Since) || previous.Highest >= current {
 			previous = model.Idle{}
 		}

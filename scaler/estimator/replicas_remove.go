@@ -19,11 +19,11 @@ func removeReplica(o *model.Observed, p *model.Policy, periods *model.IdlePeriod
 	switch {
 	case current <= p.Replicas.Min:
 		why = fmt.Sprintf("replicas.min is %d", p.Replicas.Min)
-	case current <= int64(o.Asked):
+	case current <= int64(o.Asked): // Asked is spec.replicas.
 		why = fmt.Sprintf("spec.replicas of the TenantCluster is %d; lower or remove it to allow fewer", o.Asked)
 	case !p.Profile:
 		why = disabled("estimators.profile")
-	case idle.Since.IsZero():
+	case idle.Since.IsZero(): // Fewer replicas would not suffice now.
 		why = whyAllNeeded(o, p)
 	case o.Now.Sub(idle.Since) < p.DownWindow:
 		why = fmt.Sprintf("a replica count of %d has been sufficient since %s; one is removed after %s (scaleDown.window)",
@@ -60,7 +60,7 @@ func whyAllNeeded(o *model.Observed, p *model.Policy) string {
 // ReplicaDidNotHelp reports whether the API server that was last added for APF seats should be removed: it failed its
 // outcome check, as many requests are still unserved, and the other servers can take over its load.
 func ReplicaDidNotHelp(o *model.Observed, p *model.Policy, causes []model.Cause) bool {
-	last, others := &o.Added, o.Size.Replicas-1
+	last, others := &o.Added, o.Size.Replicas-1 // Added is the last decision that added a replica.
 	if !last.Checked || last.Good || last.To.Replicas != o.Size.Replicas || others < max(p.Replicas.Min, int64(o.Asked), 1) {
 		return false
 	}
@@ -88,14 +88,14 @@ func sufficientReplicas(o *model.Observed, p *model.Policy) int64 {
 
 // cpuCeiling returns the most CPU that each API server may need after another one is removed.
 func cpuCeiling(o *model.Observed, p *model.Policy) int64 {
-	if spikesAllowed(o, p, model.CPU) { // the request has no slack here, but rises with the load
+	if spikesAllowed(o, p, model.CPU) { // Such a request has no headroom, but is raised as the load grows.
 		return max(o.Size.Requests.CPU, cmp.Or(p.Max.CPU, max(o.Initial.Requests.CPU, minCPUForReplica)))
 	}
 	return o.Size.Requests.CPU
 }
 
-// absorbsRemoval reports whether the last scale-down removed an API server, and the others use no more CPU than was
-// planned for. In that case their requests are raised, and the removal is not rolled back.
+// absorbsRemoval reports whether the last scale-down (Lowered) removed an API server, and the others need at most
+// cpuCeiling. In that case their requests are raised, and the removal is not rolled back.
 func absorbsRemoval(o *model.Observed, p *model.Policy) bool {
 	need := sizeForUsage(peak(o.Pods, model.CPU), boost.UsageTrigger(o, p), p.CPUTarget)
 	return o.Lowered.Reduced(model.Replicas, o.Size) && need <= cpuCeiling(o, p)

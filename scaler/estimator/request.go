@@ -45,10 +45,10 @@ func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
 		return model.Amounts{}
 	}
 	onPackedNodes := *o
-	onPackedNodes.Packed = o.Packed || !o.PodsOnly
+	onPackedNodes.Packed = o.Packed || !o.PodsOnly // Assume packing, unless another operator owns the pods.
 	least := func(r model.Resource) int64 {
 		if rule := ScaleDownRuleFor(&onPackedNodes, p, r); rule.Needs*100 < o.Size.Amount(r)*rule.Below {
-			return rule.Worth
+			return rule.Worth // the recommended size
 		}
 		return o.Size.Requests.Of(r)
 	}

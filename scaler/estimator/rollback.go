@@ -13,7 +13,8 @@ import (
 // scalable lists the resources that a scale-down can lower.
 var scalable = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest, model.Replicas}
 
-// Rollback proposes the previous size if a component shows a symptom during the observation period after a scale-down.
+// Rollback proposes the previous size if a component shows a symptom during the observation period after its last
+// scale-down, which is o.Lowered throughout this file. Back exempts the proposals from the maximum step.
 func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (all []model.Proposal) {
 	if _, watched := Watched(o, p); !watched {
 		return nil
@@ -43,7 +44,7 @@ func Watched(o *model.Observed, p *model.Policy) (until time.Time, watched bool)
 	switch {
 	case down.At.IsZero() || !slices.ContainsFunc(scalable[:], func(r model.Resource) bool { return down.Reduced(r, o.Size) }):
 		return time.Time{}, false
-	case since.IsZero() && down.To != o.Size: // an unrelated change came before it took effect
+	case since.IsZero() && down.To != o.Size: // An unrelated change came before the scale-down took effect.
 		since = o.LastChange().At
 	case since.IsZero():
 		return time.Time{}, true
@@ -89,7 +90,7 @@ func killedPod(o *model.Observed) symptom {
 
 // queuedRequests detects a lack of APF seats after a replica was removed.
 func queuedRequests(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) symptom {
-	since := timeutil.Later(periods.Crowded, o.Lowered.At)
+	since := timeutil.Later(periods.Crowded, o.Lowered.At) // Crowded is since when requests have lacked seats.
 	if periods.Crowded.IsZero() || !o.Lowered.Reduced(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
 		return symptom{}
 	}
@@ -132,12 +133,12 @@ const (
 
 func unreadyPod(o *model.Observed) symptom {
 	wait := failureGrace
-	if o.Replaced || o.Restarting || o.Added.At.After(o.Lowered.At) {
+	if o.Replaced || o.Restarting || o.Added.At.After(o.Lowered.At) { // A rollout or a new replica is starting pods.
 		wait = rolloutGrace
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		since := timeutil.Later(pod.Turned, o.Lowered.At)
+		since := timeutil.Later(pod.Turned, o.Lowered.At) // Turned is the last transition of the Ready condition.
 		if !pod.Ready && !pod.Terminating && o.Now.Sub(since) >= wait {
 			return symptom{pod.Name + " has not been ready since " + since.UTC().Format(time.TimeOnly), "ready", pod.Name, since}
 		}

@@ -28,7 +28,7 @@ func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) Scal
 	switch {
 	case Followed(o, p, r):
 		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, rule.Worth
-	case p.Below == 0 && requestOnly(o, r):
+	case p.Below == 0 && requestOnly(o, r): // Below is zero unless the user has set scaleDown.belowPercent.
 		rule.Below, rule.Needs = 100-p.Tolerance, rule.Worth
 		if r == model.CPU && p.CPUWindow > 0 { // the CPU recommendation is already stabilized
 			rule.Window = min(rule.Window, p.CPUWindow)
@@ -63,17 +63,20 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 	return rec.SafeSize()
 }
 
-// requestOnly reports whether a resource is a request that can be resized in place without changing a limit.
+// requestOnly reports whether a resource is a request that can be resized in place without changing a limit. Replaced
+// means that every resize of the component replaces its pods.
 func requestOnly(o *model.Observed, r model.Resource) bool {
 	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
 }
 
-// packed reports whether the resource is the CPU request of pods on packed nodes, which need not cover their peaks.
+// packed reports whether the resource is the CPU request of pods on packed nodes. Their NodeGroup relieves such nodes
+// when they are overloaded, so the request need not cover the pod's peaks.
 func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
-// Followed reports whether the follow section of the policy lowers the resource, in place of scaleDown.
+// Followed reports whether a request tracks the daily load, so that the policy's follow section lowers it, not
+// scaleDown.
 func Followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
 }

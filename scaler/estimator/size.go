@@ -15,13 +15,13 @@ func MemoryBySize(o *model.Observed, p *model.Policy) model.Proposal {
 	return bySize(o, p, model.Memory)
 }
 
-// maxModelError is the error, in percent, above which the fleet's model is ignored.
+// maxModelError is the error, in percent, above which the estimate learned from other tenants is ignored.
 const maxModelError = 50
 
 // bySize raises a component without usage history to what others need in clusters of the same scale, which avoids a
 // series of OOM kills in a large cluster. While the profile is new it only sets a lower bound, and later it abstains.
 func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
-	current, floor := o.Size.Amount(r), o.BySize.Floor.Of(r)
+	current, floor := o.Size.Amount(r), o.BySize.Floor.Of(r) // The floor comes from the size table.
 	switch {
 	case !p.BySize:
 		return abstain(r, disabled("estimators.size"))
@@ -58,7 +58,7 @@ func replacedByProfile(o *model.Observed, p *model.Policy, r model.Resource) boo
 		(r == model.CPU || o.Now.Sub(o.Profile.Memory.Since) >= 7*24*time.Hour)
 }
 
-// lacksUsageHistory reports whether the component has no usable profile and has never been scaled down.
+// lacksUsageHistory reports whether the component has no usable profile and has never been scaled down (Lowered).
 func lacksUsageHistory(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return o.Lowered.At.IsZero() && (o.Profile.Unknown != "" || o.Profile.HistoryProblem(r, o.Now, p.History) != "")
 }

@@ -58,7 +58,7 @@ func mostThrottled(o *model.Observed, p *model.Policy) (pod *model.Pod, percent 
 // throttledSince returns when uninterrupted throttling above the given percentage began, or zero. Samples from before
 // the last resize are ignored, because they were taken under another limit.
 func throttledSince(o *model.Observed, pod *model.Pod, above int64) (since time.Time) {
-	changed := timeutil.Later(o.Grown, o.Shrunk)
+	changed := timeutil.Later(o.Grown, o.Shrunk) // the last scale-up or scale-down
 	for i := len(pod.Throttling) - 1; i >= 0; i-- {
 		t := &pod.Throttling[i]
 		began := t.At.Add(-t.Over)

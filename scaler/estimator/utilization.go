@@ -55,7 +55,7 @@ func byUtilization(
 ) model.Proposal {
 	current := o.Size.Amount(r)
 	switch {
-	case !p.Estimate:
+	case !p.Estimate: // estimators.utilization.enabled
 		return abstain(r, disabled("estimators.utilization"))
 	case !trigger.Enabled:
 		return abstain(r, disabled("sources."+string(r)))
@@ -66,7 +66,7 @@ func byUtilization(
 	}
 	pod, need := busiestPod(o, p, r)
 	switch {
-	case need.used > 0:
+	case need.used > 0: // A pod needs more, so there is no reason to abstain.
 	case r == model.CPU && p.CPU.Above == 0 && peak(o.Pods, r) > current:
 		return abstain(r, "no pod is above its request for long enough while it waits for CPU or its node is busy")
 	default:

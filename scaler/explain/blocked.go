@@ -16,7 +16,7 @@ import (
 // Blocked reports whether a guard denies a component resources that it needs. Routine waits do not count: those of a
 // scale-down, a restart, a change within the tolerance or cooldown, or a larger memory request without an OOM kill.
 func Blocked(c *v1alpha1.ScaledComponent) bool {
-	if c.Held == nil || c.Held.Guard == "tolerance" || c.Held.Guard == "cooldown" {
+	if c.Held == nil || c.Held.Guard == "tolerance" || c.Held.Guard == "cooldown" { // Held is the blocked change.
 		return false
 	}
 	size := plan.SizeOf(c.Size)
@@ -35,6 +35,7 @@ func (e *Explanation) scaleUpBlocked(c *v1alpha1.ScaledComponent) *Headline {
 			Change:  c.Name + " " + formatChange(c, c.Held.Wants),
 			Remedy:  GuardRemedy(c.Held.Guard),
 		}
+	// Would is the decision of a dry run.
 	case c.Would != nil && c.Would.Decision == v1alpha1.DecisionUp && e.Mode(c.Name).Up == v1alpha1.ModeDryRun:
 		return &Headline{
 			Summary: fmt.Sprintf("Scale-up blocked: %s, because mode.up is DryRun", c.Name),
@@ -52,7 +53,7 @@ func (e *Explanation) rescueLimited(c *v1alpha1.ScaledComponent) *Headline {
 		return nil
 	}
 	for _, v := range slices.Backward(r.Spec.Guards) {
-		if !v.Held && v.Says != "" && (v.Guard == "admission" || v.Guard == "node-capacity") {
+		if !v.Held && v.Says != "" && (v.Guard == "admission" || v.Guard == "node-capacity") { // reduced, not blocked
 			return &Headline{
 				Summary: fmt.Sprintf("Scale-up limited %s ago: %s, by guard %s", FormatAge(r.Spec.DecidedAt.Time, e.Now), c.Name, v.Guard),
 				Reason:  v.Says,

@@ -126,9 +126,9 @@ func (e *Explanation) pendingPodsField(c *v1alpha1.ScaledComponent) render.Field
 func (e *Explanation) formatStatus(c *v1alpha1.ScaledComponent) string {
 	const noResize = "no resize is needed"
 	switch {
-	case c.Held != nil && strings.HasSuffix(c.Says, c.Held.Reason): // Shown in full by heldField.
+	case c.Held != nil && strings.HasSuffix(c.Says, c.Held.Reason): // heldField shows this blocked change in full.
 		return ""
-	case record.AwaitsReplacement(c.Waits):
+	case record.AwaitsReplacement(c.Waits): // Waits is why the pods do not have the size yet.
 		return strings.Replace(c.Says, noResize, "waiting for the pod to be replaced", 1)
 	case c.Waits != "" && e.lastChange(c) != nil:
 		return strings.Replace(c.Says, noResize, "no further resize is needed", 1)
@@ -156,7 +156,7 @@ func (e *Explanation) Mode(component string) v1alpha1.ScalingMode {
 	mode := e.Scaler.Status.Mode
 	for _, v := range e.Scaler.Status.Policy {
 		switch {
-		case v.Component != component:
+		case v.Component != component: // skip other components
 		case v.Field == "mode.up":
 			mode.Up = v1alpha1.ModeType(v.Value)
 		case v.Field == "mode.down":
@@ -238,7 +238,7 @@ func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 	return fmt.Sprintf("%s (%s ago; %s; record %s)", r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), outcome, r.Name)
 }
 
-// formatDryRun describes a scale-down that is not applied because a mode is DryRun.
+// formatDryRun describes the scale-down (c.Would) that is not applied because a mode is DryRun.
 func (e *Explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
 	mode := e.Mode(c.Name)
 	dryRun := mode.Down == v1alpha1.ModeDryRun || mode.Up == v1alpha1.ModeDryRun

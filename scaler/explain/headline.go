@@ -128,7 +128,7 @@ func conditionHeadline(summary string, c *metav1.Condition) *Headline {
 	return &Headline{Summary: fmt.Sprintf("%s (%s)", summary, c.Reason), Reason: c.Message}
 }
 
-// rescueStalled reports a blocked emergency scale-up. It takes precedence over an outage, which it probably causes.
+// rescueStalled reports a blocked emergency scale-up. It comes before an outage, because it is the likely cause.
 func (e *Explanation) rescueStalled() *Headline {
 	c := TrueCondition(e.Scaler.Status.Conditions, v1alpha1.StalledCondition)
 	if c == nil || c.Reason != rescueBlockedReason && c.Reason != admissionRefusedReason {
@@ -232,7 +232,7 @@ func replacementPending(c *v1alpha1.ScaledComponent) *Headline {
 
 // podsPending reports pods that are missing or starting. Resizes by the cluster-scaler are reported by inProgress.
 func podsPending(c *v1alpha1.ScaledComponent) *Headline {
-	if c.Waits == "" {
+	if c.Waits == "" { // Waits is why the pods do not run with their size yet.
 		return nil
 	}
 	return &Headline{Summary: "In progress: waiting for the pods of " + c.Name, Reason: c.Waits}
@@ -259,7 +259,7 @@ func (e *Explanation) unrelatedToKill(c *v1alpha1.ScaledComponent, cause *v1alph
 // needsManualFix finds a root cause that scaling does not address.
 func (e *Explanation) needsManualFix(c *v1alpha1.ScaledComponent) *Headline {
 	for _, cause := range c.Causes {
-		if !cause.Mends && !e.unrelatedToKill(c, &cause) {
+		if !cause.Mends && !e.unrelatedToKill(c, &cause) { // Mends means that the scaler applies the remedy itself.
 			reason := cause.Says
 			if len(cause.Evidence) > 0 {
 				reason += "; " + cause.Evidence[0]

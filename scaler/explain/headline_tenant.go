@@ -22,7 +22,8 @@ type warning struct {
 	reasons            []string // If empty, any reason counts.
 }
 
-// A rollout in progress can explain transientWarnings, so it is reported before them, but after persistentWarnings.
+// persistentWarnings are reported before a rollout in progress. transientWarnings are reported after it, because a
+// rollout can cause them.
 var (
 	persistentWarnings = []warning{
 		{condition: v1alpha1.EtcdFeaturesHealthyCondition, summary: "an etcd backup or inspection is failing"},
@@ -98,7 +99,7 @@ func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.O
 	switch {
 	case to <= from:
 		return &Headline{Severity: Warning, Summary: what, Reason: reason, Remedy: "raise it with metapilot override"}
-	case c.Waits != "":
+	case c.Waits != "": // The pods do not have the new size yet.
 		return &Headline{Severity: InProgress, Summary: "Handling " + what, Reason: reason + "; " + c.Waits}
 	}
 	return &Headline{Severity: Info, Summary: "Handled " + what, Reason: reason}

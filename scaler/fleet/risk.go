@@ -37,7 +37,7 @@ func RiskOf(s *Step) (risk Risk) {
 		}
 	}
 	add(4, "OOM kill in the last week", recent(o.LastKill()))
-	add(4, "rollback in the last week", recent(o.Regretted))
+	add(4, "rollback in the last week", recent(o.Regretted)) // Regretted is the time of the last rollback.
 	add(3, "quorum member", o.Quorum)
 	add(2, "reduces memory", s.reduces(model.Memory))
 	add(2, "removes a replica", s.reduces(model.Replicas))

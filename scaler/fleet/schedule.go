@@ -53,7 +53,7 @@ func scopeName(group string, all bool) string {
 // Plan computes the queue. Dry runs wait as if they were real, so that they predict what Auto would do, but they never
 // delay a real scale-down.
 func Plan(now time.Time, p *Policy, past *Past, candidates []Candidate) Schedule {
-	s := Schedule{Stops: suspensions(now, p, past.Regrets)}
+	s := Schedule{Stops: suspensions(now, p, past.Regrets)} // Regrets are rollbacks.
 	all := make([]*Candidate, len(candidates))
 	for i := range candidates {
 		all[i] = &candidates[i]
@@ -65,7 +65,7 @@ func Plan(now time.Time, p *Policy, past *Past, candidates []Candidate) Schedule
 		withDryRuns := newQueue(now, p, slices.Concat(past.Downs, past.Dry), s.Stops).admit(all)
 		for i := range withDryRuns {
 			if !withDryRuns[i].DryRun {
-				withDryRuns[i], places = places[0], places[1:]
+				withDryRuns[i], places = places[0], places[1:] // Use its place in the queue without dry runs.
 			}
 		}
 		places = withDryRuns
@@ -170,7 +170,7 @@ func (q *queue) admit(ordered []*Candidate) []Place {
 	}
 	for i := range places {
 		p := &places[i]
-		if !p.Turn.Open && p.Turn.Says == "" {
+		if !p.Turn.Open && p.Turn.Says == "" { // neither admitted nor blocked, so it waits for a budget
 			p.Turn = q.enqueue(p)
 			if i > 0 && p.Number <= exactPositions {
 				p.Turn.Says += ", after " + places[i-1].String()
@@ -260,7 +260,7 @@ func roundPosition(n int) int {
 func ordinal(n int) string {
 	end := "th"
 	switch {
-	case n%100 >= 11 && n%100 <= 13:
+	case n%100 >= 11 && n%100 <= 13: // 11th, 12th and 13th
 	case n%10 == 1:
 		end = "st"
 	case n%10 == 2:

@@ -46,7 +46,7 @@ func (a admissionCheck) need(c *model.Constraint, size model.Size) int64 {
 		perPod = limit
 	case model.MaxPods:
 		perPod = 1
-	case model.MaxRequest, model.MinRequest:
+	case model.MaxRequest, model.MinRequest: // these count the request
 	}
 	if !c.Quota {
 		return perPod
@@ -79,7 +79,7 @@ func (a admissionCheck) headroom(c *model.Constraint, perPod int64) int64 {
 	case a.obs.Admission.Surge:
 		return max(perPod, c.Reserve)
 	}
-	return c.Reserve
+	return c.Reserve // kept for a surge pod of the tenant's other components
 }
 
 // requestRange returns the memory requests that are admitted together with the size's memory limit.
@@ -102,7 +102,7 @@ func (a admissionCheck) requestRange(size model.Size) (low, high int64) {
 				size.Requests.Memory = request
 				return a.admits(c, size)
 			}))
-		case model.MaxLimit, model.MaxPods:
+		case model.MaxLimit, model.MaxPods: // these do not restrict the request
 		}
 	}
 	return roundUp(model.Memory, low), high
@@ -138,7 +138,7 @@ func (a admissionCheck) explain(c *model.Constraint, size model.Size) string {
 			return fmt.Sprintf("%g", float64(amount)/1000)
 		case model.MaxPods:
 			return fmt.Sprint(amount)
-		case model.MaxRequest, model.MaxLimit, model.MinRequest:
+		case model.MaxRequest, model.MaxLimit, model.MinRequest: // amounts of a resource, formatted below
 		}
 		return model.Short(c.Resource, amount)
 	}

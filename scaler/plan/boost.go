@@ -34,7 +34,7 @@ func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []mod
 		if j := slices.IndexFunc(o.Boosts, func(old model.Boost) bool { return old.Pod == b.Pod && old.UID == b.UID }); j >= 0 {
 			b = o.Boosts[j]
 		}
-		maxCPU := (o.Size.Requests.CPU + pod.BoostRoom) / cpuUnit * cpuUnit
+		maxCPU := (o.Size.Requests.CPU + pod.BoostRoom) / cpuUnit * cpuUnit // BoostRoom is the node's spare CPU.
 		b = nextBoost(o, p, largestAllowed(draftBoosts(o, p, pod), causes), b, maxCPU)
 		if b.CPU > o.Size.Requests.CPU && o.Now.Before(b.Until) && pod.Running && !pod.Terminating {
 			all = append(all, b)
@@ -96,7 +96,7 @@ func largestAllowed(drafts []*draft, causes []model.Cause) (largest *draft) {
 
 // endStoredBoost drafts the return to the regular CPU request, if release 0.2 stored a boost as the tenant's size.
 func endStoredBoost(o *model.Observed) *draft {
-	last, request := &o.Carried, o.Size.Requests.CPU
+	last, request := &o.Carried, o.Size.Requests.CPU // Carried is the last applied change.
 	from := max(last.BoostedFrom, o.Override.Of(model.CPU))
 	if last.BoostedFrom == 0 || from >= request || last.To.Requests.CPU != request {
 		return nil

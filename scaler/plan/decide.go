@@ -9,10 +9,9 @@ import (
 )
 
 // Decide returns the plan for one component. It is idempotent: once the plan is applied, the same inputs cause no
-// further change.
-//
-// Drafts are tried in stages, from reverts and scale-ups to scale-downs, and the first stage that changes anything
-// wins. Within a stage each resource passes the guards separately, so a blocked CPU increase does not delay memory.
+// further change. Drafts, which are tentative changes, are tried in stages, from reverts and scale-ups to scale-downs.
+// The first stage that changes anything wins. Within a stage each resource passes the guards separately, so a blocked
+// CPU increase does not delay memory.
 func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	causes := cause.Find(o, p)
 	idle := nextIdlePeriods(o, p, causes)
@@ -32,12 +31,12 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 		{override(o, model.Memory), override(o, model.CPU)},
 		{scaleUp(o, p, model.Memory, all), scaleUp(o, p, model.CPU, all),
 			scaleUp(o, p, model.MemoryRequest, all), scaleUp(o, p, model.Replicas, all)},
-		{restart(b.plan.Debt)},
+		{restart(b.plan.Debt)}, // Debt is the reason for a restart, if any.
 		{endStoredBoost(o)},
 		{returnAddedCPU(o, p, all)},
 		scaleDowns[model.Down],
 		{scaleDown(o, p, model.Replicas, all)},
-		scaleDowns[model.Follow],
+		scaleDowns[model.Follow], // requests that track the daily load
 	} {
 		for _, d := range stage {
 			b.add(d)
@@ -83,7 +82,7 @@ func (b *builder) add(d *draft) {
 		return
 	}
 	d.obs, d.policy, d.causes, d.base = b.obs, b.policy, b.plan.Causes, b.plan.To
-	wants := d.applyTo(b.plan.Wants)
+	wants := d.applyTo(b.plan.Wants) // Wants is the size that would result if no guard blocked anything.
 	b.plan.Verdicts = d.runGuards(b.plan.Verdicts)
 	last := &b.plan.Verdicts[len(b.plan.Verdicts)-1]
 	b.noteBlockedEmergency(d, last)
@@ -96,7 +95,7 @@ func (b *builder) add(d *draft) {
 	if last.Guard == tolerance { // the size is close enough, so nothing is blocked
 		return
 	}
-	if last.Held {
+	if last.Held { // A guard blocks the draft.
 		if b.plan.Held == nil {
 			b.plan.Held, b.blocked = last, d
 		}
@@ -133,14 +132,14 @@ func (b *builder) finish() {
 		p.Source, p.Signal = b.accepted.source, b.accepted.signal
 	}
 	switch {
-	case p.Decision != model.Stay:
+	case p.Decision != model.Stay: // A draft was accepted, and has set the decision and the reason.
 	case p.Held != nil:
 		p.Decision, p.Reason = model.Hold, p.Held.Says
 	default:
 		p.Reason = "no resize is needed"
 		return
 	}
-	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && isNew(b.obs, p)
+	p.News = (p.Decision != model.Hold || !b.blockIsRoutine()) && isNew(b.obs, p) // whether to write a record
 }
 
 // blockIsRoutine reports whether the blocked change is not worth a record: a scale-down, or a non-urgent increase that
@@ -184,7 +183,7 @@ func unitOf(r model.Resource) int64 {
 		return cpuUnit
 	case model.Replicas:
 		return 1
-	case model.Memory, model.MemoryRequest:
+	case model.Memory, model.MemoryRequest: // handled below
 	}
 	return memoryUnit
 }

@@ -18,17 +18,17 @@ var transientGuards = map[string]bool{"cooldown": true, underWay: true}
 func isNew(o *model.Observed, plan *model.Plan) bool {
 	last, guard, to, interval := o.Last, "", plan.To, model.RecordInterval
 	switch plan.Decision {
-	case model.Hold:
+	case model.Hold: // a blocked change; Wants is the size that was asked for
 		guard, to = plan.Held.Guard, plan.Wants
 		if transientGuards[guard] || plan.Wants == plan.From {
 			return false
 		}
 	case model.Down:
 		last, interval = o.LastDown, DownRecordInterval
-		last.DryRun = plan.DryRun // so that the result is the same in both modes
-	case model.Follow:
+		last.DryRun = plan.DryRun // Switching between DryRun and Auto does not make the plan new.
+	case model.Follow: // a lower request that tracks the daily load
 		interval = DownRecordInterval
-	case model.Up, model.Restart, model.Revert, model.Stay:
+	case model.Up, model.Restart, model.Revert, model.Stay: // use the values above
 	}
 	if onlyRequestGrows(plan.From, to) { // as common as dry-run scale-downs, so recorded as rarely
 		interval = DownRecordInterval

@@ -32,8 +32,9 @@ type draft struct {
 	boost      bool  // it begins or ends a CPU boost, and passes only the boostGuards
 }
 
-// immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. Urgent
-// drafts do, and so do precautions, which however leave quota for rollouts and never make the ClusterScaler Stalled.
+// immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. That holds
+// for urgent drafts and for precautions. Precautions still leave quota for rollouts, and never set the Stalled
+// condition.
 func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
 // isPrecaution reports whether a source scales up before a shortage has been observed in the component itself.
@@ -48,7 +49,7 @@ func (d *draft) raisesRequest() bool {
 
 // replacesPods reports whether applying the draft causes a rollout.
 func (d *draft) replacesPods() bool {
-	return d.decision == model.Restart || d.obs.Replaced && !d.boost
+	return d.decision == model.Restart || d.obs.Replaced && !d.boost // Replaced means no in-place resize.
 }
 
 // applyTo returns a size with the draft's change.
@@ -58,7 +59,7 @@ func (d *draft) applyTo(size model.Size) model.Size {
 		return d.revertTo
 	case model.Restart:
 		return size
-	case model.Up, model.Down, model.Follow, model.Stay, model.Hold:
+	case model.Up, model.Down, model.Follow, model.Stay, model.Hold: // handled below
 	}
 	next := size.With(d.resource, d.value, max(d.request, size.Requests.Memory))
 	if d.maxRequest > 0 && d.resource == model.Memory {

@@ -18,8 +18,8 @@ func restore(o *model.Observed) *draft {
 	}
 }
 
-// proposeLimitBeforeReset proposes the last autoscaled memory limit if another writer has reset the size and the
-// workload runs out of memory again. Going there in one step avoids the OOM kills of growing step by step.
+// proposeLimitBeforeReset proposes the last autoscaled memory limit if another writer (Foreign) has reset the size and
+// the workload runs out of memory again. Going there in one step (Back) avoids the OOM kills of growing gradually.
 func proposeLimitBeforeReset(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && isIncrease(o, &p, model.Memory) })
 	before := &o.LastChange().To
@@ -35,7 +35,7 @@ func proposeLimitBeforeReset(o *model.Observed, proposals []model.Proposal) []mo
 // deferToOtherWriter blocks changes until Observed.Yields, after another writer has changed a plain workload's size. A
 // new memory emergency, an override and a restore wait only for a backoff, in case that writer keeps resetting it.
 func (d *draft) deferToOtherWriter() model.Verdict {
-	o, until := d.obs, d.obs.Yields
+	o, until := d.obs, d.obs.Yields // Yields is until when the other writer's size is kept.
 	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.LastChange().At)
 	if rescue || d.manual || d.source == model.SourceRestore {
 		until = o.Drift.Backoff
@@ -43,7 +43,7 @@ func (d *draft) deferToOtherWriter() model.Verdict {
 			return passed
 		}
 	}
-	if o.PodsOnly {
+	if o.PodsOnly { // Another operator owns the pod template.
 		return model.Verdict{Held: true, Until: until, Says: "the workload's owner changed the size, which is kept for an hour " +
 			"unless the container runs out of memory"}
 	}

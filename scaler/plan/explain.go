@@ -58,14 +58,14 @@ func (b *builder) scaleDownMessage(r model.Resource) string {
 	message := ""
 	for i := range b.plan.Proposals {
 		switch proposal := &b.plan.Proposals[i]; {
-		case proposal.Resource != r:
-		case proposal.Floor && proposal.Value >= b.obs.Size.Amount(r):
+		case proposal.Resource != r: // skip other resources
+		case proposal.Floor && proposal.Value >= b.obs.Size.Amount(r): // A lower bound prevents the scale-down.
 			return proposal.Says
-		case proposal.Temporary && proposal.Value > 0:
+		case proposal.Temporary && proposal.Value > 0: // a CPU boost
 			return "a pod is short of CPU at the moment"
 		case proposal.Value > b.obs.Size.Amount(r):
 			return b.scaleUpProposedMessage(r)
-		case proposal.Less:
+		case proposal.Less: // A scale-down is proposed, but was not drafted.
 			message = "another change takes priority"
 		case strings.HasSuffix(proposal.Estimator, "-profile"), proposal.Estimator == "memory-request", r == model.Replicas:
 			message = proposal.Says
@@ -123,7 +123,7 @@ func Explain(p *model.Plan) string {
 		return p.Reason
 	}
 	next := p.To
-	if p.Decision == model.Hold {
+	if p.Decision == model.Hold { // The change is blocked, so describe the size that was wanted.
 		next = p.Wants
 	}
 	var b strings.Builder

@@ -15,12 +15,12 @@ func NeedsFleetState(o *model.Observed, p *model.Plan) bool {
 	switch {
 	case o.Replaced: // every change replaces pods
 		return true
-	case p.Decision == model.Restart, p.Decision == model.Revert, p.Debt != "":
+	case p.Decision == model.Restart, p.Decision == model.Revert, p.Debt != "": // Debt: a restart is pending
 		return true
 	case p.Decision == model.Up && p.To.Pod() != p.From.Pod():
 		return true
 	}
-	// Adding a replica alone needs neither, which matters because one policy can request it for the whole fleet.
+	// Adding only a replica needs no fleet state. That matters because one policy can add replicas to every tenant.
 	return slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
 		return proposal.Resource != model.Replicas && proposal.Value > o.Size.Amount(proposal.Resource)
 	})

@@ -42,6 +42,7 @@ func (d *draft) newAdmissionCheck() admissionCheck {
 	} else if d.urgent {
 		trial, from := *d, d.base.Amount(d.resource)
 		trial.fitConstraints(check)
+		// Keep the surge quota if the increase still fits in full, or reaches 10% and exceeds the observed need.
 		check.surge = trial.value >= min(d.value, max(from+from/10, d.observedNeed+1))
 	}
 	return check
@@ -126,7 +127,7 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 		if !d.obs.Now.Before(r.Until) || !d.repeatsRefusal(r) {
 			continue
 		}
-		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); {
+		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); { // as a webhook rewrote it
 		case d.decision == model.Up && from < granted && granted < r.To.Amount(d.resource):
 			d.value = min(d.value, granted)
 			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
@@ -170,7 +171,7 @@ func (d *draft) sameDirection(amount, from, to int64) bool {
 // bounds.max or node capacity blocks urgently needed memory. Both need a person to act.
 func (b *builder) noteBlockedEmergency(d *draft, last *model.Verdict) {
 	switch {
-	case b.plan.Stalled != "":
+	case b.plan.Stalled != "": // keep the first reason
 	case d.source == model.SourceAdmission:
 		b.plan.Stalled = d.reason
 	case last.Held && last.Guard == admission && (d.urgent || d.source == string(model.Memory)):

@@ -74,7 +74,7 @@ func guardStep(d *draft) model.Verdict {
 	case model.Down, model.Follow:
 		// A step is at least one unit of rounding, or a small request could never fall.
 		d.value = max(d.value, roundUp(d.resource, from-max(from*d.maxStep/100, unitOf(d.resource))))
-	case model.Restart, model.Revert, model.Stay, model.Hold:
+	case model.Restart, model.Revert, model.Stay, model.Hold: // These have no maximum step.
 	}
 	if d.value == wanted {
 		return passed

@@ -21,7 +21,7 @@ func guardCause(d *draft) model.Verdict {
 		switch c := &d.causes[i]; c.Of(d.resource) {
 		case model.CannotHelp:
 			return block(fmt.Sprintf("%s would not help (%s): %s. Remedy: %s", more, c.Type, c.Says, c.Helps))
-		case model.Helps, model.Delays:
+		case model.Helps, model.Delays: // More of the resource would help, at least for a while.
 			if d.resource == model.CPU {
 				return passed
 			}

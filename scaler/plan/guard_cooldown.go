@@ -37,7 +37,8 @@ func guardCooldown(d *draft) model.Verdict {
 	return passed
 }
 
-// cooldownStart returns the time of the last event that starts the draft's cooldown.
+// cooldownStart returns the time of the last event that starts the draft's cooldown. Grown is the last scale-up, and
+// Shrunk the last scale-down or revert. A Follow decision lowers a request that tracks the daily load.
 func (d *draft) cooldownStart() time.Time {
 	switch d.decision {
 	case model.Restart:
@@ -46,7 +47,7 @@ func (d *draft) cooldownStart() time.Time {
 		return latest(d.obs.Grown, d.obs.Reverted.At, d.obs.LastKill(), d.lastFollow())
 	case model.Down:
 		return latest(d.obs.Grown, d.obs.Reverted.At, d.obs.LastKill())
-	case model.Up, model.Revert, model.Stay, model.Hold:
+	case model.Up, model.Revert, model.Stay, model.Hold: // handled below
 	}
 	if d.unrelatedToLastScaleUp() {
 		return time.Time{}
@@ -82,7 +83,7 @@ func (d *draft) replicaCooldown() model.Verdict {
 	if v := d.backoffAfterRemoval(); v.Held {
 		return v
 	}
-	last := &d.obs.Added
+	last := &d.obs.Added // the last decision that added a replica; Checked and Good are the result of its outcome check
 	end := last.At.Add(d.policy.LateCheck)
 	switch checked := last.EffectiveAt().Add(d.policy.EarlyCheck); {
 	case last.At.IsZero() || !d.obs.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
@@ -100,7 +101,7 @@ func (d *draft) replicaCooldown() model.Verdict {
 // backoffAfterRemoval blocks adding an API server for queued or rejected requests, if the last one did not help and was
 // removed. The block lasts until outcome.late has passed and that overload has ended.
 func (d *draft) backoffAfterRemoval() model.Verdict {
-	removedAt, overloadedSince := d.obs.Useless, d.obs.Idle.Crowded
+	removedAt, overloadedSince := d.obs.Useless, d.obs.Idle.Crowded // Each is zero if it has not happened.
 	end := removedAt.Add(d.policy.LateCheck)
 	expired := !d.obs.Now.Before(end)
 	overloadEnded := overloadedSince.IsZero() || overloadedSince.After(removedAt)
@@ -145,7 +146,7 @@ func guardWatch(d *draft) model.Verdict {
 		return passed
 	}
 	until, watched := estimator.Watched(d.obs, d.policy)
-	last := d.obs.Shrunk // from the status, in case the ScalingRecord is pruned or not in the cache yet
+	last := d.obs.Shrunk // The status has this time even if the ScalingRecord is pruned or not in the cache yet.
 	if end := last.Add(d.policy.Watch); !watched && !last.IsZero() && d.obs.Now.Before(end) {
 		until, watched = end, true
 	}

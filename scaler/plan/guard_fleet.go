@@ -52,7 +52,7 @@ const fleetDowns = "fleet-downs"
 func guardFleetDowns(d *draft) model.Verdict {
 	turn := &d.obs.Turn
 	switch {
-	case d.decision != model.Down || turn.Open && (!turn.DryRun || d.mode() == model.DryRun):
+	case d.decision != model.Down || turn.Open && (!turn.DryRun || d.mode() == model.DryRun): // admitted for this mode
 		return passed
 	case turn.Says == "":
 		return block("waiting for a position in the scale-down queue")
@@ -60,7 +60,7 @@ func guardFleetDowns(d *draft) model.Verdict {
 	return model.Verdict{Held: true, Says: turn.Says, Until: turn.Until}
 }
 
-// noteQueued enters a scale-down that has passed all other guards into Plan.Lower, which feeds the fleet's queue.
+// noteQueued adds a scale-down that has passed all other guards to Plan.Lower, the size that the fleet's queue sees.
 func (b *builder) noteQueued(d *draft, last *model.Verdict) {
 	if last.Guard != fleetDowns || d.decision != model.Down {
 		return

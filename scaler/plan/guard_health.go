@@ -19,7 +19,7 @@ func guardHealth(d *draft) model.Verdict {
 	}
 	why := d.unhealthyReason()
 	switch {
-	case why == "":
+	case why == "": // All pods are healthy.
 		return passed
 	case !d.protectsRunningPods():
 		return block(why)

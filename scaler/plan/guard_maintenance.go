@@ -10,7 +10,7 @@ func guardMaintenance(d *draft) model.Verdict {
 	switch {
 	case d.decision != model.Down || !d.obs.Quorum || d.resource != model.Memory || w.Open:
 		return passed
-	case w.Says != "":
+	case w.Says != "": // The windows are missing or invalid.
 		return block(rule + ": " + w.Says)
 	}
 	return model.Verdict{Held: true, Says: rule + " (spec.maintenance)", Until: w.Next}

@@ -45,7 +45,7 @@ func (d *draft) avoidRevertedSize() model.Verdict {
 	switch {
 	case message == "":
 		return passed
-	case d.resource != model.Memory:
+	case d.resource != model.Memory: // Only memory has a fallback, so block the draft.
 	case !d.requestIsLimit() && onlyRequestReverted:
 		d.maxRequest = d.obs.Size.Requests.Memory
 		return model.Verdict{Says: message + "; only the limit is raised"}
@@ -102,7 +102,7 @@ func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
 	have, want := pod.Size.Requests.Of(d.resource), d.applyTo(d.obs.Size).Requests.Of(d.resource)
 	available := have + max(node.Free.Of(d.resource), 0)/d.podsOn(node.Name)
 	switch {
-	case want <= available || want <= have:
+	case want <= available || want <= have: // The request fits.
 	case d.resource == model.Memory && !d.requestIsLimit():
 		d.capRequest(max(d.obs.Size.Requests.Memory, roundDown(d.resource, available)))
 		v.Says = joinMessages(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
@@ -154,7 +154,7 @@ func nodeOf(nodes []model.Node, name string) *model.Node {
 // largestAllocatable returns the largest allocatable amount of a resource on any schedulable node.
 func largestAllocatable(nodes []model.Node, r model.Resource) (largest int64) {
 	for i := range nodes {
-		if !nodes[i].Closed {
+		if !nodes[i].Closed { // neither cordoned nor unready
 			largest = max(largest, nodes[i].Allocatable.Of(r))
 		}
 	}

@@ -20,8 +20,8 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 	for i := range d.obs.Pods {
 		pod := &d.obs.Pods[i]
 		switch why := pendingResize(pod, d.obs.Size.Pod()); {
-		case why == "", d.canOvertakeCPUResize(pod):
-		case pod.Placed || pod.Pending == "" || !d.protectsRunningPods():
+		case why == "", d.canOvertakeCPUResize(pod): // This pod is no reason to wait.
+		case pod.Placed || pod.Pending == "" || !d.protectsRunningPods(): // Only an unschedulable pod may be ignored.
 			return block(why)
 		case !d.requestIsLimit():
 			d.maxRequest = d.obs.Size.Requests.Memory

@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guard blocks a drafted decision, reduces it, or lets it pass.
+// guard blocks a draft (a tentative change), reduces it, or lets it pass. A verdict with Held set blocks it.
 type guard struct {
 	name  string
 	check func(*draft) model.Verdict

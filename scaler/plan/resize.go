@@ -36,8 +36,9 @@ func scaleUp(o *model.Observed, p *model.Policy, r model.Resource, proposals []m
 	return d
 }
 
-// requestForNewLimit returns the memory request to set along with a larger limit, or zero to keep it. If a
-// WorkloadProfile maintains the request in place, only a rollback or an eviction raises it here, not a usage spike.
+// requestForNewLimit returns the memory request to set along with a larger limit: the observed need (Proven), or zero
+// to keep the request. If a WorkloadProfile maintains it in place, only a rollback (Back) or an eviction raises it
+// here.
 func requestForNewLimit(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
 	if p.Profile && o.Profile.Name != "" && !o.Replaced && !proposal.Back && proposal.Estimator != "eviction" {
 		return 0
@@ -45,8 +46,8 @@ func requestForNewLimit(o *model.Observed, p *model.Policy, proposal *model.Prop
 	return proposal.Proven
 }
 
-// growthReason returns the largest proposal's message. That of a rollback comes first, as does that of an emergency
-// which a precaution exceeds.
+// growthReason returns the largest proposal's message. The urgent proposal's message is put before it if the urgent one
+// is a rollback (Back), or if the largest is only a precaution.
 func growthReason(largest, urgent *model.Proposal) string {
 	if urgent != nil && (urgent.Back || !largest.Urgent && isPrecaution(largest.Source)) {
 		return joinMessages(urgent.Says, largest.Says)
@@ -71,7 +72,7 @@ func returnAddedCPU(o *model.Observed, p *model.Policy, proposals []model.Propos
 	return d
 }
 
-// isIncrease reports whether a proposal raises the size of a resource.
+// isIncrease reports whether a proposal raises a resource. Lower bounds (Floor) and CPU boosts (Temporary) do not.
 func isIncrease(o *model.Observed, proposal *model.Proposal, r model.Resource) bool {
 	return proposal.Resource == r && !proposal.Floor && !proposal.Temporary && proposal.Value > o.Size.Amount(r)
 }
@@ -97,10 +98,10 @@ func scaleDown(o *model.Observed, p *model.Policy, r model.Resource, proposals [
 	}
 	for i := range proposals {
 		switch proposal := &proposals[i]; {
-		case proposal.Resource != r:
+		case proposal.Resource != r: // skip other resources
 		case proposal.Value > o.Size.Amount(r):
 			return nil
-		case proposal.Less && proposal.Value > d.value:
+		case proposal.Less && proposal.Value > d.value: // Less marks a scale-down target.
 			d.value, d.reason, d.source = proposal.Value, proposal.Says, proposal.Source
 		}
 	}

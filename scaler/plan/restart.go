@@ -34,6 +34,7 @@ func needsHigherGoMemLimit(o *model.Observed, p *model.Policy, pod *model.Pod) b
 	if pod.GoMemLimit >= units.GoMemLimit(pod.Size.Limits.Memory) {
 		return false
 	}
+	// The memory is known to be needed if the limit was raised in an emergency (Rescued) or by an override.
 	needed := o.Now.Sub(o.Rescued) < 24*time.Hour || o.Override.Of(model.Memory) > 0
 	return needed && !p.Follow || len(pod.Usage) == 0 || estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*gcPressurePercent
 }

@@ -41,7 +41,7 @@ func urgentRevert(to model.Size, reason string) *draft {
 func revertUnschedulable(o *model.Observed) *draft {
 	for i := range o.Pods {
 		switch pod := &o.Pods[i]; {
-		case pod.Pending != "Unschedulable" || pod.Size != o.Size.Pod():
+		case pod.Pending != "Unschedulable" || pod.Size != o.Size.Pod(): // not unschedulable at the current size
 		case replicaStarting(o):
 			return revertReplica(o, pod)
 		case o.LastChange().Decision == model.Up && o.LastChange().To.Pod() == o.Size.Pod():
@@ -96,16 +96,16 @@ func revertDeferred(o *model.Observed) *draft {
 }
 
 // deferralBlocksMemory reports whether a deferred resize should be reverted: it delays a needed memory increase, or it
-// only raised the memory request. A deferred CPU increase alone stays, because the other pods would lose theirs.
+// only raised the memory request. A deferred CPU increase alone is kept, because other pods already use that CPU.
 func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cause, proposals []model.Proposal) bool {
 	limitWaits := func(pod model.Pod) bool {
 		return pod.Pending == "Deferred" && pod.Actual.Limits.Memory < o.Size.Limits.Memory
 	}
 	last := o.LastChange()
 	switch {
-	case last.To.Pod() != o.Size.Pod():
+	case last.To.Pod() != o.Size.Pod(): // The current size is not the result of the last change.
 		return revertInterrupted(o)
-	case o.LastKill().After(last.At), estimator.UnderPressure(o, p) != "":
+	case o.LastKill().After(last.At), estimator.UnderPressure(o, p) != "": // Memory is needed now.
 		return true
 	case o.Now.Sub(last.At) < deferralTimeout:
 		return false
@@ -139,7 +139,7 @@ func revertReplica(o *model.Observed, pod *model.Pod) *draft {
 
 // revertStuckScaleDown undoes a scale-down that the kubelet does not apply, usually because the memory is in use.
 func revertStuckScaleDown(o *model.Observed) *draft {
-	down := &o.Lowered
+	down := &o.Lowered // the last scale-down
 	if down.At.IsZero() || down.To.Pod() != o.Size.Pod() || down.From.Pod() == down.To.Pod() {
 		return nil
 	}

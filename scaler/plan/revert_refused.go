@@ -30,7 +30,7 @@ func revertInfeasible(o *model.Observed) *draft {
 			continue
 		}
 		d := urgentRevert(pod.Actual.ComparableTo(o.Size), pod.Name+" cannot be resized on node "+pod.Node+": "+pod.Says)
-		if pod.Refused {
+		if pod.Refused { // by admission, not by the kubelet
 			d.source, d.reason = model.SourceAdmission, "admission rejected the new size of "+pod.Name+": "+pod.Says
 		}
 		if alone, possible := withOnlyLimitRaised(o, pod); possible {
@@ -50,11 +50,11 @@ func causedByLastChange(o *model.Observed, pod *model.Pod) bool {
 	switch last.Decision {
 	case model.Up:
 		return true
-	case model.Follow:
+	case model.Follow: // a lower request under follow.enabled, which only admission can reject
 		return pod.Refused
 	case model.Revert: // a retry with only the limit raised; the pod's condition may predate it
 		return pod.Actual.Limits.Memory < o.Size.Limits.Memory && (pod.Refused || pod.Size == o.Size.Pod())
-	case model.Down, model.Restart, model.Stay, model.Hold:
+	case model.Down, model.Restart, model.Stay, model.Hold: // not reverted here
 	}
 	return false
 }
@@ -93,7 +93,7 @@ func revertInadmissible(o *model.Observed) *draft {
 // new limit with the container's whole usage, including page cache, which does not shrink without memory pressure.
 // The lower requests stay, unless that would change the QoS class.
 func restoreLimit(o *model.Observed) *draft {
-	down := &o.Lowered
+	down := &o.Lowered // the last scale-down
 	if down.To.Pod() != o.Size.Pod() || down.From.Limits.Memory <= o.Size.Limits.Memory || rollingOut(o) {
 		return nil
 	}

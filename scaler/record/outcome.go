@@ -41,7 +41,7 @@ func (t *tracker) runDueChecks(kills int32) {
 		at   time.Time
 	}{{earlyCheck, effectiveAt.Add(t.policy.EarlyCheck)}, {lateCheck, effectiveAt.Add(t.policy.LateCheck)}} {
 		switch {
-		case hasOutcome(&t.status, check.name):
+		case hasOutcome(&t.status, check.name): // This check has already run.
 		case t.obs.Now.Before(check.at):
 			t.recheck = check.at.Sub(t.obs.Now)
 			return
@@ -147,8 +147,8 @@ func (t *tracker) otherKill() []string {
 	return nil
 }
 
-// fixedByLaterScaleUp reports a problem if the early check failed and another scale-up followed, so that this record is
-// not Verified for the effect of the later one.
+// fixedByLaterScaleUp reports a problem if the early check failed and another scale-up (Grown) followed, so that this
+// record is not Verified for the effect of the later one.
 func (t *tracker) fixedByLaterScaleUp() []string {
 	checks := t.status.Outcomes
 	if len(checks) > 0 && !checks[0].Good && t.obs.Grown.After(checks[0].At.Time) && !t.addsPod() {

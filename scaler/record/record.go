@@ -48,7 +48,7 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 		r.Spec.Saving = Saving(o, p.From, p.To)
 	}
 	if estimator.AddedForSeats(p) {
-		if n, known := o.Unserved(); known {
+		if n, known := o.Unserved(); known { // queued and rejected requests, the baseline for the outcome check
 			r.Spec.Unserved = resource.NewMilliQuantity(n, resource.DecimalSI)
 		}
 	}
@@ -90,12 +90,12 @@ func recordName(scaler string, o *model.Observed, p *model.Plan) string {
 	switch {
 	case p.Decision == model.Hold, p.DryRun:
 		timeBucket = o.Now.Truncate(time.Hour)
-	case p.Decision == model.Follow:
+	case p.Decision == model.Follow: // a lower request that tracks the daily load
 		timeBucket = o.Now.Truncate(5 * time.Minute)
 	}
 	from, to := p.From, recordedSize(p)
 	identity := fmt.Sprint(o.Target, o.Component, p.Decision, p.DryRun, hashedFields(from), hashedFields(to),
-		timeBucket.Unix(), o.Grown.Unix(), o.Shrunk.Unix())
+		timeBucket.Unix(), o.Grown.Unix(), o.Shrunk.Unix()) // the times of the last scale-up and scale-down
 	if from.Replicas > 0 {
 		identity += fmt.Sprintf(" in %d to %d", from.Replicas, to.Replicas)
 	}

@@ -85,7 +85,7 @@ func neededByDecisions(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != Nothing && downOrRevert
 }
 
-// isRecentRescue reports whether a record is an emergency scale-up of the last day, which Retention.Share exempts.
+// isRecentRescue reports whether a record is an emergency scale-up of the last day, and so exempt from Retention.Share.
 func isRecentRescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return age < day && CategoryOf(r) == Resize && model.IsRescue(r.Spec.Source)
 }
@@ -97,7 +97,7 @@ func isStillTracked(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	case v1alpha1.PhaseApplied, v1alpha1.PhaseEffective, v1alpha1.PhaseVerified, v1alpha1.PhaseDegraded:
 		return !hasOutcome(&r.Status, lateCheck) || addedReplicas(r) > 0
 	default:
-		return r.Status.Phase == v1alpha1.PhaseRegretted && age < 8*day // a day until the rollback, and a week after it
+		return r.Status.Phase == v1alpha1.PhaseRegretted && age < 8*day // rolled back within a day, plus a week
 	}
 }
 

@@ -57,7 +57,7 @@ func (t *tracker) checkApplied() {
 	switch {
 	case t.spec.DryRun:
 		t.status.Phase, t.status.Message = v1alpha1.PhaseDryRun, "not applied because the mode is DryRun"
-	case t.spec.Decision == v1alpha1.DecisionHold:
+	case t.spec.Decision == v1alpha1.DecisionHold: // a change that a guard blocked
 		t.status.Phase, t.status.Message = v1alpha1.PhaseHeld, t.spec.Reason
 	case t.repeated():
 		t.status.Phase, t.status.Message = v1alpha1.PhaseFailed, "the size was not written; a later decision repeated this one"
@@ -71,7 +71,7 @@ func (t *tracker) checkApplied() {
 	}
 }
 
-// repeated reports whether a later decision started from the same size, which shows that this one never changed it.
+// repeated reports whether a later decision started from the same size, so this decision was never applied.
 func (t *tracker) repeated() bool {
 	later := t.obs.LastChange()
 	return t.spec.Decision != v1alpha1.DecisionRestart && later.At.Sub(t.spec.DecidedAt.Time) > time.Second && later.From == t.from
@@ -134,7 +134,7 @@ func (t *tracker) resizedSinceAdded() bool {
 	return t.spec.Decision == v1alpha1.DecisionUp && t.addsPod() && t.to.Replicas == t.obs.Size.Replicas && !t.isCurrent()
 }
 
-// unlessRolledBack sets the final phase Regretted if this scale-down has been rolled back, and otherwise calls next.
+// unlessRolledBack sets the final phase Regretted, which means rolled back, if that applies, and otherwise calls next.
 func (t *tracker) unlessRolledBack(next func()) {
 	if !t.isRolledBack() {
 		next()
@@ -209,7 +209,7 @@ func needsReplacement(o *model.Observed, pod *model.Pod) bool {
 	if !o.PodsOnly || !pod.Placed || pod.Size != none || o.Size.Pod() == none {
 		return false
 	}
-	for _, pods := range o.Beside {
+	for _, pods := range o.Beside { // the same pods, with the sizes of their other scaled containers
 		for i := range pods {
 			if pods[i].Name == pod.Name && pods[i].Size != none {
 				return false

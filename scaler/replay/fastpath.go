@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// The fast path skips plan.Decide, which is expensive, while its inputs do not change. cheapEstimators are those that
-// it can still call, because they allocate nothing when they abstain. needsScaleUp stands in for the others.
+// The fast path skips plan.Decide, which is expensive, while its inputs do not change. cheapEstimators are the
+// estimators that it still calls, because they allocate nothing when they abstain. needsScaleUp replaces the others.
 var cheapEstimators = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Estimator) bool {
 	return slices.Contains([]string{
 		"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request",

@@ -49,7 +49,7 @@ func (r *Run) addSample(s model.Sample) {
 		r.usage = append(r.usageBuffer[:0], r.usage...)
 	}
 	r.usage = append(r.usage, s)
-	if s.CPU == r.demand.CPU {
+	if s.CPU == r.demand.CPU { // The limit did not cap the demand, so there is no throttling.
 		r.throttled = r.throttled[:0]
 		return
 	}
@@ -79,8 +79,8 @@ func (r *Run) accumulate(d time.Duration) {
 	}
 	switch {
 	case r.demand.Unknown:
-		t.Unseen += d
-	case !r.crash.restartAt.IsZero():
+		t.Unseen += d // time without usage data
+	case !r.crash.restartAt.IsZero(): // The container is down after an OOM kill.
 		t.Short.Memory += d
 	case r.demand.CPU > r.observed.Size.Requests.CPU:
 		t.Short.CPU += d
@@ -130,7 +130,7 @@ func (r *Run) observeSchedules() {
 	if r.config.Freeze != nil {
 		r.observed.Freeze = r.config.Freeze(r.observed.Now)
 	}
-	r.observed.Turn.Open = true
+	r.observed.Turn.Open = true // Without a queue, every scale-down is admitted.
 	if r.config.Turn != nil {
 		r.observed.Turn = r.config.Turn(r.observed.Now)
 	}
@@ -191,9 +191,9 @@ func (r *Run) recordDecision(p *model.Plan) {
 	d := p.Decided(r.observed.Now)
 	d.Stored = true
 	if p.DryRun {
-		r.totals.Would++
+		r.totals.Would++ // counts dry runs
 	} else if _, watched := estimator.Watched(&r.observed, &r.policy); watched && d.Undoes(&r.observed.Lowered) {
-		r.step.Regrets++
+		r.step.Regrets++ // The decision rolls back the last scale-down (Lowered).
 		r.totals.Regrets++
 	}
 	r.observed.Remember(d)
@@ -225,27 +225,27 @@ func (r *Run) apply(p *model.Plan) {
 	replacesPods := p.Decision == model.Restart || o.Replaced
 	switch p.Decision {
 	case model.Up:
-		o.Grown = o.Now
+		o.Grown = o.Now // the time of the last scale-up
 		r.step.Up++
 		r.totals.Up++
 	case model.Down, model.Revert:
-		o.Shrunk = o.Now
+		o.Shrunk = o.Now // the time of the last scale-down or revert
 		r.step.Down++
 		r.totals.Down++
 	case model.Restart:
 		o.Restarted = o.Now
 		r.restartPods()
-	case model.Follow:
+	case model.Follow: // a lower request that tracks the daily load
 		r.step.Down++
 		r.totals.Down++
-	case model.Stay, model.Hold:
+	case model.Stay, model.Hold: // nothing to apply
 	}
 	r.resize(p.To)
 	if p.Decision == model.Down {
-		o.Lowered.Had = o.Now
+		o.Lowered.Had = o.Now // All pods have the smaller size at once.
 	}
 	if replacesPods {
-		o.Moves = append(o.Moves[max(0, len(o.Moves)-maxHistory):], o.Now)
+		o.Moves = append(o.Moves[max(0, len(o.Moves)-maxHistory):], o.Now) // counts against the disruption budget
 		r.step.Restarts++
 		r.totals.Restarts++
 	}

@@ -13,11 +13,11 @@ type Totals struct {
 	Requests Sum           // requested resources over time, for all replicas
 	Kills    int
 	Short    Shortage
-	Up, Down int
-	Restarts int // rolling restarts
-	Regrets  int // rollbacks of a scale-down
-	Would    int // recorded dry-run decisions
-	Holds    map[string]Hold
+	Up, Down int             // applied scale-ups and scale-downs
+	Restarts int             // rolling restarts
+	Regrets  int             // rollbacks of a scale-down
+	Would    int             // recorded dry-run decisions
+	Holds    map[string]Hold // blocked changes, by guard
 }
 
 // Shortage is how long the busiest replica was above its CPU request, and how long it was down after OOM kills.

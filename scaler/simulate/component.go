@@ -94,7 +94,7 @@ func (s *Simulation) compare(h *snapshot.Header, c *snapshot.Component, before, 
 	return old, s.run(h, c, demand, after)
 }
 
-// calibrated returns the component with the CPU recommendations that another target exceedance would have given.
+// recalibrated returns the component with the CPU recommendations that another target exceedance would have given.
 func (s *Simulation) recalibrated(h *snapshot.Header, c *snapshot.Component, targetExceedance string) *snapshot.Component {
 	if s.Recommender == nil {
 		return c
@@ -121,7 +121,7 @@ func demandOf(h *snapshot.Header, c *snapshot.Component) []replay.Demand {
 
 // run replays the recorded demand of one component under one set of rules.
 func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []replay.Demand, config rules) replayResult {
-	result := replayResult{from: plan.SizeOf(c.Began)}
+	result := replayResult{from: plan.SizeOf(c.Began)} // Began is the size at the start of the snapshot.
 	freeze, windows := config.schedules(h.From)
 	// The replay starts with the first sample, because the component may not have existed before it.
 	first := max(slices.IndexFunc(demand, func(n replay.Demand) bool { return !n.Unknown }), 0)
@@ -132,7 +132,7 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 	}, replay.Config{
 		From: h.From.Add(skipped), Policy: replay.Always(config.policy), Profile: &recordedProfile{header: h, skipped: skipped, advice: &c.Advice, newFloor: s.Lessons},
 		Freeze: freeze, Windows: windows,
-		Tell: func(now time.Time, p *model.Plan) {
+		Tell: func(now time.Time, p *model.Plan) { // called for each decision that would be recorded
 			if p.Decision == model.Down && p.Acts() { // Follow decisions do not use the fleet's budget.
 				result.downs = append(result.downs, now)
 			}

@@ -35,10 +35,10 @@ func (p *recordedProfile) Profile(now time.Time, _ *model.Sample, kills []model.
 	interval := time.Duration(p.header.AdviceSeconds) * time.Second
 	index := int(now.Sub(p.header.From) / interval)
 	switch {
-	case index <= int(p.skipped/interval):
+	case index <= int(p.skipped/interval): // No recommendation has been recorded since the replay began.
 		p.profile.Unknown = "its history is too short"
 		return &p.profile
-	case index == p.index && len(kills) == 0:
+	case index == p.index && len(kills) == 0: // Nothing has changed since the last call.
 		return &p.profile
 	}
 	p.index, p.profile.Unknown, p.profile.Name, p.profile.Algorithm = index, "", "(simulated)", p.advice.Algorithm

@@ -73,7 +73,7 @@ func (s *Simulation) compareScaler(
 		component := &scaler.Components[i]
 		oldRules, newRules := rulesOf(oldLayers, component.Name), rulesOf(newLayers, component.Name)
 		switch {
-		case oldRules.equal(&newRules):
+		case oldRules.equal(&newRules): // The settings are unchanged, so there is nothing to replay.
 		case component.Unknown != "":
 			diff.Unknown = append(diff.Unknown, component.Name+": "+component.Unknown)
 		default:

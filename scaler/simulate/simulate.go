@@ -23,7 +23,7 @@ import (
 
 // Simulation replays the usage in a fleet's snapshot under different policies, and compares the results.
 type Simulation struct {
-	Lessons  func() OOMFloor // creates the OOM floor of a component at its first kill
+	Lessons  func() OOMFloor // creates a component's OOMFloor, its minimum memory after OOM kills
 	Workers  int             // ClusterScalers that are replayed at the same time
 	Top      int             // how many of the differing components the report lists
 	Progress func(scalers int)
@@ -168,8 +168,9 @@ func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) er
 	case sum.components == 0:
 		return errors.New("the snapshot contains no components")
 	}
+	// Wrong lists the problems of the new policies, and Unplayed the changes that are not simulated.
 	d.Wrong, d.Unplayed = sum.newProblems.list(&sum.oldProblems, max(s.Top, 1)), sum.caveats.list(&messageSet{}, max(s.Top, 1))
-	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences)
+	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences) // Ruled: new settings
 	d.Old, d.New = report.SideOf(&sum.old), report.SideOf(&sum.new)
 	slices.SortFunc(sum.differences, func(a, b report.ComponentDifference) int { return report.Riskier(&a, &b) })
 	top := min(max(s.Top, 0), len(sum.differences))
