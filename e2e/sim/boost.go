@@ -53,6 +53,7 @@ func boostOf(boosts []model.Boost, pod string) model.Boost {
 func (f *fleet) checkBoost(c *component, o *model.Observed, b *model.Boost) string {
 	pod := &o.Pods[slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.Name == b.Pod })]
 	switch {
+	// The mode or a pause forbids scale-ups, the container has a CPU limit, or the boost exceeds bounds.max.
 	case !b.DryRun && !c.active(f.now), c.size.Limits.CPU > 0, c.policy.Max.CPU > 0 && b.CPU > c.policy.Max.CPU:
 		return "is not allowed"
 	case !pod.Running:

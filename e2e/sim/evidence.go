@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// usageJustifiesGrowth is a naive reimplementation of the estimators: usage has stayed above the threshold, or its trend
-// soon reaches the limit. It is slightly more lenient, because they round.
+// usageJustifiesGrowth is a naive reimplementation of the estimators: usage has stayed above the threshold, or its
+// trend soon reaches the limit. The factor 0.999 makes it slightly more lenient, because the estimators round.
 func usageJustifiesGrowth(usage []model.Sample, have int64, r model.Resource, p *model.Policy) bool {
 	source := p.Memory
 	if r == model.CPU {

@@ -73,7 +73,7 @@ func newFleet(config Config) *fleet {
 		config: config, random: rand.New(rand.NewPCG(config.Seed, 11)), now: startTime, end: startTime.Add(span),
 		settled: startTime.Add(span * 3 / 5), nodesByName: map[string]*node{}, queue: newQueue(), report: &Report{Holds: map[string]int{}},
 	}
-	if config.Seasons {
+	if config.Seasons { // Periodic loads never become constant.
 		f.settled = f.end
 	}
 	f.quiet = f.settled.Add(settlingTime)
@@ -93,7 +93,7 @@ func (f *fleet) addNodes(config Config) {
 	for i := range count {
 		n := &node{name: fmt.Sprintf("n%d", i), allocatable: each, capacity: each}
 		n.neighbors, n.reportsUsage, n.reportsPressure = f.newNeighbors(), !f.oneIn(5), f.oneIn(2)
-		if config.Refusals && f.oneIn(3) {
+		if config.Refusals && f.oneIn(3) { // The kubelet accepts less than the Node reports.
 			n.capacity.Memory = 1 << 30
 		}
 		f.nodes, f.nodesByName[n.name] = append(f.nodes, n), n
@@ -107,7 +107,7 @@ func (f *fleet) newTenant(i int) *tenant {
 			Requests: model.Amounts{CPU: preset.cpu, Memory: preset.request << 20}, Limits: model.Amounts{Memory: preset.limit << 20},
 		}
 		if f.oneIn(10) { // Guaranteed QoS
-			size.Limits.CPU, size.Requests.Memory = size.Requests.CPU, size.Limits.Memory // guaranteed
+			size.Limits.CPU, size.Requests.Memory = size.Requests.CPU, size.Limits.Memory // requests equal limits
 		}
 		baseSize := size // Loads are relative to this.
 		initial := size
@@ -168,13 +168,13 @@ func (f *fleet) setSeasonalLoads(c *component, baseSize model.Size) {
 	c.cpu = newSeasonalLoad(f.random, f.settled, (0.2+0.8*f.random.Float64())*float64(baseSize.Requests.CPU))
 }
 
-// randomSpec returns a ClusterScaler spec with a random one of the common customizations.
+// randomSpec returns a ClusterScaler spec that has one common customization, chosen at random, or none.
 func (f *fleet) randomSpec() *v1alpha1.ClusterScalerSpec {
 	spec := &v1alpha1.ClusterScalerSpec{}
 	if f.config.Shrinks && !f.oneIn(3) { // the others keep the default, a dry run
 		spec.Mode.Down = v1alpha1.ModeAuto
 	}
-	if f.config.Follows {
+	if f.config.Follows { // Requests track the daily load.
 		spec.Defaults.Follow.Enabled = &f.config.Follows
 	}
 	switch f.random.IntN(12) {

@@ -13,11 +13,11 @@ import (
 //
 //  - Modes, pauses and bounds are respected.
 //  - A scale-up needs evidence and lowers nothing. By default, CPU usage is evidence only under contention.
-//  - CPU usage raises a size only under a CPU limit or with follow. Otherwise the pod gets a boost that fits its node and
-//     ends in one step, a minute after the need.
+//  - CPU usage raises a size only under a CPU limit or with follow.enabled. Otherwise the pod gets a temporary
+//     increase (a boost) that fits its node and ends in one step, a minute after it was last needed.
 //  - Under mode.down DryRun, only added CPU is taken back, and not below the declared request.
 //  - The memory request covers the usual usage if the node has capacity, and rises within the fleet's budget.
-//  - A memory limit grows at most in proportion to that of a rescued peer.
+//  - After etcd runs out of memory, the limit of its peer, the API server, grows at most in proportion, and vice versa.
 //  - A scale-down keeps the initial memory limit, the headroom for lists and the usual usage, and restarts nothing.
 //  - A scale-down is one step, needs complete data, and respects the cooldown and the stabilization window. A quorum's
 //     memory limit falls only in a maintenance window.
@@ -32,16 +32,16 @@ import (
 // invariant checks read it. They return a description of the violation, or "".
 type groundTruth struct {
 	kills        []model.Kill // OOM kills of the last hour
-	reverted     time.Time
-	refused      model.Size // the size that was reverted
-	kept         model.Size // the size that it was reverted to
-	hour         time.Time  // the hour for which records counts ScalingRecords
+	reverted     time.Time    // when a size was last reverted
+	refused      model.Size   // the size that was reverted
+	kept         model.Size   // the size that it was reverted to
+	hour         time.Time    // the hour for which records counts ScalingRecords
 	records      int
 	lateChanges  int // resizes since the load settled
 	reconciles   int
-	statusWrites int // reconciles that changed the idle periods in the status
-	grown        time.Time
-	lowered      map[model.Resource]time.Time
+	statusWrites int                          // reconciles that changed the idle periods in the status
+	grown        time.Time                    // when the last scale-up was applied
+	lowered      map[model.Resource]time.Time // when each resource was last scaled down
 	busySince    map[model.Resource]time.Time // start of the current period in which a scale-down is not allowed
 	lastBusy     map[model.Resource]time.Time // when such a period last exceeded maxObservationGap
 
@@ -94,7 +94,7 @@ func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
 		f.report.Downs++
 		violation = join(violation, f.checkScaleDown(c, p), f.checkBudgets(c), c.checkFloors(p), f.checkDownMode(c, p))
 		c.truth.recordLowered(p, f.now)
-	case model.Follow:
+	case model.Follow: // a lower request that tracks the daily load
 		f.report.Follows++
 		violation = join(violation, f.checkFollow(c, p), c.checkFloors(p), f.checkDownMode(c, p))
 	case model.Revert:
@@ -136,8 +136,8 @@ func (f *fleet) noteGrowth(c *component, p *model.Plan) {
 	}
 }
 
-// noteRescue remembers a memory increase after an OOM kill or under pressure. It counts from when its record is
-// written, because the peer sees the record even if the scaler crashes before it applies the size.
+// noteRescue remembers a rescue: a memory increase after an OOM kill or under pressure. It counts from when its record
+// is written, because the peer sees the record even if the scaler crashes before it applies the size.
 func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
 	needed := c.killedAt(o.Size, f.now) || starvedOfMemory(o, &c.policy) || f.justifiesRollback(c, o) && !o.Lowered.At.IsZero()
 	if needed && p.Decision == model.Up && p.To.Limits.Memory > p.From.Limits.Memory {
@@ -160,7 +160,7 @@ func (f *fleet) checkAllowed(c *component, p *model.Plan) string {
 		return ""
 	}
 	c.truth.lateChanges++
-	if c.truth.lateChanges > len([...]model.Resource{model.CPU, model.Memory}) {
+	if c.truth.lateChanges > len([...]model.Resource{model.CPU, model.Memory}) { // Each resource may grow once more.
 		return "although the load has settled long ago"
 	}
 	return ""
@@ -181,7 +181,7 @@ func (f *fleet) checkScaleUp(c *component, o *model.Observed, p *model.Plan) str
 			return "soon after a revert"
 		case p.To.Requests.Of(r) < p.From.Requests.Of(r), p.To.Limits.Of(r) < p.From.Limits.Of(r):
 			return "which lowers " + string(r)
-		case to <= from:
+		case to <= from: // This resource does not grow.
 		case maxAllowed > 0 && to > maxAllowed:
 			return "beyond the bounds of " + string(r)
 		case !f.hasEvidence(c, o, r) && (r != model.Memory || !f.justifiedByPeer(c, to)):
@@ -245,7 +245,7 @@ func lastCPUAbove(usage []model.Sample, cpu int64) bool {
 // justifiesRollback reports whether there is any sign that the last scale-down was wrong.
 func (f *fleet) justifiesRollback(c *component, o *model.Observed) bool {
 	for _, k := range c.truth.kills {
-		if !k.At.Before(o.Lowered.At) {
+		if !k.At.Before(o.Lowered.At) { // killed since the last scale-down
 			return true
 		}
 	}

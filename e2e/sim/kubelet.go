@@ -15,12 +15,12 @@ type node struct {
 	capacity    model.Amounts // what the kubelet really accepts
 	requested   model.Amounts // sum of the pods' specs
 	granted     model.Amounts // sum of the resources in effect
-	boostedCPU  int64         // millicores of all boosts, which come on top of requested and granted
+	boostedCPU  int64         // millicores of all temporary CPU increases (boosts), on top of requested and granted
 
-	neighbors       neighbors
-	demand          int64 // millicores that its pods and the neighbors want
-	reportsUsage    bool  // the metrics API lists it
-	reportsPressure bool  // its kernel has PSI
+	neighbors       neighbors // CPU demand of other workloads on the node
+	demand          int64     // millicores that its pods and the neighbors want
+	reportsUsage    bool      // the metrics API lists it
+	reportsPressure bool      // its kernel has PSI
 }
 
 // pod is a simulated pod with one container.
@@ -162,7 +162,7 @@ func (p *pod) resize(now time.Time) {
 	granted := addAndSubtract(p.node.granted, p.size.Requests, p.actual.Requests)
 	granted.CPU += p.node.boostedCPU
 	switch {
-	case !exceeds(p.size.Requests, p.actual.Requests):
+	case !exceeds(p.size.Requests, p.actual.Requests): // Requests that do not grow always fit.
 		p.setActual(p.size)
 	case exceeds(p.size.Requests, p.node.capacity):
 		if p.pending != "Infeasible" {

@@ -26,8 +26,8 @@ func runMetricsAPI(f *fleet, t *tenant) {
 	}
 }
 
-// addSample appends a sample, and retains at least the last kept. It never overwrites any, because cached pods share
-// the slice.
+// addSample appends a sample, and retains at least the newest kept samples. It never overwrites a sample, because
+// cached pods share the slice.
 func (p *pod) addSample(s model.Sample, kept int) {
 	if len(p.usage) == cap(p.usage) {
 		p.usage = append(make([]model.Sample, 0, 4*kept), p.usage[max(0, len(p.usage)-kept):]...)

@@ -61,7 +61,7 @@ func (f *fleet) rollQuorum(c *component) {
 	}
 }
 
-// rollWithSurge replaces outdated pods one after the other, the new one first.
+// rollWithSurge replaces outdated pods one at a time. It deletes an old pod only once its replacement is ready.
 func (f *fleet) rollWithSurge(c *component) {
 	if i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.surge }); i >= 0 {
 		if fresh := c.pods[i]; fresh.ready(f.now) {

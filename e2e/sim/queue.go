@@ -21,7 +21,7 @@ type queue struct {
 // newQueue returns a queue with budgets low enough for a small fleet to exhaust.
 func newQueue() queue {
 	p := downs.Defaults()
-	p.GroupBy = "half"
+	p.GroupBy = "half" // Any label enables groups; the components have theirs set directly.
 	p.Fleet.Downs, p.PerGroup.Downs = downs.Budget{Count: 4, Within: time.Hour}, downs.Budget{Count: 3, Within: 2 * time.Hour}
 	p.Fleet.Regrets, p.PerGroup.Regrets = downs.Budget{Count: 3, Within: 6 * time.Hour}, downs.Budget{Count: 2, Within: 6 * time.Hour}
 	p.Fleet.Requests = downs.Budget{Count: 4, Within: 10 * time.Minute}
@@ -48,7 +48,7 @@ func (f *fleet) planQueue() {
 
 // updateQueueEntry queues the component while the plan wants a scale-down.
 func (c *component) updateQueueEntry(o *model.Observed, p *model.Plan) {
-	if p.Lower == (model.Size{}) || p.Lower == c.size || p.DryRun {
+	if p.Lower == (model.Size{}) || p.Lower == c.size || p.DryRun { // Lower is the target of the scale-down.
 		c.queued = nil
 		return
 	}
@@ -72,7 +72,7 @@ func (q *queue) record(c *component, p *model.Plan, now time.Time) {
 	if raisesRequest(p) {
 		q.raisedRequests = append(q.raisedRequests, now)
 	}
-	if c.status.Regretted.Equal(now) {
+	if c.status.Regretted.Equal(now) { // The decision rolled back a scale-down.
 		q.past.Regrets = append(q.past.Regrets, event)
 	}
 }

@@ -126,7 +126,7 @@ func (g *groundTruth) recordLowered(p *model.Plan, now time.Time) {
 	}
 }
 
-// checkFlapping checks that periodic load does not reverse a scale-down within a day.
+// checkFlapping checks that periodic load (Config.Seasons) does not reverse a scale-down within a day.
 func (f *fleet) checkFlapping(c *component, p *model.Plan) string {
 	for _, r := range lowerableResources {
 		if !f.config.Seasons || p.To.Amount(r) <= p.From.Amount(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
@@ -140,8 +140,8 @@ func (f *fleet) checkFlapping(c *component, p *model.Plan) string {
 	return ""
 }
 
-// rolledBackForCPU reports whether memory only returns to its previous size because CPU usage passed its threshold during
-// the observation. That is intended: the scaler cannot tell a daily peak from garbage collection under a smaller limit.
+// rolledBackForCPU reports whether memory is rolled back (Back) only because CPU usage rose after the scale-down. That
+// is intended: the scaler cannot tell a daily peak from garbage collection under a smaller limit.
 func rolledBackForCPU(p *model.Plan, r model.Resource) bool {
 	return r != model.CPU && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
 		return proposal.Back && proposal.Resource == r && proposal.Source == string(model.CPU) && proposal.Value >= p.To.Amount(r)
@@ -179,7 +179,8 @@ func (f *fleet) checkScaleDown(c *component, p *model.Plan) string {
 	return ""
 }
 
-// checkFollow checks that follow changes only requests, on current data, and not soon after a scale-up.
+// checkFollow checks a Follow decision, which lowers a request to track the daily load. It must change only requests,
+// rest on current data, and not come soon after a scale-up.
 func (f *fleet) checkFollow(c *component, p *model.Plan) string {
 	switch {
 	case !c.policy.Follow:
@@ -205,7 +206,7 @@ func (f *fleet) checkStep(c *component, p *model.Plan, r model.Resource) string 
 	switch {
 	case !isOneStep(r, from, to):
 		return "by more than a step of " + string(r)
-	case r != model.MemoryRequest && to < profile.Target: // see checkFloors
+	case r != model.MemoryRequest && to < profile.Target: // checkFloors checks the memory request.
 		return "below the recommendation for " + string(r)
 	case f.now.Sub(profile.Since) < 24*time.Hour || profile.Gaps > 20:
 		return "with too little history of " + string(r)

@@ -27,10 +27,11 @@ func (f *fleet) requestIncreaseBlocker() string {
 // checkRequestIncrease checks a memory request that grows without its limit.
 func (f *fleet) checkRequestIncrease(c *component, o *model.Observed, p *model.Plan) string {
 	f.report.Requests++
+	// A justified rollback of the last scale-down (Lowered) may restore the earlier request.
 	if o.Lowered.Reduced(model.MemoryRequest, o.Size) && p.To.Requests.Memory <= o.Lowered.From.Requests.Memory && f.justifiesRollback(c, o) {
 		return ""
 	}
-	need := usualMemory(&o.Profile.Memory)*110/100 + 1<<20
+	need := usualMemory(&o.Profile.Memory)*110/100 + 1<<20 // a margin of 10%, and 1Mi for rounding
 	switch {
 	case f.hasEvidence(c, o, model.Memory): // A bound or the node has kept the limit from growing too.
 	case need <= p.From.Requests.Memory:
@@ -86,9 +87,9 @@ func usualMemory(profile *model.Recommendation) int64 { return cmp.Or(profile.Us
 // checkDownMode checks that unless mode.down is Auto, a scale-down only removes CPU above the declared request.
 func (f *fleet) checkDownMode(c *component, p *model.Plan) string {
 	switch cpu := p.To.Requests.CPU; {
-	case c.policy.Down == model.Auto:
+	case c.policy.Down == model.Auto: // Any scale-down is allowed.
 	case c.policy.Down == model.DryRun && cpu >= c.initial.Requests.CPU && p.To == p.From.With(model.CPU, cpu, 0):
-		f.report.Returns++
+		f.report.Returns++ // Even in DryRun, the scaler takes back CPU that it added.
 	default:
 		return "although mode.down is " + string(c.policy.Down)
 	}

@@ -35,7 +35,7 @@ func runScaler(f *fleet, t *tenant) {
 		c.markScaleDownEffective(f)
 		f.decideBoosts(c, o, p.Causes)
 		if !p.Record() { // Otherwise recordAndApply has stored newer values.
-			c.status.Grown, c.status.Shrunk = o.Grown, o.Shrunk
+			c.status.Grown, c.status.Shrunk = o.Grown, o.Shrunk // the times of the last scale-up and scale-down
 		}
 	}
 }
@@ -70,14 +70,14 @@ func (f *fleet) recordAndApply(c *component, o *model.Observed, p *model.Plan) (
 		c.status.Grown = f.now
 	case model.Down, model.Revert:
 		c.status.Shrunk = f.now
-	default:
+	default: // Other decisions have no timestamp in the status.
 	}
 	return false
 }
 
 // markScaleDownEffective records when all cached pods first ran with the lowered size.
 func (c *component) markScaleDownEffective(f *fleet) {
-	down := &c.status.Lowered
+	down := &c.status.Lowered // the last scale-down; its Had is zero until it takes effect
 	if down.Had.IsZero() && down.To == c.size &&
 		!slices.ContainsFunc(c.cachedPods, func(s cachedPod) bool { return s.Actual != c.size || !s.Running }) {
 		down.Had = f.now
@@ -106,7 +106,7 @@ func (c *component) writeRecord(f *fleet, o *model.Observed, p *model.Plan) {
 		key.At = f.now.Truncate(time.Hour)
 	}
 	if p.Decision == model.Restart {
-		key.At = o.Restarted
+		key.At = o.Restarted // the previous restart, so that each new one gets its own record
 	}
 	if c.records[key] {
 		return
@@ -172,7 +172,7 @@ func (f *fleet) observe(c *component) *model.Observed {
 	return o
 }
 
-// peerOf reports a rescue of the component's peer, as scaler/internal/observe does.
+// peerOf describes the component's etcd or API server if that recently ran out of memory, as the real scaler does.
 func (f *fleet) peerOf(c *component) model.Peer {
 	other := c.peer
 	if other == nil || f.now.Sub(other.status.Rescued) > c.policy.RepeatWithin {

@@ -96,9 +96,9 @@ func (s *replicaSim) verifyLastChange() {
 	if int64(len(s.apiServer.pods)) != s.apiServer.size.Replicas {
 		return
 	}
-	for _, d := range [...]*model.Decided{&o.Added, &o.Carried, &o.Lowered} {
+	for _, d := range [...]*model.Decided{&o.Added, &o.Carried, &o.Lowered} { // last addition, change and scale-down
 		if !d.At.IsZero() && d.Had.IsZero() {
-			d.Had = s.now
+			d.Had = s.now // All pods have the decided size from now on.
 		}
 	}
 	if last := &o.Added; !last.Checked && !last.At.IsZero() && s.now.Sub(last.Had) >= s.apiServer.policy.EarlyCheck {
@@ -107,7 +107,7 @@ func (s *replicaSim) verifyLastChange() {
 }
 
 func (s *replicaSim) decide() {
-	if s.oneIn(8) {
+	if s.oneIn(8) { // Skip some reconciles, to simulate delay.
 		return
 	}
 	o := s.observeReplicas()
@@ -119,7 +119,7 @@ func (s *replicaSim) decide() {
 		return
 	}
 	s.apiServer.status.Size = o.Size
-	if p.Acts() {
+	if p.Acts() { // neither blocked nor a dry run
 		s.checkReplicas(&p)
 		s.apiServer.size, s.apiServer.status.Size = p.To, p.To
 	}

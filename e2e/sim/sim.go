@@ -11,42 +11,44 @@ type Config struct {
 	Seed    uint64
 	Tenants int
 	Days    int
-	Step    time.Duration // of virtual time; each controller runs once per step
+	Step    time.Duration // virtual time per step; each controller runs once per step
 	Worlds
 }
 
-// Worlds switches on optional conditions. They are independent, so that a violation can be traced to one of them.
+// Worlds selects a run's optional scenarios. They are independent, so that a violation can be traced to one of them.
 type Worlds struct {
-	RareRecords bool // check that records are rare once the load has settled
-	Restarts    bool // a new GOMEMLIMIT needs a restart
-	Refusals    bool // some nodes refuse sizes that fit their allocatable resources
-	Crowded     bool // nodes are small
-	Shrinks     bool // profiles exist, and components start oversized
-	Follows     bool // the follow policy is enabled
-	Seasons     bool // all loads are periodic
+	RareRecords bool // check that few ScalingRecords are written once the load is constant
+	Restarts    bool // GOMEMLIMIT is fixed when a pod is created, so a larger memory limit needs a restart
+	Refusals    bool // some kubelets reject resizes as Infeasible although they fit the node's allocatable resources
+	Crowded     bool // nodes are so small that pods compete for capacity
+	Shrinks     bool // exercise scale-downs: the recommender runs, and components start oversized
+	Follows     bool // set follow.enabled, so that requests rise and fall with the daily load
+	Seasons     bool // all loads repeat daily or weekly, and never become constant
 }
 
-// Report has the statistics and the violations of a run.
+// Report counts what happened in a run, and lists the violated invariants.
 type Report struct {
-	Components, Pods int
-	Decisions        int
-	Records          int
-	Ups, Downs       int
-	Follows          int
-	Boosts, Releases int // CPU boosts that pods got, and gave back
-	Returns          int // scale-downs of added CPU under mode.down DryRun
-	Startups         int // boosts for a starting container
-	Requests         int // memory requests that grew without their limit
-	Peers            int // memory limits that grew with that of a rescued peer
-	Reverts          int
-	Restarts         int // decided
-	Replaced         int // pods replaced by rollouts
-	Needless         int // replaced pods that already had the right GOMEMLIMIT
-	Kills            int
-	Deaths           int            // crashes of the scaler
-	Holds            map[string]int // blocked decisions, by guard
-	LongestRow       time.Duration  // the longest crash loop
-	Broken           []string       // violated invariants, at most maxViolations
+	Components, Pods int // size of the fleet at the start
+	Decisions        int // calls of plan.Decide
+	Records          int // ScalingRecords written
+	Ups, Downs       int // applied scale-ups and scale-downs
+	Follows          int // requests lowered to track the daily load (follow.enabled)
+	Boosts, Releases int // temporary CPU increases (boosts) applied to pods, and removed again
+	// Returns counts the scale-downs that are applied although mode.down is DryRun. They only take back CPU that the
+	// scaler itself added, because every peak would otherwise raise the request for good.
+	Returns    int
+	Startups   int            // boosts for a starting container
+	Requests   int            // memory requests that grew without their limit
+	Peers      int            // memory limits raised because the tenant's etcd or API server ran out of memory
+	Reverts    int            // sizes undone because the pods could not get them
+	Restarts   int            // rolling restarts that the scaler requested
+	Replaced   int            // pods replaced by rollouts
+	Needless   int            // replaced pods that already had the right GOMEMLIMIT
+	Kills      int            // OOM kills
+	Deaths     int            // crashes of the scaler
+	Holds      map[string]int // blocked decisions, by guard
+	LongestRow time.Duration  // the longest crash loop
+	Broken     []string       // violated invariants, at most maxViolations
 }
 
 const maxViolations = 10
@@ -70,7 +72,7 @@ type fleet struct {
 	nodes                []*node
 	nodesByName          map[string]*node
 	tenants              []*tenant
-	moves                []time.Time // times of recorded restarts
+	moves                []time.Time // times of recorded restarts, for the disruption budget
 	metricsDownUntil     time.Time
 	recommenderDownUntil time.Time
 	lastContainerID      int
