@@ -55,8 +55,8 @@ type agent struct {
 
 	mu         sync.Mutex
 	status     agentapi.MigrateStatus
-	seed       agentapi.Result
-	sealer     sealFunc
+	seed       agentapi.Result // describes the database file from which the target starts, with --seed
+	sealer     sealFunc        // nil until the copy is verified
 	endSession context.CancelCauseFunc
 }
 
@@ -103,7 +103,7 @@ func checkOptions(o Options) error {
 	return checkMigration(o.Migration, true)
 }
 
-// sharedTarget reports whether the target serves other keys meanwhile, as in the rollback of a split.
+// sharedTarget reports whether the target serves other keys meanwhile, as when a moved prefix is moved back.
 func (a *agent) sharedTarget() bool { return a.Overwrite && a.Prefix != "" }
 
 func (a *agent) update(change func(*agentapi.MigrateStatus)) {

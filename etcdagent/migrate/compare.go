@@ -14,7 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// difference describes how a key in the target differs from the source, or returns "" if the copy is acceptable.
+// difference describes how a key in the target differs from the source, or returns "" if the copy is acceptable. With
+// exact, the key's revisions and version must be equal too.
 func difference(p replica.Pair, exact bool) string {
 	switch from, to, content := p.From, p.To, p.Difference(); {
 	case content != "":
@@ -53,7 +54,7 @@ func (s *session) copyDifferences(ctx context.Context, revision int64) error {
 	return err
 }
 
-// verify compares all keys at a matching pair of revisions while the replay continues, and then reports Ready.
+// verify compares all keys at a matching pair of revisions while the replay continues, and then allows the cutover.
 func (s *session) verify(ctx context.Context) error {
 	for {
 		s.writing.Lock()

@@ -20,10 +20,9 @@ const (
 	nestedOps = 32
 )
 
-// applyExactly writes each revision as one transaction, which has the same revision in the target.
-//
-// Sending one at a time would be slower than a source with many clients, so several are sent at once. If etcd reorders
-// them, the condition on the state key fails for the early one and all later ones, which are sent again.
+// applyExactly writes each revision as one transaction, which has the same revision in the target. Sending one at a
+// time would be slower than a source with many clients, so several are sent at once. Each requires its predecessor to
+// be applied. If etcd reorders them, the one that comes too early and all later ones fail, and are sent again.
 func (s *session) applyExactly(ctx context.Context, revisions []replica.Revision) error {
 	for window := 4 * minWindow; len(revisions) > 0; {
 		if s.target.UsesPassword() {
@@ -57,12 +56,12 @@ func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) 
 	for i, await := range responses {
 		response, sendErr := await()
 		switch {
-		case i > applied:
+		case i > applied: // An earlier transaction failed, so this one is sent again.
 		case sendErr != nil:
 			err = t.Explain("writing to", sendErr)
 		case !response.Succeeded && i == 0:
 			err = errStateChanged
-		case !response.Succeeded:
+		case !response.Succeeded: // etcd reordered it, which is no error: it is sent again.
 		case response.Header.Revision != revisions[i].Number:
 			err = diverged("the target has changes that are not the source's")
 		default:

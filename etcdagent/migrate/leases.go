@@ -51,6 +51,7 @@ func (k *leaseKeeper) sync(ctx context.Context) error {
 	return replica.EachLease(ctx, maps.Keys(want), k.Copy)
 }
 
+// selectRenewals returns the target's leases (have) that the source still has (want), or that keepEnded retains.
 func (k *leaseKeeper) selectRenewals(have, want map[int64]bool, revision int64) (ids []int64) {
 	ended := map[int64]int64{}
 	for id := range have {

@@ -20,8 +20,8 @@ const (
 
 var protobufMagic = []byte("k8s\x00")
 
-// objects returns the identities of the Kubernetes objects under a prefix at the time of the seal. It reads the source,
-// so that comparing the result with an API server on the target checks the migration end to end.
+// objects returns the identities of the Kubernetes objects under a prefix when the copy was made final (sealed). It
+// reads the source, so that comparing the result with an API server on the target checks the migration end to end.
 func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.ObjectSet, err error) {
 	seal := a.currentStatus().Seal
 	switch {

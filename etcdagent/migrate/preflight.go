@@ -14,7 +14,8 @@ import (
 const (
 	// entryOverhead estimates what etcd stores for a revision besides its key and value.
 	entryOverhead = 100
-	// maxRevisionGap is the most revisions by which a target without a seed may be raised with filler writes.
+	// maxRevisionGap limits how far the target's revision is raised with dummy writes, one per revision. That is needed
+	// unless the target starts from a database file built from the source (Options.Seed).
 	maxRevisionGap = 5_000_000
 )
 
@@ -46,7 +47,7 @@ func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
 		return agentapi.Result{}, err
 	}
 	var occupied error
-	if !o.Overwrite && !t.claimed() {
+	if !o.Overwrite && !t.claimed() { // A target that this migration has already written to need not be empty.
 		occupied = t.CheckEmpty(ctx, scope(""))
 	}
 	return s.Result, cmp.Or(checkDistinct(s.id, t), checkVersions(o, s.EtcdVersion, status.Version), occupied,

@@ -27,11 +27,11 @@ func (s *session) apply(ctx context.Context, revisions []replica.Revision) error
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	switch partial := slices.IndexFunc(revisions, func(r replica.Revision) bool { return r.Partial }); {
-	case s.sealed:
+	case s.sealed: // The copy was completed for the cutover, so nothing more may be written.
 		return errRestart
 	case partial >= 0:
 		return diverged("the source's revision %d changes too many keys to be replayed", revisions[partial].Number)
-	case s.exact:
+	case s.exact: // The target keeps the same revision numbers as the source.
 		return s.applyExactly(ctx, revisions)
 	}
 	last := revisions[len(revisions)-1].Number

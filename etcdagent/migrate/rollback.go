@@ -24,7 +24,8 @@ func (a *agent) connectSource(ctx context.Context) (*replica.Member, error) {
 	return c, nil
 }
 
-// checkWasSealed returns an error unless a sealed migration has moved the keys with the prefix into the cluster.
+// checkWasSealed returns an error unless a migration has moved the keys with the prefix into the cluster and was
+// sealed, that is, completed for a cutover. Only a sealed migration has a Fence, the ID of that cutover.
 func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error {
 	id, err := findMigration(ctx, c, func(s state, _ int64) bool { return s.Fence != "" && s.Prefix == prefix })
 	if err != nil || id != "" {

@@ -7,13 +7,17 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
+// routes returns the HTTP API through which the operator drives a migration. The seed is a database file, built from
+// the source, from which the target cluster starts. Sealing is the last step before clients switch over: the agent
+// copies the remaining changes and stops writing to the target. The fence is the ID of the operator's cutover attempt,
+// so that a request can be repeated, and cannot undo the seal of another attempt.
 func (a *agent) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+agentapi.StatusPath, func(w http.ResponseWriter, _ *http.Request) {
 		server.WriteJSON(w, a.currentStatus())
 	})
 	mux.HandleFunc("GET "+agentapi.ResultPath, func(w http.ResponseWriter, _ *http.Request) {
-		server.WriteJSON(w, a.currentSeed())
+		server.WriteJSON(w, a.currentSeed()) // whether the seed is built, and its revision and size
 	})
 	mux.HandleFunc("GET "+agentapi.SnapshotPath, func(w http.ResponseWriter, r *http.Request) {
 		if !a.currentSeed().Done {
@@ -26,7 +30,7 @@ func (a *agent) routes() http.Handler {
 		seal, err := a.sealFor(r.Context(), r.URL.Query().Get("fence"))
 		status := a.currentStatus()
 		status.Seal, status.Refusal = seal, agentapi.AsRefusal(err)
-		server.WriteJSON(w, status)
+		server.WriteJSON(w, status) // 200 even on failure: Client.Seal reads the error and its reason from Refusal.
 	})
 	mux.HandleFunc("POST "+agentapi.UnsealPath, func(w http.ResponseWriter, r *http.Request) {
 		if err := a.unseal(r.Context(), r.URL.Query().Get("fence")); err != nil {
@@ -35,7 +39,7 @@ func (a *agent) routes() http.Handler {
 	})
 	mux.HandleFunc("GET "+agentapi.ObjectsPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = http.NewResponseController(w).Flush() // It fails only if the client has gone.
+		_ = http.NewResponseController(w).Flush() // Send the headers before the long scan. Fails if the client left.
 		objects, err := a.objects(r.Context(), r.URL.Query().Get("prefix"))
 		server.WriteJSON(w, agentapi.ObjectsResponse{Objects: objects, Refusal: agentapi.AsRefusal(err)})
 	})

@@ -23,7 +23,8 @@ func notReady(format string, args ...any) error {
 	return agentapi.Refuse(agentapi.ReasonNotReady, format, args...)
 }
 
-// sealFor handles a request to seal the target. Repeating a request with the same fence returns the same seal.
+// sealFor handles a request to seal the target: to copy the last changes and record in the target that no agent may
+// write to it again. fence is the ID of the caller's cutover attempt. Repeating a request returns the same seal.
 func (a *agent) sealFor(ctx context.Context, fence string) (*agentapi.Seal, error) {
 	a.sealing.Lock()
 	defer a.sealing.Unlock()
@@ -37,7 +38,7 @@ func (a *agent) sealFor(ctx context.Context, fence string) (*agentapi.Seal, erro
 		return nil, agentapi.Refuse(agentapi.ReasonSealed, "the target is sealed for the fence %q", status.Seal.Fence)
 	case status.Seal != nil:
 		return status.Seal, nil
-	case sealer == nil:
+	case sealer == nil: // The copy has not been verified yet.
 		return nil, notReady("the agent is in the phase %s", status.Phase)
 	}
 	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
@@ -61,7 +62,7 @@ func (a *agent) writeSeal(ctx context.Context, t *target, fence string, sourceRe
 	return t.seal(), err
 }
 
-// seal waits until the target has all changes of the source and has been audited, and then writes the seal.
+// seal waits until the target has all changes of the source and none from other writers, and then writes the seal.
 func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error) {
 	if err := s.leases.sync(ctx); err != nil {
 		return nil, err
@@ -110,7 +111,7 @@ func (a *agent) unseal(ctx context.Context, fence string) error {
 	if err := checkUnused(ctx, t); err != nil {
 		return err
 	}
-	// The seal has taken a revision, so the target is no longer exact.
+	// Exact is left false: writing the seal used up a revision, so the revisions no longer match the source's.
 	err = t.setState(ctx, state{Source: t.state.Source, Prefix: t.state.Prefix})
 	a.mu.Lock()
 	defer a.mu.Unlock()

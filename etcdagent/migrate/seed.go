@@ -13,11 +13,12 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// revisionBump raises the revision of a seed that is not exact above that of the source. It is small, because a
+// A seed is a database file, built from the source, from which the target cluster starts. If it cannot keep the
+// source's revisions (state.Exact), revisionBump raises its revision above the source's. The bump is small, because a
 // rollback has to raise the source by the same amount with one write per revision.
 const revisionBump = 10_000
 
-// The names are fixed, so that a restarted container reuses the space.
+// The file names are fixed, so that a restarted container reuses the space.
 func (a *agent) snapshotPath() string { return filepath.Join(a.ScratchDir, "snapshot.db") }
 func (a *agent) seedPath() string     { return filepath.Join(a.ScratchDir, "seed.db") }
 

@@ -26,12 +26,12 @@ func (d divergence) Error() string { return d.cause }
 
 func diverged(format string, args ...any) error { return divergence{fmt.Sprintf(format, args...)} }
 
-// session replicates over one connection to each cluster.
+// session copies the source to the target over one connection to each, until an error or the cutover.
 type session struct {
 	*agent
 	source *replica.Member
 	scope  replica.Scope
-	exact  bool
+	exact  bool // the target has the same revision numbers as the source
 	leases *leaseKeeper
 	// applied is the last source revision that the target has. audited is the last target revision that audit checked.
 	applied, audited atomic.Int64
@@ -39,7 +39,7 @@ type session struct {
 	// writing guards target and sealed. While it is held, the target's content equals that of the source at applied.
 	writing sync.Mutex
 	target  *target
-	sealed  bool
+	sealed  bool // the copy was completed for the cutover, so nothing more may be written
 }
 
 func (a *agent) replicate(ctx context.Context, t *target) error {
@@ -88,6 +88,7 @@ func (s *session) resume(ctx context.Context) error {
 		return err
 	case !s.exact:
 		return s.copyDifferences(ctx, current)
+	// Every write of an agent updates the state key, so a later revision comes from another writer.
 	case s.target.lastRevision != s.target.stateRevision || s.target.stateRevision > current:
 		return diverged("the target has changes that are not the source's")
 	}
@@ -147,14 +148,14 @@ func (s *session) followCompaction(ctx context.Context) error {
 	})
 }
 
-// audit watches the target for changes that no agent has made. Together with verify, which starts after it, this proves
-// that the target still equals the source at the seal, without reading all keys while clients are paused.
+// audit watches the target for changes that no agent has made. With verify, which compares all keys once, this proves
+// that the clusters are still equal at the cutover, without reading all keys while clients are paused.
 func (s *session) audit(ctx context.Context) error {
 	var agentRevision int64
 	err := s.target.Watch(ctx, replica.Watch{After: s.audited.Load()}, func(r replica.Revision) error {
 		for _, event := range r.Events {
 			kv := event.Kv
-			if string(kv.Key) == string(s.target.key) {
+			if string(kv.Key) == string(s.target.key) { // An agent writes its state key first in each transaction.
 				agentRevision = kv.ModRevision
 			}
 			if kv.ModRevision != agentRevision && (s.exact || s.scope.Contains(kv.Key)) {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// revisionLead is how many revisions a target that is not exact stays ahead of the source. The margin covers reads
-	// that are in flight when the gateway pauses reads.
+	// revisionLead is how many revisions the target stays ahead of the source, unless their revisions match
+	// (state.Exact). The margin covers reads that are in flight when the gateway pauses reads.
 	revisionLead = 1000
 	// raiseWorkers is the number of concurrent writers that raise the revision, so that etcd commits them in batches.
 	raiseWorkers = 128
@@ -31,7 +31,7 @@ type state struct {
 	Prefix string `json:"prefix,omitempty"`
 	// Exact means that the target has the same revisions as the source, up to the ModRevision of this key.
 	Exact bool `json:"exact,omitempty"`
-	// Fence and SourceRevision are set by the seal.
+	// Fence is the ID of the cutover attempt that sealed the target, which made the copy final at SourceRevision.
 	Fence          string `json:"fence,omitempty"`
 	SourceRevision int64  `json:"sourceRevision,omitempty"`
 	Discarded      bool   `json:"discarded,omitempty"`
@@ -50,7 +50,7 @@ type target struct {
 	*replica.Member
 	key   []byte
 	state state
-	// value is the stored form of state, and stateRevision its revision, or 0 if the target is not claimed.
+	// value is the stored form of state, and stateRevision its revision, or 0 if the key does not exist yet.
 	value         []byte
 	stateRevision int64
 	// lastRevision is the highest revision that the target is known to have.
@@ -113,7 +113,7 @@ func (t *target) checkSource(id string) error {
 	return nil
 }
 
-// seal returns nil unless the target is sealed.
+// seal returns the revisions at which the copy was made final, or nil if the target is not sealed.
 func (t *target) seal() *agentapi.Seal {
 	if t.state.Fence == "" {
 		return nil

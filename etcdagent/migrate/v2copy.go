@@ -41,13 +41,13 @@ func (a *agent) copyV2(ctx context.Context, t *target) error {
 	}
 	s := &v2Session{agent: a, store: store, target: t, scope: scope(a.Prefix)}
 	a.enter(agentapi.MigrateCopying)
-	if err := t.write(ctx, nil); err != nil {
+	if err := t.write(ctx, nil); err != nil { // The empty write makes delayed writes of earlier sessions fail.
 		return err
 	}
 	if err := t.raiseAbove(ctx, store.firstIndex); err != nil {
 		return err
 	}
-	if _, _, err := s.pass(ctx); err != nil {
+	if _, _, err := s.pass(ctx); err != nil { // The first pass copies, and the second must find no difference.
 		return err
 	}
 	a.enter(agentapi.MigrateVerifying)
@@ -81,6 +81,7 @@ func (s *v2Session) checkUnchanged(ctx context.Context) error {
 	return nil
 }
 
+// seal marks the copy as final for the cutover attempt with the ID fence, if the v2 store has not changed.
 func (s *v2Session) seal(ctx context.Context, fence string) (*agentapi.Seal, error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()

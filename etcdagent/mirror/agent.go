@@ -32,7 +32,7 @@ const (
 type Agent struct {
 	options        agentapi.MirrorOptions
 	log            *slog.Logger
-	replica        string
+	replica        string // random ID of this process in the leader election
 	source, target *replica.Cluster
 	// workers limits the key ranges in progress, and with them the memory.
 	workers    chan struct{}
@@ -104,8 +104,8 @@ func (a *Agent) runSession(ctx context.Context) {
 	err := a.session(ctx)
 	a.update(func(s *agentapi.MirrorStatus) { s.Leader = false })
 	switch {
-	case err == nil, ctx.Err() != nil:
-	case errors.Is(err, errFenced), errors.Is(err, errRepair):
+	case err == nil, ctx.Err() != nil: // The session ended normally, or was interrupted.
+	case errors.Is(err, errFenced), errors.Is(err, errRepair): // Another replica leads, or a new copy is needed.
 		a.log.Info("starting over", "cause", err.Error())
 	default:
 		a.update(func(s *agentapi.MirrorStatus) { setRefusal(s, err, a.log) })

@@ -15,7 +15,7 @@ import (
 
 const (
 	maxExamples = 5
-	// recheckAfter is the longest wait for the next check after one that has found differences to repair.
+	// recheckAfter is the longest time until the next check, after a check has found differences to repair.
 	recheckAfter = time.Minute
 )
 

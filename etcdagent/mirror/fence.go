@@ -11,7 +11,9 @@ import (
 
 var errFenced = errors.New("another replica has taken over")
 
-// writer makes fenced writes to the target: they succeed only while the owner key's ModRevision equals epoch.
+// writer writes to the target for one agent replica. Its writes succeed only while the ModRevision of the owner key,
+// which names the leader, equals epoch. A new leader rewrites that key, and so locks out ("fences") all earlier
+// writers.
 type writer struct {
 	target *replica.Member
 	epoch  int64

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// The learner's progress is read from these metrics. They need no login, which a learner cannot do without the source.
+// The learner's progress is read from these metrics. Metrics need no login, and a learner cannot log users in alone.
 const (
 	revisionMetric = "etcd_debugging_mvcc_current_revision"
 	appliedMetric  = "etcd_server_proposals_applied_total"
@@ -89,7 +89,7 @@ func (l *Learner) follow(ctx context.Context) error {
 		if err := l.join(ctx, from); err != nil {
 			return err
 		}
-		mark, err := from.Mark(ctx)
+		mark, err := from.Mark(ctx) // the source's current revision, with the time of reading
 		if err != nil {
 			return err
 		}

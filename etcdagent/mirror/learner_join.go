@@ -47,7 +47,7 @@ func (l *Learner) join(ctx context.Context, from *replica.Member) error {
 func (l *Learner) reportMember(own *pb.Member, all []*pb.Member, hasData bool) {
 	var peers []string
 	for _, m := range all {
-		name := fmt.Sprintf("%x", m.ID) // etcd matches the others by URL, and their names may be empty.
+		name := fmt.Sprintf("%x", m.ID) // etcd matches other members by URL, and their names may be empty.
 		if m.ID == own.ID {
 			name = l.options.Name
 		}
@@ -56,7 +56,7 @@ func (l *Learner) reportMember(own *pb.Member, all []*pb.Member, hasData bool) {
 		}
 	}
 	slices.Sort(peers)
-	if hasData {
+	if hasData { // etcd needs --initial-cluster only for its first start.
 		peers = nil
 	}
 	l.update(func(s *agentapi.MirrorStatus) {

@@ -37,7 +37,7 @@ func (t *term) write(ctx context.Context, ops []*pb.RequestOp) error {
 func (t *term) collectLeases(ctx context.Context) error {
 	ids, targetErr := t.target.LeaseIDs(ctx)
 	alive, sourceErr := t.source.LeaseIDs(ctx)
-	// A revocation cannot be fenced. Confirming the epoch proves that the lists were read before any promotion.
+	// A revocation cannot be made conditional on leadership. confirm proves that the lists predate any promotion.
 	if err := errors.Join(targetErr, sourceErr, t.confirm(ctx)); err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (t *term) collectLeases(ctx context.Context) error {
 	})
 }
 
-// activateLeases gives every lease its real TTL. It repeats, because a fenced replica may still be granting leases.
+// activateLeases gives every lease its real TTL. It repeats, because a former leader may still be granting leases.
 func (w writer) activateLeases(ctx context.Context) error {
 	for {
 		parked, err := w.moveLeases(ctx, standbyTTL, parkedTTL)
@@ -99,7 +99,7 @@ func (w writer) moveLease(ctx context.Context, lease *pb.LeaseTimeToLiveResponse
 			return err
 		}
 	}
-	if err := w.confirm(ctx); err != nil { // A fenced replica stops here even if the lease had no keys.
+	if err := w.confirm(ctx); err != nil { // A former leader stops here even if the lease had no keys.
 		return err
 	}
 	return w.target.Revoke(ctx, lease.ID)

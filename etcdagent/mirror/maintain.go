@@ -10,7 +10,8 @@ import (
 // historyInterval is the minimum history that the target keeps. An API server keeps as much in the source.
 const historyInterval = 5 * time.Minute
 
-// nextCompaction is the revision to which the target is compacted next, and when it was chosen. It outlasts a term.
+// nextCompaction is the revision to which the target is compacted next, and when that revision was chosen. The Agent
+// holds it, so that it is kept when leadership is lost and regained.
 type nextCompaction struct {
 	time     time.Time
 	revision int64

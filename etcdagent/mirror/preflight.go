@@ -16,7 +16,7 @@ const quotaMetric = "etcd_server_quota_backend_bytes"
 // events. Mirroring a prefix relies on that to advance its checkpoint.
 var orderedProgressSince = map[int]int{4: 31, 5: 13}
 
-// preflight checks that a mirror can start, and returns the position of the empty target. It only reads.
+// preflight checks that a mirror can start, and returns the revision and cluster ID of the empty target. It only reads.
 func preflight(ctx context.Context, from, target *replica.Member, targetCredentialsDir string, prefixes []string,
 ) (replica.Mark, error) {
 	sourceStatus, sourceErr := from.HealthyStatus(ctx)
@@ -61,7 +61,7 @@ func checkVersions(from, target string, prefixes []string) error {
 	return nil
 }
 
-// checkEmpty returns the position of a target that has no keys.
+// checkEmpty returns the target's revision and cluster ID, or an error if the target has keys.
 func checkEmpty(ctx context.Context, target *replica.Member) (replica.Mark, error) {
 	if err := target.CheckEmpty(ctx, replica.Scope{}); err != nil {
 		return replica.Mark{}, err
@@ -71,7 +71,7 @@ func checkEmpty(ctx context.Context, target *replica.Member) (replica.Mark, erro
 
 // estimateSize estimates the size of the prefixes from their share of all keys in a database of total bytes.
 func estimateSize(ctx context.Context, m *replica.Member, total int64, prefixes []string) (int64, error) {
-	if prefixes[0] == "" {
+	if prefixes[0] == "" { // All keys are mirrored.
 		return total, nil
 	}
 	var all, selected int64

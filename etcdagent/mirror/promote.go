@@ -28,8 +28,8 @@ func readSourceMark(ctx context.Context, c *replica.Cluster) replica.Mark {
 	return m.Initial
 }
 
-// promote turns the standby into a cluster for clients. It fences the leader without waiting for it, records the last
-// known revision of the source, and activates the leases.
+// promote turns the standby into a cluster for clients. It rewrites the owner key, which makes all further writes of
+// the leader fail ("fences" it), records the last known revision of the source, and lets the leases expire normally.
 func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 	mark := readSourceMark(ctx, a.source)
 	s, err := a.read(ctx, target)

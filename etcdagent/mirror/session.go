@@ -13,7 +13,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// These timings of a leader takeover affect only availability. Safety comes from the epoch of the owner key.
+// These timings of a leader takeover affect only availability. Safety comes from the owner key in the target: every
+// write requires that key's ModRevision, the epoch, so rewriting the key locks out ("fences") the previous leader.
 const (
 	heartbeatInterval = 400 * time.Millisecond
 	pollInterval      = 200 * time.Millisecond
@@ -51,7 +52,7 @@ func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error)
 	switch {
 	case err != nil:
 		return s, err
-	case s.epoch == 0:
+	case s.epoch == 0: // No mirror has used the target yet.
 	case s.owner.ID != a.options.ID:
 		return s, agentapi.Refuse(agentapi.ReasonTargetNotEmpty,
 			"the target has the data of the mirror %.100q; use an empty target", s.owner.ID)
@@ -131,7 +132,7 @@ func (a *Agent) awaitLeadership(ctx context.Context, target *replica.Member, s s
 			return s, err
 		case next.owner.Phase != s.owner.Phase:
 			return s, errFenced
-		case next.epoch != s.epoch || next.heartbeat != s.heartbeat:
+		case next.epoch != s.epoch || next.heartbeat != s.heartbeat: // A leader is alive, so start waiting again.
 			since, polls = time.Now(), 0
 		}
 		s, polls = next, polls+1
@@ -149,8 +150,8 @@ func (a *Agent) takeOver(ctx context.Context, target *replica.Member, s state) (
 	return w, err
 }
 
-// checkSource returns the source's current Mark. It fails if the source has another cluster ID, or a revision below a
-// checkpoint in s. The caller must have read s before the call.
+// checkSource returns the source's current revision. It fails if the source has another cluster ID, or a revision below
+// a checkpoint in s. The caller must have read s before the call.
 func (a *Agent) checkSource(ctx context.Context, probe *replica.Member, w writer, s state) (replica.Mark, error) {
 	const remedy = "; the standby is kept as it is. Promote it, or start a new mirror with an empty target"
 	if s.owner.Diverged != "" {

@@ -31,7 +31,7 @@ const (
 	promoted  = "Promoted"
 )
 
-// owner records which mirror and replica write to the target. Its ModRevision is the epoch that fences writes.
+// owner records which mirror and replica write to the target. Every write requires its ModRevision, the epoch.
 type owner struct {
 	ID              string   `json:"id"`
 	Prefixes        []string `json:"prefixes"`
@@ -40,7 +40,7 @@ type owner struct {
 	BaseRevision int64  `json:"baseRevision"`
 	Phase        string `json:"phase"`
 	Replica      string `json:"replica,omitempty"`
-	// Diverged is set permanently once the source's revision has gone backwards, which later writes would hide.
+	// Diverged records that the source's revision has gone backwards. It is stored because later writes hide that.
 	Diverged string `json:"diverged,omitempty"`
 }
 

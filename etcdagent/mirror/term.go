@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// term is one period of leadership of a replica, from its takeover to its first error.
+// term is one period in which this agent replica is the leader, from its takeover to its first error.
 type term struct {
 	writer
 	agent *Agent
@@ -22,7 +22,7 @@ type term struct {
 }
 
 func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error {
-	s, err := a.read(ctx, w.target) // The checkpoints are final only now that the previous leader is fenced.
+	s, err := a.read(ctx, w.target) // Read again: the previous leader could write until the takeover.
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error
 	return group.Wait()
 }
 
-// requireCopy marks the checkpoints, in place and in the target, as in need of a copy.
+// requireCopy marks each prefix's checkpoint, in memory and in the target, so that its keys are copied again.
 func (t *term) requireCopy(ctx context.Context, checkpoints []checkpoint) error {
 	for i := range checkpoints {
 		checkpoints[i].Partial, checkpoints[i].Copying = true, true
