@@ -38,7 +38,7 @@ func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) e
 		done(r.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}), "deleting NodeOperation "+op.Name)
 	}
 	for _, op := range p.CreateOperations {
-		// The plan has counted on the new labels.
+		// The plan assumes the new node labels, so no operation starts unless all of them were written.
 		if labeled && done(r.Client.Create(ctx, op), "creating NodeOperation "+op.Name) {
 			r.Recorder.Eventf(g.NodeGroup, op, corev1.EventTypeNormal, "OperationCreated", "Drain",
 				"Created NodeOperation %s for node %s", op.Name, op.Spec.Nodes.Names[0])
@@ -47,7 +47,7 @@ func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) e
 	return errors.Join(problem, r.actOnMachines(ctx, g, p))
 }
 
-// unpackAll runs when the last group has been deleted. It leaves the cache of nodes unstarted.
+// unpackAll removes the packing marks from all nodes once no group is left. Reading directly starts no node cache.
 func (r *Reconciler) unpackAll(ctx context.Context) (problem error) {
 	var list corev1.NodeList
 	if err := r.Direct.List(ctx, &list); err != nil {

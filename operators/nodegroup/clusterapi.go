@@ -25,8 +25,8 @@ const (
 	deleteMachineAnnotation = "cluster.x-k8s.io/delete-machine"
 	pausedCondition         = "Paused"
 	upToDateCondition       = "UpToDate"
-	// notUpToDateReason means that the Machine differs from the template. With the other reason, Updating, it is being
-	// updated in place or has another kubelet than its spec names, and a replacement could be the same.
+	// notUpToDateReason means that the Machine differs from its template. The other reason, Updating, is ignored: such
+	// a Machine is updated in place or runs another kubelet than its spec names, and so might its replacement.
 	notUpToDateReason = "NotUpToDate"
 )
 
@@ -35,10 +35,10 @@ const markValue = "metapilot"
 
 var clusterAPI = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1beta2"}
 
-// reconcilingManagers would reset the replicas, and Cluster API would then delete Machines of its own choice.
+// reconcilingManagers are field managers that would reset the replicas, making Cluster API delete arbitrary Machines.
 var reconcilingManagers = []string{"kustomize-controller", "helm-controller", "argocd-controller", "capi-topology"}
 
-// machineDeployment and machine have the fields that are read. The API module is not imported for so few.
+// machineDeployment and machine declare the few fields that are read, which avoids importing Cluster API's module.
 type machineDeployment struct {
 	metav1.ObjectMeta `json:"metadata"`
 
@@ -79,7 +79,7 @@ func clusterAPIObject(kind, namespace, name string) *unstructured.Unstructured {
 	return object
 }
 
-// readDeployment reads the replicas before the Machines, so that a scale-down is never seen as still to be made.
+// readDeployment reads the replicas before the Machines, so that a finished scale-down never looks outstanding.
 func readDeployment(ctx context.Context, reader client.Reader, name client.ObjectKey) (*plan.Deployment, error) {
 	object := clusterAPIObject("MachineDeployment", name.Namespace, name.Name)
 	if err := reader.Get(ctx, name, object); err != nil {

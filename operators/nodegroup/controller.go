@@ -27,16 +27,16 @@ import (
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
 )
 
-// scanInterval is the time between decisions. Their input is every pod, so reacting to each change would never rest.
+// scanInterval is the time between decisions. They depend on every pod, so a watch would trigger them constantly.
 const scanInterval = 10 * time.Second
 
-// Reconciler decides for all NodeGroups at once. Its only request is the empty one.
+// Reconciler decides for all NodeGroups at once, so every event enqueues the same empty reconcile request.
 type Reconciler struct {
 	// Client writes, and reads from the manager's cache.
 	Client client.Client
-	// Direct reads what a decision must not repeat: NodeGroups, NodeOperations and Cluster API's objects.
+	// Direct reads NodeGroups, NodeOperations and Cluster API objects uncached: a stale copy would repeat an action.
 	Direct client.Reader
-	// Cluster reads all nodes and pods. It is not used while there is no NodeGroup.
+	// Cluster is the cache of all nodes and pods, which Client lacks. It is not used while there is no NodeGroup.
 	Cluster  client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock

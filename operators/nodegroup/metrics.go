@@ -40,7 +40,6 @@ func measure(g *v1alpha1.NodeGroup) {
 	}
 }
 
-// forgetDeleted removes the metrics of groups that no longer exist.
 func forgetDeleted(groups []v1alpha1.NodeGroup) {
 	var keys []client.ObjectKey
 	for i := range groups {

@@ -42,7 +42,7 @@ func newMetricsClient(m ctrl.Manager) (metricsclient.PodMetricsInterface, error)
 	return api.PodMetricses(metav1.NamespaceAll), nil
 }
 
-// read asks the metrics API only if a group has packing.
+// read returns the nodes' recent usage. It queries the metrics API only if a group has packing and a sample is due.
 func (u *usageReader) read(ctx context.Context, now time.Time, groups []v1alpha1.NodeGroup, cluster *nodeplan.Snapshot) nodepack.Usage {
 	var windows []time.Duration
 	for i := range groups {

@@ -33,7 +33,8 @@ type action struct {
 	run    func(context.Context) error
 }
 
-// act returns the errors by object. They cause no back-off: one refused eviction must not delay the other moves.
+// act makes the planned changes. It returns errors by object UID instead of failing the reconcile, because the back-off
+// for one refused eviction would delay all other moves.
 func (r *Reconciler) act(ctx context.Context, p plan.Plan) map[types.UID]string {
 	var mutex sync.Mutex
 	actions, failures := r.actionsOf(p), map[types.UID]string{}
@@ -45,7 +46,7 @@ func (r *Reconciler) act(ctx context.Context, p plan.Plan) map[types.UID]string 
 		switch err := a.run(ctx); {
 		case err == nil:
 			log.Info("Changed an object for a NodeOperation")
-		case apierrors.IsNotFound(err), apierrors.IsConflict(err):
+		case apierrors.IsNotFound(err), apierrors.IsConflict(err): // The next reconcile sees the current object.
 		default:
 			if !apierrors.IsTooManyRequests(err) && r.errors[a.object.GetUID()] != err.Error() {
 				log.Error(err, "Failed to change an object for a NodeOperation")
@@ -87,7 +88,7 @@ func (r *Reconciler) actionsOf(p plan.Plan) (actions []action) {
 	return actions
 }
 
-// identity is used in place of a cached object, into which the client would decode the response.
+// identity returns metadata for a write request. A cached object must not be passed: the response would overwrite it.
 func identity(o metav1.Object) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}
 }

@@ -27,28 +27,28 @@ import (
 )
 
 const (
-	// lingerPeriod is how long the cluster is checked for leftovers after the last operation, whose final writes may
-	// not have been in the cache when it ended.
+	// lingerPeriod is how long reconciles go on after the last operation has ended, to remove its cordons and
+	// annotations from nodes, pods and EtcdClusters. The cache may not have shown the latest of them yet.
 	lingerPeriod   = 10 * time.Second
 	lingerInterval = 2 * time.Second
 	conflictRetry  = 200 * time.Millisecond
 )
 
-// Reconciler decides for all NodeOperations at once. Its only request has no name.
+// Reconciler decides for all NodeOperations at once, so every event enqueues the same empty reconcile request.
 type Reconciler struct {
-	// Client reads Metapilot's kinds from the manager's cache.
+	// Client writes, and reads Metapilot's kinds from the manager's cache, which has only the pods of tenants.
 	Client client.Client
-	// Cluster reads all nodes, pods, volumes and PodDisruptionBudgets.
+	// Cluster is a second cache with all nodes, pods, volumes and PodDisruptionBudgets, because a drain moves any pod.
 	Cluster client.Reader
-	// Direct reads the operations.
+	// Direct reads NodeOperations from the API server, because a stale list of moves could let a limit be exceeded.
 	Direct   client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
-	// Namespace is the only one whose operations run.
+	// Namespace is the only namespace in which NodeOperations are carried out.
 	Namespace string
 
-	lastActive time.Time
-	// errors are those of the last actions. They only end up in messages.
+	lastActive time.Time // when an operation last needed a decision
+	// errors holds the failures of the last reconcile's actions, by object UID. They only appear in messages.
 	errors map[types.UID]string
 }
 
@@ -60,7 +60,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		Complete(r)
 }
 
-// Reconcile stores the next step of every operation, and then takes it.
+// Reconcile writes each operation's status first, and only then cordons, annotates and evicts, so no move is untracked.
 func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
 	o, err := r.observeOperations(ctx)
 	if err != nil {
@@ -97,7 +97,7 @@ func retry(err error) (reconcile.Result, error) {
 	return reconcile.Result{}, err
 }
 
-// observeOperations also adds and removes their finalizers.
+// observeOperations lists the NodeOperations as input for the plan, and adds or removes their finalizers.
 func (r *Reconciler) observeOperations(ctx context.Context) (plan.Observed, error) {
 	var list v1alpha1.NodeOperationList
 	if err := r.Direct.List(ctx, &list); err != nil {

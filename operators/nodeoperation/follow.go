@@ -25,7 +25,7 @@ const followerLabel = "metapilot.io/follows-drain"
 // drainTaints are set on a node that is about to be emptied: by cluster-autoscaler, and by Karpenter since and before 1.0.
 var drainTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
 
-// Follower keeps a NodeOperation in mode Follow for each node that another tool is emptying. A request names a node.
+// Follower keeps a NodeOperation in mode Follow for each node that another tool is emptying. It reconciles nodes.
 type Follower struct {
 	Client    client.Client
 	Nodes     *nodecache.Cache
@@ -48,8 +48,8 @@ func followedNode(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: client.ObjectKey{Name: names[0]}}}
 }
 
-// Reconcile deletes the operation when its node takes pods again, which cancels it. If the node is gone, its moves
-// finish first.
+// Reconcile creates a node's operation, and deletes it when the node is schedulable again, which cancels it. If the
+// node is gone, the operation is deleted only after its moves have finished.
 func (f *Follower) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	node, op := &corev1.Node{}, &v1alpha1.NodeOperation{}
 	nodeErr := f.Nodes.Get(ctx, request.NamespacedName, node)
@@ -62,15 +62,15 @@ func (f *Follower) Reconcile(ctx context.Context, request reconcile.Request) (re
 		return reconcile.Result{}, client.IgnoreAlreadyExists(f.Client.Create(ctx, f.operationFor(node)))
 	case err != nil:
 		return reconcile.Result{}, client.IgnoreNotFound(err)
-	case op.Labels[followerLabel] == "" || op.DeletionTimestamp != nil:
-	case emptied && op.Labels[followerLabel] == string(node.UID):
+	case op.Labels[followerLabel] == "" || op.DeletionTimestamp != nil: // It is a user's, or already being deleted.
+	case emptied && op.Labels[followerLabel] == string(node.UID): // The operation is still needed.
 	case nodeErr == nil || len(op.Status.Moves) == 0:
 		return reconcile.Result{}, client.IgnoreNotFound(f.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}))
 	}
 	return reconcile.Result{}, nil
 }
 
-// isBeingEmptied cannot tell kubectl drain from kubectl cordon, because both leave the same trace.
+// isBeingEmptied reports whether another tool has cordoned or tainted a node. A plain kubectl cordon counts too.
 func isBeingEmptied(node *corev1.Node) bool {
 	return (node.Spec.Unschedulable && node.Annotations[drainapi.CordonAnnotation] == "") ||
 		slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) })

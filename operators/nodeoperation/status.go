@@ -53,7 +53,7 @@ func (r *Reconciler) report(ctx context.Context, report plan.Report) error {
 	return nil
 }
 
-// isStalled is false for an operation that was cancelled, which needs nobody's attention.
+// isStalled reports whether an operation needs a user's attention. A cancelled one does not, although it is Stalled.
 func isStalled(op *v1alpha1.NodeOperation) bool {
 	return op.Status.Phase != v1alpha1.NodeOperationCancelled &&
 		apimeta.IsStatusConditionTrue(op.Status.Conditions, v1alpha1.StalledCondition)

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
-// newCluster returns a simulation of the nodes, as this decision has changed them so far.
+// newCluster returns a scheduling simulation of all nodes, including the changes that this decision has planned.
 func (d *decision) newCluster() *nodefit.Cluster { return d.newClusterWith(nil, nil) }
 
 func (d *decision) newClusterWith(edited []*corev1.Node, edit func(*corev1.Node) *corev1.Node) *nodefit.Cluster {
@@ -39,7 +39,7 @@ func (d *decision) driversOf(pod *corev1.Pod) (drivers []string) {
 
 func byName(a, b *corev1.Node) int { return cmp.Compare(a.Name, b.Name) }
 
-// needsNoNode reports whether a pod needs no place elsewhere when its node goes.
+// needsNoNode reports whether a pod needs no other node when its own is removed.
 func needsNoNode(pod *corev1.Pod) bool {
 	return nodeplan.StaysOnNode(pod) || nodefit.IsExpendable(pod) || pod.DeletionTimestamp != nil
 }
@@ -56,7 +56,6 @@ func largerFirst(a, b *corev1.Pod) int {
 	return cmp.Or(y.Memory().Cmp(*x.Memory()), y.Cpu().Cmp(*x.Cpu()), cmp.Compare(podName(a), podName(b)))
 }
 
-// volumesByClaim indexes the bound volumes.
 func volumesByClaim(volumes []*corev1.PersistentVolume) map[types.NamespacedName]*corev1.PersistentVolume {
 	index := map[types.NamespacedName]*corev1.PersistentVolume{}
 	for _, volume := range volumes {
@@ -78,7 +77,7 @@ func (d *decision) volumesOf(pod *corev1.Pod) (volumes []*corev1.PersistentVolum
 	return volumes
 }
 
-// volumesAfterMove has none for an etcd member, which a NodeOperation replaces if its volume cannot follow it.
+// volumesAfterMove returns the volumes that restrict a pod's destination. An etcd member can get a new one instead.
 func (d *decision) volumesAfterMove(pod *corev1.Pod) []*corev1.PersistentVolume {
 	if owner := metav1.GetControllerOfNoCopy(pod); isControlPlane(pod) && owner != nil && owner.Kind == "StatefulSet" {
 		return nil

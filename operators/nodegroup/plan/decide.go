@@ -46,9 +46,9 @@ type GroupPlan struct {
 
 	// Replicas is the new size of the MachineDeployment, or nil.
 	Replicas *int32
-	// MarkMachine is to be deleted by the next scale-down. DeleteMachine is deleted, and so replaced.
+	// MarkMachine gets the annotation that makes the next scale-down delete it. DeleteMachine is deleted and replaced.
 	MarkMachine, DeleteMachine *Machine
-	// UnmarkMachine has the mark of a scale-in that was aborted.
+	// UnmarkMachine loses that annotation, because its scale-in was aborted.
 	UnmarkMachine *Machine
 
 	CreateOperations, DeleteOperations     []*v1alpha1.NodeOperation
@@ -72,9 +72,9 @@ type decision struct {
 	targetIndex map[string][]*target // by indexKey; nil until it is needed
 	localClaims map[string][]string  // by node; nil until it is needed
 
-	catchAll    *group // the first valid one, or nil
+	catchAll    *group // the first valid group with spec.catchAll, or nil
 	demand      []*demand
-	unplaceable []string // demand that fits no template
+	unplaceable []string // descriptions of the pods that fit no group's template
 	shrinking   bool     // this decision has started a scale-in
 }
 

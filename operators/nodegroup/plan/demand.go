@@ -14,28 +14,28 @@ import (
 
 type demandKind int
 
-// Demand is placed in this order.
+// The kinds of demand, in the order in which they get capacity.
 const (
-	pendingPod demandKind = iota
-	blockedGrowth
-	displacedPod // on a node that is to be replaced
-	hotPod       // placed by usage, whereas all other demand is placed by requests
-	headroom
+	pendingPod    demandKind = iota // an unschedulable pod
+	blockedGrowth                   // a pod whose scale-up does not fit on its node
+	displacedPod                    // a pod on a node that is to be replaced
+	hotPod                          // a pod on an overloaded node; placed by usage, not by requests
+	headroom                        // spare capacity from spec.headroom
 )
 
 // demand is a pod that needs capacity.
 type demand struct {
 	kind        demandKind
 	description string
-	pod         *corev1.Pod // as it has to fit
+	pod         *corev1.Pod // with the requests that have to fit
 	volumes     []*corev1.PersistentVolume
-	running     *corev1.Pod // of blocked growth and hot pods, as it is now
-	target      *target     // of blocked growth
-	owner       *group      // of headroom, displaced pods and hot pods
+	running     *corev1.Pod // the unmodified pod; set for blockedGrowth and hotPod
+	target      *target     // the scaled component; set for blockedGrowth
+	owner       *group      // set for headroom, displacedPod and hotPod
 
-	node   string // an existing node on which it fits
-	group  *group // or the group that needs a node for it
-	denied bool   // and cannot request one
+	node   string // an existing node on which the pod fits
+	group  *group // otherwise, the group that needs a new node for the pod
+	denied bool   // that group may not request the node
 }
 
 // collectDemand lists all demand, the most urgent first.

@@ -23,7 +23,7 @@ const (
 func (d *decision) followOperations(g *group) {
 	for _, p := range []purpose{repair, move, relief, upgrade, scaleIn} {
 		switch op := g.operations[p]; {
-		case op == nil:
+		case op == nil: // The group has no operation with this purpose.
 		case op.DeletionTimestamp != nil:
 			g.progress(p.reason(), "waiting for the deletion of NodeOperation "+op.Name)
 		default:
@@ -39,7 +39,8 @@ func (d *decision) followOperations(g *group) {
 	}
 }
 
-// unmarkAborted keeps the mark once the replicas are lowered, because Cluster API would then delete another Machine.
+// unmarkAborted removes the delete annotation from the Machine of an aborted scale-in. The annotation stays if the
+// replicas were already lowered, because Cluster API would then delete another Machine.
 func (g *group) unmarkAborted() {
 	deployment := g.Deployment
 	if !g.usable || deployment == nil || g.operations[scaleIn] != nil || int(deployment.Replicas) < len(deployment.Machines) {
@@ -66,7 +67,7 @@ func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
 			failure += ": " + ready.Message
 		}
 		d.retire(g, op, failure)
-	case p == move, p == relief:
+	case p == move, p == relief: // These only move a pod, so the node stays.
 		d.retire(g, op, "")
 	default:
 		d.removeNode(g, p, op, node)
@@ -78,9 +79,9 @@ func (d *decision) followDrain(g *group, p purpose, op *v1alpha1.NodeOperation, 
 	switch {
 	case !g.allows(p) || d.obsolete(g, p, node):
 		g.drop(op)
-	case p == scaleIn && g.granted+g.denied > 0:
+	case p == scaleIn && g.granted+g.denied > 0: // The group needs more nodes again.
 		d.retire(g, op, "")
-	case stalled == nil:
+	case stalled == nil: // The drain is making progress.
 	case op.Status.Phase == v1alpha1.NodeOperationPlanning && d.Now.Sub(stalled.LastTransitionTime.Time) >= blockedTimeout:
 		d.retire(g, op, stalled.Message)
 	default:
@@ -131,16 +132,16 @@ func (g *group) mayRemove(p purpose, machine *Machine) bool {
 	return g.usable && !g.breakerOpen && (g.mode(p) == v1alpha1.ModeAuto || machine.Marked)
 }
 
-// removeMachine takes one step. A scale-in marks the Machine and then lowers the replicas, which is not repeated
-// because they then differ from the number of Machines.
+// removeMachine takes the next step to remove a Machine. A scale-in first annotates it for deletion, and then lowers
+// the replicas. That happens only once, because the replicas then differ from the number of Machines.
 func (g *group) removeMachine(p purpose, machine *Machine) {
 	deployment := g.Deployment
 	switch {
 	case p != scaleIn:
 		g.out.DeleteMachine = machine
 	case deployment.rollingOut() && int(deployment.Replicas) >= len(deployment.Machines):
-		g.out.DeleteMachine = machine // It is replaced, but no other Machine is at risk.
-	case !deployment.settled(machine):
+		g.out.DeleteMachine = machine // Cluster API replaces it, but a scale-down could delete another Machine.
+	case !deployment.settled(machine): // Wait, because a scale-down could delete another Machine.
 	case !machine.Marked:
 		g.out.MarkMachine = machine
 	default:

@@ -62,21 +62,21 @@ type group struct {
 	inactive bool
 
 	machines    map[string]*Machine // by node
-	usable      bool                // the provider can be asked for changes
-	exhausted   bool                // the provider has not delivered in time
-	breakerOpen bool
-	size        int32 // nodes that stay, and upcoming ones
-	upcoming    int32 // nodes that were requested or are starting
-	granted     int32 // further nodes to request
-	denied      int32 // further nodes that cannot be requested
+	usable      bool                // the provider can add and remove nodes
+	exhausted   bool                // requested nodes have not joined within spec.scaleOut.timeout
+	breakerOpen bool                // so many nodes have failed that none is drained
+	size        int32               // nodes that stay, and upcoming ones
+	upcoming    int32               // nodes that were requested or are starting
+	granted     int32               // further nodes to request
+	denied      int32               // further nodes that cannot be requested
 	unhealthy   []*corev1.Node
 	outdated    []*corev1.Node
 	replace     *corev1.Node // the next node to repair or upgrade
 	replaceFor  purpose
 	loads       map[string]load            // by node; nil without packing
-	packing     *v1alpha1.NodeGroupPacking // its own, or that of the catch-all group
+	packing     *v1alpha1.NodeGroupPacking // the group's spec.packing, or else that of the catch-all group
 
-	stalled, busy *metav1.Condition // the first of each
+	stalled, busy *metav1.Condition // the first causes found for Stalled and for Reconciling
 	notes         []string
 }
 
@@ -132,7 +132,6 @@ func (g *group) conclude() {
 	}
 }
 
-// mayDrain reports whether the group may empty nodes.
 func (g *group) mayDrain() bool {
 	return !g.inactive && !g.Spec.CatchAll && g.usable && !g.exhausted && !g.breakerOpen
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
-// breakerCooldown is how long the breaker stays open after nodes have recovered, so that the last ones can follow.
+// breakerCooldown is how long drains stay suspended after a mass failure of nodes, so that the last ones can recover.
 const breakerCooldown = 10 * time.Minute
 
 // assess counts the group's nodes, and decides whether it may drain any and which to replace next.
@@ -68,7 +68,7 @@ func (g *group) countStaying(node *corev1.Node, machine *Machine) {
 	}
 }
 
-// tooManyFailures describes a failure of so many nodes that its cause is probably not in the nodes.
+// tooManyFailures returns a message if so many nodes are not Ready that they probably have a common cause, or "".
 func (d *decision) tooManyFailures(g *group) string {
 	percent := int(g.Spec.Repair.MaxUnhealthyPercent)
 	exceeds := func(failed, all int) bool { return failed > (all*percent+99)/100 }
@@ -116,7 +116,7 @@ func (d *decision) checkBreaker(g *group) {
 	g.set(v1alpha1.NodesHealthyCondition, true, ReasonHealthy, "no node has failed")
 }
 
-// checkDelivery finds out whether the provider is overdue. Each node that arrives restarts the wait.
+// checkDelivery sets g.exhausted if requested nodes have not joined in time. Each new node restarts the timeout.
 func (d *decision) checkDelivery(g *group) {
 	since := g.Status.WaitingSince
 	if since == nil || g.Retry || g.Deployment != nil && g.upcoming == 0 {
@@ -129,7 +129,7 @@ func (d *decision) checkDelivery(g *group) {
 	g.exhausted = d.Now.Sub(since.Time) >= g.Spec.ScaleOut.Timeout.Duration
 }
 
-// chooseReplacement picks the node to repair, or else the one to upgrade. Its pods then count as demand.
+// chooseReplacement picks the node to repair, or else the one to upgrade. Its pods then need capacity elsewhere.
 func (d *decision) chooseReplacement(g *group) {
 	for _, p := range []purpose{repair, upgrade} {
 		if op := g.operations[p]; op != nil && !op.Finished() {
@@ -159,7 +159,7 @@ func (d *decision) nextToReplace(g *group, p purpose) *corev1.Node {
 	for _, node := range candidates {
 		if lost := d.dataLostWith(node.Name); lost != "" {
 			g.stall(ReasonDrainBlocked, fmt.Sprintf("cannot %s node %s: %s", p, node.Name, lost))
-		} else if !g.backingOff(node.Name, "") {
+		} else if !g.backingOff(node.Name, "") { // A backoff without a component is that of a whole-node drain.
 			return node
 		}
 	}

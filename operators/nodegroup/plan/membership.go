@@ -98,7 +98,7 @@ func (d *decision) checkMembership(g *group) {
 	g.set(v1alpha1.NodesSelectedCondition, false, ReasonSelectsNothing, message+"; the provider's nodes must join with them")
 }
 
-// overlap describes something that two groups share, or would share with the labels of their templates.
+// overlap names a MachineDeployment or node that two groups share, now or with their templates' labels; or returns "".
 func overlap(a, b *group) string {
 	if a == b || a.Namespace != b.Namespace || a.Spec.CatchAll || b.Spec.CatchAll {
 		return ""

@@ -21,12 +21,12 @@ type applied struct {
 	// Revision and At are set if a batch of a rollout made the change.
 	Revision string    `json:"revision,omitempty"`
 	At       time.Time `json:"at,omitzero"`
-	// Labels and Taints have an entry for each one that was set. Its value is the one it replaced, or nil.
+	// Labels and Taints have an entry for each label or taint that the group set: the value it replaced, or nil.
 	Labels map[string]*string `json:"labels,omitempty"`
 	Taints map[string]*string `json:"taints,omitempty"` // by key:effect
 }
 
-// appliedTo reads a node's record. Without a valid one, nothing on the node is the group's to remove.
+// appliedTo parses a node's AppliedAnnotation. Without a valid one, the group removes no label or taint from the node.
 func appliedTo(node *corev1.Node) applied {
 	var record applied
 	if json.Unmarshal([]byte(node.Annotations[AppliedAnnotation]), &record) != nil {
@@ -61,7 +61,8 @@ func withoutMetadata(node *corev1.Node) *corev1.Node {
 	return &result
 }
 
-// withMetadata returns a copy of the node with these labels and taints instead of those that were set before.
+// withMetadata returns a copy of the node with the wanted labels and taints in place of those that a group set before.
+// revision and at identify the rollout batch that makes the change, and are zero for a change outside a batch.
 func withMetadata(node *corev1.Node, want v1alpha1.NodeGroupMetadata, revision string, at time.Time) *corev1.Node {
 	result := withoutMetadata(node)
 	record := applied{Revision: revision, At: at.UTC().Truncate(time.Second), Labels: map[string]*string{}, Taints: map[string]*string{}}
@@ -100,7 +101,7 @@ func sameMetadata(a, b *corev1.Node) bool {
 	return maps.Equal(a.Labels, b.Labels) && maps.Equal(values(a), values(b))
 }
 
-// change plans a write of the group's i-th node, unless it is as it should be. Later steps see the result.
+// change plans an update of the group's i-th node, unless the node already matches after. Later steps see the result.
 func (d *decision) change(g *group, i int, after *corev1.Node) {
 	before := g.nodes[i]
 	if sameMetadata(before, after) && before.Annotations[AppliedAnnotation] == after.Annotations[AppliedAnnotation] {
@@ -109,7 +110,7 @@ func (d *decision) change(g *group, i int, after *corev1.Node) {
 	d.write(g, i, after)
 }
 
-// write joins the changes of one node, because a second write would fail its precondition.
+// write plans an update of a node. It merges updates of one node, because a second patch would fail with a conflict.
 func (d *decision) write(g *group, i int, after *corev1.Node) {
 	if j := slices.IndexFunc(g.out.Nodes, func(c NodeChange) bool { return c.After.Name == after.Name }); j >= 0 {
 		g.out.Nodes[j].After = after

@@ -17,8 +17,8 @@ type purpose string
 
 const (
 	repair  purpose = "repair"
-	move    purpose = "move"
-	relief  purpose = "relief"
+	move    purpose = "move"   // moves a pod whose scale-up does not fit on its node
+	relief  purpose = "relief" // moves a pod off an overloaded node
 	upgrade purpose = "upgrade"
 	scaleIn purpose = "scale-in"
 )
@@ -38,7 +38,7 @@ func (g *group) mode(p purpose) v1alpha1.ModeType {
 	}[p]
 }
 
-// nodeOf returns the node of a group's operation, which may be nil.
+// nodeOf returns the name of the node that an operation drains, or "" if op is nil.
 func nodeOf(op *v1alpha1.NodeOperation) string {
 	if op == nil || len(op.Spec.Nodes.Names) == 0 {
 		return ""
@@ -87,7 +87,7 @@ func (d *decision) startOperations(g *group) {
 	}
 }
 
-// quiet reports whether the group can afford a disruption that is not urgent.
+// quiet reports whether the group has no operation and no unhealthy or pending node, so a non-urgent drain may start.
 func (g *group) quiet() bool {
 	return len(g.operations) == 0 && len(g.unhealthy) == 0 && g.upcoming+g.granted == 0
 }
@@ -124,7 +124,7 @@ func (d *decision) startMove(g *group) {
 	}
 }
 
-// mover returns the group that is responsible for a move: that of the destination, or else that of the source.
+// mover returns the group that moves a pod: that of the destination node, or else that of the pod's current node.
 func (d *decision) mover(w *demand) *group {
 	if g := d.groupOf[w.node]; g != nil && g.usable && !g.Spec.CatchAll {
 		return g
@@ -132,7 +132,7 @@ func (d *decision) mover(w *demand) *group {
 	return d.groupOf[w.running.Spec.NodeName]
 }
 
-// mayMove bounds the moves of a component, because the scheduler may choose another full node.
+// mayMove limits how often a component's pods are moved, because the scheduler may choose another full node.
 func (g *group) mayMove(t *target, node string) bool {
 	var moves int32
 	for _, b := range g.out.Status.Backoffs {
@@ -176,7 +176,7 @@ func hasBackoff(backoffs []v1alpha1.NodeGroupBackoff, node, component string) bo
 // backoff is how long an operation is not repeated on a node.
 const backoff = 30 * time.Minute
 
-// retire deletes an operation and does not repeat it for a while. The backoff is stored first.
+// retire records a backoff that keeps an operation from being repeated, and deletes the operation once that is stored.
 func (d *decision) retire(g *group, op *v1alpha1.NodeOperation, failure string) {
 	node, component := nodeOf(op), op.Annotations[componentAnnotation]
 	if hasBackoff(g.Status.Backoffs, node, component) {

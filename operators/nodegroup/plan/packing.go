@@ -10,9 +10,9 @@ import (
 	"github.com/metapilot/metapilot/internal/sizing/savings"
 )
 
-// load is what a group with packing knows of a node.
+// load is the usage of a node in a group with packing, where pods request less CPU and overloaded nodes are relieved.
 type load struct {
-	// hot is the resource whose usage is above hotPercent, if any.
+	// hot is the resource whose usage is above packing.hotPercent, which makes the node "hot". It is empty if none is.
 	hot corev1.ResourceName
 	// freeCPU and freeMemory are the millicores and bytes that moved pods may take. Either can be negative.
 	freeCPU, freeMemory int64
@@ -51,7 +51,7 @@ func (d *decision) measure(g *group) {
 	}
 }
 
-// reserve keeps simulated moves from making a packed node hot, or taking the memory that it needs for storms.
+// reserve limits the simulation's free capacity on packed nodes, so that moves leave them headroom for load spikes.
 func reserve(cluster *nodefit.Cluster, groups []*group) {
 	for _, g := range groups {
 		for name, l := range g.loads {
@@ -62,7 +62,7 @@ func reserve(cluster *nodefit.Cluster, groups []*group) {
 	}
 }
 
-// markNodes tells the cluster-scaler which nodes are relieved, and the scheduler which ones to avoid.
+// markNodes marks nodes as packed, for the cluster-scaler, and as full, so that the scheduler avoids them.
 func (d *decision) markNodes(g *group) {
 	cpu, memory := g.arriving()
 	for i, node := range g.nodes {
@@ -81,7 +81,7 @@ func (d *decision) markNodes(g *group) {
 	}
 }
 
-// unmarkStrays cleans up the nodes that are in no group. The first group's plan carries the changes.
+// unmarkStrays removes the packing marks from nodes that are in no group. The first group's plan carries the changes.
 func (d *decision) unmarkStrays() {
 	for _, node := range d.Cluster.Nodes {
 		if d.groupOf[node.Name] != nil || len(d.groups) == 0 {

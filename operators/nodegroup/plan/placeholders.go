@@ -32,7 +32,7 @@ func (g *group) headroomRequests() corev1.ResourceList {
 	return requests
 }
 
-// headroomPods are the pods that must fit on the group's nodes.
+// headroomPods returns simulated pods that stand for the spare capacity in spec.headroom.
 func (g *group) headroomPods() (pods []*corev1.Pod) {
 	if g.Spec.Headroom == nil {
 		return nil
@@ -47,7 +47,7 @@ func (g *group) headroomPods() (pods []*corev1.Pod) {
 	return pods
 }
 
-// podSpec is that of a pod that runs on the group's nodes only.
+// podSpec returns the spec of a pod that can run only on the group's nodes.
 func (g *group) podSpec(requests corev1.ResourceList) corev1.PodSpec {
 	spec := corev1.PodSpec{NodeSelector: map[string]string{corev1.LabelArchStable: g.Spec.Template.Architecture}}
 	maps.Copy(spec.NodeSelector, g.Spec.Selector.MatchLabels)
@@ -64,13 +64,13 @@ func (g *group) podSpec(requests corev1.ResourceList) corev1.PodSpec {
 	for _, key := range g.taintKeys() {
 		spec.Tolerations = append(spec.Tolerations, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists})
 	}
-	limits := maps.Clone(requests) // Extended resources need one.
+	limits := maps.Clone(requests) // Extended resources, such as GPUs, need a limit.
 	delete(limits, corev1.ResourceCPU)
 	spec.Containers = []corev1.Container{{Name: "pause", Resources: corev1.ResourceRequirements{Requests: requests, Limits: limits}}}
 	return spec
 }
 
-// taintKeys are those of the spec, and of the stable revision that nodes have until the rollout reaches them.
+// taintKeys returns the taint keys of the spec and of the last completed rollout, which nodes may still have.
 func (g *group) taintKeys() (keys []string) {
 	taints := g.Spec.Template.Taints
 	if stable := g.out.Status.Rollout.Stable; stable != nil {
@@ -83,7 +83,7 @@ func (g *group) taintKeys() (keys []string) {
 	return slices.Compact(keys)
 }
 
-// placeholder returns a pod of the size of a demand. Its name changes with its spec.
+// placeholder returns a pause pod that makes an autoscaler provide capacity for w.pod. Its name changes with its spec.
 func (d *decision) placeholder(g *group, w *demand) *corev1.Pod {
 	spec := g.podSpec(nodefit.Requests(w.pod))
 	if own := &w.pod.Spec; g.Spec.CatchAll {
@@ -100,7 +100,7 @@ func (d *decision) placeholder(g *group, w *demand) *corev1.Pod {
 		AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 	}
 	role, id := "demand", digest(podName(w.pod), spec)
-	if w.kind == hotPod { // One at a time for all pods with the same placement, however their usage changes.
+	if w.kind == hotPod { // Pods with equal constraints share one placeholder, whatever their usage.
 		id = digest(spec.NodeSelector, spec.Affinity, spec.Tolerations)
 		requireNewNode(&spec, d.nodes[w.running.Spec.NodeName])
 	}
@@ -132,7 +132,7 @@ func requireNewNode(spec *corev1.PodSpec, hot *corev1.Node) {
 	}}}
 }
 
-// syncPlaceholders publishes the demand that an autoscaler cannot see by itself. A paused group keeps its placeholders.
+// syncPlaceholders creates and deletes the pause pods that show demand to an autoscaler. A paused group keeps its pods.
 func (d *decision) syncPlaceholders(g *group) {
 	if g.Spec.Paused {
 		return
@@ -148,7 +148,7 @@ func (d *decision) syncPlaceholders(g *group) {
 		delete(wanted, pod.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
-		// New headroom could take the capacity that was just given up.
+		// A new headroom pod could take the capacity that was just freed for a scale-up.
 		if pod := wanted[name]; len(yielded) == 0 || pod.Labels[v1alpha1.PlaceholderLabel] != "headroom" {
 			g.out.CreatePlaceholders = append(g.out.CreatePlaceholders, pod)
 		}
@@ -169,8 +169,8 @@ func (d *decision) wantedPlaceholders(g *group) map[string]*corev1.Pod {
 	return wanted
 }
 
-// nodesForGrowth are those on which a blocked scale-up fits. Placeholders have to leave them, because a resize in place
-// preempts nothing. A scale-up that waits for a retry time does not count yet.
+// nodesForGrowth returns the nodes on which a blocked scale-up fits. Placeholders have to leave them, because an
+// in-place resize preempts no pod. A scale-up that is held until a later time (Held.Until) does not count yet.
 func (d *decision) nodesForGrowth() map[string]bool {
 	nodes := map[string]bool{}
 	for _, w := range d.demand {

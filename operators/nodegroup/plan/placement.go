@@ -9,12 +9,12 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
-// placement simulates the scheduling of all demand on existing and future nodes.
+// placement simulates scheduling the pods that need capacity (the demand) on existing nodes and on nodes yet to come.
 type placement struct {
 	cluster    *nodefit.Cluster
 	groups     []*group // in the order of preference
 	blueprints map[*group]blueprint
-	future     map[string]*group // by node
+	future     map[string]*group // the simulated new nodes, by name
 }
 
 // placeDemand places demand on existing nodes, then on nodes that are or can be requested, and the rest on nodes that
@@ -42,8 +42,8 @@ func (d *decision) placeDemand(groups []*group) {
 	}
 }
 
-// leaveToAutoscaler has the catch-all group publish a pod that must leave a packed node, if no other provider is
-// responsible. The autoscaler chooses the machines, so the group knows only that it needs at least one.
+// leaveToAutoscaler assigns a pod that must leave a packed node to the catch-all group, unless another provider is
+// responsible. That group's autoscaler chooses the machines, so the group records only that it needs one node.
 func (d *decision) leaveToAutoscaler(w *demand) bool {
 	g := d.catchAll
 	if g == nil || !g.usable || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto || w.running == nil {
@@ -84,7 +84,7 @@ func (p *placement) placeOnExisting(w *demand) bool {
 	return w.node != ""
 }
 
-// mayGrow reports whether another node can be requested. An autoscaler has its own alternatives when it lacks capacity.
+// mayGrow reports whether another node may be requested. A timeout does not stop an autoscaler, which has alternatives.
 func (g *group) mayGrow() bool {
 	return g.usable && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto && (!g.exhausted || g.hasPlaceholders()) &&
 		g.size+g.granted < g.Spec.MaxNodes
@@ -114,6 +114,7 @@ func (p *placement) addNode(g *group) string {
 	return name
 }
 
+// placeOnFuture places a pod on a new node. With denied set, it also uses groups that may not grow, to report the need.
 func (p *placement) placeOnFuture(w *demand, denied bool) bool {
 	w.denied, p.cluster.UseWithheld = denied, w.kind != hotPod
 	if len(p.future) > 0 {

@@ -19,7 +19,7 @@ type Deployment struct {
 	Current bool
 	// OnDelete is true if Cluster API leaves the replacement of outdated Machines to others.
 	OnDelete bool
-	// Conflict is why its replicas must not be changed, and what to do about it.
+	// Conflict is why the replicas must not be changed, with the remedy. It is empty if they may be.
 	Conflict string
 	Machines []Machine
 }
@@ -33,7 +33,7 @@ type Machine struct {
 	HasNode  bool
 	Outdated bool
 	Deleting bool
-	// Marked is true if the next scale-down deletes it.
+	// Marked is true if the Machine has the delete-machine annotation, so that the next scale-down deletes it.
 	Marked bool
 	// MarkedByUs is true if a scale-in has set that mark, and not a user or another tool.
 	MarkedByUs bool

@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// These are on an operation that moves a pod. They are the millicores and bytes that it needs at its destination.
+	// These annotations on a NodeOperation hold the millicores and bytes that the moved pod needs.
 	movedCPUAnnotation    = "metapilot.io/moved-cpu"
 	movedMemoryAnnotation = "metapilot.io/moved-memory"
 	// reliefSettles is how long the metrics API takes to show the effect of a move.
 	reliefSettles = time.Minute
 )
 
-// mayRelieve needs no provider, because a move adds and removes no node.
+// mayRelieve reports whether pods may be moved off overloaded nodes. That adds no node, so it needs no provider.
 func (g *group) mayRelieve() bool { return g.packs() && !g.breakerOpen }
 
-// collectRelief chooses one pod of each hot node.
+// collectRelief chooses one pod to move off each hot node, which is a node whose usage exceeds packing.hotPercent.
 func (d *decision) collectRelief(g *group) {
 	for _, node := range g.nodes {
 		if !g.packs() || g.loads[node.Name].hot == "" || nodeOf(g.operations[relief]) == node.Name || d.inOperation(node.Name) ||
@@ -48,6 +48,7 @@ func (d *decision) collectRelief(g *group) {
 	}
 }
 
+// justRelieved reports whether a pod left the node within reliefSettles. The move ended when its backoff began.
 func (d *decision) justRelieved(g *group, node string) bool {
 	return slices.ContainsFunc(g.out.Status.Backoffs, func(b v1alpha1.NodeGroupBackoff) bool {
 		return b.Node == node && b.Component != "" && d.Now.Before(b.Until.Add(reliefSettles-backoff))
@@ -93,7 +94,7 @@ func (d *decision) usualUsage(pod *corev1.Pod) nodepack.Sample {
 	return usual
 }
 
-// withUsage returns a pod of a packed node as it has to fit elsewhere: with what it uses, where it requests less.
+// withUsage returns the pod with its requests raised to its usage if the group packs, since that much has to fit.
 func (d *decision) withUsage(g *group, pod *corev1.Pod) *corev1.Pod {
 	used, requests := d.Usage.Pods[podName(pod)], nodepack.Amounts(nodefit.Requests(pod))
 	cpu, memory := max(used.CPU-requests.CPU, 0), max(used.Memory-requests.Memory, 0)
@@ -106,7 +107,7 @@ func (d *decision) withUsage(g *group, pod *corev1.Pod) *corev1.Pod {
 	})
 }
 
-// workloadOf names what a pod and its replacement have in common.
+// workloadOf returns the namespace and name of a pod's controller, which the pod's replacement shares.
 func workloadOf(pod *corev1.Pod) string {
 	if owner := metav1.GetControllerOfNoCopy(pod); owner != nil {
 		return pod.Namespace + "/" + owner.Name
@@ -142,7 +143,7 @@ func (g *group) startPodMove(p purpose, w *demand, component string) {
 	}
 }
 
-// arriving is what a pod that is being moved needs. The scheduler knows only its present requests.
+// arriving returns the resources that a pod being moved needs. The scheduler sees only its current requests.
 func (g *group) arriving() (cpu, memory int64) {
 	for _, p := range []purpose{relief, move} {
 		if op := g.operations[p]; op != nil && !op.Finished() {

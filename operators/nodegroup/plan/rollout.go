@@ -14,7 +14,8 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
-// rollOut brings the template's labels and taints to the nodes: a new revision in batches, a stable one at once.
+// rollOut applies the template's labels and taints to the nodes. A new revision goes out in batches. The stable
+// revision, which is the last one whose rollout completed, is applied at once, also to revert a failed rollout.
 func (d *decision) rollOut(g *group) {
 	if g.Spec.CatchAll {
 		return
@@ -25,7 +26,7 @@ func (d *decision) rollOut(g *group) {
 		state.Revision, state.Failure = revision, ""
 	}
 	switch {
-	// A failure was stored by an earlier decision, so the revert cannot be forgotten halfway.
+	// The revert starts only once the failure is stored in the status, so a restart cannot interrupt it for good.
 	case state.Failure != "", state.Stable != nil && digest(*state.Stable) == state.Revision:
 		d.keepStable(g, func(*corev1.Node) bool { return true })
 	case d.advance(g):
@@ -43,12 +44,12 @@ func (d *decision) rollOut(g *group) {
 	}
 }
 
-// updated returns the node with the metadata of the spec.
+// updated returns a copy of the node with the template's labels and taints. It records no batch revision or time.
 func (g *group) updated(node *corev1.Node) *corev1.Node {
 	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
 }
 
-// stable returns the node with the metadata of the stable revision, which has none for a node that it did not select.
+// stable returns a copy of the node with the stable revision's labels and taints, or with none if it is not selected.
 func (g *group) stable(node *corev1.Node) *corev1.Node {
 	if stable := g.out.Status.Rollout.Stable; stable != nil {
 		selector, err := metav1.LabelSelectorAsSelector(&stable.Selector)
@@ -59,7 +60,7 @@ func (g *group) stable(node *corev1.Node) *corev1.Node {
 	return withoutMetadata(node)
 }
 
-// keepStable gives nodes the stable revision. It leaves a node alone if only the record of its batch differs.
+// keepStable applies the stable revision to the included nodes. Except in a revert, it skips those that have it.
 func (d *decision) keepStable(g *group, include func(*corev1.Node) bool) {
 	for i, node := range g.nodes {
 		after := g.stable(node)
@@ -121,7 +122,7 @@ func (d *decision) startBatch(g *group, remaining []int, canary bool) {
 		}
 		size = g.Spec.Rollout.Canaries
 	}
-	// A canary proves the most if it is Ready and runs many pods.
+	// Ready nodes with many pods go first, because they are the most likely to reveal a problem.
 	evidence := func(i int) int {
 		if !nodefit.IsReady(g.nodes[i]) {
 			return -1

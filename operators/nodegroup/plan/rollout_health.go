@@ -14,7 +14,7 @@ import (
 // unreadyGrace is how long a pod on an updated node may be unready, as when a new label starts a DaemonSet.
 const unreadyGrace = 2 * time.Minute
 
-// batchHealth returns why the rollout has failed, or why the last batch cannot be judged yet.
+// batchHealth returns why the rollout has failed (failure), or why the last batch cannot be judged yet (doubt).
 func (d *decision) batchHealth(g *group, done, batch []*corev1.Node, started time.Time) (failure, doubt string) {
 	for _, node := range done {
 		if ready, since := nodeReady(node); !ready && !since.Before(appliedTo(node).At) {
@@ -57,8 +57,8 @@ func (d *decision) repelledPod(g *group, done []*corev1.Node) (*corev1.Pod, stri
 	return nil, ""
 }
 
-// strandedPod finds a control-plane pod that the labels and taints of no node would admit after the whole rollout.
-// It would keep running, so no canary would show that.
+// strandedPod finds a control-plane pod that no node's labels and taints would admit after the whole rollout. Canary
+// nodes cannot reveal that, because the pod keeps running until it is recreated.
 func (d *decision) strandedPod(g *group) *corev1.Pod {
 	var after []*corev1.Node
 	for _, node := range d.Cluster.Nodes {

@@ -27,7 +27,7 @@ type consolidation struct {
 	received map[string]bool // nodes that take pods of removed ones, and so stay
 }
 
-// findRemovable lists the nodes that can all be removed together. Groups that act on it choose first.
+// findRemovable lists the nodes that can all be removed together. Groups in mode Auto choose before those in DryRun.
 func (d *decision) findRemovable(groups []*group) {
 	c := consolidation{d, d.newCluster(), map[string]bool{}}
 	reserve(c.cluster, groups)
@@ -61,7 +61,7 @@ func (c *consolidation) shrink(g *group) {
 		}
 	}
 	switch {
-	case len(removed) == 0:
+	case len(removed) == 0: // There is nothing to report.
 	case g.Spec.ScaleIn.Mode == v1alpha1.ModeDryRun || g.Spec.Provider == nil:
 		g.note("dry run: would remove %s", names(removed))
 	default:
@@ -69,7 +69,7 @@ func (c *consolidation) shrink(g *group) {
 	}
 }
 
-// candidates are the underused nodes. Those that were removable before come first, so that the choice is stable.
+// candidates returns the underused nodes. Those that have been removable longest come first, for a stable choice.
 func (c *consolidation) candidates(g *group, since map[string]metav1.Time) []*corev1.Node {
 	candidates := slices.DeleteFunc(slices.Clone(g.nodes), func(node *corev1.Node) bool {
 		protected := node.Annotations[scaleDownDisabledAnnotation] == "true" || node.Annotations[doNotDisruptAnnotation] == "true"
@@ -88,7 +88,7 @@ func (c *consolidation) candidates(g *group, since map[string]metav1.Time) []*co
 	return candidates
 }
 
-// remove takes a node out of the simulation if its pods, and all demand that fits today, fit on the others.
+// remove takes a node out of the simulation if its pods, and the waiting pods that fit now, fit on the other nodes.
 func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 	if c.received[node.Name] || c.dataLostWith(node.Name) != "" {
 		return false

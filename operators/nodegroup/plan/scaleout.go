@@ -14,7 +14,7 @@ import (
 // maxListedDemand is the length of status.demand.
 const maxListedDemand = 10
 
-// scaleOut requests the nodes that placeDemand has granted, and reports those that are missing.
+// scaleOut requests the nodes that placeDemand has allowed (granted), and reports those that it has not (denied).
 func (d *decision) scaleOut(g *group) {
 	status := &g.out.Status
 	var causes []string
@@ -25,7 +25,7 @@ func (d *decision) scaleOut(g *group) {
 	}
 	status.Demand = slices.Clone(causes[:min(len(causes), maxListedDemand)])
 	status.Needed = g.upcoming + g.granted + g.denied
-	if g.exhausted && g.Deployment != nil { // The denied nodes stand in for those that have not come.
+	if g.exhausted && g.Deployment != nil { // The denied nodes replace the overdue ones, so count them once.
 		status.Needed = max(g.upcoming, g.denied)
 	}
 	if g.upcoming+g.granted == 0 || !g.usable {

@@ -43,7 +43,7 @@ func (t *target) tenant() string {
 	return t.scaler.Name
 }
 
-// indexKey narrows down the pods that the target can own: to those of a namespace, of a backup, or of a tenant.
+// indexKey returns the key under which targetsOf finds the target: its namespace, its backup, or its tenant.
 func (t *target) indexKey() string {
 	if len(t.scaler.Spec.Workloads) > 0 {
 		return t.scaler.Namespace
@@ -54,7 +54,7 @@ func (t *target) indexKey() string {
 	return t.scaler.Namespace + "/" + t.tenant()
 }
 
-// targetsOf returns the targets of a pod's containers.
+// targetsOf returns the ClusterScaler components that manage a pod's containers.
 func (d *decision) targetsOf(pod *corev1.Pod) (found []*target) {
 	if d.targetIndex == nil {
 		d.targetIndex = map[string][]*target{}

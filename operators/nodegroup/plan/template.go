@@ -15,7 +15,7 @@ import (
 // defaultMaxPods is the kubelet's default.
 const defaultMaxPods = 110
 
-// assumedEphemeralStorage stands for the disk, which a template does not describe, until the group has a node.
+// assumedEphemeralStorage is the disk size assumed until the group has a node, because a template states none.
 const assumedEphemeralStorage = 100 << 30
 
 func (g *group) templateResources() corev1.ResourceList {
@@ -27,7 +27,8 @@ func (g *group) templateResources() corev1.ResourceList {
 	return resources
 }
 
-// sample returns the newest usable, replaceable node as a model for future nodes, or nil.
+// sample returns the newest usable node as a model for future nodes, or nil. It must be replaceable, that is, belong to
+// the group's MachineDeployment if there is one, because other nodes say nothing about the machines that it creates.
 func (g *group) sample() (newest *corev1.Node) {
 	for _, node := range g.nodes {
 		if isUsable(node) && g.replaceable(node) && (newest == nil || node.CreationTimestamp.After(newest.CreationTimestamp.Time)) {
@@ -37,7 +38,7 @@ func (g *group) sample() (newest *corev1.Node) {
 	return newest
 }
 
-// futureNode predicts the next node of the group.
+// futureNode predicts the next node that the group's provider will create, for scheduling simulations.
 func (g *group) futureNode(name string) *corev1.Node {
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: g.joinLabels()}}
 	node.Labels[corev1.LabelHostname] = name
@@ -48,7 +49,8 @@ func (g *group) futureNode(name string) *corev1.Node {
 	if sample != nil {
 		maps.Copy(node.Status.Allocatable, sample.Status.Allocatable)
 	}
-	// If the template overstates the Machines, each new node would be too small, and another would be requested.
+	// A node of an up-to-date Machine caps the template's resources. Otherwise a template that overstates them would
+	// request one too small node after another.
 	representative := sample != nil && g.machines[sample.Name] != nil && !g.machines[sample.Name].Outdated
 	for name, amount := range g.templateResources() {
 		if actual := node.Status.Allocatable[name]; !representative || actual.IsZero() || amount.Cmp(actual) < 0 {
@@ -56,8 +58,9 @@ func (g *group) futureNode(name string) *corev1.Node {
 		}
 	}
 	if g.out.Status.Rollout.Failure != "" {
-		return g.stable(node)
+		return g.stable(node) // The rollout was reverted: use the labels and taints of the last completed one.
 	}
+	// The revision and time are empty, because a simulated node belongs to no rollout batch.
 	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
 }
 

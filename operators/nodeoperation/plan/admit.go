@@ -18,7 +18,7 @@ func (r *run) isMoving(m nodeplan.Move) bool {
 	})
 }
 
-// admit starts the moves that are safe and within the limits, and notes in the others what they wait for.
+// admit starts the pod moves that are safe and within the limits. For the others, it sets Message to the obstacle.
 func (r *run) admit(moves []nodeplan.Move) {
 	for _, m := range moves {
 		if r.isMoving(m) && !m.Leaving {
@@ -56,7 +56,8 @@ func (r *run) whyWait(m nodeplan.Move, start v1alpha1.MoveStart) string {
 	return ""
 }
 
-// whyEtcdIsBusy only keeps a move from taking a slot in vain. The EtcdCluster's controller probes before it evicts.
+// whyEtcdIsBusy returns why an etcd member cannot move yet, or "". It only keeps a blocked move from counting against
+// the limits: the EtcdCluster controller makes the safety check, by probing the members before it evicts one.
 func (r *run) whyEtcdIsBusy(m nodeplan.Move) string {
 	s, name, op := m.Etcd.Status, keyOf(m.Etcd), disruption.Drain
 	if m.Strategy == v1alpha1.GrowAndMoveStrategy {

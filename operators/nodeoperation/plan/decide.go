@@ -29,9 +29,9 @@ const (
 )
 
 const (
-	// listedPods bounds the size of a status.
+	// listedPods is the maximum number of pods in status.plan.
 	listedPods = 200
-	// recheckMoving is the interval between waves.
+	// recheckMoving is the time between reconciles while pods are being moved.
 	recheckMoving = 500 * time.Millisecond
 )
 
@@ -45,7 +45,7 @@ type Observed struct {
 	// Replan names the operations for which a user has requested a reconcile.
 	Replan   map[types.UID]bool
 	Snapshot nodeplan.Snapshot
-	// Errors are those of the last actions, by the UID of the pod or node.
+	// Errors holds the failures of the last reconcile's actions, by the UID of the object.
 	Errors map[types.UID]string
 }
 
@@ -71,7 +71,7 @@ type Report struct {
 	Started []v1alpha1.ActiveMove
 }
 
-// fleet is what the operations share in one decision.
+// fleet holds the state that all operations share during one call of Decide.
 type fleet struct {
 	Observed
 	planner  *nodeplan.Planner
@@ -79,7 +79,7 @@ type fleet struct {
 	requests *requests
 }
 
-// run is one operation in one decision.
+// run holds the state of one NodeOperation during one call of Decide.
 type run struct {
 	*fleet
 	Report
@@ -121,8 +121,8 @@ func Decide(o Observed) Plan {
 	return p
 }
 
-// NeedsDecision is false for a finished operation, and for a dry run whose plan stands: the plan that a user reviews
-// must not change by itself.
+// NeedsDecision reports whether an operation has to be evaluated. It is false for a finished operation, and for a dry
+// run with an up-to-date plan, because a plan that a user is reviewing must not change by itself.
 func NeedsDecision(op *v1alpha1.NodeOperation, replan bool) bool {
 	stands := op.Spec.DryRun && op.Status.Phase == v1alpha1.NodeOperationPlanned &&
 		op.Status.ObservedGeneration == op.Generation && op.DeletionTimestamp == nil && !replan
@@ -179,12 +179,12 @@ func (r *run) step() phase.Result {
 	return result
 }
 
-// isReviewed is true for a dry run that has been turned off and has not started yet.
+// isReviewed reports whether a user has unset spec.dryRun on a planned operation that has not started yet.
 func (r *run) isReviewed() bool {
 	return !r.spec.DryRun && r.Operation.Status.Phase == v1alpha1.NodeOperationPlanned
 }
 
-// cancel only waits: whatever no operation asks for any more is withdrawn, and its nodes are uncordoned.
+// cancel waits until the operation's cordons and annotations are gone. addChanges removes them, as none is requested.
 func (r *run) cancel() phase.Result {
 	r.Status.Moves = nil
 	if left := leftOf(r.name(), r.Snapshot); left != nil || r.Operation.Status.Phase == v1alpha1.NodeOperationDraining {

@@ -13,7 +13,7 @@ import (
 // RateWindow is the period of the perMinute limits. Stored times are whole seconds, hence the extra one.
 const RateWindow = time.Minute + time.Second
 
-// scope is the fleet, a zone or a tenant.
+// scope is what a limit applies to: the whole fleet, a zone or a tenant.
 type scope struct{ kind, name string }
 
 // usage counts the moves of all operations.
@@ -21,7 +21,7 @@ type usage struct {
 	active, recent map[scope]int32
 	// etcds are the EtcdClusters with a move in progress.
 	etcds map[string]bool
-	// disruptions are the evictions that budgets do not reflect yet.
+	// disruptions counts, by PodDisruptionBudget UID, the evictions that the budget's status does not reflect yet.
 	disruptions map[types.UID]int32
 }
 
@@ -31,7 +31,7 @@ func newUsage() *usage {
 	}
 }
 
-// scopesOf leaves out the zone of a node without one, and the tenant of a pod without one.
+// scopesOf returns the scopes in which a move counts: the fleet, and its zone and tenant if it has them.
 func scopesOf(m v1alpha1.MoveStart) []scope {
 	scopes := []scope{{kind: "fleet"}}
 	if m.Zone != "" {

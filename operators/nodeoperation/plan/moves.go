@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
-// original returns the pod that a move is about, or nil once it is gone.
+// original returns the pod that is being moved, not its replacement. It returns nil once that pod is gone.
 func (r *run) original(m v1alpha1.ActiveMove) *corev1.Pod {
 	if pod := r.planner.Pod(m.Namespace, m.Name); pod != nil && pod.UID == m.UID && !r.planner.IsGone(pod) {
 		return pod
@@ -30,7 +30,8 @@ func countReady(pods []*corev1.Pod) (ready int32) {
 	return ready
 }
 
-// dropFinishedMoves ends a tenant's move only when the replacement serves, so that the limits bound the disruption.
+// dropFinishedMoves removes completed moves from the status. A tenant's pod counts until its replacement is ready, so
+// that the limits bound the actual disruption.
 func (r *run) dropFinishedMoves() {
 	var remaining []v1alpha1.ActiveMove
 	for _, m := range r.Status.Moves {
@@ -49,7 +50,7 @@ func (r *run) hasFinished(m *v1alpha1.ActiveMove) bool {
 	return r.original(*m) == nil && countReady(pods) >= min(m.ReadyPods, int32(len(pods)))
 }
 
-// memberHasMoved also starts the shrinking of a grown cluster.
+// memberHasMoved reports whether an etcd member's move is over. It sets m.Shrinking to undo a temporary scale-up.
 func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 	ec := r.planner.EtcdCluster(m.EtcdCluster)
 	if ec == nil || r.yields(*m, ec) {
@@ -66,8 +67,8 @@ func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 	return !m.Shrinking
 }
 
-// yields gives up a move, so that what is left on the node is planned anew. Another tool may have evicted a different
-// member first, which then has to be replaced before this one can go.
+// yields reports whether a member's move is abandoned, so that the node's remaining pods are planned again. Another
+// tool may have evicted a different member first, which then has to be replaced before this one can go.
 func (r *run) yields(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	if ec.Status.Hibernated || ec.Status.Lock != nil {
 		return true
@@ -76,7 +77,7 @@ func (r *run) yields(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	return m.Strategy != v1alpha1.GrowAndMoveStrategy && pod != nil && nodeplan.IsReady(pod) && !disruption.OthersHealthy(ec, m.Name)
 }
 
-// hasShrunk does not trust the status alone, which may predate the withdrawal of the request.
+// hasShrunk reports whether etcd is back at the size in its spec. The desired size in the status may be outdated.
 func (r *run) hasShrunk(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	specified := int32(1)
 	if tenant := r.planner.Tenant(m.Tenant); tenant != nil && ec.Spec.Tenant != nil {
@@ -87,7 +88,7 @@ func (r *run) hasShrunk(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	return len(ec.Status.Members) == int(specified) && ec.Status.Disruption == ""
 }
 
-// runsElsewhere is also true if the member was dropped by a scale-down.
+// runsElsewhere reports whether the member is ready in a new pod, or was removed by a scale-down.
 func (r *run) runsElsewhere(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	member, pod := memberNamed(ec, m.Name), r.planner.Pod(m.Namespace, m.Name)
 	if member == nil {
@@ -96,7 +97,7 @@ func (r *run) runsElsewhere(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) boo
 	return pod != nil && pod.UID != m.UID && nodeplan.IsReady(pod) && member.Node == pod.Spec.NodeName
 }
 
-// advanceMoves asks for the next step of each move, and notes what it waits for.
+// advanceMoves requests the next annotation or eviction for each active move, and records what the move waits for.
 func (r *run) advanceMoves() {
 	for i := range r.Status.Moves {
 		m := &r.Status.Moves[i]

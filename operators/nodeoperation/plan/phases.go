@@ -74,13 +74,13 @@ func (r *run) record(result nodeplan.Result) {
 	s.DrainedNodes = fmt.Sprintf("%d/%d", len(s.Nodes)-len(remaining), len(s.Nodes))
 }
 
-// revalidate plans the remaining pods on the current state, and asks for the budgets that they need.
+// revalidate plans the remaining pods again on the current state, and requests the PodDisruptionBudgets they need.
 func (r *run) revalidate() nodeplan.Result {
 	result := r.planner.Reserve(r.spec, r.nodes)
 	result.Moves = slices.DeleteFunc(result.Moves, r.hasReturned)
 	for i := range result.Moves {
 		m := &result.Moves[i]
-		if r.isMoving(*m) { // Its own move makes it look unhealthy, or takes its capacity.
+		if r.isMoving(*m) { // A pod's own move can make it look unhealthy or without capacity.
 			m.BlockedBy, m.Message = "", "it is being moved"
 		}
 		if m.Guard {
@@ -91,7 +91,7 @@ func (r *run) revalidate() nodeplan.Result {
 	return result
 }
 
-// hasReturned is true for a new pod that the cordon does not keep out. Evicting it might never end.
+// hasReturned reports whether a pod tolerates the cordon and came after the start. Evicting such pods might never end.
 func (r *run) hasReturned(m nodeplan.Move) bool {
 	return m.Tenant == "" && nodefit.ToleratesCordon(m.Pod) && r.Status.StartTime != nil &&
 		!m.Pod.CreationTimestamp.Before(r.Status.StartTime)
@@ -106,7 +106,7 @@ func (r *run) prepare() phase.Outcome {
 	}
 	i := slices.IndexFunc(result.Moves, func(m nodeplan.Move) bool { return m.BudgetRepair != "" })
 	switch {
-	case i >= 0 && !r.follows(): // Following cannot wait: the other tool does not.
+	case i >= 0 && !r.follows(): // In mode Follow, the other tool evicts without waiting for the budget.
 		return r.awaitBudget(result.Moves[i])
 	case r.spec.Paused:
 		return r.paused()
@@ -153,8 +153,8 @@ func withError(message, err string) string {
 	return message + ": " + err
 }
 
-// cordon keeps the nodes cordoned, and returns one that is not yet. Emptiness counts only on cordoned nodes, because a
-// pod may have arrived since the plan.
+// cordon requests the nodes' cordons, and returns a node that is still schedulable, or nil. A drain is complete only
+// once all nodes are cordoned, because a pod may have arrived since the plan was made.
 func (r *run) cordon(done bool) (open *corev1.Node) {
 	if r.follows() || (done && len(r.spec.Pods) > 0) {
 		return nil
@@ -168,7 +168,7 @@ func (r *run) cordon(done bool) (open *corev1.Node) {
 	return open
 }
 
-// finish hands the nodes over before the operation succeeds, so that deleting it then cannot uncordon them.
+// finish removes the operation's annotation from its cordoned nodes first, so that deleting it cannot uncordon them.
 func (r *run) finish() phase.Outcome {
 	for _, node := range r.nodes {
 		if node.Annotations[drainapi.CordonAnnotation] == r.name() && len(r.spec.Pods) == 0 {

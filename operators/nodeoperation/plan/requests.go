@@ -31,8 +31,8 @@ type annotationKey struct {
 	name   string
 }
 
-// requests collects what the operations ask for now. Whatever else they have left in the cluster is withdrawn, so
-// cancelling, deleting and crashing need no cleanup of their own.
+// requests collects the cordons, annotations and evictions that the operations want now. Any other cordon or annotation
+// of an operation is removed, so a cancellation, a deletion or a crash needs no cleanup of its own.
 type requests struct {
 	// cordons are the nodes to keep cordoned, with the name of each operation.
 	cordons map[string]string
@@ -86,7 +86,7 @@ func (r *requests) addChanges(p *Plan, s nodeplan.Snapshot) {
 			p.Nodes = append(p.Nodes, NodeChange{Node: node, Unschedulable: true})
 		case wanted != "" && (!node.Spec.Unschedulable || (owner != "" && owner != wanted)):
 			p.Nodes = append(p.Nodes, NodeChange{Node: node, Unschedulable: true, Operation: wanted})
-		case wanted == "" && owner != "":
+		case wanted == "" && owner != "": // No operation needs the cordon any more, so the node is uncordoned.
 			p.Nodes = append(p.Nodes, NodeChange{Node: node})
 		}
 	}
