@@ -32,7 +32,7 @@ import (
 
 const clusterIndex = "spec.clusterRef.name"
 
-// checkPeriod is how often a backup at rest is checked. A plan with at least this Recheck counts as at rest.
+// checkPeriod is the time between checks of a healthy backup. A plan with at least this Recheck has nothing to do.
 const checkPeriod = 30 * time.Second
 
 // Config holds the operator's settings for agent pods.
@@ -75,7 +75,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-// clusterInputs has what must stop or change an agent at once. The periodic check notices the rest.
+// clusterInputs returns the fields whose change must reach the agent at once. The periodic check notices the rest.
 func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 	identity := cmp.Or(ec.Status.Identity, &v1alpha1.EtcdIdentity{})
 	return []any{
@@ -127,7 +127,7 @@ func (r *Reconciler) finish(ctx context.Context, s *state) (reconcile.Result, er
 	return prober.Rest(ctx, checkPeriod, func(ctx context.Context) bool { return r.isAtRest(ctx, key, applied) }), nil
 }
 
-// isAtRest polls the agent and reports its progress, unless there is more to do.
+// isAtRest is the periodic check: it polls the agent and writes the status. It returns false to request a reconcile.
 func (r *Reconciler) isAtRest(ctx context.Context, key client.ObjectKey, applied string) bool {
 	backup, _ := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Client, key)
 	if backup == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
-// secretData returns the contents of the agent's Secret. What is still good in the stored one is kept.
+// secretData returns the contents of the agent's Secret. Stored certificates are kept while they are fresh.
 func (r *Reconciler) secretData(ctx context.Context, s *state) (agentrun.Files, error) {
 	stored := agentrun.Stored(s.secret)
 	data, err := agentrun.NewFiles(stored, agentrun.BackupAPIPrefix, s.Now)
@@ -39,7 +39,7 @@ func (r *Reconciler) credentialsReader(t etcdaccess.Target) client.Reader {
 // keyOwner is the tenant whose CAs and keys belong with the cluster's data, or nil.
 func (s *state) keyOwner() *v1alpha1.TenantCluster { return cmp.Or(s.target.Tenant, s.target.Serves) }
 
-// hasBundle reports whether there are CAs and keys to store. They are stored only encrypted.
+// hasBundle reports whether the backup includes the CAs and keys (the bundle), which requires encryption.
 func (s *state) hasBundle() bool {
 	return s.Backup.Spec.Storage.EncryptionSecretRef != nil && (!s.target.Imported || s.keyOwner() != nil)
 }

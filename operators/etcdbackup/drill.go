@@ -97,8 +97,8 @@ func drillResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.
 	}
 }
 
-// checksumsResult has no RPO and no duration, which describe a restore. Checksums cannot disprove a hash mismatch, so
-// that failure stays, and with it the older chains.
+// checksumsResult converts the result of a drill that only verified checksums. Those cannot disprove an earlier hash
+// mismatch, so that failure is kept, which also keeps retention from deleting older snapshots.
 func checksumsResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.RestoreDrill {
 	if last == nil || last.Reason != agentapi.ReasonHashMismatch {
 		return &v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: result.Revision}
@@ -107,7 +107,7 @@ func checksumsResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alp
 	return &v1alpha1.RestoreDrill{ChecksumsOnly: true, Reason: last.Reason, Message: prefix + strings.TrimPrefix(last.Message, prefix)}
 }
 
-// checkFit makes a restore's checks of the data that a drill has restored.
+// checkFit fails a drill (a test restore) whose data the cluster could not start with, as a real restore would.
 func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Result) error {
 	drill := s.Drill.Result
 	if drill == nil || !drill.Succeeded || drill.ChecksumsOnly || s.desired == nil || s.target.Imported {
@@ -132,8 +132,8 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 	return nil
 }
 
-// observeKMSCheck leaves it to a dry run to show that the tenant's plugins can decrypt what a drill has restored. A
-// cluster whose data was migrated cannot be restored; the drills of its successor make the check.
+// observeKMSCheck reads the dry-run EtcdRestore that tests whether the tenant's KMS plugins can decrypt the drill's
+// data. A migrated cluster cannot be restored, so the drills of the migration's target make this check instead.
 func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agentapi.Result) error {
 	if result.KMSPlugins == "" || s.Drill.Result == nil || !s.Drill.Result.Succeeded || s.keyOwner() == nil ||
 		s.target.Imported || s.Cluster.RoutedTo("") != "" {
@@ -151,7 +151,7 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agent
 	return nil
 }
 
-// dryRun belongs to the drill's pod, so it is garbage-collected however the drill ends.
+// dryRun returns that EtcdRestore. The drill's pod owns it, so it is garbage-collected however the drill ends.
 func dryRun(s *state) *v1alpha1.EtcdRestore {
 	b, pod := s.Backup, s.drillPod
 	return &v1alpha1.EtcdRestore{
@@ -166,8 +166,8 @@ func dryRun(s *state) *v1alpha1.EtcdRestore {
 	}
 }
 
-// comparedUntil is the time of the snapshots that drills have found to match their chains. After a failure all are
-// compared again, so that the next drill does not pass over a damaged one.
+// comparedUntil returns the time up to which drills have verified snapshots against the replayed deltas. After a
+// failure all are compared again, so that the next drill does not skip a damaged snapshot.
 func comparedUntil(b *v1alpha1.EtcdBackup) time.Time {
 	if last := b.Status.LastDrill; last != nil && last.Succeeded && !last.ChecksumsOnly {
 		return last.Time.Add(-maxSnapshotUpload).UTC()

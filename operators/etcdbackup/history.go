@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 )
 
-// restorable reduces what is stored to what the listed keys can read. The agent cannot, because it may know only the
-// key that encrypts.
+// restorable returns the part of the stored history that the keys in keyIDs can decrypt. The agent cannot determine
+// that, because it may know only the key with which it encrypts.
 func restorable(stored *agentapi.History, keyIDs []string) *plan.History {
 	unreadable := func(s agentapi.StoredSnapshot) bool { return s.KeyID != "" && !slices.Contains(keyIDs, s.KeyID) }
 	all := slices.Concat(stored.Archives, stored.Chains)

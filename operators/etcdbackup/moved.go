@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// observeMove finds where a migration has moved all data. The backup records that, because it outlives these objects.
+// observeMove finds where a migration has moved all data. The agent stores that, as the backup outlives the cluster.
 func (r *Reconciler) observeMove(ctx context.Context, s *state) error {
 	target := s.Cluster.RoutedTo("")
 	if target == "" {

@@ -125,7 +125,7 @@ func deployment(s *state, c Config, size corev1.ResourceRequirements, secret age
 	return d
 }
 
-// scratchNeed does not fall while the agent runs, so that neither a defragmentation nor an outage of etcd restarts it.
+// scratchNeed returns the agent's scratch size. It never falls, so a defragmentation or etcd outage causes no restart.
 func (s *state) scratchNeed() int64 {
 	if s.deployment == nil {
 		return agentrun.ScratchNeed(s.Cluster, s.Backup)
@@ -150,7 +150,7 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
 	}
 	if drill := b.Status.LastDrill; drill != nil && drill.Reason == agentapi.ReasonHashMismatch {
-		options.Chains, options.MaxAge = 0, 0 // The last good chain is an old one.
+		options.Chains, options.MaxAge = 0, 0 // Suspend retention: the last good snapshot is an old one.
 	}
 	if s.hasBundle() {
 		options.BundleFile = path.Join(options.EtcdCredentialsDir, v1alpha1.CredentialsBundleKey)
@@ -159,7 +159,7 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	return pod.PodSpec
 }
 
-// mountWithoutPrivateKey keeps the private key from a pod if the Secret offers the public one.
+// mountWithoutPrivateKey mounts the storage, with only the public encryption key if the Secret has one.
 func mountWithoutPrivateKey(pod *agentrun.Pod, s *state, readOnly bool) agentapi.Storage {
 	storage, encryption := s.Backup.Spec.Storage, s.Backup.Spec.Storage.EncryptionSecretRef
 	if !s.inputs.HasRecipient {

@@ -42,7 +42,7 @@ type state struct {
 	template string // hash of the agent's pod template
 	newDrill *corev1.Pod
 	moved    agentapi.Move
-	// tenantDigests maps the digest of the current bundle to that of the tenant's part, for which a rotation waits.
+	// tenantDigests maps the digest of all backed-up keys to that of the tenant's own, which a key rotation waits for.
 	tenantDigests map[string]string
 }
 

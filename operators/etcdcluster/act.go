@@ -31,7 +31,7 @@ const (
 	requestTimeout = 10 * time.Second
 	// rewriteTimeout is for requests that rewrite the database.
 	rewriteTimeout = 10 * time.Minute
-	// refusalRetry follows a refusal that time resolves, and failureRetry any other error.
+	// refusalRetry is the delay after a transient refusal, and failureRetry the delay after any other error.
 	refusalRetry = time.Second
 	failureRetry = 5 * time.Second
 	// learnerGraceSeconds is the grace period for deleting a pod that serves no clients.
@@ -65,7 +65,6 @@ func isTransientRefusal(err error) bool {
 		func(expected error) bool { return errors.Is(err, expected) })
 }
 
-// run executes one action and records its outcome.
 func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) error {
 	err := s.execute(ctx, action)
 	s.state.record(action, err, s.Clock.Now())
@@ -138,7 +137,7 @@ func (s *session) execute(ctx context.Context, action plan.Action) error {
 	}
 }
 
-// grantJoin creates the join ConfigMap, which goes away with the StatefulSet at the latest.
+// grantJoin creates the join ConfigMap, which lets one empty member start as a learner. The StatefulSet owns it.
 func (s *session) grantJoin(ctx context.Context, action plan.Action) error {
 	owner := &appsv1.StatefulSet{}
 	if err := s.Direct.Get(ctx, s.key(s.target.Name), owner); err != nil {
@@ -154,7 +153,6 @@ func (s *session) grantJoin(ctx context.Context, action plan.Action) error {
 	})
 }
 
-// request sends an action to etcd.
 func (s *session) request(ctx context.Context, action plan.Action) error {
 	timeout := requestTimeout
 	if action.Operation == plan.Defragment || action.Operation == plan.Compact {
@@ -197,7 +195,7 @@ func send(ctx context.Context, c *clientv3.Client, action plan.Action) (err erro
 	return err
 }
 
-// evict bounds the request, because the client would otherwise follow the budget's Retry-After with an outdated decision.
+// evict evicts a pod with a timeout. Otherwise the client would follow Retry-After and act on an outdated decision.
 func (s *session) evict(ctx context.Context, pod metav1.ObjectMeta, uid string) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -28,7 +28,7 @@ const (
 	defaultInterval = 30 * time.Second
 	// defaultWorkers allows for workers that wait for a defragmentation.
 	defaultWorkers = 16
-	// conflictRetry is the time that the cache gets to catch up.
+	// conflictRetry is the delay after a conflict, in which the cache can catch up.
 	conflictRetry = 200 * time.Millisecond
 )
 
@@ -88,7 +88,7 @@ func (s *session) finish(ctx context.Context, p plan.Plan) (reconcile.Result, er
 	return reconcile.Result{RequeueAfter: min(interval, max(p.Recheck, s.act(ctx, p)))}, nil
 }
 
-// isAtRest probes the members, and keeps the figures in the status and in the metrics current.
+// isAtRest is the periodic check of a healthy cluster. It updates status and metrics; false requests a full reconcile.
 func (r *Reconciler) isAtRest(ctx context.Context, key client.ObjectKey, known *state) bool {
 	s := &session{Reconciler: r, cluster: &v1alpha1.EtcdCluster{}, state: known}
 	if err := r.Client.Get(ctx, key, s.cluster); err != nil || s.cluster.UID != known.uid {
@@ -118,8 +118,8 @@ type session struct {
 	access  member.Access
 }
 
-// decide uses the remembered workload only to confirm that a cluster is still at rest. Anything else is decided from
-// objects that were just read from the API server.
+// decide observes the cluster and returns the plan. It uses the remembered pods and claims only to confirm that the
+// cluster is still healthy with nothing to do (at rest). Any other plan is based on fresh reads from the API server.
 func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	o, err := s.observe(ctx)
 	if err != nil {

@@ -31,7 +31,7 @@ func (s *session) hasInconsistentMember(o plan.Observed, probes []plan.Probe) bo
 	return false
 }
 
-// addDigests makes the serving members comparable while they accept writes.
+// addDigests sets each probe's Digest to a hash at a common revision, which is comparable even while clients write.
 func (s *session) addDigests(ctx context.Context, probes []plan.Probe) {
 	serving := slices.DeleteFunc(slices.Clone(probes), func(p plan.Probe) bool { return !p.Linearized })
 	known := &s.state.digests
@@ -44,8 +44,8 @@ func (s *session) addDigests(ctx context.Context, probes []plan.Probe) {
 	}
 }
 
-// readDigests returns nil if a member fails, or if a compaction comes in between: a hash covers the history since the
-// last one.
+// readDigests hashes the members at their lowest revision. It returns nil if a member fails or a compaction intervenes,
+// because a hash covers the history since the last compaction.
 func (s *session) readDigests(ctx context.Context, serving []plan.Probe) map[uint64]string {
 	var revision, compacted int64
 	for i, p := range serving {

@@ -22,7 +22,7 @@ const (
 	featureDisabled = "Disabled"
 )
 
-// precedence decides which of several objects represents a feature.
+// precedence orders the states, worst first. A feature with several objects reports the worst state among them.
 var precedence = []string{featureFailing, featurePending, featureHealthy, featureDisabled}
 
 // featureObject is the state of one EtcdBackup or EtcdInspection. Its message has only names and reasons, because the

@@ -22,7 +22,7 @@ import (
 // learnerAnnotation on the join ConfigMap is the ID of the learner that it was made for, in hexadecimal.
 const learnerAnnotation = "metapilot.io/learner-id"
 
-// readWorkload reads the cluster's objects from the API server.
+// readWorkload reads the StatefulSet, the ConfigMaps, and each ordinal's pod, claim and node from the API server.
 func (s *session) readWorkload(ctx context.Context) (plan.Workload, error) {
 	var w plan.Workload
 	statefulSet := &appsv1.StatefulSet{}
@@ -73,7 +73,7 @@ func (s *session) readGrant(ctx context.Context) (*plan.Grant, error) {
 	if found, err := s.read(ctx, s.key(s.target.JoinConfigMap()), join); !found {
 		return nil, err
 	}
-	id, _ := strconv.ParseUint(join.Annotations[learnerAnnotation], 16, 64) // An invalid ID makes the grant stale.
+	id, _ := strconv.ParseUint(join.Annotations[learnerAnnotation], 16, 64) // An invalid ID matches no learner.
 	return &plan.Grant{UID: string(join.UID), MemberID: id, Created: join.CreationTimestamp.Time}, nil
 }
 

@@ -50,7 +50,7 @@ var (
 
 func init() { metrics.Registry.MustRegister(operations) }
 
-// shouldHaveQuorum is false for a cluster that Metapilot has yet to start. Stalled reports a start that fails.
+// shouldHaveQuorum is false for a cluster that has never started. A failed first start is reported as Stalled instead.
 func shouldHaveQuorum(ec *v1alpha1.EtcdCluster) bool {
 	available := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.AvailableCondition)
 	return ec.Spec.Imported != nil || ec.Status.Identity != nil || available != nil && available.Reason == plan.NoQuorumReason

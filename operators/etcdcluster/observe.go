@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
-// observe reads everything but the workload and the members.
+// observe resolves the cluster's location, tenant and credentials. The caller reads the pods and probes the members.
 func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	o := plan.Observed{Now: s.Clock.Now(), Cluster: s.cluster}
 	var err error
@@ -49,7 +49,7 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	return o, nil
 }
 
-// withRelations returns the cluster with the tenant that it serves, and without the claims of objects that are gone.
+// withRelations returns a copy of the cluster with status.serves set, and without deleted objects in status.operations.
 func (s *session) withRelations(ctx context.Context) (_ *v1alpha1.EtcdCluster, err error) {
 	ec := *s.cluster
 	if ec.Status.Operations, err = exclusive.Live(ctx, s.Direct, s.cluster); err != nil || ec.Spec.Tenant != nil {

@@ -44,7 +44,7 @@ func (s *session) probe(ctx context.Context, o plan.Observed) []plan.Probe {
 	return probes
 }
 
-// withAlarmDetails adds what the recovery from an alarm needs. The plan waits out a missing digest.
+// withAlarmDetails adds the hash or quota that recovery from an alarm needs. If hashing fails, the plan waits.
 func (s *session) withAlarmDetails(ctx context.Context, p plan.Probe) plan.Probe {
 	if p.Linearized && hasAlarm(p, plan.CorruptAlarm) && !s.target.Imported {
 		if hash, err := s.hashAt(ctx, p.Endpoint, 0); err == nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 )
 
-// workloadMaxAge is how long the claims, nodes and ConfigMaps of a cluster at rest are not read again.
+// workloadMaxAge is how long the claims, nodes and ConfigMaps of a healthy, idle cluster are reused without a read.
 const workloadMaxAge = 5 * time.Minute
 
 // state is what the process remembers of a cluster to save requests. Nothing depends on it for safety. Only the cluster's
@@ -31,7 +31,7 @@ type state struct {
 	workload plan.Workload
 	// workloadRead is when the workload was read, and zero unless the cluster was at rest then.
 	workloadRead time.Time
-	// claimsRead is when the claims were last found to be those of the workload.
+	// claimsRead is when the PersistentVolumeClaims were last read and found unchanged.
 	claimsRead time.Time
 }
 
@@ -47,7 +47,6 @@ func (r *Reconciler) stateOf(ec *v1alpha1.EtcdCluster) *state {
 	return s
 }
 
-// forget drops the state and the metrics of a cluster.
 func (r *Reconciler) forget(key client.ObjectKey) {
 	if _, known := r.states.LoadAndDelete(key); known {
 		forgetMetrics(key)
@@ -82,7 +81,7 @@ func (s *session) rememberedWorkload(ctx context.Context) (plan.Workload, bool) 
 	return s.state.workload, true
 }
 
-// hasSameClaims is how a check notices a lost volume, which is the one part of the workload that changes no pod.
+// hasSameClaims reports whether the claims are unchanged. A lost volume changes no pod, so no watch would report it.
 func (s *session) hasSameClaims(ctx context.Context) bool {
 	if s.state.workloadRead.IsZero() {
 		return false

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// driftInterval is how often the status is written for nothing but the revision and small changes of size.
+	// driftInterval is the least time between status writes if only the revision or database sizes changed slightly.
 	driftInterval = 10 * time.Minute
 )
 

@@ -45,7 +45,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-// clusterInputs leaves out most of the status, so that status writes cause no probes.
+// clusterInputs returns the fields whose change triggers a reconcile. Most of the status is left out, to avoid a loop.
 func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 	workload := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
 	return []any{ec.UID, ec.Generation, ec.Annotations, ec.Status.Lock, workload}

@@ -22,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
 
-// act stores the configuration before it pushes it, so that a new pod never starts with an earlier one.
+// act updates the gateway. It stores the configuration before pushing it, so no new pod starts with an older one.
 func (r *Reconciler) act(ctx context.Context, g *gateway) error {
 	if g.Problem != "" {
 		return nil
@@ -35,7 +35,7 @@ func (r *Reconciler) act(ctx context.Context, g *gateway) error {
 	if err := g.recordProblem(r.storeConfig(ctx, g, config)); err != nil {
 		return err
 	}
-	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) { // Those pods need spec.gateway's Secret.
+	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) { // Imported: needs the spec's Secret.
 		err = g.recordProblem(r.applyObjects(ctx, g))
 	}
 	err = errors.Join(err, g.recordProblem(r.applyBackendCredentials(ctx, g)))
@@ -56,7 +56,7 @@ func (g *gateway) replicaFailure() string {
 	return ""
 }
 
-// applyObjects keeps a gateway that is being removed in working order, too.
+// applyObjects applies the gateway's objects. It also runs while a removal waits for clients to leave the gateway.
 func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
 	if r.Config.Image == "" {
 		return problem("the master-operator has no image for etcd-gateway; set its flag --etcd-gateway-image")
@@ -109,7 +109,7 @@ func (r *Reconciler) checkNameIsFree(ctx context.Context, g *gateway, wanted cli
 	return client.IgnoreNotFound(err)
 }
 
-// remove deletes the ConfigMap last, by which an interrupted removal is found again.
+// remove deletes the gateway's objects. The ConfigMap goes last, so that an interrupted removal is noticed and resumed.
 func (r *Reconciler) remove(ctx context.Context, g *gateway) error {
 	if !g.located() {
 		return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-// backendPrefix precedes the name of an EtcdCluster in that of its backend, which must never be "default".
+// backendPrefix is prepended to an EtcdCluster's name to name its backend, so that none is named "default".
 const backendPrefix = "to-"
 
 func (g *gateway) backendName(cluster string) string {
@@ -103,7 +103,7 @@ func (g *gateway) describeRouting() (backends []v1alpha1.EtcdGatewayBackend, rou
 	return backends, routes
 }
 
-// lastReportedRouting is the inverse of describeRouting. Without it, clients would return to data that has moved.
+// lastReportedRouting rebuilds a lost routing from the status. Otherwise clients would return to data that has moved.
 func (g *gateway) lastReportedRouting() (routing etcdgatewayapi.Routing) {
 	last := cmp.Or(g.Cluster.Status.Gateway, &v1alpha1.EtcdGatewayStatus{})
 	for _, b := range last.Backends {

@@ -26,7 +26,7 @@ const (
 	clusterUIDAnnotation = "metapilot.io/etcd-cluster-uid"
 )
 
-// desiredConfig keeps the stored routing, and the stored rules unless the spec has valid ones.
+// desiredConfig returns the stored configuration with the current endpoints, and the spec's rules if they are valid.
 func (g *gateway) desiredConfig() etcdgatewayapi.Config {
 	config := g.config
 	config.Endpoints = endpointsOf(g.target)
@@ -41,7 +41,7 @@ func (g *gateway) desiredConfig() etcdgatewayapi.Config {
 	return config
 }
 
-// endpointsOf leaves out the members that a scale-down is going to remove.
+// endpointsOf returns the members' client URLs, without those of members that a scale-down is going to remove.
 func endpointsOf(t etcdaccess.Target) []string {
 	if t.Imported {
 		return t.Endpoints()
@@ -89,7 +89,7 @@ func (r *Reconciler) recoverConfig(ctx context.Context, g *gateway) error {
 	return nil
 }
 
-// hasRouting reports whether clients depend on the gateway. A route to its own cluster only makes them list again.
+// hasRouting reports whether clients depend on the gateway, because it pauses them or routes them to another cluster.
 func hasRouting(c etcdgatewayapi.Config) bool {
 	return len(c.Routing.Fences) > 0 ||
 		slices.ContainsFunc(c.Routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend != etcdgatewayapi.DefaultBackend })

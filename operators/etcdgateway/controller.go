@@ -36,10 +36,10 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
-// conflictRetry follows a write from a stale cache.
+// conflictRetry is the delay after a write has failed because the cache was stale.
 const conflictRetry = 100 * time.Millisecond
 
-// checkPeriod is the wait of a gateway at rest.
+// checkPeriod is the time between checks of a gateway that is healthy and up to date.
 const checkPeriod = 30 * time.Second
 
 // Config holds the operator's settings for gateway pods. Its Image is that of etcd-gateway.

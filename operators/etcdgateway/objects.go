@@ -126,7 +126,7 @@ func (g *gateway) podSpec(c Config, size corev1.ResourceRequirements) corev1.Pod
 	container.StartupProbe, container.LivenessProbe, container.ReadinessProbe = probe("/readyz"), probe("/livez"), probe("/readyz")
 	container.StartupProbe.PeriodSeconds, container.StartupProbe.FailureThreshold = 1, 3600 // It waits for etcd.
 	podspec.RelaxProbes(container, podspec.GatewayReadiness)
-	if g.target.Tenant != nil { // It carries the load of its etcd, whatever the size of the node.
+	if g.target.Tenant != nil { // Its load is that of its etcd, so GOMAXPROCS follows etcd's size, not the node's.
 		container.Env = append(container.Env, podspec.MaxProcsEnv(g.target.Name))
 		podspec.KeepSizingCached(&pod.PodSpec)
 	}
@@ -171,7 +171,7 @@ func (g *gateway) mount(pod *agentrun.Pod) []string {
 	return args
 }
 
-// place prefers other nodes and zones, unless the tenant's placement says more.
+// place spreads the pods over nodes and zones, and applies the tenant's spec.placement if there is one.
 func (g *gateway) place(pod *corev1.PodSpec) {
 	placement := &v1alpha1.Placement{}
 	if t := g.target.Tenant; t != nil && t.Spec.Placement != nil {

@@ -122,7 +122,7 @@ func (r *Reconciler) observeClients(ctx context.Context, g *gateway) (err error)
 	return err
 }
 
-// hasArg finds the API server by name, because a service mesh may put its proxy first.
+// hasArg reports whether an API server flag contains text. It picks the container by name, as a proxy may come first.
 func hasArg(pod corev1.PodSpec, text string) bool {
 	return slices.ContainsFunc(pod.Containers, func(c corev1.Container) bool {
 		return c.Name == tenantplan.APIServer && slices.ContainsFunc(c.Args, func(arg string) bool { return strings.Contains(arg, text) })

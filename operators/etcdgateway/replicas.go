@@ -116,7 +116,7 @@ func (g *gateway) replica(pod *corev1.Pod, ack Acknowledgement) plan.Replica {
 	return r
 }
 
-// unreachable ignores a backend without a route, which a migration may have stopped in order to seed it.
+// unreachable describes a backend that a pod cannot reach. One without a route is ignored: a migration may stop it.
 func unreachable(s etcdgatewayapi.Status) string {
 	for _, route := range s.Routing.Routes {
 		if why, found := s.Unreachable[route.Backend]; found && route.Backend != etcdgatewayapi.DefaultBackend {

@@ -16,7 +16,8 @@ import (
 // ErrNoGateway means that a cluster's gateway has no configuration and no running pod.
 var ErrNoGateway = errors.New("has no gateway")
 
-// Router changes the routes and fences of one gateway. It reads no cache, and is not safe for concurrent use.
+// Router changes the routes of one gateway, and its fences, the rules that pause clients during a migration. It reads
+// no cache, and is not safe for concurrent use.
 type Router struct {
 	reconciler *Reconciler
 	gateway    *gateway

@@ -51,7 +51,7 @@ func (g *gateway) tlsSecret(suffix string, ca []byte, pair pki.Pair) *corev1.Sec
 	}}
 }
 
-// adminSecret has one certificate for both ends of the admin API. The key of its CA is discarded.
+// adminSecret returns the Secret with one certificate for both ends of the admin API. Its CA's key is discarded.
 func (g *gateway) adminSecret() (*corev1.Secret, error) {
 	if g.admin != nil {
 		return &corev1.Secret{ObjectMeta: g.meta(adminSuffix), Data: g.admin.Data}, nil
@@ -95,7 +95,7 @@ func (r *Reconciler) credentialsSecret(ctx context.Context, g *gateway) (*corev1
 	return g.tlsSecret(credentialsSuffix, trust.CA, pair), err
 }
 
-// currentPair returns the stored certificate, and whether it can stay.
+// currentPair returns the stored certificate, and whether it is valid and not yet due for renewal.
 func (g *gateway) currentPair(ca *pki.Authority) (pki.Pair, bool) {
 	if g.credentials == nil {
 		return pki.Pair{}, false

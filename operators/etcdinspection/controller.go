@@ -33,7 +33,7 @@ const (
 	retryInterval = 15 * time.Second
 	// wakeGrace is the time that members and backups get to catch up after a hibernation.
 	wakeGrace = 5 * time.Minute
-	// slotsPerWorker allows for inspections that mostly wait for the end of their window.
+	// slotsPerWorker is the number of concurrent inspections per worker. They mostly wait while they sample metrics.
 	slotsPerWorker = 4
 	backupIndex    = "etcdinspection.clusterRef"
 )
@@ -46,7 +46,7 @@ type Reconciler struct {
 	Direct   client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
-	// Workers is a quarter of the number of clusters that are inspected at the same time.
+	// Workers times slotsPerWorker is the number of clusters that are inspected at the same time.
 	Workers int
 	// Dial replaces the network dialer if it is set.
 	Dial etcdaccess.Dialer
@@ -85,7 +85,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		}
 		return r.pass(ctx, request.NamespacedName)
 	}
-	// A new leader does not inspect the whole fleet at once.
+	// After an operator restart, a ready inspection waits for its interval, so the fleet is not inspected at once.
 	if ei := new(v1alpha1.EtcdInspection); r.Client.Get(ctx, request.NamespacedName, ei) == nil && isReady(ei) && !isRequested(ei) {
 		if _, known := r.histories.LoadOrStore(request.NamespacedName, &etcdinspect.History{}); !known {
 			measure(ei)
@@ -150,7 +150,7 @@ func (r *Reconciler) inspect(ctx context.Context, before, ei *v1alpha1.EtcdInspe
 	return r.report(ctx, before, ei)
 }
 
-// history returns what earlier inspections have left. A changed spec or a request discards their scan.
+// history returns the data kept from earlier inspections. A changed spec or a reconcile request forces a new scan.
 func (r *Reconciler) history(ei *v1alpha1.EtcdInspection) *etcdinspect.History {
 	if ei.Status.ObservedGeneration == 0 { // The name may have belonged to another object.
 		r.histories.Delete(client.ObjectKeyFromObject(ei))

@@ -50,7 +50,7 @@ func (r *Reconciler) setHibernated(ei *v1alpha1.EtcdInspection) {
 		"inspections pause until five minutes after the tenant has woken, so the status describes the last one"))
 }
 
-// setNotRun replaces the earlier results, which nothing confirms any longer.
+// setNotRun marks all checks as Unknown, and drops the earlier results, which can no longer be confirmed.
 func (r *Reconciler) setNotRun(ei *v1alpha1.EtcdInspection, checks []check.Check, cause error) {
 	s := &ei.Status
 	s.Severity, s.Checks, s.Findings, s.Resources = v1alpha1.SeverityUnknown, nil, nil, nil

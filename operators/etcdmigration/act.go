@@ -63,7 +63,7 @@ func (r *Reconciler) editFinalizers(ctx context.Context, m *v1alpha1.EtcdMigrati
 	return agentrun.Edit(ctx, r.Client, m, func() bool { return edit(m, plan.Finalizer) })
 }
 
-// claim leaves a conflict to the next observation.
+// claim records the migration in both clusters' status. If another operation holds one, the next reconcile reports it.
 func (r *Reconciler) claim(ctx context.Context, s *state) error {
 	for _, ec := range []*v1alpha1.EtcdCluster{s.Source.Object, s.Target.Object} {
 		if ec == nil {
@@ -76,7 +76,8 @@ func (r *Reconciler) claim(ctx context.Context, s *state) error {
 	return nil
 }
 
-// seal passes a failure under a fence to the plan, which gives the fence up.
+// seal has the agent copy the last changes and stop writing. While the gateway pauses clients (the fence), a failure
+// goes to s.SealProblem instead of being returned, so that the plan abandons the attempt.
 func (s *state) seal(ctx context.Context, id string) error {
 	fence := s.Migration.Status.Fence
 	if fence != nil {

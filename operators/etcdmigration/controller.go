@@ -55,7 +55,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-// Reconcile takes one step of a migration, or all steps for which clients are paused.
+// Reconcile takes one step of a migration. While the gateway pauses clients, it takes all steps until they resume.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	recheck, err := r.reconcile(ctx, request.NamespacedName)
 	return agentrun.NextStep(ctx, recheck, err), nil
@@ -80,7 +80,7 @@ func (r *Reconciler) reconcile(ctx context.Context, key client.ObjectKey) (time.
 	return r.advance(ctx, s)
 }
 
-// advance keeps its worker while clients are paused, so that no other migration's step can prolong the pause.
+// advance repeats step without requeueing while clients are paused, so that other migrations cannot prolong the pause.
 func (r *Reconciler) advance(ctx context.Context, s *state) (time.Duration, error) {
 	for start := r.Clock.Now(); ; {
 		p, err := r.step(ctx, s)
@@ -99,7 +99,6 @@ func (r *Reconciler) advance(ctx context.Context, s *state) (time.Duration, erro
 	}
 }
 
-// step decides, acts and reports.
 func (r *Reconciler) step(ctx context.Context, s *state) (plan.Plan, error) {
 	s.Now = r.Clock.Now()
 	p := plan.Decide(s.Observed)

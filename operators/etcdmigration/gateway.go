@@ -49,7 +49,7 @@ func (r *Reconciler) observeGateway(ctx context.Context, s *state) (err error) {
 	return s.pollGateway(ctx)
 }
 
-// pollGateway pushes the stored routing to the replicas, and describes both for the plan.
+// pollGateway pushes the stored routing to the gateway's pods, and records the routing and their replies in s.Gateway.
 func (s *state) pollGateway(ctx context.Context) error {
 	if s.router == nil {
 		return nil
@@ -141,7 +141,7 @@ func (s *state) addBackend(routing *etcdgatewayapi.Routing) {
 	routing.Backends = append(routing.Backends, s.router.Backend(cluster, members))
 }
 
-// removeUnusedBackend keeps a backend that has a route.
+// removeUnusedBackend removes the named backend, unless a route still uses it.
 func removeUnusedBackend(routing *etcdgatewayapi.Routing, name string) {
 	if !slices.ContainsFunc(routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend == name }) {
 		routing.Backends = slices.DeleteFunc(routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.Name == name })
@@ -157,6 +157,7 @@ func (s *state) removeOrigin(routing *etcdgatewayapi.Routing) {
 	removeUnusedBackend(routing, s.originBackend())
 }
 
+// setFence replaces the migration's fence, the gateway rule that pauses its clients. An empty f.ID only removes it.
 func (s *state) setFence(routing *etcdgatewayapi.Routing, f plan.Fence) {
 	routing.Fences = slices.DeleteFunc(routing.Fences, s.ownsFence)
 	if f.ID == "" {

@@ -32,7 +32,7 @@ func (s *state) meta(name string, role plan.Role) metav1.ObjectMeta {
 	return agentrun.OwnedMeta(m, plan.Kind, name, agentrun.Labels(m.Spec.Source.Name, string(role), m.Name))
 }
 
-// newRestore is valid only for the target that preflight has found empty.
+// newRestore returns the EtcdRestore that loads the target. It may replace only the cluster that preflight found empty.
 func newRestore(s *state) *v1alpha1.EtcdRestore {
 	m := s.Migration
 	return &v1alpha1.EtcdRestore{ObjectMeta: agentrun.OwnedMeta(m, plan.Kind, restoreName(m), nil), Spec: v1alpha1.EtcdRestoreSpec{
@@ -56,7 +56,7 @@ func (r *Reconciler) createPod(ctx context.Context, s *state, role plan.Role) er
 	return agentrun.Create(ctx, r.Client, &corev1.Pod{ObjectMeta: s.meta(plan.PodName(s.Migration, role), role), Spec: pod.PodSpec})
 }
 
-// agentArgs also adds to the pod what the arguments refer to.
+// agentArgs returns the agent's arguments for a role, and adds the volumes and ports that they refer to to the pod.
 func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
 	m := s.Migration
 	options := agentapi.MigrateOptions{Migration: agentapi.Migration{

@@ -35,7 +35,7 @@ type state struct {
 	agent      *agentapi.Client
 	// missingBackups are to be created, and copiedBackups were created earlier.
 	missingBackups, copiedBackups []*v1alpha1.EtcdBackup
-	// scratch is that of an EtcdBackup of the source, whose agent needs space for the same data.
+	// scratch is the scratch space setting of the source's EtcdBackup, whose agent needs space for the same data.
 	scratch *v1alpha1.AgentScratch
 
 	// statusChanged is true if the last report has written the status.
@@ -85,7 +85,8 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *state, name string, 
 	return noteUnresolved(c, err)
 }
 
-// observeRoutes lists from the cache, because a namespace may hold a fleet. Routes change only under a claim.
+// observeRoutes finds the gateways that route to either cluster. It lists from the cache, because a namespace may hold
+// a whole fleet, and routes change only while a migration has claimed the cluster.
 func (r *Reconciler) observeRoutes(ctx context.Context, s *state) error {
 	m := s.Migration
 	if m.Status.Phase != v1alpha1.MigrationPreflight {
@@ -143,7 +144,7 @@ func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 	switch result := agentrun.ExitResult(pod); {
 	case result.Refusal == nil && result.Done:
 		task.Result = &plan.Result{Keys: result.Keys, SizeBytes: result.SizeBytes}
-	case result.Refusal == nil:
+	case result.Refusal == nil: // The pod has not exited with a result.
 	case problemOf(result.Refusal).Transient:
 		task.Problem = agentrun.AsProblem(result.Refusal)
 	default:

@@ -34,7 +34,7 @@ func (r *Reconciler) observeSecret(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	add := func(prefix string, c *plan.Cluster, t etcdaccess.Target) error {
-		s.secretData.Add(prefix, stored.Section(prefix)) // A running agent keeps them if they cannot be renewed.
+		s.secretData.Add(prefix, stored.Section(prefix)) // Keep the stored credentials in case renewal fails.
 		if c.Object == nil || c.Problem != "" {
 			return nil
 		}
@@ -46,7 +46,7 @@ func (r *Reconciler) observeSecret(ctx context.Context, s *state) (err error) {
 func (r *Reconciler) storeSecret(ctx context.Context, s *state) error {
 	switch {
 	case s.secret == nil:
-		// A running agent does not know the new certificate of its API.
+		// The new Secret has a new certificate for the agent's API, so a running agent has to be replaced.
 		if err := agentrun.DeletePod(ctx, r.Client, s.pods[plan.AgentRole(s.Migration)], false); err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ func (r *Reconciler) act(ctx context.Context, s *state, p *plan.Plan) error {
 	return nil
 }
 
-// claim precedes the first agent. Later it only renews the claims on clusters that were recreated, if they are free.
+// claim records the mirror in both clusters' status. Another operation there is an error only before the mirror starts.
 func (r *Reconciler) claim(ctx context.Context, s *state) error {
 	for _, c := range s.claims() {
 		other, err := exclusive.Acquire(ctx, r.Client, r.Direct, c.cluster, c.claim)
@@ -92,7 +92,7 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 	if s.learner != nil && s.learner.Spec.Template.Annotations[templateAnnotation] == hash {
 		return errors.Join(r.apply(ctx, append(secrets, s.newService(), set)...), r.replaceOutdated(ctx, s, hash))
 	}
-	// A StatefulSet has no condition for a rejected pod, and the running one must not be deleted for such a pod.
+	// Try the new pod in a dry run: a StatefulSet reports no rejection, and the running pod would be lost.
 	pod := &corev1.Pod{ObjectMeta: meta(s.Mirror, set.Name+"-0"), Spec: *set.Spec.Template.Spec.DeepCopy()}
 	if err := r.Client.Create(ctx, pod, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
 		return err
@@ -121,13 +121,13 @@ func (r *Reconciler) remove(ctx context.Context, s *state) error {
 	return errors.Join(errs...)
 }
 
-// leaveSource does not return the error of an unreachable source, which is usual after a promotion.
+// leaveSource removes the learner from the source. It only logs a failure, as the source is often gone after promotion.
 func (r *Reconciler) leaveSource(ctx context.Context, s *state, p *plan.Plan) error {
 	if !p.RemoveLearner {
 		return nil
 	}
 	switch err := r.removeLearner(ctx, s); {
-	case err == nil:
+	case err == nil: // The finalizer is removed below.
 	case !p.GiveUp:
 		ctrl.LoggerFrom(ctx).Info("The learner is still a member of the source", "error", err.Error())
 		return nil

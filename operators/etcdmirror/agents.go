@@ -41,14 +41,14 @@ func (r *Reconciler) observeAgents(ctx context.Context, s *state) error {
 		}
 		polls.Go(func() {
 			c, status, ok := agentrun.Poll(ctx, r.Locate, pod, s.secret.Data, (*agentapi.Client).MirrorStatus)
-			if ok { // The plan reports an agent without a report.
+			if ok { // Otherwise Report stays nil, and the plan reports the agent as unreachable.
 				agent.Report = reportOf(status)
 				s.clients.Store(pod.Name, c)
 			}
 		})
 	}
 	polls.Wait()
-	if problem := agentrun.CreateProblem(s.deployment); problem.Reason != "" { // It stands in for the missing pods.
+	if problem := agentrun.CreateProblem(s.deployment); problem.Reason != "" { // Reported as an agent without a pod.
 		s.Agents = append(s.Agents, plan.Agent{State: agentpod.State{Problem: problem}})
 	}
 	return nil
@@ -92,7 +92,7 @@ func checkOf(c *agentapi.MirrorCheck) *v1alpha1.MirrorCheck {
 	}
 }
 
-// sendRequests only logs a failure, because the plan repeats a request until the agent reports its result.
+// sendRequests asks an agent to promote or check. A failure is only logged, because the plan repeats the request.
 func sendRequests(ctx context.Context, s *state, p *plan.Plan) {
 	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
 	defer cancel()

@@ -29,13 +29,13 @@ import (
 // Reconciler reconciles EtcdMirrors.
 type Reconciler struct {
 	Client client.Client // reads come from the manager's cache
-	// Direct reads all that a decision rests on: a stale phase could start agents again after a promotion.
+	// Direct reads the plan's inputs uncached, because a stale phase could start agents again after a promotion.
 	Direct   client.Reader
 	Cache    *etcdcache.Cache // holds the agents' objects
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
 	Config   agentrun.Config
-	// Images has the image of a learner.
+	// Images provides the etcd image for a learner.
 	Images  tenantplan.Images
 	Workers int
 	// Locate replaces the address of agent pods in tests.

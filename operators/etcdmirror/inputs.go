@@ -80,7 +80,7 @@ func restartingData(data agentrun.Files) agentrun.Files {
 		func(prefix string) bool { return data[prefix+issuedKey] == nil })...)
 }
 
-// observeLearnerInputs checks what the learner's etcd needs, which a promotion no longer runs.
+// observeLearnerInputs picks the learner's etcd image and checks its peer Secret. A promotion needs neither.
 func (r *Reconciler) observeLearnerInputs(ctx context.Context, s *state) (err error) {
 	spec := s.Mirror.Spec.Learner
 	switch {
@@ -92,7 +92,7 @@ func (r *Reconciler) observeLearnerInputs(ctx context.Context, s *state) (err er
 	}
 	s.etcdVersion = s.Target.Spec.Managed.Version
 	if s.learner != nil && len(s.learner.Spec.Template.Spec.Containers) > 1 && !s.targetRunsItsSpec() {
-		s.etcdImage = s.learner.Spec.Template.Spec.Containers[1].Image // The target's preflight and rollout try a new one.
+		s.etcdImage = s.learner.Spec.Template.Spec.Containers[1].Image // Keep it until the target runs the new one.
 		s.etcdVersion = cmp.Or(s.Target.Status.Version, s.etcdVersion)
 	} else if image := s.Target.Spec.Managed.Image; image != "" {
 		s.etcdImage = image

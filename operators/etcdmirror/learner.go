@@ -35,8 +35,8 @@ func peerURL(m *v1alpha1.EtcdMirror) string {
 	return cmp.Or(m.Spec.Learner.PeerURL, fmt.Sprintf("%s://%s:%d", scheme, serviceHost(m), etcdnames.PeerPort))
 }
 
-// newLearner returns the StatefulSet. Its pod has only the agent until that has added the member, and again for the
-// promotion. The controller replaces the pod itself, because a rolling update would wait for a crashing etcd.
+// newLearner returns the learner's StatefulSet. Its pod has no etcd container until the agent has added the member, or
+// during a promotion. The controller replaces the pod itself, since a rolling update would wait for a crashing etcd.
 func (s *state) newLearner(c agentrun.Config, p *plan.Plan) *appsv1.StatefulSet {
 	m, pod := s.Mirror, s.newPod(c)
 	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: workloadName(m)}
@@ -87,7 +87,7 @@ func (s *state) newService() *corev1.Service {
 	return service
 }
 
-// newVolume has no labels, so that nothing takes it for a volume of the target.
+// newVolume returns the learner's claim. It has no labels, so that it is never mistaken for a volume of the target.
 func (s *state) newVolume() *corev1.PersistentVolumeClaim {
 	return new(etcdset.Claim(agentrun.OwnedMeta(s.Mirror, kind, workloadName(s.Mirror), nil), s.targetSpec().Storage))
 }

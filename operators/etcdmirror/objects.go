@@ -35,7 +35,7 @@ func workloadName(m *v1alpha1.EtcdMirror) string {
 	return m.Name + "-mirror"
 }
 
-// restoreName differs between phases, and between mirrors of the same name.
+// restoreName returns the name of the mirror's EtcdRestore, which differs by phase and by the mirror's UID.
 func restoreName(m *v1alpha1.EtcdMirror) string {
 	return m.Name + "-" + agentrun.Digest(m.UID, m.Status.Phase)[:8]
 }

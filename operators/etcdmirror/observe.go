@@ -53,7 +53,7 @@ type claimed struct {
 	claim   v1alpha1.EtcdOperationClaim
 }
 
-// claims covers the clusters that exist. Several mirrors may read one source.
+// claims returns the mirror's entries for status.operations. The source's is read-only, so mirrors can share it.
 func (s *state) claims() (all []claimed) {
 	if s.Target != nil {
 		all = append(all, claimed{s.Target, exclusive.ClaimOf(kind, s.Mirror, false)})

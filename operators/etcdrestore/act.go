@@ -80,7 +80,7 @@ func (r *Reconciler) lock(ctx context.Context, s *state) error {
 	})
 }
 
-// unlock leaves it to the membership controller to start the members again.
+// unlock releases the EtcdCluster's lock. The membership controller then starts the members again.
 func (r *Reconciler) unlock(ctx context.Context, s *state) error {
 	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) { status.Lock = nil })
 }

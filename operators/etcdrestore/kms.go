@@ -30,8 +30,8 @@ const (
 	inputAnnotation = "metapilot.io/input-digest"
 )
 
-// kmsCheckMeta is that of the check pod, and of the Secret with its plugins' files. The plugins are the author's images,
-// so they run in the tenant's namespace, under its NetworkPolicies.
+// kmsCheckMeta returns the metadata of the check pod and of the Secret with its plugins' files. The plugins are images
+// that the tenant's author chose, so they run in the tenant's namespace, under its NetworkPolicies.
 func (s *state) kmsCheckMeta() metav1.ObjectMeta {
 	return s.meta(tenantplan.Namespace(s.servedTenant()), kmsCheckRole+"-"+agentrun.Digest(s.Restore.UID)[:8], kmsCheckRole)
 }

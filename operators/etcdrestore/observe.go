@@ -39,7 +39,7 @@ type state struct {
 	claims    [etcdnames.MaxMembers]*corev1.PersistentVolumeClaim
 
 	storage v1alpha1.BackupStorage
-	// backup is that of spec.backup.name, and reportedRevision what it has stored. That is read for a new prepare pod.
+	// backup is the EtcdBackup of spec.backup.name. reportedRevision, its last revision, is read for a new prepare pod.
 	backup           *v1alpha1.EtcdBackup
 	reportedRevision int64
 	inputs           agentrun.Inputs

@@ -36,7 +36,7 @@ func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 		task.Result = resultOf(result)
 	case result.VolumeChanged, result.Refusal.Reason == agentapi.ReasonFailed,
 		result.Refusal.Reason == agentapi.ReasonSourceUnreachable:
-		task.Problem = agentrun.AsProblem(result.Refusal) // Not a verdict on the input, so it is retried.
+		task.Problem = agentrun.AsProblem(result.Refusal) // The input is not at fault, so the pod is retried.
 	default:
 		task.Refusal = agentrun.AsProblem(result.Refusal)
 	}

@@ -25,7 +25,7 @@ import (
 const (
 	// maxNames is the number of objects that a message names.
 	maxNames = 5
-	// maxNodes and maxUserName, which fits the name of any node, bound the memory for a tenant's nodes.
+	// maxNodes and maxUserName bound the memory used for a tenant's nodes. The user name of any node fits maxUserName.
 	maxNodes, maxUserName = 50_000, 300
 )
 
@@ -42,7 +42,7 @@ func checkNodes(ctx context.Context, tenant *tenantaccess.Connection, k *keyring
 	var pending pendingObjects
 	err = tenantaccess.Each(ctx, nodes.List, metav1.ListOptions{}, func(node *metav1.PartialObjectMetadata) error {
 		switch {
-		case node.Annotations[v1alpha1.NodeClientCAAnnotation] == rotation.Newest():
+		case node.Annotations[v1alpha1.NodeClientCAAnnotation] == rotation.Newest(): // Already recorded.
 		case issued["system:node:"+node.Name]:
 			_, err := nodes.Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 			return client.IgnoreNotFound(err)
@@ -80,7 +80,7 @@ func nodesWithCertificate(ctx context.Context, tenant *tenantaccess.Connection, 
 	return issued, err
 }
 
-// checkTokens finds the Secrets with a token that the old key has signed. Nothing refreshes them.
+// checkTokens finds the Secrets with a token signed by the old key. Kubernetes never refreshes such tokens.
 func checkTokens(ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, p *keyring.Progress) error {
 	block, _ := pem.Decode(k.Rotation(v1alpha1.CredentialServiceAccount).Old.Public)
 	if block == nil {

@@ -35,7 +35,7 @@ const (
 
 	pagePause  = 100 * time.Millisecond
 	nodePeriod = 20 * time.Second
-	// idlePeriod is for token Secrets, which are expensive to find, and for the repair of lost progress.
+	// idlePeriod is the time between searches for token Secrets, which are expensive, and checks for lost progress.
 	idlePeriod = time.Minute
 )
 
@@ -118,7 +118,7 @@ func (r *Reconciler) observe(ctx context.Context, tc *v1alpha1.TenantCluster) (*
 	return k, stored, client.IgnoreNotFound(err)
 }
 
-// work updates the progress, and returns when to go on. An error of the tenant is part of the progress.
+// work takes one step of a rotation and returns the delay until the next. Errors are reported in p.Message.
 func work(
 	ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, name v1alpha1.Credential, p *keyring.Progress,
 ) time.Duration {

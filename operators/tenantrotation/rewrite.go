@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-// rewritePage stores the next page of objects again. An empty patch changes nothing, but the API server writes the
+// rewritePage re-encrypts the next page of objects. An empty patch changes nothing, but the API server writes the
 // object if it was not stored with the first key of the first provider.
 func rewritePage(ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, p *keyring.Progress) error {
 	resources := k.Encryption.Affected()

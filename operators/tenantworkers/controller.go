@@ -66,7 +66,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	})
 }
 
-// controlPlaneInputs has the parts of a tenant's status that the add-ons depend on.
+// controlPlaneInputs returns the parts of a tenant's status that the add-ons depend on.
 func controlPlaneInputs(tc *v1alpha1.TenantCluster) any {
 	upgradesAddons := tc.Status.Upgrade != nil && tc.Status.Upgrade.Phase == v1alpha1.UpgradeAddons
 	return []any{isServing(tc), tc.AddonVersion(), tc.Status.Replicas, upgradesAddons}
@@ -81,7 +81,7 @@ func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: key}}
 }
 
-// isServing includes a failing canary, whose cause may be a webhook that needs the tunnel repaired.
+// isServing reports whether the tenant's API is usable. CanaryFailed counts, as a broken tunnel add-on can cause it.
 func isServing(tc *v1alpha1.TenantCluster) bool {
 	available := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.AvailableCondition)
 	if available == nil || available.Status != metav1.ConditionTrue && available.Reason != "CanaryFailed" {

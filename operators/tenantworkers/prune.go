@@ -73,9 +73,9 @@ func (s *syncer) listAll(ctx context.Context, recorded []string) (inventory []st
 		}
 	}
 	delete(resources, configMaps.GroupResource())
-	_, _ = s.list(ctx, configMaps) // They are always listed, so they need no entry.
+	_, _ = s.list(ctx, configMaps) // ConfigMaps are always listed, so they need no inventory entry.
 	for resource, version := range resources {
-		// After an error, objects are pruned later.
+		// After an error the resource stays in the inventory, so that a later sync prunes its objects.
 		count, err := s.list(ctx, resource.WithVersion(version))
 		if wanted[resource] || count > 0 || client.IgnoreNotFound(err) != nil {
 			inventory = append(inventory, resource.Group+"/"+version+"/"+resource.Resource)
@@ -114,7 +114,6 @@ func appliedByUs(object metav1.Object) bool {
 	})
 }
 
-// prune deletes the objects that no add-on wants any more.
 func (s *syncer) prune(ctx context.Context, addons []plan.Addon) {
 	mayPrune := plan.MayPrune(addons, s.results)
 	for key, resource := range s.unwanted {

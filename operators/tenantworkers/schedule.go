@@ -15,12 +15,12 @@ const (
 	pollPeriod = 30 * time.Second
 	// repairPeriod is how often the objects are compared when no input changes. It costs one request for each kind and object.
 	repairPeriod = 2 * time.Minute
-	// rolloutPeriod replaces both while add-ons converge, for at most rolloutWindow after a change.
+	// rolloutPeriod replaces both periods while add-ons are rolling out, for at most rolloutWindow after a change.
 	rolloutPeriod = 3 * time.Second
 	rolloutWindow = 2 * time.Minute
 )
 
-// schedule saves requests to a tenant at rest. Losing it only causes one more sync.
+// schedule remembers a tenant's last sync, so that unchanged add-ons are skipped. Losing it causes one more sync.
 type schedule struct {
 	inputs              string // digest
 	changedAt, syncedAt time.Time

@@ -76,7 +76,7 @@ func decodeFiles(files map[string][]byte, secret bool) (all []plan.Object, err e
 	return all, nil
 }
 
-// checkMetadata rejects what unstructured objects would silently drop.
+// checkMetadata rejects metadata of the wrong type, which unstructured.Unstructured would silently drop.
 func checkMetadata(object manifest.Object) error {
 	problem := func(message string) error {
 		return &manifest.Error{File: object.File, Line: object.Line, Message: message}

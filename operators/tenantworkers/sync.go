@@ -32,7 +32,7 @@ type objectKey struct {
 	namespace, name string
 }
 
-// target is an object with its resource.
+// target is an object to apply in the tenant, with its API resource.
 type target struct {
 	*unstructured.Unstructured
 	resource schema.GroupVersionResource
@@ -57,7 +57,7 @@ type syncer struct {
 	results map[string]plan.Result
 	// unwanted has the objects that Metapilot has applied for no current add-on.
 	unwanted map[objectKey]schema.GroupVersionResource
-	// exceeded is the first list that went beyond the connection's bounds.
+	// exceeded is the error of the first list that exceeded the connection's size or request limits.
 	exceeded error
 }
 
@@ -97,7 +97,7 @@ func (s *syncer) fail(addon string, err error) {
 	s.results[addon] = result
 }
 
-// resolve finds the resource of each object. One whose CRD is in the same add-on is found by the next sync.
+// resolve finds each object's API resource. An object whose CRD is in the same add-on fails until the next sync.
 func (s *syncer) resolve(ctx context.Context, addon plan.Addon) {
 	for _, object := range addon.Objects {
 		t, err := s.api.newTarget(ctx, addon.Name, object)
@@ -118,7 +118,7 @@ func (api *tenantAPI) newTarget(ctx context.Context, addon string, object plan.O
 	t := target{Unstructured: &unstructured.Unstructured{}}
 	raw, err := json.Marshal(object)
 	if err == nil {
-		err = t.UnmarshalJSON(raw) // It copies, and reads integers as the API server's answers have them.
+		err = t.UnmarshalJSON(raw) // This makes a deep copy, with integers decoded as in API responses.
 	}
 	if err != nil {
 		return t, err

@@ -45,7 +45,7 @@ func newTenantAPI(c *tenantaccess.Connection) (*tenantAPI, error) {
 	}, nil
 }
 
-// nodes reads the table that kubectl prints, which is far smaller than the Nodes.
+// nodes counts the tenant's nodes. It requests a Table, as kubectl does, which is far smaller than the Node objects.
 func (api *tenantAPI) nodes(ctx context.Context) (nodes plan.Nodes, err error) {
 	ctx, cancel := context.WithTimeout(ctx, firstRequestTimeout)
 	defer cancel()
@@ -84,7 +84,7 @@ func decode(ctx context.Context, request *rest.Request, into any) error {
 	return json.Unmarshal(raw, into)
 }
 
-// builtinResources spare the built-in add-ons any discovery.
+// builtinResources lists the kinds of the built-in add-ons, so that applying them needs no discovery requests.
 var builtinResources = map[string]metav1.APIResource{
 	"v1 ConfigMap":                      {Name: "configmaps", Namespaced: true},
 	"v1 Endpoints":                      {Name: "endpoints", Namespaced: true},
@@ -101,7 +101,6 @@ var builtinResources = map[string]metav1.APIResource{
 	"rbac.authorization.k8s.io/v1 RoleBinding":        {Name: "rolebindings", Namespaced: true},
 }
 
-// resourceOf finds the resource of a kind.
 func (api *tenantAPI) resourceOf(ctx context.Context, apiVersion, kind string) (metav1.APIResource, error) {
 	if resource, found := builtinResources[apiVersion+" "+kind]; found {
 		return resource, nil

@@ -31,11 +31,11 @@ import (
 // batchDelay merges the changes of many tenants into one reconcile of their namespace.
 const batchDelay = time.Second
 
-// Reconciler decides for all UpgradePolicies of a namespace at once. A request has a namespace and no name.
+// Reconciler decides for all UpgradePolicies of a namespace at once, so a reconcile request names only the namespace.
 type Reconciler struct {
 	// Client reads from the cache.
 	Client client.Client
-	// Direct reads the policies, and admitted tenants that the cache has not caught up with.
+	// Direct reads from the API server: the policies, and admitted tenants whose cached copy is outdated.
 	Direct   client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
@@ -91,8 +91,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	return reconcile.Result{RequeueAfter: p.Recheck}, nil
 }
 
-// tenants lists the namespace's tenants from the cache. One that is older there than its admission is read again, or
-// its slot would look free.
+// tenants lists the namespace's tenants from the cache. A tenant whose cached copy predates its admission is read
+// again, because its upgrade would otherwise not count against spec.maxConcurrent.
 func (r *Reconciler) tenants(
 	ctx context.Context, namespace string, policies []v1alpha1.UpgradePolicy,
 ) ([]*v1alpha1.TenantCluster, error) {

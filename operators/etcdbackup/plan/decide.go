@@ -20,11 +20,11 @@ const (
 
 	// creationGrace is how long the objects that are applied together with an EtcdBackup may be missing.
 	creationGrace = time.Minute
-	// refusalGrace is how long a refusal of the agent that may end by itself lasts before the backup is Stalled.
+	// refusalGrace is how long a transient error of the agent may last before the backup is Stalled.
 	refusalGrace = time.Minute
 	// lagGrace is how far the backup may be behind, in addition to two delta intervals.
 	lagGrace = 30 * time.Second
-	// snapshotGrace is how late a snapshot may be. The agents spread theirs over half of that.
+	// snapshotGrace is how late a snapshot may be. Agents delay theirs by up to half of it, to spread the load.
 	snapshotGrace = time.Hour
 )
 

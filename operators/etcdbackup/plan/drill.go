@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// drillTimeout ends a drill that hangs, so that the next one can run.
+// drillTimeout ends a drill (a scheduled test restore) that hangs, so that the next one can run.
 const drillTimeout = 2 * time.Hour
 
 // DrillIsDue reports whether a drill should start. Missed drills result in a single one.
@@ -26,7 +26,7 @@ func (p *Plan) planDrill(o Observed) {
 		p.recordDrill(o.Now, v1alpha1.RestoreDrill{Message: o.Drill.Blocked.Message})
 	case DrillIsDue(o):
 		p.Drill = Run
-	case !o.Drill.Exists:
+	case !o.Drill.Exists: // No drill is due or running.
 	case o.Drill.Terminating, last != nil && !last.Time.Time.Before(o.Drill.StartTime):
 		p.Drill = Remove
 	default:
@@ -42,7 +42,7 @@ func (p *Plan) followDrill(drill Drill, now time.Time) {
 		p.recordDrill(drill.StartTime, *drill.Result)
 	case drill.Problem.Reason != "" && !drill.Problem.Transient:
 		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: drill.Problem.Message})
-	case drill.Finished: // It was killed, which says nothing about the backup, and is still due.
+	case drill.Finished: // The pod was killed, which says nothing about the backup, so the drill is repeated.
 		p.Drill = Remove
 	case now.Sub(drill.StartTime) > drillTimeout:
 		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: "the drill did not finish within two hours"})

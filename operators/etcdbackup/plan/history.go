@@ -23,10 +23,10 @@ const lossReportPeriod = 24 * time.Hour
 
 // History is the part of a backup that can be restored.
 type History struct {
-	// OldestRevision and OldestTime start the range. They are zero if the latest chain cannot be restored.
+	// OldestRevision and OldestTime start the restorable range. They are zero if the latest snapshot is unreadable.
 	OldestRevision int64     `json:"oldestRevision"`
 	OldestTime     time.Time `json:"oldestTime"`
-	// RetainedSince is the time before which retention has removed the chains.
+	// RetainedSince is the time before which retention has deleted the snapshots and their deltas.
 	RetainedSince time.Time `json:"retainedSince"`
 	// LostArchives is the number of daily and weekly snapshots that are missing or unreadable.
 	LostArchives int `json:"lostArchives"`
@@ -35,12 +35,12 @@ type History struct {
 	PreviousKeyNeeded bool `json:"previousKeyNeeded"`
 }
 
-// lost reports whether the range no longer starts at a time, for another cause than retention.
+// lost reports whether the backup can no longer be restored from start on, for a cause other than retention.
 func (h *History) lost(start *metav1.Time) bool {
 	return start != nil && (h.OldestTime.IsZero() || h.OldestTime.After(start.Time) && h.OldestTime.After(h.RetainedSince))
 }
 
-// recordHistory compares the range with the one in the status, which outlives both the agent and the bucket's content.
+// recordHistory detects lost history by comparing the restorable range with the status, which survives such a loss.
 func (p *Plan) recordHistory(o Observed) {
 	if o.Agent.Report == nil || o.Agent.Report.History == nil {
 		return

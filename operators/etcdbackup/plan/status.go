@@ -21,7 +21,7 @@ var variable = regexp.MustCompile(`\w*\d\w*`)
 // health returns Ready first, and Reconciling or Stalled if there is a problem.
 func health(o Observed, problem agentpod.Problem) []metav1.Condition {
 	switch {
-	case o.Backup.Spec.Suspend: // As specified, and so not a reason for a Helm release to wait.
+	case o.Backup.Spec.Suspend: // Ready, so that a Helm release does not wait for a suspended backup.
 		return []metav1.Condition{phase.Condition(v1alpha1.ReadyCondition, true, SuspendedReason,
 			"spec.suspend is set, so no backups are taken")}
 	case problem.Reason == "" && lacksEncryptionKeys(o):
@@ -52,7 +52,7 @@ func lacksEncryptionKeys(o Observed) bool {
 	return o.EncryptedAtRest && o.Backup.Spec.Storage.EncryptionSecretRef == nil
 }
 
-// repeats reports whether the agent's refusal is the stored one, from another attempt.
+// repeats reports whether the agent's error equals the stored condition, apart from details that vary per attempt.
 func repeats(o Observed, stored *metav1.Condition, problem agentpod.Problem) bool {
 	return stored != nil && stored.ObservedGeneration == o.Backup.Generation && stored.Reason == problem.Reason &&
 		o.Agent.Report != nil && o.Agent.Report.Refusal.Reason == problem.Reason &&

@@ -73,7 +73,7 @@ type Action struct {
 	Number int64
 }
 
-// step is what one concern wants to do or report. The zero value means that it has nothing to do.
+// step is the result of one check: a condition to report, and actions. The zero value means there is nothing to do.
 type step struct {
 	Problem
 	actions []Action

@@ -41,7 +41,7 @@ func (c *cluster) conditions(s step) []metav1.Condition {
 	return all
 }
 
-// withWorkload returns the workload's problem if it matters more than the step.
+// withWorkload returns the problem from WorkloadReady in place of s, if s is unset or only waits while that is Stalled.
 func (c *cluster) withWorkload(s step) step {
 	workload := c.workloadProblem()
 	if !s.isSet() || (workload.Stalled && !s.Stalled && len(s.actions) == 0 && c.Cluster.Status.Lock == nil) {
@@ -74,7 +74,7 @@ func (c *cluster) isNew() bool {
 	return ready == nil || slices.Contains([]string{PendingReason, BootstrappingReason, ProgressingReason}, ready.Reason)
 }
 
-// available has the reason NoQuorum only for members that should serve, and that could be probed.
+// available returns the Available condition. Its reason is NoQuorum only if members should serve and could be probed.
 func (c *cluster) available() metav1.Condition {
 	if c.source != nil {
 		return is(v1alpha1.AvailableCondition, ServingReason, "etcd serves linearizable reads")

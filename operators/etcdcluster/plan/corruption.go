@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// corruption handles members that have different data. Their digests decide which is replaced.
+// corruption handles members whose data differs. The hashes of their data (digests) decide which one is replaced.
 func (c *cluster) corruption() step {
 	return firstOf(c.inconsistency, c.corruptAlarm)
 }

@@ -18,7 +18,7 @@ const (
 	quickPeriod = 3 * time.Minute
 )
 
-// disruptions are the steps that status.disruption announces, also while another problem is reported.
+// disruptions are the reasons that are copied to status.disruption, even if the conditions report another problem.
 var disruptions = []string{
 	v1alpha1.ScalingUpReason, v1alpha1.ScalingDownReason, v1alpha1.ReplacingMemberReason, v1alpha1.DefragmentingReason,
 }
@@ -44,7 +44,7 @@ func Decide(o Observed) Plan {
 	return p
 }
 
-// locked stops the members for the holder of the lock.
+// locked returns the plan while an EtcdRestore holds status.lock: scale to zero, and take no other action.
 func (c *cluster) locked(p Plan) Plan {
 	lock := p.Status.Lock
 	s := progress(RestoringReason, fmt.Sprintf("%s %s has stopped the members to replace their data", lock.Kind, lock.Name))
@@ -55,13 +55,13 @@ func (c *cluster) locked(p Plan) Plan {
 	p.Status.Replicas = new(int32)
 	c.report(&p, s)
 	for i := range p.Status.Members {
-		p.Status.Members[i].UnhealthySince = nil // The time in which a member is stopped is not held against it.
+		p.Status.Members[i].UnhealthySince = nil // Time spent stopped must not lead to a replacement.
 	}
 	p.Recheck = slowly
 	return p
 }
 
-// bootstrap waits until the workload's controller has withdrawn the permission to start empty.
+// bootstrap waits until the workload controller has deleted the bootstrap ConfigMap, which lets members start empty.
 func (c *cluster) bootstrap() step {
 	if !c.Workload.Bootstrapping {
 		return step{}
@@ -82,7 +82,7 @@ func (c *cluster) mostUrgent() step {
 	if !c.imported() {
 		concerns = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
 	}
-	// A concern that can only wait must not hold up a later one, which may be what it waits for.
+	// The first check with actions wins. One that only waits must not block a later one, which may resolve it.
 	var reported step
 	for _, concern := range concerns {
 		s := c.unlessPaused(concern())
@@ -150,7 +150,7 @@ func (c *cluster) replicas(dataLost bool) *int32 {
 	return &needed
 }
 
-// neededReplicas covers all voters, and a learner once it may join: started earlier, its pod would only crash.
+// neededReplicas counts the pods for all voters, and for a learner once it may join. Earlier, its pod would only crash.
 func (c *cluster) neededReplicas() int32 {
 	var needed int32
 	for _, m := range c.members {
@@ -166,7 +166,7 @@ func (c *cluster) recheck(p Plan, s step) time.Duration {
 		return afterAction
 	}
 	hasPod := slices.ContainsFunc(c.Workload.Slots, func(slot Slot) bool { return slot.Pod != nil })
-	if s.Stalled || !s.isSet() || !hasPod { // The first pod is seen by its watch.
+	if s.Stalled || !s.isSet() || !hasPod { // The pod watch reports the first pod.
 		return slowly
 	}
 	for _, stored := range c.Cluster.Status.Conditions {

@@ -10,15 +10,15 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// noteWake ends a hibernation. A tenant that cannot be read is taken to want what it wanted before.
+// noteWake records the end of a hibernation. If the tenant could not be read (Names is empty), the hibernation goes on.
 func (c *cluster) noteWake(status *v1alpha1.EtcdClusterStatus) {
 	if status.Hibernated && !c.Hibernate && c.Names.Name != "" {
 		status.Hibernated, status.WakeTime = false, &metav1.Time{Time: c.Now.Truncate(time.Second)}
 	}
 }
 
-// mayHibernate is false while a pod is all that keeps a deleted volume. Any other change can be interrupted, as it can
-// by a power failure, and goes on after the wake.
+// mayHibernate reports whether to stop the members. It is false while a pod is all that keeps a deleted volume alive.
+// Any other change survives an interruption, as it would a power failure, and resumes after the tenant wakes.
 func (c *cluster) mayHibernate() bool {
 	_, atRisk := c.find(func(m member) bool { return isDoomed(m) && m.Pod != nil })
 	return c.Hibernate && !atRisk && !c.Workload.Bootstrapping
@@ -34,7 +34,7 @@ func (c *cluster) hibernated(p Plan, loss step) Plan {
 		if m := &p.Status.Members[i]; !m.Healthy && !s.isSet() {
 			m.Message = "it is stopped"
 		}
-		p.Status.Members[i].UnhealthySince = nil // The time in which a member is stopped is not held against it.
+		p.Status.Members[i].UnhealthySince = nil // Time spent stopped must not lead to a replacement.
 	}
 	if !s.isSet() {
 		p.Conditions = []metav1.Condition{
@@ -43,7 +43,7 @@ func (c *cluster) hibernated(p Plan, loss step) Plan {
 			isNot(v1alpha1.MembersHealthyCondition, v1alpha1.HibernatedReason, message),
 		}
 	}
-	// The first plan is not at rest, so that it is made from volumes that were just read.
+	// The first hibernated plan is never AtRest, which makes the controller read the volumes afresh for it.
 	p.AtRest = c.Cluster.Status.Hibernated && !slices.ContainsFunc(c.Workload.Slots, func(s Slot) bool { return s.Pod != nil })
 	p.ApplyingSpec, p.Recheck = false, slowly
 	return p

@@ -13,7 +13,7 @@ func isInconsistent(m member) bool {
 	return !m.healthy && m.Pod != nil && m.Pod.Fault == InconsistentData
 }
 
-// inconsistency lets the digests of the running voters decide who is replaced when a member refuses to start.
+// inconsistency compares the running voters' data hashes to decide which member to replace when one refuses to start.
 func (c *cluster) inconsistency() step {
 	m, found := c.find(isInconsistent)
 	if !found {
@@ -23,7 +23,7 @@ func (c *cluster) inconsistency() step {
 	switch {
 	case len(agreeing)+len(differing) < len(c.healthyVoters()):
 		return progress(MemberUnhealthyReason, m.name+" and a peer have different data; comparing the other members")
-	case m.Learner && len(differing) == 0: // It has no data of its own, and starts over.
+	case m.Learner && len(differing) == 0: // A learner has no data of its own, so its join is just repeated.
 		return step{}
 	case len(agreeing) < max(c.quorum(), 2):
 		return c.noMajority()

@@ -11,8 +11,8 @@ const (
 	joinRetry = 15 * time.Second
 	// joinTimeout is the least time that a learner gets to receive the database.
 	joinTimeout = 10 * time.Minute
-	// podRetry is the least age of a learner's pod that is recreated to skip the kubelet's back-off, and podRetryPeriod
-	// is for how long after the grant that is done.
+	// podRetry is the minimum age at which a learner's pod is recreated to skip the kubelet's back-off. That is done
+	// for podRetryPeriod after the creation of the join ConfigMap (the grant), which lets the learner start empty.
 	podRetry       = 4 * time.Second
 	podRetryPeriod = 2 * time.Minute
 )
@@ -21,7 +21,6 @@ func (c *cluster) isGranted(m member) bool {
 	return c.Workload.Grant != nil && c.Workload.Grant.MemberID == m.ID
 }
 
-// revoke returns the action that deletes the join ConfigMap, if it exists.
 func (c *cluster) revoke() []Action {
 	if c.Workload.Grant == nil {
 		return nil
@@ -50,7 +49,7 @@ func (c *cluster) advanceLearner() step {
 		return progress(reason, fmt.Sprintf("removing the learner %s, because %s", m.name, why), append(c.revoke(), request)...)
 	}
 	switch {
-	case m.Name == "" && !c.isGranted(m):
+	case m.Name == "" && !c.isGranted(m): // etcd lists a member without a name until it has started once.
 		return progress(reason, "giving the learner "+m.name+" a new volume", append(c.wipe(m), c.grant(m))...)
 	case m.healthy && m.Name != "" && !isDoomed(m):
 		request.Operation = Promote
@@ -82,8 +81,8 @@ func (c *cluster) joinFailure(m member) string {
 	return ""
 }
 
-// wipe deletes what an earlier member has left at the learner's ordinal. It runs before the grant, so repeating it
-// destroys nothing of the learner's own.
+// wipe deletes the claim and pod that an earlier member has left at the learner's ordinal. It runs only before the join
+// ConfigMap exists, so repeating it cannot destroy the learner's own data.
 func (c *cluster) wipe(m member) []Action {
 	var actions []Action
 	if m.Claim != nil && !m.Claim.Terminating {
@@ -100,8 +99,8 @@ func deleteLearnerPod(m member) Action {
 	return Action{Operation: DeletePod, Name: m.name, UID: m.Pod.UID, Force: m.Node.Down}
 }
 
-// grant lets the learner start empty. etcd requires its own name in the list and matches the other members by URL, so
-// placeholder names keep every other empty member from using it.
+// grant creates the join ConfigMap with the learner's --initial-cluster. etcd requires its own name in that list and
+// matches the other members by URL, so placeholder names keep any other empty member from starting with it.
 func (c *cluster) grant(learner member) Action {
 	var peers []string
 	for _, m := range c.members {

@@ -20,7 +20,7 @@ const (
 	diagnosisGrace = 45 * time.Second
 )
 
-// checkIdentity records the identity, or reports that the cluster serves other data than it had.
+// checkIdentity records the cluster ID and revision (the identity), or reports that etcd has lost the recorded data.
 func (c *cluster) checkIdentity(status *v1alpha1.EtcdClusterStatus) step {
 	status.Identity = c.identity
 	if loss := status.DataLoss; loss != nil && (c.identity == nil || loss.Expected != *c.identity) {
@@ -59,7 +59,7 @@ func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
 	c.identity, status.Identity = &found, &found
 }
 
-// newIdentityID is empty while a new cluster waits for members, because an identity ends its bootstrap.
+// newIdentityID returns the ID to record, or "" while a new cluster waits for members: recording one ends bootstrap.
 func (c *cluster) newIdentityID() string {
 	if c.imported() {
 		return fmt.Sprintf("%s/%s/%s", c.Cluster.Namespace, c.Cluster.Name, hex(c.source.ClusterID))
@@ -80,7 +80,7 @@ func (c *cluster) awaitsFounder() bool {
 	return unstarted && !overdue
 }
 
-// revision is the highest that a linearizable read has confirmed. A lagging member's revision proves nothing.
+// revision returns the highest revision that a linearizable read has confirmed. Other members may just be lagging.
 func (c *cluster) revision() int64 {
 	var highest int64
 	for _, p := range c.Probes {
@@ -91,6 +91,7 @@ func (c *cluster) revision() int64 {
 	return highest
 }
 
+// lossToken is the value of the annotation with which a user accepts this particular data loss.
 func (c *cluster) lossToken() string {
 	return fmt.Sprintf("%s-%d", c.identity.ClusterID, c.identity.Revision)
 }
@@ -161,8 +162,8 @@ func (c *cluster) beyondRepair() step {
 	return step{}
 }
 
-// mayYetBeLost is true for a member that has not shown whether it has its data. Pods that lose their volumes together
-// restart one after the other, and the last must not be recommended as a survivor.
+// mayYetBeLost reports whether it is still unknown if a member has its data. Pods that lose their volumes together
+// restart one after the other, and the last of them must not be recommended as the source of a recovery.
 func (c *cluster) mayYetBeLost(m member) bool {
 	if c.neverReturns(m) != "" || m.probe != nil && !isDoomed(m) {
 		return false
@@ -175,7 +176,7 @@ func (c *cluster) hasLostAllClaims() bool {
 	return !hasClaim && (c.identity != nil || c.HadData)
 }
 
-// presumedVoters are the known voters, or else all pods.
+// presumedVoters returns the known voters. If there is no member list, it assumes one voter for each replica.
 func (c *cluster) presumedVoters() []member {
 	if len(c.members) > 0 {
 		return c.voters()
@@ -209,7 +210,7 @@ func (c *cluster) quorumLost(lost []member, causes string) step {
 		len(lost), len(c.voters()), causes, remedy))
 }
 
-// stillBeyondRepair keeps the diagnosis while crashing containers restart and briefly show no evidence.
+// stillBeyondRepair keeps a stored Stalled condition while crashing containers restart and briefly show no error.
 func (c *cluster) stillBeyondRepair() step {
 	stalled := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.StalledCondition)
 	final := []string{v1alpha1.DataLostReason, v1alpha1.QuorumLostReason, v1alpha1.NoSpaceReason}

@@ -44,8 +44,8 @@ func (c *cluster) removeLost() step {
 	return step{}
 }
 
-// needsReplacement returns why a voter is given up. A crash for any other cause, such as an invalid flag, an OOM kill
-// or a failed image pull, would repeat on a new volume.
+// needsReplacement returns why a voter must be replaced, or "". A crash for a cause other than its data or node, such
+// as an invalid flag, an OOM kill or a failed image pull, does not count, because it would repeat on a new volume.
 func (c *cluster) needsReplacement(m member) string {
 	if m.healthy {
 		return ""
@@ -65,7 +65,7 @@ func (c *cluster) needsReplacement(m member) string {
 	return c.unresponsive(m)
 }
 
-// unresponsive gives up a member that may yet return, unless its data may soon be needed for the quorum.
+// unresponsive returns why a running but unhealthy member is replaced. It is kept while another's volume is deleted.
 func (c *cluster) unresponsive(m member) string {
 	if _, atRisk := c.find(func(other member) bool { return other.ID != m.ID && isDoomed(other) }); atRisk {
 		return ""
@@ -83,13 +83,13 @@ func (c *cluster) hasHadQuorumFor(d time.Duration) bool {
 	return available != nil && available.Status == metav1.ConditionTrue && c.hasElapsed(available.LastTransitionTime.Time, d)
 }
 
-// replace removes a voter, after which its ordinal is filled like any missing one.
+// replace removes a voter. A later reconcile finds its ordinal missing, and adds a learner there.
 func (c *cluster) replace(m member, why string) step {
 	if !c.Workload.Joinable {
 		return c.waitForTemplate()
 	}
 	others := slices.DeleteFunc(c.healthyVoters(), func(other member) bool { return other.ID == m.ID })
-	// Of two voters, each has every acknowledged write, so one can leave as long as it still votes for that.
+	// With two voters, both have every acknowledged write, so one may leave while it can vote for its own removal.
 	if len(others) < c.quorum() && (len(others) != 1 || len(c.voters()) != 2 || !m.healthy) {
 		return progress(MemberUnhealthyReason, fmt.Sprintf("%s has to be replaced, because %s; waiting for %d other healthy "+
 			"members", m.name, why, c.quorum()))
@@ -97,7 +97,7 @@ func (c *cluster) replace(m member, why string) step {
 	return progress(v1alpha1.ReplacingMemberReason, fmt.Sprintf("replacing %s, because %s", m.name, why), c.remove(m, others))
 }
 
-// remove returns the next action that takes a voter out. The first of the others succeeds it as the leader.
+// remove returns the next action to remove a voter. If the voter is the leader, it first hands over to others[0].
 func (c *cluster) remove(m member, others []member) Action {
 	if c.isLeader(m) && m.probe != nil {
 		return moveLeader(m, others[0])
@@ -140,7 +140,7 @@ func (c *cluster) joinReason() string {
 // removeExcess removes one voter whose ordinal is not desired: an unhealthy one if there is one, or else the highest.
 func (c *cluster) removeExcess() step {
 	excess := c.filter(func(m member) bool { return m.ordinal >= c.Desired })
-	if _, atRisk := c.find(isDoomed); atRisk || len(excess) == 0 { // The evacuation goes first.
+	if _, atRisk := c.find(isDoomed); atRisk || len(excess) == 0 { // evacuate handles a deleted volume first.
 		return step{}
 	}
 	m := excess[len(excess)-1]
@@ -199,7 +199,7 @@ func (c *cluster) cleanUp() step {
 	for i := c.Desired; int(i) < len(c.Workload.Slots); i++ {
 		slot := c.Workload.Slots[i]
 		switch {
-		case c.isListed(i):
+		case c.isListed(i): // The ordinal is still a member, so its volume stays.
 		case i < c.Workload.Replicas:
 			return progress(v1alpha1.ScalingDownReason, "waiting for the StatefulSet to remove "+c.Names.PodName(i))
 		case slot.Claim != nil && !slot.Claim.Terminating:

@@ -43,7 +43,7 @@ func (c *cluster) evict(m member, request drainapi.Move, why string) step {
 	}
 	s := progress(v1alpha1.ReplacingMemberReason, fmt.Sprintf("moving %s, because %s", m.name, why))
 	switch {
-	case c.Cluster.Status.Disruption != s.Reason: // It stops resizes and rollouts, once they have seen it.
+	case c.Cluster.Status.Disruption != s.Reason: // First store status.disruption, which stops resizes and rollouts.
 	case c.isLeader(m):
 		s.actions = []Action{moveLeader(m, c.successorOf(m))}
 	default:
@@ -73,7 +73,7 @@ func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {
 	return disruption.Next(gate).Wait
 }
 
-// successorOf prefers a member on another node, which will not have to hand over again.
+// successorOf picks the next leader. It prefers a member on another node, which the same drain will not move.
 func (c *cluster) successorOf(leader member) member {
 	others := slices.DeleteFunc(c.healthyVoters(), func(m member) bool { return m.ID == leader.ID })
 	return others[max(0, slices.IndexFunc(others, func(m member) bool { return m.Node.Name != leader.Node.Name }))]

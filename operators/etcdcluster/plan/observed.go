@@ -65,7 +65,7 @@ type Workload struct {
 	Slots []Slot
 }
 
-// Grant is the permission for one empty member to join.
+// Grant is the join ConfigMap, which permits the one empty member with MemberID to start and join.
 type Grant struct {
 	UID      string
 	MemberID uint64
@@ -81,7 +81,7 @@ type Slot struct {
 	Node Node
 }
 
-// Node is a node of the meta cluster.
+// Node is the node on which a member runs.
 type Node struct {
 	Name, Zone string
 	// Down is true if the node is deleted or not ready.

@@ -18,7 +18,7 @@ const (
 	defaultQuota = 2048 * mebibyte
 	// largestRequest is etcd's default limit for one request.
 	largestRequest = 3 * mebibyte / 2
-	// minWaste is the least gain that is worth blocking a member for.
+	// minWaste is the least unused space in a database that justifies blocking a member for a defragmentation.
 	minWaste            = 16 * mebibyte
 	defaultWastePercent = 50
 	// defragmentRetry and recoveryRetry space out attempts on one member, routinely and during a NOSPACE alarm.
@@ -116,7 +116,8 @@ func (c *cluster) compaction(oversized []member) step {
 	return progress(ClearingAlarmReason, "compacting the history, because etcd has raised a NOSPACE alarm", actions...)
 }
 
-// needsShrinking is also true once after each compaction, because etcd updates the size in use only with later writes.
+// needsShrinking reports whether to defragment a member during a NOSPACE alarm. It is true once after each compaction
+// even if the data seems too large, because etcd updates the size in use only with later writes.
 func (c *cluster) needsShrinking(m member) bool {
 	if fitsQuota(m, m.probe.Size) || !hasSpaceToDefragment(m) {
 		return false

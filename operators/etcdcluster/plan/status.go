@@ -20,7 +20,6 @@ const (
 	unknownRole  = "Unknown"
 )
 
-// report fills in the status and the conditions.
 func (c *cluster) report(p *Plan, s step) {
 	status := &p.Status
 	status.Members, status.Endpoints, status.Leader = nil, nil, ""
@@ -81,7 +80,7 @@ func (c *cluster) role(m member) string {
 	return unknownRole
 }
 
-// whyUnhealthy contains nothing that changes between probes, because a new message causes a status write.
+// whyUnhealthy explains a member's state. The text must be stable between probes, because a change writes the status.
 func (c *cluster) whyUnhealthy(m member) string {
 	if m.ordinal != noOrdinal && !m.Learner {
 		if why := c.dataGone(m); why != "" {

@@ -17,7 +17,7 @@ const (
 	noOrdinal = -1
 )
 
-// cluster joins the observations by member.
+// cluster is the view on which all decisions work: the observations, with probes, pods and claims matched to members.
 type cluster struct {
 	Observed
 	identity *v1alpha1.EtcdIdentity
@@ -25,13 +25,13 @@ type cluster struct {
 	source *Probe
 	// members is etcd's member list, or without quorum the last known one.
 	members []member
-	// disruption is set by nextChange.
+	// disruption is the new value of status.disruption. mostUrgent sets it.
 	disruption string
 	// note extends the message of Ready.
 	note string
 }
 
-// member is a member with everything that is known about it.
+// member is an entry of etcd's member list with its pod, claim, probe and stored status.
 type member struct {
 	Member
 	Slot
@@ -69,7 +69,7 @@ func (c *cluster) chooseSource() *Probe {
 	for i := range c.Probes {
 		p := &c.Probes[i]
 		switch {
-		case !p.Linearized:
+		case !p.Linearized: // A member that served no linearizable read may have an outdated view.
 		case best == nil, c.isRecorded(p) && !c.isRecorded(best):
 			best = p
 		case p.ClusterID == best.ClusterID && p.AppliedIndex > best.AppliedIndex:

@@ -52,8 +52,8 @@ func (c *cluster) diskFull(members []member) step {
 		"space on the volume", strings.Join(names(members), " and "), c.specField("storage.size")))
 }
 
-// stuckClaim reports a claim that keeps a member from starting. A join that starts over brings a new claim, which gets
-// no new timeout.
+// stuckClaim reports a claim that keeps a member from starting. Once VolumeStuck is reported, claimTimeout is skipped,
+// because each retry of a join creates a new claim, which would clear the condition.
 func (c *cluster) stuckClaim() step {
 	for i, slot := range c.Workload.Slots[:min(int(c.Desired), len(c.Workload.Slots))] {
 		claim, name := slot.Claim, c.Names.ClaimName(int32(i))
@@ -74,7 +74,7 @@ func (c *cluster) stuckClaim() step {
 	return step{}
 }
 
-// smallClaims are the claims that request less than is desired. Only a bound claim can be expanded.
+// smallClaims returns an ExpandClaim action for each bound claim that requests less than the desired size.
 func (c *cluster) smallClaims() []Action {
 	var actions []Action
 	for i, slot := range c.Workload.Slots {
@@ -91,7 +91,7 @@ func (c *cluster) smallClaims() []Action {
 	return actions
 }
 
-// expansions need no quorum, since a full volume may be why there is none.
+// expansions returns the claim expansions to attempt. They need no quorum, because a full volume may have cost it.
 func (c *cluster) expansions() []Action {
 	if !c.Workload.Exists || !c.hasElapsed(c.History.ExpansionRefused, expansionRetry) {
 		return nil

@@ -19,19 +19,19 @@ import (
 
 func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (failed error) {
 	for _, o := range objects {
-		// The only pod among them is the preflight pod. It has no volume, and on a dead node it would block the next one.
+		// No grace period: the only pod here is the preflight pod, and on a dead node it would block its successor.
 		failed = errors.Join(failed, client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object), client.GracePeriodSeconds(0))))
 	}
 	return failed
 }
 
-// applier compares with a cache, and with the StatefulSet that the plan has seen.
+// applier returns an Applier that compares objects with the cache, but the StatefulSet with the one the plan has seen.
 func (r *Reconciler) applier(cache client.Client, l *liveSet) apply.Applier {
 	history, _ := r.writes.LoadOrStore(client.ObjectKeyFromObject(l.cluster), &apply.History{})
 	return apply.Applier{Client: observedSet{cache, l.set}, Owner: fieldManager, History: history.(*apply.History)}
 }
 
-// observedSet keeps a newer size from the cluster-scaler from being taken for drift.
+// observedSet reads the observed StatefulSet, so that a later resize by the cluster-scaler is not reverted as drift.
 type observedSet struct {
 	client.Client
 	set *appsv1.StatefulSet
@@ -45,7 +45,7 @@ func (c observedSet) Get(ctx context.Context, key client.ObjectKey, o client.Obj
 	return c.Client.Get(ctx, key, o, opts...)
 }
 
-// converge applies the objects, and restarts a member only if all that its replacement needs are in place.
+// converge applies the objects, and then restarts a member unless an object other than the budget has failed.
 func (r *Reconciler) converge(ctx context.Context, cache client.Client, l *liveSet, objects []metav1.Object, step disruption.Step) (failed error) {
 	for _, o := range objects {
 		var err error
@@ -74,7 +74,7 @@ func (r *Reconciler) converge(ctx context.Context, cache client.Client, l *liveS
 	return failed
 }
 
-// startPreflight returns the error of a pod that admission refuses at any size.
+// startPreflight creates the pod that tries a new template. If admission refuses it, Create returns that error.
 func (r *Reconciler) startPreflight(ctx context.Context, l *liveSet, pod *corev1.Pod) error {
 	if _, err := member.AdmitPreflight(ctx, r.Client, pod, l.replacement.Size); err != nil {
 		return err

@@ -39,7 +39,7 @@ func (s *snapshot) readCertificate(name, signer string) {
 	c := plan.Certificate{Uninitialized: secret.Annotations[plan.UninitializedAnnotation] != ""}
 	pair, err := tls.X509KeyPair(secret.Data[corev1.TLSCertKey], secret.Data[corev1.TLSPrivateKeyKey])
 	switch {
-	case err != nil:
+	case err != nil: // The error is recorded below.
 	case s.Now.After(pair.Leaf.NotAfter):
 		err = fmt.Errorf("it expired at %s", pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	default:

@@ -84,7 +84,7 @@ func (r *Reconciler) issueAndConverge(ctx context.Context, s *snapshot, p plan.P
 	return errors.Join(failed, r.converge(ctx, r.Cache, &s.liveSet, p.Apply, p.Restart))
 }
 
-// standaloneCluster returns nil for other clusters. It reads past the cache, which may not have the latest lock.
+// standaloneCluster returns the EtcdCluster if it has spec.managed, or nil. It bypasses the cache to see status.lock.
 func (r *Reconciler) standaloneCluster(ctx context.Context, key client.ObjectKey) (*v1alpha1.EtcdCluster, error) {
 	var cached, ec v1alpha1.EtcdCluster
 	if err := r.Client.Get(ctx, key, &cached); err != nil || cached.Spec.Managed == nil {

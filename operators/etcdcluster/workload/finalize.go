@@ -65,7 +65,7 @@ func (r *Reconciler) deleteObjects(ctx context.Context, s *snapshot) error {
 		"waiting for StatefulSet "+s.StatefulSet.Name+" to scale to 0 before its volumes are deleted")
 }
 
-// gatewayUsing names an EtcdCluster whose gateway a migration has connected to ec, which may have the only current data.
+// gatewayUsing names an EtcdCluster whose gateway has ec as a backend, so ec may hold the only current data; or "".
 func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
 	var list v1alpha1.EtcdClusterList
 	if err := r.Client.List(ctx, &list, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {

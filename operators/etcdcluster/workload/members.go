@@ -29,7 +29,7 @@ type liveSet struct {
 	access member.Access
 }
 
-// examine adds the members' health to pods if one of them is outdated. It returns etcdset.Workload.Refusal.
+// examine probes the members if a pod is outdated. It returns why a missing or replacement pod is refused, or "".
 func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod) (refusal string, err error) {
 	w := etcdset.Workload{Spec: etcdset.Spec{Meta: l.set.ObjectMeta}, Deployed: etcdset.ReadDeployed(l.set), Pods: pods}
 	outdated := w.Outdated()
@@ -44,7 +44,7 @@ func (r *Reconciler) examine(ctx context.Context, l *liveSet, pods []etcdset.Pod
 	}
 	pod := l.podsByName[outdated[0].Name]
 	refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, []*corev1.Pod{pod}, 1, l.replacement)
-	if refusal != "" && l.replacement.SizedByAdmission { // The cluster-scaler reads it there, and reverts the size.
+	if refusal != "" && l.replacement.SizedByAdmission { // The cluster-scaler sees this and reverts the size.
 		err = podresize.RefuseReplacement(ctx, r.Client, pod, l.replacement, refusal, r.Clock.Now())
 	}
 	return refusal, err

@@ -85,7 +85,7 @@ func (r *Reconciler) secretNames(ec *v1alpha1.EtcdCluster) (names []string) {
 	return append(names, plan.CASecrets(ec)...)
 }
 
-// claim records an object as the cluster's or as a conflict, and reports which.
+// claim reports whether an object has the cluster's labels, and records it as the cluster's own or as a name conflict.
 func (s *snapshot) claim(o client.Object) bool {
 	labels := o.GetLabels()
 	if labels[v1alpha1.EtcdClusterLabel] != s.Cluster.Name || labels[v1alpha1.TenantLabel] != "" {

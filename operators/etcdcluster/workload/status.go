@@ -26,7 +26,7 @@ type outcome struct {
 	rollingOut, bootstrapped bool
 }
 
-// store does not use conditions.Set, which would remove Stalled and Reconciling of the membership controller.
+// store writes the outcome to s. It avoids conditions.Set, which would drop the other controller's Stalled condition.
 func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time.Time) {
 	o.condition.ObservedGeneration, o.condition.LastTransitionTime = generation, metav1.NewTime(now)
 	if old := apimeta.FindStatusCondition(s.Conditions, o.condition.Type); old != nil && old.Reason != o.condition.Reason {
@@ -36,8 +36,8 @@ func (o outcome) store(s *v1alpha1.EtcdClusterStatus, generation int64, now time
 	s.RollingOut, s.Bootstrapped = o.rollingOut, s.Bootstrapped || o.bootstrapped
 }
 
-// finish reports the outcome, with the error of acting unless that would hide a problem that needs a user. A refusal is
-// not returned, because the work queue's back-off would delay recovery by minutes after it ends.
+// finish writes the status. actErr replaces the condition, unless that reports a problem that needs a user. An
+// admission refusal is not returned as an error, because the work queue's back-off would delay recovery by minutes.
 func (r *Reconciler) finish(
 	ctx context.Context, ec *v1alpha1.EtcdCluster, o outcome, recheck time.Duration, actErr error,
 ) (reconcile.Result, error) {

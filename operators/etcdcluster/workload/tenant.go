@@ -21,7 +21,7 @@ import (
 
 const unresolvedInterval = 10 * time.Second
 
-// reconcileTenant runs one etcd of a tenant. Most reconciles of a fleet have nothing to do, and the cache shows that.
+// reconcileTenant reconciles one etcd of a tenant. It reads from the API server only if the cache shows work to do.
 func (r *Reconciler) reconcileTenant(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	t, err := r.readTenant(ctx, r.Client, request.NamespacedName)
 	if t == nil {
@@ -99,7 +99,7 @@ func (r *Reconciler) decideForTenant(ctx context.Context, t *tenantEtcd) (p etcd
 	return p, err
 }
 
-// deleteDedicated deletes an etcd with its volumes, after a split was rolled back. Its tenant then deletes the EtcdCluster.
+// deleteDedicated deletes a dedicated etcd and its volumes after a rollback. Its tenant then deletes the EtcdCluster.
 func (r *Reconciler) deleteDedicated(ctx context.Context, t *tenantEtcd) (reconcile.Result, error) {
 	named := func(name string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{Namespace: t.names.Namespace, Name: name}

@@ -24,7 +24,7 @@ import (
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// tenantEtcd is the input of the life cycle for one etcd of a tenant, with the objects that it was made from.
+// tenantEtcd is the input of etcdset.Decide for one etcd of a tenant, with the objects that it was read from.
 type tenantEtcd struct {
 	etcdset.Workload
 	liveSet
@@ -64,7 +64,7 @@ func (t *tenantEtcd) key(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: t.names.Namespace, Name: name}
 }
 
-// readSpec reports whether the stored Spec is current. One that deletes the etcd also needs the tenant's status to say so.
+// readSpec reads the Spec from its ConfigMap and reports whether it is current. Spec.Delete must match the tenant.
 func (t *tenantEtcd) readSpec(ctx context.Context, reader client.Reader) (current bool, err error) {
 	var stored corev1.ConfigMap
 	var namespace corev1.Namespace
@@ -107,7 +107,7 @@ func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (fai
 	return failed
 }
 
-// readClaims also protects the claims against pruning, which the immutable claim template of an older StatefulSet does not.
+// readClaims reads the claims, and adds the annotations against pruning that an older claim template lacks.
 func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 	var list corev1.PersistentVolumeClaimList
 	if err := r.Direct.List(ctx, &list, client.InNamespace(t.names.Namespace)); err != nil {
@@ -139,7 +139,7 @@ func (r *Reconciler) annotate(ctx context.Context, claim *corev1.PersistentVolum
 		return
 	}
 	err := r.Client.Patch(ctx, claim, client.MergeFrom(before), client.FieldOwner(fieldManager))
-	if client.IgnoreNotFound(err) != nil { // It must not hold up repairs.
+	if client.IgnoreNotFound(err) != nil { // A failed annotation must not hold up repairs.
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to annotate a claim against pruning", "claim", client.ObjectKeyFromObject(claim))
 	}
 }

@@ -55,7 +55,7 @@ func (r *Reconciler) complete(b *builder.Builder, reconciler reconcile.Reconcile
 	return prober.Complete(b, reconciler, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client), Forget: r.forget})
 }
 
-// clusterInputs leave out the frequent status updates about members.
+// clusterInputs returns the fields whose change triggers a reconcile. It omits the frequent updates about members.
 func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 	s := ec.Status
 	return []any{
@@ -65,7 +65,7 @@ func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 	}
 }
 
-// tenantInputs decide whether the stored Spec applies. Any other change arrives with a new one.
+// tenantInputs returns the fields that decide whether the stored Spec is current. Other changes rewrite its ConfigMap.
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
 	inputs := []any{tc.Status.Namespace, isPaused(tc), tc.Spec.Etcd, tc.Spec.Placement, tc.Spec.Identity}
 	for _, dedicated := range tc.Status.DedicatedEtcds {

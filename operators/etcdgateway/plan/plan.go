@@ -28,7 +28,7 @@ type Observed struct {
 	Problem, InvalidRules string
 	// InUse is true while an API server of the tenant has the gateway in its flags.
 	InUse bool
-	// Routed is true while the gateway has routes or fences, so that clients must not reach the members directly.
+	// Routed is true while the gateway reroutes or pauses clients, which then must not reach the members directly.
 	Routed bool
 
 	Endpoint      string
@@ -94,7 +94,7 @@ func Status(o Observed) (*v1alpha1.EtcdGatewayStatus, time.Duration) {
 	return s, recheck
 }
 
-// membersOf assumes that a running replica which does not respond still uses the members of the last status.
+// membersOf returns how many members a replica uses. If it runs but does not respond, the last status is assumed.
 func membersOf(o Observed, r Replica) int32 {
 	if last := o.Cluster.Status.Gateway; r.Running && r.ConfigVersion == 0 && last != nil {
 		return last.MembersInUse
@@ -135,8 +135,8 @@ func phase(o Observed, replicas []v1alpha1.EtcdGatewayReplica) (v1alpha1.EtcdGat
 	return v1alpha1.EtcdGatewayReady, ""
 }
 
-// summarize counts the ready replicas, and returns the first problem. Those of other replicas matter only while too
-// few are ready, so that a rollout does not degrade the gateway.
+// summarize counts the ready replicas, and returns the first problem. Problems of unready replicas count only while too
+// few are ready, so that a rollout does not make the gateway Degraded.
 func summarize(replicas []v1alpha1.EtcdGatewayReplica) (ready int, problem string) {
 	other := ""
 	for _, r := range replicas {

@@ -19,7 +19,7 @@ const (
 	mismatchPrefix = "mismatch: "
 )
 
-// cutover is the commit in the current direction, in the new status.
+// cutover returns the new status's record of the switch to the destination, or nil if clients have not moved yet.
 func (d *decision) cutover() *v1alpha1.EtcdMigrationCutover {
 	if Reversed(d.Migration) {
 		return d.status.RollbackCutover
@@ -32,7 +32,8 @@ func (d *decision) isRouted() bool {
 	return d.Gateway.Exists && d.Gateway.Home == to
 }
 
-// switchClients replaces the fence with its route. A replica that does not get it finds the fence's outcome by itself.
+// switchClients replaces the fence, which pauses clients in the gateway, with a permanent route to the destination. A
+// gateway pod that misses this update finds out by itself that the cutover has happened.
 func (d *decision) switchClients() phase.Outcome {
 	switch from, to := Ends(d.Migration); {
 	case !d.hasGateway():
@@ -58,7 +59,7 @@ func (d *decision) switchClients() phase.Outcome {
 	return phase.Proceed()
 }
 
-// verify looks for writes that went past the gateway, and compares a tenant's objects.
+// verify waits for the agent to confirm that no write bypassed the gateway, and compares a tenant's objects.
 func (d *decision) verify() phase.Outcome {
 	return phase.First(d.runAgent, d.checkRefusal, func() phase.Outcome {
 		if d.Agent.Step != StepSealed {
@@ -68,7 +69,7 @@ func (d *decision) verify() phase.Outcome {
 	}, d.removeOrigin)
 }
 
-// removeOrigin lets the cluster that the data has left be deleted.
+// removeOrigin disconnects the gateway from the cluster that the data has left, which can then be deleted.
 func (d *decision) removeOrigin() phase.Outcome {
 	if !d.Gateway.HasOrigin {
 		return phase.Proceed()
@@ -81,7 +82,7 @@ func (d *decision) removeOrigin() phase.Outcome {
 
 func (d *decision) compareObjects() phase.Outcome {
 	switch c, result := d.cutover(), d.Objects; {
-	case d.Tenant == nil || c.Objects != "":
+	case d.Tenant == nil || c.Objects != "": // There is nothing to compare, or the result is already stored.
 	case result.Equal != "":
 		c.Objects = result.Equal
 	case result.Mismatch != "":
@@ -100,7 +101,7 @@ func (d *decision) compareObjects() phase.Outcome {
 
 func (d *decision) soakEnd() time.Time { return d.status.Cutover.Time.Add(soak(d.spec)) }
 
-// soak deletes the agent first, because it renews the target's leases for as long as it runs.
+// soak waits while a rollback is possible. It deletes the agent first, which would keep renewing the target's leases.
 func (d *decision) soak() phase.Outcome {
 	d.status.Progress = nil
 	if left := d.deletePods(Roles()...); left || d.Now.Before(d.soakEnd()) {
@@ -110,7 +111,7 @@ func (d *decision) soak() phase.Outcome {
 	return phase.Proceed()
 }
 
-// nextStep tells users where their clients are.
+// nextStep returns the part of a message that tells users how clients reach the target.
 func (d *decision) nextStep() string {
 	if d.hasGateway() {
 		return "clients reach it through the gateway of " + d.status.Gateway

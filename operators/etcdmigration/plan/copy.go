@@ -9,10 +9,10 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// minReplicas is the number of the gateway's replicas without which one may just have been killed with writes in flight.
+// minReplicas is the least number of gateway pods. With fewer, one may just have been killed with writes in flight.
 const minReplicas = 2
 
-// prepare finds a gateway that cannot reach the target before anything is copied.
+// prepare enables the gateway, and checks that it can reach the target before anything is copied.
 func (d *decision) prepare() phase.Outcome {
 	d.deletePods(PreflightRole)
 	return phase.First(d.checkClusters, d.enableGateway, d.checkGateway)
@@ -73,7 +73,7 @@ func (d *decision) copyForward() phase.Outcome {
 	})
 }
 
-// fenceColdCopy pauses the writes before the copy starts. If that fence is given up, the copy goes on without one.
+// fenceColdCopy has the gateway pause writes (the fence) before a Cold copy. If that fails, the copy runs unpaused.
 func (d *decision) fenceColdCopy() phase.Outcome {
 	switch {
 	case d.spec.Mode != v1alpha1.MigrationCold || !d.hasGateway():

@@ -16,7 +16,7 @@ import (
 const (
 	// settleTime is how long a phase waits for other controllers and for an unreachable cluster before it is Stalled.
 	settleTime = 10 * time.Minute
-	// recheckSoaking is how often a soaking migration confirms its claims.
+	// recheckSoaking is the time between reconciles during the soak, in which a rollback is still possible.
 	recheckSoaking = 30 * time.Second
 )
 
@@ -70,7 +70,7 @@ func (d *decision) advance() phase.Result {
 	return d.forward().Run(v1alpha1.MigrationFencing)
 }
 
-// followSpec goes on, or turns around after a rollback or a deletion.
+// followSpec runs the stored phase, or aborts or reverses the migration after spec.rollback is set or it is deleted.
 func (d *decision) followSpec() phase.Result {
 	stored := d.status.Phase
 	switch {
@@ -78,7 +78,7 @@ func (d *decision) followSpec() phase.Result {
 		return d.aborting().Run(stored)
 	case d.status.Cutover == nil && (d.deleted() || d.spec.Rollback):
 		d.status.Fence, d.plan.Urgent = nil, d.Gateway.Fence.ID != ""
-		return d.aborting().Run("")
+		return d.aborting().Run("") // The empty phase makes the state machine enter its first phase.
 	case d.deleted() && d.mayStopHere():
 		return d.stopHere().Result(stored)
 	}
@@ -118,7 +118,7 @@ func (d *decision) aborting() phase.Machine {
 	return phase.Machine{{Phase: v1alpha1.MigrationAborting, Message: "ending the migration", Run: d.abort}}
 }
 
-// keepClaims takes the claims again if an EtcdCluster has lost its status.
+// keepClaims records the migration in the EtcdClusters' status.operations again if one of them has lost its status.
 func (d *decision) keepClaims() {
 	lost := func(c Cluster) bool { return c.Object != nil && !c.Claimed && c.Conflict == "" }
 	if !d.inPhase("", v1alpha1.MigrationPreflight) && (lost(d.Source) || lost(d.Target)) {
@@ -126,7 +126,7 @@ func (d *decision) keepClaims() {
 	}
 }
 
-// releaseEarly lets a user start the next operation as soon as this one reports its end, unless an agent may still write.
+// releaseEarly releases both clusters with the final phase, so the next operation can start, unless an agent may write.
 func (d *decision) releaseEarly() {
 	copying := d.Pods[MigrateRole].Exists || d.Pods[RollbackRole].Exists && d.status.RollbackCutover == nil
 	if !copying && !d.Pods[DiscardRole].Running && !d.Pods[CleanupRole].Running {
@@ -163,6 +163,7 @@ func (d *decision) hasFinalizer() bool { return slices.Contains(d.Migration.Fina
 
 func (d *decision) inPhase(phases ...string) bool { return slices.Contains(phases, d.status.Phase) }
 
+// isSplit reports whether the migration moves a single resource to its dedicated etcd, and not all keys.
 func (d *decision) isSplit() bool { return d.spec.Resource != "" }
 
 func (d *decision) hasGateway() bool { return d.status.Gateway != "" }

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// maxLag is the number of revisions that may be left to replay when the fence goes up.
+	// maxLag is how many revisions may be left to replay when the gateway starts to pause clients, which is called
+	// raising the fence. The agent then seals the copy: it replays the rest and stops writing.
 	maxLag = 500
-	// firstBackoff outlasts the time for which a gateway doubts a write. It doubles with each attempt.
+	// firstBackoff outlasts the time in which a gateway treats a write's outcome as unknown. It doubles per attempt.
 	firstBackoff, maxBackoff = 10 * time.Second, 5 * time.Minute
 	// attemptsBeforeStall is the number of abandoned fences after which a user should look. The attempts go on.
 	attemptsBeforeStall = 3
@@ -28,7 +29,7 @@ const (
 	pausedMessage = "the gateway is holding the clients' requests"
 )
 
-// cutOver proceeds at the commit point.
+// cutOver pauses the clients, completes the copy and switches the gateway. It proceeds once clients have moved.
 func (d *decision) cutOver() phase.Outcome {
 	switch {
 	case !d.hasGateway():
@@ -43,7 +44,7 @@ func (d *decision) cutOver() phase.Outcome {
 	return phase.First(d.checkFence, d.checkAgent, d.awaitDrained, d.seal, d.commitFence)
 }
 
-// removeFence removes a fence that the status no longer has.
+// removeFence removes the gateway's fence after the attempt has been dropped from the status.
 func (d *decision) removeFence() phase.Outcome {
 	if d.Gateway.Fence.ID == "" {
 		return phase.Proceed()
@@ -53,7 +54,7 @@ func (d *decision) removeFence() phase.Outcome {
 	return d.wait("removing the fence")
 }
 
-// unseal resumes the replay after an abandoned fence. No client was routed, because that needs a stored commit.
+// unseal has the agent resume the replay after an abandoned attempt. That is safe, because no client has moved.
 func (d *decision) unseal() phase.Outcome {
 	if id := d.Agent.Seal.Fence; id != "" {
 		d.add(Action{Verb: UnsealAgent, Fence: Fence{ID: id}})
@@ -99,7 +100,7 @@ func (d *decision) awaitLag() phase.Outcome {
 	return phase.Proceed()
 }
 
-// raiseFence only stores the attempt. The gateway gets it with the next decision.
+// raiseFence records a new attempt in the status. The gateway gets the fence with the next decision, once it is stored.
 func (d *decision) raiseFence() phase.Outcome {
 	d.status.Attempts++
 	now := d.Now.Truncate(time.Microsecond)
@@ -162,7 +163,7 @@ func (d *decision) checkAgent() phase.Outcome {
 	return phase.Proceed()
 }
 
-// setFence adds the ID and the deadline of the current attempt.
+// setFence plans to send f to the gateway, with the ID and the deadline of the current attempt.
 func (d *decision) setFence(f Fence) phase.Outcome {
 	f.ID, f.Deadline = d.status.Fence.ID, d.status.Fence.Deadline.Time
 	d.add(Action{Verb: SetFence, Fence: f})
@@ -179,7 +180,7 @@ func (d *decision) anyReplica(holds func(Replica) bool) bool {
 
 func (d *decision) awaitDrained() phase.Outcome {
 	if d.Gateway.Fence.ID != d.status.Fence.ID {
-		return d.setFence(Fence{})
+		return d.setFence(Fence{}) // A fence without options pauses only writes.
 	}
 	if !d.allReplicas(func(r Replica) bool { return r.Drained }) {
 		return d.wait(pausedMessage)
@@ -187,7 +188,7 @@ func (d *decision) awaitDrained() phase.Outcome {
 	return phase.Proceed()
 }
 
-// seal first pauses the reads, so that no client sees a revision that the destination does not exceed.
+// seal pauses reads too, and then has the agent seal the copy, so no client sees a revision that the destination lacks.
 func (d *decision) seal() phase.Outcome {
 	switch id := d.status.Fence.ID; {
 	case !d.allReplicas(func(r Replica) bool { return r.Unreachable == "" }):
@@ -201,7 +202,7 @@ func (d *decision) seal() phase.Outcome {
 	return phase.Proceed()
 }
 
-// commitFence tells the replicas to switch once none of them can lift the fence alone.
+// commitFence first commits the fence, so that no replica can lift it alone, and then tells all replicas to switch.
 func (d *decision) commitFence() phase.Outcome {
 	seal := d.Agent.Seal
 	fence := Fence{PauseReads: true, Committed: true, FromRevision: seal.FromRevision, MinRevision: seal.MinRevision}
@@ -219,12 +220,12 @@ func (d *decision) isSwitching() bool {
 	return d.Gateway.Fence.Switch && d.cutover() == nil && !d.anyReplica(func(r Replica) bool { return r.Aborted })
 }
 
-// awaitOutcome needs no agent, which may have been lost while the operator was away.
+// awaitOutcome waits for the replicas to report the switch. It needs no agent, which may have been lost meanwhile.
 func (d *decision) awaitOutcome() phase.Outcome {
 	fence := d.Gateway.Fence
 	if d.anyReplica(func(r Replica) bool { return r.Switched }) {
 		d.plan.Urgent = true
-		// The seal of an exact copy is the one revision that the source does not have.
+		// Sealing an exact copy writes one revision to the destination, hence FromRevision+1.
 		return d.commit(Seal{
 			FromRevision: fence.FromRevision, ToRevision: max(fence.MinRevision, fence.FromRevision+1), MinRevision: fence.MinRevision,
 		})

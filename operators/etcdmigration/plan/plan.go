@@ -1,8 +1,9 @@
 // Package plan decides the next step of an EtcdMigration. It does no I/O.
 //
 // The caller runs Plan.Actions in order, and then stores Plan.Status with an optimistic lock. Every action may be
-// repeated, and the caller may crash at any time. A fence is stored before it is raised, and so is its abandonment. Once
-// the gateway has been told to switch, its replicas decide the outcome, and the status only records it.
+// repeated, and the caller may crash at any time. A fence, the gateway rule that pauses clients for the cutover, is
+// stored in the status before it is raised, and so is its abandonment. Once the gateway has been told to switch, its
+// replicas decide the outcome, and the status only records it.
 package plan
 
 import (
@@ -49,7 +50,7 @@ type Observed struct {
 	Now            time.Time
 	Migration      *v1alpha1.EtcdMigration
 	Source, Target Cluster
-	// Gateway is that of status.gateway.
+	// Gateway is the gateway of the EtcdCluster that status.gateway names.
 	Gateway Gateway
 	// Tenant is the owner of that gateway, or nil.
 	Tenant *v1alpha1.TenantCluster
@@ -59,7 +60,7 @@ type Observed struct {
 	Pods         map[Role]Task
 	// Agent is nil unless the pod of AgentRole has responded.
 	Agent *Report
-	// SealProblem is why the last Seal action has failed.
+	// SealProblem is why the last SealAgent action has failed.
 	SealProblem string
 	// Restore is the EtcdRestore that seeds the target, or nil.
 	Restore *v1alpha1.EtcdRestore
@@ -100,7 +101,7 @@ type Gateway struct {
 	Replicas []Replica
 }
 
-// Fence is a fence in the gateway's configuration.
+// Fence is the rule in the gateway's configuration that pauses the migration's clients until Deadline.
 type Fence struct {
 	ID                    string
 	Deadline              time.Time
@@ -166,11 +167,11 @@ type Report struct {
 	Refusal                             agentpod.Problem
 	Notice, Hash                        string
 	SourceRevision, Lag, ProcessedBytes int64
-	// Seal has no fence unless the agent has stopped writing.
+	// Seal has an empty Fence unless the agent has stopped writing.
 	Seal Seal
 }
 
-// Seal states that both clusters have the same content at these revisions.
+// Seal is the agent's report that it has stopped writing, and that both clusters are equal at these revisions.
 type Seal struct {
 	Fence                                 string
 	FromRevision, ToRevision, MinRevision int64

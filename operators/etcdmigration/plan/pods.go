@@ -14,7 +14,7 @@ import (
 // retryAfter is how long a failed pod is kept before it is replaced.
 const retryAfter = 30 * time.Second
 
-// deletePods reports whether any of the pods still exists.
+// deletePods plans the deletion of the roles' pods, and reports whether any of them still exists.
 func (d *decision) deletePods(roles ...Role) (left bool) {
 	for _, role := range roles {
 		task := d.Pods[role]
@@ -70,7 +70,7 @@ func (d *decision) recordProgress() {
 	}
 }
 
-// checkRefusal reports why the agent does not advance. It keeps trying.
+// checkRefusal blocks the phase with the error that the agent reports, if any. The agent itself keeps retrying.
 func (d *decision) checkRefusal() phase.Outcome {
 	if refusal := d.Agent.Refusal; refusal.Transient {
 		return d.awaitOthers(refusal.Reason, "%s", refusal.Message)

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// preflight refuses what must not run. It writes to neither cluster.
+// preflight fails a migration that is invalid or unsafe. It writes no data to either cluster.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkResource, d.checkExclusive, d.checkClusters, d.checkSplit, d.chooseGateway, d.checkTarget,
 		d.awaitGate, d.claim, d.checkServing, d.runPreflight)
@@ -59,7 +59,7 @@ func (d *decision) checkSplit() phase.Outcome {
 	source, target := d.Source.Object, d.Target.Object
 	main, resource := d.entryPoint(), v1alpha1.DedicatedResource(d.spec.Resource)
 	switch {
-	case !d.isSplit():
+	case !d.isSplit(): // These checks apply only when a single resource moves (a split).
 	case main.TenantName() != main.Name || target.TenantName() != main.Name || target.Spec.Tenant.Resource != resource ||
 		d.Migration.Name != target.Name && !d.spec.DryRun:
 		return refuse(InvalidRequestReason, "a resource moves only from a tenant's main etcd to its dedicated one; add "+
@@ -87,7 +87,7 @@ func (d *decision) chooseGateway() phase.Outcome {
 	switch moved := source.RoutedTo(""); {
 	case moved != "":
 		return refuse(ClusterMovedReason, "the data of EtcdCluster %s has moved to %s; use that as the source", source.Name, moved)
-	case len(inbound) == 0:
+	case len(inbound) == 0: // No other cluster's gateway routes to the source.
 	case len(inbound) > 1 || source.Spec.Gateway != nil || d.entryPoint() == source:
 		return refuse(InvalidRequestReason, "clients reach EtcdCluster %s through the gateway of %s and in other ways, so "+
 			"no fence would pause them all; leave them one gateway", source.Name, inbound[0].Name)
@@ -137,11 +137,11 @@ func readOnlyMessage(c *v1alpha1.EtcdCluster) string {
 	return "Metapilot may only read EtcdCluster " + c.Name + "; set its spec.imported.allowMaintenance to true"
 }
 
-// awaitGate is repeated after the claims are held, because the tenant's controller may not have seen them in time.
+// awaitGate waits for conflicting operations. It also runs after the claims, which the tenant controller may see late.
 func (d *decision) awaitGate() phase.Outcome {
 	wait := disruption.OfOthers(string(d.Migration.UID), d.Tenant, d.Source.Object, d.Target.Object).Wait(disruption.Migration)
 	switch {
-	case d.spec.DryRun:
+	case d.spec.DryRun: // A dry run disrupts nothing, so it need not wait.
 	case wait != "":
 		return phase.Wait(OperationInProgressReason, wait)
 	case d.status.Gateway != d.Migration.Status.Gateway: // Its tenant has yet to be observed.
@@ -158,7 +158,7 @@ func (d *decision) claim() phase.Outcome {
 	return d.wait("claiming both clusters")
 }
 
-// checkServing leaves a v2 source to the agent, because its EtcdCluster is probed through the v3 API.
+// checkServing waits until both clusters are Ready. A v2 source is exempt, because readiness is probed over the v3 API.
 func (d *decision) checkServing() phase.Outcome {
 	if d.spec.Mode == v1alpha1.MigrationV2ToV3 {
 		return d.awaitServing(d.Target.Object)
@@ -182,7 +182,7 @@ func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {
 
 func (d *decision) runPreflight() phase.Outcome {
 	task := d.Pods[PreflightRole]
-	// A pod reports on the cluster that the target was when it started.
+	// The pod's result applies only to the cluster ID that the target had when the pod started.
 	if id := d.Target.Object.Status.Identity.ClusterID; id != d.status.TargetClusterID {
 		if !d.deletePods(PreflightRole) {
 			d.status.TargetClusterID = id

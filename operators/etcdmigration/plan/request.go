@@ -38,7 +38,7 @@ func AgentRole(m *v1alpha1.EtcdMigration) Role {
 	return MigrateRole
 }
 
-// Cutover returns the commit in the current direction, or nil.
+// Cutover returns the status's record of the switch in the current direction, or nil if clients have not moved.
 func Cutover(m *v1alpha1.EtcdMigration) *v1alpha1.EtcdMigrationCutover {
 	if Reversed(m) {
 		return m.Status.RollbackCutover
@@ -51,7 +51,7 @@ func Prefix(m *v1alpha1.EtcdMigration) string {
 	return v1alpha1.DedicatedResource(m.Spec.Resource).KeyPrefix()
 }
 
-// FencePrefix precedes the ID of each of the migration's fences.
+// FencePrefix returns the prefix of the IDs of the migration's fences, the gateway rules that pause its clients.
 func FencePrefix(m *v1alpha1.EtcdMigration) string { return string(m.UID) + "-" }
 
 // PodName returns the name of an agent pod.

@@ -34,8 +34,8 @@ func (d *decision) endRestore() phase.Outcome {
 	return d.wait("waiting for EtcdRestore %s to end", d.Restore.Name)
 }
 
-// discard empties the target for another attempt, if it can. Deleting an EtcdMigration deletes no data, and the target
-// of a split is removed by its tenant.
+// discard empties the target for another attempt, if it can. It does nothing for a deleted EtcdMigration, which must
+// delete no data, or for a single resource's dedicated etcd, which its tenant removes.
 func (d *decision) discard() phase.Outcome {
 	task := d.Pods[DiscardRole]
 	wanted := !d.deleted() && !d.isSplit() && d.status.Cutover == nil && d.status.Progress != nil
@@ -63,7 +63,7 @@ func (d *decision) startRollback() phase.Result {
 	return d.backward().Run("")
 }
 
-// copyBack starts once the first agent is gone, which would renew the target's leases.
+// copyBack copies changes to the source. It first deletes the forward agent, which would renew the target's leases.
 func (d *decision) copyBack() phase.Outcome {
 	if d.deletePods(MigrateRole) {
 		return d.wait("waiting for pod %s to terminate", PodName(d.Migration, MigrateRole))
@@ -81,7 +81,7 @@ func (d *decision) finishRollback() phase.Outcome {
 	return phase.First(d.verify, d.endRollback)
 }
 
-// endRollback waits for the tenant's record. Without the EtcdMigration, the tenant would keep the target.
+// endRollback succeeds once the tenant's status shows the rollback. If it ended earlier, the tenant could miss it.
 func (d *decision) endRollback() phase.Outcome {
 	t, resource := d.Tenant, v1alpha1.DedicatedResource(d.spec.Resource)
 	if d.isSplit() && t != nil && t.DeletionTimestamp == nil && t.DedicatedEtcdStatus(resource).Moved {
@@ -92,8 +92,8 @@ func (d *decision) endRollback() phase.Outcome {
 		d.spec.Source.Name, d.spec.Target.Name))
 }
 
-// mayStopHere reports whether a migration that is deleted after its commit point can end without a further step. A
-// fence that has switched must first be replaced with its route.
+// mayStopHere reports whether a migration that is deleted after the cutover can end without a further step. A fence,
+// the gateway rule that pauses clients, must first be replaced with its route if it has switched them.
 func (d *decision) mayStopHere() bool {
 	if d.inPhase(v1alpha1.MigrationSwitching, v1alpha1.MigrationRollbackSwitching) {
 		return !d.Gateway.Fence.Committed && !d.isRouted()

@@ -27,9 +27,9 @@ type decision struct {
 	plan   Plan
 	spec   v1alpha1.EtcdMirrorSpec
 	status *v1alpha1.EtcdMirrorStatus // points into plan
-	// agent is the best informed one. Its Report is nil if none has responded.
+	// agent is the agent whose report counts, as bestInformed picks it. Its Report is nil if none has responded.
 	agent Agent
-	// inSync makes the mirror Ready, although its phase goes on. steady means that nothing changes soon.
+	// inSync makes the mirror Ready while it stays in its phase. steady selects the slow polling interval.
 	inSync, steady bool
 }
 

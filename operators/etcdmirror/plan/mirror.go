@@ -14,7 +14,7 @@ import (
 // catchUpTimeout is how long a promotion waits for a standby that lags behind a reachable source.
 const catchUpTimeout = 10 * time.Second
 
-// mirror proceeds only for a promotion, which must not depend on the source in any way.
+// mirror is the phase that replicates. It proceeds only when a promotion is requested, which must not need the source.
 func (d *decision) mirror() phase.Outcome {
 	waiting := d.run(Run)
 	r := d.agent.Report

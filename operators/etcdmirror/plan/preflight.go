@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// preflight stalls instead of failing, so the mirror starts once the cause is removed.
+// preflight checks both clusters. It stalls instead of failing, so the mirror starts once the cause is removed.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkClusters, d.checkLearner, d.checkExclusive, d.checkSetup, d.awaitRestore,
 		func() phase.Outcome { return d.run(Run) }, d.awaitAdmission)
@@ -44,7 +44,7 @@ func isReadOnly(ec *v1alpha1.EtcdCluster) bool {
 
 func (d *decision) checkLearner() phase.Outcome {
 	switch {
-	case d.spec.Learner == nil:
+	case d.spec.Learner == nil: // The checks apply only to a learner.
 	case d.Source.Spec.Imported == nil:
 		return stall(UnsupportedClusterReason, "a learner would block the replacement of members of %s, which Metapilot "+
 			"runs; create the mirror without spec.learner", d.Source.Name)
@@ -81,8 +81,8 @@ func (d *decision) awaitRestore() phase.Outcome {
 	return d.wait("EtcdRestore %s is preparing the target: %s", name, message)
 }
 
-// awaitAdmission follows the agent's own preflight. That reports a low revision only for an empty target which has
-// passed all other checks, and the restore replaces only the cluster that the agent has seen.
+// awaitAdmission waits for the agent's own checks, and restores a target whose revision is too low. The agent reports
+// that only for an empty target that has passed all other checks, and only that cluster ID is replaced.
 func (d *decision) awaitAdmission() phase.Outcome {
 	switch r := d.agent.Report; {
 	case r.Started:

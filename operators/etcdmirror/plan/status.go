@@ -80,7 +80,7 @@ func possibleLoss(s *v1alpha1.EtcdMirrorStatus, complete bool) string {
 		"included", s.Revision)
 }
 
-// isComplete needs a report. A learner must have caught up once.
+// isComplete reports whether the copy is complete; a learner must also have caught up once. Report must not be nil.
 func (d *decision) isComplete() bool {
 	return d.agent.Report.Complete && (d.spec.Learner == nil || d.status.SyncedUntil != nil)
 }
@@ -105,7 +105,7 @@ func (d *decision) promotable() metav1.Condition {
 	return phase.Condition(v1alpha1.PromotableCondition, true, CompleteReason, "the standby has a complete copy")
 }
 
-// dataConditions leaves out what is unknown, which keeps the stored condition.
+// dataConditions returns Promotable and Consistent. It omits one that is unknown, which keeps its stored value.
 func (d *decision) dataConditions() (all []metav1.Condition) {
 	if r := d.agent.Report; r != nil && r.Started {
 		all = append(all, d.promotable())

@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// checkRequest refuses what must not run. It is repeated until the lock is taken.
+// checkRequest fails a restore that is invalid or unsafe. It is repeated until the lock is taken.
 func (d *decision) checkRequest() phase.Outcome {
 	return phase.First(d.checkCanceled, d.checkCluster, d.checkMigrations, d.checkExclusive, d.checkUnchanged,
 		d.checkQuorum, d.checkConfirmed)
@@ -151,7 +151,7 @@ func (d *decision) hasLostData() bool {
 	return stalled != nil && stalled.Reason == v1alpha1.DataLostReason && !d.servesRecordedData()
 }
 
-// servesRecordedData contradicts a DataLost condition that is out of date.
+// servesRecordedData reports whether a member serves the recorded data, in which case DataLost is out of date.
 func (d *decision) servesRecordedData() bool {
 	id := d.identity()
 	return slices.ContainsFunc(d.Members[:], func(m Member) bool {

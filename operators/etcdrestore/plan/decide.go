@@ -131,7 +131,7 @@ func (d *decision) clusterReady() bool {
 	return apimeta.IsStatusConditionTrue(d.Cluster.Status.Conditions, v1alpha1.ReadyCondition)
 }
 
-// ordinal is that of the member which gets the data.
+// ordinal returns the ordinal of the member that gets the data.
 func (d *decision) ordinal() int32 {
 	ordinal, _ := d.Names.Ordinal(d.status.Member) // Only this package sets the name.
 	return ordinal

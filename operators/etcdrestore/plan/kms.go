@@ -24,7 +24,7 @@ func (d *decision) checkKMS() phase.Outcome {
 		return d.fail(invalid.Reason, "%s. The cluster was not changed", invalid.Message)
 	case invalid.Reason != "":
 		return agentpod.Block(invalid)
-	case d.Workload.Exists: // So do the tenant's namespace and its NetworkPolicies.
+	case d.Workload.Exists: // Then the tenant's namespace and its NetworkPolicies exist too.
 		return d.runKMSCheck()
 	case d.spec.DryRun:
 		return d.fail(KMSNotCheckedReason, "the backup is intact, but the tenant has no namespace with etcd yet, in which its KMS "+

@@ -36,8 +36,8 @@ func (d *decision) checkPrepared() phase.Outcome {
 	})
 }
 
-// takeLock takes a free lock, or one that an earlier EtcdRestore has left. The latter must never be released without
-// new data, which is recorded first.
+// takeLock takes a free lock, or one that an earlier EtcdRestore has left. In that case it first stores KeepLock,
+// because the volumes may be half replaced, and the lock must not be released without new data.
 func (d *decision) takeLock() phase.Outcome {
 	if d.Cluster.Status.Lock != nil && !d.status.KeepLock {
 		d.status.KeepLock = true
@@ -56,7 +56,7 @@ func (d *decision) awaitStopped() phase.Outcome {
 	for i, m := range d.Members {
 		name := d.Names.PodName(int32(i))
 		switch {
-		case !m.Pod.Exists:
+		case !m.Pod.Exists: // This member has stopped.
 		case !m.Pod.Overdue:
 			return d.wait("waiting for pod %s to terminate", name)
 		case !m.NodeDown || m.Revision > 0 || name == d.status.Member:

@@ -109,7 +109,7 @@ func (d *decision) checkCredentials() phase.Outcome {
 	backup := d.spec.Backup
 	tenantNeedsThem := d.isTenant() && d.Cluster.Spec.Tenant.Resource == "" && !d.Workload.Exists && d.awaitsRestore()
 	switch {
-	case backup != nil && d.Prepare.Result.HasCredentials:
+	case backup != nil && d.Prepare.Result.HasCredentials: // The backup has the CAs and keys.
 	case backup != nil && backup.CredentialsOnly:
 		return d.fail(CredentialsMissingReason, absent+"; recover the Secrets from elsewhere")
 	case backup != nil && tenantNeedsThem:

@@ -13,11 +13,11 @@ import (
 const (
 	// BackupRole is the role of an EtcdBackup's agent.
 	BackupRole = "backup"
-	// BackupAPIPrefix marks the keys of that agent's Secret that secure its own API. The others are for etcd.
+	// BackupAPIPrefix marks the keys in a backup agent's Secret that secure its own API. The others are for etcd.
 	BackupAPIPrefix = "api-"
 )
 
-// BackupSecret returns the name of that agent's Secret.
+// BackupSecret returns the name of the Secret of an EtcdBackup's agent.
 func BackupSecret(b *v1alpha1.EtcdBackup) string { return b.Name + "-backup-agent" }
 
 // StoredRevision returns the highest revision that a backup is known to have stored. It asks a running agent, because

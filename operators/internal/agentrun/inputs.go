@@ -20,7 +20,7 @@ import (
 
 // Inputs are the users' objects that an agent pod depends on.
 type Inputs struct {
-	// Problem is the first of them that is missing or unusable.
+	// Problem describes the first of these objects that is missing or unusable.
 	Problem agentpod.Problem
 	// DecryptProblem is why a pod cannot read the backup, although it can write to it.
 	DecryptProblem agentpod.Problem

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// scratchCopies of the database are on disk while a snapshot is compared with its replayed chain.
+	// scratchCopies is how many copies of the database are on disk while a snapshot is compared with replayed deltas.
 	scratchCopies = 4
 	// A pod may use more ephemeral storage than it requests, but not more than its volume has.
 	minScratchRequest, minScratchVolume = 256 << 20, 8 << 30
 	maxScratch                          = 1 << 40
-	// compressionRatio estimates a database from its stored snapshot.
+	// compressionRatio is the assumed ratio of a database's size to that of its stored snapshot.
 	compressionRatio = 4
 )
 
@@ -38,7 +38,7 @@ func ScratchNeed(cluster *v1alpha1.EtcdCluster, backup *v1alpha1.EtcdBackup) int
 	return need
 }
 
-// SeedScratchNeed is ScratchNeed for an agent that holds only a database and the one that it derives from that.
+// SeedScratchNeed is ScratchNeed for an agent that holds only two copies of the database: its input and its output.
 func SeedScratchNeed(cluster *v1alpha1.EtcdCluster) int64 {
 	return 2 * ScratchNeed(cluster, nil) / scratchCopies
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
-// conflictRetry follows a write from a stale cache, and refusalRetry one that admission has rejected.
+// conflictRetry is the delay after a write conflict, and refusalRetry the delay after admission has rejected a write.
 const conflictRetry, refusalRetry = 100 * time.Millisecond, 10 * time.Second
 
 // Result schedules the next reconcile of an object that keeps an agent running.

@@ -21,7 +21,7 @@ const digestAnnotation = "metapilot.io/applied"
 type Applier struct {
 	Client client.Client // its reads come from a cache
 	Owner  string        // field manager
-	// History, if set, makes the Applier accept what admission made of its last write, and back off from repeating one.
+	// History, if set, lets the Applier accept changes by mutating webhooks, and back off from repeating a write.
 	History *History
 }
 
@@ -60,14 +60,14 @@ func (a Applier) compare(ctx context.Context, wanted client.Object) (map[string]
 	return live, want, nil
 }
 
-// write applies the object and records the result. Only what survives an overwrite is accepted as the work of admission:
-// anything else that differs after an apply may be another client's.
+// write applies the object and records the result. If the result differs from want, it overwrites the object: a
+// difference that survives that comes from a mutating webhook and is accepted, while others may be another client's.
 func (a Applier) write(ctx context.Context, live map[string]any, want *unstructured.Unstructured) error {
 	sent := want.DeepCopy() // Apply overwrites it with the response.
 	err := a.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(sent), client.FieldOwner(a.Owner), client.ForceOwnership)
 	var accepted map[string]any
 	switch {
-	case live == nil:
+	case live == nil: // The object is new, so there is nothing to overwrite.
 	case apierrors.IsInvalid(err):
 		accepted, err = a.overwrite(ctx, live, want)
 	case err == nil && !Includes(sent.Object, want.Object):

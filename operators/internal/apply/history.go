@@ -28,7 +28,7 @@ type History struct {
 // write is the latest write of one object.
 type write struct {
 	digest   string         // of the wanted content
-	accepted map[string]any // what admission made of that content; nil if it changed nothing
+	accepted map[string]any // that content after mutating webhooks; nil if they changed nothing
 	count    int            // successive writes of that content
 	at       time.Time
 }

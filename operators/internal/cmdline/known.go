@@ -35,7 +35,7 @@ func KnownNames(series, kind string) (names []string) {
 	return names
 }
 
-// DidYouMean names the known flag that differs least, if it is near.
+// DidYouMean returns the end of an error message: the most similar known flag, or else general advice.
 func DidYouMean(name string, flagsOf []string) string {
 	if best := NearestName(name, flagsOf); best != "" {
 		return fmt.Sprintf("; did you mean --%s?", best)

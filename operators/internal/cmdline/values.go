@@ -21,7 +21,7 @@ func MergeGates(entries []string) []string {
 	return all
 }
 
-// SplitGate drops the optional prefix, because Kubernetes refuses a list in which only some gates have it.
+// SplitGate splits name=value. It drops the prefix "kube:", as Kubernetes rejects a list where only some gates have it.
 func SplitGate(entry string) (name, value string) {
 	name, value, _ = strings.Cut(strings.TrimPrefix(entry, "kube:"), "=")
 	return strings.TrimSpace(name), strings.TrimSpace(value)

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/watches"
 )
 
-// enqueue ignores empty names.
+// enqueue returns a handler that enqueues the EtcdClusters that clustersOf names. It ignores empty names.
 func enqueue(clustersOf func(client.Object) (namespace string, names []string)) handler.EventHandler {
 	return handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) (requests []reconcile.Request) {
 		namespace, names := clustersOf(o)

@@ -21,7 +21,7 @@ const (
 	skipSANFlag  = "peer-skip-client-san-verification"
 )
 
-// Member is what decides the flags of a voting member. Its container also needs POD_NAME and etcdset's EnvFrom.
+// Member holds the inputs for a voting member's flags. Its container also needs POD_NAME and etcdset's EnvFrom.
 type Member struct {
 	Names   etcdnames.Cluster
 	Version string
@@ -36,8 +36,8 @@ type Member struct {
 	Without Without
 }
 
-// Without leaves out changes, for the pod templates of earlier releases. The flags are part of a template's hash, so any
-// further change needs a field here.
+// Without turns off newer behavior, to reproduce the pod templates of earlier releases. The flags are part of a
+// template's hash, so any further change to them needs a field here.
 type Without struct {
 	// Merging adds the user's feature gates to ours, and keeps the kubelet from expanding variables in the user's values.
 	Merging bool

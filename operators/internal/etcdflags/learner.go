@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/cmdline"
 )
 
-// Learner is what decides the flags of a mirror's learner, which joins a cluster that runs elsewhere.
+// Learner holds the inputs for the flags of a mirror's learner, which joins a cluster that runs elsewhere.
 type Learner struct {
 	Name, Version, InitialCluster string
 	Host, PeerURL, MetricsURL     string

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-// Plan lists actions in the order in which the caller takes them. It stops if the bootstrap ConfigMap cannot be removed.
+// Plan lists actions in the order in which to take them. The caller stops if deleting the bootstrap ConfigMap fails.
 type Plan struct {
 	Remove, Apply []metav1.Object
 	// StatefulSet is the one in Apply, or nil.
@@ -22,7 +22,7 @@ type Plan struct {
 	// Preflight is a pod to create, or nil.
 	Preflight *corev1.Pod
 	Restart   disruption.Step
-	// Bootstrapped is for the status, once the removals have succeeded.
+	// Bootstrapped is the new status.bootstrapped. Store it only once the objects in Remove are deleted.
 	Bootstrapped bool
 	// Problem is why WorkloadReady is false.
 	Problem Problem
@@ -101,7 +101,7 @@ func (p *Plan) addStatefulSet(w Workload, objects Set, desired corev1.PodTemplat
 	return history
 }
 
-// minAvailable is 0 for a single member that no NodeOperation would move: a budget would block every drain of its node.
+// minAvailable sizes the PodDisruptionBudget. It is 0 for an unguarded single member, whose budget would block drains.
 func (w Workload) minAvailable() int32 {
 	grown := drainapi.Members(w.Cluster, w.Spec.Members)
 	switch {
@@ -117,8 +117,8 @@ func (w Workload) minAvailable() int32 {
 	return 0
 }
 
-// nextRestart picks the member to restart, once the StatefulSet would replace it with a pod of the given template. If
-// that is about to change again, a member that serves is not restarted twice.
+// nextRestart picks the member to restart, once the StatefulSet has the template with this hash. With changesSoon,
+// another template is about to follow, so only a broken member is restarted, and no healthy one restarts twice.
 func (w Workload) nextRestart(hash string, changesSoon bool) disruption.Step {
 	if w.Deployed.Hash != hash || w.Deployed.Unobserved || w.Refusal != "" {
 		return disruption.Step{}

@@ -19,7 +19,7 @@ import (
 // Ports are the ports of a member, by name.
 var Ports = map[string]int32{"client": etcdnames.ClientPort, "peer": etcdnames.PeerPort, "metrics": etcdnames.MetricsPort}
 
-// LivenessPath leaves out the read, which a defragmentation blocks for longer than the probe waits.
+// LivenessPath skips etcd's read check, which a defragmentation blocks for longer than the probe waits.
 const LivenessPath = "/livez?exclude=serializable_read"
 
 // Set renders the objects of one cluster.
@@ -31,8 +31,8 @@ type Set struct {
 	Deployed *appsv1.StatefulSetSpec
 }
 
-// StatefulSet replaces no pod by itself: package disruption chooses the member. The existing one keeps its immutable
-// fields, so the membership controller expands the claims themselves.
+// StatefulSet returns the StatefulSet. It uses OnDelete, because package disruption chooses which member restarts. An
+// existing one keeps its immutable fields, so the membership controller expands the claims directly.
 func (s Set) StatefulSet(replicas int32, pods corev1.PodTemplateSpec, claims ...corev1.PersistentVolumeClaim) *appsv1.StatefulSet {
 	set := &appsv1.StatefulSet{
 		TypeMeta: metav1.TypeMeta{APIVersion: "apps/v1", Kind: "StatefulSet"}, ObjectMeta: *s.Meta.DeepCopy(),
@@ -49,7 +49,7 @@ func (s Set) StatefulSet(replicas int32, pods corev1.PodTemplateSpec, claims ...
 	return set
 }
 
-// Service has the named Ports. A headless one publishes members before they are ready, so that they find each other.
+// Service returns a Service with the named Ports. A headless one publishes unready members, so they find each other.
 func (s Set) Service(headless bool, ports ...string) *corev1.Service {
 	service := &corev1.Service{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Service"}, ObjectMeta: *s.Meta.DeepCopy()}
 	service.Spec.Selector = s.Selector
@@ -63,7 +63,7 @@ func (s Set) Service(headless bool, ports ...string) *corev1.Service {
 	return service
 }
 
-// Budget has a count, because a percentage would be computed from the pods that are left.
+// Budget returns the PodDisruptionBudget. It uses a count, since a percentage would apply to the pods that are left.
 func (s Set) Budget(minAvailable int32) *policyv1.PodDisruptionBudget {
 	return &policyv1.PodDisruptionBudget{
 		TypeMeta: metav1.TypeMeta{APIVersion: "policy/v1", Kind: "PodDisruptionBudget"}, ObjectMeta: *s.Meta.DeepCopy(),

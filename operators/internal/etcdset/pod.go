@@ -42,8 +42,8 @@ type Pod struct {
 // slow, and still vote.
 const slowMemberGrace = 5 * time.Minute
 
-// member counts a pod as broken that has been ready since before the CAs were created. etcd reads them only at startup,
-// so it rejects the operator or every restarted peer, and a rollout cannot wait for its health.
+// member describes the pod to package disruption. A pod that was ready before the CAs were created counts as broken:
+// etcd reads CAs only at startup, so it rejects the operator or restarted peers, and would block a rollout for good.
 func (p Pod) member(hash string, now, casCreated time.Time) disruption.Member {
 	untrusted := p.Ready && !p.Since.IsZero() && p.Since.Before(casCreated)
 	return disruption.Member{

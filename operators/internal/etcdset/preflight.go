@@ -56,7 +56,7 @@ func StartDigest(spec corev1.PodSpec) string {
 // PreflightLabel marks the preflight pod of a tenant. It has no component label, so that no Service or sizer selects it.
 const PreflightLabel = "metapilot.io/preflight"
 
-// startDigestAnnotation on the preflight pod identifies what it tries.
+// startDigestAnnotation on the preflight pod holds the StartDigest of the template that the pod tests.
 const startDigestAnnotation = "metapilot.io/start-digest"
 
 // Preflight is the state of a preflight pod.
@@ -69,7 +69,7 @@ type Preflight struct {
 	Succeeded, Rejected, Evicted, Unschedulable bool
 }
 
-// ReadPreflight returns nil for nil.
+// ReadPreflight summarizes a preflight pod, which tests a new template. It returns nil if pod is nil.
 func ReadPreflight(pod *corev1.Pod) *Preflight {
 	if pod == nil {
 		return nil
@@ -122,7 +122,7 @@ func (w Workload) preflightResult() Problem {
 	switch age := w.Now.Sub(pod.Created); {
 	case pod.Succeeded:
 		return Problem{}
-	case pod.Evicted:
+	case pod.Evicted: // This says nothing about the template. The pod is recreated after failureGrace.
 	case pod.Rejected, pod.Failing && age >= failureGrace, age >= startTimeout:
 		return Problem{v1alpha1.PreflightFailedReason,
 			keptPrefix + "pod " + pod.Name + " does not run with the new ones: " + pod.Problem + "; correct " + w.Spec.Field}

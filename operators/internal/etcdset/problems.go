@@ -36,8 +36,8 @@ func (p Problem) Condition() metav1.Condition {
 	return c
 }
 
-// Recheck is when to decide again for what no watch reports: the health of members, timeouts, events and admission. It is
-// 0 without a problem.
+// Recheck returns the polling interval for changes that no watch reports: the health of members, timeouts, events and
+// admission. It is 0 if there is no problem.
 func (p Problem) Recheck() time.Duration {
 	switch p.Reason {
 	case "":

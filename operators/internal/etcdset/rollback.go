@@ -16,7 +16,7 @@ import (
 const HistoryAnnotation = "metapilot.io/template-history"
 
 const (
-	// failureGrace covers a registry that fails once.
+	// failureGrace is how long a pod may fail before that counts, so that one failed image pull causes no rollback.
 	failureGrace = 30 * time.Second
 	// readyTimeout is how long a member may take to become ready without any sign of failure.
 	readyTimeout = 10 * time.Minute
@@ -37,7 +37,7 @@ type Rejection struct {
 	Hash string `json:"hash"`
 	// Message names the pod and its problem.
 	Message string `json:"message"`
-	// RetryToken is that of the Rollout at the time.
+	// RetryToken is the value of Rollout.RetryToken when the template was rejected.
 	RetryToken string `json:"retryToken,omitempty"`
 }
 

@@ -14,7 +14,7 @@ import (
 // Spec is what the owner of an etcd asks for. A standalone cluster's follows from spec.managed. A tenant stores its
 // Spec in a ConfigMap, because the authors of EtcdClusters must not be able to choose a pod template.
 type Spec struct {
-	// Meta is the metadata of the StatefulSet, and but for the name that of the other objects.
+	// Meta is the metadata of the StatefulSet. The other objects have the same, apart from their names.
 	Meta     metav1.ObjectMeta `json:"metadata"`
 	Selector map[string]string `json:"selector"`
 	// Ports are the names of the headless Service's ports.
@@ -55,8 +55,8 @@ func (s Spec) ConfigMap() (_ *corev1.ConfigMap, digest string) {
 	return s.configMap(s.names().WorkloadConfigMap(), map[string]string{SpecKey: string(raw)}), Digest(string(raw))
 }
 
-// ReadSpec returns false unless a ConfigMap has the Spec that a cluster names, and that is derived from its tenant as it
-// is now. An older release leaves both unchanged while it runs the tenant, and may have upgraded etcd meanwhile.
+// ReadSpec parses the Spec in a ConfigMap. It is current if it matches the EtcdCluster's digest and the tenant's
+// present spec. An older operator release updates neither ConfigMap nor digest, and may have upgraded etcd meanwhile.
 func ReadSpec(cm *corev1.ConfigMap, ec *v1alpha1.EtcdCluster, tc *v1alpha1.TenantCluster) (s Spec, current bool) {
 	raw := cm.Data[SpecKey]
 	err := json.Unmarshal([]byte(raw), &s)

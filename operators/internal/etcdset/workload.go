@@ -54,7 +54,7 @@ type Deployed struct {
 	Unobserved bool
 }
 
-// ReadDeployed accepts nil.
+// ReadDeployed summarizes a StatefulSet, which may be nil.
 func ReadDeployed(set *appsv1.StatefulSet) Deployed {
 	if set == nil {
 		return Deployed{}
@@ -65,7 +65,7 @@ func ReadDeployed(set *appsv1.StatefulSet) Deployed {
 	}
 }
 
-// Replicas is 0 without a StatefulSet.
+// Replicas returns the StatefulSet's spec.replicas, or 0 if there is no StatefulSet.
 func (d Deployed) Replicas() int32 {
 	if d.Spec == nil || d.Spec.Replicas == nil {
 		return 0
@@ -118,7 +118,7 @@ func (w Workload) formed() bool {
 	return w.Ready() > 0 && (w.Ready() >= w.Replicas() || settled > w.voters()/2)
 }
 
-// Replicas is the number of pods that the cluster needs unless it is stopped. The membership controller sets the pace.
+// Replicas is the number of pods that the cluster needs unless it is stopped. It follows status.replicas, if set.
 func (w Workload) Replicas() int32 {
 	deployed, status := w.Deployed.Replicas(), w.Cluster.Status
 	wanted := cmp.Or(deployed, max(w.Spec.Members, cmp.Or(w.Claims, &Claims{}).Span))
@@ -140,8 +140,8 @@ func (w Workload) awaitsClaims(replicas int32) bool {
 	return c != nil && w.hadData() && w.active() == 0 && (c.Count == 0 || c.Count < replicas && w.Now.Sub(c.Newest) < claimSettle)
 }
 
-// isStopped waits for the membership controller, which must not take stopped members for failed ones, and knows whether
-// a pod is all that keeps a deleted volume.
+// isStopped reports whether to scale to zero. It waits for status.hibernated from the membership controller, which must
+// not take stopped members for failed ones, and knows whether a pod is all that keeps a deleted volume.
 func (w Workload) isStopped() bool {
 	return w.Spec.Stop && (w.Cluster.Status.Hibernated || w.Deployed.Replicas() == 0)
 }
@@ -164,7 +164,7 @@ func Voters(status v1alpha1.EtcdClusterStatus) (n int32) {
 func (w Workload) missingData() string {
 	empty := w.count(func(p Pod) bool { return p.Empty && !p.Terminating })
 	switch {
-	case w.Ready() > 0 || !w.hadData():
+	case w.Ready() > 0 || !w.hadData(): // The cluster runs, or is new and may start empty.
 	case w.Claims != nil && w.Claims.Count == 0:
 		return "etcd has no PersistentVolumeClaim in namespace " + w.Spec.Meta.Namespace
 	case empty >= max(1, w.active(), w.Replicas()):

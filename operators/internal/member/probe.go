@@ -131,7 +131,7 @@ func (a Access) Status(ctx context.Context, endpoint string) (State, error) {
 	return readStatus(ctx, c.ActiveConnection())
 }
 
-// readStatus writes nothing to the raft log, unlike listing alarms.
+// readStatus reads a member's status. It takes the alarms from there, because listing them writes to the raft log.
 func readStatus(ctx context.Context, connection *grpc.ClientConn) (State, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()

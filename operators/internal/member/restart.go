@@ -24,8 +24,8 @@ type Restart struct {
 	Delete func() error
 }
 
-// Restart does nothing while the pod is all that keeps its deleted claim, and with it the data. Only the membership
-// controller deletes such a pod, once other members have the data. direct must not be a cache.
+// Restart deletes the member's pod, unless the pod is all that keeps its deleted claim, and with it the data. Only the
+// membership controller deletes such a pod, once other members have the data. direct must not be a cache.
 func (a Access) Restart(ctx context.Context, c client.Client, direct client.Reader, r Restart) error {
 	log, claim := ctrl.LoggerFrom(ctx).WithValues("pod", client.ObjectKeyFromObject(r.Pod)), &corev1.PersistentVolumeClaim{}
 	key := client.ObjectKey{Namespace: r.Pod.Namespace, Name: etcdnames.DataVolume + "-" + r.Pod.Name}
@@ -55,7 +55,7 @@ func EndpointOf(pod *corev1.Pod) string {
 	return names.ClientURL(ordinal)
 }
 
-// handOver does nothing for a follower or a single member.
+// handOver moves the leadership from a member to another voter. It does nothing for a follower or a single member.
 func (a Access) handOver(ctx context.Context, endpoint string) error {
 	s, err := a.Status(ctx, endpoint)
 	if err != nil || s.LeaderID != s.MemberID {

@@ -73,8 +73,8 @@ func SpreadOver(key string, how v1alpha1.Spread, peers map[string]string, quorum
 	if how != v1alpha1.SpreadRequired {
 		return c
 	}
-	// With fewer domains than MinDomains, each takes one pod. Three do for any number of members, so that scaling etcd
-	// does not change its template.
+	// With fewer domains than MinDomains, each domain takes only one pod. MinDomains is 3 for any number of members, so
+	// that scaling etcd does not change its template.
 	c.WhenUnsatisfiable, c.MinDomains = corev1.DoNotSchedule, new(int32(3))
 	c.NodeTaintsPolicy = new(corev1.NodeInclusionPolicyHonor)
 	if !quorum { // Only pods of one template count, or a surge pod would need a further domain.

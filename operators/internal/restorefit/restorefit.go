@@ -34,7 +34,7 @@ type Data struct {
 	// KubernetesVersion and ServiceCIDRs are empty unless the backup has a tenant's credentials.
 	KubernetesVersion string `json:"kubernetesVersion"`
 	ServiceCIDRs      string `json:"serviceCIDRs"`
-	// KMSPlugins have encrypted its objects. Their names are separated by spaces, which keeps the type comparable.
+	// KMSPlugins names the plugins that encrypted its objects, separated by spaces to keep the type comparable.
 	KMSPlugins string `json:"kmsPlugins"`
 }
 

@@ -40,8 +40,8 @@ func Change(ctx context.Context, c client.Client, object client.Object, edit fun
 	return err
 }
 
-// Merge is for a controller that owns a part of another's status. After a conflict it reads the object and repeats the
-// edit, which therefore must not depend on the rest. It ignores an object that was deleted or recreated.
+// Merge updates the part of a status that one of several controllers owns. After a conflict it reads the object and
+// repeats the edit, which therefore must not depend on the rest. It ignores an object that was deleted or recreated.
 func Merge[T any, P interface {
 	*T
 	client.Object
@@ -86,7 +86,7 @@ func EventNote(message string) string {
 	return strings.ToValidUTF8(message[:min(len(message), maxBytes)], "")
 }
 
-// IgnoreConflict is for a caller that the newer object will reconcile again.
+// IgnoreConflict returns nil for a conflict. Use it where the newer object will trigger another reconcile.
 func IgnoreConflict(err error) error {
 	if apierrors.IsConflict(err) {
 		return nil

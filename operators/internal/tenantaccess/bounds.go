@@ -96,7 +96,7 @@ func (b *boundedBody) Read(p []byte) (int, error) {
 	switch limit := maxTotalBytes * b.connection.factor; {
 	case b.connection.bytes.Add(int64(n)) > limit:
 		return 0, fmt.Errorf("%w: it takes more than %d MiB of responses", ErrExceeded, limit>>20)
-	case b.streamed:
+	case b.streamed: // It is never in memory at once, so only the total is limited.
 	case b.bytes > maxResponseBytes:
 		return 0, errResponseTooLarge
 	case wasSmall && b.bytes > smallResponseBytes && !b.acquireSlot():

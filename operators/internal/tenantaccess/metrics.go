@@ -12,7 +12,7 @@ import (
 
 func init() { clientmetrics.RequestResult = fleetCounter{clientmetrics.RequestResult} }
 
-// fleetCounter gives all tenants one host in rest_client_requests_total, whose series are never deleted.
+// fleetCounter reports all tenants as one host in rest_client_requests_total, because its series are never deleted.
 type fleetCounter struct{ next clientmetrics.ResultMetric }
 
 func (c fleetCounter) Increment(ctx context.Context, code, method, host string) {

@@ -62,7 +62,7 @@ func WithDialer(dial Dialer) Option {
 	}
 }
 
-// Bulk allows for an operation that the tenant's admin cannot start, and that reads all objects of a resource.
+// Bulk raises the limits, to read all objects of a resource. Use it only for work that a tenant's admin cannot start.
 func Bulk(b *bounded) { b.factor = bulkFactor }
 
 // Connection reaches a tenant's API for ten minutes. Build further clients from both Config and HTTPClient: Config

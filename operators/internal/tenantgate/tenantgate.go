@@ -28,7 +28,7 @@ func For[T any, P interface {
 		}
 		key.Name = clusterOf(object)
 		if cache.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil {
-			return key, true // A tenant's main etcd has its name.
+			return key, true // Assume a tenant's main EtcdCluster, which is named after the tenant.
 		}
 		key.Name = cluster.TenantName()
 		if key.Name == "" {

@@ -55,7 +55,7 @@ func cannotCheck(name v1alpha1.UpgradeCheck, err error) v1alpha1.UpgradeBlocker 
 	return v1alpha1.UpgradeBlocker{Name: name, Message: fmt.Sprintf("cannot check: %.300s", err)}
 }
 
-// minorOf returns 0 for what is not a version.
+// minorOf returns the minor number of a version, or 0 if the text is not a version.
 func minorOf(text string) int {
 	v, err := version.ParseGeneric(text)
 	if err != nil {

@@ -93,9 +93,9 @@ func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []
 	return hooks, nil
 }
 
-// probe returns why a webhook does not answer; empty if it does. One that pods serve is reached through the API server's
-// Service proxy. The proxy reaches no other, and the operator must not dial an address that a tenant chose, so those
-// are judged by the API servers' own calls.
+// probe returns why a webhook does not answer, or "". A webhook that pods serve is called through the API server's
+// Service proxy. The proxy cannot reach any other webhook, and the operator must not dial an address that a tenant
+// chose, so those are judged by the API servers' metrics.
 func probe(ctx context.Context, api kubernetes.Interface, hook webhook, counted counters) (cause string, err error) {
 	if ref := hook.service; ref != nil {
 		service, err := api.CoreV1().Services(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
@@ -114,7 +114,7 @@ func probe(ctx context.Context, api kubernetes.Interface, hook webhook, counted 
 	return "", nil
 }
 
-// probeService takes any response for an answer, also an error status or a refused TLS handshake.
+// probeService calls a webhook's Service. Any response counts as an answer, even an error or a refused TLS handshake.
 func probeService(ctx context.Context, api kubernetes.Interface, ref *admissionregistrationv1.ServiceReference) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, webhookTimeout)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// bootstrap is what "kubeadm join" and "kubeadm upgrade node" read, and the RBAC for kubelets' client certificates.
+// bootstrap returns the add-on with the ConfigMaps that kubeadm reads on nodes, and the RBAC for kubelet certificates.
 func bootstrap(o Observed) Addon {
 	t := o.Tenant
 	dns, err := dnsAddress(t)
@@ -41,7 +41,7 @@ clusters:
 `, "https://"+t.Spec.ControlPlaneEndpoint.HostPort(), base64.StdEncoding.EncodeToString([]byte(bundle)))
 }
 
-// clusterConfiguration is in v1beta4, which kubeadm reads from 1.31 on.
+// clusterConfiguration returns kubeadm's ClusterConfiguration in v1beta4, which kubeadm reads from 1.31 on.
 func clusterConfiguration(t *v1alpha1.TenantCluster) string {
 	network := t.Spec.Network
 	return fmt.Sprintf(`apiVersion: kubeadm.k8s.io/v1beta4

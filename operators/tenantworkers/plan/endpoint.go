@@ -36,7 +36,7 @@ func endpoint(o Observed) Addon {
 			HostToResolve(t), v.Family, cmp.Or(o.ResolveError, fmt.Sprint("found ", o.Addresses))))
 	}
 	addon := render(Endpoint, v)
-	addon.Existing = Adopt // API servers wrote them before.
+	addon.Existing = Adopt // The API servers created these objects before Metapilot took over.
 	return addon
 }
 
@@ -59,7 +59,7 @@ func endpointBlocked(o Observed) (v1alpha1.AddonState, string) {
 	return "", ""
 }
 
-// usableAddresses are those that a Service of the tenant's primary IP family can have as endpoints.
+// usableAddresses returns the resolved addresses that can be endpoints of a Service in the tenant's primary IP family.
 func usableAddresses(o Observed) (all []string) {
 	for _, address := range o.Addresses {
 		address = address.Unmap()

@@ -12,7 +12,7 @@ type pods struct {
 	observed                           bool // The counters are of the current spec.
 }
 
-// podsOf returns false for any other kind.
+// podsOf returns the pod counts of a Deployment, StatefulSet or DaemonSet, and false for any other kind.
 func podsOf(object Object) (pods, bool) {
 	status := func(name string) int64 { return object.number("status", name) }
 	p := pods{observed: status("observedGeneration") >= object.number("metadata", "generation")}

@@ -55,7 +55,6 @@ func (o Object) String() string {
 	return o.Kind() + " " + strings.TrimPrefix(o.text("metadata", "namespace")+"/"+o.text("metadata", "name"), "/")
 }
 
-// condition returns a status condition, or nil.
 func (o Object) condition(conditionType string) Object {
 	all, _ := o.field("status", "conditions").([]any)
 	for _, c := range all {
@@ -66,7 +65,7 @@ func (o Object) condition(conditionType string) Object {
 	return nil
 }
 
-// withoutServerFields drops what an exported manifest has but only the tenant's control plane may set.
+// withoutServerFields returns a copy without the fields that the API server sets, which an exported manifest may have.
 func (o Object) withoutServerFields() Object {
 	o = maps.Clone(o)
 	delete(o, "status")

@@ -44,7 +44,7 @@ type Nodes struct {
 // APIServers counts the API server pods, including those that are terminating.
 type APIServers struct {
 	Total int
-	// Reconciling is the number of those that do not leave the "kubernetes" endpoint to Metapilot.
+	// Reconciling counts the API servers that publish the endpoints of the "kubernetes" Service themselves.
 	Reconciling int
 }
 
@@ -127,7 +127,7 @@ func referenced(name string, source Source) Addon {
 	return Addon{Name: name, Objects: objects}
 }
 
-// applyOrder puts first what other objects need, and last what could reject them until its server runs.
+// applyOrder sorts kinds: dependencies first, and webhooks last, since they reject requests until their server runs.
 var applyOrder = map[string]int{
 	"Namespace": -2, "CustomResourceDefinition": -2, "ServiceAccount": -1, "PriorityClass": -1, "ConfigMap": -1, "Secret": -1,
 	"APIService": 1, "MutatingWebhookConfiguration": 1, "ValidatingWebhookConfiguration": 1,

@@ -7,8 +7,8 @@ var keptKinds = []string{"Namespace", "CustomResourceDefinition", "PersistentVol
 
 // MayPrune returns a function that reports whether an object that no add-on wants any more may be deleted.
 //
-// An add-on keeps its old objects until all new ones are applied. While a source is unreadable, no referenced add-on
-// loses any, since an object may have moved there. Joined nodes depend on the bootstrap objects, so those always stay.
+// An add-on keeps its old objects until all new ones are applied. While the source of any user add-on is unreadable, no
+// user add-on is pruned, since an object may have moved there. Bootstrap objects always stay for joined nodes.
 func MayPrune(addons []Addon, results map[string]Result) func(Object) bool {
 	kept, sourceUnknown := map[string]bool{Bootstrap: true, Endpoint: true}, false
 	for _, addon := range addons {

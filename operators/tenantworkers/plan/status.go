@@ -68,7 +68,7 @@ func withRemoved(addons []Addon, results map[string]Result) []Addon {
 	return slices.Concat(addons, removed)
 }
 
-// hasCurrentBundle is true for add-ons that do not contain the CA bundle.
+// hasCurrentBundle reports whether an add-on and its pods use the current CA bundle, or whether it contains none.
 func hasCurrentBundle(addon Addon, result Result, nodes Nodes) bool {
 	if !slices.Contains([]string{Bootstrap, KubeProxy, Konnectivity, CoreDNS}, addon.Name) {
 		return true

@@ -67,8 +67,8 @@ func renderReplicated(o Observed, name string, override v1alpha1.ImageReference,
 	return addon
 }
 
-// kubeProxy is never newer than an API server, and never too new for a kubelet. Until then it keeps its image, and
-// still follows other changes, such as the CA bundle.
+// kubeProxy renders the kube-proxy add-on. It keeps the previous image while the new one would be newer than an API
+// server or too new for a kubelet. Other changes, such as the CA bundle, are still applied.
 func kubeProxy(o Observed) Addon {
 	t, spec := o.Tenant, o.Tenant.Spec.Workers.KubeProxy
 	v, err := workloadValues(o, tenantplan.KubeProxy, spec.Image)

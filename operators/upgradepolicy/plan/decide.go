@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// busyRecheck notices timeouts. Everything else changes an object.
+// busyRecheck is the polling interval during upgrades, to detect timeouts. Any other change triggers a watch.
 const busyRecheck = 30 * time.Second
 
 // Observed is the state of one namespace. The policies must be current. A tenant may be out of date, unless it is older
@@ -24,14 +24,14 @@ type Observed struct {
 	Tenants  []*v1alpha1.TenantCluster
 }
 
-// Plan has the status of each policy, in the order of Observed.Policies. Its conditions are the desired ones.
+// Plan has the new status of each policy, in the order of Observed.Policies, with the conditions to set.
 type Plan struct {
 	Statuses []v1alpha1.UpgradePolicyStatus
 	// Recheck is when to decide again; 0 if only a change matters.
 	Recheck time.Duration
 }
 
-// budget is the state of one policy while tenants are admitted.
+// budget holds one policy's counters and obstacles during a decision.
 type budget struct {
 	policy *v1alpha1.UpgradePolicy
 	selectors
@@ -102,7 +102,7 @@ func newCandidate(t *v1alpha1.TenantCluster, all []*budget) candidate {
 }
 
 // count adds the tenant to its policies' counters, and reports whether it waits for admission. An upgrade that began
-// before a policy existed counts too. An admission that only some policies have stored is void.
+// before a policy existed counts too. A tenant that only some of its policies have admitted counts as waiting.
 func (c candidate) count(now time.Time) (queued bool) {
 	t, u := c.tenant, c.tenant.Status.Upgrade
 	admitted := u.InProgress() || !slices.ContainsFunc(c.budgets, func(b *budget) bool { return !admits(b.policy, t) })
@@ -166,7 +166,7 @@ func (b *budget) observe(t *v1alpha1.TenantCluster, now time.Time) {
 	}
 }
 
-// halt is what keeps the policy from admitting any tenant.
+// halt returns the obstacle that keeps the policy from admitting any tenant, or the zero value.
 func (b *budget) halt() obstacle {
 	switch {
 	case b.err != nil:

@@ -44,7 +44,7 @@ func failure(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy, now time.Time
 	paused := t.Spec.Upgrade != nil && t.Spec.Upgrade.Paused
 	timeout := durationOr(p.Spec.Timeout, defaultTimeout)
 	switch {
-	case u == nil:
+	case u == nil: // The tenant has never been upgraded.
 	case u.InProgress() && isStalled(t):
 		return fmt.Sprintf("is stalled in phase %s: %s", u.Phase, ready.Message)
 	case u.InProgress() && !paused && now.Sub(u.PhaseStartedAt.Time) >= timeout:
@@ -56,7 +56,7 @@ func failure(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy, now time.Time
 	return ""
 }
 
-// canaryGate summarizes the canaries of a policy.
+// canaryGate summarizes a policy's canary tenants, which must be upgraded and stay ready (soak) before the others.
 type canaryGate struct {
 	count    int
 	newest   v1alpha1.UpgradeVersions
@@ -90,7 +90,7 @@ func canaryObstacle(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) obstac
 	return obstacle{}
 }
 
-// upgradeRequested also finds a request that the tenant's controller has not seen yet.
+// upgradeRequested reports whether the spec calls for an upgrade, even one that the tenant controller has not seen.
 func upgradeRequested(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) bool {
 	templates := p.Spec.PodTemplates
 	if t.Spec.Upgrade != nil {
@@ -100,7 +100,7 @@ func upgradeRequested(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) bool
 		templates == v1alpha1.PodTemplatesLatest && len(t.Status.OutdatedTemplates) > 0
 }
 
-// obstacleFor returns what keeps a tenant that is no canary from starting.
+// obstacleFor returns why the canaries keep another tenant from starting its upgrade, or the zero value.
 func (g *canaryGate) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obstacle {
 	switch untried := g.untried(t.Status.Upgrade); {
 	case g.count == 0:
@@ -116,7 +116,7 @@ func (g *canaryGate) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obsta
 	return obstacle{}
 }
 
-// untried names a version of an upgrade that is newer than those of all canaries.
+// untried returns the upgrade's Kubernetes or etcd version if it is newer than that of every canary, or "".
 func (g *canaryGate) untried(u *v1alpha1.UpgradeStatus) string {
 	if u.To.Kubernetes != u.From.Kubernetes && newer(g.newest.Kubernetes, u.To.Kubernetes) != g.newest.Kubernetes {
 		return u.To.Kubernetes
@@ -137,7 +137,7 @@ func newer(a, b string) string {
 
 func releaseNumber(version string) (n int64) {
 	for part := range strings.SplitSeq(strings.TrimPrefix(version, "v"), ".") {
-		digits, _ := strconv.ParseUint(part, 10, 16) // What is no number counts as 0.
+		digits, _ := strconv.ParseUint(part, 10, 16) // A part that is not a number counts as 0.
 		n = n<<16 + int64(digits)
 	}
 	return n

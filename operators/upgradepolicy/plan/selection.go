@@ -11,7 +11,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// selectors are those of one policy.
 type selectors struct {
 	tenants, canaries labels.Selector
 	err               error

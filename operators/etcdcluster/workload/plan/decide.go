@@ -37,8 +37,8 @@ func Decide(o Observed, c Config) Plan {
 	return p.reporting(p.runWorkload(o, c, isNew))
 }
 
-// runWorkload adds what the life cycle decides. With an invalid spec, an existing StatefulSet keeps its template but
-// still follows status.replicas.
+// runWorkload adds the result of etcdset.Decide to the plan. With an invalid spec, an existing StatefulSet keeps its
+// template but still follows status.replicas.
 func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	copies, noPullSecret := pullSecretCopies(o, c)
 	desired, invalid := podTemplate(o, c)
@@ -50,7 +50,7 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	}
 	steps := etcdset.Decide(w)
 	p.Remove, p.Restart = steps.Remove, steps.Restart
-	if steps.StatefulSet != nil { // Until then, a user can still withdraw initialData or delete leftovers, and start empty.
+	if steps.StatefulSet != nil { // Without one, a user can still unset initialData or delete old data and start empty.
 		p.Bootstrapped = steps.Bootstrapped
 		etcdset.KeepScaledResources(steps.StatefulSet, o.StatefulSet, o.Cluster.Spec.Managed.Resources)
 		clients := etcdset.Set{Meta: OwnedMeta(o.Cluster, ClientService(o.Cluster)), Selector: selector(o.Cluster)}
@@ -62,7 +62,7 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	return cmp.Or(noCA, invalid, withRemedy(steps.Problem), clientSecretProblem(o))
 }
 
-// withRemedy gives all refusals of member pods the one reason that standalone clusters have for them.
+// withRemedy reports any refusal of a member's pod with the reason FailedCreate, and appends the remedy.
 func withRemedy(p problem) problem {
 	if p.Reason != v1alpha1.FailedCreateReason && p.Reason != etcdset.ReplacementRefusedReason {
 		return p
@@ -92,7 +92,7 @@ func history(o Observed) string {
 	return leftovers(o)
 }
 
-// leftovers tells the objects of an earlier cluster from those of one that is still bootstrapping, whose CAs are marked.
+// leftovers describes an object left by an earlier cluster, or returns "". CAs marked Uninitialized mean there is none.
 func leftovers(o Observed) string {
 	marked := false
 	for _, name := range CASecrets(o.Cluster) {
@@ -113,7 +113,7 @@ func leftovers(o Observed) string {
 	return ""
 }
 
-// workloadOf returns the input of the life cycle, without the template and the evidence of earlier data.
+// workloadOf returns the input of etcdset.Decide. The caller adds the template and HadData.
 func workloadOf(o Observed) etcdset.Workload {
 	ec := o.Cluster
 	preflight := OwnedMeta(ec, Names(ec).PreflightPod())

@@ -67,7 +67,7 @@ func pullSecretRefs(ec *v1alpha1.EtcdCluster, c Config) (refs []corev1.LocalObje
 	return refs
 }
 
-// pullSecretCopies copies nothing but registry credentials.
+// pullSecretCopies returns copies of the operator's pull secrets. It refuses Secrets that hold no registry credentials.
 func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, invalid problem) {
 	for _, key := range c.PullSecrets {
 		source := o.PullSecrets[key]

@@ -82,7 +82,7 @@ type Plan struct {
 	Issue           []Issue
 	Apply           []metav1.Object
 	Restart         disruption.Step
-	// Bootstrapped is for the status, once the removals have succeeded.
+	// Bootstrapped is the new status.bootstrapped. Store it only once the objects in Remove are deleted.
 	Bootstrapped bool
 	// Condition is WorkloadReady.
 	Condition metav1.Condition
@@ -90,30 +90,19 @@ type Plan struct {
 	Recheck time.Duration
 }
 
-// Reasons of the WorkloadReady condition, besides those that v1alpha1 defines.
+// Reasons of WorkloadReady, besides those in v1alpha1. docs/reference/conditions.md explains them.
 const (
-	// UpToDateReason means that the members run the spec.
-	UpToDateReason = etcdset.UpToDateReason
-	// ProgressingReason means that the cluster is starting.
-	ProgressingReason = etcdset.ProgressingReason
-	// RollingOutReason means that members are being restarted with a new pod template.
-	RollingOutReason = etcdset.RollingOutReason
-	// WaitingForRestoreReason means that the cluster gets its data from an EtcdRestore.
-	WaitingForRestoreReason = "WaitingForRestore"
-	// NameConflictReason means that another object has a name that the cluster needs.
-	NameConflictReason = "NameConflict"
-	// CAUnavailableReason means that a CA of an existing cluster is missing or invalid.
-	CAUnavailableReason = "CAUnavailable"
-	// InvalidExtraArgsReason means that a flag is unknown or not allowed.
-	InvalidExtraArgsReason = "InvalidExtraArgs"
-	// UnsupportedVersionChangeReason means that etcd cannot go from its current version to the desired one.
+	UpToDateReason                 = etcdset.UpToDateReason
+	ProgressingReason              = etcdset.ProgressingReason
+	RollingOutReason               = etcdset.RollingOutReason
+	WaitingForRestoreReason        = "WaitingForRestore"
+	NameConflictReason             = "NameConflict"
+	CAUnavailableReason            = "CAUnavailable"
+	InvalidExtraArgsReason         = "InvalidExtraArgs"
 	UnsupportedVersionChangeReason = "UnsupportedVersionChange"
-	// ImageUnknownReason means that the operator has no image for the version.
-	ImageUnknownReason = "ImageUnknown"
-	// RolledBackReason means that a member did not start with the spec, and runs the previous one again.
-	RolledBackReason = "RolledBack"
-	// StartFailedReason means that the pods of a new cluster do not start.
-	StartFailedReason = etcdset.StartFailedReason
+	ImageUnknownReason             = "ImageUnknown"
+	RolledBackReason               = "RolledBack"
+	StartFailedReason              = etcdset.StartFailedReason
 )
 
 type problem = etcdset.Problem

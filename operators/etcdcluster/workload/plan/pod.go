@@ -25,9 +25,9 @@ type revision int
 
 const (
 	revisionInitial revision = iota
-	// revisionIntegrity compacts the history, compares the members then, and is alive while it defragments.
+	// revisionIntegrity adds auto-compaction, hash checks, and a liveness probe that passes during a defragmentation.
 	revisionIntegrity
-	// revisionIdle probes a running member, and notifies idle watches, less often. It mounts the optional ConfigMaps.
+	// revisionIdle makes probes and watch progress notifications less frequent, and mounts the optional ConfigMaps.
 	revisionIdle
 
 	latestRevision = revisionIdle
