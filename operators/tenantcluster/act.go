@@ -42,7 +42,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *sec
 		}
 	}
 	created, err := namespaces.Ensure(ctx, r.meta(), tc, p.Objects[0].(client.Object), p.CreateNamespace)
-	if err != nil { // Everything else lies in it.
+	if err != nil { // All other objects need the namespace, which is p.Objects[0].
 		return false, err
 	}
 	changed, err := r.converge(ctx, tc, v, p)
@@ -75,7 +75,7 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v
 	return changed, problem
 }
 
-// storeCredentials deletes restored credentials, and updates the tenant's own bundle, only once all have been issued.
+// storeCredentials issues credentials. Only if that succeeds, it deletes the restored copy and updates the bundle.
 func (r *Reconciler) storeCredentials(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) error {
 	err := v.Issue(ctx, p.Issue, p.Endpoint)
 	if err == nil && p.DiscardRestored {
@@ -87,7 +87,7 @@ func (r *Reconciler) storeCredentials(ctx context.Context, tc *v1alpha1.TenantCl
 	return err
 }
 
-// publish sets spec.controlPlaneEndpoint, which the user has left empty.
+// publish sets spec.controlPlaneEndpoint if the user has left it empty.
 func (r *Reconciler) publish(ctx context.Context, tc *v1alpha1.TenantCluster, at *v1alpha1.Endpoint) error {
 	if at == nil || tc.Spec.ControlPlaneEndpoint != nil {
 		return nil
@@ -115,7 +115,7 @@ func (r *Reconciler) deliverAPIGatewayRules(ctx context.Context, namespace strin
 	return len(steps.Annotate) > 0, problem
 }
 
-// restartAPIServers does what kubectl rollout restart does, so it also works while the pod template is held.
+// restartAPIServers works like kubectl rollout restart, so it also works while template updates are blocked.
 func (r *Reconciler) restartAPIServers(ctx context.Context, tc *v1alpha1.TenantCluster, restart finding.Restart) (bool, error) {
 	if restart == (finding.Restart{}) {
 		return false, nil

@@ -119,7 +119,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	})
 }
 
-// forgetDeleted also covers a TenantCluster that never had the finalizer.
+// forgetDeleted drops the in-memory state and metrics of a deleted TenantCluster, even if it never had the finalizer.
 func (r *Reconciler) forgetDeleted(key client.ObjectKey) {
 	r.apiHistory.Forget(key)
 	telemetry.Forget(key)
@@ -150,7 +150,7 @@ func (r *Reconciler) finish(
 	if changed || reportErr != nil { // dependent steps follow once the cache has the writes
 		return reconcile.Result{RequeueAfter: settle}, nil
 	}
-	if p.Recheck > checkPeriod {
+	if p.Recheck > checkPeriod { // The tenant is in steady state, so cheaper checks replace reconciles.
 		return r.rest(ctx, o, p.Recheck), nil
 	}
 	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
@@ -217,8 +217,8 @@ func (r *Reconciler) reportNoSecretAccess(
 	return result, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
 }
 
-// locate finds the tenant's namespace and stores the result. Unless the Location is stalled, plan.Namespace then names a
-// namespace that the tenant owns or may create. It also adds the finalizer, which must precede everything that is created.
+// locate finds the tenant's namespace and stores it. Unless the Location is stalled, plan.Namespace then names one that
+// the tenant owns or may create. locate also adds the finalizer, which must be set before any object is created.
 func (r *Reconciler) locate(ctx context.Context, obs *plan.Observed) (plan.Location, error) {
 	tc := obs.Tenant
 	found, err := namespaces.Locate(ctx, r.meta(), tc)
@@ -258,7 +258,7 @@ func (r *Reconciler) storeLocation(ctx context.Context, tc *v1alpha1.TenantClust
 	return r.reportProgress(ctx, before, tc, reason, message)
 }
 
-// record stores the tenant's identity. tc keeps its generation, which is the one that the plan's status describes.
+// record writes spec.identity. tc keeps its old generation, because the plan's status describes that generation.
 func (r *Reconciler) record(ctx context.Context, tc *v1alpha1.TenantCluster, record *plan.Record) error {
 	if record == nil {
 		return nil
@@ -288,8 +288,8 @@ func awaitsFinalBackup(tc *v1alpha1.TenantCluster) bool {
 	return controllerutil.ContainsFinalizer(tc, Finalizer) && plan.AwaitsFinalBackup(tc)
 }
 
-// requestFinalBackup asks the EtcdBackups of a deleted tenant for a snapshot. Once it is stored, that is recorded in a
-// condition, because the EtcdBackups stop working during the deletion.
+// requestFinalBackup requests a last snapshot from the EtcdBackups of a deleted tenant. A condition records that the
+// snapshot is stored, because the EtcdBackups stop working during the deletion.
 func (r *Reconciler) requestFinalBackup(ctx context.Context, obs *plan.Observed) (err error) {
 	tc := obs.Tenant
 	if !awaitsFinalBackup(tc) {
@@ -311,7 +311,7 @@ func (r *Reconciler) requestFinalBackup(ctx context.Context, obs *plan.Observed)
 	return err
 }
 
-// remove applies the deletion policy, and lets the TenantCluster go when nothing is left: objects, pods, volumes.
+// remove applies the deletion policy, and removes the finalizer once the tenant's objects, pods and volumes are gone.
 func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (reconcile.Result, error) {
 	if !controllerutil.ContainsFinalizer(tc, Finalizer) {
 		return reconcile.Result{}, nil

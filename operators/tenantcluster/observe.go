@@ -24,7 +24,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// inspectionWait is how long a reconcile waits for an inspection that it has started. A later one gets the result.
+// inspectionWait is how long a reconcile waits for an inspection that it started. A later reconcile gets the result.
 const inspectionWait = time.Second
 
 // observation is the input of a decision while it is being gathered.
@@ -32,14 +32,14 @@ type observation struct {
 	plan.Observed
 	vault   *secrets.Vault
 	objects workload.Objects
-	atRest  bool   // it is made for a check, not for a reconcile
-	polls   []poll // what a check has to repeat
+	atRest  bool   // made for a periodic check of a tenant in steady state, not for a reconcile
+	polls   []poll // the observers that such a check runs again
 }
 
-// An observer adds one subject to an observation. It returns whatever it has found that no watch reports, without
-// figures that change every time, or else nil. While the tenant rests, the observers that returned something are run
-// again in the same order, and a different result starts a reconcile. They can rely on beginObservation and on each
-// other, but not on the other observers.
+// An observer fills in one part of an observation. It returns the data it has read that no watch covers, without values
+// that change on every read, or nil. While the tenant is in steady state ("at rest", see rest.go), the observers that
+// returned data are run again in order, and a different result triggers a reconcile. Those observers may depend on
+// beginObservation and on each other, but not on observers that return nil.
 type observer func(context.Context, *observation) (unwatched any, err error)
 
 func (r *Reconciler) observers() []observer {
@@ -51,7 +51,7 @@ func (r *Reconciler) observers() []observer {
 	}
 }
 
-// observe reads all that a decision needs: objects from the cache, credentials, and, once an API server is ready, the tenant itself.
+// observe reads the input of a decision: cached objects, credentials and, once an API server is ready, the tenant API.
 func (r *Reconciler) observe(ctx context.Context, located plan.Observed) (*observation, error) {
 	o, err := r.beginObservation(ctx, located)
 	if err != nil {
@@ -97,7 +97,7 @@ func (r *Reconciler) addPods(obs *plan.Observed, pods []corev1.Pod) {
 		}
 		if component := pods[i].Labels[v1alpha1.ComponentLabel]; component != "" {
 			pod := workload.ReadPod(&pods[i], component)
-			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // The sizer reports those.
+			if !r.Config.SizeInTemplate && !auxiliary.IsExtra(component) { // sizer.State covers extra components.
 				pod.Unsized = sizer.Unsized(&pods[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
 			pod.Empty = plan.IsEtcd(component) && etcdset.ReadPod(&pods[i]).Empty
@@ -112,7 +112,7 @@ func observeCredentials(ctx context.Context, o *observation) (_ any, err error) 
 	return nil, err
 }
 
-// observeNamespace takes a namespace that has vanished since it was located for terminating, so that it is not recreated.
+// observeNamespace treats a namespace that has vanished since it was located as terminating, so it is not recreated.
 func (r *Reconciler) observeNamespace(ctx context.Context, o *observation) (any, error) {
 	if o.NamespaceMissing {
 		return nil, nil
@@ -136,11 +136,11 @@ func (r *Reconciler) observeSizing(ctx context.Context, o *observation) (_ any, 
 	return o.Sizing, err
 }
 
-// observeEtcds makes requests only during an adoption or a split, when a tenant does not rest.
+// observeEtcds reads the tenant's etcds. It bypasses the cache only in an adoption or a split, so it needs no polling.
 func (r *Reconciler) observeEtcds(ctx context.Context, o *observation) (any, error) {
 	etcds := r.etcds(o.Tenant)
 	_, hasAPIServers := o.Deployments[plan.APIServer]
-	main, mainErr := etcds.Read(ctx, "")
+	main, mainErr := etcds.Read(ctx, "") // The empty resource stands for the main etcd.
 	dedicated, err := etcds.ReadDedicated(ctx, hasAPIServers)
 	if err = errors.Join(mainErr, err); err != nil {
 		return nil, err
@@ -170,8 +170,8 @@ func (r *Reconciler) observeAPI(ctx context.Context, o *observation) (any, error
 	return result, nil
 }
 
-// observeWorkloads lists them again, because a probe can take seconds. It makes requests only for API servers that are
-// not ready, and for a tenant that is about to hibernate.
+// observeWorkloads lists the workloads again, because the probe before it can take seconds. It sends requests only for
+// API servers that are not ready, and for a tenant that is about to hibernate.
 func (r *Reconciler) observeWorkloads(ctx context.Context, o *observation) (_ any, err error) {
 	o.objects, err = workload.Read(ctx, r.meta(), plan.Namespace(o.Tenant))
 	if err != nil {
@@ -187,7 +187,7 @@ func (r *Reconciler) observeWorkloads(ctx context.Context, o *observation) (_ an
 	return nil, err
 }
 
-// observeRotation reads EtcdBackups only for a rotation, during which a tenant does not rest.
+// observeRotation reads the state of rotations. It reads EtcdBackups only for a rotation, so it needs no polling.
 func observeRotation(ctx context.Context, o *observation) (_ any, err error) {
 	o.Rotation, err = o.vault.RotationState(ctx)
 	o.Rotation.Pods = o.objects.RotationPods()
@@ -215,7 +215,7 @@ func (r *Reconciler) observeUpgradePolicies(ctx context.Context, o *observation)
 	return []any{verdict.WaitsFor, verdict.LatestTemplates}, err
 }
 
-// observeUpgrade makes requests only for a pending upgrade or a dry run, during which a tenant does not rest.
+// observeUpgrade sends requests only for a pending upgrade or a dry run of its checks, so it needs no polling.
 func (r *Reconciler) observeUpgrade(ctx context.Context, o *observation) (any, error) {
 	o.Upgrade.Images = o.objects.Images(o.Etcd.Spec, o.Deployments)
 	upgradestate.AddVersions(&o.Upgrade, o.objects.Pods)
@@ -225,7 +225,7 @@ func (r *Reconciler) observeUpgrade(ctx context.Context, o *observation) (any, e
 
 func (r *Reconciler) observeFindings(ctx context.Context, o *observation) (any, error) {
 	wait := inspectionWait
-	if o.atRest { // No reconcile is held up, and an unfinished inspection would start one.
+	if o.atRest { // Waiting delays no reconcile here, while an unfinished inspection would trigger one.
 		wait = tenantapi.ProbeTimeout
 	}
 	o.Function.Findings = r.api(o.Tenant, o.vault).Inspect(ctx, tenantapi.InspectionInput{
@@ -237,7 +237,7 @@ func (r *Reconciler) observeFindings(ctx context.Context, o *observation) (any, 
 	return result, nil
 }
 
-// observeStartQueue counts nodes only for a tenant that has yet to start.
+// observeStartQueue updates the tenant's place in the start queue. It lists nodes only for a tenant that must start.
 func (r *Reconciler) observeStartQueue(ctx context.Context, o *observation) (any, error) {
 	o.StartQueue = startqueue.Update(ctx, r.StartQueue, r.Direct, startqueue.Input{
 		Now: o.Now, Tenant: o.Tenant, Serves: tenantapi.Serves(o.Function), Empty: o.Etcd.Spec == nil && len(o.Pods) == 0,

@@ -10,8 +10,8 @@ import (
 // controllerStartWindow bounds how long the first probe waits for the controllers' Deployments.
 const controllerStartWindow = 3 * time.Second
 
-// controllersAreNext is true when the API server of a new or waking tenant has just become ready. The first probe creates
-// roles and policies, and inspects the tenant. It runs while the controllers' pods start, and not before.
+// controllersAreNext reports whether the first probe of a new or waking tenant must wait until its controllers are
+// deployed. That probe is slow (it creates RBAC and inspects the tenant), so it should overlap with their startup.
 func controllersAreNext(obs plan.Observed) bool {
 	tc := obs.Tenant
 	waking := !tc.HibernationRequested() && tc.Status.Hibernation != nil

@@ -19,10 +19,11 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// How often a tenant at rest is checked. A plan that waits longer than checkPeriod is at rest.
+// A tenant is "at rest" (in steady state) if its plan needs no reconcile within checkPeriod. It then gets only periodic
+// checks of the inputs that no watch covers, at these intervals.
 const checkPeriod, hibernatedCheckPeriod = 30 * time.Second, 5 * time.Minute
 
-// poll is an observer that has read something unwatched, and the digest of that.
+// poll is an observer that reads data which no watch covers, with the digest of its last result.
 type poll struct {
 	observe observer
 	digest  [sha256.Size]byte
@@ -33,10 +34,10 @@ func digest(unwatched any) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-// rest has the prober check what no watch reports. The next reconcile is at the deadline, unless something changes.
+// rest schedules the periodic checks. The next reconcile is at the deadline, or when a check or watch finds a change.
 func (r *Reconciler) rest(ctx context.Context, o *observation, deadline time.Duration) reconcile.Result {
 	period := checkPeriod
-	if !o.Function.Asked {
+	if !o.Function.Asked { // The API was not probed, because no API server is ready.
 		period = hibernatedCheckPeriod
 	}
 	result := prober.Rest(ctx, period, r.checkAtRest(o.Tenant, o.polls))

@@ -56,8 +56,8 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }
 
-// settledGeneration is the generation that the status may claim while the spec is being applied. A pending upgrade has
-// not reached the current one, even if that was reported while the tenant was Stalled.
+// settledGeneration returns the observedGeneration to report while the spec is being applied. With a pending upgrade it
+// stays below the current generation, even if the current one was already reported while the tenant was Stalled.
 func settledGeneration(tc *v1alpha1.TenantCluster, stored int64) int64 {
 	if tc.Status.Upgrade.Pending() && tc.Generation > 1 {
 		return min(stored, tc.Generation-1)
@@ -65,7 +65,7 @@ func settledGeneration(tc *v1alpha1.TenantCluster, stored int64) int64 {
 	return stored
 }
 
-// refusalRetry replaces the work queue's back-off, which would delay recovery by minutes after the refusal ends.
+// refusalRetry is the retry interval after admission rejects an object. Backoff would delay recovery by minutes.
 const refusalRetry = 10 * time.Second
 
 // refusalText matches how the API server words a denial by a webhook, a ValidatingAdmissionPolicy or a ResourceQuota.
@@ -75,7 +75,7 @@ var refusalText = regexp.MustCompile(`denied the request|denied request|exceeded
 // isRefusal reports whether admission refused an object that the operator wrote.
 func isRefusal(err error) bool { return err != nil && refusalText.MatchString(err.Error()) }
 
-// refusalConditions override the plan's conditions, which could not know of the refusal.
+// refusalConditions report an admission denial. They override the plan's conditions, which were computed earlier.
 func refusalConditions(refusal error) []metav1.Condition {
 	message := agentpod.Truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
 	return []metav1.Condition{
@@ -130,7 +130,6 @@ func (r *Reconciler) emitStalledEvent(before, after *v1alpha1.TenantCluster) {
 	}
 }
 
-// emitUpgradeEvent reports each phase that an upgrade enters.
 func (r *Reconciler) emitUpgradeEvent(before, after *v1alpha1.TenantCluster) {
 	previous, u := before.Status.Upgrade, after.Status.Upgrade
 	if u != nil && (previous == nil || previous.Phase != u.Phase) {

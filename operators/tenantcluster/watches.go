@@ -60,7 +60,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	return prober.Complete(etcdclusters.WatchSplits(b), r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
 }
 
-// tenantChanged ignores the status, except for the findings that the tenant is idle or its endpoint is down.
+// tenantChanged ignores status updates, unless they change whether the tenant is idle or its endpoint is reachable.
 var tenantChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	inputs := func(o client.Object) []any {
 		tc := o.(*v1alpha1.TenantCluster)

@@ -66,8 +66,8 @@ func DecideTenant(o Observed, c Config) Plan {
 	return p
 }
 
-// Unplaced is the plan for a tenant whose Location is stalled. It creates only the EtcdCluster, which an EtcdRestore
-// refers to. Only Now, Tenant, EtcdCluster and Backups have to be observed.
+// Unplaced is the plan for a tenant without a usable namespace. It creates only the EtcdCluster, with no workload
+// digest, so that an EtcdRestore can refer to it. Only Now, Tenant, EtcdCluster and Backups have to be observed.
 func Unplaced(o Observed, l Location) Plan {
 	p := Plan{Recheck: tenant.DiagnosePeriod}
 	if o.EtcdCluster == nil {
@@ -108,7 +108,7 @@ func effective(o Observed, c Config) Observed {
 		o.hibernationWait = running(o).Wait(disruption.Hibernation)
 		t.Spec.Hibernate = o.hibernationWait == ""
 	}
-	// Versions are held back last, so that the requested tenant differs in nothing else.
+	// Versions are held back last, so that o.requested and o.Tenant differ only in what depends on the versions.
 	o.requested = t
 	permitted := upgradeOf(o, c).Permitted()
 	o.Tenant, o.controllersVersion, o.latestTemplates = permitted.Tenant, permitted.ControllersVersion, permitted.Latest
@@ -160,8 +160,8 @@ func supportingObjects(o Observed, in render.Input) (wanted, unwanted []metav1.O
 	return wanted, unwanted
 }
 
-// planOperations advances rotations, the upgrade and splits. One that starts now is added to what is running, so a
-// single change of the spec starts only the first of those that exclude each other.
+// planOperations advances rotations, the upgrade and splits (moves of a resource to its own etcd). An operation that
+// starts now counts as running, so one change of the spec never starts two operations that exclude each other.
 func planOperations(o Observed, c Config, p *Plan) (blocked, failedSplit tenant.Fault) {
 	p.Rotation = rotation.Advance(rotationsOf(o))
 	r := withRotations(running(o), p.Rotation.Keyring)
@@ -180,7 +180,7 @@ func planOperations(o Observed, c Config, p *Plan) (blocked, failedSplit tenant.
 	return u.Stall, s.Fault
 }
 
-// planRemoval has the EtcdCluster delete its members and volumes first. The record stays while anything is left.
+// planRemoval deletes a dedicated etcd, members and volumes first. Its status entry stays while anything is left.
 func planRemoval(o Observed, record v1alpha1.DedicatedEtcdStatus, p *Plan) {
 	e := etcdOf(o, record.Resource)
 	hasObjects := e.Own() != nil || e.Cluster == nil && o.DedicatedEtcd.Clusters[e.Resource].Found
@@ -218,7 +218,7 @@ func namespaceConflict(t *v1alpha1.TenantCluster, others []string) tenant.Fault 
 		Namespace(t), strings.Join(slices.Sorted(slices.Values(others)), ", "), v1alpha1.TenantLabel))
 }
 
-// blockedLeasesFirst prefers the cause to its effect: a leader that loses its Lease exits.
+// blockedLeasesFirst reports blocked Leases in place of the crash loop they cause: a leader exits without its Lease.
 func blockedLeasesFirst(start, found tenant.Fault) tenant.Fault {
 	if start.Reason == v1alpha1.CrashLoopReason && found.Reason == v1alpha1.LeasesBlockedReason {
 		return found
@@ -226,8 +226,8 @@ func blockedLeasesFirst(start, found tenant.Fault) tenant.Fault {
 	return start
 }
 
-// recheck polls for what no watch reports: the tenant's own API, events, pull secrets and the end of a grace period.
-// For a tenant at rest it is the next renewal, and the prober does the polling.
+// recheck returns the time until the next reconcile, which polls what no watch reports: the tenant's API, events, pull
+// secrets and grace periods. In steady state (atRest) it is the next certificate renewal, and ../rest.go polls.
 func recheck(o Observed, p Plan, renewal time.Duration) time.Duration {
 	health := healthOf(o)
 	waits := []time.Duration{
@@ -264,7 +264,7 @@ func atRest(o Observed, p Plan) bool {
 	is := func(condition string) bool { return tenant.IsTrue(p.Status.Conditions, condition) }
 	healthy := is(v1alpha1.ReadyCondition) && is(v1alpha1.SizeAppliedCondition) &&
 		!slices.ContainsFunc([]string{v1alpha1.ReconcilingCondition, v1alpha1.StalledCondition, v1alpha1.RollingOutCondition}, is)
-	// A check leaves the members to the EtcdCluster's controller.
+	// The periodic checks in steady state do not probe etcd, so the EtcdCluster's controller must be doing that.
 	membersWatched := tenant.IsTrue(mainEtcd(o).Status().Conditions, v1alpha1.ReadyCondition)
 	podsSettled := len(o.Preflights)+len(o.Upgrade.CheckPods) == 0 && controlPlaneOf(o).Settled()
 	return healthy && membersWatched && podsSettled && !hasOperation(o, p) && o.Workers.RoutesUnavailable == ""

@@ -3,6 +3,6 @@
 // It is a pure function of the observed state: it uses no clock, randomness or I/O. The controller generates keys and
 // compares the plan with live objects.
 //
-// The decisions are made in the packages of ../internal. This one selects their inputs, orders their steps, and assembles
-// the status.
+// The decisions are made in the packages of ../internal. This package selects their inputs, orders their steps, and
+// assembles the status.
 package plan

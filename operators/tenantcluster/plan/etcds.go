@@ -28,7 +28,7 @@ type EtcdGatewayState struct {
 	Gateways map[string]ObservedEtcdGateway
 }
 
-// observedEtcd returns the main etcd, for no resource, in the form of a dedicated one.
+// observedEtcd returns what was observed of the etcd for a resource. "" stands for the main etcd.
 func observedEtcd(o Observed, resource v1alpha1.DedicatedResource) ObservedEtcd {
 	if resource != "" {
 		return o.DedicatedEtcd.Clusters[resource]
@@ -133,7 +133,7 @@ func EtcdClusterNames(t *v1alpha1.TenantCluster) (all []string) {
 	return all
 }
 
-// planEtcds asks each EtcdCluster for its Spec. It returns why the main etcd cannot get the template of the tenant's spec.
+// planEtcds plans the workload Spec of each EtcdCluster. It returns why the main etcd cannot get the desired template.
 func planEtcds(o Observed, in rollout.Input, p *Plan) tenant.Fault {
 	main, invalid := in.DesiredTemplate(Etcd)
 	ca, peerCA := o.Credentials[EtcdClientCA].NotBefore, o.Credentials[EtcdPeerCA].NotBefore
@@ -152,8 +152,8 @@ func planEtcds(o Observed, in rollout.Input, p *Plan) tenant.Fault {
 	return invalid
 }
 
-// dedicatedTemplate returns nil if the deployed template is to stay. The main etcd tries a new image or new flags in its
-// preflight, and then runs them first. An etcd that is down waits only for the preflight.
+// dedicatedTemplate returns a dedicated etcd's template; nil to keep the deployed one. A new image or new flags must
+// first pass the main etcd's preflight (accepted) and run there (proven). An etcd that is down needs only the former.
 func dedicatedTemplate(o Observed, in rollout.Input, e datastore.Etcd, main etcdset.Spec) *corev1.PodTemplateSpec {
 	pods, _ := in.DesiredTemplate(e.Name())
 	if pods == nil || e.Deployed.Spec == nil || e.Deployed.StartDigest == StartDigest(pods.Spec) {
@@ -170,7 +170,7 @@ func dedicatedTemplate(o Observed, in rollout.Input, e datastore.Etcd, main etcd
 	return nil
 }
 
-// request stores a Spec in its ConfigMap, and names it in the EtcdCluster.
+// request adds the ConfigMap that holds an etcd's Spec, and the EtcdCluster update with that Spec's digest.
 func (p *Plan) request(o Observed, e datastore.Etcd, s etcdset.Spec) {
 	s.Source = o.source
 	if !s.Fits(e.Deployed) {

@@ -106,7 +106,7 @@ func credentialsOf(o Observed) credential.Input {
 	return in
 }
 
-// Requests are the credentials of a tenant whose Secrets exist or will, whatever is known of its address yet.
+// Requests lists all of a tenant's credentials. It uses a placeholder address, because some of them need one.
 func Requests(t *v1alpha1.TenantCluster) []Request {
 	return credential.Requests(credentialsOf(Observed{Tenant: t, Address: "0.0.0.0", NodePort: 1}))
 }
@@ -151,7 +151,7 @@ func rotationsOf(o Observed) rotation.Input {
 	return in
 }
 
-// addEtcdHistory adds what shows that an etcd has older data than before. A migration itself brings none back.
+// addEtcdHistory adds the cluster IDs and annotations that reveal restored etcd data. A migration is not a restore.
 func addEtcdHistory(o Observed, in *rotation.Input) {
 	for _, dedicated := range o.Tenant.Status.DedicatedEtcds {
 		in.Identities[dedicated.Name] = dedicated.Identity

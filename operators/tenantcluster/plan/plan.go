@@ -68,7 +68,7 @@ type Observed struct {
 	Upgrade       UpgradeState
 	Extra         ExtraState
 
-	// Only Decide reads these, and Function.Members. PreflightRefusal is why admission refuses Plan.Preflight.
+	// Only Decide reads these and Function.Members; DecideTenant does not. PreflightRefusal is about Plan.Preflight.
 	EtcdPods         []etcdset.Pod
 	BootstrapExists  bool
 	Claims           *Claims
@@ -117,7 +117,7 @@ type StartQueueState struct {
 	Slots    int // tenants that may start at the same time
 }
 
-// SplitState is what the split feature has observed.
+// SplitState is the observed state of splits, which move a resource to its own etcd, and of migrations of whole etcds.
 type SplitState struct {
 	// Migrations are those of the dedicated etcds, except the finished ones of routed etcds.
 	Migrations map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration
@@ -139,7 +139,7 @@ type Function struct {
 	Findings       finding.Set
 }
 
-// Plan is what to do.
+// Plan lists the actions of one reconcile, and the resulting status.
 type Plan struct {
 	Namespace string
 	Release   bool            // the namespace is terminating, so finalizers in it are removed
@@ -154,7 +154,7 @@ type Plan struct {
 	Record *Record
 	// CreateNamespace is true if the first of Objects, the namespace, is to be created and not only repaired.
 	CreateNamespace bool
-	// EtcdClusters are to be created, or if they have a UID, to get their spec.tenant.workloadDigest. That follows Objects.
+	// EtcdClusters are written after Objects: created, or if they have a UID, patched with spec.tenant.workloadDigest.
 	EtcdClusters []*v1alpha1.EtcdCluster
 	// WriteBundle is true if the CAs and the signing key are complete and may be copied to the credentials bundle.
 	WriteBundle bool
@@ -185,15 +185,15 @@ type Plan struct {
 	pending map[string]bool                             // the components whose workloads change
 }
 
-// ConfigurationSteps are the actions of the configuration feature.
+// ConfigurationSteps scale the Deployments whose pod template must not change now.
 type ConfigurationSteps struct {
 	// Scale has the new replicas of Deployments that keep their pod template.
 	Scale map[string]int32
 }
 
-// SplitSteps are the actions of the split feature.
+// SplitSteps are the actions that move resources to their own etcds, or remove such etcds.
 type SplitSteps struct {
-	// Create is to be created. Update are those whose spec is to be replaced.
+	// Create is an EtcdMigration to create, and Update has those whose spec has changed.
 	Create *v1alpha1.EtcdMigration
 	Update []*v1alpha1.EtcdMigration
 	// Remove are the etcds of which everything that is left has to be deleted, with their EtcdMigrations.
@@ -205,7 +205,7 @@ type SplitSteps struct {
 	wait string
 }
 
-// UpgradeSteps are the actions of the upgrade feature.
+// UpgradeSteps are the actions for an upgrade's preflight checks and backup.
 type UpgradeSteps struct {
 	// CheckPods are to be created.
 	CheckPods []*corev1.Pod

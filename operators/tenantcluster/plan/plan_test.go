@@ -20,7 +20,7 @@ import (
 
 var start = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 
-// tenant is what the API server makes of the shortest spec.
+// testTenant is the shortest spec, with the defaults that the API server adds.
 func testTenant() *v1alpha1.TenantCluster {
 	one := int32(1)
 	return &v1alpha1.TenantCluster{

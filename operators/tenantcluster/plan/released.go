@@ -22,11 +22,11 @@ import (
 // preflightPrefix and the start digest are the name of a preflight pod in Observed.Preflights and Plan.Preflight.
 const preflightPrefix = "preflight-etcd-"
 
-// Decide is DecideTenant together with the life cycle of the tenant's etcds, for a caller that runs no controller of
-// EtcdClusters. It reads what Observed has of their pods, claims and members, and adds their objects and steps.
+// Decide is DecideTenant plus the objects and steps that the EtcdCluster controller would plan, from the etcd pods,
+// claims and members in Observed. It is kept for callers of the released API; the operator itself calls DecideTenant.
 func Decide(o Observed, c Config) Plan {
 	reported := withReports(o, Plan{})
-	reported = withReports(o, DecideTenant(reported, c))
+	reported = withReports(o, DecideTenant(reported, c)) // Simulate the EtcdClusters' response to a first plan.
 	p := DecideTenant(reported, c)
 	p.EtcdClusters = nil
 	current := WithDedicatedEtcds(reported)

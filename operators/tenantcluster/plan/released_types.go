@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
-// Only Decide and its callers use what this file has.
+// This file has the released API around Decide. The operator itself calls DecideTenant, which does not use it.
 
 // Claims summarizes etcd's PersistentVolumeClaims.
 type Claims = etcdset.Claims
@@ -54,7 +54,7 @@ type EtcdSteps struct {
 	Restart      *Restart
 }
 
-// EtcdView returns the observation with a dedicated etcd in the fields of the main one, and for EtcdNames and EtcdReplicas.
+// EtcdView returns o with a dedicated etcd in the main etcd's fields. EtcdNames and EtcdReplicas then describe it.
 func EtcdView(o Observed, resource v1alpha1.DedicatedResource) Observed {
 	seen := o.DedicatedEtcd.Clusters[resource]
 	o.DedicatedEtcd.viewed = resource

@@ -45,7 +45,6 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 	return all, err
 }
 
-// describeChange describes the change of version or flags that replaces the pods.
 func describeChange(old, next render.Input, component string) string {
 	var parts []string
 	if was, is := old.Version(component), next.Version(component); was != is {

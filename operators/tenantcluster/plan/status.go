@@ -60,7 +60,7 @@ func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus
 	return s
 }
 
-// withOptionalParts fills in their fields, and adds to the desired conditions.
+// withOptionalParts adds the status fields and conditions of optional features, such as rotations and upgrades.
 func withOptionalParts(
 	o Observed, in upgrade.Planner, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition,
 ) []metav1.Condition {
@@ -90,7 +90,7 @@ func withOptionalParts(
 		"waiting for other tenants to start; at most %d start at the same time (--max-starting-tenants)", o.StartQueue.Slots))
 }
 
-// plannedEtcds leaves out the dedicated etcds of a tenant whose namespace was not observed. Their records stay.
+// plannedEtcds returns only the main etcd if the namespace was not observed, so the others keep their stored status.
 func (p *Plan) plannedEtcds(all []datastore.Etcd) []datastore.Etcd {
 	if p.etcds == nil {
 		return all[:1]

@@ -52,7 +52,7 @@ type Reconciler struct {
 	Client   client.Client // reads come from the cache
 	Direct   client.Reader
 	Recorder events.EventRecorder
-	// Manage allows it to read and patch MachineSets and infrastructure clusters.
+	// Manage allows the controller to read and patch MachineSets and infrastructure clusters.
 	Manage bool
 }
 
@@ -139,7 +139,7 @@ func readCluster(
 	return cluster, paused, nil
 }
 
-// patch fails if the object has changed since it was read.
+// patch updates an object with an optimistic lock.
 func (r *Reconciler) patch(ctx context.Context, before, after *unstructured.Unstructured) error {
 	return r.Client.Patch(ctx, after, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
 }

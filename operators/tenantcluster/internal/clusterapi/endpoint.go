@@ -29,8 +29,8 @@ const (
 	infrastructureGroup = "infrastructure.cluster.x-k8s.io"
 )
 
-// syncEndpoint compares the Cluster's endpoint, at which workers join, with the tenant's. Cluster API copies it once,
-// from the infrastructure cluster or the tenant, whichever is ready first.
+// syncEndpoint compares the Cluster's endpoint, at which workers join, with the tenant's. Cluster API sets the
+// Cluster's endpoint only once, from the infrastructure cluster or the tenant, whichever is ready first.
 func (r *Reconciler) syncEndpoint(ctx context.Context, tc *v1alpha1.TenantCluster, cluster *unstructured.Unstructured) metav1.Condition {
 	waiting := metav1.Condition{
 		Type: endpointCondition, Status: metav1.ConditionUnknown, Reason: reasonWaiting,
@@ -58,7 +58,7 @@ func (r *Reconciler) syncEndpoint(ctx context.Context, tc *v1alpha1.TenantCluste
 	}
 }
 
-// servesAt also accepts another host that is among the extra SANs, which is how users declare a proxy of their own.
+// servesAt reports whether at is the tenant's endpoint, or a host in its extra SANs, such as a user's own proxy.
 func servesAt(tc *v1alpha1.TenantCluster, at v1alpha1.Endpoint) bool {
 	own, names := *tc.Spec.ControlPlaneEndpoint, tc.Spec.Expose.ExtraSANs
 	if at.Host == own.Host || names == nil {
@@ -76,8 +76,8 @@ func endpointOf(object *unstructured.Unstructured) v1alpha1.Endpoint {
 	return v1alpha1.Endpoint{Host: host, Port: int32(port)}
 }
 
-// fillInfrastructure sets the endpoint of an infrastructure cluster that has none. A provider without a load balancer
-// waits for that. An existing endpoint belongs to the provider or a user, and stays.
+// fillInfrastructure sets the endpoint of an infrastructure cluster that has none, because a provider without a load
+// balancer waits for one. An existing endpoint belongs to the provider or a user, and is not changed.
 func (r *Reconciler) fillInfrastructure(ctx context.Context, cluster *unstructured.Unstructured, at v1alpha1.Endpoint) error {
 	ref, _, _ := unstructured.NestedStringMap(cluster.Object, "spec", "infrastructureRef")
 	if !r.Manage || ref["apiGroup"] != infrastructureGroup {

@@ -19,16 +19,16 @@ const (
 	ownSkipAnnotation = "metapilot.io/skipped-preflight-checks"
 )
 
-// upgradeWaits reports whether spec.version is ahead of API servers that are not being replaced yet. Cluster API takes
-// that for a running upgrade, and its preflight checks then hold the scale-up and remediation of MachineSets.
+// upgradeWaits reports whether spec.version has changed, but the API servers are not being replaced yet. Cluster API
+// treats this as a running upgrade, and its preflight checks then block the scale-up and remediation of MachineSets.
 func upgradeWaits(tc *v1alpha1.TenantCluster) bool {
 	s := &tc.Status
 	replacing := len(s.Versions) > 1 || s.Upgrade != nil && s.Upgrade.Phase == v1alpha1.UpgradeAPIServers
 	return s.Version != "" && s.Version != tc.Spec.Version && !replacing
 }
 
-// checksToSkip lists the preflight checks that a MachineSet would pass with the version that the tenant runs. One that
-// is ahead of that version keeps waiting, because a kubelet must not be newer than the API servers.
+// checksToSkip lists the preflight checks that a MachineSet would pass against the version that the tenant runs. A
+// MachineSet with a newer version skips none, because a kubelet must not be newer than the API servers.
 func checksToSkip(tc *v1alpha1.TenantCluster, machineVersion string) string {
 	const stable = "ControlPlaneIsStable"
 	running, runningErr := version.ParseGeneric(tc.Status.Version)

@@ -22,8 +22,8 @@ import (
 // The type of Cluster API's Secrets, and the data key of a kubeconfig.
 const secretType, kubeconfigKey = "cluster.x-k8s.io/secret", "value"
 
-// withheldKey stands for the CA's key, which stays in the tenant's namespace. The kubeadm bootstrap provider demands one
-// that is not empty, but does not use it for a worker.
+// withheldKey is a placeholder for the CA's private key, which stays in the tenant's namespace. The kubeadm bootstrap
+// provider requires a non-empty key, but does not use it for a worker.
 const withheldKey = "# Metapilot does not publish the key of a tenant's CA.\n"
 
 // PublishSecrets maintains the Secrets that Cluster API looks up by the Cluster's name. The CA Secret has the
@@ -38,14 +38,14 @@ func PublishSecrets(ctx context.Context, c metacluster.Client, tc *v1alpha1.Tena
 		problem = writeSecret(ctx, c, tc, owner.Name, owner.Name+"-ca",
 			map[string][]byte{corev1.TLSCertKey: serving.Data[corev1.ServiceAccountRootCAKey], corev1.TLSPrivateKeyKey: []byte(withheldKey)})
 	}
-	if admin != nil && owner.Name != tc.Name { // Otherwise it is the tenant's own.
+	if admin != nil && owner.Name != tc.Name { // With equal names, the tenant's kubeconfig Secret already fits.
 		problem = errors.Join(problem, writeSecret(ctx, c, tc, owner.Name, plan.KubeconfigSecret(owner.Name),
 			map[string][]byte{kubeconfigKey: admin.Data[kubeconfigKey]}))
 	}
 	return problem
 }
 
-// writeSecret never overwrites a Secret that the tenant does not own. It is garbage-collected with the tenant.
+// writeSecret writes a Secret that is garbage-collected with the tenant. It never overwrites another owner's Secret.
 func writeSecret(
 	ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluster, cluster, name string, data map[string][]byte,
 ) error {

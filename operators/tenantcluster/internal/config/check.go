@@ -26,7 +26,7 @@ var dangerous = map[string]map[string]string{
 	tenant.Scheduler: {"write-config-to": "makes kube-scheduler exit"},
 }
 
-// CheckFlags returns what is wrong with the first of the user's flags that the component would not start with.
+// CheckFlags describes the first invalid flag of the user; "" if all are valid. own are the flags that Metapilot sets.
 func CheckFlags(in Component, own Flags) string {
 	user := UserFlags(in.Tenant, in.Name)
 	if len(user) == 0 && SupportedVersion(in.Version) {

@@ -5,9 +5,9 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// ConfigurationState is what the configuration feature has observed.
+// ConfigurationState is the observed state of the components' flags and mounted files.
 type ConfigurationState struct {
-	// Sources has an entry for each of FileObjects, by its String.
+	// Sources has the content of each Secret and ConfigMap that FileObjects lists, keyed by FileObject.String.
 	Sources map[string]FileData
 	// Copies are the Secrets with FilesLabel.
 	Copies []FileCopy
@@ -17,14 +17,14 @@ type ConfigurationState struct {
 	Pods []ConfiguredPod
 }
 
-// Component is what decides the flags and files of a component, besides Metapilot's own flags.
+// Component is the input for computing one component's flags and files, apart from Metapilot's own flags.
 type Component struct {
 	Tenant        *v1alpha1.TenantCluster
 	Name, Version string
 	State         ConfigurationState
 }
 
-// ConfiguredPod is how a pod runs.
+// ConfiguredPod holds the flags and mounted files of an existing pod.
 type ConfiguredPod struct {
 	Component string
 	Ready     bool

@@ -22,8 +22,8 @@ const (
 	schedulerConfigKind = "KubeSchedulerConfiguration"
 )
 
-// configFile has the fields of all those kinds that decide whether the pods work as a tenant's. The component itself
-// checks the rest when it starts.
+// configFile has those fields of the kinds above that can break a tenant's control plane. The component itself
+// validates the other fields when it starts.
 type configFile struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -44,7 +44,7 @@ type configFile struct {
 	} `json:"clientConnection"`
 }
 
-// configFormats are the kind that a flag's file must have, and its check, which returns a problem and its remedy.
+// configFormats maps a flag to the kind that its file must have, and to a check that returns a problem or "".
 var configFormats = map[string]struct {
 	kind  string
 	check func(configFile) string
@@ -55,7 +55,7 @@ var configFormats = map[string]struct {
 	"config":                {schedulerConfigKind, checkSchedulerClient},
 }
 
-// contentFault checks the file that a flag names. The message quotes nothing of it, because it may be a Secret's.
+// contentFault validates the file that a flag names. The message never quotes the file, which may come from a Secret.
 func contentFault(in Component, flag string, f MountedFile) tenant.Fault {
 	format, checked := configFormats[flag]
 	if !checked {

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// fieldArgs are the flags that fields of the spec stand for. They are checked and merged like extraArgs.
+// fieldArgs translates spec fields, such as spec.audit, into flags. They are checked and merged like extraArgs.
 func fieldArgs(t *v1alpha1.TenantCluster, component string) (args []v1alpha1.Arg) {
 	if size := t.Spec.Network.NodeCIDRMaskSize; component == tenant.ControllerManager && size != 0 {
 		return []v1alpha1.Arg{{Name: maskFlag + "-ipv4", Value: fmt.Sprint(size)}}

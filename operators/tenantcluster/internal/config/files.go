@@ -57,7 +57,7 @@ type MountedFile struct {
 	path, key string
 	object    FileObject
 	field     string // of the spec, for messages
-	flag      string // the flag that a field's file is passed in
+	flag      string // the flag that gets the path; set only by fieldFiles
 }
 
 func newMountedFile(at string, source v1alpha1.FileSource, field, flag string) MountedFile {
@@ -75,7 +75,7 @@ func (f MountedFile) content(in Component) ([]byte, bool) {
 	return content, found
 }
 
-// fieldFiles are the API servers' files that have a field of their own.
+// fieldFiles lists the API servers' files that spec.audit and spec.authentication refer to.
 func fieldFiles(t *v1alpha1.TenantCluster) (all []MountedFile) {
 	add := func(source *v1alpha1.FileSource, field, flag string) {
 		if source != nil {
@@ -208,7 +208,7 @@ func namedPaths(flag, value string) []string {
 	return nil
 }
 
-// FileFlagsFault checks the files that flags name.
+// FileFlagsFault checks that each file named by a user's flag exists in the pods and has valid content.
 func FileFlagsFault(in Component) tenant.Fault {
 	files, user := MountedFiles(in.Tenant, in.Name), UserFlags(in.Tenant, in.Name)
 	for _, flag := range tenant.SortedKeys(user) {
@@ -239,8 +239,8 @@ func mayExist(in Component, file string) bool {
 		})
 }
 
-// runsUnchanged reports whether a pod is ready with a flag, and owes that to none of the tenant's files. A mutating
-// webhook may have given it a volume, and what works is not refused.
+// runsUnchanged reports whether a ready pod already runs with this flag value, without a file from the spec at that
+// path. Such a value works, perhaps through a volume from a mutating webhook, and is therefore not rejected.
 func runsUnchanged(in Component, flag, value string) bool {
 	return slices.ContainsFunc(in.State.Pods, func(p ConfiguredPod) bool {
 		return p.Component == in.Name && p.Ready && !slices.Contains(p.Files, path.Clean(value)) &&

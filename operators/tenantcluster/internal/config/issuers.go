@@ -22,7 +22,7 @@ func DesiredIssuers(t *v1alpha1.TenantCluster) []string {
 	return withoutDuplicates(slices.Concat([]string{signing}, UserFlags(t, tenant.APIServer)[IssuerFlag], []string{DefaultIssuer(t)}))
 }
 
-// deployedIssuer is the issuer that signs in the Deployment's template; empty if no token can depend on it.
+// deployedIssuer returns the signing issuer in the Deployment's template; "" if the tenant has issued no tokens yet.
 func deployedIssuer(in Component) string {
 	deployed := ParseArgs(in.State.APIServerArgs)[IssuerFlag]
 	if len(deployed) == 0 || !in.Tenant.Status.Initialization.ControlPlaneInitialized {
@@ -31,8 +31,8 @@ func deployedIssuer(in Component) string {
 	return deployed[0]
 }
 
-// Issuers are the issuers for the API servers' template. A new one signs only once every API server accepts it, which
-// takes a rollout of its own: otherwise old pods would reject the tokens of new ones.
+// Issuers returns the issuers for the API servers' template; the first one signs. A new issuer moves to the front only
+// after a rollout has made all API servers accept it. Otherwise old pods would reject the tokens of new pods.
 func Issuers(in Component) []string {
 	desired, signing := DesiredIssuers(in.Tenant), deployedIssuer(in)
 	rejects := func(args []string) bool { return !slices.Contains(ParseArgs(args)[IssuerFlag], desired[0]) }
@@ -45,7 +45,7 @@ func Issuers(in Component) []string {
 	return withoutDuplicates(slices.Concat([]string{signing}, desired))
 }
 
-// IssuerFault keeps a change of the spec from invalidating all tokens at once.
+// IssuerFault rejects a spec that drops the issuer of existing tokens, or uses the OIDC issuer for service accounts.
 func IssuerFault(in Component) tenant.Fault {
 	if oidc := UserFlags(in.Tenant, tenant.APIServer).Last("oidc-issuer-url"); slices.Contains(DesiredIssuers(in.Tenant), oidc) {
 		return tenant.Stall(v1alpha1.IssuerInUseReason, fmt.Sprintf("%s is both the OIDC issuer and a service account issuer, "+
@@ -62,7 +62,7 @@ func IssuerFault(in Component) tenant.Fault {
 // EncryptionFlag names the file with the keys for encryption at rest.
 const EncryptionFlag = "encryption-provider-config"
 
-// EncryptsItself reports whether API servers have, or are to get, an encryption configuration in their flags.
+// EncryptsItself reports whether the user's flags, or those of an existing API server pod, include EncryptionFlag.
 func EncryptsItself(in Component) bool {
 	return UserFlags(in.Tenant, tenant.APIServer).Last(EncryptionFlag) != "" || slices.ContainsFunc(in.State.Pods, func(p ConfiguredPod) bool {
 		return p.Component == tenant.APIServer && ParseArgs(p.Args).Last(EncryptionFlag) != ""

@@ -38,7 +38,8 @@ func (f Values) Entries(name string) []string { return cmdline.SplitEntries(f[na
 
 func (f Values) args() (args []string) {
 	names := tenant.SortedKeys(f)
-	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+"=", b+"=") }) // Released templates were hashed in this order.
+	// Sort by "name=", because the hashes of deployed pod templates depend on this order.
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+"=", b+"=") })
 	for _, name := range names {
 		for _, value := range f[name] {
 			args = append(args, "--"+name+"="+value)
@@ -47,7 +48,7 @@ func (f Values) args() (args []string) {
 	return args
 }
 
-// ParseArgs reads the arguments of a container back.
+// ParseArgs parses a container's --name=value arguments, and undoes the escaping of "$".
 func ParseArgs(args []string) Values {
 	all := Values{}
 	for _, arg := range args {
@@ -66,15 +67,15 @@ func UserFlags(t *v1alpha1.TenantCluster, component string) Values {
 	return all
 }
 
-// ReplacedArgs is MergedArgs as earlier releases had it: a user's flag replaced Metapilot's, and the kubelet expanded
-// variables in it.
+// ReplacedArgs lets a user's flag replace Metapilot's, and leaves $(VAR) unescaped. Package render uses it instead of
+// MergedArgs for templates older than render.RevisionWorkers, so that upgrading Metapilot does not restart their pods.
 func ReplacedArgs(in Component, own Flags) []string {
 	all := own.values()
 	maps.Copy(all, UserFlags(in.Tenant, in.Name))
 	return all.args()
 }
 
-// MergedArgs are Metapilot's flags together with the user's, which must have passed CheckFlags.
+// MergedArgs returns Metapilot's flags (own) merged with the user's, which must have passed CheckFlags.
 func MergedArgs(in Component, own Flags) []string {
 	all, user := own.values(), UserFlags(in.Tenant, in.Name)
 	for name := range user {
@@ -84,7 +85,8 @@ func MergedArgs(in Component, own Flags) []string {
 		enabled := slices.DeleteFunc(all.Entries(EnablePluginsFlag), func(p string) bool { return p == NodeRestriction })
 		all[EnablePluginsFlag] = joinEntries(enabled)
 	}
-	if user.Last("authorization-config") != "" { // The two exclude each other. checkAuthorizers keeps Node and RBAC.
+	// The API server rejects both flags together. checkAuthorizers ensures that the file still lists Node and RBAC.
+	if user.Last("authorization-config") != "" {
 		delete(all, AuthorizationFlag)
 	}
 	return all.args()
@@ -96,21 +98,21 @@ var mergedFlags = []string{
 	"service-account-key-file",
 }
 
-// mergedValues returns the values of a flag that the user gives. own are those that Metapilot would give it.
+// mergedValues returns the final values of a flag that the user sets. own are Metapilot's values for the same flag.
 func mergedValues(in Component, name string, own []string, user Values) []string {
 	ourEntries, theirs := cmdline.SplitEntries(own...), user.Entries(name)
 	switch name {
 	case EnablePluginsFlag:
 		return joinEntries(ourEntries, theirs)
-	case AuthorizationFlag: // The order matters, so the user's is kept.
+	case AuthorizationFlag: // Authorizers run in order, so the user's order is kept, after the modes only we set.
 		return joinEntries(slices.DeleteFunc(ourEntries, func(e string) bool { return slices.Contains(theirs, e) }), theirs)
 	case "controllers":
 		return mergeControllers(ourEntries, theirs)
 	case FeatureGatesFlag:
 		return joinEntries(cmdline.MergeGates(slices.Concat(ourEntries, theirs)))
-	case "api-audiences": // Without the flag the issuers are the audiences, which existing tokens therefore have.
+	case "api-audiences": // The flag defaults to the issuers, so existing tokens have those as audiences. Keep them.
 		return joinEntries(theirs, ourEntries, Issuers(in))
-	case "authorization-always-allow-paths":
+	case "authorization-always-allow-paths": // Keep the default paths, which the kubelet probes.
 		return joinEntries([]string{"/healthz", "/readyz", "/livez"}, ourEntries, theirs)
 	case IssuerFlag:
 		return Issuers(in)
@@ -120,14 +122,15 @@ func mergedValues(in Component, name string, own []string, user Values) []string
 	return user[name]
 }
 
-// optionalControllers are those that "*" does not enable, with their aliases.
+// optionalControllers are the controllers, with their aliases, that --controllers=* does not enable.
 var optionalControllers = []string{
 	"bootstrap-signer-controller", "bootstrapsigner", "token-cleaner-controller", "tokencleaner",
 	"selinux-warning-controller",
 }
 
-// mergeControllers puts the user's entries first, because the first match counts. A list that names default controllers
-// asks for no others, and gets no "*".
+// mergeControllers merges --controllers, in which "*" enables all default controllers and "-name" disables one. The
+// user's entries come first, because the first match counts. A user who names a default controller wants only the named
+// ones, so Metapilot's "*" is then dropped.
 func mergeControllers(own, user []string) []string {
 	selects := slices.ContainsFunc(user, func(name string) bool {
 		return !strings.HasPrefix(name, "-") && !slices.Contains(optionalControllers, name)

@@ -21,7 +21,7 @@ var listTypes = []string{
 	"colonSeparatedMultimapStringString",
 }
 
-// expectedValue describes the values of a flag's type, unless the given one is among them.
+// expectedValue returns "" if value is valid for the flag's type, and otherwise describes the valid values.
 func expectedValue(flagType, value string) string {
 	var err error
 	var expected string
@@ -86,7 +86,7 @@ func refusedUnless(ok bool, why string) string {
 	return why
 }
 
-// checkValues returns what is wrong with the values of a flag; empty if nothing is known to be.
+// checkValues returns what is wrong with the values of a flag; "" if it finds no problem.
 func checkValues(in Component, name, flagType string, values []string) string {
 	if len(values) > 1 && !slices.Contains(listTypes, flagType) {
 		return fmt.Sprintf("--%s takes one value, and is set %d times by extraArgs or by a field of the spec; keep one",
@@ -105,7 +105,7 @@ func checkValues(in Component, name, flagType string, values []string) string {
 	return checkNames(in, name, cmdline.SplitEntries(values...))
 }
 
-// checkNames looks up feature gates and admission plugins. An image of the user's may have further ones.
+// checkNames rejects unknown feature gates and admission plugins. It skips a custom image, which may have more.
 func checkNames(in Component, flag string, entries []string) string {
 	kind := map[string]string{FeatureGatesFlag: "gate", EnablePluginsFlag: "plugin", DisablePluginsFlag: "plugin"}[flag]
 	if kind == "" || tenant.ComponentSpec(in.Tenant, in.Name).Image != "" || IsNewerThanKnown(in.Version) {
@@ -132,7 +132,7 @@ func mayBeBackported(version, kind, name string) bool {
 		return false
 	}
 	return !slices.ContainsFunc(tenant.SortedKeys(Minors), func(earlier string) bool {
-		return earlier < series && slices.Contains(cmdline.KnownNames(earlier, kind), name) // It has been removed.
+		return earlier < series && slices.Contains(cmdline.KnownNames(earlier, kind), name) // a removed gate
 	})
 }
 
@@ -144,11 +144,11 @@ func NodeMask(user Values, pods netip.Prefix) int {
 	if pods.Addr().Is4() {
 		mask = cmp.Or(user.Last(maskFlag+"-ipv4"), user.Last(maskFlag), "24")
 	}
-	bits, _ := strconv.ParseInt(mask, 0, 32) // checkValues reports it.
+	bits, _ := strconv.ParseInt(mask, 0, 32) // checkValues reports a value that does not parse.
 	return int(bits)
 }
 
-// checkNodeMasks finds what kube-controller-manager refuses only once it leads, and so after the old pod has gone.
+// checkNodeMasks validates node CIDR masks early: a new kube-controller-manager does so only once it is the leader.
 func checkNodeMasks(podCIDRs []netip.Prefix, user Values) string {
 	given := slices.DeleteFunc(tenant.SortedKeys(user), func(name string) bool { return !strings.HasPrefix(name, maskFlag) })
 	if len(given) == 0 {
@@ -184,7 +184,7 @@ func checkMaskFamilies(podCIDRs []netip.Prefix, given []string) string {
 	return ""
 }
 
-// ParsedCIDRs leaves out what the CRD would not have admitted.
+// ParsedCIDRs parses CIDRs. It skips invalid ones, which the CRD's validation does not admit.
 func ParsedCIDRs(all []v1alpha1.CIDR) (prefixes []netip.Prefix) {
 	for _, cidr := range all {
 		if prefix, err := netip.ParsePrefix(string(cidr)); err == nil {

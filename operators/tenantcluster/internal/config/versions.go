@@ -21,7 +21,7 @@ type kubernetesMinor struct {
 // Supported versions, and their feature gates.
 const (
 	SupportedVersions = "Kubernetes 1.33 to 1.38, and etcd 3.6 and 3.7"
-	// newestMinor also stands in for the versions after it.
+	// newestMinor is the newest supported minor version. Later versions are treated like it.
 	newestMinor = 38
 
 	WarmCacheGate   = "WatchCacheInitializationPostStartHook=true"
@@ -38,7 +38,7 @@ var Minors = map[string]kubernetesMinor{
 	"1.38": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1")},
 }
 
-// configVersions adds the kinds that are the same in all versions to the versions of AuthenticationConfiguration.
+// configVersions builds ConfigVersions. Only the versions of AuthenticationConfiguration differ between releases.
 func configVersions(authentication ...string) map[string][]string {
 	all := map[string][]string{
 		auditPolicyKind:     {"audit.k8s.io/v1"},

@@ -29,8 +29,8 @@ type CreateFailure struct {
 	Since   time.Time
 }
 
-// FirstStartFault goes through the components in starting order, so it finds the root cause. Nothing can start
-// while etcd is stopped.
+// FirstStartFault returns the first StartFault in the components' starting order, which is the root cause. It returns
+// none during a restore, because nothing can start while etcd is stopped.
 func (s State) FirstStartFault() (first tenant.Fault) {
 	if !s.Restoring() {
 		for _, component := range tenant.Components {
@@ -40,8 +40,8 @@ func (s State) FirstStartFault() (first tenant.Fault) {
 	return first
 }
 
-// StartFault is the first problem that needs a user. A refused size explains a refused pod or a lack of memory, but must
-// not hide any other problem.
+// StartFault returns the component's first startup problem that needs a user. If admission has rejected a new size,
+// that is reported in place of a failed pod creation or a lack of capacity, but never in place of another problem.
 func (s State) StartFault(component string) tenant.Fault {
 	for _, p := range s.Problems(component) {
 		if !p.NeedsUser(s.Now) {
@@ -88,8 +88,8 @@ func (s State) pendingCrashLoop(components []string) string {
 	return ""
 }
 
-// readinessProblem recognizes an updated pod that runs but is not ready, while a pod of another template is. It may
-// only be slow, so it gets as much time as a pod that lacks capacity.
+// readinessProblem detects an updated pod that runs but is not ready, while a pod of an older template is ready. The
+// pod may only be slow, so it gets the longer grace period of a capacity problem.
 func (s State) readinessProblem(pod podstate.Pod) (podstate.Problem, bool) {
 	olderWorks := slices.ContainsFunc(s.ActivePods(pod.Component), func(p podstate.Pod) bool { return p.Ready && p.Hash != pod.Hash })
 	updated := !tenant.IsEtcd(pod.Component) && pod.Hash == s.Deployments[pod.Component].Hash // etcd is rolled back instead.
@@ -163,8 +163,8 @@ func (s State) CannotStart(component string) bool {
 	})
 }
 
-// BackedOffPods are those that crashed for want of etcd or the API server, which is back. The kubelet would leave them
-// stopped for up to five minutes. A pod that lacks memory stays, because the sizer resizes it in place.
+// BackedOffPods lists pods to delete: they crashed while etcd or the API server was down, and the kubelet's backoff
+// would delay them for up to five more minutes. OOM-killed pods are left out, because the sizer resizes them in place.
 func (s State) BackedOffPods() (pods []metav1.Object) {
 	for _, component := range append([]string{tenant.APIServer}, s.APIClients()...) {
 		for _, pod := range s.ActivePods(component) {

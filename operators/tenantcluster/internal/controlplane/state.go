@@ -45,7 +45,7 @@ type Deployment struct {
 	CreateFailure CreateFailure
 	EtcdServers   int32  // number of members in the template's --etcd-servers
 	GatewayImage  string // of the template's API gateway, if it has one
-	// LastReady is the template of the pods that serve, while the tenant is to hibernate and none of the newest is ready.
+	// LastReady is the template of the ready pods. It is set only if hibernation is requested during a failing rollout.
 	LastReady *corev1.PodTemplateSpec
 }
 
@@ -63,7 +63,7 @@ func (s State) HasDeployment(component string) bool {
 	return deployed
 }
 
-// HasAPIServer includes the pods that a deleted Deployment has left behind.
+// HasAPIServer reports whether the API servers have a Deployment, or pods that a deleted Deployment left behind.
 func (s State) HasAPIServer() bool {
 	return s.HasDeployment(tenant.APIServer) ||
 		slices.ContainsFunc(s.Pods, func(p podstate.Pod) bool { return p.Component == tenant.APIServer })
@@ -164,7 +164,7 @@ func (s State) CanStart(component string) bool {
 	return !slices.ContainsFunc(s.Etcds, func(e datastore.Etcd) bool { return e.Routed() && !e.AdmitsClients() })
 }
 
-// ShouldSleep lets a new tenant serve once first, so that it has its data and its kubeconfig.
+// ShouldSleep reports whether the tenant must hibernate now. A new one serves first, to get its data and kubeconfig.
 func (s State) ShouldSleep() bool {
 	t := s.Tenant
 	api, deployed := s.Deployments[tenant.APIServer]
@@ -175,7 +175,7 @@ func (s State) ShouldSleep() bool {
 // IsWaking reports whether a hibernation is no longer wanted, and has not ended yet.
 func (s State) IsWaking() bool { return !s.ShouldSleep() && s.Tenant.Status.Hibernation != nil }
 
-// Scale adds new replicas to a map, which may be nil, unless the Deployment is missing or has them already.
+// Scale sets scale[component] if the Deployment exists with other replicas, and returns the map. scale may be nil.
 func (s State) Scale(scale map[string]int32, component string, replicas int32) map[string]int32 {
 	if d, deployed := s.Deployments[component]; !deployed || d.Replicas == replicas {
 		return scale
@@ -262,7 +262,7 @@ func (s State) RollingOut(etcds []datastore.Etcd, pending map[string]bool) metav
 		"rolling out "+strings.Join(rolling, ", ")+s.etcdWait(disruption.Rollout)+s.pendingCrashLoop(rolling))
 }
 
-// etcdWait names what keeps an operation from restarting members that need it, as the end of a message.
+// etcdWait returns a message suffix with the reason why op cannot restart outdated etcd members yet, or "".
 func (s State) etcdWait(op disruption.Operation) string {
 	for _, e := range s.Etcds {
 		needed := slices.ContainsFunc(s.ActivePods(e.Name()), func(p podstate.Pod) bool {

@@ -16,13 +16,13 @@ import (
 
 // Sources of a Copy.
 const (
-	// SourceKept are the copies of Secrets that a user has just deleted.
+	// SourceKept is the temporary copies that the operator makes of Secrets which a user is deleting.
 	SourceKept = "kept"
 	// SourceBundle is the credentials bundle in the tenant's namespace.
 	SourceBundle = "bundle"
 	// SourceRestored is the bundle that an EtcdRestore has handed over.
 	SourceRestored = "restored"
-	// SourceKeyring is the generation that has to sign in the current phase of a rotation.
+	// SourceKeyring is the keyring, which has the old and the new CA or key during a rotation.
 	SourceKeyring = "keyring"
 )
 
@@ -54,8 +54,8 @@ func AuthorityNames() []string {
 	return []string{CA, FrontProxyCA, EtcdClientCA, EtcdPeerCA, ServiceAccount}
 }
 
-// protectedNames are the Secrets that the identity records, and that are never replaced silently. The keyring comes
-// first, because it explains changes of the others.
+// protectedNames lists the Secrets whose digests spec.identity records, and that are never replaced silently. The
+// keyring comes first, because a rotation in it can explain why the other Secrets have changed.
 func protectedNames(in Input) []string {
 	if expectsKeyring(in) {
 		return append([]string{v1alpha1.KeyringSecret}, AuthorityNames()...)
@@ -122,7 +122,7 @@ func Identity(in Input) *v1alpha1.TenantIdentity {
 	return current
 }
 
-// NextRecord returns nil if the spec has the current identity.
+// NextRecord returns the update that stores current in spec.identity; nil if no update is needed.
 func NextRecord(in Input, current *v1alpha1.TenantIdentity) *Record {
 	t := in.Tenant
 	if current == nil {
@@ -155,10 +155,11 @@ func sourceOf(in Input, name string) (source string, possible bool) {
 			return c.Source, true
 		}
 	}
+	// There is no copy. Generating is safe only for a new tenant, a first keyring, or a clone's own CAs and keys.
 	return "", !in.Initialized || recorded == "" && (name == v1alpha1.KeyringSecret || isNewClone(in))
 }
 
-// IsCloneSource reports whether a copy offers only encryption keys, to a tenant that is to get CAs of its own.
+// IsCloneSource reports whether a restored copy has no CA. A clone takes only its encryption keys, and gets new CAs.
 func IsCloneSource(c Copy) bool {
 	return c.Source == SourceRestored && c.Fault == "" && c.Digests[CA] == ""
 }
@@ -205,7 +206,7 @@ func Fault(in Input) tenant.Fault {
 	}
 	for _, name := range protectedNames(in) {
 		switch why := in.Credentials[name].Fault; why {
-		case "":
+		case "": // The credential is not invalid.
 		case changedFault:
 			return tenant.Stall(v1alpha1.CredentialsChangedReason, fmt.Sprintf(
 				"Secret %s in %s has changed: %s; save it, and delete it to have the recorded one restored from its copy or a backup, "+
@@ -220,7 +221,7 @@ func Fault(in Input) tenant.Fault {
 	return tenant.Fault{}
 }
 
-// RejectedFault explains why that copy is not used.
+// RejectedFault reports why the credentials that an EtcdRestore has handed over are not used.
 func RejectedFault(t *v1alpha1.TenantCluster, why string) tenant.Fault {
 	return tenant.Stall(v1alpha1.RestoredCredentialsRejectedReason, fmt.Sprintf(
 		"the credentials in Secret %s are rejected: %s; delete the Secret and restore from this tenant's own backup",

@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-// UsesKeyring reports whether the TenantCluster itself shows that the tenant has a keyring, or needs one.
+// UsesKeyring reports whether the tenant has or needs a keyring: the Secret with its rotations and encryption keys.
 func UsesKeyring(t *v1alpha1.TenantCluster) bool {
 	requested := t.Spec.Rotation != nil && len(t.Spec.Rotation.Requests) > 0
 	return requested || t.Spec.Encryption != nil || tenant.RecordedDigests(t)[v1alpha1.KeyringSecret] != ""
@@ -28,7 +28,7 @@ func KeyringOf(in Input) *keyring.Keyring {
 	return in.Keyring
 }
 
-// LacksKeyring reports whether the tenant has had a keyring that cannot be used now. What is trusted is then unknown.
+// LacksKeyring reports whether the tenant's keyring is lost or invalid, so that the CAs and keys to trust are unknown.
 func LacksKeyring(in Input) bool {
 	if !expectsKeyring(in) || Usable(in, v1alpha1.KeyringSecret) {
 		return false
@@ -43,7 +43,7 @@ func RotationOf(in Input, name string) keyring.Rotation {
 	return KeyringOf(in).Rotation(v1alpha1.Credential(name))
 }
 
-// WrongSigner reports whether the Secret of a CA or signing key has yet to be replaced by the other generation.
+// WrongSigner reports whether a Secret lacks the CA or key that must sign in the current rotation phase.
 func WrongSigner(in Input, name string) bool {
 	r := RotationOf(in, name)
 	return r.Overlaps() && in.Credentials[name].Digest != keyring.Digest(r.Signer().Public)

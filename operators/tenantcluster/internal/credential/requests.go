@@ -85,11 +85,11 @@ type Request struct {
 	Validity      time.Duration
 	Why           string // why it has to be issued
 	Renewal       bool   // the existing one still works, or the tenant does not depend on it
-	Beside        bool   // it is optional: no pod mounts it
+	Beside        bool   // optional: no pod mounts it, and the tenant is ready without it
 	From          string // the Source of the copy from which a CA or signing key is restored; empty to generate it
 }
 
-// Key identifies the content of a request, and ignores its reason.
+// Key identifies what is requested, without the reason for the request.
 func (r Request) Key() string {
 	return fmt.Sprintf("%s|%s|%s|%s|%s|%t|%s|%s", r.Kind, r.Signer, r.CommonName, strings.Join(r.Organizations, ","), strings.Join(r.Hosts, ","), r.Client, r.Server, r.Validity)
 }
@@ -113,7 +113,7 @@ type Input struct {
 	// Endpoint and APIHosts are nil until the API servers have their address.
 	Endpoint *v1alpha1.Endpoint
 	APIHosts []string
-	// Further are the certificates of the tunnel and of extra components.
+	// Further are the requests for the certificates of the konnectivity server and of extra components.
 	Further []Request
 }
 
@@ -151,7 +151,7 @@ func authority(t *v1alpha1.TenantCluster, name string) Request {
 	return Request{Name: name, Kind: Authority, CommonName: t.Name + " " + name, Validity: AuthorityValidity}
 }
 
-// server certificates are client certificates too: etcd's gateway and peers use theirs in both roles.
+// server requests a serving certificate that is also a client certificate: etcd uses its certificates in both roles.
 func server(t *v1alpha1.TenantCluster, name, signer string, hosts []string) Request {
 	r := Client(t, name, signer, name)
 	r.Hosts = hosts
@@ -174,7 +174,6 @@ func Client(t *v1alpha1.TenantCluster, name, signer, user string, groups ...stri
 	}
 }
 
-// optional marks a credential as optional: no pod mounts it, and the tenant is ready without it.
 func optional(r Request) Request {
 	r.Beside = true
 	return r
@@ -205,7 +204,7 @@ func ToIssue(in Input) []Request {
 		r.Renewal = r.Renewal || r.Beside
 		possible := false
 		switch {
-		case r.Why == "":
+		case r.Why == "": // The credential is up to date.
 		case r.Kind == Leaf:
 			possible = generated[r.Signer] || canReissue(in, r)
 		default:
@@ -219,12 +218,12 @@ func ToIssue(in Input) []Request {
 	return all
 }
 
-// canReissue is false while it is unknown which CAs the certificate has to come from, or to come with.
+// canReissue reports whether a certificate can be issued now, which needs its signing CA and the CA bundle to be known.
 func canReissue(in Input, r Request) bool {
 	return Usable(in, r.Signer) && !WrongSigner(in, r.Signer) && !LacksKeyring(in) && !keepsKubeconfig(in, r)
 }
 
-// keepsKubeconfig protects a kubeconfig that may belong to the tenant's other namespace.
+// keepsKubeconfig reports whether an invalid admin kubeconfig stays, as it may belong to the tenant's other namespace.
 func keepsKubeconfig(in Input, r Request) bool {
 	return r.Name == Admin && len(in.OtherNamespaces) > 0 && in.Credentials[Admin].Fault != ""
 }
@@ -256,7 +255,7 @@ func Trusted(in Input, secrets []string) bool {
 	})
 }
 
-// StartupDigests identifies those CAs and keys. A component reads them only at startup, but reloads certificates.
+// StartupDigests identifies the CAs and signing keys behind the Secrets, which a component reads only at startup.
 func StartupDigests(in Input, secrets []string) (digests string) {
 	for _, name := range signersOf(in, secrets) {
 		digests += in.Credentials[name].Digest
@@ -315,5 +314,5 @@ type Credential struct {
 	NotBefore time.Time // zero if it does not expire, as for a signing key
 	NotAfter  time.Time
 	Digest    string // of its public part
-	Request   string // digest of the request that it was made for
+	Request   string // Request.Key of the request that it was issued for
 }

@@ -57,8 +57,8 @@ func ServerFlags(all []Etcd) config.Flags {
 	return f
 }
 
-// servers is the number of members that API servers should connect to. They leave members before those are removed, and
-// get new ones in one rollout, once all of them vote.
+// servers returns how many members the API servers should connect to. API servers drop a member before it is removed.
+// They get all new members in one rollout, once those are ready.
 func (e Etcd) servers() int32 {
 	wanted, deployed := drainapi.Members(e.Cluster, e.Tenant.Spec.Etcd.Members), e.membersInTemplate()
 	if deployed > 0 && wanted > deployed && len(e.Unready(wanted)) > 0 {
@@ -73,7 +73,7 @@ func (e Etcd) Scaling() bool {
 	return e.Replicas() != members || e.servers() != members
 }
 
-// An API server behind a gateway counts as a client of the members that the gateway uses.
+// gatewayMembers is how many members the gateway uses. An API server behind it counts as a client of all of them.
 func (e Etcd) gatewayMembers() int32 {
 	return cmp.Or(e.GatewayStatus().MembersInUse, e.Tenant.Spec.Etcd.Members)
 }
@@ -85,7 +85,7 @@ func (e Etcd) membersInTemplate() int32 {
 	return e.Clients.InTemplate
 }
 
-// membersInUse includes an API server that is still draining.
+// membersInUse is the highest number of members that the API servers' template or any pod, even a draining one, uses.
 func (e Etcd) membersInUse() int32 {
 	n := max(e.membersInTemplate(), e.Clients.InPods)
 	if len(e.Gateway.Pods) > 0 {
@@ -118,7 +118,7 @@ func GatewayURL(c etcdnames.Cluster) string {
 	return fmt.Sprintf("https://%s:%d", GatewayHost(c), tenant.ClientPort)
 }
 
-// GatewayStatus is empty if none is reported.
+// GatewayStatus returns the EtcdCluster's status.gateway, or the zero value.
 func (e Etcd) GatewayStatus() v1alpha1.EtcdGatewayStatus {
 	return *cmp.Or(e.Status().Gateway, &v1alpha1.EtcdGatewayStatus{})
 }
@@ -130,8 +130,8 @@ func (e Etcd) GatewayLacksCAs() bool {
 
 func (e Etcd) wantsGateway() bool { return e.Own() != nil && e.Cluster.Spec.Gateway != nil }
 
-// UsesGateway reports whether API servers should connect to the gateway. They switch to it once it is ready. They leave
-// it only when it is being removed or is gone, and neither when it fails nor when its EtcdCluster is lost.
+// UsesGateway reports whether API servers should connect to the gateway. They switch to it once it is ready, and switch
+// back only when it is being removed or is gone. A failing gateway or a lost EtcdCluster changes nothing.
 func (e Etcd) UsesGateway() bool {
 	seen, status := e.Gateway, e.GatewayStatus()
 	switch {

@@ -33,13 +33,13 @@ type Etcd struct {
 
 // Clients describes the API servers' connections to an etcd.
 type Clients struct {
-	// Deployed is true if they have a Deployment, and Settled if it has no pod of an older template.
+	// Deployed is true if the API servers have a Deployment, and Settled if that has no pod of an older template.
 	Deployed, Settled bool
-	// InTemplate is the number of URLs in their template, and InPods the highest number in a pod that has not finished.
+	// InTemplate is the number of etcd URLs in the pod template, and InPods the highest number in an unfinished pod.
 	InTemplate, InPods int32
 }
 
-// Name is that of the component, such as etcd-events.
+// Name returns the component name, such as etcd-events.
 func (e Etcd) Name() string { return e.Resource.Component() }
 
 // Names names the objects in the tenant's namespace.
@@ -50,7 +50,7 @@ func (e Etcd) Names() etcdnames.Cluster {
 // ClusterName is the name of the EtcdCluster.
 func (e Etcd) ClusterName() string { return e.Resource.ClusterName(e.Tenant.Name) }
 
-// Own is nil if there is no EtcdCluster, or its name is taken by a standalone cluster or by an etcd of another tenant.
+// Own returns this etcd's EtcdCluster; nil if it is missing, or is a standalone cluster or another tenant's.
 func (e Etcd) Own() *v1alpha1.EtcdCluster {
 	if c := e.Cluster; c != nil && c.Spec.Tenant != nil && c.Spec.Tenant.Resource == e.Resource {
 		return c
@@ -58,7 +58,7 @@ func (e Etcd) Own() *v1alpha1.EtcdCluster {
 	return nil
 }
 
-// Status is empty unless the tenant has its EtcdCluster.
+// Status returns the status of Own, or the zero value.
 func (e Etcd) Status() v1alpha1.EtcdClusterStatus {
 	if own := e.Own(); own != nil {
 		return own.Status
@@ -66,7 +66,7 @@ func (e Etcd) Status() v1alpha1.EtcdClusterStatus {
 	return v1alpha1.EtcdClusterStatus{}
 }
 
-// Recorded is what the tenant's status has of this etcd.
+// Recorded returns this etcd's entry in the TenantCluster's stored status.
 func (e Etcd) Recorded() v1alpha1.EtcdStatus {
 	if e.Resource == "" {
 		return e.Tenant.Status.Etcd
@@ -108,13 +108,13 @@ func (e Etcd) pod(member string) podstate.Pod {
 	return podstate.Pod{}
 }
 
-// isHealthy checks the pod besides the EtcdCluster's status, because the status may predate its restart.
+// isHealthy requires a running pod as well as a healthy member status, because the status may predate a restart.
 func (e Etcd) isHealthy(member string) bool {
 	return e.pod(member).Running &&
 		slices.ContainsFunc(e.Status().Members, func(m v1alpha1.EtcdMember) bool { return m.Name == member && m.Healthy })
 }
 
-// Unready names those of the first members that are not both healthy and ready.
+// Unready names the members with an ordinal below members that are not both healthy and ready.
 func (e Etcd) Unready(members int32) (names []string) {
 	for ordinal := range members {
 		if name := e.Names().PodName(ordinal); !e.isHealthy(name) || !e.pod(name).Ready {

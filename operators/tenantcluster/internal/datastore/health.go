@@ -21,11 +21,11 @@ const (
 	UnusedEtcdLostReason = "UnusedEtcdLost"
 )
 
-// MovedTo names the EtcdCluster that serves in place of this one after a migration; "" if there is none. The tenant's
-// data, and whatever happens to it, is then the target's.
+// MovedTo names the EtcdCluster to which all of this etcd's data was migrated; "" if there is none. That target then
+// decides the health of the tenant's data. The empty key prefix selects the gateway's route for all keys.
 func (e Etcd) MovedTo() string { return e.Own().RoutedTo("") }
 
-// ServedBy is MovedTo for the status. A recreated EtcdCluster has no routes yet, while its gateway still has them.
+// ServedBy is MovedTo, but keeps the stored value while a recreated EtcdCluster has not reported its gateway's routes.
 func (e Etcd) ServedBy() string {
 	if e.Status().Gateway == nil && e.Gateway.Deployed {
 		return e.Recorded().ServedBy
@@ -44,11 +44,11 @@ func (e Etcd) Serving() v1alpha1.EtcdClusterStatus {
 // AdmitsClients reports whether API servers may start. No client may write while an empty member could still bootstrap,
 // or before the data is verified: new revisions would hide a loss.
 func (e Etcd) AdmitsClients() bool {
-	servedUnmanaged := e.Cluster != nil && e.Own() == nil && e.Clients.Deployed // It has no status, because its name is taken.
+	servedUnmanaged := e.Cluster != nil && e.Own() == nil && e.Clients.Deployed // Another cluster has its name.
 	return (e.Status().Bootstrapped || servedUnmanaged) && e.hasQuorum() && !e.AwaitsVerification() && e.DataLoss() == tenant.Fault{}
 }
 
-// hasQuorum counts a member that a probe has found healthy, which is up to a readiness period before the kubelet does.
+// hasQuorum reports whether a majority serves. It also trusts the EtcdCluster's probe, which is ahead of the kubelet's.
 func (e Etcd) hasQuorum() bool {
 	if e.MovedTo() != "" {
 		s := e.Serving()
@@ -59,8 +59,8 @@ func (e Etcd) hasQuorum() bool {
 	return int32(len(serving)) >= e.Quorum()
 }
 
-// AwaitsVerification reports whether members that have had data have not been compared with their identity since they
-// started. An etcd that has lost its data passes the canary.
+// AwaitsVerification reports whether the EtcdCluster has yet to confirm that its members still have the recorded data.
+// The tenant's canary (a test write, read and watch) cannot show that, because it passes on an empty etcd too.
 func (e Etcd) AwaitsVerification() bool {
 	return e.Own() != nil && e.MovedTo() == "" && e.KnownIdentity() != nil &&
 		!tenant.IsTrue(e.Status().Conditions, v1alpha1.AvailableCondition)
@@ -74,7 +74,7 @@ func (e Etcd) Space() (size int64, alarm string) {
 	return size, alarm
 }
 
-// Healthy returns the condition EtcdClusterHealthy. notReady explains the pods.
+// Healthy returns the condition EtcdClusterHealthy. notReady is the message to use if no member runs.
 func (e Etcd) Healthy(notReady string) metav1.Condition {
 	const kind = v1alpha1.EtcdClusterHealthyCondition
 	if e.MovedTo() != "" {
@@ -156,7 +156,7 @@ func (e Etcd) DataLoss() tenant.Fault {
 	}
 }
 
-// targetFault reports a target that cannot serve until someone acts.
+// targetFault reports that the EtcdCluster to which the data was migrated is missing or needs a user.
 func (e Etcd) targetFault() tenant.Fault {
 	if e.Target == nil {
 		return tenant.Stall(TargetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
@@ -170,7 +170,7 @@ func (e Etcd) targetFault() tenant.Fault {
 	return tenant.Stall(stalled.Reason, "EtcdCluster "+e.MovedTo()+", which has the tenant's data: "+stalled.Message)
 }
 
-// KnownIdentity is nil for an etcd that has never served.
+// KnownIdentity returns the recorded cluster ID and revision of the data; nil for an etcd that has never served.
 func (e Etcd) KnownIdentity() *v1alpha1.EtcdIdentity {
 	if e.Resource == "" {
 		return etcdset.KnownIdentity(e.Own(), e.Tenant.EtcdIdentity())
@@ -178,11 +178,11 @@ func (e Etcd) KnownIdentity() *v1alpha1.EtcdIdentity {
 	return etcdset.KnownIdentity(e.Own(), e.Recorded().Identity)
 }
 
-// RevisionCopyStep bounds how far the revision in the tenant's status lags. Copying every change would write the status
-// after each canary.
+// RevisionCopyStep bounds how far the etcd revision in the tenant's status lags. Copying every change would cause a
+// status write after each probe of the tenant, because the probe writes to etcd.
 const RevisionCopyStep = 10000
 
-// identityCopy outlives the EtcdCluster in the tenant's status.
+// identityCopy returns the etcd identity for the tenant's status, where it survives the loss of the EtcdCluster.
 func (e Etcd) identityCopy() *v1alpha1.EtcdIdentity {
 	known, copied := e.KnownIdentity(), e.Recorded().Identity
 	if !e.Initialized() {
@@ -195,8 +195,8 @@ func (e Etcd) identityCopy() *v1alpha1.EtcdIdentity {
 	return known
 }
 
-// IdentityInSpec is the identity for the tenant's spec. It is needed only if a pod would start empty, and is not
-// advanced, because every change is a new generation.
+// IdentityInSpec returns the value of spec.identity.etcd, which is needed only if a pod would bootstrap on an empty
+// volume. Its revision is not advanced, because every change of the spec is a new generation.
 func (e Etcd) IdentityInSpec() *v1alpha1.EtcdIdentity {
 	known, recorded := e.KnownIdentity(), locate.RecordedEtcdIdentity(e.Tenant)
 	switch {

@@ -11,12 +11,12 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Evidence shows which dedicated etcds a tenant has. With only the tenant, its own records decide.
+// Evidence is the input for finding out which dedicated etcds a tenant has. All fields but Tenant are optional.
 type Evidence struct {
 	Tenant           *v1alpha1.TenantCluster
 	Copies           []credential.Copy
 	NamespaceMissing bool
-	// HasAPIServers is true if they have a Deployment, and APIServerArgs are its arguments.
+	// HasAPIServers is true if the API servers have a Deployment, and APIServerArgs are its arguments.
 	HasAPIServers bool
 	APIServerArgs []string
 	// Found lists the resources of which an etcd has left a StatefulSet, a volume or an EtcdCluster.
@@ -33,7 +33,7 @@ func (in Evidence) Records() (all []v1alpha1.DedicatedEtcd) {
 	return all
 }
 
-// record reports whether the tenant has an etcd for a resource. The status, which users do not write, wins.
+// record returns the tenant's dedicated etcd for a resource, if any. The status wins over the spec, which users write.
 func (in Evidence) record(resource v1alpha1.DedicatedResource) (record v1alpha1.DedicatedEtcd, has bool) {
 	t := in.Tenant
 	if t.Spec.Identity != nil {
@@ -62,8 +62,8 @@ func findRecord(all []v1alpha1.DedicatedEtcd, resource v1alpha1.DedicatedResourc
 	return v1alpha1.DedicatedEtcd{}, false
 }
 
-// recovered is for a TenantCluster that has no record. A new one gets what its spec asks for. One that adopts or
-// rebuilds a tenant gets what that tenant had, and what its spec asks for only if nothing at all is left of it.
+// recovered derives the record if neither spec.identity nor the status has one. A new tenant gets the etcds in its
+// spec. An adopted or rebuilt tenant gets the etcds that it had, and follows its spec only if nothing is left of it.
 func (in Evidence) recovered(resource v1alpha1.DedicatedResource) (v1alpha1.DedicatedEtcd, bool) {
 	t := in.Tenant
 	record := v1alpha1.DedicatedEtcd{Resource: resource, Routed: true, Initialized: tenant.HasHadData(t)}
@@ -94,12 +94,12 @@ func isRequested(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource)
 	return slices.Contains(sizing.DedicatedResources(t.Spec.Preset), string(resource))
 }
 
-// IsDropped is false without spec.etcd.dedicated, which keeps the etcds that the tenant has.
+// IsDropped reports whether spec.etcd.dedicated is set and lacks the resource. If unset, the tenant keeps its etcds.
 func IsDropped(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
 	return t.Spec.Etcd.Dedicated != nil && !slices.Contains(t.Spec.Etcd.Dedicated, resource)
 }
 
-// Resources stands for the etcds of a tenant, judging by the TenantCluster alone. The main one is first, and has none.
+// Resources lists the resource of each etcd that the TenantCluster records. The first is "", for the main etcd.
 func Resources(t *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
 	all := []v1alpha1.DedicatedResource{""}
 	for _, record := range (Evidence{Tenant: t}).Records() {
@@ -108,7 +108,7 @@ func Resources(t *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
 	return all
 }
 
-// MayBootstrap reports whether a TenantCluster allows one of its etcds, the main one for no resource, to start empty.
+// MayBootstrap reports whether the tenant's etcd for a resource ("" for the main etcd) may start empty.
 func MayBootstrap(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
 	if resource == "" {
 		return !tenant.HasHadData(t)
@@ -117,7 +117,7 @@ func MayBootstrap(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource
 	return has && !record.Initialized
 }
 
-// SetFault rejects a spec that lacks a resource which API servers store in its own etcd. A preset may differ.
+// SetFault rejects a spec.etcd.dedicated that omits a resource which already has its own etcd. A preset may omit one.
 func SetFault(t *v1alpha1.TenantCluster) tenant.Fault {
 	var names []string
 	lacks := false

@@ -14,9 +14,10 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Spec returns the settings that follow from the tenant's spec and from its API servers. The caller adds the template.
+// Spec returns the workload settings for this etcd's EtcdCluster. The caller adds the pod template.
 func (e Etcd) Spec() etcdset.Spec {
 	t, name := e.Tenant, e.Name()
+	// A single member grows to GrownMembers while it is moved. spread is true once all API servers use all members.
 	spread := e.Clients.Settled && e.membersInTemplate() >= drainapi.GrownMembers
 	s := etcdset.Spec{
 		Meta: tenant.Meta(t, name, name), Selector: tenant.Selector(name), Ports: []string{"client", "peer"},
@@ -31,9 +32,8 @@ func (e Etcd) Spec() etcdset.Spec {
 	return s
 }
 
-// Request returns the EtcdCluster with a digest in its spec: a new one, or else a copy of the tenant's own. It returns
-// nil if there is nothing to write. A new one has no owner reference, which would have it garbage-collected after a
-// restore with new UIDs.
+// Request returns the EtcdCluster to create or update so that spec.tenant.workloadDigest is digest; nil if no write is
+// needed. A new EtcdCluster has no owner reference, or it would be garbage-collected after a restore with new UIDs.
 func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
 	c := e.Own().DeepCopy()
 	switch {
@@ -54,7 +54,7 @@ func (e Etcd) Workload() metav1.Condition {
 	return *cmp.Or(tenant.FindCondition(e.Status().Conditions, v1alpha1.WorkloadReadyCondition), &metav1.Condition{})
 }
 
-// Outcome is Workload, unless that describes an earlier Spec than the given one.
+// Outcome returns the condition WorkloadReady if it refers to the given Spec, and the zero value if it is outdated.
 func (e Etcd) Outcome(s etcdset.Spec) metav1.Condition {
 	_, digest := s.ConfigMap()
 	if own, c := e.Own(), e.Workload(); own != nil && own.Spec.Tenant.WorkloadDigest == digest && c.ObservedGeneration == own.Generation {
@@ -69,8 +69,8 @@ func (e Etcd) TemplatePending(s etcdset.Spec) bool {
 		e.Outcome(s).Reason != v1alpha1.EtcdRolledBackReason
 }
 
-// WorkloadFault is why the EtcdCluster cannot apply a Spec. The tenant explains pods that do not start, like those of its
-// other components.
+// WorkloadFault returns why the EtcdCluster cannot apply a Spec. Members that do not start are left to
+// controlplane.State.StartFault, like the pods of other components.
 func (e Etcd) WorkloadFault(s etcdset.Spec, preflights []podstate.Pod, now time.Time) tenant.Fault {
 	switch c := e.Outcome(s); c.Reason {
 	case v1alpha1.PreflightFailedReason:

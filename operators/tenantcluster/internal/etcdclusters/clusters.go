@@ -30,8 +30,8 @@ type Client struct {
 	Tenant *v1alpha1.TenantCluster
 }
 
-// Read returns an etcd's EtcdCluster and the pod template that it has deployed. Templates of an earlier release are kept,
-// so the next one depends on it.
+// Read returns the EtcdCluster and the deployed pod template of the etcd for a resource ("" for the main etcd). The
+// plan needs that template, because it keeps templates that an earlier release has rendered.
 func (r Client) Read(ctx context.Context, resource v1alpha1.DedicatedResource) (plan.ObservedEtcd, error) {
 	names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
 	c, clusterErr := related.EtcdCluster(ctx, r.Client, r.Tenant, resource)
@@ -51,8 +51,8 @@ func (r Client) Read(ctx context.Context, resource v1alpha1.DedicatedResource) (
 	return seen, errors.Join(clusterErr, setErr)
 }
 
-// ReadDedicated returns nothing for a running tenant that has no dedicated etcd. It looks for volumes in an adopted
-// namespace, which may have come back without its workloads.
+// ReadDedicated calls Read for each possible dedicated etcd, unless an initialized tenant has none. In an adopted
+// namespace it also looks for their volumes, because the namespace may have been restored without its workloads.
 func (r Client) ReadDedicated(ctx context.Context, hasAPIServers bool) (all map[v1alpha1.DedicatedResource]plan.ObservedEtcd, err error) {
 	if s := r.Tenant.Status; s.Initialization.ControlPlaneInitialized && len(s.DedicatedEtcds) == 0 {
 		return nil, nil
@@ -74,7 +74,7 @@ func (r Client) ReadDedicated(ctx context.Context, hasAPIServers bool) (all map[
 
 var errOldCRD = errors.New("the API server has dropped spec.tenant.workloadDigest; upgrade the chart metapilot-crds")
 
-// Write changes only the digest of an existing EtcdCluster: the rest of the spec is the user's.
+// Write creates EtcdClusters. Of an existing one it changes only the workload digest; the rest is the user's.
 func (r Client) Write(ctx context.Context, clusters ...*v1alpha1.EtcdCluster) (problem error) {
 	for _, c := range clusters {
 		if c == nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// Gateways returns those that exist or that API servers use. Only a tenant with a keyring needs the digest of their CAs.
+// Gateways returns the etcd gateways that exist or that API servers use. It sets CADigest only if hasKeyring is true.
 func (r Client) Gateways(ctx context.Context, objects workload.Objects, hasKeyring bool) (all map[string]plan.ObservedEtcdGateway, err error) {
 	all = map[string]plan.ObservedEtcdGateway{}
 	for _, resource := range related.EtcdResources() {
@@ -43,6 +43,7 @@ func etcdGatewayUse(url string, template corev1.PodSpec, pods []corev1.Pod) plan
 	seen := plan.ObservedEtcdGateway{InTemplate: uses(template)}
 	for i := range pods {
 		switch pod := &pods[i]; {
+		// Only API server pods that have not finished are counted.
 		case pod.Labels[v1alpha1.ComponentLabel] != plan.APIServer, pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
 		case uses(pod.Spec):
 			seen.Pods = append(seen.Pods, pod.Name)
@@ -63,7 +64,7 @@ func (r Client) etcdCADigest(ctx context.Context) (string, error) {
 		credentials, err = etcdaccess.LoadCredentials(ctx, r.Client, target, metacluster.Owner, time.Minute)
 	}
 	if etcdaccess.IsUnresolved(err) {
-		err = nil // The digest of no CA matches no gateway.
+		err = nil // The digest of an empty CA matches no gateway, so a rotation waits.
 	}
 	return etcdgatewayapi.CredentialsDigest(credentials.CA, nil), err
 }

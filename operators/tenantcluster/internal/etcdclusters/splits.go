@@ -20,7 +20,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// WatchSplits follows the phases of migrations, which are named as their targets, and the routes of gateways.
+// WatchSplits watches what drives the move of a resource to its own etcd (a split): gateway routes, and the phases of
+// EtcdMigrations, which have the name of their target EtcdCluster.
 func WatchSplits(b *builder.Builder) *builder.Builder {
 	progressOf := func(m *v1alpha1.EtcdMigration) any { return []any{m.Status.Phase, len(m.Finalizers)} }
 	tenants := handler.EnqueueRequestsFromMapFunc(related.TenantsOfEtcdCluster)
@@ -33,7 +34,8 @@ func routingOf(ec *v1alpha1.EtcdCluster) any {
 	return []any{gateway.Backends, gateway.Routes}
 }
 
-// Migrations bypasses the cache while an etcd is not routed, because a missing EtcdMigration lets it be removed.
+// Migrations reads the EtcdMigrations of dedicated etcds. Until API servers use an etcd, it bypasses the cache, because
+// a missing EtcdMigration allows that etcd to be removed.
 func (r Client) Migrations(
 	ctx context.Context, records []v1alpha1.DedicatedEtcdStatus,
 ) (map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration, error) {
@@ -78,7 +80,7 @@ func (r Client) Targets(
 	return all, nil
 }
 
-// ActOnSplits reports whether it has changed a migration.
+// ActOnSplits writes EtcdMigrations and removes unwanted etcds. It reports whether it has updated a migration.
 func (r Client) ActOnSplits(ctx context.Context, steps plan.SplitSteps) (changed bool, problem error) {
 	if m := steps.Create; m != nil {
 		if err := r.Client.Create(ctx, m, client.FieldOwner(metacluster.Owner)); err != nil {

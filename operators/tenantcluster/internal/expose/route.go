@@ -20,7 +20,7 @@ type Route struct {
 // RouteState is what the Gateway or router reports about a route that exists.
 type RouteState struct {
 	Accepted bool
-	Rejected string // why; empty if it is accepted or has no status yet
+	Rejected string // why the route was rejected; empty if it is accepted or has no status yet
 }
 
 // UsesRoute reports whether clients reach the tenant through a TLS-passthrough route.
@@ -51,7 +51,7 @@ func routes(t *v1alpha1.TenantCluster) []Route {
 func route(t *v1alpha1.TenantCluster, service, host, portName string, port int64) Route {
 	r := Route{Meta: tenant.Meta(t, service, "")}
 	gateway := routeOptions(t).Gateway
-	if gateway == nil {
+	if gateway == nil { // Without a Gateway, this is an OpenShift Route.
 		// By default the router picks a backend by the client's address, so an agent would reach only one API server.
 		metav1.SetMetaDataAnnotation(&r.Meta, "haproxy.router.openshift.io/balance", "roundrobin")
 		r.Spec = map[string]any{

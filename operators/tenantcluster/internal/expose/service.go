@@ -101,8 +101,8 @@ func configureLoadBalancer(s *corev1.Service, lb *v1alpha1.ExposeLoadBalancerOpt
 	}
 }
 
-// tunnelAnnotations default to the API servers', so that the tunnel of an internal load balancer is internal too.
-// ExternalDNS would point the API servers' name at both load balancers.
+// tunnelAnnotations defaults to the API Service's annotations, so that the tunnel of an internal load balancer is
+// internal too. It drops those of ExternalDNS, which would point the API's name at both load balancers.
 func tunnelAnnotations(lb *v1alpha1.ExposeLoadBalancerOptions) map[string]string {
 	if len(lb.TunnelAnnotations) > 0 {
 		return lb.TunnelAnnotations
@@ -175,7 +175,7 @@ func APIHosts(in Input) []string {
 	return slices.Compact(hosts)
 }
 
-// WorkersState is what the workers feature has observed.
+// WorkersState is the observed state of the Services and routes through which workers reach the tenant.
 type WorkersState struct {
 	API, Tunnel ServiceState
 	// TunnelInUse is true while an API server pod, or their template, has the konnectivity sidecar.
@@ -184,11 +184,11 @@ type WorkersState struct {
 	Routes map[string]RouteState
 	// RoutesUnavailable is why the meta cluster cannot have routes of the tenant's type.
 	RoutesUnavailable string
-	// RoutesMayRecover is true if that is a failed request, which needs no user.
+	// RoutesMayRecover is true if RoutesUnavailable comes from a failed request, which needs no user.
 	RoutesMayRecover bool
 }
 
-// WorkersSteps are the actions of the workers feature.
+// WorkersSteps lists the routes to apply and to delete.
 type WorkersSteps struct {
 	Routes, UnwantedRoutes []Route
 }

@@ -13,7 +13,7 @@ import (
 const (
 	// TunnelService is the Service to which agents connect, and the ConfigMap of the tunnel.
 	TunnelService = "konnectivity"
-	// TunnelServer is the sidecar, its image and the Secret with its certificate.
+	// TunnelServer names the sidecar, its image and the Secret with its certificate.
 	TunnelServer = auxiliary.TunnelServer
 	// TunnelAgent is the agents' image, and their Deployment and ServiceAccount in the tenant's kube-system.
 	TunnelAgent = "konnectivity-agent"
@@ -32,7 +32,7 @@ const (
 	TunnelSocketFolder = "/run/konnectivity"
 	TunnelSocket       = TunnelSocketFolder + "/server.socket"
 	EgressSelectorKey  = "egress-selector.yaml"
-	// IsolatedEgressKey is a file of its own, so that a switch between the two rolls the API servers.
+	// IsolatedEgressKey also tunnels "controlplane" egress. It is a separate file, so a switch rolls the API servers.
 	IsolatedEgressKey = "egress-selector-isolated.yaml"
 
 	// TunnelCertificateAnnotation restarts the sidecar when its certificate changes, since it does not reload it.
@@ -57,7 +57,7 @@ func TunnelEndpoint(t *v1alpha1.TenantCluster, service ServiceState) *v1alpha1.E
 	return endpointAt(tenant.ServiceHost(t, TunnelService), TunnelPort)
 }
 
-// TunnelServiceObject includes unready pods, so that agents connect to an API server before it gets clients.
+// TunnelServiceObject returns the tunnel's Service. It has unready pods too, so agents connect before API clients do.
 func TunnelServiceObject(t *v1alpha1.TenantCluster) *corev1.Service {
 	s := &corev1.Service{
 		TypeMeta: tenant.TypeMeta("v1", "Service"), ObjectMeta: tenant.Meta(t, TunnelService, ""),

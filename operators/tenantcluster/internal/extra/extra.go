@@ -45,7 +45,7 @@ type Input struct {
 	Seen State
 }
 
-// Certificates requests one for each component with a kubeconfig.
+// Certificates requests a client certificate for each extra component with a kubeconfig.
 func Certificates(t *v1alpha1.TenantCluster) (all []credential.Request) {
 	for _, spec := range t.Spec.ExtraComponents {
 		if spec.Kubeconfig {
@@ -76,7 +76,7 @@ func (in Input) Objects() (wanted, unwanted []metav1.Object) {
 	return wanted, unwanted
 }
 
-// obsoleteObjects lists the objects by which State.Existing finds a component after those that it does not.
+// obsoleteObjects lists a component's objects to delete. Those by which State.Existing finds it come last, for retries.
 func (in Input) obsoleteObjects(name string) (all []metav1.Object) {
 	t := in.Tenant
 	spec, inSpec := tenant.ExtraComponent(t, name)
@@ -96,7 +96,7 @@ func (in Input) obsoleteObjects(name string) (all []metav1.Object) {
 	return all
 }
 
-// kubeconfig sends a sidecar to its own API server: the Service has no endpoint until that pod is ready.
+// kubeconfig points a sidecar at the API server in its own pod: the Service has no endpoint until that pod is ready.
 func kubeconfig(t *v1alpha1.TenantCluster, spec v1alpha1.ExtraComponent) *corev1.ConfigMap {
 	name := auxiliary.Extra(spec).Name
 	if spec.Sidecar {
@@ -119,7 +119,7 @@ func serviceOf(t *v1alpha1.TenantCluster, spec v1alpha1.ExtraComponent) *corev1.
 	return service
 }
 
-// FirstSpecFault is the first mistake in spec.extraComponents, or an egress rule that applies to nothing.
+// FirstSpecFault returns the first error in spec.extraComponents, or in an egress rule that names an unknown component.
 func (in Input) FirstSpecFault() (first tenant.Fault) {
 	names := []string{""}
 	for _, spec := range in.Tenant.Spec.ExtraComponents {
@@ -134,7 +134,7 @@ func (in Input) FirstSpecFault() (first tenant.Fault) {
 	return first
 }
 
-// Conditions leaves out the conditions of what a tenant has never used.
+// Conditions returns ExtraComponentsReady and KMSReady, except for a feature that the tenant has never used.
 func (in Input) Conditions() []metav1.Condition {
 	return slices.DeleteFunc([]metav1.Condition{in.componentsReady(), in.kmsReady()}, func(c metav1.Condition) bool {
 		return c.Reason == notUsedReason && tenant.FindCondition(in.Tenant.Status.Conditions, c.Type) == nil
@@ -181,8 +181,8 @@ func (s State) sidecarsNamed(name string) []podstate.Pod {
 	return slices.DeleteFunc(slices.Clone(s.Sidecars), func(p podstate.Pod) bool { return p.Component != name })
 }
 
-// ContainerFault is the first problem of an extra component's own container that needs a user. That of a sidecar
-// comes before the problems of the API server, which it causes.
+// ContainerFault returns the first container problem that needs a user, of either the sidecars or the other extra
+// components. The caller reports that of a sidecar before the problems that it causes for the API server.
 func (in Input) ContainerFault(sidecars bool) tenant.Fault {
 	for _, spec := range in.Tenant.Spec.ExtraComponents {
 		if spec.Sidecar != sidecars || in.Restoring() {
@@ -200,7 +200,7 @@ func (in Input) ContainerFault(sidecars bool) tenant.Fault {
 	return tenant.Fault{}
 }
 
-// containerProblems leaves a sidecar with a kubeconfig to the problems of its API server, for want of which it may fail.
+// containerProblems omits the crash loop of a sidecar with a kubeconfig, which a failing API server may have caused.
 func (in Input) containerProblems(spec v1alpha1.ExtraComponent) []podstate.Problem {
 	name := auxiliary.Extra(spec).Name
 	all := in.Problems(name)
@@ -219,8 +219,8 @@ func requiredPlugins(keys credential.Input) []string {
 	return rotation.EncryptionOf(keys).RequiredPlugins()
 }
 
-// workingRetiredPlugins covers older data that no restore has inspected, such as a snapshot of the volumes. A failing
-// plugin is left out: it blocks the rewrite, so it must remain removable unless objects are known to need it.
+// workingRetiredPlugins lists the healthy KMS plugins in the keyring while etcd has restored data, which may need them:
+// no restore inspects a volume snapshot. A failing plugin is left out, as it blocks the rewrite and must be removable.
 func workingRetiredPlugins(keys credential.Input, seen State) (names []string) {
 	if keys.Keyring == nil || !keys.Keyring.Encryption.Restored || seen.KMSFailure != nil {
 		return nil
@@ -234,7 +234,7 @@ func workingRetiredPlugins(keys credential.Input, seen State) (names []string) {
 	return names
 }
 
-// MissingPlugin keeps the API servers' template, and with it a plugin that was removed too early.
+// MissingPlugin reports a needed KMS plugin that the spec lacks. The fault keeps the API servers on their old template.
 func MissingPlugin(keys credential.Input, seen State) tenant.Fault {
 	for _, name := range slices.Concat(requiredPlugins(keys), workingRetiredPlugins(keys, seen)) {
 		if !slices.Contains(auxiliary.PossiblePlugins(keys.Tenant), name) {
@@ -245,7 +245,7 @@ func MissingPlugin(keys credential.Input, seen State) tenant.Fault {
 	return tenant.Fault{}
 }
 
-// kmsProblem prefers the state of a plugin's container to what an API server reports about its socket.
+// kmsProblem finds a failing KMS plugin: from its container's state, or else from an API server's health report.
 func (in Input) kmsProblem() (_ podstate.Problem, failing bool) {
 	problem := func(pod podstate.Pod, what string) (podstate.Problem, bool) {
 		return podstate.Problem{Since: pod.Since, Cause: fmt.Sprintf("%s fails in pod %s: %s; stored objects are unchanged. "+

@@ -36,8 +36,8 @@ func Active(t *v1alpha1.TenantCluster, all []v1alpha1.EtcdBackup) []v1alpha1.Etc
 	})
 }
 
-// Stored reports whether each of the tenant's etcds has active EtcdBackups, all have stored the last
-// snapshot, and the keys that it needs are stored as well.
+// Stored reports whether each of the tenant's etcds has an active EtcdBackup, all of those have stored the final
+// snapshot, and one of them also has the encryption keys if the data is encrypted.
 func Stored(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) bool {
 	hasKeys := !rotation.MayHaveEncryptedData(t) ||
 		slices.ContainsFunc(keyBackups(t, active), func(b v1alpha1.EtcdBackup) bool { return b.Status.IncludesCredentials })

@@ -31,13 +31,13 @@ const (
 type Input struct {
 	controlplane.State
 	Findings Set
-	// Asked is true if the probe ran, and NoDefaultRoles if the ClusterRoles that API servers create are missing.
+	// Asked is true if the API probe ran. NoDefaultRoles is true if the default ClusterRoles are missing.
 	Asked, NoDefaultRoles bool
-	// These are why the canary, the two leader Leases and the access of the cluster-scaler's prober fail, if they do.
+	// Why each check fails, or "": the canary (a test write, read and watch), the leader Leases, and the prober's RBAC.
 	CanaryFault, ControllerFault, SchedulerFault, ProberFault string
 }
 
-// Recheck polls while an inspection runs, or a finding keeps the tenant from being Ready. Otherwise it returns 0.
+// Recheck returns a short requeue interval while an inspection runs or a finding keeps Ready false; otherwise 0.
 func (in Input) Recheck(conditions []metav1.Condition) time.Duration {
 	isFalse := func(conditionType string) bool { return tenant.IsFalse(conditions, conditionType) }
 	if in.Findings.Pending || slices.ContainsFunc(tenant.UsableConditions, isFalse) {
@@ -121,12 +121,12 @@ func (in Input) ComponentsHealthy() metav1.Condition {
 		"kube-controller-manager and kube-scheduler have leader Leases that have not expired")
 }
 
-// OptionalConditions returns those that are absent until they have been false once.
+// OptionalConditions returns the conditions that are absent from the status until they have been False once.
 func (in Input) OptionalConditions() []metav1.Condition {
 	return slices.Concat(in.proberAdmitted(), in.inspectedConditions(), in.etcdFeaturesHealthy())
 }
 
-// proberAdmitted is set once granting the prober access has failed. It is not updated while the API cannot be probed.
+// proberAdmitted returns ProberAdmitted once granting the cluster-scaler's prober access has failed, and after that.
 func (in Input) proberAdmitted() []metav1.Condition {
 	switch {
 	case in.ProberFault != "":
@@ -151,10 +151,10 @@ func (in Input) inspectedConditions() (all []metav1.Condition) {
 		{in.canaryAdmitted(), in.Asked && in.CanaryFault == ""},
 	} {
 		switch last := tenant.FindCondition(stored, c.Type); {
-		case last == nil && (!c.known || c.Status == metav1.ConditionTrue):
+		case last == nil && (!c.known || c.Status == metav1.ConditionTrue): // It has never been False: omit it.
 		case c.known:
 			all = append(all, c.Condition)
-		case in.Asked || last.Status != metav1.ConditionFalse:
+		case in.Asked || last.Status != metav1.ConditionFalse: // There is no new result: keep the stored one.
 			all = append(all, *last)
 		default:
 			all = append(all, metav1.Condition{
@@ -221,7 +221,7 @@ func (in Input) describeBlockedLeases() string {
 // RestartForRoles returns the zero value unless the API servers are to be replaced now.
 func (in Input) RestartForRoles() Restart {
 	etcdServes := tenant.IsTrue(in.MainEtcd().Serving().Conditions, v1alpha1.ReadyCondition) && in.MainEtcd().DataLoss().Reason == ""
-	// The condition is stored first, so that its time tells whether a restart has made a difference.
+	// Restart only once the condition is stored: restartDidNotHelp compares its transition time with the restart's.
 	reported := tenant.IsFalse(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	if !in.lacksPermissions() || !reported || !etcdServes || in.ShouldSleep() || in.restartDidNotHelp() {
 		return Restart{}
@@ -239,6 +239,7 @@ func (in Input) restartCause() string {
 	return keyring.Digest(fmt.Append(nil, in.deniedComponents(), in.Tenant.Annotations[tenant.RequestedAtAnnotation]))
 }
 
+// restartDidNotHelp reports whether the same permissions have stayed missing since a restart within rolesRetry.
 func (in Input) restartDidNotHelp() bool {
 	last, c := in.Findings.LastRestart, tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	return last.Cause == in.restartCause() && in.Now.Sub(last.At) < rolesRetry &&
@@ -253,7 +254,7 @@ func (in Input) Fault() tenant.Fault {
 		return c != nil && c.Status == metav1.ConditionFalse && in.Now.Sub(c.LastTransitionTime.Time) >= webhookGrace
 	}
 	switch {
-	case in.ShouldSleep():
+	case in.ShouldSleep(): // A hibernating tenant is not stalled by findings.
 	case in.lacksPermissions() && in.restartDidNotHelp():
 		return tenant.Stall(v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of "+
 			strings.Join(in.deniedComponents(), ", ")+"; in the tenant, remove the annotation "+

@@ -1,4 +1,4 @@
-// Package finding turns what the master-operator has found inside a tenant into conditions, faults and restarts.
+// Package finding turns the results of probing and inspecting a tenant's API into conditions, faults and restarts.
 package finding
 
 import (
@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Set is the input of the decisions about a tenant's findings.
+// Set holds the findings: problems inside a tenant, such as missing RBAC or failing webhooks, while its API works.
 type Set struct {
-	// CanaryRefused is why the canary ConfigMap cannot be written although the API works.
+	// CanaryRefused is why the probe's test ConfigMap (the canary) cannot be written although the API works.
 	CanaryRefused string
-	// Inspection is the last one that has finished.
+	// Inspection is the result of the last inspection that has finished.
 	Inspection
-	// Pending is true while another one runs.
+	// Pending is true while the next inspection runs.
 	Pending bool
 	// LastRestart is the API servers' last restart for their default roles.
 	LastRestart Restart
 }
 
-// Inspection is the result of the checks that are too expensive for every probe. What could not be checked is no finding.
+// Inspection is the result of the checks that are too expensive for every probe. A check that cannot run finds nothing.
 type Inspection struct {
 	// Started is zero if there has been no inspection since the API was last down, or since the operator started.
 	Started time.Time
@@ -35,7 +35,7 @@ type Inspection struct {
 	TrustError   string
 }
 
-// RestartAnnotation on the API servers' pod template has a Restart. It is not part of the template's hash.
+// RestartAnnotation on the API servers' pod template records the last Restart. It is not part of the template's hash.
 const RestartAnnotation = "metapilot.io/default-roles-restored"
 
 // Restart is a rollout of the API servers, which restore the default roles and bindings when they start.

@@ -57,7 +57,7 @@ func Rules(t *v1alpha1.TenantCluster) (string, error) {
 	return string(text), err
 }
 
-// Objects keeps the ConfigMap until the last gateway is gone.
+// Objects returns the rules ConfigMap: wanted until the last gateway is gone, and untouched if the rules are too big.
 func Objects(t *v1alpha1.TenantCluster, pods []Pod) (wanted, unwanted []metav1.Object) {
 	rules, err := Rules(t)
 	configMap := &corev1.ConfigMap{
@@ -87,7 +87,7 @@ func Deliver(t *v1alpha1.TenantCluster, pods []Pod) (steps Steps, _ tenant.Fault
 	return steps, tenant.Fault{}
 }
 
-// Status is nil for a tenant without gateways.
+// Status returns status.apiGateway; nil for a tenant without gateways.
 func Status(t *v1alpha1.TenantCluster, pods []Pod) *v1alpha1.APIGatewayStatus {
 	if t.Spec.APIGateway == nil {
 		return nil
@@ -111,7 +111,7 @@ func Status(t *v1alpha1.TenantCluster, pods []Pod) *v1alpha1.APIGatewayStatus {
 	return status
 }
 
-// Recheck polls while new rules are on their way, since a gateway that loads them changes no object.
+// Recheck returns a short requeue interval while a gateway has old rules, because loading rules triggers no watch.
 func Recheck(t *v1alpha1.TenantCluster, pods []Pod) time.Duration {
 	pending := func(pod Pod) bool { return pod.Running && !pod.Updated && pod.Unreachable == "" }
 	if _, err := Rules(t); err == nil && slices.ContainsFunc(pods, pending) {

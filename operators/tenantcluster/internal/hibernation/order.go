@@ -16,7 +16,7 @@ import (
 const (
 	// wakeTimeout is how long a tenant whose pods were all started counts as waking. Then it is simply not ready.
 	wakeTimeout = 15 * time.Minute
-	// hibernatedPeriod is how often a hibernated tenant that is not at rest is reconciled, to notice lost volumes.
+	// hibernatedPeriod is how often a hibernated tenant is reconciled if its EtcdCluster cannot report lost volumes.
 	hibernatedPeriod = 5 * time.Minute
 )
 
@@ -44,8 +44,8 @@ type Steps struct {
 	Scale map[string]int32
 }
 
-// Holds keeps a deployed template until the tenant serves again, so that changes roll out as they always
-// do: with a preflight, and with the old pods to fall back on. A pod that cannot start may need the change, though.
+// Holds reports whether a component keeps its deployed template until the tenant has woken, so that changes roll out as
+// usual: with a preflight, and with old pods to fall back on. A waking component that cannot start is not held.
 func (in Input) Holds(component string) bool {
 	deployed := in.HasDeployment(component)
 	if e, isEtcd := in.Etcd(component); isEtcd {
@@ -61,7 +61,7 @@ func (in Input) KeepsStopped(component string) bool {
 		(in.ShouldSleep() || in.IsWaking() && in.Deployments[component].Replicas == 0 && !in.CanStart(component))
 }
 
-// Stop begins with the controller manager, so that it never sees nodes that cannot reach their API server.
+// Stop scales Deployments to zero, API servers last, so that the controller manager never sees nodes as unreachable.
 func (in Input) Stop(steps *Steps) {
 	stopped := true
 	for _, component := range in.APIClients() {
@@ -74,7 +74,7 @@ func (in Input) Stop(steps *Steps) {
 	}
 }
 
-// Wake starts each Deployment when a new tenant would get it. Nothing holds etcd back.
+// Wake scales up each Deployment once its dependencies are ready, as for a new tenant. etcd starts without waiting.
 func (in Input) Wake(steps *Steps) {
 	for _, component := range tenant.Components[1:] {
 		if !in.KeepsStopped(component) {
@@ -83,7 +83,7 @@ func (in Input) Wake(steps *Steps) {
 	}
 }
 
-// ShouldStopEtcd keeps etcd, or starts it again, for an export and for the final backup of a deleted tenant.
+// ShouldStopEtcd reports whether etcd must stop: all its clients have, and no export or final backup needs it.
 func (in Input) ShouldStopEtcd() bool {
 	running := slices.ContainsFunc(tenant.Components[1:], func(component string) bool { return !in.IsStopped(component) })
 	return in.ShouldSleep() && !running && !tenant.AwaitsFinalBackup(in.Tenant) && !awaitsExport(in.Tenant)
@@ -117,7 +117,7 @@ func (in Input) inPhase(phase v1alpha1.HibernationPhase) *v1alpha1.HibernationSt
 	return next
 }
 
-// sleepStatus makes a hibernated tenant Ready: it is as its spec says, and Flux and Argo CD would otherwise wait for it.
+// sleepStatus reports a hibernation. A hibernated tenant matches its spec and is Ready, or Flux and Argo CD would wait.
 func (in Input) sleepStatus(s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
 	phase, message := v1alpha1.PhaseHibernated, "all pods are stopped; "+in.Schedule.wakeHint()
 	if pending := in.pendingStop(); pending != "" {
@@ -215,8 +215,8 @@ func (in Input) wakeStatus(s *v1alpha1.TenantClusterStatus, desired []metav1.Con
 	return tenant.InProgress(desired, string(v1alpha1.PhaseWaking), message)
 }
 
-// Recheck adjusts the time until the next reconcile. A hibernated tenant is not polled before the renewal of a
-// certificate. A waking one is probed as often as a new one, and goes on at once when it has woken.
+// Recheck adjusts next, the time until the next reconcile. A hibernated tenant waits for renewal, the time until a
+// certificate is due. A waking tenant is probed as often as a new one, and is reconciled at once when it has woken.
 func (in Input) Recheck(s v1alpha1.TenantClusterStatus, renewal, next time.Duration) time.Duration {
 	stalled := tenant.IsTrue(s.Conditions, v1alpha1.StalledCondition)
 	hibernated := s.Hibernation != nil && s.Hibernation.Phase == v1alpha1.PhaseHibernated && !in.Queued
@@ -225,8 +225,8 @@ func (in Input) Recheck(s v1alpha1.TenantClusterStatus, renewal, next time.Durat
 		next = renewal // The EtcdCluster's controller notices lost volumes.
 	case hibernated:
 		next = min(renewal, hibernatedPeriod)
-	case !in.IsWaking() || stalled:
-	case s.Hibernation == nil:
+	case !in.IsWaking() || stalled: // Keep the caller's interval.
+	case s.Hibernation == nil: // The tenant has just woken.
 		next = min(next, tenant.StartPeriod/10)
 	default:
 		next = min(next, tenant.StartPeriod)

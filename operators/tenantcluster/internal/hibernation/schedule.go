@@ -94,8 +94,8 @@ type Schedule struct {
 	idle bool
 }
 
-// ApplySchedule returns a copy of the tenant with the schedule folded into spec.hibernate. It follows the stored status,
-// so that other controllers and the start queue see a change before any pod stops or starts.
+// ApplySchedule returns a copy of the tenant whose spec.hibernate is also true if the schedule is active. It goes by
+// the stored status, so that other controllers and the start queue see a change before any pod stops or starts.
 func ApplySchedule(t v1alpha1.TenantCluster, now time.Time) (_ *v1alpha1.TenantCluster, s Schedule) {
 	s.status, s.Fault = Evaluate(t.Spec.HibernationSchedule, now)
 	s.idle = t.Status.Idle.Hibernates(t.Spec.HibernationSchedule) && s.Fault.Reason == ""
@@ -111,7 +111,6 @@ func ApplySchedule(t v1alpha1.TenantCluster, now time.Time) (_ *v1alpha1.TenantC
 	return &t, s
 }
 
-// wakeHint explains what ends a hibernation.
 func (s Schedule) wakeHint() string {
 	switch {
 	case s.idle:

@@ -39,21 +39,21 @@ var ownUsers = []string{
 	"metapilot:operator", tenantaccess.Admin.User, v1alpha1.ProbesUser, "cluster-scaler", "metapilot:api-gateway", expose.TunnelUser,
 }
 
-// internalSchemas carry what a control plane without nodes requests by itself. "exempt" has the API server's own requests.
+// internalSchemas are the FlowSchemas of a control plane's own requests. "exempt" has those of the API server itself.
 var internalSchemas = []string{
 	flowSchema, "exempt", "probes", "system-leader-election", "kube-controller-manager", "kube-scheduler", "kube-system-service-accounts",
 }
 
 var schemaLabel = regexp.MustCompile(`flow_schema="([^"]*)"`)
 
-// Activity is one reading of a tenant.
+// Activity is one sample of how a tenant is used.
 type Activity struct {
 	HasNodes bool
 	// Digest is the same for two readings only if no API server has served a user or restarted in between.
 	Digest string
 }
 
-// Read takes a client for each API server.
+// Read applies the FlowSchema and samples the tenant's activity. servers must have one client for each API server.
 func Read(ctx context.Context, servers []kubernetes.Interface) (Activity, error) {
 	options := metav1.ApplyOptions{FieldManager: "master-operator", Force: true}
 	if _, err := servers[0].FlowcontrolV1().FlowSchemas().Apply(ctx, ownRequests(), options); err != nil {

@@ -66,7 +66,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	})
 }
 
-// tenantWithIdleState returns nil for a tenant that needs nothing.
+// tenantWithIdleState gets the tenant; nil if it is being deleted, or has neither idleAfter nor status.idle.
 func (r *Reconciler) tenantWithIdleState(ctx context.Context, request reconcile.Request) (*v1alpha1.TenantCluster, error) {
 	tc := &v1alpha1.TenantCluster{}
 	err := r.Client.Get(ctx, request.NamespacedName, tc)
@@ -80,7 +80,7 @@ func hasIdleAfter(tc *v1alpha1.TenantCluster) bool {
 	return tc.Spec.HibernationSchedule != nil && tc.Spec.HibernationSchedule.IdleAfter != nil
 }
 
-// observeIdle keeps the finding that a tenant is idle only while it sleeps. For as long as it serves, it may be used again.
+// observeIdle returns the next status.idle. A tenant that was found idle is sampled again until it is hibernated.
 func (r *Reconciler) observeIdle(ctx context.Context, tc *v1alpha1.TenantCluster) *v1alpha1.IdleStatus {
 	spec := tc.Spec.HibernationSchedule
 	switch _, fault := hibernation.Evaluate(spec, r.Clock.Now()); {
@@ -132,19 +132,19 @@ func (r *Reconciler) withAPIServers(
 	})
 }
 
-// Period is the time between two readings.
+// Period is the time between two samples of a tenant's activity.
 func Period(idleAfter time.Duration) time.Duration {
 	return min(max(idleAfter/10, 10*time.Second), 15*time.Minute)
 }
 
-// Next returns the status after a reading. Only a reading that succeeded can hibernate the tenant.
+// Next returns status.idle after a sample, or after the error of taking it. Only a sample can hibernate the tenant.
 func Next(spec *v1alpha1.HibernationSchedule, stored *v1alpha1.IdleStatus, a Activity, err error, now time.Time) *v1alpha1.IdleStatus {
 	next, at := &v1alpha1.IdleStatus{}, metav1.NewTime(now.Truncate(time.Second))
 	if stored != nil && (stored.HibernationTime == nil || stored.Hibernates(spec)) { // A wake starts the period again.
 		next.StartTime, next.RequestDigest = stored.StartTime, stored.RequestDigest
 	}
 	switch {
-	case err != nil: // An equal digest will still prove that nobody came meanwhile.
+	case err != nil: // The digest is kept: if the next one is equal, no user has made a request meanwhile.
 		next.Message = fmt.Sprintf("the tenant stays awake, because its activity is unknown: %.500s", err)
 		return next
 	case a.HasNodes:

@@ -27,7 +27,7 @@ const (
 	dryRunName     = "metapilot-dry-run"
 )
 
-// These match the API server's wording. The status code does not tell: a webhook may choose any.
+// These patterns match the API server's error messages. The status code is no help, because a webhook may choose any.
 var (
 	failedWebhook = regexp.MustCompile(`failed calling webhook ("[^"]{1,253}")`)
 	denial        = regexp.MustCompile(`denied the request|denied request|exceeded quota|failed quota`)
@@ -39,8 +39,8 @@ func IsRefusal(err error) bool {
 	return err != nil && (denial.MatchString(err.Error()) || failedWebhook.MatchString(err.Error()) || apierrors.IsInvalid(err))
 }
 
-// podsBlocked creates a Deployment, a ReplicaSet and a pod as dry runs. A denial is no finding: it is the tenant's
-// policy at work, and other objects may comply.
+// podsBlocked creates a pod, a Deployment and a ReplicaSet as dry runs, and names a webhook that cannot be called. A
+// denial is not reported, because it comes from a working policy that other objects may satisfy.
 func (t Tenant) podsBlocked(ctx context.Context) string {
 	const namespace = metav1.NamespaceDefault
 	meta := metav1.ObjectMeta{Name: dryRunName, Labels: map[string]string{"app.kubernetes.io/name": dryRunName}}
@@ -71,7 +71,7 @@ func restrictedPod() corev1.PodSpec {
 	}
 }
 
-// describeFailedWebhook omits the cause, whose addresses and ports would change the status every time.
+// describeFailedWebhook names the failing webhook in err, or is "". It omits the cause, whose ports change every time.
 func describeFailedWebhook(kind string, err error) string {
 	match := failedWebhook.FindStringSubmatch(fmt.Sprint(err))
 	if match == nil {
@@ -80,7 +80,7 @@ func describeFailedWebhook(kind string, err error) string {
 	return fmt.Sprintf("the admission webhook %s fails for %s", match[1], kind)
 }
 
-// leasesBlocked writes the first stale Lease as a dry run.
+// leasesBlocked writes the first stale leader Lease as a dry run, and describes what blocks the write; "" if nothing.
 func (t Tenant) leasesBlocked(ctx context.Context) string {
 	if len(t.StaleLeases) == 0 {
 		return ""
@@ -112,7 +112,7 @@ func (t Tenant) slowLeaseWebhooks(ctx context.Context) string {
 		}
 	}
 	api := t.API.AdmissionregistrationV1()
-	// What has been found before an error is named all the same.
+	// List errors are ignored, so that the webhooks found until then are still named.
 	_ = tenantaccess.Each(ctx, api.MutatingWebhookConfigurations().List, metav1.ListOptions{},
 		func(c *admissionregistrationv1.MutatingWebhookConfiguration) error {
 			for i := range c.Webhooks {

@@ -18,8 +18,8 @@ import (
 // authenticationConfigMap is where aggregated API servers and controllers get the CAs that they trust.
 const authenticationConfigMap = "extension-apiserver-authentication"
 
-// unreachableIssuers has an expired token of each issuer reviewed. The API server rejects it without contacting the
-// issuer, and says so if it has never fetched the issuer's configuration.
+// unreachableIssuers sends a TokenReview with an expired token for each OIDC issuer. The API server rejects the token
+// without contacting the issuer, and its error shows whether it has ever fetched the issuer's configuration.
 func (t Tenant) unreachableIssuers(ctx context.Context) []string {
 	return slices.DeleteFunc(slices.Clone(t.Issuers), func(issuer string) bool {
 		review := &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: expiredToken(issuer)}}
@@ -34,8 +34,8 @@ func expiredToken(issuer string) string {
 	return encode([]byte(`{"alg":"RS256"}`)) + "." + encode(claims) + "." + encode([]byte("none"))
 }
 
-// removeRetiredCAs is needed because API servers only add to the ConfigMap, and a restore brings an old one back. The
-// result is current only if there was nothing to remove: an API server that still trusts a CA adds it again at once.
+// removeRetiredCAs resets the CA bundles in authenticationConfigMap, because API servers only add CAs and a restore
+// brings old ones back. current is true only if there was nothing to remove, since an API server may add a CA again.
 func (t Tenant) removeRetiredCAs(ctx context.Context) (current bool, refusal string) {
 	configMaps := t.API.CoreV1().ConfigMaps(metav1.NamespaceSystem)
 	published, err := configMaps.Get(ctx, authenticationConfigMap, metav1.GetOptions{})
@@ -57,7 +57,7 @@ func (t Tenant) removeRetiredCAs(ctx context.Context) (current bool, refusal str
 	return false, ""
 }
 
-// hasOtherCAs is false if either bundle is unknown.
+// hasOtherCAs reports whether published has a CA that trusted lacks. It is false if either bundle does not parse.
 func hasOtherCAs(published, trusted []byte) bool {
 	have, _ := cert.ParseCertsPEM(published)
 	want, err := cert.ParseCertsPEM(trusted)

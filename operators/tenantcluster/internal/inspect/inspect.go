@@ -22,9 +22,9 @@ type Tenant struct {
 	API kubernetes.Interface
 	// Metadata is a client of the same API, with the same permissions.
 	Metadata metadata.Interface
-	// Reviews is that of the previous inspection, and is updated. If it is nil, all permissions are reviewed.
+	// Reviews is the history of earlier inspections, which Run updates. If it is nil, all permissions are reviewed.
 	Reviews *ReviewHistory
-	// Own are the users and groups that Metapilot binds to roles, and RepairOwn restores those bindings.
+	// Own are the permissions that Metapilot's own bindings grant, and RepairOwn restores those bindings.
 	Own       []Permission
 	RepairOwn func(context.Context) error
 	// StaleLeases are the names of the leader Leases in kube-system that are not being renewed.

@@ -20,7 +20,7 @@ const (
 	authorizerLag = 2 * time.Second
 )
 
-// Permission is one that a component cannot work without.
+// Permission is an RBAC permission that a component cannot work without.
 type Permission struct {
 	// Component is the name for messages.
 	Component   string
@@ -105,7 +105,7 @@ var defaultPermissions = sync.OnceValue(func() (all []Permission) {
 func (t Tenant) deniedComponents(ctx context.Context) (components []string) {
 	own, _ := t.denied(ctx, t.Own)
 	if len(own) > 0 && t.RepairOwn(ctx) == nil {
-		// Running out of time leaves in own what is still denied.
+		// A timeout is no error: own then lists the permissions that are still denied.
 		_ = wait.PollUntilContextTimeout(ctx, authorizerLag/8, authorizerLag, false, func(context.Context) (bool, error) {
 			own, _ = t.denied(ctx, own)
 			return len(own) == 0, nil
@@ -137,7 +137,7 @@ func (t Tenant) deniedDefaults(ctx context.Context) []Permission {
 	return denied
 }
 
-// denied stops at the first review that fails: a webhook can intercept them all. What could not be reviewed is no finding.
+// denied returns the permissions that SubjectAccessReviews deny. It stops at an error, as a webhook may fail all.
 func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permission, complete bool) {
 	reviews, ctx := errgroup.WithContext(ctx)
 	reviews.SetLimit(parallelReviews)

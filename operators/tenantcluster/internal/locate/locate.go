@@ -42,11 +42,11 @@ type NamespaceState int
 
 // Values of NamespaceState.
 const (
-	// NamespaceMissing does not exist, and no other TenantCluster's status names it.
+	// NamespaceMissing means that the namespace does not exist, and no other TenantCluster's status names it.
 	NamespaceMissing NamespaceState = iota
-	// NamespaceOwned exists and is the tenant's.
+	// NamespaceOwned means that the namespace exists and is the tenant's.
 	NamespaceOwned
-	// NamespaceForeign must not be read, written or deleted for this tenant.
+	// NamespaceForeign means that the namespace must not be read, written or deleted for this tenant.
 	NamespaceForeign
 )
 
@@ -60,10 +60,10 @@ type Location struct {
 	stall tenant.Fault
 }
 
-// Stalled reports whether the tenant cannot be placed. Its plan then comes from Unplaced instead of Decide.
+// Stalled reports whether the tenant has no usable namespace. The caller then uses plan.Unplaced, not DecideTenant.
 func (l Location) Stalled() bool { return l.stall.Reason != "" }
 
-// StallOf returns why a tenant cannot be placed.
+// StallOf returns why the tenant has no usable namespace.
 func StallOf(l Location) tenant.Fault { return l.stall }
 
 var namespaceSuffix = regexp.MustCompile(fmt.Sprintf(`^[0-9a-f]{%d}$`, tenant.UIDInName))
@@ -74,8 +74,8 @@ func IsNamespaceName(t *v1alpha1.TenantCluster, name string) bool {
 	return found && namespaceSuffix.MatchString(suffix)
 }
 
-// OwnsNamespace reports whether an existing namespace is the tenant's. The labels decide, which only administrators can
-// write. Only the namespace that is named after the tenant's own UID may have lost them.
+// OwnsNamespace reports whether an existing namespace is the tenant's. Its labels decide, because only administrators
+// can write them. Missing labels are tolerated only on the namespace that is named after the tenant's own UID.
 func OwnsNamespace(t *v1alpha1.TenantCluster, name string, labels map[string]string) bool {
 	owner, fleet := labels[v1alpha1.TenantLabel], labels[v1alpha1.FleetLabel]
 	if name == tenant.DerivedNamespace(t) {
@@ -120,6 +120,7 @@ func existedBefore(t *v1alpha1.TenantCluster, e Evidence) bool {
 	if t.Status.Namespace != "" { // It was found to be new when the status was first written.
 		return false
 	}
+	// A finalizer and an endpoint without a status mean that this is an export of a TenantCluster that has run.
 	exported := e.Reconciled && t.Spec.ControlPlaneEndpoint != nil
 	return exported || endpointNamespace(t) != "" || len(e.Namespaces) > 0 || e.Kubeconfig
 }
@@ -149,7 +150,7 @@ func hasCredentialsSource(t *v1alpha1.TenantCluster, e Evidence) bool {
 	return e.Restored != nil && e.Restored.Fault == "" || len(credential.ToRegenerate(t)) > 0
 }
 
-// adoptedIdentity is the identity of a restored tenant. Decide adds the digests that are still unknown.
+// adoptedIdentity returns spec.identity for a restored tenant. plan.DecideTenant adds the digests that are missing.
 func adoptedIdentity(t *v1alpha1.TenantCluster, e Evidence, namespace string) *v1alpha1.TenantIdentity {
 	digests := tenant.RecordedDigests(t)
 	if digests[credential.CA] == "" && e.KubeconfigCA != "" {

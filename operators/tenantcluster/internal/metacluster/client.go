@@ -76,7 +76,7 @@ func (c Client) RequestSnapshot(ctx context.Context, namespace, name, request st
 	return nil
 }
 
-// ApplyAll goes on after an error, except with NetworkPolicies: the default deny comes last, and needs all the others.
+// ApplyAll applies objects in order, despite errors. A failed NetworkPolicy skips later ones, such as the default deny.
 func (c Client) ApplyAll(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
 	applier := apply.Applier{Client: c.Client, Owner: Owner, History: c.History}
 	policyFailed := false

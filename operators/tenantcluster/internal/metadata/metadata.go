@@ -16,7 +16,7 @@ import (
 // maxAnnotationBytes keeps all annotations of an object well below the API server's limit of 256 KiB.
 const maxAnnotationBytes = 1024
 
-// Reserved domains, with their subdomains. Those of a namespace select its pod security level, nodes and user IDs.
+// Key domains, with subdomains, that users may not set. On a namespace they control pod security, nodes and user IDs.
 var (
 	podDomains       = []string{"metapilot.io", "app.kubernetes.io", "statefulset.kubernetes.io", "apps.kubernetes.io"}
 	namespaceDomains = []string{"metapilot.io", "kubernetes.io", "k8s.io", "openshift.io"}

@@ -47,7 +47,7 @@ func Locate(ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluste
 	if err == nil && state == plan.NamespaceMissing {
 		evidence.Restored, _, err = secrets.Restored(ctx, c.Direct, tc)
 	}
-	if err == nil && evidence.Restored != nil { // They may name the namespace.
+	if err == nil && evidence.Restored != nil { // The restored credentials may name another namespace.
 		state, err = namespaceState(ctx, c, reader, tc, plan.Candidate(tc, evidence))
 	}
 	if err != nil {
@@ -84,7 +84,7 @@ func gatherEvidence(
 // the whole fleet.
 const tenantIndex, namespaceIndex = "tenantcluster/tenant", "tenantcluster/namespace"
 
-// Index adds the indexes that metacluster.Client.Indexed promises.
+// Index adds the cache indexes. Call it before setting metacluster.Client.Indexed.
 func Index(m ctrl.Manager) error {
 	return errors.Join(
 		m.GetFieldIndexer().IndexField(context.Background(), &corev1.Namespace{}, tenantIndex,
@@ -111,7 +111,7 @@ func labeledNamespaces(ctx context.Context, c metacluster.Client, reader client.
 	return names, err
 }
 
-// Read reads a missing namespace again, because the cache has only those with the tenant label.
+// Read gets a namespace, and retries uncached if it is not found: the cache has only those with the tenant label.
 func Read(ctx context.Context, c metacluster.Client, reader client.Reader, name string) (*corev1.Namespace, error) {
 	ns := &corev1.Namespace{}
 	err := reader.Get(ctx, client.ObjectKey{Name: name}, ns)
@@ -151,7 +151,7 @@ func namespaceState(
 	return plan.NamespaceMissing, nil
 }
 
-// Ensure creates or repairs the tenant's namespace. An apply would take over one that has appeared meanwhile.
+// Ensure creates or repairs the tenant's namespace. It avoids server-side apply, which would take over a foreign one.
 func Ensure(ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluster, wanted client.Object, create bool) (bool, error) {
 	if !create {
 		return false, repair(ctx, c, tc, wanted)
@@ -194,7 +194,7 @@ func repair(ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluste
 
 const (
 	objectPeriod = time.Second
-	// namespacePeriod is longer, because the end of a namespace is seen by its watch.
+	// namespacePeriod is longer than objectPeriod, because a watch reports when the namespace is gone.
 	namespacePeriod = 10 * time.Second
 	namespacePrefix = "namespace "
 	// podGraceSeconds is short, because a deleted tenant has no clients to drain.

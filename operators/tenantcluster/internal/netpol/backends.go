@@ -15,8 +15,8 @@ import (
 
 const backendsPolicy = "etcd-gateway-backends"
 
-// BackendObjects lets the gateways reach the clusters outside the tenant's namespace to which a migration has
-// connected them. Like every policy, it allows all else that its pods need.
+// BackendObjects returns the NetworkPolicy that lets etcd gateways reach migration targets outside the tenant's
+// namespace. Like every policy here, it also allows all other traffic that its pods need.
 func BackendObjects(in Input) (wanted, unwanted []metav1.Object) {
 	var rules []networkingv1.NetworkPolicyEgressRule
 	for _, backend := range in.Backends {
@@ -35,7 +35,7 @@ func BackendObjects(in Input) (wanted, unwanted []metav1.Object) {
 	return wanted, unwanted
 }
 
-// backendRules allows any destination for a host name that is not a managed cluster's, because a policy cannot name it.
+// backendRules returns egress rules for a backend. Policies cannot match DNS names, so other hosts are allowed by port.
 func backendRules(t *v1alpha1.TenantCluster, backend v1alpha1.EtcdGatewayBackend) (rules []networkingv1.NetworkPolicyEgressRule) {
 	for _, endpoint := range backend.Endpoints {
 		_, address, _ := strings.Cut(endpoint, "://")

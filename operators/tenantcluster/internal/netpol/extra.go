@@ -41,7 +41,7 @@ func obsoleteExtraPolicies(in Input, wanted []metav1.Object) (all []metav1.Objec
 	return all
 }
 
-// allowExtras adds to the API servers' policy the traffic of their sidecars, and with the other extra components.
+// allowExtras extends the API servers' policy for their sidecars, and for traffic with the other extra components.
 func allowExtras(in Input, p *networkingv1.NetworkPolicy) {
 	for _, spec := range in.Tenant.Spec.ExtraComponents {
 		pods := localPeers(componentPods(auxiliary.Extra(spec).Name))

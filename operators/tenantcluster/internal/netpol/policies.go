@@ -23,7 +23,7 @@ type MetaNetwork struct {
 	Nameservers []netip.Addr
 }
 
-// NetworkPolicyState is what the networkPolicy feature has observed.
+// NetworkPolicyState is the observed state that a tenant's NetworkPolicies depend on.
 type NetworkPolicyState struct {
 	MetaNetwork
 	// Existing are the names of the NetworkPolicies with the tenant's labels.
@@ -63,8 +63,8 @@ func AwaitsPolicies(in Input) bool {
 	return in.Tenant.Spec.NetworkPolicy != nil && !slices.Contains(in.State.Existing, DenyPolicy)
 }
 
-// Objects applies the default deny last and deletes it first. Every other policy allows all that its pods
-// need, so no intermediate state drops legitimate traffic.
+// Objects returns the NetworkPolicies to apply, with the default deny last, and to delete, with the default deny first.
+// Every other policy allows all that its pods need, so no intermediate state drops legitimate traffic.
 func Objects(in Input) (wanted, unwanted []metav1.Object) {
 	spec := in.Tenant.Spec.NetworkPolicy
 	if spec == nil {
@@ -131,7 +131,7 @@ func etcdGatewayNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
 	return p
 }
 
-// etcdAgentNetworkPolicy lets the seed pod of a restore download from the prepare pod, and its check pod reach the KMS.
+// etcdAgentNetworkPolicy lets the pods of an EtcdRestore download the data from its prepare pod, and reach the KMS.
 func etcdAgentNetworkPolicy(in Input) *networkingv1.NetworkPolicy {
 	p := allowBasics(in, etcdAgentPolicy, namedPods(etcdAgentPolicy))
 	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(in)}, policyAgentPort)

@@ -70,7 +70,7 @@ func (e Exit) String() string {
 type Problem struct {
 	Reason, Cause, Remedy string
 	Since                 time.Time
-	Capacity              bool // more memory or another node may end it without a user
+	Capacity              bool // more memory or another node may resolve it without a user
 }
 
 // NeedsUser reports whether the problem has lasted too long to end by itself.

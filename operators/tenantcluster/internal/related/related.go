@@ -29,7 +29,7 @@ func Tenant(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: key}}
 }
 
-// EtcdClusterChanged ignores sizes and small steps of the revision. Each probe writes a canary, which changes them again.
+// EtcdClusterChanged filters out changes of database sizes and small revision steps, which each tenant probe causes.
 var EtcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 	before, after := e.ObjectOld.(*v1alpha1.EtcdCluster), e.ObjectNew.(*v1alpha1.EtcdCluster)
 	return before.Generation != after.Generation || !maps.Equal(before.Annotations, after.Annotations) ||
@@ -42,7 +42,7 @@ func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
 		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
 		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves, Bootstrapped: s.Bootstrapped,
 	}
-	if s.Identity != nil { // The copy of a young etcd's revision follows each doubling.
+	if s.Identity != nil { // Count revision steps as package datastore does: doublings, then RevisionCopyStep.
 		steps := s.Identity.Revision/datastore.RevisionCopyStep + int64(bits.Len64(uint64(min(s.Identity.Revision, datastore.RevisionCopyStep))))
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
 	}
@@ -61,7 +61,7 @@ func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
 	return relevant
 }
 
-// TenantsOfEtcdCluster also maps a migration's target, and a cluster that only takes a name which a tenant needs.
+// TenantsOfEtcdCluster maps an EtcdCluster to the tenant that it serves, and to all whose etcd would have its name.
 func TenantsOfEtcdCluster(_ context.Context, o client.Object) (requests []reconcile.Request) {
 	if ec, isCluster := o.(*v1alpha1.EtcdCluster); isCluster && ec.Status.Serves != "" {
 		requests = append(requests, watches.Request(ec.Namespace, ec.Status.Serves))
@@ -74,7 +74,7 @@ func TenantsOfEtcdCluster(_ context.Context, o client.Object) (requests []reconc
 	return requests
 }
 
-// EtcdResources stands for every etcd that a tenant can have. The main one has no resource.
+// EtcdResources lists the resource of every etcd that a tenant can have. "" stands for the main etcd.
 func EtcdResources() []v1alpha1.DedicatedResource {
 	return append(v1alpha1.DedicatedResources(), "")
 }

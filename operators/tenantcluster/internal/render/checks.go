@@ -47,7 +47,7 @@ func (in Input) ConfigurationFault(component string) tenant.Fault {
 	return wrong
 }
 
-// FirstFault covers the requested version, and the components of a new tenant that are not due yet.
+// FirstFault checks the requested Kubernetes version, and the configuration of components that have no Deployment.
 func (in Input) FirstFault(version string) tenant.Fault {
 	wrong := kubernetesFault(in.Tenant, version)
 	for _, component := range tenant.Components {
@@ -66,7 +66,7 @@ func (in Input) SpecFault(component string) string {
 	return cmp.Or(PlacementFault(in.Tenant), metadata.Check(in.Tenant), in.quotaFault()).Message
 }
 
-// versionFault is why a component must not get the version that the inputs have for it.
+// versionFault returns why a component must not run in.Version(component).
 func (in Input) versionFault(component string) tenant.Fault {
 	version := in.Version(component)
 	if component != tenant.Etcd {
@@ -95,14 +95,14 @@ func PlacementFault(t *v1alpha1.TenantCluster) tenant.Fault {
 	return tenant.Fault{}
 }
 
-// quotaFault checks etcd's quota. A defragmentation writes a second copy of the database, so the volume needs twice as
-// much. A tenant that uses only extraArgs is not checked against its volume, as it never was.
+// quotaFault checks etcd's quota against its data and its volume. The volume needs twice the quota, because a
+// defragmentation copies the database. For compatibility, the volume is checked only if the preset sets a quota.
 func (in Input) quotaFault() tenant.Fault {
 	t := in.Tenant
 	presetQuota := sizing.Presets[t.Spec.Preset].Flags[tenant.Etcd][config.QuotaFlag]
 	userQuota := config.UserFlags(t, tenant.Etcd).Last(config.QuotaFlag)
 	quota, err := strconv.ParseInt(cmp.Or(userQuota, presetQuota, fmt.Sprint(config.DefaultQuota)), 0, 64)
-	if err != nil || quota <= 0 { // The preflight pod reports the one, and etcd gives the other a meaning of its own.
+	if err != nil || quota <= 0 { // The preflight pod reports a parse error. etcd treats 0 or less specially.
 		return tenant.Fault{}
 	}
 	if volume := t.Spec.Etcd.Storage.Size; presetQuota != "" && volume.Value()/2 < quota {
@@ -187,8 +187,8 @@ func (in Input) nodeRestrictionEnabled() metav1.Condition {
 		"replaced it; their next rollout adds it, and adding it to that flag in spec.apiServer.extraArgs starts one")
 }
 
-// quorumSpread repeats the EtcdCluster's warning that members share a node or a zone. A single member is the user's
-// choice, and no cause for one.
+// quorumSpread copies the EtcdCluster's warning that members share a node or a zone. A single member is the user's
+// choice, and gets no warning.
 func (in Input) quorumSpread() metav1.Condition {
 	if cluster := in.MainEtcd().Cluster; cluster != nil && in.Tenant.Spec.Etcd.Members > 1 {
 		if c := tenant.FindCondition(cluster.Status.Conditions, v1alpha1.QuorumSpreadCondition); c != nil {
@@ -201,7 +201,7 @@ func (in Input) quorumSpread() metav1.Condition {
 	}
 }
 
-// NetworkFitsPreset covers what the CRD does not refuse: a preset that is raised later, and the Service range.
+// NetworkFitsPreset warns if the pod or Service range is too small for the preset, in cases that the CRD admits.
 func NetworkFitsPreset(t *v1alpha1.TenantCluster) metav1.Condition {
 	p, user := sizing.Presets[t.Spec.Preset], config.UserFlags(t, tenant.ControllerManager)
 	count := func(bits int) int64 { return 1 << max(0, min(bits, 32)) }

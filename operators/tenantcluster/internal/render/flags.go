@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// POD_NAME is expanded by the kubelet from the container's environment.
+// podName is expanded by the kubelet from the container's environment.
 const podName = "$(POD_NAME)"
 
 // Args returns the arguments of a component in the latest revision.
@@ -91,7 +91,7 @@ func (in Input) withPreset(component string, f config.Flags) config.Flags {
 	return f
 }
 
-// etcdFlags has the member list that the first release's templates were hashed with. ForbidEmptyStart replaces it.
+// etcdFlags returns a member's flags. The member list is kept for old template hashes; forbidEmptyStart replaces it.
 func (in Input) etcdFlags(name string, r Revision) etcdflags.Member {
 	names, spec := etcdnames.ForTenantComponent(tenant.Namespace(in.Tenant), name), in.Tenant.Spec.Etcd
 	overrides := config.Flags{"initial-cluster": names.InitialCluster(spec.Members), "initial-cluster-state": "new"}
@@ -180,14 +180,14 @@ func kubeconfigFlags() config.Flags {
 	}
 }
 
-// A standby must lead within a minute of a node's loss. At worst it needs 15 seconds to drop its connection to an API
-// server on that node, up to 2.2 retry periods to read the Lease, the Lease's duration, and 2.2 retry periods to take it.
+// leaseTiming lets a standby lead within a minute of a node's loss. At worst it needs 15 seconds to drop its connection
+// to an API server on that node, 2.2 retry periods to read the Lease, the Lease's duration, and 2.2 more to take it.
 var leaseTiming = config.Flags{
 	"leader-elect-lease-duration": "20s", "leader-elect-renew-deadline": "14s", "leader-elect-retry-period": "5s",
 }
 
-// controllerTuningFlags are defaults of the controller manager and the scheduler. The flags of a group depend on each
-// other, so a user who sets one of them gets none.
+// controllerTuningFlags returns defaults for the controller manager and the scheduler, in groups of flags that depend
+// on each other. If the user sets one flag of a group, or its alternative, the whole group is left out.
 func controllerTuningFlags(t *v1alpha1.TenantCluster, component string) config.Flags {
 	all, user := config.Flags{}, config.UserFlags(t, component)
 	addGroup := func(group config.Flags, alternative string) {

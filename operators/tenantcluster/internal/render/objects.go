@@ -79,7 +79,7 @@ func Deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, componen
 	}
 }
 
-// Budget lets one of a component's pods be evicted at a time.
+// Budget returns a PodDisruptionBudget that lets one of a component's pods be evicted at a time.
 func Budget(t *v1alpha1.TenantCluster, component string, pods int32) *policyv1.PodDisruptionBudget {
 	available, unhealthy := intstr.FromInt32(pods-1), policyv1.AlwaysAllow
 	return &policyv1.PodDisruptionBudget{
@@ -92,7 +92,7 @@ func Budget(t *v1alpha1.TenantCluster, component string, pods int32) *policyv1.P
 
 func kubeconfigMap(component string) string { return component + "-kubeconfig" }
 
-// Kubeconfig names files, not their content: a client reloads the files when they change.
+// Kubeconfig returns a ConfigMap with a kubeconfig that refers to certificate files, so that clients reload them.
 func Kubeconfig(t *v1alpha1.TenantCluster, component, identity, server string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
 		TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, kubeconfigMap(component), component),
@@ -173,7 +173,7 @@ func pullSecretCopy(t *v1alpha1.TenantCluster, name string) *corev1.Secret {
 	return secret
 }
 
-// UnwantedPullSecrets selects the unused copies that the configuration does not name either.
+// UnwantedPullSecrets returns the copies of pull secrets that no pod uses, and neither the spec nor the operator lists.
 func (in Input) UnwantedPullSecrets(unused []string) (all []metav1.Object) {
 	for _, name := range unused {
 		if !slices.ContainsFunc(PullSecrets(in.Tenant, in.Config), func(s PullSecret) bool { return s.Name == name }) {
@@ -183,7 +183,7 @@ func (in Input) UnwantedPullSecrets(unused []string) (all []metav1.Object) {
 	return all
 }
 
-// FilesObjects returns the copies that pods are to get, and those that none can need any more.
+// FilesObjects returns the Secrets with the files that pods are to mount, and the old ones that no pod can need.
 func (in Input) FilesObjects() (wanted, unwanted []metav1.Object) {
 	for _, component := range tenant.Components {
 		if secret := config.FilesCopy(in.Configuration(component)); secret != nil && in.ConfigurationFault(component) == (tenant.Fault{}) {

@@ -25,7 +25,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// VersionAnnotation on a pod template is the version of its program.
+// VersionAnnotation on a pod template is the version of its component.
 const VersionAnnotation = "metapilot.io/version"
 
 const (
@@ -47,7 +47,7 @@ const (
 type program struct {
 	component string
 	name      string   // of its workload and container; the component, except for a dedicated etcd
-	sizedAs   string   // the name, also where a dedicated etcd is rendered under that of the main one
+	sizedAs   string   // whose size applies: a dedicated etcd's own, even when hashed under the main name
 	secrets   []string // mounted below tenant.PKIFolder
 	ports     map[string]int32
 	probe     probes
@@ -215,9 +215,9 @@ func (p probes) get(path string, period, giveUp int32) *corev1.Probe {
 	}
 }
 
-// completePod adds the optional parts before a template is hashed. None may change anything for a tenant that does not
-// use it: otherwise upgrading Metapilot would restart that tenant. The component's own container is the first, and stays
-// so. The order of the volumes and containers is part of the hash.
+// completePod adds the optional features before a template is hashed. A feature must not change the template of a
+// tenant that does not use it, or upgrading Metapilot would restart that tenant. The component's own container stays
+// first. The order of the volumes and containers is part of the hash.
 func (in Input) completePod(component string, r Revision, t *corev1.PodTemplateSpec) error {
 	config.MountFiles(in.Configuration(component), config.FilesVolume, &t.Spec, &t.Spec.Containers[0])
 	rotation.AddToPod(in.Keys, component, r >= RevisionIntegrity, t)
@@ -267,7 +267,7 @@ func gracePeriod(args []string) int64 {
 	return int64(total)
 }
 
-// allowEviction is for stateless pods. A user's own value stays.
+// allowEviction lets cluster-autoscaler evict a stateless pod despite its emptyDirs, unless the user has annotated it.
 func allowEviction(t *corev1.PodTemplateSpec) {
 	var names []string
 	for _, volume := range t.Spec.Volumes {

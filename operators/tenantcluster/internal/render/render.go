@@ -92,8 +92,8 @@ const (
 	LatestRevision = RevisionIdle
 )
 
-// Template returns the pod template that a component should have. As long as an older revision still renders the
-// deployed template, which its hash tells, that one is kept. Any change that replaces the pods anyway brings the latest.
+// Template returns the pod template that a component should have. If an older Revision still renders the deployed hash,
+// that template is kept, so that no pod restarts. A change that replaces the pods anyway gets LatestRevision.
 func (in Input) Template(component string) (corev1.PodTemplateSpec, error) {
 	latest, err := in.TemplateAt(component, LatestRevision)
 	if !slices.Contains(in.Latest, tenant.KindOf(component)) {
@@ -133,8 +133,8 @@ func (in Input) keptTemplate(component string, latest corev1.PodTemplateSpec) (_
 	return corev1.PodTemplateSpec{}, false
 }
 
-// withDeployedSidecars keeps the images that a release of Metapilot changes, like an older revision. It also returns the
-// last revision that can differ from the latest template.
+// withDeployedSidecars returns the input with the deployed sidecar images, so that new default images alone cause no
+// rollout. last is the highest revision whose template can then differ from the latest one.
 func (in Input) withDeployedSidecars(component string) (_ Input, last Revision) {
 	last = LatestRevision - 1
 	if image := in.Deployments[component].GatewayImage; image != "" && image != in.Config.APIGatewayImage {
@@ -149,9 +149,9 @@ func (in Input) withDeployedSidecars(component string) (_ Input, last Revision) 
 	return in, last
 }
 
-// releasedTemplate renders an older revision, and reports whether it has the given hash. etcd's hash then covered the
-// number of members at creation, 1 or 3, which may have changed since. Its template is also protected against an empty
-// start without a new hash: running pods stay, and every pod that is created from now on is protected.
+// releasedTemplate renders an older revision, and reports whether it has the given hash. Before RevisionEtcdFleet,
+// etcd's hash covered the initial number of members, so both 1 and 3 are tried. Such a template gets forbidEmptyStart
+// after hashing: running pods are not replaced, but no new pod can bootstrap an empty cluster.
 func (in Input) releasedTemplate(component string, r Revision, hash string) (corev1.PodTemplateSpec, bool) {
 	if !tenant.IsEtcd(component) || r >= RevisionEtcdFleet {
 		t, err := in.TemplateAt(component, r)
@@ -172,7 +172,7 @@ func (in Input) releasedTemplate(component string, r Revision, hash string) (cor
 // TemplateAt is the pod template of a component in a revision, with its hash. A dedicated etcd has the hash that it
 // would have under the main one's name.
 func (in Input) TemplateAt(component string, r Revision) (corev1.PodTemplateSpec, error) {
-	if r < RevisionPlatforms { // It did not know these settings, so they can be set during an upgrade.
+	if r < RevisionPlatforms { // RevisionInitial ignores these settings, so setting them restarts no pod.
 		in.Config.PullSecrets, in.Config.OmitUserIDs, in.Config.Images.sharedOnly = nil, false, true
 	}
 	p := programs[tenant.KindOf(component)]
@@ -196,7 +196,7 @@ func (in Input) hashTemplate(t corev1.PodTemplateSpec, secrets []string) string 
 	return hex.EncodeToString(sum[:8])
 }
 
-// IsTrusted is false while a CA or key of a component is unknown, without which its template would be another.
+// IsTrusted reports whether all CAs and keys of a component are known. The hash of its template depends on them.
 func (in Input) IsTrusted(component string) bool {
 	return credential.Trusted(in.Keys, programs[tenant.KindOf(component)].secrets)
 }
@@ -242,7 +242,6 @@ func (i Images) forTenant(t *v1alpha1.TenantCluster) Images {
 // Etcd returns the image of an etcd version.
 func (i Images) Etcd(version string) (string, error) { return i.find(tenant.Etcd, version) }
 
-// find returns the image for a version of a component.
 func (i Images) find(program, version string) (string, error) {
 	source := "kubernetes"
 	if program == tenant.Etcd {

@@ -80,7 +80,7 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 	return container
 }
 
-// apiGatewayArgs repeats those of the API server's flags that concern clients' connections, which now end here.
+// apiGatewayArgs returns the gateway's flags. It copies the API server's flags that concern client connections.
 func apiGatewayArgs(serverArgs []string, graceSeconds int64) []string {
 	f := frontFlags()
 	f["upstream"], f["shutdown-wait-for-upstream"] = LocalServer, fmt.Sprintf("%ds", graceSeconds)
@@ -177,8 +177,8 @@ func (in Input) ExtraTemplate(spec v1alpha1.ExtraComponent) corev1.PodTemplateSp
 	return t
 }
 
-// addExtraSidecars adds native sidecars, which run before and after the API server, as a KMS plugin must. One with a
-// kubeconfig is an ordinary container: if it exited for want of the API server, it could keep that from starting.
+// addExtraSidecars adds native sidecars, which start before and stop after the API server, as a KMS plugin must. A
+// sidecar with a kubeconfig is an ordinary container, because it may crash without the API server and block its start.
 func (in Input) addExtraSidecars(pod *corev1.PodSpec) {
 	sidecars := Sidecars(in.Tenant)
 	if len(sidecars) == 0 {
@@ -242,8 +242,8 @@ type KMSPlugins struct {
 	Reason, Message string
 }
 
-// Plugins returns the named KMS plugins of a tenant's spec. pullSecrets are the operator's, and sources has an entry for
-// each of config.FileObjects, by its String.
+// Plugins renders the named KMS plugins of a tenant's spec. pullSecrets are the operator's, and sources has the content
+// of each object that config.FileObjects lists, keyed by FileObject.String.
 func Plugins(
 	t *v1alpha1.TenantCluster, pullSecrets []types.NamespacedName, sources map[string]config.FileData, names []string,
 ) KMSPlugins {

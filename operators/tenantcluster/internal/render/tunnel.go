@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// TunnelCertificate serves agents, and authenticates the sidecar to its API server.
+// TunnelCertificate requests the konnectivity server's certificate, for serving agents and calling its API server.
 func TunnelCertificate(in expose.Input) credential.Request {
 	t, service := in.Tenant, in.Workers.Tunnel
 	service.NodePort = expose.TunnelPort // The host does not depend on the port, so it need not wait for one.
@@ -36,8 +36,8 @@ var controlPlaneEgressFlags = []string{
 	"authorization-config", "tracing-config-file", "peer-ca-file",
 }
 
-// egressSelectorKey decides whether admission and conversion webhooks with a URL are dialed from the tenant's nodes.
-// That is so for a tenant whose NetworkPolicy allows no direct connection: any other may rely on one.
+// egressSelectorKey selects the egress configuration. Webhooks with a URL are dialed through the tunnel only if the
+// tenant's NetworkPolicy allows the API servers no direct egress. Any other tenant may rely on direct connections.
 func egressSelectorKey(t *v1alpha1.TenantCluster) string {
 	policy, user := t.Spec.NetworkPolicy, config.UserFlags(t, tenant.APIServer)
 	forAPIServers := func(rule v1alpha1.NetworkEgress) bool { return rule.Component == "" }
@@ -48,7 +48,7 @@ func egressSelectorKey(t *v1alpha1.TenantCluster) string {
 	return expose.IsolatedEgressKey
 }
 
-// TunnelObjects keeps the objects of a disabled tunnel until the last API server that uses it is gone.
+// TunnelObjects returns the tunnel's objects. Those of a disabled tunnel are deleted once no API server uses it.
 func (in Input) TunnelObjects() (wanted, unwanted []metav1.Object) {
 	t := in.Tenant
 	switch {
@@ -125,9 +125,9 @@ func tunnelSidecar(image string, apiReady *corev1.Probe) corev1.Container {
 	}
 }
 
-// agentHeadStart keeps a new pod unready for about ten seconds after its API server is ready. The sidecar writes its
-// Lease within seven, and agents connect at once. Waiting for an agent instead would keep a tenant without nodes down.
-// The probe takes a day to fail, so it does not prolong a later outage.
+// agentHeadStart returns a probe that keeps a new pod unready for about ten seconds after its API server is ready. The
+// sidecar writes its Lease within seven, and agents then connect. Waiting for an agent instead would keep a tenant
+// without nodes down. The probe takes a day to fail, so it does not prolong a later outage.
 func agentHeadStart(apiReady *corev1.Probe) *corev1.Probe {
 	const period, day = 2, 24 * 60 * 60
 	probe := apiReady.DeepCopy()
@@ -135,8 +135,8 @@ func agentHeadStart(apiReady *corev1.Probe) *corev1.Probe {
 	return probe
 }
 
-// relaxTunnelProbes keeps the head start with half as many probes. The kubelet also probes whenever the pod's status
-// changes, so up to three of the successes come at once, and a longer period could not bound the wait.
+// relaxTunnelProbes keeps the delay of agentHeadStart with half as many probes. The kubelet also probes on each change
+// of the pod's status, so up to three successes come at once, and a longer period could not bound the delay.
 func relaxTunnelProbes(c *corev1.Container) {
 	const period, day = 4, 24 * 60 * 60
 	podspec.RelaxProbes(c, period)

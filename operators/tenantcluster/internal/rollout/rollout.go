@@ -23,11 +23,11 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Input is the templates, and what may hold them back.
+// Input is the input for rendering pod templates, and the conditions under which a deployed template is held unchanged.
 type Input struct {
 	render.Input
 	Hibernation hibernation.Input
-	// CanRender is false until the certificates and flags have the address, and the pods their sizes.
+	// CanRender is false until the API Service has its cluster IP and the sizes for new pods are stored.
 	CanRender bool
 	// AwaitsPolicies is true while no pod may be created, because the tenant lacks its NetworkPolicies.
 	AwaitsPolicies bool
@@ -97,8 +97,8 @@ func (in Input) Plan() (steps Steps, invalid tenant.Fault) {
 	return steps, invalid
 }
 
-// planDeployments lets each component of a new tenant wait for its dependencies, so that it does not start into a
-// back-off. A single pod has no budget, or its node could never be drained.
+// planDeployments adds the Deployments and their PodDisruptionBudgets. A new Deployment waits for its dependencies, to
+// avoid a crash loop backoff. A single pod gets no budget, or its node could never be drained.
 func (in Input) planDeployments(steps *Steps) (first tenant.Fault) {
 	for _, component := range tenant.Components[1:] {
 		if in.HasDeployment(component) || in.CanStart(component) {
@@ -145,8 +145,8 @@ func (in Input) extraIsHeld(spec v1alpha1.ExtraComponent) bool {
 		rotation.AwaitsKeys(keys, auxiliary.Extra(spec).Name, true)
 }
 
-// revertRollouts gives Deployments the template of their ready pods back, and reports whether any needs that. After the
-// wake there would be no old pod to fall back on.
+// revertRollouts rolls failing rollouts back to the template of the ready pods before a hibernation, and reports
+// whether there are any. After waking there would be no old pod to fall back on.
 func (in Input) revertRollouts(steps *Steps) (reverting bool) {
 	for _, component := range tenant.Components[1:] {
 		if d := in.Deployments[component]; d.LastReady != nil {

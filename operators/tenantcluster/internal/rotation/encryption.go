@@ -74,8 +74,8 @@ func withClusterIDs(in Input, e keyring.Encryption) (_ keyring.Encryption, resto
 	return e, restored
 }
 
-// withAcceptedLosses records the losses that a user has accepted, and reports whether there is a new one. Its data may
-// come from a snapshot of the volumes, and be as old as a backup.
+// withAcceptedLosses records the etcd data losses that a user has accepted, and reports whether one is new. That etcd's
+// data may then come from a volume snapshot, and need keys as old as those of a backup.
 func withAcceptedLosses(in Input, e keyring.Encryption) (_ keyring.Encryption, accepted bool) {
 	for component, token := range in.AcceptedLosses {
 		if len(e.Keys) > 0 && token != "" && token != e.AcceptedLosses[component] {
@@ -115,8 +115,8 @@ func pluginWithdrawn(in Input, r keyring.Rotation) bool {
 	return r.Phase == v1alpha1.RotationPreparing && !slices.Contains([]string{"", e.PluginOf(e.Current), WantedPlugin(in.Tenant)}, next)
 }
 
-// cannotStartEncryption waits for the end of a user's own encryption. API servers with our configuration could not read
-// that data, and the user's flag would be refused from then on. It also keeps existing backups restorable.
+// cannotStartEncryption returns why encryption cannot change now, or "". A user's own encryption must end first: our
+// configuration could not read that data, and would displace the user's flag. Backups must also store the keys.
 func cannotStartEncryption(in Input) string {
 	if len(EncryptionOf(in.Keys).Affected()) == 0 && in.UserEncryption {
 		return "API servers use --" + config.EncryptionFlag + " from spec.apiServer.extraArgs; decrypt all objects with that " +

@@ -49,8 +49,8 @@ func waitsFor(in Input, name v1alpha1.Credential) string {
 	return cmp.Or(own, awaitedCredentials(in), AwaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))
 }
 
-// awaitedRemoval waits until the tenant no longer publishes a retired CA. Its admin must not be able to block a
-// rotation, so a refusal is only a warning.
+// awaitedRemoval returns a wait message while the tenant still publishes a retired CA. If admission rejects the
+// removal, the rotation goes on, because the tenant's admin must not be able to block it.
 func awaitedRemoval(in Input, name v1alpha1.Credential, r keyring.Rotation) string {
 	found := in.Findings
 	if name != credential.CA && name != credential.FrontProxyCA || found.Started.After(r.Since) && (found.TrustCurrent || found.TrustError != "") {
@@ -102,7 +102,7 @@ func awaitedCredentials(in Input) string {
 	return ""
 }
 
-// AwaitedPods looks for pods with the CAs and keys of an earlier phase. One that is terminating still serves requests.
+// AwaitedPods returns a wait message while pods are unready or have an earlier phase's keys. Terminating pods count.
 func AwaitedPods(in Input) string {
 	marks := map[string]string{}
 	for _, name := range v1alpha1.Credentials() {
@@ -126,7 +126,7 @@ func AwaitedPods(in Input) string {
 	return "waiting for all pods of " + strings.Join(tenant.SortedKeys(pending), ", ") + " to be up to date and ready"
 }
 
-// awaitedCopies makes sure that nothing is signed or encrypted with a key that exists only once.
+// awaitedCopies returns a wait message until the bundle and the backups have the new keys, before they are used.
 func awaitedCopies(in Input) string {
 	switch {
 	case !in.State.BundleCurrent:
@@ -138,6 +138,7 @@ func awaitedCopies(in Input) string {
 	return ""
 }
 
+// awaitedPropagation returns a wait message until cluster-info has the new CAs and propagationTime has passed.
 func awaitedPropagation(in Input) string {
 	if r, workers := credential.RotationOf(in.Keys, credential.CA), in.Tenant.Status.Workers; r.Running() && workers != nil && workers.CABundleDigest != "" {
 		sum := sha256.Sum256(r.Trust(in.State.Signers[credential.CA][corev1.TLSCertKey]))

@@ -19,7 +19,7 @@ const (
 	defaultTokenOverlap = 25 * time.Hour
 )
 
-// State is what the rotation feature has observed. Most of it is empty for a tenant without a keyring.
+// State is the observed state of rotations. Most of it is empty without a keyring, the Secret that stores their phases.
 type State struct {
 	// Keyring is nil if the Secret is missing or invalid.
 	Keyring *keyring.Keyring
@@ -51,7 +51,7 @@ type Pod struct {
 	Ready       bool
 }
 
-// Steps are the actions of the rotation feature.
+// Steps is the update of the keyring that advances the rotations.
 type Steps struct {
 	// Keyring replaces the observed one, unless that has changed since.
 	Keyring *keyring.Keyring
@@ -75,7 +75,7 @@ type Input struct {
 	// Identities and AcceptedLosses show which etcds have been restored. Their keys are stored in the keyring.
 	Identities     map[string]*v1alpha1.EtcdIdentity
 	AcceptedLosses map[string]string
-	// RestoredPlugins are the KMS plugins that a restore has found in its data, by the cluster ID that it has given that.
+	// RestoredPlugins are the KMS plugins that restored data needs, by the cluster ID that the restore has assigned.
 	RestoredPlugins map[string][]string
 }
 
@@ -135,12 +135,12 @@ func nextSignerPhase(r keyring.Rotation, name v1alpha1.Credential, now time.Time
 	}
 	r.Old, r.New = keyring.Pair{}, keyring.Pair{}
 	if name == v1alpha1.CredentialEtcdClientCA || name == v1alpha1.CredentialEtcdPeerCA {
-		r.CrossSigned = nil // Only workloads in the tenant can be left with an old root.
+		r.CrossSigned = nil // Cross-signing is only for the tenant's workloads, which never connect to etcd.
 	}
 	return r.Enter(v1alpha1.RotationRetiring, now)
 }
 
-// Recheck is the time until a rotation has to be looked at again.
+// Recheck returns the requeue interval while a rotation needs polling; otherwise 0.
 func Recheck(in credential.Input) time.Duration {
 	for _, name := range v1alpha1.Credentials() {
 		r := credential.KeyringOf(in).Rotation(name)

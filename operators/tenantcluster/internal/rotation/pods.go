@@ -101,9 +101,9 @@ func AwaitsKeys(in credential.Input, component string, hasAPIServer bool) bool {
 	return awaitsFirstKey || awaitsRotatedLeaves(in)
 }
 
-// mountedSecrets returns, by volume, the Secrets with the keys that pods mount. They are named after their content:
-// a kubelet stops watching an immutable Secret, and would give a new pod the old content of one that was replaced.
-// Without always, as in earlier releases, that applies to a CA or key only once it has been rotated.
+// mountedSecrets returns, by volume, the Secrets with the keys that pods mount. They are named after their content: a
+// kubelet stops watching an immutable Secret, and would give a new pod the old content of one that was replaced. If
+// always is false (before render.RevisionIntegrity), a CA or key gets such a Secret only once it has been rotated.
 func mountedSecrets(in credential.Input, always bool) map[string]*corev1.Secret {
 	all := map[string]*corev1.Secret{}
 	add := func(volume string, distinguishing []byte, data map[string][]byte) {
@@ -130,7 +130,7 @@ func mountedSecrets(in credential.Input, always bool) map[string]*corev1.Secret 
 	return all
 }
 
-// EncryptionFlags adds to the flags of an API server.
+// EncryptionFlags adds --encryption-provider-config to an API server's flags if any resource is encrypted.
 func EncryptionFlags(in credential.Input, f config.Flags) {
 	if len(EncryptionOf(in).Affected()) > 0 {
 		f[config.EncryptionFlag] = path.Join(tenant.PKIFolder, encryptionVolume, encryptionFile)
@@ -157,7 +157,7 @@ func AddToPod(in credential.Input, component string, always bool, t *corev1.PodT
 	}
 }
 
-// Objects keeps the Secrets that pods mount, and deletes those that no pod can need again.
+// Objects returns the Secrets of mountedSecrets as wanted, and earlier ones that no pod can need again as unwanted.
 func Objects(in Input) (wanted, unwanted []metav1.Object) {
 	if credential.LacksKeyring(in.Keys) {
 		return nil, nil

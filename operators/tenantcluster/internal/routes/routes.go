@@ -163,7 +163,7 @@ func (w *Watches) Source(informers cache.Cache) source.Source {
 	})
 }
 
-// ensure needs the context of a reconcile, which lasts as long as the controller.
+// ensure starts the watch of a kind once. ctx must be a reconcile's context, which lasts as long as the controller.
 func (w *Watches) ensure(ctx context.Context, kind schema.GroupVersionKind) error {
 	if _, started := w.started.LoadOrStore(kind, true); started || w.queue == nil {
 		return nil

@@ -28,7 +28,7 @@ func backupDependent(tc *v1alpha1.TenantCluster) string {
 	return ""
 }
 
-// checkBackups finds an EtcdBackup that is missing or suspended. One that fails reports that itself.
+// checkBackups sets BackupConfigured. It finds missing and suspended EtcdBackups; a failing one has its own status.
 func (c *check) checkBackups(ctx context.Context) error {
 	field := backupDependent(c.tenant)
 	if field == "" {

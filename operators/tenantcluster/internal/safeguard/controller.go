@@ -57,7 +57,7 @@ type probeState struct {
 	uid                              types.UID
 	endpointFailures, policyFailures int
 	policyDue                        time.Time
-	// cleanSweeps counts the passes of an outage that have found no node to untaint.
+	// cleanSweeps counts the passes during an endpoint outage in which untaintNodes found no tainted node.
 	cleanSweeps int
 }
 
@@ -110,7 +110,7 @@ type check struct {
 	conditions []metav1.Condition
 }
 
-// pass returns when the next one is due, or 0 for a tenant that needs none until something changes.
+// pass runs all checks of a tenant, and returns the time until the next pass; 0 if only a change needs one.
 func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := r.Client.Get(ctx, key, tc, client.UnsafeDisableDeepCopy); err != nil || !isRunning(tc) {

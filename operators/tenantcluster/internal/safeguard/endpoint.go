@@ -27,8 +27,8 @@ func probesEndpoint(tc *v1alpha1.TenantCluster) bool {
 	return expose.IsExposed(tc) && !tc.Spec.Expose.SkipProbe && tc.Spec.ControlPlaneEndpoint != nil
 }
 
-// checkEndpoint makes a TLS handshake at the endpoint. Only the tenant's API servers can complete it, and the canary
-// shows that they serve.
+// checkEndpoint sets EndpointReachable from a TLS handshake at the endpoint. That is enough, because only the tenant's
+// API servers can complete it, and the condition Available shows that they serve.
 func (c *check) checkEndpoint(ctx context.Context) error {
 	failures := c.endpointFailures
 	c.endpointFailures = 0
@@ -57,7 +57,7 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 	return nil
 }
 
-// reportAnswer counts an answer as evidence only if it took the path of an outside client.
+// reportAnswer records a successful handshake: as True if it took an outside client's path, and otherwise as Unknown.
 func (c *check) reportAnswer(ctx context.Context) error {
 	service, key := &corev1.Service{}, client.ObjectKey{Namespace: c.tenant.Status.Namespace, Name: tenant.APIServer}
 	if err := c.Client.Get(ctx, key, service); client.IgnoreNotFound(err) != nil {
@@ -119,7 +119,7 @@ func (c *check) unreachable(failure error) metav1.Condition {
 	return tenant.ConditionFalse(conditionType, reason, message+"; if the meta cluster cannot reach it by design, set spec.expose.skipProbe")
 }
 
-// describeFailure quotes nothing of the error: its ports change with each attempt, and the tenant's author chooses the server.
+// describeFailure classifies an error without quoting it: its ports change, and the tenant's author picks the server.
 func describeFailure(failure error) string {
 	var lookup *net.DNSError
 	var certificate *tls.CertificateVerificationError

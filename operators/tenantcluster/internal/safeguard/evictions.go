@@ -40,7 +40,7 @@ const (
 func (c *check) protectWorkers(ctx context.Context) {
 	const conditionType = v1alpha1.EvictionsPausedCondition
 	switch endpoint := c.find(v1alpha1.EndpointReachableCondition); {
-	case !isAvailable(c.tenant):
+	case !isAvailable(c.tenant): // The tenant's API cannot be used now.
 	case endpoint != nil && endpoint.Reason == v1alpha1.EndpointUnreachableReason:
 		if err := c.inTenant(ctx, c.pauseEvictions); err != nil {
 			c.set(tenant.ConditionFalse(conditionType, "PauseFailed", fmt.Sprintf("the tenant may evict pods from nodes that cannot "+
@@ -49,7 +49,7 @@ func (c *check) protectWorkers(ctx context.Context) {
 		}
 		c.set(tenant.ConditionTrue(conditionType, v1alpha1.EndpointUnreachableReason,
 			"unreachable nodes keep their pods until a minute after the endpoint answers again"))
-	case c.find(conditionType) == nil:
+	case c.find(conditionType) == nil: // Evictions are not paused.
 	case endpoint == nil || c.now.Sub(endpoint.LastTransitionTime.Time) >= reconnectGrace:
 		if err := c.inTenant(ctx, resumeEvictions); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to delete the policy that pauses evictions")
@@ -91,7 +91,7 @@ func (c *check) pauseEvictions(ctx context.Context, api kubernetes.Interface) er
 	return err
 }
 
-// denyTaints rejects the taint that evicts the pods of an unreachable node. CEL has no clock, but the taint has a time.
+// denyTaints returns a policy against new unreachable:NoExecute taints. CEL has no clock, so it checks timeAdded.
 func denyTaints(until time.Time) *admission.ValidatingAdmissionPolicyApplyConfiguration {
 	const evicts = "t.key == '" + corev1.TaintNodeUnreachable + "' && t.effect == 'NoExecute'"
 	controller := admission.MatchCondition().WithName("node-controller").WithExpression(

@@ -117,7 +117,6 @@ func (v *Vault) ClientCertificate(signer, user string, groups ...string) (pair p
 	return pair, v.rotation(signer).Trust(authority.Cert), err
 }
 
-// write puts a credential into its Secret.
 func (v *Vault) write(ctx context.Context, request plan.Request, data map[string][]byte) error {
 	s := v.secret(request)
 	s.Data = data
@@ -213,7 +212,7 @@ func (v *Vault) observeKeyCopies(ctx context.Context, state *plan.RotationState)
 	return err
 }
 
-// WriteKeyring stores the next phases. Nothing uses them, or a generated key, before they have been observed.
+// WriteKeyring stores the next rotation phases and new keys. They are used only once a later reconcile has read them.
 func (v *Vault) WriteKeyring(ctx context.Context, steps plan.RotationSteps) (bool, error) {
 	next := steps.Keyring
 	if next == nil {

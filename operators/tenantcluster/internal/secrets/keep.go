@@ -132,7 +132,7 @@ func copyOf(s *corev1.Secret) *corev1.Secret {
 	return kept
 }
 
-// Unprotect lets a namespace be deleted without the operator. The Secrets stay.
+// Unprotect removes keepFinalizer from a namespace's Secrets, so that it can be deleted without the operator.
 func Unprotect(ctx context.Context, c metacluster.Client, namespace string) error {
 	var secrets corev1.SecretList
 	if err := c.Direct.List(ctx, &secrets, client.InNamespace(namespace)); err != nil {
@@ -170,7 +170,7 @@ func KubeconfigCA(s *corev1.Secret) string {
 	return keyring.Digest(ca)
 }
 
-// bundledNames are the Secrets that a bundle has copies of.
+// bundledNames lists the Secrets in a credentials bundle, the single Secret with copies of a tenant's CAs and keys.
 func bundledNames(withKeyring bool) []string {
 	if withKeyring {
 		return append(plan.AuthorityNames(), v1alpha1.KeyringSecret)
@@ -209,7 +209,7 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 	return result, b.Secrets
 }
 
-// checkCopy returns the digest of a CA or signing key. It covers the public part, so the private key must match that.
+// checkCopy validates a copy of a CA or key, and returns its digest. That covers only the public part of a key pair.
 func checkCopy(name string, data map[string][]byte) (string, error) {
 	validate := validateCA
 	switch name {

@@ -18,7 +18,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// sourceTTL is how long a source is reused. Sources are not watched, because that would cache every Secret.
+// sourceTTL is how long a source Secret or ConfigMap is cached. Watching them instead would cache every Secret.
 const sourceTTL = 30 * time.Second
 
 // Sources reads the objects that are copied into tenants' namespaces. A whole fleet may share one. The zero value is

@@ -36,7 +36,7 @@ const (
 )
 
 const (
-	// requestAnnotation is the digest of the request that a credential was made for.
+	// requestAnnotation holds the Key of the request that a credential was issued for.
 	requestAnnotation = "metapilot.io/request"
 	// keepFinalizer protects CAs and signing keys from deletion, because they cannot be regenerated.
 	keepFinalizer = "metapilot.io/keep"
@@ -115,7 +115,6 @@ func (v *Vault) Credentials(now time.Time) map[string]plan.Credential {
 	return all
 }
 
-// validate checks whether the Secret's content can be used.
 func (v *Vault) validate(request plan.Request, s *corev1.Secret, now time.Time) plan.Credential {
 	switch request.Kind {
 	case plan.SigningKey:
@@ -132,7 +131,7 @@ func (v *Vault) validate(request plan.Request, s *corev1.Secret, now time.Time) 
 // KindLabel on a Secret is the kind of credential that it holds.
 const KindLabel = "metapilot.io/credential"
 
-// validateKeyring takes the keyring's ID for its digest, because its content changes with every phase.
+// validateKeyring uses the keyring's ID as its digest, because the content changes with every rotation phase.
 func validateKeyring(s *corev1.Secret) plan.Credential {
 	k, err := keyring.Parse(s.Data)
 	if err != nil {
@@ -208,7 +207,6 @@ func leafOf(s *corev1.Secret) (pair pki.Pair, ca []byte, err error) {
 	return pki.Pair{Cert: admin.Cert, Key: admin.Key}, admin.CA, err
 }
 
-// authority returns the tenant's CA of that name.
 func (v *Vault) authority(name string) (*pki.Authority, error) {
 	if a := v.authorities[name]; a != nil {
 		return a, nil

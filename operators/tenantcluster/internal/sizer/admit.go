@@ -16,12 +16,12 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// quotaLag is how long the stored size must be refused before it is given up: a quota still counts a pod for a moment
-// after it is gone. It is also the period of checks while a pod is missing.
+// quotaLag is how long admission must reject the stored size before the sizer falls back to an earlier one: a quota
+// still counts a pod briefly after it is gone. It is also the interval of dry runs while a pod is missing.
 const quotaLag = 5 * time.Second
 
-// admit chooses the size for a component's new pods: the decided one if admission accepts it, or else an earlier one.
-// If admission gives no answer, the stored size stays.
+// admit updates c.stored, the size for new pods: to c.decided, the size that spec.sizing asks for, if a dry run passes
+// admission, or else to an earlier size. If the dry run returns an error, the stored size stays.
 func (s *Sizer) admit(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent) error {
 	now := s.Clock.Now()
 	if !c.stored.RefusedSize.Equal(c.decided) {
@@ -65,7 +65,7 @@ func (c *sizedComponent) needsNewPods() bool {
 	return c.active() == 0
 }
 
-// needsCheck avoids dry runs for a component that is at rest.
+// needsCheck reports whether a dry run is due: after a rejection, for a new size, or while a pod is missing.
 func (c *sizedComponent) needsCheck(now time.Time) bool {
 	if refusal := c.stored.Refusal; refusal != nil {
 		return !now.Before(refusal.Checked.Add(c.checkPeriod(now)))
@@ -73,10 +73,11 @@ func (c *sizedComponent) needsCheck(now time.Time) bool {
 	return !c.stored.Size.Equal(c.decided) || c.active() < c.replicas || len(c.podRefusals()) > 0
 }
 
-// checkPeriod is zero if nothing has to be checked again.
+// checkPeriod returns the time until the next dry run; 0 if none is needed.
 func (c *sizedComponent) checkPeriod(now time.Time) time.Duration {
+	// RefusedItself is the time since which admission has rejected the stored size, and not only the decided one.
 	switch since := c.stored.RefusedItself; {
-	case !since.IsZero() && now.Sub(since) > podresize.RetryRefusedAfter: // no size is admitted
+	case !since.IsZero() && now.Sub(since) > podresize.RetryRefusedAfter: // even the stored size stays rejected
 		return podresize.RetryRefusedAfter
 	case c.active() < c.replicas, !since.IsZero():
 		return quotaLag
@@ -86,7 +87,7 @@ func (c *sizedComponent) checkPeriod(now time.Time) time.Duration {
 	return 0
 }
 
-// podRefusals are the refusals of the decided size that the component's pods have met.
+// podRefusals lists the rejections that resizing the component's pods to the decided size has met.
 func (c *sizedComponent) podRefusals() (all []string) {
 	for _, p := range c.progress {
 		if p.Refusal != "" {
@@ -97,7 +98,7 @@ func (c *sizedComponent) podRefusals() (all []string) {
 	return all
 }
 
-// fallBack gives up the stored size if admission keeps refusing that, too, and accepts an earlier one.
+// fallBack stores an earlier size that admission accepts, if admission keeps rejecting the stored size too.
 func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) error {
 	if !c.stored.Size.Equal(c.decided) {
 		refusal, err := s.check(ctx, c, c.stored.Size)
@@ -194,8 +195,8 @@ func (c *sizedComponent) candidateOwner() client.Object {
 	return owner
 }
 
-// checkOverride notices pods that were created with another size than the stored one, and finds out by dry runs when
-// that has ended.
+// checkOverride sets stored.Override if pods are created with another size than the stored one, for example by a
+// mutating webhook. It clears it once a dry run gets the stored size again.
 func (s *Sizer) checkOverride(ctx context.Context, c *sizedComponent) error {
 	if s.StoreOnly || c.ownTemplate || c.owner == nil {
 		c.stored.Override = nil

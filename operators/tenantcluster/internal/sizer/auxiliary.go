@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// auxiliaryComponent is a gateway, tunnel server, backup agent or extra component that a tenant has.
+// auxiliaryComponent is a gateway, tunnel server, backup agent or extra component, with its initial and desired size.
 type auxiliaryComponent struct {
 	auxiliary.Component
 	namespace        string

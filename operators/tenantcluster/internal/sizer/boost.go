@@ -48,7 +48,6 @@ func boostedTenant(o client.Object) []string {
 	}
 }
 
-// boostsOf returns a ClusterScaler's boosts by component.
 func boostsOf(cs client.Object) map[string][]v1alpha1.Boost {
 	boosts, components := map[string][]v1alpha1.Boost{}, cs.(*v1alpha1.ClusterScaler).Status.Components
 	for i := range components {

@@ -23,9 +23,9 @@ type sizedComponent struct {
 	name      string
 	container string
 	replicas  int
-	preset    plan.Size // the last resort if admission refuses all other sizes
-	decided   plan.Size
-	stored    plan.StoredSize
+	preset    plan.Size       // the last resort if admission refuses all other sizes
+	decided   plan.Size       // the size that spec.sizing asks for
+	stored    plan.StoredSize // the size that new pods get
 	boosts    []v1alpha1.Boost
 	owner     client.Object // nil before the workload exists
 	pods      []corev1.Pod  // shared with the cache; without finished pods
@@ -59,7 +59,6 @@ func (c *sizedComponent) replacement() podresize.Replacement {
 	}
 }
 
-// load reads the components of a tenant from the cache.
 func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1.Namespace) ([]*sizedComponent, error) {
 	pods, err := componentPods(ctx, s.Client, ns.Name)
 	if err != nil {
@@ -147,8 +146,8 @@ func addSiblingSizes(all []*sizedComponent) {
 	}
 }
 
-// initialSize is what new pods have been getting in a namespace without annotations: what the ConfigMap of an earlier
-// release holds, or else the decided size.
+// initialSize returns the size for a component that has none in the namespace's annotations: the size in the sizing
+// ConfigMap, which an earlier release may have written, or else the decided size.
 func (s *Sizer) initialSize(ctx context.Context, namespace string, c *sizedComponent) (plan.StoredSize, error) {
 	var old corev1.ConfigMap
 	err := s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.SizingConfigMap}, &old)

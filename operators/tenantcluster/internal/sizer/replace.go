@@ -23,8 +23,8 @@ import (
 // crashLoopGracePeriod is the grace period of a pod in a crash loop, which has no requests to finish.
 const crashLoopGracePeriod = client.GracePeriodSeconds(1)
 
-// replace deletes the pods that cannot get the decided size in place, once new pods are known to get it. Of the
-// components that share pods, only the first with such a pod may delete one that still runs.
+// replace deletes the pods that cannot be resized in place, once new pods are known to get the desired size. Sidecars
+// share their pods, so disrupted lets only the first component of a workload delete a pod that still runs.
 func (s *Sizer) replace(
 	ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent, disrupted map[types.UID]bool,
 ) (problem error) {
@@ -102,7 +102,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.P
 		members = append(members, c.member(&c.pods[i]))
 	}
 	for len(members) < c.replicas {
-		members = append(members, disruption.Member{Ending: true})
+		members = append(members, disruption.Member{Ending: true}) // A missing pod counts as being replaced.
 	}
 	names := running.Rescues(members, plan.IsEtcd(c.name))
 	if len(names) == 0 {
@@ -116,7 +116,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.P
 	return pods
 }
 
-// member counts a ready pod as healthy, unless its EtcdCluster has found otherwise.
+// member describes a pod for package disruption. A ready pod is healthy, unless its EtcdCluster reports otherwise.
 func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
 	progress := c.progress[pod.Name]
 	m := disruption.Member{

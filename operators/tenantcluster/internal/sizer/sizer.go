@@ -1,4 +1,4 @@
-// Package sizer is the controller that gives a tenant's pods their decided sizes.
+// Package sizer is the controller that gives a tenant's pods their decided sizes: the resources in spec.sizing.
 package sizer
 
 import (
@@ -53,7 +53,7 @@ type Sizer struct {
 	resized       sync.Map      // UID of a pod -> its generation since it was resized last
 }
 
-// maxSizerBackoff keeps an error with one component from delaying the rescue of another.
+// maxSizerBackoff keeps the backoff after an error with one component from delaying an urgent resize of another.
 const maxSizerBackoff = 10 * time.Second
 
 // SetupWithManager registers the controller.
@@ -144,7 +144,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 	return result, nil
 }
 
-// resize takes every step that keeps the component's pods.
+// resize resizes the component's pods in place, and applies their temporary CPU boosts. It deletes no pod.
 func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (problem error) {
 	want := c.decided.Requirements()
 	if s.StoreOnly {

@@ -47,7 +47,7 @@ func State(ctx context.Context, c client.Reader, index AgentIndex, tc *v1alpha1.
 	return state, err
 }
 
-// addProblems adds what admission has done to a component's decided size.
+// addProblems records whether admission has rejected or overridden the size that spec.sizing asks for.
 func addProblems(state *plan.SizingState, component, container string, decided plan.Size, pods []corev1.Pod) {
 	stored := state.Stored[component]
 	if stored.Override != nil {
@@ -66,7 +66,7 @@ func addProblems(state *plan.SizingState, component, container string, decided p
 
 func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, container string, decided plan.Size) {
 	switch refusal := podresize.Refused(pod, container, decided.Requirements()); {
-	case refusal == "" || !pod.DeletionTimestamp.IsZero():
+	case refusal == "" || !pod.DeletionTimestamp.IsZero(): // nothing to report
 	case hasSize(pod, container, decided):
 		state.Blocked = append(state.Blocked, pod.Name+": "+refusal)
 	default:

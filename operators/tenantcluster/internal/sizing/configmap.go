@@ -13,11 +13,11 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// SizingConfigMap mirrors the stored sizes. It is written after the namespace's annotations, so workloads wait for it.
-// Earlier releases' admission policy reads it.
+// SizingConfigMap mirrors the sizes for new pods that the namespace's annotations store. It is written after them, so
+// workloads wait for it. The admission policy of earlier releases reads it.
 const SizingConfigMap = podspec.SizingConfigMap
 
-// GoMemLimit tells a Go program at its start at which use of memory to collect garbage harder.
+// GoMemLimit is the environment variable for the Go runtime's soft memory limit, which is read at startup.
 const GoMemLimit = "GOMEMLIMIT"
 
 // ConfigMap mirrors the stored sizes, and has the GOMAXPROCS for each.
@@ -68,7 +68,7 @@ func SoftLimit(s Size) string {
 	return strconv.FormatInt(units.GoMemLimit(s.Limits.Memory.Value()), 10)
 }
 
-// Status are the sizes of the given components, for the status.
+// Status returns the entries of status.sizes for the given components.
 func Status(t *v1alpha1.TenantCluster, components []string) (all []v1alpha1.ComponentSize) {
 	for _, component := range components {
 		all = append(all, v1alpha1.ComponentSize{

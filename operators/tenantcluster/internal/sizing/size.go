@@ -38,7 +38,7 @@ func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
 	return size
 }
 
-// PresetSize is the size of a component for which nothing is decided.
+// PresetSize returns a component's size in preset S, whatever the tenant's preset.
 func PresetSize(component string) Size { return presetS[tenant.KindOf(component)] }
 
 // Equal reports whether two sizes have the same amounts, however they are written.
@@ -64,7 +64,7 @@ func (s Size) complete() bool {
 	return !s.Requests.CPU.IsZero() && !s.Requests.Memory.IsZero() && !s.Limits.Memory.IsZero()
 }
 
-// resolveConflict lowers the request to a limit that was decided, or else raises the limit to the request. No limit stays none.
+// resolveConflict fixes a request above its limit: a limit from spec.sizing lowers the request, any other is raised.
 func resolveConflict(request, limit resource.Quantity, limitDecided bool) (resource.Quantity, resource.Quantity) {
 	switch {
 	case limit.IsZero() || request.Cmp(limit) <= 0:

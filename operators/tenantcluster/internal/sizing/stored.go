@@ -26,7 +26,7 @@ const (
 // StoredSizes are the sizes that new pods get, by component.
 type StoredSizes map[string]StoredSize
 
-// StoredSize is the size of a component's new pods: the decided one, unless admission refuses that.
+// StoredSize is the size of a component's new pods: the one that spec.sizing asks for, unless admission rejects it.
 type StoredSize struct {
 	Size     Size      `json:"size"`
 	Since    time.Time `json:"since"`
@@ -35,13 +35,13 @@ type StoredSize struct {
 	// Refusal is set while admission refuses RefusedSize.
 	Refusal     *SizeProblem `json:"refusal,omitempty"`
 	RefusedSize Size         `json:"refusedSize,omitzero"`
-	// RefusedItself is since when admission refuses Size, too.
+	// RefusedItself is the time since which admission has rejected Size as well; zero if it accepts Size.
 	RefusedItself time.Time `json:"refusedItself,omitzero"`
 	// Override is set while new pods are created with another size than Size.
 	Override *SizeProblem `json:"override,omitempty"`
 }
 
-// SizeProblem is something that admission did to a size.
+// SizeProblem describes how admission has rejected or changed a size, and when that was last checked.
 type SizeProblem struct {
 	Message string    `json:"message"`
 	Checked time.Time `json:"checked"`

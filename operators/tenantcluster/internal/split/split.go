@@ -55,6 +55,7 @@ func (in Input) Advance() (next, removing []v1alpha1.DedicatedEtcdStatus) {
 	return next, removing
 }
 
+// advanced moves the status entry of an etcd that API servers do not use yet to its next state (see the package doc).
 func (in Input) advanced(s v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
 	m := in.Migrations[s.Resource]
 	// A rollback leaves a route too, to the cluster that has the main etcd's data.
@@ -71,8 +72,8 @@ func (in Input) advanced(s v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdS
 	return s
 }
 
-// mayRemove waits until the gateway reports that it does not connect to the etcd. The lack of a route is not enough,
-// because routes are reported after they take effect, and not at all by an EtcdCluster that has just been recreated.
+// mayRemove reports whether a dropped etcd may be deleted, which needs the gateway to report no connection to it. A
+// missing route is not enough: routes are reported late, and not at all by an EtcdCluster that was just recreated.
 func (in Input) mayRemove(resource v1alpha1.DedicatedResource) bool {
 	gateway := in.Main.GatewayStatus()
 	unreported := in.Main.UsesGateway() && gateway.ConfigVersion == 0
@@ -87,7 +88,7 @@ func isSettled(m *v1alpha1.EtcdMigration) bool {
 	return m == nil || !IsActive(m) && m.Status.Phase != v1alpha1.MigrationSucceeded
 }
 
-// IsActive is true until a migration has released its clusters.
+// IsActive reports whether a migration is running, or still has the finalizer with which it holds its clusters.
 func IsActive(m *v1alpha1.EtcdMigration) bool {
 	return m != nil && (!m.Finished() || len(m.Finalizers) > 0)
 }
@@ -113,7 +114,7 @@ func maySplit(t *v1alpha1.TenantCluster) bool {
 		t.DeletionTimestamp.IsZero()
 }
 
-// addRecords only stores the records. The next reconcile then observes the etcds before it creates them.
+// addRecords adds status entries for newly requested etcds. The next reconcile observes those before it creates them.
 func (r *Result) addRecords(t *v1alpha1.TenantCluster, removing []v1alpha1.DedicatedEtcdStatus) tenant.Fault {
 	for _, resource := range t.Spec.Etcd.Dedicated {
 		isRemoving := func(s v1alpha1.DedicatedEtcdStatus) bool { return s.Resource == resource }
@@ -136,7 +137,7 @@ func mayStartSplit(e datastore.Etcd) bool {
 	return !s.Routed && !s.Moved && e.Status().Bootstrapped && !datastore.IsDropped(e.Tenant, s.Resource) && maySplit(e.Tenant)
 }
 
-// Migration copies from the cluster that has the main etcd's data, which is the target of a migration if there was one.
+// Migration returns the EtcdMigration for a split. Its source is the EtcdCluster that now has the main etcd's data.
 func (in Input) Migration(resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
 	t := in.Tenant
 	name, source := resource.ClusterName(t.Name), cmp.Or(in.Main.ServedBy(), t.Name)

@@ -58,7 +58,7 @@ func Update(ctx context.Context, q *Queue, direct client.Reader, in Input) plan.
 	tc := in.Tenant
 	waking := !tc.HibernationRequested() && tc.Status.Hibernation != nil
 	switch {
-	case q == nil:
+	case q == nil: // There is no limit.
 	case tc.Status.Initialization.ControlPlaneInitialized && !waking || in.Serves,
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
 		q.release(tc.UID)

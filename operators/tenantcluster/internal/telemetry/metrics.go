@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// probed has what only some reconciles measure.
+// exported has the gauges that every reconcile sets, and probed those that are set only if the API was probed.
 var exported, probed gauges.Set
 
 var (
@@ -61,7 +61,7 @@ func Measure(tc *v1alpha1.TenantCluster, f plan.Function, etcd *v1alpha1.EtcdClu
 	if !tc.HibernationRequested() {
 		measureFeatures(series, &tc.Status)
 	}
-	if !f.Asked {
+	if !f.Asked { // The API was not probed.
 		return
 	}
 	if f.Fault == "" {

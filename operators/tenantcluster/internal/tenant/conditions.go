@@ -53,7 +53,7 @@ func EndpointReason(t *v1alpha1.TenantCluster) string {
 
 // How often a tenant is reconciled when nothing happens, in each state.
 const (
-	ProbePeriod    = 30 * time.Second // it serves, but is not at rest
+	ProbePeriod    = 30 * time.Second // it serves, but is not in steady state
 	StartPeriod    = time.Second      // it is starting, and its own API sends no event
 	RepairPeriod   = 5 * time.Second  // it has served, and does not now
 	DiagnosePeriod = 10 * time.Second // it has no running component to probe
@@ -72,7 +72,7 @@ func Serving(conditions []metav1.Condition) bool {
 	return !slices.ContainsFunc(ServingConditions, func(t string) bool { return !IsTrue(conditions, t) })
 }
 
-// UsableConditions make a tenant that serves not Ready while they are false. They block none of its operations.
+// UsableConditions set Ready to False while they are False, even if the tenant serves. They block no operation.
 var UsableConditions = []string{v1alpha1.PermissionsIntactCondition, v1alpha1.PodsAdmittedCondition}
 
 // AwaitsFinalBackup reports whether a deleted tenant has to keep running until its last snapshot is stored.

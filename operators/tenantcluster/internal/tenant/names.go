@@ -41,8 +41,8 @@ func IsEtcd(component string) bool {
 	return isEtcd
 }
 
-// KindOf returns Etcd for a dedicated etcd, which has the main one's settings and initial size. Any other component is
-// its own kind.
+// KindOf returns Etcd for a dedicated etcd, which shares the main etcd's settings and initial size. It returns any
+// other component unchanged.
 func KindOf(component string) string {
 	if IsEtcd(component) {
 		return Etcd
@@ -68,7 +68,7 @@ func AwaitsFirstRestore(t *v1alpha1.TenantCluster) bool {
 	return t.Spec.InitialData == v1alpha1.InitialDataRestore && !t.Status.Initialization.ControlPlaneInitialized
 }
 
-// RecordedDigests returns a new map with the recorded digests. The spec is written first, so it wins.
+// RecordedDigests returns a new map of the identity's CA and key digests. The spec is written first, so it wins.
 func RecordedDigests(t *v1alpha1.TenantCluster) map[string]string {
 	digests := map[string]string{}
 	for _, identity := range []*v1alpha1.TenantIdentity{t.Status.Identity, t.Spec.Identity} {
@@ -132,8 +132,8 @@ const (
 	partOf         = "metapilot-tenant"
 )
 
-// Namespace is where the tenant runs, or is meant to. Users can write the spec, so the caller checks with
-// OwnsNamespace before it touches an existing namespace.
+// Namespace returns the namespace in which the tenant runs or is to run. Users can write the spec, so the caller must
+// check locate.OwnsNamespace before it touches an existing namespace.
 func Namespace(t *v1alpha1.TenantCluster) string {
 	return cmp.Or(RecordedNamespace(t), DerivedNamespace(t))
 }
@@ -221,7 +221,7 @@ func TimeOf(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Sec
 // SortedKeys returns the keys of a map in order.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// DecidedSizing is the sizing of a stateless component; nil if there is none.
+// DecidedSizing returns a stateless component's entry in spec.sizing; nil if there is none.
 func DecidedSizing(t *v1alpha1.TenantCluster, component string) *v1alpha1.ComponentSizing {
 	return map[string]*v1alpha1.ComponentSizing{
 		APIServer: t.Spec.Sizing.APIServer, ControllerManager: t.Spec.Sizing.ControllerManager, Scheduler: t.Spec.Sizing.Scheduler,

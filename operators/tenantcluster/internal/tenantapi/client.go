@@ -50,9 +50,9 @@ func (h *History) Forget(key client.ObjectKey) {
 
 // The operator's identities in a tenant.
 var (
-	// probeIdentity may do what the canary needs and nothing else.
+	// probeIdentity has only the permissions that Client.Probe needs.
 	probeIdentity = tenantaccess.Identity{User: "metapilot:operator"}
-	// bootstrapIdentity makes the roles for all others, and inspects the tenant whatever its RBAC.
+	// bootstrapIdentity creates the RBAC for the other identities, and inspects the tenant even if its RBAC is broken.
 	bootstrapIdentity = tenantaccess.Identity{User: "metapilot:bootstrap", Groups: []string{"system:masters"}}
 )
 
@@ -106,7 +106,7 @@ func apiServerDialers(pods []corev1.Pod) (dialers []tenantaccess.Dialer) {
 		}
 	}
 	if len(dialers) < 2 {
-		return []tenantaccess.Dialer{nil}
+		return []tenantaccess.Dialer{nil} // A nil dialer connects to the Service.
 	}
 	return dialers
 }
@@ -132,7 +132,7 @@ func dialerFor(address string, timeout time.Duration) tenantaccess.Dialer {
 	}
 }
 
-// ProbeKMS connects to the API servers that run but are not ready, which their Service does not lead to.
+// ProbeKMS returns an API server that is unready because of a KMS plugin, or nil. It dials pods, not the Service.
 func (c Client) ProbeKMS(ctx context.Context, servers []*corev1.Pod) *plan.Pod {
 	if k := c.Vault.Keyring(); k == nil || !slices.ContainsFunc(k.Encryption.Keys, func(key keyring.Key) bool { return key.Plugin != "" }) {
 		return nil

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// A healthy tenant is inspected with every second probe, any other more often.
+	// A healthy tenant is inspected with every second probe, and an unhealthy one more often.
 	healthyInspectionPeriod, failingInspectionPeriod = 45 * time.Second, 10 * time.Second
 	// fullReviewPeriod is how often permissions are reviewed although no default role or binding has changed.
 	fullReviewPeriod = 10 * time.Minute
@@ -31,13 +31,13 @@ var ownPermissions = []inspect.Permission{
 	{Component: "the API server's kubelet client", User: plan.KubeletUser, Action: "get nodes/proxy"},
 }
 
-// inspection is a tenant's newest inspection, which runs outside the reconciles: a webhook can delay it for long.
+// inspection is a tenant's latest inspect.Run. It runs in the background, because a webhook can delay it for long.
 type inspection struct {
 	// inputs changes when the tenant has to be inspected again at once.
 	inputs  string
 	started time.Time
 	done    chan struct{}
-	// result is set when done is closed. Until then, previous counts.
+	// result is set when done is closed. Until then, callers get previous.
 	result, previous finding.Inspection
 	// reviews belongs to the running inspection until done is closed.
 	reviews       inspect.ReviewHistory

@@ -64,7 +64,7 @@ func (c Client) Probe(parent context.Context) plan.Function {
 		defer cancel()
 	}
 	renewed := c.checkLeases(ctx, api, &f)
-	// A refusal shows that the API works. So does a Lease that was written while the canary waited.
+	// The API works if admission rejected the write, or if a leader renewed its Lease while the write was waiting.
 	othersWrite := errors.Is(err, errCanaryWrite) &&
 		(renewed.After(start) || errors.Is(err, context.DeadlineExceeded) && c.awaitRenewal(ctx, api, start))
 	switch {
@@ -79,7 +79,7 @@ func (c Client) Probe(parent context.Context) plan.Function {
 	return f
 }
 
-// runCanary creates the operator's roles and the canary Secret if they are missing.
+// runCanary runs the end-to-end test of the API (the canary), and creates its RBAC and Secret if they are missing.
 func (c Client) runCanary(ctx context.Context, api *connection) error {
 	// Only a read from etcd shows whether the API servers have the keys for the stored Secrets.
 	_, err := api.CoreV1().Secrets(system).Get(ctx, canaryName, metav1.GetOptions{})
@@ -176,7 +176,6 @@ func awaitNonce(ctx context.Context, watcher watch.Interface, nonce string) erro
 	}
 }
 
-// checkAdminAccess verifies that the admin kubeconfig's user has cluster-admin permissions.
 func checkAdminAccess(ctx context.Context, api *connection) error {
 	review, err := api.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
 		Spec: authorizationv1.SubjectAccessReviewSpec{
@@ -205,7 +204,7 @@ const (
 	// maxLeaseDuration applies unless the spec asks for more. A tenant's admin can write any duration into a Lease.
 	maxLeaseDuration = 5 * time.Minute
 	maxClockSkew     = 15 * time.Second
-	// renewalWait and ProbeTimeout together exceed the time between two renewals.
+	// renewalWait is how long awaitRenewal polls. Together with ProbeTimeout it exceeds the time between two renewals.
 	renewalWait = 2 * time.Second
 )
 

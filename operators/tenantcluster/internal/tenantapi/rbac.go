@@ -70,7 +70,6 @@ func writeBinding(ctx context.Context, root *connection, binding *rbacv1.Cluster
 	return err
 }
 
-// binding binds a subject to a ClusterRole.
 func binding(name, role, subjectKind, subject string) *rbacv1.ClusterRoleBinding {
 	return &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
@@ -79,7 +78,7 @@ func binding(name, role, subjectKind, subject string) *rbacv1.ClusterRoleBinding
 	}
 }
 
-// operatorRules are what the canary needs.
+// operatorRules are the permissions that Client.Probe needs.
 var operatorRules = []rbacv1.PolicyRule{
 	{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"create"}},
 	{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{canaryName}, Verbs: []string{"get", "update", "watch"}},
@@ -123,7 +122,6 @@ func (c Client) ensureProberAccess(ctx context.Context, api *connection) string 
 	return ""
 }
 
-// proberHasAccess reports whether RBAC still allows the prober's requests.
 func proberHasAccess(ctx context.Context, api *connection) bool {
 	review, err := api.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{
 		Spec: authorizationv1.SubjectAccessReviewSpec{

@@ -65,7 +65,7 @@ const (
 	quotaPercent = 90
 )
 
-// inspectedChecks need requests to the tenant or to admission. The caller runs them when Requirements ask.
+// inspectedChecks need requests to the tenant or to admission. Package upgradestate runs them (Requirements.Inspect).
 var inspectedChecks = []v1alpha1.UpgradeCheck{
 	v1alpha1.CheckNodeSkew, v1alpha1.CheckRemovedAPIs, v1alpha1.CheckWebhooks, v1alpha1.CheckSurgePod,
 }
@@ -93,7 +93,7 @@ func (in Planner) runChecks(r disruption.Running, pods []*corev1.Pod) (result Ch
 	return result
 }
 
-// operationChecks name the check that an operation fails.
+// operationChecks maps each running operation to the preflight check that fails because of it.
 var operationChecks = map[disruption.Operation]v1alpha1.UpgradeCheck{
 	disruption.Hibernation: v1alpha1.CheckHibernation, disruption.Restore: v1alpha1.CheckRestore,
 	disruption.Rotation: v1alpha1.CheckRotation, disruption.DrainSingle: v1alpha1.CheckEtcdHealth,
@@ -205,7 +205,7 @@ func (in Planner) inspectionFindings() (failed []FailedCheck) {
 			continue
 		}
 		f := FailedCheck{Name: b.Name, Message: b.Message, Grace: inspectionGrace}
-		if in.healthyFor(inspectionGrace) { // In and just after an outage, a sound webhook does not answer either.
+		if in.healthyFor(inspectionGrace) { // During and just after an outage, even a healthy webhook fails.
 			f.Reason = v1alpha1.UpgradeBlockedReason
 		}
 		failed = append(failed, f)

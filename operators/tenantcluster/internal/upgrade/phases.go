@@ -23,8 +23,8 @@ var phaseOf = map[string]v1alpha1.UpgradePhase{
 	tenant.ControllerManager: v1alpha1.UpgradeControllers, tenant.Scheduler: v1alpha1.UpgradeControllers,
 }
 
-// Reached reports whether the stored phase permits a component to be upgraded. Acting only on a stored phase
-// makes every step resumable, and lets the status's optimistic lock decide a race with a change of the spec.
+// Reached reports whether the stored phase permits a component to be upgraded. Acting only on a stored phase makes
+// every step resumable, and lets the optimistic lock of the status write settle a race with a change of the spec.
 func Reached(u *v1alpha1.UpgradeStatus, component string) bool {
 	return u.InProgress() && slices.Index(phases, u.Phase) >= slices.Index(phases, phaseOf[component])
 }
@@ -55,8 +55,8 @@ type Input struct {
 	RolledOut   map[string]bool
 	EtcdHealthy bool
 	Waking      bool
-	// Checks runs the preflight checks; it is nil while a dry run uses the observations that they need. Inspected is true
-	// if those include a new inspection of the tenant.
+	// Checks runs the preflight checks; it is nil while a dry run of the checks is requested, which goes first.
+	// Inspected is true if the checks inside the tenant have just run.
 	Checks    func() CheckResult
 	Inspected bool
 }
@@ -165,7 +165,7 @@ func (m *upgrader) preflight() {
 	}
 	switch {
 	case len(result.Failed) > 0 && m.status.Phase == v1alpha1.UpgradeQueued:
-		m.startIfRequested() // The policy gets its slot back.
+		m.startIfRequested() // A new attempt frees the slot that the UpgradePolicy gave this one.
 	case len(result.Failed) > 0:
 		m.status.Skipped = result.Skipped
 		m.block(result.Failed)
@@ -289,10 +289,10 @@ func (m *upgrader) rollingAddon(addons []v1alpha1.AddonStatus) string {
 	}
 	for _, a := range addons {
 		switch {
-		case a.State != v1alpha1.AddonProgressing:
+		case a.State != v1alpha1.AddonProgressing: // It is not rolling out.
 		case a.Name == tenant.KubeProxy:
 			return "rolling out kube-proxy " + m.status.To.Kubernetes
-		case a.Image != "": // It is built in.
+		case a.Image != "": // Only built-in add-ons report an image.
 			return "rolling out " + a.Name
 		}
 	}
@@ -329,7 +329,7 @@ func (m *upgrader) upgraded(component string) bool {
 	return m.status.Phase != phaseOf[component] || m.in.RolledOut[component]
 }
 
-// etcdUpgraded covers the dedicated etcds too. Health counts only if the members have been restarted.
+// etcdUpgraded reports whether all etcds run the target version. Health counts only in the phase that restarts them.
 func (m *upgrader) etcdUpgraded() bool {
 	restarted := m.status.Phase == v1alpha1.UpgradeEtcd
 	needsHealth := restarted && !SkipsCheck(m.tenant, v1alpha1.CheckEtcdHealth)
@@ -341,7 +341,7 @@ func (m *upgrader) etcdUpgraded() bool {
 	return DeployedVersions(m.in.Versions).Etcd == m.status.To.Etcd && (!restarted || m.in.RolledOut[tenant.Etcd] && (!needsHealth || m.in.EtcdHealthy))
 }
 
-// IsEtcdPod includes the pods of dedicated etcds.
+// IsEtcdPod reports whether a pod belongs to the main etcd or a dedicated one.
 func IsEtcdPod(pod VersionedPod) bool { return strings.HasPrefix(pod.Component, tenant.Etcd) }
 
 // Describe names an upgrade in a sentence.

@@ -71,13 +71,13 @@ func (in Planner) Versions() Versions {
 	return v
 }
 
-// upgradable is false for a new tenant, which follows its spec without phases.
+// upgradable reports whether version changes go through the phases. A new tenant follows its spec directly.
 func (in Planner) upgradable() bool {
 	return in.Tenant.Status.Initialization.ControlPlaneInitialized && DeployedVersions(in.Versions()).Kubernetes != ""
 }
 
-// Permitted gives each component the version that it has, until the upgrade reaches it. The rest of the
-// decision then works as if the spec had those versions.
+// Permitted returns the render input in which each component keeps its deployed version until the upgrade reaches it.
+// The rest of the plan then works as if the spec had those versions.
 func (in Planner) Permitted() render.Input {
 	if !in.upgradable() {
 		return in.Input
@@ -153,8 +153,8 @@ func withoutNewerFlags(args []v1alpha1.Arg, component, version, wanted string) [
 	})
 }
 
-// Defers holds back other changes of a component that a running upgrade will soon replace. Flags that come with
-// a version then cost no second rollout. An upgrade that is blocked, queued, paused or slow defers nothing.
+// Defers reports whether other changes of a component wait for an upgrade that will soon replace its pods, so that
+// flags set along with a version need no second rollout. A blocked, queued, paused or slow upgrade defers nothing.
 func (in Planner) Defers(component string) bool {
 	if !in.upgradable() || in.DeployedHash(component) == "" || !in.mayAdvance() {
 		return false
@@ -167,7 +167,7 @@ func (in Planner) Defers(component string) bool {
 	return moving && !Reached(u, component) && in.changesComponent(component, u.To)
 }
 
-// mayAdvance is false while something else must be able to change the workloads.
+// mayAdvance is false if the upgrade is paused, or the tenant is asleep, scaling etcd, not serving or Stalled.
 func (in Planner) mayAdvance() bool {
 	t := in.Requested
 	return !Spec(t).Paused && t.Awake() && !in.MainEtcd().Scaling() && tenant.Serving(t.Status.Conditions) &&
@@ -194,7 +194,7 @@ type Decision struct {
 	outdated []string
 }
 
-// Decide takes the operations that are running, and the components whose workloads are about to change.
+// Decide returns the next step. r has the running operations, and pending the components whose workloads will change.
 func (in Planner) Decide(r disruption.Running, pending map[string]bool) Decision {
 	pods := in.wantedCheckPods()
 	d := Decision{
@@ -264,7 +264,7 @@ func (in Planner) ReportAPIServers(pending bool, s *v1alpha1.TenantClusterStatus
 	}
 }
 
-// Recheck polls what starts no reconcile. A tenant that is blocked, queued or paused keeps its usual period.
+// Recheck returns the requeue interval for unwatched progress; 0 if the upgrade is blocked, queued or paused.
 func Recheck(t *v1alpha1.TenantCluster, u *v1alpha1.UpgradeStatus) time.Duration {
 	switch stored := t.Status.Upgrade; {
 	case u.Pending() && (stored == nil || stored.Phase != u.Phase || stored.Attempt != u.Attempt || stored.To != u.To):

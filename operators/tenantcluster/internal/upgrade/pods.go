@@ -19,8 +19,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// CheckLabel marks a pod that runs a new image with its flags and --version, which parses them and exits. The
-// value is the component.
+// CheckLabel marks a check pod, which runs a new image with its flags and --version, so that the flags are parsed
+// before it exits. The value is the component.
 const CheckLabel = "metapilot.io/upgrade-check"
 
 // checkPodRetry is how long a pod that was evicted, or rejected by its node, stays before the next attempt.
@@ -66,7 +66,7 @@ func (in Planner) CheckNeeds() (needs Requirements) {
 }
 
 func (in Planner) inspectionDue() bool {
-	if !in.Health.Asked || !in.Requested.Awake() {
+	if !in.Health.Asked || !in.Requested.Awake() { // The API is not being probed.
 		return false
 	}
 	u := in.Tenant.Status.Upgrade
@@ -121,7 +121,7 @@ func (in Planner) missingCheckPods(wanted []*corev1.Pod) []*corev1.Pod {
 	})
 }
 
-// obsoleteCheckPods includes those that were evicted, or rejected by a node.
+// obsoleteCheckPods lists the check pods to delete: unwanted ones, and evicted or rejected ones that are to be retried.
 func (in Planner) obsoleteCheckPods(wanted []*corev1.Pod) (all []metav1.Object) {
 	for _, pod := range in.Seen.CheckPods {
 		obsolete := !slices.ContainsFunc(wanted, func(w *corev1.Pod) bool { return w.Name == pod.Name })

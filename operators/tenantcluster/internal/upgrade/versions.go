@@ -94,8 +94,8 @@ func NextVersions(in Versions) v1alpha1.UpgradeVersions {
 	switch limit := oldestMinor(in) + 1; {
 	case MinorNumber(spec.Version) < MinorNumber(deployed): // New API servers may have written data already.
 		next.Kubernetes = deployed
-	case MinorNumber(spec.Version) <= limit:
-	case MinorNumber(deployed) >= limit:
+	case MinorNumber(spec.Version) <= limit: // The version skew policy allows the spec's version.
+	case MinorNumber(deployed) >= limit: // The other components must catch up with the API servers first.
 		next.Kubernetes = deployed
 	default:
 		next.Kubernetes = intermediateVersion(in, limit)
@@ -103,8 +103,8 @@ func NextVersions(in Versions) v1alpha1.UpgradeVersions {
 	return next
 }
 
-// intermediateVersion picks a release of a minor version that the spec has already passed: the one that it had, else
-// the newest with a configured image, else the first.
+// intermediateVersion picks a release of a minor version on the way to the spec's: the target of the pending upgrade,
+// else the newest release with a configured image, else patch 0.
 func intermediateVersion(in Versions, minor int) string {
 	if u := in.Tenant.Status.Upgrade; u.Pending() && MinorNumber(u.To.Kubernetes) == minor {
 		return u.To.Kubernetes

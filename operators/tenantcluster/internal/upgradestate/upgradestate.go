@@ -40,8 +40,8 @@ func AddVersions(state *plan.UpgradeState, pods []corev1.Pod) {
 	}
 }
 
-// Verdict is that of the tenant's UpgradePolicies. An upgrade waits on the cache, but starts only on a current read: a
-// policy may have been created together with the change of the version.
+// Verdict returns whether the UpgradePolicies admit the tenant's upgrade. An admission from the cache is confirmed by
+// an uncached read, because a policy may have been created together with the change of the version.
 func Verdict(ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluster) (policyplan.Verdict, error) {
 	verdict, err := readVerdict(ctx, c, tc)
 	if u := tc.Status.Upgrade; err == nil && u.Pending() && !u.InProgress() && len(verdict.WaitsFor) == 0 {
@@ -78,7 +78,7 @@ type Checker struct {
 	Pods   []corev1.Pod
 }
 
-// Run adds to state what currentNeeds asks for. It asks again if a check pod is refused.
+// Run adds to state what currentNeeds asks for. It calls currentNeeds again if admission rejects a check pod.
 func (c Checker) Run(ctx context.Context, state *plan.UpgradeState, currentNeeds func() plan.UpgradeRequirements) (err error) {
 	needs := currentNeeds()
 	if needs.Backups {

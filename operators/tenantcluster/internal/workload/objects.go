@@ -31,7 +31,7 @@ type Objects struct {
 	policies     networkingv1.NetworkPolicyList
 }
 
-// Read lists them from the cache.
+// Read lists a namespace's Objects from the cache.
 func Read(ctx context.Context, c metacluster.Client, namespace string) (o Objects, err error) {
 	var pods corev1.PodList
 	err = c.ListShared(ctx, namespace, &pods, &o.deployments, &o.statefulSets, &o.services, &o.policies)
@@ -60,7 +60,7 @@ func (o *Objects) Template(name string) *corev1.PodTemplateSpec {
 	return &named(o.deployments.Items, name).Spec.Template
 }
 
-// NetworkPolicies returns their names.
+// NetworkPolicies returns the names of the NetworkPolicies.
 func (o *Objects) NetworkPolicies() (names []string) {
 	for i := range o.policies.Items {
 		names = append(names, o.policies.Items[i].Name)
@@ -119,7 +119,7 @@ func deploymentCreateFailure(d appsv1.Deployment) plan.CreateFailure {
 	return plan.CreateFailure{}
 }
 
-// AddLastReady finds the templates of the pods that serve in place of a rollout that has not succeeded.
+// AddLastReady sets LastReady for each Deployment whose ready pods all have an older template.
 func (o *Objects) AddLastReady(ctx context.Context, direct client.Reader, deployments map[string]plan.Deployment, pods []plan.Pod) error {
 	for component, d := range deployments {
 		ready := slices.DeleteFunc(slices.Clone(pods), func(p plan.Pod) bool {
@@ -152,7 +152,7 @@ func templateOf(ctx context.Context, direct client.Reader, pod *corev1.Pod) (*co
 	return &set.Spec.Template, nil
 }
 
-// APIServers are sorted by name, so that the status does not depend on the order of the cache.
+// APIServers returns the API server pods by name, so that the status does not depend on the order of the cache.
 func (o *Objects) APIServers() (servers []*corev1.Pod) {
 	for i := range o.Pods {
 		if p := &o.Pods[i]; p.Labels[v1alpha1.ComponentLabel] == plan.APIServer {
@@ -163,7 +163,7 @@ func (o *Objects) APIServers() (servers []*corev1.Pod) {
 	return servers
 }
 
-// ActiveAPIServers are those that are neither terminating nor finished.
+// ActiveAPIServers returns the API server pods that are neither terminating nor finished.
 func (o *Objects) ActiveAPIServers() []*corev1.Pod {
 	return slices.DeleteFunc(o.APIServers(), func(p *corev1.Pod) bool {
 		return !p.DeletionTimestamp.IsZero() || ReadPod(p, plan.APIServer).Finished

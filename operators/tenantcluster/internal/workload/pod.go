@@ -79,7 +79,7 @@ func whySidecarNotReady(pod plan.Pod, sidecar *corev1.ContainerStatus, component
 // relevantContainer is the component's container, unless another one keeps the pod from starting or from being ready.
 func relevantContainer(p *corev1.Pod, component string) *corev1.ContainerStatus {
 	own := podresize.Status(p, component)
-	if own != nil && own.RestartCount > 0 && !own.Ready { // Its sidecars may only be failing for want of it.
+	if own != nil && own.RestartCount > 0 && !own.Ready { // Its crashes may be why the sidecars fail.
 		return own
 	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
@@ -116,7 +116,6 @@ func readContainer(pod *plan.Pod, status *corev1.ContainerStatus) string {
 	return ""
 }
 
-// whyNotReady returns a message that explains why a pod is not ready.
 func whyNotReady(pod plan.Pod, detail string) string {
 	exited := pod.LastExit.Reason != ""
 	switch {

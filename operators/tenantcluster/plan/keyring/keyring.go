@@ -41,7 +41,7 @@ type Rotation struct {
 	ID    string                 `json:"id,omitempty"`
 	Phase v1alpha1.RotationPhase `json:"phase,omitempty"`
 	Since time.Time              `json:"since,omitzero"`
-	// Serial counts the phases, to tell one visit of a phase from the next.
+	// Serial counts phase changes, to distinguish two runs of the same phase.
 	Serial int `json:"serial,omitempty"`
 
 	// Old and New are set while both are trusted. Encryption keys are in Encryption instead.
@@ -130,7 +130,7 @@ func (r Rotation) Enter(phase v1alpha1.RotationPhase, now time.Time) Rotation {
 	return r
 }
 
-// Step identifies this visit of the current phase.
+// Step identifies this run of the current phase.
 func (r Rotation) Step() string { return fmt.Sprintf("%s-%d-%d", r.Phase, r.Serial, r.Since.Unix()) }
 
 // Newest is the digest of the newest generation; "" if there has been no rotation.
@@ -164,12 +164,12 @@ func (r Rotation) Signer() Pair {
 	return r.New
 }
 
-// Replaces reports whether rotations explain that a tenant with the recorded digest has the given one.
+// Replaces reports whether the CA or key with digest is a valid successor, by rotation, of the recorded one.
 func (r Rotation) Replaces(recorded, digest string) bool {
 	return slices.Contains(r.Lineage, recorded) && (digest == r.Newest() || r.Overlaps() && digest == Digest(r.Old.Public))
 }
 
-// Trust returns the bundle of all that is trusted while the given certificate or public key signs. That one is first.
+// Trust returns the PEM bundle to trust: signer first, then the other generation if two are trusted.
 func (r Rotation) Trust(signer []byte) []byte {
 	bundle := slices.Clone(signer)
 	for _, other := range [][]byte{r.Old.Public, r.New.Public} {
@@ -184,7 +184,7 @@ func (r Rotation) Trust(signer []byte) []byte {
 	return bundle
 }
 
-// Chain returns the certificates that follow one that the given CA has issued.
+// Chain returns the cross-signed certificates to append to a certificate that the given CA has issued.
 func (r Rotation) Chain(signer []byte) [][]byte {
 	switch {
 	case Digest(signer) == r.Newest():
