@@ -2,7 +2,6 @@ package tenant
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
