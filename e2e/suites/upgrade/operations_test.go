@@ -22,8 +22,9 @@ import (
 // operationLimit ends a wait that hangs.
 var operationLimit = timeout.Scale(5 * time.Minute)
 
-// withoutBackups leaves out the backup agents, which are restarted to stop their calls of HashKV.
-const withoutBackups = "app.kubernetes.io/component != backup"
+// withoutReplaced leaves out what the upgrade guide lists as replaced, even if its image stays: the backup agents, to stop
+// their calls of HashKV, and the etcd gateways, for their slower probes.
+const withoutReplaced = "app.kubernetes.io/component != backup, app.kubernetes.io/name != etcd-gateway"
 
 // withoutOperands selects the pods that keep running when the images of the agent and the etcd gateway change.
 const withoutOperands = "app.kubernetes.io/name notin (etcd-agent, etcd-gateway)"
@@ -48,15 +49,16 @@ func TestOperationsSurviveUpgrade(t *testing.T) {
 	pods := func(selector string) func() string {
 		return func() string { return podState(s, tc.Home, selector) + "\n" + podState(s, s.Namespace, selector) }
 	}
-	all, lasting, prober := pods(withoutBackups)(), pods(withoutOperands)(), hosted.Probe(tc.Tenant)
+	all, lasting, prober := pods(withoutReplaced)(), pods(withoutOperands)(), hosted.Probe(tc.Tenant)
 	pinned := version{current.tree, maps.Clone(current.images)}
 	for _, program := range operands {
 		pinned.images[program] = released.images[program]
 	}
 	pinned.install(s, helm)
 	tc.awaitReconciled()
-	mustKeepPods(s, all, pods(withoutBackups))
-	s.Kubectl("rollout", "status", "deployment/protected-backup", "--timeout="+operationLimit.String())
+	mustKeepPods(s, all, pods(withoutReplaced))
+	awaitImage(s, "protected-backup", released.images[component.EtcdAgent])
+	awaitImage(s, "old-gateway", released.images[component.EtcdGateway])
 	runEtcd(s, "backup", tc.Name)
 
 	t.Log("upgrading the agent and the gateways")
