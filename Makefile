@@ -106,8 +106,8 @@ compat: assets bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values,
 	$(GOTESTSUM) -- -count=1 -timeout 30m ./hack/compat ./operators/internal/agentrun
 
 .PHONY: sim
-sim: seed ## Fleets in virtual time: a thousand seeds of small ones, and a thousand tenants for a week (half an hour)
-	cd e2e && SEEDS=1000 go test ./sim -count=1 -timeout 3h
+sim: seed ## Fleets in virtual time: small ones with many seeds, and a thousand tenants for a week (hours on two cores); [SEEDS=1000]
+	cd e2e && SEEDS=$(or $(SEEDS),1000) go test ./sim -count=1 -timeout 6h
 	cd e2e && FLEET=full SEEDS=0 go test ./sim -count=1 -timeout 3h -v | grep -v '^=== '
 
 .PHONY: e2e
