@@ -89,6 +89,10 @@ func (b *busyTenant) createPodAndConfigMap(name string) {
 	meta := metav1.ObjectMeta{Name: name, Labels: map[string]string{"test": "restore"}}
 	_, err := b.API.CoreV1().ConfigMaps("default").Create(b.Context(), &corev1.ConfigMap{ObjectMeta: meta}, metav1.CreateOptions{})
 	noError(b.Tenant, err)
+	b.Eventually("the default service account exists, without which no pod is admitted", patience, func(ctx context.Context) (bool, string) {
+		_, err := b.API.CoreV1().ServiceAccounts("default").Get(ctx, "default", metav1.GetOptions{})
+		return err == nil, fmt.Sprint(err)
+	})
 	pod := &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "simulated"}}}}
 	_, err = b.API.CoreV1().Pods("default").Create(b.Context(), pod, metav1.CreateOptions{})
 	noError(b.Tenant, err)
