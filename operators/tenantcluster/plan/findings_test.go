@@ -116,7 +116,8 @@ func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
 	if w.step(); healthOf(w.o).RestartForRoles().At.IsZero() {
 		t.Error("no API server is restarted to recreate the default roles")
 	}
-	if w.o.Function.Members[0].Revision = 1; !Decide(w.o, w.c).RestoreRoles.At.IsZero() {
+	w.o.Function.Members[0].Revision = 1
+	if !Decide(w.o, w.c).RestoreRoles.At.IsZero() {
 		t.Error("an API server is restarted on lost data")
 	}
 }
