@@ -52,7 +52,9 @@ func projectedMemory(u *model.Usage, r model.Resource) float64 {
 
 func highest(peaks []float64) (peak float64) {
 	for _, p := range peaks {
-		peak = max(peak, p)
+		if p > peak { // The built-in max is several times slower, because it handles NaN.
+			peak = p
+		}
 	}
 	return peak
 }

@@ -121,19 +121,22 @@ func (r ring) sampled(codes []uint8, first, last int) int {
 
 // last appends the amounts of the newest n slots, the oldest first; -1 is a gap.
 func (r ring) last(codes []uint8, n int, into []float64) []float64 {
-	top, length := r.amount(255), uint32(len(codes))
-	n = min(n, len(codes))
-	at := (r.newest + length - uint32(n) + 1) % length
-	for range n {
-		if code := codes[at]; code == 0 {
-			into = append(into, -1)
-		} else {
-			into = append(into, top*fractionOfTop[code])
-		}
-		at++
-		if at == length {
-			at = 0
+	top := r.amount(255)
+	for _, part := range r.newestCodes(codes, n) {
+		for _, code := range part {
+			if code == 0 {
+				into = append(into, -1)
+			} else {
+				into = append(into, top*fractionOfTop[code])
+			}
 		}
 	}
 	return into
+}
+
+// newestCodes returns the codes of the newest n slots, the oldest first, split where the ring wraps around.
+func (r ring) newestCodes(codes []uint8, n int) [2][]uint8 {
+	end := int(r.newest%uint32(len(codes))) + 1
+	start := end - min(max(n, 0), len(codes))
+	return [2][]uint8{codes[len(codes)+min(start, 0):], codes[max(start, 0):end]}
 }

@@ -122,20 +122,12 @@ func (u *Usage) Newest() int { return int(u.recentRing.newest) }
 // Peak returns the highest usage in the newest n slots, or 0 if they have no samples.
 func (u *Usage) Peak(n int) (highest float64) {
 	var code uint8
-	at := u.recentRing.newest % Day
-	for range min(n, Day) {
-		code = max(code, u.recent[at])
-		at = previousIndex(at)
+	for _, part := range u.recentRing.newestCodes(u.recent[:], n) {
+		if len(part) > 0 {
+			code = max(code, slices.Max(part))
+		}
 	}
 	return max(0, u.recentRing.amount(code))
-}
-
-// previousIndex steps back in the day's ring. It avoids a division, which is slow in a hot loop.
-func previousIndex(at uint32) uint32 {
-	if at == 0 {
-		return Day - 1
-	}
-	return at - 1
 }
 
 // Gaps returns the share of slots without samples in the last 24 hours awake, or since the first sample if that is later.

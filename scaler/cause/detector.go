@@ -50,17 +50,16 @@ func (d *detector) cpuUsage(pod *model.Pod) (c cpuRange) {
 		return c
 	}
 	last := pod.Usage[n-1].At
-	for i := n - 1; i >= 0; i-- {
-		share := pod.Usage[i].CPU * 100 / request
-		if i == n-1 {
-			c.low = share
-		}
-		c.low, c.high = min(c.low, share), max(c.high, share)
-		if last.Sub(pod.Usage[i].At) >= d.policy.CPU.For {
+	start := last.Add(-d.policy.CPU.For)
+	low, high := pod.Usage[n-1].CPU, int64(0)
+	for _, sample := range slices.Backward(pod.Usage) {
+		low, high = min(low, sample.CPU), max(high, sample.CPU)
+		if !sample.At.After(start) {
 			c.known = d.obs.Now.Sub(last) <= maxSampleAge
 			break
 		}
 	}
+	c.low, c.high = low*100/request, high*100/request
 	return c
 }
 

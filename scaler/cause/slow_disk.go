@@ -31,16 +31,17 @@ func slowDisk(d *detector) model.Cause {
 		}
 		return d.diagnoseAPIServer(etcd, c)
 	}
-	busy := false
 	for i := range d.obs.Pods {
 		d.checkDisk(&d.obs.Pods[i], &c)
-		used := d.cpuUsage(&d.obs.Pods[i])
-		busy = busy || d.obs.Pods[i].Throttled >= throttledPercent || used.known && used.low > d.cpuThreshold()
+	}
+	lacksCPU := func(pod model.Pod) bool {
+		used := d.cpuUsage(&pod)
+		return pod.Throttled >= throttledPercent || used.known && used.low > d.cpuThreshold()
 	}
 	switch {
 	case c.Confidence == 0:
 		return none
-	case busy: // a lack of CPU also inflates the measured latency
+	case slices.ContainsFunc(d.obs.Pods, lacksCPU): // That also inflates the measured latency.
 		c.Confidence = lowConfidence
 	default:
 		c.Memory = model.CannotHelp

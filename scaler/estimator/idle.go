@@ -114,7 +114,13 @@ func inUse(o *model.Observed, p *model.Policy, r model.Resource, rule ScaleDownR
 		!spikesAllowed(o, p, r) && peak(o.Pods, r)*100 >= current*rule.Below
 }
 
-func inUseMessage(o *model.Observed, r model.Resource, rule ScaleDownRule) string {
+func whyNotIdle(o *model.Observed, p *model.Policy, r model.Resource, rule ScaleDownRule) string {
+	if why := MissingUsage(o); why != "" {
+		return why
+	}
+	if p.Probe && o.Probe.Failing {
+		return o.Probe.Problem()
+	}
 	if current := o.Size.Amount(r); rule.Needs*100 >= current*rule.Below {
 		return fmt.Sprintf("up to %d%% of the current size is needed according to WorkloadProfile %s; "+
 			"scale-down starts below %d%%", rule.Needs*100/current, o.Profile.Name, rule.Below)

@@ -116,13 +116,15 @@ func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
 }
 
 // limitKills returns the kills that show a memory limit to be too low, leaving out those of disabled sources.
-func limitKills(o *model.Observed, p *model.Policy) (kills []model.Kill) {
-	for _, k := range o.Kills {
-		if k.Cause == "" && p.OOM || k.Cause == model.ExitAtLimit && p.Pressure.Enabled { // An OOM kill has no Cause.
-			kills = append(kills, k)
-		}
+func limitKills(o *model.Observed, p *model.Policy) []model.Kill {
+	ignored := func(k model.Kill) bool {
+		counts := k.Cause == "" && p.OOM || k.Cause == model.ExitAtLimit && p.Pressure.Enabled // An OOM kill has no Cause.
+		return !counts
 	}
-	return kills
+	if !slices.ContainsFunc(o.Kills, ignored) {
+		return o.Kills
+	}
+	return slices.DeleteFunc(slices.Clone(o.Kills), ignored)
 }
 
 // sourceOf returns the source for a kill: oom for a plain OOM kill, and pressure for any other termination.

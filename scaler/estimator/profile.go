@@ -96,13 +96,8 @@ const minProfileHistory = time.Hour
 // profileScaleDown proposes a scale-down once the resource has been idle for the whole stabilization window.
 func profileScaleDown(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	idle, current, rule := NextIdle(o, p, r), o.Size.Amount(r), ScaleDownRuleFor(o, p, r)
-	switch why := MissingUsage(o); {
-	case idle.Since.IsZero() && why != "": // Since is zero unless the resource is idle.
-		return abstain(r, why)
-	case idle.Since.IsZero() && p.Probe && o.Probe.Failing:
-		return abstain(r, o.Probe.Problem())
-	case idle.Since.IsZero():
-		return abstain(r, inUseMessage(o, r, rule))
+	if idle.Since.IsZero() {
+		return abstain(r, whyNotIdle(o, p, r, rule))
 	}
 	since := idle.Since.UTC().Format(time.DateTime)
 	if o.Now.Sub(idle.Since) < rule.Window {

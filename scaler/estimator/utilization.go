@@ -193,9 +193,10 @@ func peak(pods []model.Pod, r model.Resource) (highest int64) {
 }
 
 // Peak returns a pod's highest usage in its samples, which cover the last 15 minutes.
-func Peak(pod *model.Pod, r model.Resource) (highest int64) {
+func Peak(pod *model.Pod, r model.Resource) int64 {
+	var cpu, memory int64
 	for i := range pod.Usage {
-		highest = max(highest, usageOf(pod.Usage[i], r))
+		cpu, memory = max(cpu, pod.Usage[i].CPU), max(memory, pod.Usage[i].Memory)
 	}
-	return highest
+	return usageOf(model.Sample{CPU: cpu, Memory: memory}, r)
 }

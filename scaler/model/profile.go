@@ -67,16 +67,16 @@ const (
 
 // Problem returns why the profile is missing, incomplete or stale, or "".
 func (p *Profile) Problem(now time.Time) string {
-	switch {
+	switch age := now.Sub(p.LastSample); {
 	case p.Unknown != "":
 		return p.Unknown
 	case p.Collecting != "":
 		return fmt.Sprintf("WorkloadProfile %s is waiting for its first samples: %s", p.Name, p.Collecting)
 	case p.Frozen != "":
 		return fmt.Sprintf("WorkloadProfile %s is out of date: %s", p.Name, p.Frozen)
-	case p.LastSample.Sub(now) > maxProfileAge:
+	case age < -maxProfileAge:
 		return fmt.Sprintf("WorkloadProfile %s has samples dated in the future; check the clocks", p.Name)
-	case now.Sub(p.LastSample) > maxProfileAge:
+	case age > maxProfileAge:
 		return fmt.Sprintf("WorkloadProfile %s has had no sample for more than %s", p.Name, ShortDuration(maxProfileAge))
 	}
 	return ""

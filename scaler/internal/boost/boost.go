@@ -6,6 +6,7 @@ package boost
 
 import (
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
@@ -102,7 +103,7 @@ func describeBusyNode(pod *model.Pod) string {
 	if node.Allocatable == 0 || node.Used*100 < node.Allocatable*busyNodePercent {
 		return ""
 	}
-	return fmt.Sprintf("node %s uses %d%% of its CPU", pod.Node, node.Used*100/node.Allocatable)
+	return "node " + pod.Node + " uses " + strconv.FormatInt(node.Used*100/node.Allocatable, 10) + "% of its CPU"
 }
 
 const (
