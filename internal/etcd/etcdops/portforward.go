@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
@@ -42,9 +44,26 @@ func PortForward(config *rest.Config) (etcdaccess.Dialer, error) {
 	}, nil
 }
 
+// forwardedConn returns the kubelet's error, such as a refused connection, in place of that of the closed pipe.
+type forwardedConn struct {
+	net.Conn
+	failure atomic.Value // the kubelet's message, stored before the pipe is closed
+}
+
+func (c *forwardedConn) Read(p []byte) (int, error)  { return c.withCause(c.Conn.Read(p)) }
+func (c *forwardedConn) Write(p []byte) (int, error) { return c.withCause(c.Conn.Write(p)) }
+
+func (c *forwardedConn) withCause(n int, err error) (int, error) {
+	if message, _ := c.failure.Load().(string); err != nil && message != "" {
+		return n, fmt.Errorf("port-forward: %s", message)
+	}
+	return n, err
+}
+
 // forward opens a port-forward in a goroutine, because client-go's dialers ignore the context.
 func forward(ctx context.Context, config *rest.Config, target *url.URL, port string) (net.Conn, error) {
 	local, remote := net.Pipe()
+	conn := &forwardedConn{Conn: local}
 	opened := make(chan error, 1)
 	go func() {
 		defer remote.Close()
@@ -54,7 +73,7 @@ func forward(ctx context.Context, config *rest.Config, target *url.URL, port str
 			return
 		}
 		defer connection.Close()
-		tunnel(connection, port, remote, opened)
+		conn.failure.Store(tunnel(connection, port, remote, opened))
 	}()
 	var err error
 	select {
@@ -66,7 +85,7 @@ func forward(ctx context.Context, config *rest.Config, target *url.URL, port str
 		local.Close()
 		return nil, err
 	}
-	return local, nil
+	return conn, nil
 }
 
 // upgrade tries WebSockets and then SPDY, as kubectl does.
@@ -87,8 +106,8 @@ func upgrade(config *rest.Config, target *url.URL) (httpstream.Connection, error
 }
 
 // tunnel opens the streams, reports the result, and copies data until either side closes or the kubelet reports an
-// error. The user of the pipe sees any such end as a closed connection.
-func tunnel(connection httpstream.Connection, port string, pipe net.Conn, opened chan<- error) {
+// error, whose message it returns.
+func tunnel(connection httpstream.Connection, port string, pipe net.Conn, opened chan<- error) string {
 	open := func(streamType string) (httpstream.Stream, error) {
 		headers := http.Header{}
 		headers.Set(corev1.StreamType, streamType)
@@ -99,15 +118,15 @@ func tunnel(connection httpstream.Connection, port string, pipe net.Conn, opened
 	failures, err := open(corev1.StreamTypeError)
 	if err != nil {
 		opened <- err
-		return
+		return ""
 	}
 	failures.Close() // This closes only our direction.
 	data, err := open(corev1.StreamTypeData)
 	opened <- err
 	if err != nil {
-		return
+		return ""
 	}
-	done := make(chan struct{}, 3)
+	done, reported := make(chan struct{}, 3), make(chan string, 1)
 	relay := func(to io.Writer, from io.Reader) {
 		_, _ = io.Copy(to, from) // An error ends the connection, as the end of the data does.
 		done <- struct{}{}
@@ -115,9 +134,18 @@ func tunnel(connection httpstream.Connection, port string, pipe net.Conn, opened
 	go relay(data, pipe)
 	go relay(pipe, data)
 	go func() {
-		if n, _ := io.Copy(io.Discard, failures); n > 0 {
+		message, _ := io.ReadAll(io.LimitReader(failures, 4096))
+		reported <- string(message)
+		if len(message) > 0 {
 			done <- struct{}{}
 		}
 	}()
 	<-done
+	data.Close()
+	select { // The error may arrive after the end of the data.
+	case message := <-reported:
+		return message
+	case <-time.After(time.Second):
+		return ""
+	}
 }
