@@ -29,7 +29,7 @@ GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
 TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 2))) -timeout 30m
 # The tests, their API servers and the linker have small heaps. Collecting them less often saves a quarter of the CPU time.
-test test-race test-etcd-3.7 compat sim: export GOGC ?= 400
+test test-race test-etcd-3.7 compat sim-seeds sim-large: export GOGC ?= 400
 # make test-race runs every package of this module but these. List them one by one, so that a new package is covered.
 # Checks of the repository, whose work is done by the compiler or by other programs.
 NO_RACE := hack/compat hack/doccheck internal/archtest
@@ -105,10 +105,14 @@ test-console: assets console/ui/node_modules chromium ## The console in headless
 compat: assets bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of every release still work
 	$(GOTESTSUM) -- -count=1 -timeout 30m ./hack/compat ./operators/internal/agentrun
 
-.PHONY: sim
-sim: seed ## Fleets in virtual time: small ones with many seeds, and a thousand tenants for a week (hours on two cores); [SEEDS=1000] [FIRST_SEED=1]
-	cd e2e && SEEDS=$(or $(SEEDS),1000) go test ./sim -count=1 -timeout 6h
-	cd e2e && FLEET=full SEEDS=0 go test ./sim -count=1 -timeout 3h -v | grep -v '^=== '
+.PHONY: sim sim-seeds sim-large
+sim: sim-seeds sim-large ## The scaler's invariants in virtual time (many hours on two cores)
+
+sim-seeds: seed ## The part of sim with small fleets and many seeds; [SEEDS=1000] [FIRST_SEED=1]
+	cd e2e && SEEDS=$(or $(SEEDS),1000) go test ./sim -count=1 -timeout 12h
+
+sim-large: seed ## The part of sim with a thousand tenants for a week
+	cd e2e && FLEET=full SEEDS=0 go test ./sim -count=1 -timeout 5h -v | grep -v '^=== '
 
 .PHONY: e2e
 e2e: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real meta cluster; SUITE=<folder of e2e/suites> and RUN=<regexp> select some

@@ -92,7 +92,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [e2e-kvass, e2e-migration, sim, test-discovery, test-etcd-3.7, test-etcd-clients]
+        target: [e2e-kvass, e2e-migration, sim-large, test-discovery, test-etcd-3.7, test-etcd-clients]
     env:
       TARGET: ${{ matrix.target }}
     steps:
@@ -108,3 +108,23 @@ jobs:
         git config --system --add safe.directory "$GITHUB_WORKSPACE"
         apt-get update -q
         make "$TARGET"
+
+  sim-seeds: # In parts, because all seeds can take longer than a job may run.
+    name: sim-seeds from ${{ matrix.first }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        first: [1, 251, 501, 751]
+    env:
+      FIRST_SEED: ${{ matrix.first }}
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: go.mod
+        cache: false
+    - run: make sim-seeds SEEDS=250
