@@ -30,7 +30,8 @@ func (r *Reconciler) secrets(ctx context.Context, g *gateway) ([]client.Object, 
 	admin := &corev1.Secret{ObjectMeta: g.meta(adminSuffix), Data: agentrun.Stored(g.admin)}
 	if g.admin == nil {
 		var err error
-		if admin.Data, err = agentrun.NewTLS(appName, etcdgatewayapi.ServerName, g.Now); err != nil {
+		admin.Data, err = agentrun.NewTLS(appName, etcdgatewayapi.ServerName, g.Now)
+		if err != nil {
 			return nil, err
 		}
 	}

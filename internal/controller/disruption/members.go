@@ -15,7 +15,7 @@ type Member struct {
 	Healthy  bool // it is known to serve
 	Broken   bool // it is known not to serve; a member that could not be probed is neither
 	Leader   bool
-	Ending   bool // it is already being replaced
+	Ending   bool // its pod is terminating or missing
 
 	// Only Rescues reads these.
 	Ready bool // its pod is ready, whether or not it could be probed
@@ -42,7 +42,7 @@ func Next(members []Member) Step {
 	for _, m := range members {
 		switch {
 		case m.Ending:
-			return Step{Wait: fmt.Sprintf("waiting for %s, which is being replaced", m.Name)}
+			return Step{Wait: fmt.Sprintf("waiting for %s to be recreated", cmp.Or(m.Name, "a missing pod"))}
 		case m.Name != next.Name && !m.Healthy && !next.Broken:
 			return Step{Wait: fmt.Sprintf("waiting for %s to be healthy before %s is restarted", m.Name, next.Name)}
 		}

@@ -71,8 +71,8 @@ func (w Workload) rollbackProblem(h History) Problem {
 		return Problem{}
 	}
 	ready := w.count(func(p Pod) bool { return p.staysReady() && p.Hash != h.Rejected.Hash })
-	return Problem{v1alpha1.EtcdRolledBackReason, fmt.Sprintf("a member did not start with the new settings: %s; %d of %d members are "+
-		"ready with the previous ones; correct %s, or set the annotation reconcile.fluxcd.io/requestedAt to retry",
+	return Problem{v1alpha1.EtcdRolledBackReason, fmt.Sprintf("the new settings were rolled back, because a member did not start: %s; "+
+		"%d of %d pods are ready with the previous ones; correct %s, or set the annotation reconcile.fluxcd.io/requestedAt to retry",
 		h.Rejected.Message, ready, w.Replicas(), w.Spec.Field)}
 }
 

@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -75,4 +76,13 @@ type noClaims struct{ client.Reader }
 
 func (noClaims) Get(_ context.Context, key client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
 	return apierrors.NewNotFound(corev1.Resource("persistentvolumeclaims"), key.Name)
+}
+
+func TestConnectionErrorsNameOnlyTheCause(t *testing.T) {
+	t.Parallel()
+	const cause = `lookup "etcd-0": no such host`
+	a := Access{Dialer: func(context.Context, string) (net.Conn, error) { return nil, errors.New(cause) }}
+	if got := a.Probe(t.Context(), []string{"http://127.0.0.1:1"})[0].Error; got != cause {
+		t.Errorf("got %s, want %s", got, cause)
+	}
 }

@@ -3,6 +3,7 @@ package member
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -197,13 +198,15 @@ func (a Access) Metrics(ctx context.Context, baseURL string, names ...string) ma
 	return values
 }
 
-// volatileText matches the parts of connection errors that differ between attempts.
-var volatileText = regexp.MustCompile(`\S+:\d+->|current time \S+ `)
+// errorNoise matches gRPC's prefixes, and the parts of connection errors that differ between attempts.
+var errorNoise = regexp.MustCompile(`^transport: (Error while dialing: )?|\S+:\d+->|current time \S+ `)
 
 // DescribeError returns the same text for the same cause, because a new message causes a status write.
 func DescribeError(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.DeadlineExceeded {
 		return "the request timed out"
 	}
-	return volatileText.ReplaceAllString(status.Convert(err).Message(), "")
+	message := status.Convert(err).Message()
+	cause, _ := strconv.Unquote(strings.TrimPrefix(message, "connection error: desc = ")) // "" for any other error
+	return errorNoise.ReplaceAllString(cmp.Or(cause, message), "")
 }

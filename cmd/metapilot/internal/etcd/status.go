@@ -3,6 +3,7 @@ package etcd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -85,7 +86,7 @@ func clusterRow(ec *v1alpha1.EtcdCluster, withNamespace bool) []string {
 	}
 	return []string{
 		name, etcdops.Mode(ec), formatReady(ec.Status.Conditions), ec.Status.ReadyMembers, ec.Status.Version, ec.Status.Leader,
-		formatSize(size), features["Backup"], features["Inspections"], firstProblem(ec.Status.Conditions),
+		formatSize(size), features["Backup"], features["Inspections"], formatProblems(ec.Status.Conditions),
 	}
 }
 
@@ -99,10 +100,15 @@ func formatReady(conditions []metav1.Condition) string {
 	return "Unknown"
 }
 
-func firstProblem(conditions []metav1.Condition) string {
-	var problems []string
+// formatProblems joins the abnormal conditions. Their messages quote each other, so it drops repeated clauses.
+func formatProblems(conditions []metav1.Condition) string {
+	var problems, shown []string
 	for _, c := range explain.AbnormalConditions(conditions) {
-		problems = append(problems, explain.FormatCondition(&c))
+		clauses := slices.DeleteFunc(strings.Split(c.Message, "; "), func(s string) bool { return slices.Contains(shown, s) })
+		if len(clauses) > 0 {
+			problems = append(problems, c.Reason+": "+strings.Join(clauses, "; "))
+			shown = append(shown, clauses...)
+		}
 	}
 	return strings.Join(problems, "; ")
 }
@@ -133,7 +139,7 @@ func writeCluster(out *render.Text, ec *v1alpha1.EtcdCluster, related etcdops.Re
 	s := &ec.Status
 	fields := []render.Field{
 		cli.Field("Cluster", fmt.Sprintf("%s/%s (%s)", ec.Namespace, ec.Name, etcdops.Mode(ec))),
-		cli.Field("Ready", formatReady(s.Conditions)), cli.Field("Problem", firstProblem(s.Conditions)),
+		cli.Field("Ready", formatReady(s.Conditions)), cli.Field("Problem", formatProblems(s.Conditions)),
 		cli.Field("Members", s.ReadyMembers), cli.Field("Namespace", s.Namespace),
 	}
 	if s.Identity != nil {
@@ -197,7 +203,7 @@ func backupTable(backups []v1alpha1.EtcdBackup) *render.Table {
 			drill = drillOutcome(s.LastDrill) + " " + formatAge(&s.LastDrill.Time)
 		}
 		table.Add(backups[i].Name, ready, revisions, formatAge(s.BackedUpUntil), snapshot, drill,
-			firstProblem(s.Conditions))
+			formatProblems(s.Conditions))
 	}
 	return table
 }

@@ -165,7 +165,7 @@ func TestRollbackIsNotReportedAsDoneBeforeTheMemberIsBack(t *testing.T) {
 	deploy(&o)
 	o.Pods[1] = etcdset.Pod{Name: "db-1", Hash: deployedHash(o), Failing: true, Since: now.Add(-time.Minute)}
 	deploy(&o)
-	for _, want := range []string{"2 of 3 members are ready with", "3 of 3 members are ready with"} {
+	for _, want := range []string{"2 of 3 pods are ready with", "3 of 3 pods are ready with"} {
 		if c := Decide(o, config).Condition; c.Reason != RolledBackReason || !strings.Contains(c.Message, want) {
 			t.Errorf("got %s: %s; want %q", c.Reason, c.Message, want)
 		}
