@@ -28,7 +28,7 @@ func runUpdate(list string, reports []string) error {
 				Elapsed               float64
 			}
 			if json.Unmarshal(line, &event) == nil && event.Action == "pass" { // An interrupted run leaves half a line.
-				// The time of a test does not include its parallel subtests.
+				// A test's time excludes its parallel subtests, so take the longest. Its own event follows theirs.
 				test, _, isSubtest := strings.Cut(event.Test, "/")
 				key := [2]string{path.Base(event.Package), test}
 				seconds[key], passed[key] = max(seconds[key], event.Elapsed), !isSubtest

@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
-// Arguments of iptables for a shell, in which $1 is the command: -C, -A or -D.
+// iptables rules for the script of setRule, which sets $host and $port, and $1 to -C (check), -A (add) or -D (delete).
 const (
 	masqueradeRule = "-t nat $1 POSTROUTING -d $host -p tcp --dport $port -j MASQUERADE"
 	dropRule       = "-t mangle $1 PREROUTING -d $host -p tcp --dport $port -j DROP"
@@ -41,7 +41,7 @@ func (s *Scenario) BlockNodePort(address string, blocked bool) error {
 
 // setRule adds or deletes an iptables rule for an address on a node, unless that is already done.
 func (s *Scenario) setRule(node, rule, address string, present bool) error {
-	change := "! rule -C || rule -D"
+	change := "! rule -C || rule -D" // rule is the shell function that is defined below.
 	if present {
 		change = "rule -C || rule -A"
 	}

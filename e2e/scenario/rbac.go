@@ -56,14 +56,13 @@ func (s *Scenario) podLogs(ctx context.Context, pod *corev1.Pod) (all string) {
 
 const rbacSyncTimeout = 15 * time.Second
 
+// allowedSoon reports whether the denied request becomes allowed within rbacSyncTimeout.
 func (s *Scenario) allowedSoon(ctx context.Context, match []string) bool {
-	return wait.PollUntilContextTimeout(ctx, time.Second, rbacSyncTimeout, true, func(ctx context.Context) (bool, error) { return s.allowed(ctx, match), nil }) == nil
-}
-
-// allowed reports whether the denied request would be allowed now.
-func (s *Scenario) allowed(ctx context.Context, match []string) bool {
-	got, err := s.Client.AuthorizationV1().SubjectAccessReviews().Create(ctx, reviewOf(match), metav1.CreateOptions{})
-	return err == nil && got.Status.Allowed
+	err := wait.PollUntilContextTimeout(ctx, time.Second, rbacSyncTimeout, true, func(ctx context.Context) (bool, error) {
+		got, err := s.Client.AuthorizationV1().SubjectAccessReviews().Create(ctx, reviewOf(match), metav1.CreateOptions{})
+		return err == nil && got.Status.Allowed, nil
+	})
+	return err == nil
 }
 
 // reviewOf converts a match of forbiddenPattern to a SubjectAccessReview. It includes the object's name, because a role

@@ -16,7 +16,7 @@ func (f *fleet) decideBoosts(c *component, o *model.Observed, causes []model.Cau
 		return
 	}
 	for i := range o.Pods {
-		o.Pods[i].BoostRoom = f.boostRoom(c, f.nodesByName[o.Pods[i].Node])
+		o.Pods[i].BoostRoom = f.boostHeadroom(c, f.nodesByName[o.Pods[i].Node])
 	}
 	c.status.Boosts = plan.Boosts(o, &c.policy, causes)
 	for _, b := range c.status.Boosts {
@@ -26,9 +26,9 @@ func (f *fleet) decideBoosts(c *component, o *model.Observed, causes []model.Cau
 	}
 }
 
-// boostRoom returns the millicores that a node can spare for boosting each of a component's pods, as in
+// boostHeadroom returns the millicores that a node can spare for boosting each of a component's pods, as in
 // scaler/internal/observe. Half of the free CPU, and at least enough for a new tenant, stays unused.
-func (f *fleet) boostRoom(c *component, n *node) int64 {
+func (f *fleet) boostHeadroom(c *component, n *node) int64 {
 	if n == nil {
 		return 0
 	}
@@ -54,7 +54,7 @@ func (f *fleet) checkBoost(c *component, o *model.Observed, b *model.Boost) stri
 	pod := &o.Pods[slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.Name == b.Pod })]
 	switch {
 	// The mode or a pause forbids scale-ups, the container has a CPU limit, or the boost exceeds bounds.max.
-	case !b.DryRun && !c.active(f.now), c.size.Limits.CPU > 0, c.policy.Max.CPU > 0 && b.CPU > c.policy.Max.CPU:
+	case !b.DryRun && !c.scaleUpsEnabled(f.now), c.size.Limits.CPU > 0, c.policy.Max.CPU > 0 && b.CPU > c.policy.Max.CPU:
 		return "is not allowed"
 	case !pod.Running:
 		return "is for a pod that does not run"

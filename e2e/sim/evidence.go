@@ -8,9 +8,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// usageJustifiesGrowth is a naive reimplementation of the estimators: usage has stayed above the threshold, or its
-// trend soon reaches the limit. The factor 0.999 makes it slightly more lenient, because the estimators round.
-func usageJustifiesGrowth(usage []model.Sample, have int64, r model.Resource, p *model.Policy) bool {
+// usageJustifiesGrowth reports whether usage has stayed above the policy's threshold, or is projected to exceed the
+// allocated amount. It reimplements the scaler's estimators to check them; the factor 0.999 allows for their rounding.
+func usageJustifiesGrowth(usage []model.Sample, allocated int64, r model.Resource, p *model.Policy) bool {
 	source := p.Memory
 	if r == model.CPU {
 		source = p.CPU
@@ -27,9 +27,10 @@ func usageJustifiesGrowth(usage []model.Sample, have int64, r model.Resource, p 
 			continue
 		}
 		coversWindow = coversWindow || last.Sub(s.At) == source.For
-		allAbove = allAbove && float64(used(s, r)) > 0.999*float64(have)*float64(source.Above)/100
+		used := model.Amounts{CPU: s.CPU, Memory: s.Memory}.Of(r)
+		allAbove = allAbove && float64(used) > 0.999*float64(allocated)*float64(source.Above)/100
 	}
-	return allAbove && coversWindow || source.Projection > 0 && projectedMemory(usage, source.Projection) > 0.999*float64(have)
+	return allAbove && coversWindow || source.Projection > 0 && projectedMemory(usage, source.Projection) > 0.999*float64(allocated)
 }
 
 // contended reports whether a pod competes for CPU. It is also true if the node's usage is unknown.
@@ -65,15 +66,8 @@ func (c *component) followsUsage() bool {
 	return c.policy.Follow && c.policy.Estimate && c.size.Limits.CPU == 0
 }
 
-func used(s model.Sample, r model.Resource) int64 {
-	if r == model.CPU {
-		return s.CPU
-	}
-	return s.Memory
-}
-
 // projectedMemory extrapolates memory by linear regression. It returns 0 unless usage rises with R² >= 0.8.
-func projectedMemory(usage []model.Sample, in time.Duration) float64 {
+func projectedMemory(usage []model.Sample, horizon time.Duration) float64 {
 	n := float64(len(usage))
 	var meanT, meanM float64
 	for _, s := range usage {
@@ -87,14 +81,14 @@ func projectedMemory(usage []model.Sample, in time.Duration) float64 {
 	if varTime == 0 || varMemory == 0 || covariance <= 0 || covariance*covariance/(varTime*varMemory) < 0.799 {
 		return 0
 	}
-	return float64(usage[len(usage)-1].Memory) + covariance/varTime*in.Seconds()
+	return float64(usage[len(usage)-1].Memory) + covariance/varTime*horizon.Seconds()
 }
 
 // starvedOfMemory reports whether a running pod is not ready, and its last reading is close to the decided memory limit.
 func starvedOfMemory(o *model.Observed, p *model.Policy) bool {
-	near := 0.999 * float64(o.Size.Limits.Memory) * float64(p.Pressure.Threshold()) / 100
+	threshold := 0.999 * float64(o.Size.Limits.Memory) * float64(p.Pressure.Threshold()) / 100
 	return p.Pressure.Enabled && slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
 		n := len(pod.Usage)
-		return pod.Running && !pod.Ready && n > 0 && float64(pod.Usage[n-1].Memory) >= near
+		return pod.Running && !pod.Ready && n > 0 && float64(pod.Usage[n-1].Memory) >= threshold
 	})
 }

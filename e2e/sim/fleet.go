@@ -24,12 +24,12 @@ type tenant struct {
 // component is a control plane component: its stored spec and status, its pods, and the scaler's view of them.
 type component struct {
 	name          string           // tenant/component
-	kind          string           // as the scaler names it
+	kind          string           // the component's name alone, such as etcd
 	peer          *component       // etcd for an API server, and the other way round
 	servesLists   bool             // true for etcd and the API server, which need memory headroom for large lists
 	group         string           // its group for the scale-down budgets
 	queued        *downs.Candidate // set while a scale-down waits in the fleet's queue
-	lastDownIndex int              // in queue.past.Downs
+	lastDownIndex int              // index of its last scale-down in queue.past.Downs
 	quorum        bool
 	policy        model.Policy
 	initial       model.Size // the size that the user declared, before any decision of the scaler
@@ -76,7 +76,7 @@ func newFleet(config Config) *fleet {
 	if config.Seasons { // Periodic loads never become constant.
 		f.settled = f.end
 	}
-	f.quiet = f.settled.Add(settlingTime)
+	f.convergeBy = f.settled.Add(settlingTime)
 	f.addNodes(config)
 	for i := range config.Tenants {
 		f.tenants = append(f.tenants, f.newTenant(i))
@@ -129,20 +129,19 @@ func (f *fleet) newTenant(i int) *tenant {
 			c.cpu = newLoad(f.random, f.settled, (0.1+0.6*f.random.Float64())*float64(baseSize.Requests.CPU))
 		}
 		c.status.Profile.Unknown = "there is no WorkloadProfile of it"
-		n := 1
+		c.replicas = 1
 		if preset.replicated {
-			n = []int{1, 2, 3}[f.random.IntN(3)]
+			c.replicas = 1 + f.random.IntN(3)
 		}
 		if preset.quorum {
-			n |= 1 // A quorum has an odd number of members.
+			c.replicas |= 1 // A quorum has an odd number of members.
 		}
-		c.replicas = n
-		for number := range n {
+		for number := range c.replicas {
 			c.pods = append(c.pods, f.newPod(c, number))
 		}
 		c.syncCache(f)
 		t.components = append(t.components, c)
-		f.report.Components, f.report.Pods = f.report.Components+1, f.report.Pods+n
+		f.report.Components, f.report.Pods = f.report.Components+1, f.report.Pods+c.replicas
 	}
 	etcd, apiServer := t.components[0], t.components[1]
 	etcd.peer, apiServer.peer = apiServer, etcd
@@ -192,8 +191,7 @@ func (f *fleet) randomSpec() *v1alpha1.ClusterScalerSpec {
 		spec.Defaults.Estimators.OOM.FactorsPercent = []v1alpha1.Percent{200}
 		spec.Defaults.Cooldown.Up = &metav1.Duration{Duration: 10 * time.Minute}
 	case 5:
-		off := false
-		spec.Defaults.Estimators.Utilization.Enabled = &off
+		spec.Defaults.Estimators.Utilization.Enabled = new(false)
 	case 6, 7:
 		spec.Defaults.Sources.CPU.AbovePercent = new(v1alpha1.Percent(80))
 		spec.Defaults.ScaleDown.BelowPercent = new(v1alpha1.Percent(40))

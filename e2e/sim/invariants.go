@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// These invariants hold for any load and order of events:
+// The simulation checks that the scaler keeps these invariants for any load and order of events:
 //
 //  - Modes, pauses and bounds are respected.
 //  - A scale-up needs evidence and lowers nothing. By default, CPU usage is evidence only under contention.
@@ -30,27 +30,28 @@ import (
 //  - Every container that is allowed to grow ends up running.
 
 // groundTruth records what really happened to a component, as opposed to what the scaler has observed. Only the
-// invariant checks read it. They return a description of the violation, or "".
+// invariant checks read it. They return a description of the violation, or "". That is a clause such as "during a
+// pause", which checkPlan appends to its description of the decision.
 type groundTruth struct {
 	kills        []model.Kill // OOM kills of the last hour
 	reverted     time.Time    // when a size was last reverted
 	refused      model.Size   // the size that was reverted
-	kept         model.Size   // the size that it was reverted to
+	revertedTo   model.Size   // the size that it was reverted to
 	hour         time.Time    // the hour for which records counts ScalingRecords
 	records      int
 	lateChanges  int // resizes since the load settled
 	reconciles   int
 	statusWrites int                          // reconciles that changed the idle periods in the status
-	grown        time.Time                    // when the last scale-up was applied
+	lastScaleUp  time.Time                    // when the last scale-up was applied
 	lowered      map[model.Resource]time.Time // when each resource was last scaled down
 	busySince    map[model.Resource]time.Time // start of the current period in which a scale-down is not allowed
 	lastBusy     map[model.Resource]time.Time // when such a period last exceeded maxObservationGap
 
-	cpuJustified time.Time // when the CPU request last had a reason to stay
-	covered      time.Time // when the memory request last covered the usual usage, or had a reason not to
-	limitRaised  time.Time
-	replaced     time.Time // when a rollout last replaced a pod
-	rescued      time.Time // when the memory limit was last raised after a kill or under pressure
+	cpuJustified    time.Time // when the CPU request last had a reason to stay
+	memoryJustified time.Time // when the memory request last covered the usual usage, or had a reason not to
+	limitRaised     time.Time // when the memory limit was last raised
+	replaced        time.Time // when a rollout last replaced a pod
+	rescued         time.Time // when the memory limit was last raised after a kill or under pressure
 }
 
 func (g *groundTruth) countReconcile(wroteStatus bool) {
@@ -76,7 +77,7 @@ func (g *groundTruth) countRecord(f *fleet, c *component) {
 		g.hour, g.records = hour, 0
 	}
 	g.records++
-	if f.config.RareRecords && f.now.After(f.quiet) && g.records == maxRecordsPerHour+1 {
+	if f.config.RareRecords && f.now.After(f.convergeBy) && g.records == maxRecordsPerHour+1 {
 		f.report.violation("%s %s: more than %d records in a quiet hour", f.timestamp(), c.name, maxRecordsPerHour)
 	}
 }
@@ -100,7 +101,7 @@ func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
 		violation = join(violation, f.checkFollow(c, p), c.checkFloors(p), f.checkDownMode(c, p))
 	case model.Revert:
 		f.report.Reverts++
-		c.truth.reverted, c.truth.refused, c.truth.kept = f.now, p.From, p.To
+		c.truth.reverted, c.truth.refused, c.truth.revertedTo = f.now, p.From, p.To
 	case model.Restart:
 		f.report.Restarts++
 		violation = join(violation, f.checkRestart(c, o))
@@ -116,7 +117,7 @@ func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
 // out.
 func (f *fleet) checkRestart(c *component, o *model.Observed) string {
 	outdated := slices.ContainsFunc(c.pods, c.outdated)
-	timedOut := f.now.Sub(c.restartedAt) >= rolloutTimeout && (outdated || f.now.Sub(c.truth.replaced) < maxRecordLead)
+	timedOut := f.now.Sub(c.restartedAt) >= rolloutTimeout && (outdated || f.now.Sub(c.truth.replaced) < maxApplyDelay)
 	tooLow := func(pod model.Pod) bool { return pod.GoMemLimit < units.GoMemLimit(pod.Size.Limits.Memory) }
 	switch {
 	case !slices.ContainsFunc(o.Pods, tooLow):
@@ -128,7 +129,7 @@ func (f *fleet) checkRestart(c *component, o *model.Observed) string {
 }
 
 func (f *fleet) noteGrowth(c *component, p *model.Plan) {
-	c.truth.grown = f.now
+	c.truth.lastScaleUp = f.now
 	if p.To.Limits.Memory > p.From.Limits.Memory {
 		c.truth.limitRaised = f.now
 	}
@@ -140,7 +141,7 @@ func (f *fleet) noteGrowth(c *component, p *model.Plan) {
 // noteRescue remembers a rescue: a memory increase after an OOM kill or under pressure. It counts from when its record
 // is written, because the peer sees the record even if the scaler crashes before it applies the size.
 func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
-	needed := c.killedAt(o.Size, f.now) || starvedOfMemory(o, &c.policy) || f.justifiesRollback(c, o) && !o.Lowered.At.IsZero()
+	needed := c.wasKilledAtLimit(o.Size, f.now) || starvedOfMemory(o, &c.policy) || f.justifiesRollback(c, o) && !o.Lowered.At.IsZero()
 	if needed && p.Decision == model.Up && p.To.Limits.Memory > p.From.Limits.Memory {
 		c.truth.rescued = f.now
 	}
@@ -157,22 +158,22 @@ func (f *fleet) checkAllowed(c *component, p *model.Plan) string {
 		return "although the mode is " + string(c.policy.Up)
 	case c.policy.Paused != "" && f.now.Before(c.policy.PausedUntil):
 		return "during a pause"
-	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.quiet) || f.config.Refusals:
+	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.convergeBy) || f.config.Refusals:
 		return ""
 	}
 	c.truth.lateChanges++
-	if c.truth.lateChanges > len([...]model.Resource{model.CPU, model.Memory}) { // Each resource may grow once more.
+	if c.truth.lateChanges > 2 { // CPU and memory may each grow once more.
 		return "although the load has settled long ago"
 	}
 	return ""
 }
 
-// maxRecordLead is how long before a change its record may be written, if the scaler crashes in between. The scaler's
+// maxApplyDelay is how long before a change its record may be written, if the scaler crashes in between. The scaler's
 // cooldowns start with the record.
-const maxRecordLead = 5 * time.Minute
+const maxApplyDelay = 5 * time.Minute
 
 // revertCooldown is how long a refused size must not be retried.
-const revertCooldown = time.Hour - maxRecordLead
+const revertCooldown = time.Hour - maxApplyDelay
 
 func (f *fleet) checkScaleUp(c *component, o *model.Observed, p *model.Plan) string {
 	for _, r := range []model.Resource{model.CPU, model.Memory} {
@@ -198,19 +199,21 @@ func (f *fleet) checkScaleUp(c *component, o *model.Observed, p *model.Plan) str
 // repeatsRefused reports whether the plan requests at least the amount that was refused.
 func (g *groundTruth) repeatsRefused(p *model.Plan, r model.Resource) bool {
 	refused, requested := g.refused.Requests.Of(r), p.To.Requests.Of(r)
-	return refused > g.kept.Requests.Of(r) && requested > p.From.Requests.Of(r) && requested >= refused
+	return refused > g.revertedTo.Requests.Of(r) && requested > p.From.Requests.Of(r) && requested >= refused
 }
 
 // justifiedByPeer reports whether the peer was rescued recently, and its memory limit has grown by at least the factor
 // that the given limit would mean for this component.
 func (f *fleet) justifiedByPeer(c *component, limit int64) bool {
-	other := c.peer
-	return other != nil && f.now.Sub(other.truth.rescued) <= c.policy.RepeatWithin+maxRecordLead &&
-		limit <= c.initial.Limits.Memory*(other.size.Limits.Memory>>10)/(other.initial.Limits.Memory>>10)+1<<20
+	if c.peer == nil || f.now.Sub(c.peer.truth.rescued) > c.policy.RepeatWithin+maxApplyDelay {
+		return false
+	}
+	peerKiB, peerInitialKiB := c.peer.size.Limits.Memory>>10, c.peer.initial.Limits.Memory>>10 // Bytes would overflow.
+	return limit <= c.initial.Limits.Memory*peerKiB/peerInitialKiB+roundingSlack
 }
 
-// killedAt reports whether a container was killed recently at the limit of a size, or above it.
-func (c *component) killedAt(size model.Size, now time.Time) bool {
+// wasKilledAtLimit reports whether a container was killed recently at the limit of a size, or above it.
+func (c *component) wasKilledAtLimit(size model.Size, now time.Time) bool {
 	return slices.ContainsFunc(c.truth.kills, func(k model.Kill) bool {
 		return k.Limit >= size.Limits.Memory && now.Sub(k.At) <= c.policy.RepeatWithin
 	})
@@ -218,10 +221,11 @@ func (c *component) killedAt(size model.Size, now time.Time) bool {
 
 // hasEvidence reports whether a kill, the profile, a rollback or recent usage justifies more of a resource.
 func (f *fleet) hasEvidence(c *component, o *model.Observed, r model.Resource) bool {
-	if r == model.Memory && (c.killedAt(o.Size, f.now) || starvedOfMemory(o, &c.policy)) {
+	if r == model.Memory && (c.wasKilledAtLimit(o.Size, f.now) || starvedOfMemory(o, &c.policy)) {
 		return true
 	}
-	if r == model.Memory && c.policy.Follow && c.servesLists && o.Profile.Memory.Target*c.policy.ListRoom/100 > o.Size.Limits.Memory {
+	limitForLists := o.Profile.Memory.Target * c.policy.ListRoom / 100
+	if r == model.Memory && c.policy.Follow && c.servesLists && limitForLists > o.Size.Limits.Memory {
 		return true
 	}
 	if o.Profile.Of(r).Target > o.Size.Amount(r) || o.Lowered.Reduced(r, o.Size) && f.justifiesRollback(c, o) {
@@ -245,10 +249,8 @@ func lastCPUAbove(usage []model.Sample, cpu int64) bool {
 
 // justifiesRollback reports whether there is any sign that the last scale-down was wrong.
 func (f *fleet) justifiesRollback(c *component, o *model.Observed) bool {
-	for _, k := range c.truth.kills {
-		if !k.At.Before(o.Lowered.At) { // killed since the last scale-down
-			return true
-		}
+	if slices.ContainsFunc(c.truth.kills, func(k model.Kill) bool { return !k.At.Before(o.Lowered.At) }) {
+		return true // A container was OOM-killed since that scale-down.
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -275,8 +277,8 @@ func (f *fleet) checkReplacement(c *component, p *pod) {
 	}
 }
 
-// active reports whether scale-ups are applied now.
-func (c *component) active(now time.Time) bool {
+// scaleUpsEnabled reports whether scale-ups are applied now.
+func (c *component) scaleUpsEnabled(now time.Time) bool {
 	return c.policy.Up == model.Auto && (c.policy.Paused == "" || !now.Before(c.policy.PausedUntil))
 }
 
@@ -288,7 +290,7 @@ func (c *component) unrestricted() bool {
 // recoveryDeadline is how long a crash loop or an infeasible size may last: three kills with backoff, plus delays.
 func (f *fleet) recoveryDeadline() time.Duration { return 10*time.Minute + 10*f.config.Step }
 
-// checkCrashLoop checks that OOM kills end in time, unless the node cannot fit the container.
+// checkCrashLoop checks that OOM kills end in time, unless the policy or the node may keep the limit from growing.
 func (f *fleet) checkCrashLoop(c *component, p *pod) {
 	guaranteed := p.size.Requests.Memory == p.size.Limits.Memory
 	if !c.unrestricted() || p.node == nil || p.memoryAtKill > p.node.capacity.Memory/10*9 ||

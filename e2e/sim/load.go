@@ -22,9 +22,9 @@ func newLoad(r *rand.Rand, settle time.Time, base float64) load {
 	return load{base: base, shape: draw(r, settle.Sub(startTime)), settle: settle}
 }
 
-// at returns the demand of the pod with the given replica index. After settle, the noise alternates so that it has no
-// trend.
-func (l *load) at(now, started time.Time, number int, noise float64) float64 {
+// at returns the demand of the pod with the given replica index. It falls by 7% with each index.
+// After settle, the noise changes its sign every 15 seconds, so that it has no trend.
+func (l *load) at(now, started time.Time, replica int, noise float64) float64 {
 	if now.After(l.settle) {
 		noise = 0.02
 		if now.Unix()/15%2 == 0 {
@@ -33,7 +33,7 @@ func (l *load) at(now, started time.Time, number int, noise float64) float64 {
 		now = l.settle
 	}
 	need := l.base * l.shape(now, max(now.Sub(started), 0))
-	return need * (1 - 0.07*float64(number)) * (1 + noise)
+	return need * (1 - 0.07*float64(replica)) * (1 + noise)
 }
 
 // newSeasonalLoad returns a load that repeats daily or weekly.

@@ -10,10 +10,10 @@ import (
 
 // queue is the scaler's fleet-wide scale-down queue.
 type queue struct {
-	policy  downs.Policy
-	past    downs.Past
-	turns   map[string]model.Turn // each component's permission to scale down; recomputed in every step
-	applied []downs.Event         // scale-downs that were really applied, whereas past is based on the records
+	policy     downs.Policy
+	past       downs.Past            // recorded scale-downs (Downs) and their rollbacks (Regrets)
+	admissions map[string]model.Turn // each component's permission to scale down; recomputed in every step
+	applied    []downs.Event         // scale-downs that were really applied, whereas past is based on the records
 
 	raisedRequests []time.Time // times of recorded memory request increases
 }
@@ -25,7 +25,7 @@ func newQueue() queue {
 	p.Fleet.Downs, p.PerGroup.Downs = downs.Budget{Count: 4, Within: time.Hour}, downs.Budget{Count: 3, Within: 2 * time.Hour}
 	p.Fleet.Regrets, p.PerGroup.Regrets = downs.Budget{Count: 3, Within: 6 * time.Hour}, downs.Budget{Count: 2, Within: 6 * time.Hour}
 	p.Fleet.Requests = downs.Budget{Count: 4, Within: 10 * time.Minute}
-	return queue{policy: p, turns: map[string]model.Turn{}}
+	return queue{policy: p, admissions: map[string]model.Turn{}}
 }
 
 // planQueue decides which queued scale-downs may proceed.
@@ -39,13 +39,13 @@ func (f *fleet) planQueue() {
 		}
 	}
 	q := &f.queue
-	clear(q.turns)
+	clear(q.admissions)
 	if len(waiting) == 0 {
 		return
 	}
 	s := downs.Plan(f.now, &q.policy, &q.past, waiting)
 	for i := range s.Places {
-		q.turns[s.Places[i].Component] = s.Places[i].Turn
+		q.admissions[s.Places[i].Component] = s.Places[i].Turn
 	}
 }
 
@@ -83,7 +83,7 @@ func (q *queue) record(c *component, p *model.Plan, now time.Time) {
 // markApplied moves a scale-down's time in the budgets to when it was applied, which a crash may have delayed.
 func (q *queue) markApplied(c *component, now time.Time) {
 	q.past.Downs[c.lastDownIndex].At = now
-	delete(q.turns, c.name)
+	delete(q.admissions, c.name)
 }
 
 // checkBudgets checks a scale-down against the budgets for scale-downs and rollbacks.
@@ -92,18 +92,18 @@ func (f *fleet) checkBudgets(c *component) string {
 	q.applied = append(q.applied, downs.Event{At: f.now, Group: c.group})
 	group, _ := q.policy.Of(c.group)
 	switch {
-	case f.count(q.applied, q.policy.Fleet.Downs, "") > q.policy.Fleet.Downs.Count:
+	case f.countInWindow(q.applied, q.policy.Fleet.Downs, "") > q.policy.Fleet.Downs.Count:
 		return fmt.Sprintf("which is more than %s in the fleet", q.policy.Fleet.Downs)
-	case f.count(q.applied, group.Downs, c.group) > group.Downs.Count:
+	case f.countInWindow(q.applied, group.Downs, c.group) > group.Downs.Count:
 		return fmt.Sprintf("which is more than %s in %s", group.Downs, c.group)
-	case f.count(q.past.Regrets, group.Regrets, c.group) > group.Regrets.Count:
+	case f.countInWindow(q.past.Regrets, group.Regrets, c.group) > group.Regrets.Count:
 		return fmt.Sprintf("although more than %s were rolled back in %s", group.Regrets, c.group)
 	}
 	return ""
 }
 
-// count returns the events within a budget's window, in one group or, for "", in all.
-func (f *fleet) count(events []downs.Event, b downs.Budget, group string) (n int) {
+// countInWindow returns the events within a budget's window, in one group or, for "", in all.
+func (f *fleet) countInWindow(events []downs.Event, b downs.Budget, group string) (n int) {
 	for _, e := range events {
 		if f.now.Sub(e.At) < b.Within && (group == "" || e.Group == group) {
 			n++

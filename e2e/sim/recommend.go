@@ -7,16 +7,16 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/internal/recommendation"
 	"github.com/metapilot/metapilot/recommender/estimator"
-	learned "github.com/metapilot/metapilot/recommender/model"
+	history "github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // recommenderState is the recommender's history and last recommendation for a component.
 type recommenderState struct {
-	*learned.Container
+	*history.Container
 	sampledAt time.Time
 	lastKill  time.Time
-	target    [learned.Resources]float64
+	target    [history.Resources]float64
 }
 
 const recommenderInterval = time.Minute
@@ -40,20 +40,20 @@ func runRecommender(f *fleet, t *tenant) {
 // observe records the pods' latest samples and kills, and reports whether there was a sample.
 func (s *recommenderState) observe(f *fleet, c *component) (sampled bool) {
 	if s.Container == nil {
-		s.Container = learned.NewContainer()
+		s.Container = history.NewContainer()
 	}
 	s.sampledAt = f.now
 	for _, p := range c.pods {
 		if n := len(p.usage); n > 0 && f.now.Sub(p.usage[n-1].At) <= f.config.Step {
 			last := &p.usage[n-1]
-			s.Add(f.now, learned.CPU, learned.Sample{Replica: p.name, At: last.At, Amount: float64(last.CPU)})
-			s.Add(f.now, learned.Memory, learned.Sample{Replica: p.name, At: last.At, Amount: float64(last.Memory)})
+			s.Add(f.now, history.CPU, history.Sample{Replica: p.name, At: last.At, Amount: float64(last.CPU)})
+			s.Add(f.now, history.Memory, history.Sample{Replica: p.name, At: last.At, Amount: float64(last.Memory)})
 			sampled = true
 		}
 	}
 	for _, k := range c.status.Kills {
 		if k.At.After(s.lastKill) {
-			s.OOM(f.now, learned.Kill{Replica: k.Pod, At: k.At, Limit: k.Limit})
+			s.OOM(f.now, history.Kill{Replica: k.Pod, At: k.At, Limit: k.Limit})
 			s.lastKill = k.At
 		}
 	}
@@ -62,13 +62,13 @@ func (s *recommenderState) observe(f *fleet, c *component) (sampled bool) {
 }
 
 func (s *recommenderState) profile(f *fleet) model.Profile {
-	var of [learned.Resources]model.Recommendation
-	for _, r := range [...]learned.Resource{learned.CPU, learned.Memory} {
+	var byResource [history.Resources]model.Recommendation
+	for _, r := range [...]history.Resource{history.CPU, history.Memory} {
 		got := estimator.Limit(s.Container, r, f.now, estimator.Published{Target: s.target[r]}, estimator.Bounds{}, estimator.Auto(s.Container, r))
 		s.target[r] = got.Target
-		of[r] = recommendation.Of(s.Container, r, &got, f.now)
+		byResource[r] = recommendation.Of(s.Container, r, &got, f.now)
 	}
-	return model.Profile{Name: "x", Algorithm: "auto", LastSample: f.now, CPU: of[learned.CPU], Memory: of[learned.Memory]}
+	return model.Profile{Name: "x", Algorithm: "auto", LastSample: f.now, CPU: byResource[history.CPU], Memory: byResource[history.Memory]}
 }
 
 // maxProfileAge is the age up to which a profile may justify a scale-down.
@@ -86,26 +86,26 @@ func (c *component) usesRecommendedCPU(r model.Resource) bool {
 }
 
 // isOversized reports whether the profile allows a scale-down now, and the stabilization window for which that must
-// hold.
-func (c *component) isOversized(r model.Resource) (idle bool, window time.Duration) {
-	profile, have := c.status.Profile.Of(r), c.size.Amount(r)
+// hold. The threshold is scaleDown.belowPercent (Below) of the current amount, with a default for each resource.
+func (c *component) isOversized(r model.Resource) (oversized bool, window time.Duration) {
+	profile, current := c.status.Profile.Of(r), c.size.Amount(r)
 	switch {
 	case c.usesRecommendedCPU(r):
-		return profile.Target*100 < have*(100-c.policy.Tolerance), c.policy.CPUWindow
+		return profile.Target*100 < current*(100-c.policy.Tolerance), c.policy.CPUWindow
 	case r == model.MemoryRequest:
-		return usualMemory(profile)*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
+		return usualMemory(profile)*100 < current*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
 	}
-	return profile.UpperEstimate()*100 < have*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
+	return profile.UpperEstimate()*100 < current*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
 }
 
-// trackBusy records the periods in which the profile does not allow a scale-down.
+// trackBusy records the periods in which a resource is busy: its profile does not allow a scale-down.
 func (g *groundTruth) trackBusy(c *component, now time.Time) {
 	if g.lastBusy == nil {
 		g.lastBusy, g.busySince = map[model.Resource]time.Time{}, map[model.Resource]time.Time{}
 	}
 	for _, r := range lowerableResources {
-		switch idle, _ := c.isOversized(r); {
-		case idle:
+		switch oversized, _ := c.isOversized(r); {
+		case oversized:
 			delete(g.busySince, r)
 		case g.busySince[r].IsZero():
 			g.busySince[r] = now
@@ -165,10 +165,11 @@ func inMaintenanceWindow(now time.Time) bool { return now.Hour() >= 3 && now.Hou
 // maxLag is how far the scaler's view may lag behind the truth, given delays and crashes.
 func (f *fleet) maxLag() time.Duration { return 15*time.Minute + 10*f.config.Step }
 
+// checkScaleDown returns why a scale-down violates an invariant, or "".
 func (f *fleet) checkScaleDown(c *component, p *model.Plan) string {
 	profile := &c.status.Profile
 	switch {
-	case f.now.Sub(c.truth.grown) < c.policy.DownCooldown-f.maxLag():
+	case f.now.Sub(c.truth.lastScaleUp) < c.policy.DownCooldown-f.maxLag():
 		return "not long after it grew"
 	case f.now.Before(f.metricsDownUntil):
 		return "during a metrics outage"
@@ -201,7 +202,7 @@ func (f *fleet) checkFollow(c *component, p *model.Plan) string {
 		return "which changes a limit or raises the CPU request"
 	case f.now.Before(f.metricsDownUntil) || f.now.Sub(c.status.Profile.LastSample) > maxProfileAge:
 		return "without current metrics and profile"
-	case f.now.Sub(c.truth.grown) < c.policy.FollowWindow-f.maxLag():
+	case f.now.Sub(c.truth.lastScaleUp) < c.policy.FollowWindow-f.maxLag():
 		return "not long after it grew"
 	}
 	return ""

@@ -20,8 +20,8 @@ func runScaler(f *fleet, t *tenant) {
 		o := f.observe(c)
 		p := plan.Decide(o, &c.policy)
 		f.report.Decisions++
-		if held := p.Held; held != nil {
-			f.report.Holds[held.Guard]++
+		if p.Held != nil { // A guard has blocked a change.
+			f.report.Holds[p.Held.Guard]++
 		}
 		crashed := p.Record() && f.recordAndApply(c, o, &p)
 		if crashed {
@@ -30,7 +30,7 @@ func runScaler(f *fleet, t *tenant) {
 			continue
 		}
 		c.truth.countReconcile(p.Idle != c.status.Idle)
-		c.status.Kills, c.status.Idle = o.Kills, p.Idle
+		c.status.Kills, c.status.Idle = o.Kills, p.Idle // Idle tracks for how long the component has been oversized.
 		c.updateQueueEntry(o, &p)
 		c.markScaleDownEffective(f)
 		f.decideBoosts(c, o, p.Causes)
@@ -40,7 +40,7 @@ func runScaler(f *fleet, t *tenant) {
 	}
 }
 
-// recordAndApply writes the record, the spec and the status. The scaler may crash before each of them.
+// recordAndApply writes the ScalingRecord, the spec and the status. The scaler may crash before each of them.
 func (f *fleet) recordAndApply(c *component, o *model.Observed, p *model.Plan) (crashed bool) {
 	if f.crashes() {
 		return true
@@ -89,18 +89,19 @@ func (f *fleet) crashes() bool { return f.oneIn(30) }
 // recordKey deduplicates repeated decisions, like a record's name in scaler/record.
 type recordKey struct {
 	model.Decided
-	grown, shrunk, signal time.Time
+	lastScaleUp, lastScaleDown, oomKill time.Time
 }
 
-// writeRecord creates the decision's record unless it exists.
+// writeRecord creates the decision's ScalingRecord unless it exists. A repeated decision gets a new one at most every
+// five minutes if it follows the daily load, and every hour if it is blocked (Hold) or a dry run.
 func (c *component) writeRecord(f *fleet, o *model.Observed, p *model.Plan) {
-	key := recordKey{Decided: p.Decided(time.Time{}), grown: o.Grown, shrunk: o.Shrunk}
+	key := recordKey{Decided: p.Decided(time.Time{}), lastScaleUp: o.Grown, lastScaleDown: o.Shrunk}
 	key.Source, key.Reason = "", "" // not part of a record's name
 	if p.Decision == model.Follow {
 		key.At = f.now.Truncate(5 * time.Minute)
 	}
 	if p.Source == "oom" {
-		key.signal = p.Signal
+		key.oomKill = p.Signal
 	}
 	if p.Decision == model.Hold || p.DryRun {
 		key.At = f.now.Truncate(time.Hour)
@@ -113,7 +114,7 @@ func (c *component) writeRecord(f *fleet, o *model.Observed, p *model.Plan) {
 	}
 	c.records[key] = true
 	if p.Decision == model.Restart {
-		f.moves = append(f.moves, f.now)
+		f.restartTimes = append(f.restartTimes, f.now)
 	}
 	f.report.Records++
 	c.truth.countRecord(f, c)
@@ -148,18 +149,18 @@ func (f *fleet) observe(c *component) *model.Observed {
 	pods, nodes := o.Pods[:0], o.Nodes[:0]
 	*o = c.status
 	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.kind, c.quorum, c.size, c.kills(), c.replicas
-	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.turns[c.name]
+	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.admissions[c.name]
 	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestIncreaseBlocker()
-	o.DateChanges()
+	o.DateChanges() // Recovers the time of the last resize, in case a crash kept it out of the status.
 	o.Restarted = c.restartedAt
 	o.Restarting = f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, c.outdated)
-	o.Moves, o.Pods, o.Nodes = f.moves[max(0, len(f.moves)-100):], pods, nodes
-	fresh := false
+	o.Moves, o.Pods, o.Nodes = f.restartTimes[max(0, len(f.restartTimes)-100):], pods, nodes
+	hasSamples := false
 	for i := range c.cachedPods {
 		o.Pods = append(o.Pods, c.cachedPods[i].Pod)
 		pod := &o.Pods[i]
 		pod.Usage = f.recentSamples(pod.Usage)
-		fresh = fresh || pod.Usage != nil
+		hasSamples = hasSamples || pod.Usage != nil
 		if pod.Placed {
 			pod.NodeCPU = f.nodeCPU(f.nodesByName[pod.Node])
 		}
@@ -168,7 +169,7 @@ func (f *fleet) observe(c *component) *model.Observed {
 	switch {
 	case f.now.Before(f.metricsDownUntil):
 		o.Metrics = "the metrics API does not answer"
-	case !fresh:
+	case !hasSamples:
 		o.Metrics = "no reading of its pods yet"
 	}
 	return o
@@ -176,15 +177,15 @@ func (f *fleet) observe(c *component) *model.Observed {
 
 // peerOf describes the component's etcd or API server if that recently ran out of memory, as the real scaler does.
 func (f *fleet) peerOf(c *component) model.Peer {
-	other := c.peer
-	if other == nil || f.now.Sub(other.status.Rescued) > c.policy.RepeatWithin {
+	peer := c.peer
+	if peer == nil || f.now.Sub(peer.status.Rescued) > c.policy.RepeatWithin {
 		return model.Peer{}
 	}
-	percent := other.size.Limits.Memory * 100 / other.initial.Limits.Memory
-	return model.Peer{Name: other.kind, Rescued: other.status.Rescued, LimitPercent: percent}
+	percent := peer.size.Limits.Memory * 100 / peer.initial.Limits.Memory
+	return model.Peer{Name: peer.kind, Rescued: peer.status.Rescued, LimitPercent: percent}
 }
 
-// kills merges the kills in the scaler's status with those in the cached pods.
+// kills merges the kills in the scaler's status with those in the cached pods, and keeps the last 16.
 func (c *component) kills() []model.Kill {
 	all := slices.Clip(c.status.Kills)
 	for i := range c.cachedPods {

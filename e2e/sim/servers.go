@@ -14,13 +14,13 @@ import (
 // for long while more replicas are allowed.
 type replicaSim struct {
 	*fleet
-	apiServer        *component
-	seats            load    // demand for API Priority and Fairness seats
-	cpuPerSeat       int64   // millicores
-	waiting          float64 // queued requests
-	waitingAtScaleUp float64
-	waitingSince     time.Time
-	lastScaleDown    time.Time
+	apiServer       *component
+	seats           load    // demand for API Priority and Fairness seats
+	cpuPerSeat      int64   // millicores
+	queued          float64 // requests that wait for a seat
+	queuedAtScaleUp float64
+	queuedSince     time.Time
+	lastScaleDown   time.Time
 }
 
 const seatsPerServer = 10
@@ -37,7 +37,7 @@ func RunServers(config Config) *Report {
 	p.Down, p.Replicas, p.Max.CPU = model.Auto, model.Count{Min: 1 + f.random.Int64N(2), Max: 9}, 1000
 	s.apiServer.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}}
 	s.apiServer.size.Replicas = 1 + f.random.Int64N(4)
-	s.apiServer.status.Windows.Says = "there is none"
+	s.apiServer.status.Windows.Says = "there is none" // no maintenance window
 	for ; f.now.Before(f.end); f.now = f.now.Add(config.Step) {
 		s.syncPods()
 		s.serve()
@@ -71,25 +71,26 @@ func (s *replicaSim) seatDemand(noise float64) float64 {
 
 const loadHalvesAfter = 10 * 24 * time.Hour
 
-// serve spreads the demand evenly over the pods.
+// serve spreads the demand evenly over the pods, and reports a queue that lasts three hours below the maximum replicas.
 func (s *replicaSim) serve() {
 	need := s.seatDemand(s.noise())
-	s.waiting = max(0, need-seatsPerServer*float64(len(s.apiServer.pods)))
-	used := int64((need - s.waiting) * float64(s.cpuPerSeat) / float64(len(s.apiServer.pods)))
+	s.queued = max(0, need-seatsPerServer*float64(len(s.apiServer.pods)))
+	used := int64((need - s.queued) * float64(s.cpuPerSeat) / float64(len(s.apiServer.pods)))
 	for _, p := range s.apiServer.pods {
 		p.addSample(model.Sample{At: s.now, CPU: used, Memory: 600 << 20}, int(sampleRetention/s.config.Step))
 	}
-	if s.waiting == 0 || s.apiServer.size.Replicas == s.apiServer.policy.Replicas.Max {
-		s.waitingSince = time.Time{}
-	} else if s.waitingSince.IsZero() {
-		s.waitingSince = s.now
+	if s.queued == 0 || s.apiServer.size.Replicas == s.apiServer.policy.Replicas.Max {
+		s.queuedSince = time.Time{}
+	} else if s.queuedSince.IsZero() {
+		s.queuedSince = s.now
 	}
-	if !s.waitingSince.IsZero() && s.now.Sub(s.waitingSince) == 3*time.Hour {
-		s.report.violation("%s: since %s requests wait before %d servers", s.timestamp(), s.waitingSince, len(s.apiServer.pods))
+	if !s.queuedSince.IsZero() && s.now.Sub(s.queuedSince) == 3*time.Hour {
+		s.report.violation("%s: since %s requests wait before %d servers", s.timestamp(), s.queuedSince, len(s.apiServer.pods))
 	}
 }
 
-// verifyLastChange imitates the scaler's check of whether the last added replica helped.
+// verifyLastChange imitates the scaler's check of whether the last added replica helped: it must have
+// shortened the queue by at least 10%.
 func (s *replicaSim) verifyLastChange() {
 	o := &s.apiServer.status
 	if int64(len(s.apiServer.pods)) != s.apiServer.size.Replicas {
@@ -101,7 +102,7 @@ func (s *replicaSim) verifyLastChange() {
 		}
 	}
 	if last := &o.Added; !last.Checked && !last.At.IsZero() && s.now.Sub(last.Had) >= s.apiServer.policy.EarlyCheck {
-		last.Checked, last.Good = true, s.waiting == 0 || s.waiting <= s.waitingAtScaleUp*0.9
+		last.Checked, last.Good = true, s.queued == 0 || s.queued <= s.queuedAtScaleUp*0.9
 	}
 }
 
@@ -114,7 +115,7 @@ func (s *replicaSim) decide() {
 	s.report.Decisions++
 	s.apiServer.status.Idle, s.apiServer.status.Causes = p.Idle, o.CausesNow(p.Causes)
 	s.apiServer.status.Boosts = plan.Boosts(o, &s.apiServer.policy, p.Causes)
-	if !p.Record() {
+	if !p.Record() { // Nothing new was decided.
 		return
 	}
 	s.apiServer.status.Size = o.Size
@@ -124,11 +125,12 @@ func (s *replicaSim) decide() {
 	}
 	s.apiServer.status.Remember(p.Decided(s.now))
 	if p.To.Replicas > p.From.Replicas {
-		s.waitingAtScaleUp, s.apiServer.status.Added.Unserved = s.waiting, int64(s.waiting*1000)
+		s.queuedAtScaleUp, s.apiServer.status.Added.Unserved = s.queued, int64(s.queued*1000)
 	}
-	s.apiServer.status.DateChanges()
+	s.apiServer.status.DateChanges() // Sets the time of the last scale-up or scale-down.
 }
 
+// observeReplicas builds the input of a decision. The fleet's queue never delays a scale-down here (Turn.Open).
 func (s *replicaSim) observeReplicas() *model.Observed {
 	o := &s.observed
 	pods := o.Pods[:0]
@@ -142,7 +144,7 @@ func (s *replicaSim) observeReplicas() *model.Observed {
 			Name: p.name, Size: o.Size.Pod(), Actual: o.Size.Pod(), Running: true, Ready: true, Placed: true, Usage: p.usage,
 			BoostRoom: s.apiServer.policy.Max.CPU,
 			Reading: model.Reading{At: s.now, Over: s.config.Step, APIServer: &model.APIServer{
-				Levels: []model.PriorityLevel{{Name: "tenants", Seats: seatsPerServer, Executing: need / n, Queued: s.waiting / n}},
+				Levels: []model.PriorityLevel{{Name: "tenants", Seats: seatsPerServer, Executing: need / n, Queued: s.queued / n}},
 			}},
 		})
 	}

@@ -69,12 +69,12 @@ type fleet struct {
 	random               *rand.Rand
 	now                  time.Time
 	settled              time.Time // loads are constant from then on
-	quiet                time.Time // sizes should be constant from then on
+	convergeBy           time.Time // sizes should be constant from then on
 	end                  time.Time
 	nodes                []*node
 	nodesByName          map[string]*node
 	tenants              []*tenant
-	moves                []time.Time // times of recorded restarts, for the disruption budget
+	restartTimes         []time.Time // times of recorded restarts, for the disruption budget
 	metricsDownUntil     time.Time
 	recommenderDownUntil time.Time
 	lastContainerID      int
@@ -111,7 +111,7 @@ func (f *fleet) step() {
 			run(f, t)
 		}
 		for _, c := range t.components {
-			f.checkAddedCPUReturns(c)
+			f.checkExcessCPUIsRemoved(c)
 			f.checkRequestCoversUsage(c)
 		}
 	}
@@ -134,7 +134,7 @@ func (f *fleet) stepsPerDay() int { return int(24 * time.Hour / f.config.Step) }
 
 // restartScaler drops the scaler's in-memory state and refills its caches.
 func (f *fleet) restartScaler() {
-	clear(f.queue.turns)
+	clear(f.queue.admissions)
 	for _, t := range f.tenants {
 		for _, c := range t.components {
 			for _, p := range c.pods {

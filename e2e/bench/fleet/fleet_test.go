@@ -111,7 +111,7 @@ func TestReadingIsOfItsPod(t *testing.T) {
 }
 
 func TestTargetsApplyToOneSize(t *testing.T) {
-	f := sizeResult{tenants: targetSize, rss: aimMiB + 1, cores: 0.3, sweeps: []float64{31}, oomLatencies: []float64{1, 0.2}, idleRequests: map[string]float64{"list pods": 1, "update leases": 0.5}}
+	f := sizeResult{tenants: targetSize, rss: maxRSSMiB + 1, cores: 0.3, sweeps: []float64{31}, oomLatencies: []float64{1, 0.2}, idleRequests: map[string]float64{"list pods": 1, "update leases": 0.5}}
 	held := map[string]bool{}
 	for _, row := range f.rows() {
 		if row.Holds != nil {

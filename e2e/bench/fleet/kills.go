@@ -33,9 +33,9 @@ type killTracker struct {
 	log       io.Writer            // a timeline, for debugging
 }
 
-// kills simulates OOM kills in different tenants at random times, while repeated policy changes keep the scaler
-// reconciling all tenants. It returns the seconds from each kill until the new size was written.
-func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]float64, error) {
+// kills simulates OOM kills in different tenants at random times, while a policy change every sweepTime makes the
+// scaler reconcile all tenants (a sweep). It returns the seconds from each kill until the new size was written.
+func (r *run) kills(ctx context.Context, count int, sweepTime time.Duration) ([]float64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	k := &killTracker{killed: map[string]time.Time{}, log: io.Discard}
@@ -65,12 +65,12 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 			errs <- k.killOne(ctx, r.metaCluster, i)
 		}()
 	}
-	sweeps := time.NewTicker(max(sweep, time.Second))
+	sweeps := time.NewTicker(max(sweepTime, time.Second))
 	defer sweeps.Stop()
-	for n, left := 0, len(victims); left > 0; {
+	for n, pending := 0, len(victims); pending > 0; {
 		select {
 		case err := <-errs:
-			left--
+			pending--
 			if err != nil {
 				return nil, err
 			}
@@ -81,7 +81,7 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 			}
 		}
 	}
-	return k.end(ctx)
+	return k.awaitResizes(ctx)
 }
 
 // killOne writes the pod status that a kubelet reports after an OOM kill and a restart.
@@ -100,11 +100,11 @@ func (k *killTracker) killOne(ctx context.Context, p *metaCluster, i int) error 
 	k.mu.Lock()
 	k.killed[nameOf(i)] = now
 	k.mu.Unlock()
-	k.note(nameOf(i), "killed", now)
+	k.logEvent(nameOf(i), "killed", now)
 	if err := p.Status().Update(ctx, pod); err != nil {
 		return err
 	}
-	k.note(nameOf(i), "written", time.Now())
+	k.logEvent(nameOf(i), "written", time.Now())
 	return nil
 }
 
@@ -134,7 +134,7 @@ func (k *killTracker) watch(ctx context.Context, p *metaCluster) error {
 	return nil
 }
 
-func (k *killTracker) note(tenant, what string, at time.Time) {
+func (k *killTracker) logEvent(tenant, what string, at time.Time) {
 	_, _ = fmt.Fprintln(k.log, tenant, what, at.UTC().Format(time.RFC3339Nano))
 }
 
@@ -142,34 +142,29 @@ func (k *killTracker) recordResize(tenant string, at time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if killed, pending := k.killed[tenant]; pending {
-		k.note(tenant, "sized", at)
+		k.logEvent(tenant, "sized", at)
 		k.latencies = append(k.latencies, at.Sub(killed).Seconds())
 		delete(k.killed, tenant)
 	}
 }
 
-// sizeTimeout limits the wait for the last sizes.
-const sizeTimeout = time.Minute
+// resizeTimeout limits the wait for the last resizes.
+const resizeTimeout = time.Minute
 
-// end waits until every killed tenant has a new size, and returns the latencies.
-func (k *killTracker) end(ctx context.Context) ([]float64, error) {
-	for deadline := time.Now().Add(sizeTimeout); ; {
-		left, waits := k.left()
+// awaitResizes waits until every killed tenant has a new size, and returns the latencies.
+func (k *killTracker) awaitResizes(ctx context.Context) ([]float64, error) {
+	for deadline := time.Now().Add(resizeTimeout); ; {
+		k.mu.Lock()
+		pending, latencies := slices.Collect(maps.Keys(k.killed)), k.latencies
+		k.mu.Unlock()
 		switch {
-		case len(left) == 0:
-			return waits, nil
+		case len(pending) == 0:
+			return latencies, nil
 		case time.Now().After(deadline):
-			return nil, fmt.Errorf("no size was written within %s of kills in %s", sizeTimeout, strings.Join(left, ", "))
+			return nil, fmt.Errorf("no size was written within %s of kills in %s", resizeTimeout, strings.Join(pending, ", "))
 		}
 		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
 			return nil, err
 		}
 	}
-}
-
-// left returns the tenants that still wait for a new size, and the latencies of the others.
-func (k *killTracker) left() (left []string, waits []float64) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.Collect(maps.Keys(k.killed)), k.latencies
 }

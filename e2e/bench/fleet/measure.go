@@ -15,14 +15,14 @@ import (
 	"github.com/metapilot/metapilot/e2e/internal/process"
 )
 
-// The targets, and the fleet size to which they apply.
+// The targets for the cluster-scaler, which apply to a fleet of targetSize tenants.
 const (
-	targetSize   = 10_000
-	aimMiB       = 1536
-	aimCores     = 0.3
-	aimSweep     = 30
-	aimOOM       = 1
-	aimUnlimited = 0
+	targetSize          = 10_000
+	maxRSSMiB           = 1536
+	maxIdleCores        = 0.3
+	maxSweepSeconds     = 30 // to reconcile every tenant once
+	maxOOMSeconds       = 1  // p99 from an OOM kill until the new size is written
+	maxUnpaginatedLists = 0
 )
 
 func measure(ctx context.Context, o options) error {
@@ -34,11 +34,11 @@ func measure(ctx context.Context, o options) error {
 	if err := process.Build(ctx, folder, "cluster-scaler"); err != nil {
 		return err
 	}
-	before, err := bench.Read(o.out, "fleet")
+	earlier, err := bench.Read(o.out, "fleet")
 	if err != nil {
 		return err
 	}
-	rows := rowsOfSkippedSizes(before, o.sizes)
+	rows := rowsOfSkippedSizes(earlier, o.sizes)
 	for _, tenants := range o.sizes {
 		f, err := measureOne(ctx, o, filepath.Join(folder, "cluster-scaler"), tenants)
 		if err != nil {
@@ -54,8 +54,8 @@ func measure(ctx context.Context, o options) error {
 	return bench.Write(os.Stdout, o.out, "fleet", rows)
 }
 
-// label returns the suffix of a fleet size in metric names.
-func label(tenants int) string {
+// sizeSuffix returns the suffix of a fleet size in metric names.
+func sizeSuffix(tenants int) string {
 	if tenants%1000 == 0 {
 		return fmt.Sprintf("%dk", tenants/1000)
 	}
@@ -63,9 +63,9 @@ func label(tenants int) string {
 }
 
 // rowsOfSkippedSizes returns the earlier rows of the sizes that this run skips, so that each size can be measured alone.
-func rowsOfSkippedSizes(before []bench.Row, now []int) (kept []bench.Row) {
-	for _, r := range before {
-		if n := tenantsOf(r.Metric); n > 0 && !slices.Contains(now, n) {
+func rowsOfSkippedSizes(earlier []bench.Row, measuredSizes []int) (kept []bench.Row) {
+	for _, r := range earlier {
+		if n := tenantsOf(r.Metric); n > 0 && !slices.Contains(measuredSizes, n) {
 			kept = append(kept, r)
 		}
 	}
@@ -85,24 +85,24 @@ func tenantsOf(metric string) int {
 	return n
 }
 
-// size holds the value of each of targetMetrics for one fleet size.
-type size struct {
+// sizeValues holds the value of each of targetMetrics for one fleet size.
+type sizeValues struct {
 	tenants int
-	ours    [len(targetMetrics)]float64
+	values  [len(targetMetrics)]float64
 }
 
 // sizesOf groups rows by fleet size, smallest first.
-func sizesOf(rows []bench.Row) (all []size) {
+func sizesOf(rows []bench.Row) (all []sizeValues) {
 	for _, r := range rows {
 		for i := range targetMetrics {
 			if r.Ours == nil || !strings.HasPrefix(r.Metric, targetMetrics[i].metric+"_") {
 				continue
 			}
-			at, known := slices.BinarySearchFunc(all, tenantsOf(r.Metric), func(s size, n int) int { return s.tenants - n })
+			at, known := slices.BinarySearchFunc(all, tenantsOf(r.Metric), func(s sizeValues, n int) int { return s.tenants - n })
 			if !known {
-				all = slices.Insert(all, at, size{tenants: tenantsOf(r.Metric)})
+				all = slices.Insert(all, at, sizeValues{tenants: tenantsOf(r.Metric)})
 			}
-			all[at].ours[i] = *r.Ours
+			all[at].values[i] = *r.Ours
 		}
 	}
 	return all
@@ -110,65 +110,66 @@ func sizesOf(rows []bench.Row) (all []size) {
 
 // rows returns the results. Only those of the target size are checked against the targets.
 func (f *sizeResult) rows() []bench.Row {
-	size, sum := label(f.tenants), 0.0
+	suffix, requestRate := sizeSuffix(f.tenants), 0.0
 	var requests []string
 	for _, what := range slices.Sorted(maps.Keys(f.idleRequests)) {
-		sum += f.idleRequests[what]
+		requestRate += f.idleRequests[what]
 		requests = append(requests, fmt.Sprintf("%s %.2f", what, f.idleRequests[what]))
 	}
 	lists := 0
 	for _, n := range f.unpaginatedLists {
 		lists += n
 	}
-	aim := func(metric, unit string, ours, limit float64, how string) bench.Row {
+	targetRow := func(metric, unit string, value, limit float64, how string) bench.Row {
 		if f.tenants != targetSize {
-			return bench.Plain(metric+"_"+size, unit, ours, how)
+			return bench.Plain(metric+"_"+suffix, unit, value, how)
 		}
-		return bench.AtMost(metric+"_"+size, unit, ours, limit, how)
+		return bench.AtMost(metric+"_"+suffix, unit, value, limit, how)
 	}
 	return []bench.Row{
-		aim("scaler_rss_mib", "MiB", f.rss, aimMiB, fmt.Sprintf(
+		targetRow("scaler_rss_mib", "MiB", f.rss, maxRSSMiB, fmt.Sprintf(
 			"highest RSS in %s of idling; overall peak %.0f; %.0f scrapes of components", f.idleDuration.Round(time.Second), f.peak, f.scrapes)),
-		aim("scaler_cores", "cores", f.cores, aimCores,
+		targetRow("scaler_cores", "cores", f.cores, maxIdleCores,
 			"mean of the same period; usage read every 15 s, profiles written every 5 min and at most 50 per second"),
-		aim("sweep_seconds", "s", bench.Median(f.sweeps), aimSweep,
+		targetRow("sweep_seconds", "s", bench.Median(f.sweeps), maxSweepSeconds,
 			fmt.Sprintf("from a policy change until every tenant is reconciled; median of %.2f", f.sweeps)),
-		bench.Plain("first_sweep_seconds_"+size, "s", f.firstSweep.Seconds(), "from the scaler's start until every tenant has a status"),
-		bench.Plain("oom_to_sizing_p50_seconds_"+size, "s", bench.Median(f.oomLatencies),
+		bench.Plain("first_sweep_seconds_"+suffix, "s", f.firstSweep.Seconds(), "from the scaler's start until every tenant has a status"),
+		bench.Plain("oom_to_sizing_p50_seconds_"+suffix, "s", bench.Median(f.oomLatencies),
 			fmt.Sprintf("%d OOM kills during sweeps; from the pod's status update until spec.sizing changes", len(f.oomLatencies))),
-		aim("oom_to_sizing_p99_seconds", "s", bench.Percentile(f.oomLatencies, 99), aimOOM, fmt.Sprintf("the same kills; the slowest %.2f", bench.Percentile(f.oomLatencies, 100))),
-		bench.Plain("rest_requests_per_second_"+size, "1/s", sum, strings.Join(requests, ", ")),
-		aim("lists_without_limit", "", float64(lists), aimUnlimited, fmt.Sprintf(
+		targetRow("oom_to_sizing_p99_seconds", "s", bench.Percentile(f.oomLatencies, 99), maxOOMSeconds, fmt.Sprintf("the same kills; the slowest %.2f", bench.Percentile(f.oomLatencies, 100))),
+		bench.Plain("rest_requests_per_second_"+suffix, "1/s", requestRate, strings.Join(requests, ", ")),
+		targetRow("lists_without_limit", "", float64(lists), maxUnpaginatedLists, fmt.Sprintf(
 			"in the audit log: %v; excludes %d streamed lists of the metrics API, which has no pagination", f.unpaginatedLists, f.usageLists)),
 	}
 }
 
 // extrapolateLimits extrapolates linearly, from the two largest sizes, at how many tenants each target would be missed.
-func extrapolateLimits(all []size) (rows []bench.Row) {
+func extrapolateLimits(all []sizeValues) (rows []bench.Row) {
 	if len(all) < 2 {
 		return nil
 	}
 	a, b := &all[len(all)-2], &all[len(all)-1]
-	for i, one := range targetMetrics {
-		slope := (b.ours[i] - a.ours[i]) / float64(b.tenants-a.tenants)
-		row := bench.Row{Metric: "tenants_until_" + one.name, Aim: "-", How: "it does not grow with the number of tenants"}
+	for i, target := range targetMetrics {
+		slope := (b.values[i] - a.values[i]) / float64(b.tenants-a.tenants)
+		row := bench.Row{Metric: "tenants_until_" + target.name, Aim: "-", How: "it does not grow with the number of tenants"}
 		if slope > 0 {
-			row = bench.Plain("tenants_until_"+one.name, "", float64(b.tenants)+(one.aim-b.ours[i])/slope, fmt.Sprintf("extrapolated from %d and %d tenants: where it would be %g", a.tenants, b.tenants, one.aim))
+			how := fmt.Sprintf("extrapolated from %d and %d tenants: where it would be %g", a.tenants, b.tenants, target.limit)
+			row = bench.Plain(row.Metric, "", float64(b.tenants)+(target.limit-b.values[i])/slope, how)
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// targetMetric is a metric that has a target, which is its aim.
+// targetMetric is a metric that must not exceed a limit.
 type targetMetric struct {
 	name, unit, metric string
-	aim                float64
+	limit              float64
 }
 
 var targetMetrics = [...]targetMetric{
-	{"rss", "MiB, resident", "scaler_rss_mib", aimMiB},
-	{"cores", "cores at rest", "scaler_cores", aimCores},
-	{"sweep", "s until all are reconciled", "sweep_seconds", aimSweep},
-	{"oom", "s from kill to size (p99)", "oom_to_sizing_p99_seconds", aimOOM},
+	{"rss", "MiB, resident", "scaler_rss_mib", maxRSSMiB},
+	{"cores", "cores at rest", "scaler_cores", maxIdleCores},
+	{"sweep", "s until all are reconciled", "sweep_seconds", maxSweepSeconds},
+	{"oom", "s from kill to size (p99)", "oom_to_sizing_p99_seconds", maxOOMSeconds},
 }

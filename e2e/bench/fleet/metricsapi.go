@@ -85,7 +85,8 @@ func (m *metricsAPI) listPods(w http.ResponseWriter, compress bool) {
 
 // appendPodMetrics appends a pod's PodMetrics, with 10% noise and a timestamp that differs between nodes.
 func appendPodMetrics(into []byte, i int, c *tenantComponent) []byte {
-	at := time.Now().Add(-time.Duration(i/tenantsPerNode%15) * time.Second).Truncate(resolution).Add(time.Duration(i/tenantsPerNode%15) * time.Second)
+	nodeOffset := time.Duration(i/tenantsPerNode%15) * time.Second
+	at := time.Now().Add(-nodeOffset).Truncate(resolution).Add(nodeOffset)
 	noise := 0.9 + 0.2*rand.Float64()
 	return fmt.Appendf(into, `{"metadata":{"name":"%s","namespace":"%s","creationTimestamp":"%s","labels":{"app.kubernetes.io/component":"control-plane",`+
 		`"app.kubernetes.io/instance":"%s","app.kubernetes.io/managed-by":"master-operator","app.kubernetes.io/name":"%s","app.kubernetes.io/part-of":"metapilot",`+

@@ -37,8 +37,8 @@ func (r *run) startScaler(binary string) (*scaler, error) {
 	cmd.Args = append(cmd.Args, strings.Fields(r.opts.flags)...)
 	cmd.Env = []string{
 		"KUBECONFIG=" + r.Path("scaler.kubeconfig"),
-		"KUBE_FEATURE_WatchListClient=false",                       // Without a watch cache, streaming a list takes minutes.
-		fmt.Sprintf("GOMEMLIMIT=%d", units.GoMemLimit(aimMiB*mib)), // In a pod, it is derived from the cgroup.
+		"KUBE_FEATURE_WatchListClient=false",                          // Without a watch cache, streaming a list takes minutes.
+		fmt.Sprintf("GOMEMLIMIT=%d", units.GoMemLimit(maxRSSMiB*mib)), // In a pod, it is derived from the cgroup.
 	}
 	s.Process, err = process.Start(cmd, filepath.Join(cmp.Or(r.opts.keep, r.Dir), fmt.Sprintf("cluster-scaler-%d.log", r.tenants)))
 	if err != nil {

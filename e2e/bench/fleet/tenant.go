@@ -21,7 +21,7 @@ const (
 	maxTenants = 99_999  // so that every tenant's name has five digits
 )
 
-// Names have a fixed length; see storedObject.
+// Names have a fixed length, so that a tenant can be copied by replacing them in the bytes that etcd stores.
 func nameOf(i int) string      { return fmt.Sprintf("tenant-%05d", i) }
 func namespaceOf(i int) string { return "tc-" + nameOf(i) }
 func nodeOf(i int) string      { return fmt.Sprintf("node-%05d", i) }
@@ -52,7 +52,7 @@ type templateData struct {
 	Components                                                          []tenantComponent
 	TenantConditions, PodConditions, ProfileConditions, Windows, Guards []string
 	Algorithms                                                          []string
-	Recent, Records                                                     []struct{}
+	Recent, Records                                                     []struct{} // Only their lengths matter.
 	Endpoints                                                           endpoints
 	Secrets                                                             map[string]tlsData
 }
@@ -100,7 +100,7 @@ func (p *metaCluster) createTenant(ctx context.Context, f templateData) (uids []
 	}
 	owners := map[string]string{}
 	for _, document := range all {
-		for kind, uid := range owners {
+		for kind, uid := range owners { // $(Kind) stands for the UID of the last created object of that kind.
 			document = strings.ReplaceAll(document, "$("+kind+")", uid)
 		}
 		o := &unstructured.Unstructured{}

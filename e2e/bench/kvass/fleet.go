@@ -14,17 +14,15 @@ import (
 // kube-scheduler.
 var components = [...]float64{15, 10, 3, 2, 1.3}
 
-func controlPlanes(seed uint64) []assign.Target { return targets(seed, tenants, totalSeries) }
-
-// targets distributes a total of series over tenants and their components, with log-normal sizes.
-func targets(seed uint64, tenants int, series float64) []assign.Target {
+// randomTargets returns a scrape target for each component of each tenant. Their log-normal sizes add up to series.
+func randomTargets(seed uint64, tenants int, series float64) []assign.Target {
 	r := rand.New(rand.NewPCG(seed, 0))
 	var all []assign.Target
 	sum := 0.0
 	for tenant := range tenants {
-		size := math.Exp(0.7 * r.NormFloat64())
-		for _, c := range components {
-			load := size * c * math.Exp(0.3*r.NormFloat64())
+		tenantSize := math.Exp(0.7 * r.NormFloat64())
+		for _, weight := range components {
+			load := tenantSize * weight * math.Exp(0.3*r.NormFloat64())
 			sum += load
 			all = append(all, assign.Target{Key: uint64(len(all)), Load: assign.Load{Series: load}, Interval: 15 * time.Second, Tenant: strconv.Itoa(tenant)})
 		}
@@ -32,12 +30,12 @@ func targets(seed uint64, tenants int, series float64) []assign.Target {
 	for i := range all {
 		l := &all[i].Load
 		l.Series *= series / sum
-		l.Samples, l.Bytes = l.Series/15, 8*l.Series
+		l.Samples, l.Bytes = l.Series/15, 8*l.Series // per second
 	}
 	return all
 }
 
-// fleetOf returns the planner's input for equal shards. before is the previous assignment, or nil.
+// fleetOf returns the planner's input for equal shards. before has the current shard of each target, or is nil.
 func fleetOf(targets []assign.Target, before []int, shards int) *assign.Fleet {
 	f := &assign.Fleet{Now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC), Targets: append([]assign.Target(nil), targets...)}
 	for i := range f.Targets {

@@ -18,19 +18,19 @@ const (
 	comparedShards = 140 // number of shards; leaves 10% headroom on average
 )
 
-// placement compares the planner with the other strategies.
+// placement compares how kvass's planner and other strategies assign scrape targets to Prometheus shards.
 func placement(out string, seed uint64) ([]bench.Row, error) {
 	full, churn := planTimes(seed)
-	fleet := controlPlanes(seed)
+	fleet := randomTargets(seed, tenants, totalSeries)
 	extraShards, maxOverMean, movedOnScaleOut, loads := results{}, results{}, results{}, [len(strategies)][]float64{}
 	for i, strategy := range strategies {
 		extraShards[i] = 100 * float64(strategy.shardsNeeded(fleet)-minShards) / minShards
-		on := strategy.place(fleet, nil, comparedShards)
-		loads[i] = loadsOf(fleet, on, comparedShards)
+		shardOf := strategy.place(fleet, nil, comparedShards)
+		loads[i] = loadsOf(fleet, shardOf, comparedShards)
 		maxOverMean[i] = slices.Max(loads[i]) * seriesPerShard * comparedShards / totalSeries
-		movedOnScaleOut[i] = movedPercent(fleet, on, strategy.place(fleet, on, comparedShards+1))
+		movedOnScaleOut[i] = movedPercent(fleet, shardOf, strategy.place(fleet, shardOf, comparedShards+1))
 	}
-	grown, added := growth(fleet)
+	moved, addedCapacity := measureGrowthMoves(fleet)
 	return []bench.Row{
 		bench.AtMost("kvass_plan_full_ms", "ms", full, 150, "100,000 targets on 200 shards from nothing; CPU time of the process, median of 9"),
 		bench.AtMost("kvass_plan_churn_ms", "ms", churn, 10, "the same when 1 % of the targets are new; CPU time of the process, median of 25"),
@@ -38,15 +38,15 @@ func placement(out string, seed uint64) ([]bench.Row, error) {
 			"shards that are needed so that none is over its cap, above the minimum of %d; 15,000 targets, 94 M series, 750 k a shard", minShards)),
 		maxOverMean.row("kvass_max_over_mean", "", 1.10, fmt.Sprintf("load of the fullest of %d shards", comparedShards)),
 		movedOnScaleOut.row("kvass_moved_idle_percent", "%", 0, fmt.Sprintf("series that move when %d shards become one more, and none was too full", comparedShards)),
-		bench.AtMost("kvass_moved_full_percent", "%", grown, added, "series that move when all shards are full, and targets grow by 2 %; the aim is what the added shards can take"),
+		bench.AtMost("kvass_moved_full_percent", "%", moved, addedCapacity, "series that move when all shards are full, and targets grow by 2 %; the aim is what the added shards can take"),
 	}, drawLoads(out, loads)
 }
 
 // results has a value for each strategy, ours first.
 type results [len(strategies)]float64
 
-func (r results) row(metric, unit string, most float64, how string) bench.Row {
-	row := bench.AtMost(metric, unit, r[0], most, how)
+func (r results) row(metric, unit string, limit float64, how string) bench.Row {
+	row := bench.AtMost(metric, unit, r[0], limit, how)
 	for i, strategy := range strategies[1:] {
 		row = row.Beside(strategy.name, r[i+1])
 	}
@@ -55,54 +55,57 @@ func (r results) row(metric, unit string, most float64, how string) bench.Row {
 
 // planTimes returns the milliseconds for a first plan, and for one with 1% new targets.
 func planTimes(seed uint64) (full, churn float64) {
-	f := fleetOf(targets(seed, 20_000, 0.75*200*seriesPerShard), nil, 200)
+	const tenants, shards, utilization = 20_000, 200, 0.75
+	f := fleetOf(randomTargets(seed, tenants, utilization*shards*seriesPerShard), nil, shards)
 	var plan assign.Plan
 	policy := assign.Defaults()
 	decide := func() { plan = assign.Decide(f, &policy) }
-	var first, next []float64
+	var fullTimes, churnTimes []float64
 	for range 9 {
-		first = append(first, cpuMilliseconds(decide))
+		fullTimes = append(fullTimes, cpuMilliseconds(decide))
 	}
 	for round := range 25 {
 		for i := range f.Targets {
 			f.Targets[i].On = plan.On[i]
-			if i%100 == round {
+			if i%100 == round { // A different 1% of the targets has no shard in each round.
 				f.Targets[i].On = assign.None
 			}
 		}
-		next = append(next, cpuMilliseconds(decide))
+		churnTimes = append(churnTimes, cpuMilliseconds(decide))
 	}
-	return bench.Median(first), bench.Median(next)
+	return bench.Median(fullTimes), bench.Median(churnTimes)
 }
 
-// growth lets all targets on full shards grow by 2%. It returns the moved series and the added capacity, in percent of all
-// series.
-func growth(fleet []assign.Target) (grown, added float64) {
-	on, n := converge(fleet, nil, 1, assign.Defaults())
+// measureGrowthMoves lets all targets on full shards grow by 2%. It returns the moved series and the added capacity, in
+// percent of all series.
+func measureGrowthMoves(fleet []assign.Target) (moved, addedCapacity float64) {
+	before, shards := converge(fleet, nil, 1, assign.Defaults())
 	larger := slices.Clone(fleet)
 	for i := range larger {
 		larger[i].Load.Series *= 1.02
 	}
-	after, more := converge(larger, on, n, assign.Defaults())
-	return movedPercent(larger, on, after), math.Round(1e4*float64(more-n)*seriesPerShard/(1.02*totalSeries)) / 100
+	after, shardsAfter := converge(larger, before, shards, assign.Defaults())
+	basisPoints := 1e4 * float64(shardsAfter-shards) * seriesPerShard / (1.02 * totalSeries)
+	return movedPercent(larger, before, after), math.Round(basisPoints) / 100
 }
 
-func loadsOf(fleet []assign.Target, on []int, shards int) []float64 {
+// loadsOf returns each shard's series as a fraction of its capacity.
+func loadsOf(fleet []assign.Target, shardOf []int, shards int) []float64 {
 	loads := make([]float64, shards)
-	for i, n := range on {
-		loads[n] += fleet[i].Load.Series / seriesPerShard
+	for i, shard := range shardOf {
+		loads[shard] += fleet[i].Load.Series / seriesPerShard
 	}
 	return loads
 }
 
 // movedPercent returns the percentage of series that changed their shard.
 func movedPercent(fleet []assign.Target, before, after []int) float64 {
-	sum, all := 0.0, 0.0
+	moved, total := 0.0, 0.0
 	for i, t := range fleet {
-		all += t.Load.Series
+		total += t.Load.Series
 		if before[i] != after[i] {
-			sum += t.Load.Series
+			moved += t.Load.Series
 		}
 	}
-	return 100 * sum / math.Max(all, 1)
+	return 100 * moved / math.Max(total, 1)
 }

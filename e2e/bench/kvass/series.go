@@ -98,10 +98,11 @@ func countSeries(secret *corev1.Secret, set jobs.MetricSet, bodies map[string][]
 	if err != nil {
 		return 0, err
 	}
+	apiServerJob, otherComponentsJob := f.Jobs[0], f.Jobs[1]
 	for name, body := range bodies {
-		job, kept := f.Jobs[1], 5 // up and the scrape_ series
+		job, kept := otherComponentsJob, 5 // Prometheus adds "up" and four scrape_* series to each target.
 		if name == "kube-apiserver" {
-			job = f.Jobs[0]
+			job = apiServerJob
 		}
 		parser := textparse.NewPromParser(body, labels.NewSymbolTable(), false)
 		for entry, err := parser.Next(); !errors.Is(err, io.EOF); entry, err = parser.Next() {

@@ -12,7 +12,7 @@ import (
 
 // simShard simulates a kvass sidecar whose Prometheus scrapes every new target immediately.
 type simShard struct {
-	full *atomic.Bool // If set, the shard reports its head as full, so that new targets go to the real shard.
+	full *atomic.Bool // If set, the shard reports its TSDB head as full, so that new targets go to the real shard.
 
 	lock    sync.Mutex
 	state   wire.State
@@ -35,6 +35,7 @@ func (s *simShard) State() *wire.State {
 	return &state
 }
 
+// Order applies the coordinator's changes to the shard's targets. Each added target is reported as up, with one sample.
 func (s *simShard) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 	s.lock.Lock()
 	s.state.Epoch, s.state.Generation, s.state.SampleLimit = o.Epoch, o.Generation, o.SampleLimit

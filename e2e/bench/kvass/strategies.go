@@ -30,13 +30,13 @@ var strategies = [...]strategy{
 const maxShards = 4 * minShards
 
 // shardsNeeded returns the fewest shards with which none is over capacity, up to maxShards.
-func (e *strategy) shardsNeeded(fleet []assign.Target) int {
-	if e.name == "ours" {
+func (s *strategy) shardsNeeded(fleet []assign.Target) int {
+	if s.name == "ours" {
 		_, n := converge(fleet, nil, 1, assign.Defaults())
 		return n
 	}
 	n := minShards
-	for n < maxShards && slices.Max(loadsOf(fleet, e.place(fleet, nil, n), n)) > 1 {
+	for n < maxShards && slices.Max(loadsOf(fleet, s.place(fleet, nil, n), n)) > 1 {
 		n++
 	}
 	return n
@@ -45,30 +45,30 @@ func (e *strategy) shardsNeeded(fleet []assign.Target) int {
 func placeWithPlanner(fleet []assign.Target, before []int, shards int) []int {
 	p := assign.Defaults()
 	p.Min, p.Max = shards, shards
-	on, _ := converge(fleet, before, shards, p)
-	return on
+	shardOf, _ := converge(fleet, before, shards, p)
+	return shardOf
 }
 
 // converge runs the planner every ten virtual seconds, as the coordinator does, until nothing has changed for five
 // minutes. It returns the shard of each target, and the number of shards.
-func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) (on []int, n int) {
+func converge(fleet []assign.Target, before []int, shards int, p assign.Policy) (shardOf []int, n int) {
 	f := fleetOf(fleet, before, shards)
-	for quiet := 0; quiet < 30; quiet++ {
+	for unchangedRuns := 0; unchangedRuns < 30; unchangedRuns++ {
 		plan := assign.Decide(f, &p)
 		for _, m := range plan.Moves {
 			f.Targets[m.Target].Moved = f.Now
 		}
 		for i := range plan.On {
 			if f.Targets[i].On != plan.On[i] {
-				f.Targets[i].On, quiet = plan.On[i], 0
+				f.Targets[i].On, unchangedRuns = plan.On[i], 0
 			}
 		}
 		for len(f.Shards) < plan.Shards {
-			f.Shards, quiet = append(f.Shards, f.Shards[0]), 0
+			f.Shards, unchangedRuns = append(f.Shards, f.Shards[0]), 0
 		}
-		on, f.Spare, f.Now = plan.On, plan.Spare, f.Now.Add(10*time.Second)
+		shardOf, f.Spare, f.Now = plan.On, plan.Spare, f.Now.Add(10*time.Second)
 	}
-	return on, len(f.Shards)
+	return shardOf, len(f.Shards)
 }
 
 // address returns a made-up address of the target, which the other strategies hash.
@@ -81,15 +81,15 @@ func hash(text string) uint64 {
 
 // hashMod shards targets as Prometheus's hashmod relabelling does, which prometheus-operator uses.
 func hashMod(fleet []assign.Target, _ []int, shards int) []int {
-	on := make([]int, len(fleet))
+	shardOf := make([]int, len(fleet))
 	for i := range fleet {
-		on[i] = int(hash(address(&fleet[i])) % uint64(shards))
+		shardOf[i] = int(hash(address(&fleet[i])) % uint64(shards))
 	}
-	return on
+	return shardOf
 }
 
-// tokens is the number of each shard's tokens on the ring, as in Grafana Alloy.
-const tokens = 512
+// tokensPerShard is the number of each shard's tokens on the ring, as in Grafana Alloy.
+const tokensPerShard = 512
 
 type token struct {
 	at    uint64
@@ -100,7 +100,7 @@ type token struct {
 var ring = sync.OnceValue(func() []token {
 	var all []token
 	for n := range maxShards {
-		for i := range tokens {
+		for i := range tokensPerShard {
 			all = append(all, token{hash("prometheus-" + strconv.Itoa(n) + "/" + strconv.Itoa(i)), n})
 		}
 	}
@@ -108,19 +108,15 @@ var ring = sync.OnceValue(func() []token {
 	return all
 })
 
+// hashRing shards targets by consistent hashing.
 func hashRing(fleet []assign.Target, _ []int, shards int) []int {
-	var members []token
-	for _, t := range ring() {
-		if t.shard < shards {
-			members = append(members, t)
-		}
-	}
-	on := make([]int, len(fleet))
+	members := slices.DeleteFunc(slices.Clone(ring()), func(t token) bool { return t.shard >= shards })
+	shardOf := make([]int, len(fleet))
 	for i := range fleet {
 		next, _ := slices.BinarySearchFunc(members, hash(address(&fleet[i])), func(t token, at uint64) int { return cmp.Compare(t.at, at) })
-		on[i] = members[next%len(members)].shard
+		shardOf[i] = members[next%len(members)].shard
 	}
-	return on
+	return shardOf
 }
 
 // leastCount gives each new target to the shard with the fewest, and moves none, like the least-weighted strategy of
@@ -134,9 +130,9 @@ func leastCount(fleet []assign.Target, before []int, shards int) []int {
 		order[i] = i
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(hash(address(&fleet[a])), hash(address(&fleet[b]))) })
-	on := make([]int, len(fleet))
+	shardOf := make([]int, len(fleet))
 	for n, i := range order {
-		on[i] = n % shards
+		shardOf[i] = n % shards
 	}
-	return on
+	return shardOf
 }

@@ -105,12 +105,13 @@ func (p *simulatedCluster) startOperator(ctx context.Context) (*atomic.Int64, er
 	return violations, p.await(ctx, func(context.Context) (bool, error) { return handler.HasSynced(), nil })
 }
 
+// countViolations counts each time that a workload loses a ready pod and has fewer than minAvailable left.
 func countViolations(violations *atomic.Int64) toolscache.ResourceEventHandler {
 	ready := map[string]int{}
 	change := func(before, after any) {
 		var key string
 		delta := 0
-		for sign, object := range map[int]any{-1: before, 1: after} {
+		for sign, object := range map[int]any{-1: before, 1: after} { // Subtract the old state, and add the new one.
 			if pod, ok := object.(*corev1.Pod); ok && nodeplan.IsReady(pod) {
 				key, delta = pod.Namespace+"/"+pod.Labels[v1alpha1.ComponentLabel], delta+sign
 			}

@@ -12,11 +12,11 @@ import (
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
-// restIntervals is into how many scrape intervals the idle measurement is divided. Each scrape costs the program CPU,
+// idleScrapeIntervals is the number of scrape intervals in the idle measurement. Each scrape costs the program CPU,
 // so the number matches what Prometheus would do.
-const restIntervals = 10
+const idleScrapeIntervals = 10
 
-type restResult struct {
+type idleResult struct {
 	programs          map[string]footprint
 	machineMillicores float64
 }
@@ -28,10 +28,10 @@ type footprint struct {
 	reconcilesPerMinute                map[string]float64 // by controller
 }
 
-// measureRest measures the programs while all tenants are Ready and nothing changes.
-func (r *benchRun) measureRest(ctx context.Context) (restResult, error) {
+// measureIdle measures the programs while all tenants are Ready and nothing changes.
+func (r *benchRun) measureIdle(ctx context.Context) (idleResult, error) {
 	progress("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.rest)
-	measured := restResult{programs: map[string]footprint{}}
+	measured := idleResult{programs: map[string]footprint{}}
 	if err := sleep.For(ctx, r.settle); err != nil {
 		return measured, err
 	}
@@ -68,8 +68,8 @@ func (r *benchRun) eachProgram(do func(int, *program) error) error {
 
 func observe(ctx context.Context, p *program, window time.Duration) (footprint, error) {
 	var samples []sample
-	for i := range restIntervals + 1 {
-		if err := sleep.For(ctx, time.Duration(min(i, 1))*window/restIntervals); err != nil {
+	for i := range idleScrapeIntervals + 1 {
+		if err := sleep.For(ctx, time.Duration(min(i, 1))*window/idleScrapeIntervals); err != nil { // no wait at first
 			return footprint{}, err
 		}
 		s, err := p.sample(ctx)
@@ -113,7 +113,7 @@ func (f footprint) totalReconcilesPerMinute() (total float64) {
 }
 
 // summarize formats the main results for the progress log, so that they are not lost if a later step fails.
-func summarize(r restResult) (text string) {
+func summarize(r idleResult) (text string) {
 	for _, name := range programNames {
 		f := r.programs[name]
 		text += fmt.Sprintf("\n  %s: RSS %.0f MiB, live heap %.0f MiB, %.0fm CPU, %.0f reconciles a minute",

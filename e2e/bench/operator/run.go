@@ -23,7 +23,7 @@ type result struct {
 	tenants               int
 	setup                 time.Duration
 	restored              bool
-	rest                  restResult
+	rest                  idleResult
 	pressure, outage, oom latencies
 	shards                shardResult
 }
@@ -103,7 +103,7 @@ func (r *benchRun) measure(ctx context.Context) (_ result, err error) {
 }
 
 func (r *benchRun) measureFleet(ctx context.Context, measured result) (_ result, err error) {
-	measured.rest, err = r.measureRest(ctx)
+	measured.rest, err = r.measureIdle(ctx)
 	if err != nil {
 		return measured, err
 	}

@@ -67,7 +67,8 @@ func (r *benchRun) measureShards(ctx context.Context) (defaultShard, labeledShar
 		return nil, nil, err
 	}
 	for i, p := range r.programs {
-		want := (r.tenants - i/len(programNames) + shardCount - 1) / shardCount
+		shard := i / len(programNames) // It has every tenant whose index modulo shardCount equals shard.
+		want := (r.tenants - shard + shardCount - 1) / shardCount
 		err := wait.PollUntilContextTimeout(ctx, time.Second, r.stall, true, func(ctx context.Context) (bool, error) {
 			s, err := p.sample(ctx) // It fails until the program listens.
 			return err == nil && s.shardTenants == want, nil

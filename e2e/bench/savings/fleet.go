@@ -69,7 +69,7 @@ func newFleet(s *set, o *options) (*fleet, error) {
 	kinds := make([]*tenantKind, min(o.kinds, o.fleet))
 	f, random := &fleet{series: min(len(shapes), len(kinds))}, rand.New(rand.NewPCG(o.seed, 0))
 	for i := range kinds {
-		kinds[i] = newTenantKind(&shapes[i%len(shapes)], (i+1)%hibernatingKinds == 0, random)
+		kinds[i] = newTenantKind(&shapes[i%len(shapes)], (i+1)%hibernateEvery == 0, random)
 		tenant := synthetic.Generate(o.seed, i, 7)
 		for _, usage := range tenant.Components {
 			w := kinds[i].workload(&usage)

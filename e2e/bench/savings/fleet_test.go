@@ -26,7 +26,7 @@ func TestNoSeriesIsInBothHalves(t *testing.T) {
 }
 
 func TestAScheduledTenantHasPodsFor65HoursAWeek(t *testing.T) {
-	f, err := newFleet(&set{workloads: []workload{*apiServer(1)}}, &options{split: noSplit, fleet: hibernatingKinds, kinds: hibernatingKinds})
+	f, err := newFleet(&set{workloads: []workload{*apiServer(1)}}, &options{split: noSplit, fleet: hibernateEvery, kinds: hibernateEvery})
 	if err != nil {
 		t.Fatal(err)
 	}

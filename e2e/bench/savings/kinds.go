@@ -16,19 +16,19 @@ const (
 	// A tenant's offset into the usage of its kind is at most six whole days plus four hours.
 	maxOffsetDays, maxOffsetSteps = 6, 4 * 12
 	// Every fifth kind of tenant has a hibernation schedule.
-	hibernatingKinds = 5
+	hibernateEvery = 5
 
-	maxPodCPU  = 4000
-	stormSteps = 6
+	maxPodCPU  = 4000 // millicores
+	stormSteps = 6    // length of a list storm
 	// startCost is the CPU time of a start, expressed as time at mean usage: a tenant that idles at 97m took 6.6 CPU
 	// seconds.
 	startCost = 70 * time.Second
 )
 
 // stormFactors multiply a component's CPU and memory during a list storm.
-var stormFactors = map[string][2]float64{tenantplan.APIServer: {4.5, 3}, tenantplan.Etcd: {3, 1.7}}
+var stormFactors = map[string]struct{ cpu, memory float64 }{tenantplan.APIServer: {4.5, 3}, tenantplan.Etcd: {3, 1.7}}
 
-// tenantKind is a usage history that several tenants share. Its times are in steps since the tenant's creation.
+// tenantKind is a usage history that several simulated tenants share. Times are in five-minute steps since creation.
 type tenantKind struct {
 	cpu, memory    []float64 // relative to their means
 	hibernates     bool
@@ -70,7 +70,7 @@ func (k *tenantKind) workload(usage *synthetic.Component) workload {
 			continue
 		}
 		if factors, found := stormFactors[usage.Name]; found && step >= k.storm && step < k.storm+stormSteps {
-			cpu, memory = cpu*factors[0], memory*factors[1]
+			cpu, memory = cpu*factors.cpu, memory*factors.memory
 		}
 		w.cpu.Points = append(w.cpu.Points, trace.Point{At: at, Amount: cpu})
 		w.memory.Points = append(w.memory.Points, trace.Point{At: at, Amount: memory * meanMemory})
@@ -89,7 +89,8 @@ func (k *tenantKind) workload(usage *synthetic.Component) workload {
 // without a sample repeats the previous value.
 func relative(s trace.Series) []float64 {
 	first, mean := s.Points[0].At, s.Mean()
-	values := make([]float64, max(1, int((s.Span()+s.Interval())/placement.Step)/placement.StepsPerDay)*placement.StepsPerDay)
+	wholeDays := max(1, int((s.Span()+s.Interval())/placement.Step)/placement.StepsPerDay)
+	values := make([]float64, wholeDays*placement.StepsPerDay)
 	counts := make([]float64, len(values))
 	for _, p := range s.Points {
 		if step := int(p.At.Sub(first) / placement.Step); step < len(values) {

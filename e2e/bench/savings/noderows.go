@@ -9,7 +9,8 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench/savings/internal/placement"
 )
 
-// The targets for the fleets. Those named "Over" are ratios to the results of another autoscaler.
+// The targets for the simulated fleets. Those named "Over" are ratios to the results of another autoscaler: VPA with
+// Gardener's settings, VPA tuned in hindsight, or Metapilot with mode.down: Auto.
 const (
 	maxNodesOverGardener, maxMemoryBoundNodesOverGardener = 1, 0.95
 	maxNodesOverTuned                                     = 1
@@ -45,8 +46,8 @@ func nodeRows(all []*fleetResults) (rows []bench.Row) {
 	)
 }
 
-func withTarget(most float64, row bench.Row) bench.Row {
-	result := bench.AtMost(row.Metric, row.Unit, *row.Ours, most, row.How)
+func withTarget(limit float64, row bench.Row) bench.Row {
+	result := bench.AtMost(row.Metric, row.Unit, *row.Ours, limit, row.How)
 	result.Rivals = row.Rivals
 	return result
 }
@@ -82,16 +83,16 @@ func worstRow(all []*fleetResults, metric, unit, how string, of resultField) ben
 }
 
 // pooledRatioRow compares the means of all fleets, because VPA's figure is zero on some.
-func pooledRatioRow(all []*fleetResults, metric string, most float64, what string, of resultField) bench.Row {
+func pooledRatioRow(all []*fleetResults, metric string, limit float64, what string, of resultField) bench.Row {
 	var ours, theirs float64
 	for _, r := range all {
 		ours += of(&r.results[packed]) / float64(len(all))
 		theirs += of(&r.results[gardener]) / float64(len(all))
 	}
-	row := bench.AtMost(metric, "", 0, most, fmt.Sprintf("%.3g over %.3g %s; means of all fleets", ours, theirs, what))
+	row := bench.AtMost(metric, "", 0, limit, fmt.Sprintf("%.3g over %.3g %s; means of all fleets", ours, theirs, what))
 	switch {
 	case theirs > 0:
-		row = bench.AtMost(metric, "", ours/theirs, most, row.How)
+		row = bench.AtMost(metric, "", ours/theirs, limit, row.How)
 	case ours > 0: // JSON has no infinity.
 		row.Ours, row.Holds = nil, new(false)
 	}

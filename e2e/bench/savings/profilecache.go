@@ -8,14 +8,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// profileCache shares the recommender's work among the replays of one workload. They give it the same input, unless
-// different memory limits lead to different OOM kills.
+// profileCache records the recommender's results in the first replay of a workload, and returns them in the same order
+// in later replays. Those give it the same input, unless different memory limits lead to different OOM kills.
 type profileCache struct {
 	*profile
 
 	calls    []profileCall
-	next     int
-	diverged bool
+	next     int  // index in calls
+	diverged bool // the current replay's input differed from the recorded one
 }
 
 type profileCall struct {

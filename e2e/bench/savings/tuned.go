@@ -10,7 +10,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench/vpa"
 )
 
-// The settings among which VPA is tuned for nodes.
+// The CPU percentiles and histogram half-lives that are tried to find the VPA settings that need the fewest nodes.
 var (
 	nodePercentiles = []float64{0.5, 0.7, 0.9}
 	nodeHalfLives   = []time.Duration{vpa.Default.CPUHalfLife, 7 * 24 * time.Hour}
@@ -22,7 +22,8 @@ const (
 	leastOverloadPercent = 0.01
 )
 
-// tune returns the setting with the fewest nodes among those with at most this overload. Memory stays as in base.
+// tune returns the VPA settings that need the fewest nodes while pods spend at most overload percent of their time on
+// nodes that lack CPU. If none achieves that, the closest wins. Memory requests stay as in base.
 func (f *fleet) tune(base []timeline, config placement.Config, overload float64) (best vpa.Settings, result placement.Result) {
 	result.OverloadPercent = math.Inf(1)
 	for _, halfLife := range nodeHalfLives {
@@ -39,8 +40,8 @@ func (f *fleet) tune(base []timeline, config placement.Config, overload float64)
 			})
 		})
 		for n, r := range results {
-			if miss, bestMiss := max(r.OverloadPercent, overload), max(result.OverloadPercent, overload); miss < bestMiss ||
-				miss == bestMiss && r.Nodes < result.Nodes {
+			miss, bestMiss := max(r.OverloadPercent, overload), max(result.OverloadPercent, overload) // equal if both pass
+			if miss < bestMiss || miss == bestMiss && r.Nodes < result.Nodes {
 				best, result = vpa.Settings{CPUPercentile: nodePercentiles[n], Margin: float64(margins[n]) / 100, CPUHalfLife: halfLife}, r
 			}
 		}
@@ -51,7 +52,7 @@ func (f *fleet) tune(base []timeline, config placement.Config, overload float64)
 // leastMargin finds by bisection the smallest margin, in percent, that causes at most the given overload. If there is
 // none, it returns the largest margin.
 func leastMargin(overload float64, run func(margin int) placement.Result) (margin int, result placement.Result) {
-	low, high := -1, maxMarginPercent/marginStep
+	low, high := -1, maxMarginPercent/marginStep // in units of marginStep
 	for high-low > 1 {
 		middle := (low + high + 1) / 2
 		if r := run(middle * marginStep); r.OverloadPercent <= overload {
@@ -60,7 +61,7 @@ func leastMargin(overload float64, run func(margin int) placement.Result) (margi
 			low = middle
 		}
 	}
-	if result.Nodes == 0 {
+	if result.Nodes == 0 { // Every margin that was tried caused too much overload.
 		result = run(maxMarginPercent)
 	}
 	return high * marginStep, result

@@ -127,7 +127,7 @@ func (k *kamajiBench) createTenant(ctx context.Context) (*tenant, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := load.Fill(ctx, config, load.APIServer, objects/2, bytes); err != nil {
+	if err := load.Fill(ctx, config, load.APIServer, stormObjects/2, objectBytes); err != nil {
 		return nil, err
 	}
 	// On a saturated machine, Kamaji's probe timeout of 1 s would restart the container, which would count as a kill.
@@ -158,7 +158,7 @@ func (k *kamajiBench) storm(ctx context.Context, t *tenant, attach func(context.
 	defer stop()
 	w, end := t.watch(stormCtx, "kube-apiserver")
 	time.Sleep(time.Second) // for the watcher to find the container before it is killed
-	if _, err := load.Storm(stormCtx, t.config, load.APIServer, 2*clients); err != nil {
+	if _, err := load.Storm(stormCtx, t.config, load.APIServer, 2*stormClients); err != nil {
 		return err
 	}
 	for stormCtx.Err() == nil && !w.hasRecovered(1) {

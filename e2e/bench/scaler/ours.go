@@ -22,11 +22,11 @@ const (
 	aimP99Seconds        = 4
 )
 
-// The size of a storm.
+// A list storm has this many objects of this size, and this many clients that list them repeatedly.
 const (
-	objects = 1000
-	bytes   = 50_000
-	clients = 8
+	stormObjects = 1000
+	objectBytes  = 50_000
+	stormClients = 8
 )
 
 // measureDecide benchmarks one decision about a component that was just OOM-killed, and one about an idle component.
@@ -37,13 +37,13 @@ func (b *benchmark) measureDecide(context.Context) ([]bench.Row, error) {
 			plan.Decide(&o, &p)
 		}
 	}
-	hot := testing.Benchmark(decide)
+	killed := testing.Benchmark(decide)
 	o.Kills = nil
-	rest := testing.Benchmark(decide)
+	idle := testing.Benchmark(decide)
 	return []bench.Row{
-		bench.AtMost("decide_ns", "ns", float64(hot.NsPerOp()), aimDecideNanoseconds, "one component with 3 pods and 60 samples each, just killed"),
-		bench.Plain("decide_rest_ns", "ns", float64(rest.NsPerOp()), "the same at rest"),
-		bench.Plain("decide_allocs", "", float64(hot.AllocsPerOp()), fmt.Sprintf("%d at rest", rest.AllocsPerOp())),
+		bench.AtMost("decide_ns", "ns", float64(killed.NsPerOp()), aimDecideNanoseconds, "one component with 3 pods and 60 samples each, just killed"),
+		bench.Plain("decide_rest_ns", "ns", float64(idle.NsPerOp()), "the same at rest"),
+		bench.Plain("decide_allocs", "", float64(killed.AllocsPerOp()), fmt.Sprintf("%d at rest", idle.AllocsPerOp())),
 	}, nil
 }
 
@@ -88,20 +88,20 @@ const manyKillsPolicy = `{defaults: {estimators: {oom: {factorsPercent: [110]}, 
 
 // collectRecoveries runs storms against new tenants until it has seen enough recoveries.
 func (b *benchmark) collectRecoveries(ctx context.Context, target load.Target) (seconds []float64, err error) {
-	for tried := 1; len(seconds) < b.o.kills; tried++ {
-		t, err := b.newTenant(ctx, fmt.Sprintf("reaction-%d", tried), manyKillsPolicy)
+	for attempt := 1; len(seconds) < b.o.kills; attempt++ {
+		t, err := b.newTenant(ctx, fmt.Sprintf("reaction-%d", attempt), manyKillsPolicy)
 		if err != nil {
 			return nil, err
 		}
-		some, err := t.collectRecoveries(ctx, target, b.o.kills-len(seconds))
+		recoveries, err := t.collectRecoveries(ctx, target, b.o.kills-len(seconds))
 		if err != nil {
 			return nil, err
 		}
-		if len(some) == 0 {
+		if len(recoveries) == 0 {
 			return nil, fmt.Errorf("a storm has not killed %s at all", target)
 		}
-		seconds = append(seconds, some...)
-		fmt.Printf("%s: %d of %d recoveries: %.2f s\n", target, len(seconds), b.o.kills, some)
+		seconds = append(seconds, recoveries...)
+		fmt.Printf("%s: %d of %d recoveries: %.2f s\n", target, len(seconds), b.o.kills, recoveries)
 		if err := t.remove(ctx); err != nil {
 			return nil, err
 		}
@@ -112,18 +112,18 @@ func (b *benchmark) collectRecoveries(ctx context.Context, target load.Target) (
 // collectRecoveries runs a storm until it has seen enough recoveries, or the kills stop.
 func (t *tenant) collectRecoveries(ctx context.Context, target load.Target, enough int) (seconds []float64, err error) {
 	w, end := t.watch(ctx, string(target))
-	if err := load.Fill(ctx, t.config, target, objects, bytes); err != nil {
+	if err := load.Fill(ctx, t.config, target, stormObjects, objectBytes); err != nil {
 		return nil, err
 	}
 	stormCtx, cancel := context.WithTimeout(ctx, t.b.o.limit)
 	defer cancel()
-	if _, err := load.Storm(stormCtx, t.config, target, 2*clients); err != nil {
+	if _, err := load.Storm(stormCtx, t.config, target, 2*stormClients); err != nil {
 		return nil, err
 	}
-	for last := time.Now(); stormCtx.Err() == nil && !w.hasRecovered(enough) && time.Since(last) < stablePeriod; {
+	for lastKill := time.Now(); stormCtx.Err() == nil && !w.hasRecovered(enough) && time.Since(lastKill) < stablePeriod; {
 		time.Sleep(time.Second)
 		if all := w.seen(); len(all) > 0 {
-			last = all[len(all)-1].at
+			lastKill = all[len(all)-1].at
 		}
 	}
 	cancel()
@@ -140,7 +140,7 @@ func (b *benchmark) measureResize(ctx context.Context) ([]bench.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, err := t.pods(ctx)
+	before, err := t.restartCounts(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -148,15 +148,15 @@ func (b *benchmark) measureResize(ctx context.Context) ([]bench.Row, error) {
 	if err := load.Fill(ctx, t.config, load.APIServer, 100, 10_000); err != nil {
 		return nil, err
 	}
-	busy, cancel := context.WithTimeout(ctx, b.o.limit)
+	stormCtx, cancel := context.WithTimeout(ctx, b.o.limit)
 	defer cancel()
-	if _, err := load.Storm(busy, t.config, load.APIServer, 1); err != nil {
+	if _, err := load.Storm(stormCtx, t.config, load.APIServer, 1); err != nil {
 		return nil, err
 	}
-	grown := t.awaitGrowth(busy)
+	grown := t.awaitGrowth(stormCtx)
 	cancel()
 	failed, sent := p.end()
-	after, err := t.pods(ctx)
+	after, err := t.restartCounts(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -170,8 +170,8 @@ func (b *benchmark) measureResize(ctx context.Context) ([]bench.Row, error) {
 	}, t.remove(ctx)
 }
 
-// pods returns the restart count of each pod.
-func (t *tenant) pods(ctx context.Context) (map[types.UID]int32, error) {
+// restartCounts returns the restart count of each pod.
+func (t *tenant) restartCounts(ctx context.Context) (map[types.UID]int32, error) {
 	pods, err := t.listPods(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -188,8 +188,8 @@ func (t *tenant) pods(ctx context.Context) (map[types.UID]int32, error) {
 // restarts counts container restarts and replaced pods.
 func restarts(before, after map[types.UID]int32) (n int32) {
 	for uid, count := range after {
-		if was, there := before[uid]; there {
-			n += count - was
+		if earlier, existed := before[uid]; existed {
+			n += count - earlier
 		} else {
 			n++
 		}

@@ -123,7 +123,7 @@ func (b *benchmark) runStorm(ctx context.Context, name, policy string) (o stormR
 	if err != nil {
 		return o, err
 	}
-	if err := load.Fill(ctx, t.config, load.Etcd, objects, bytes); err != nil {
+	if err := load.Fill(ctx, t.config, load.Etcd, stormObjects, objectBytes); err != nil {
 		return o, err
 	}
 	resumeOperator := func() error { return nil }
@@ -160,7 +160,7 @@ func (t *tenant) storm(ctx context.Context) (o stormResult, err error) {
 	p := probe(ctx, t.config)
 	stormCtx, cancel := context.WithTimeout(ctx, t.b.o.limit)
 	defer cancel()
-	lists, err := load.Storm(stormCtx, t.config, load.Etcd, clients)
+	lists, err := load.Storm(stormCtx, t.config, load.Etcd, stormClients)
 	if err != nil {
 		return o, err
 	}

@@ -27,13 +27,13 @@ type Proxy struct {
 
 	mu      sync.Mutex
 	random  *rand.Rand // Nil unless the proxy is flaky.
-	pending []int      // What remains of the current round, as indexes of treatments.
+	pending []int      // What remains of the current round, as indexes of flakyHandlers.
 	rounds  int
 }
 
-// treatments are the ways in which a flaky proxy handles a request. A round applies each of them once, in random order.
-var treatments = []func(upstream http.Handler, w http.ResponseWriter, r *http.Request){
-	http.Handler.ServeHTTP,
+// flakyHandlers are the ways in which a flaky proxy handles a request. A round uses each once, in random order.
+var flakyHandlers = []func(upstream http.Handler, w http.ResponseWriter, r *http.Request){
+	http.Handler.ServeHTTP, // Forwards the request unchanged.
 	func(_ http.Handler, w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // Otherwise the client may see a broken pipe instead of the response.
 		w.Header().Set("Content-Type", "application/xml")
@@ -98,17 +98,17 @@ func (p *Proxy) Rounds() int {
 }
 
 func (p *Proxy) serve(w http.ResponseWriter, r *http.Request) {
-	treatments[p.nextTreatment()](p.upstream, w, r)
+	flakyHandlers[p.nextHandler()](p.upstream, w, r)
 }
 
-func (p *Proxy) nextTreatment() (next int) {
+func (p *Proxy) nextHandler() (next int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.random == nil {
-		return 0
+		return 0 // the handler that only forwards
 	}
 	if len(p.pending) == 0 {
-		p.pending = p.random.Perm(len(treatments))
+		p.pending = p.random.Perm(len(flakyHandlers))
 	}
 	next, p.pending = p.pending[0], p.pending[1:]
 	if len(p.pending) == 0 {

@@ -5,15 +5,15 @@ import (
 	"math/rand/v2"
 )
 
-// noise is an autoregressive factor around 1, with occasional CPU spikes of one step.
+// noise multiplies a tenant's usage by random factors around 1. Each state is an AR(1) process with variance 1.
 type noise struct {
-	cpuSpread, memorySpread float64
+	cpuSpread, memorySpread float64 // standard deviations; for CPU, of the logarithm
 	correlation             float64 // between consecutive steps
 	spikeChance             float64 // per step
 
-	shared                float64 // by the CPU of all components
+	shared                float64 // state that affects the CPU of all components
 	cpuState, memoryState [componentCount]float64
-	spike                 float64
+	spike                 float64 // CPU factor of the current step; 1 without a spike
 }
 
 // newNoise draws noise like that of the NAB and Crane traces, whose consecutive samples mostly differ by 2 to 50% of
@@ -28,7 +28,7 @@ func newNoise(r *rand.Rand) noise {
 }
 
 func (n *noise) next(r *rand.Rand) {
-	innovation := math.Sqrt(1 - n.correlation*n.correlation)
+	innovation := math.Sqrt(1 - n.correlation*n.correlation) // This weight keeps the variance at 1.
 	advance := func(state float64) float64 { return n.correlation*state + innovation*r.NormFloat64() }
 	n.shared = advance(n.shared)
 	for i := range componentCount {
@@ -36,12 +36,12 @@ func (n *noise) next(r *rand.Rand) {
 	}
 	n.spike = 1
 	if r.Float64() < n.spikeChance {
-		n.spike = min(math.Pow(1-r.Float64(), -1/2.5), 12) // Pareto
+		n.spike = min(math.Pow(1-r.Float64(), -1/2.5), 12) // Pareto distribution with shape 2.5, capped at 12
 	}
 }
 
 func (n *noise) cpu(component int) float64 {
-	return math.Exp(n.cpuSpread*(0.8*n.shared+0.6*n.cpuState[component])) * n.spike
+	return math.Exp(n.cpuSpread*(0.8*n.shared+0.6*n.cpuState[component])) * n.spike // 0.8² + 0.6² = 1
 }
 
 func (n *noise) memory(component int) float64 { return 1 + n.memorySpread*n.memoryState[component] }
