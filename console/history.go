@@ -68,7 +68,7 @@ func history(r *request) (any, error) {
 	for i := range all {
 		h := &all[i]
 		view.Components = append(view.Components, componentHistory{
-			Name: h.Component, Source: usage.sourceOf(h.Component),
+			Name: h.Component, Source: cmp.Or(usage.sources[h.Component], "records"),
 			CPU: seriesOf(h.Series(model.CPU, from, r.now)), Memory: seriesOf(h.Series(model.Memory, from, r.now)),
 		})
 	}
@@ -90,13 +90,6 @@ func seriesOf(s report.Series) series {
 type usageReader struct {
 	*request
 	sources map[string]string // By component.
-}
-
-func (u *usageReader) sourceOf(component string) string {
-	if source, found := u.sources[component]; found {
-		return source
-	}
-	return "records"
 }
 
 // Measure implements fleetreport.Measurer.

@@ -38,7 +38,7 @@ func (f *Fleet) CompareWith(before *Fleet) *Comparison {
 		c.alignSettings()
 		c.alignRoots()
 	}
-	old, next := *c.Before, *c.After
+	old, next := *c.Before, *c.After // Without standalone, the copies are not aligned again by a later call.
 	old.standalone, next.standalone = nil, nil
 	c.Before, c.After = &old, &next
 	return c
@@ -102,16 +102,17 @@ func toggledSkips(before, after *Fleet) map[string]bool {
 // applied by itself. An example is a kustomize base whose only overlay is added or removed by the change.
 func (c *Comparison) alignRoots() {
 	old, next := c.Before.repo, c.After.repo
-	if folders := next.rootsRuledOutBy(old); len(folders) > 0 {
+	if len(next.rootsRuledOutBy(old)) > 0 {
 		assumed := next.assumed
 		assumed.omits = old.rulesOutRoot
 		c.After = c.renderWith(c.After, assumed)
 	}
 	if folders := old.rootsRuledOutBy(next); len(folders) > 0 {
+		// An old root that is now referenced may have been applied by hand, so it is kept, with an unknown cluster.
 		assumed := old.assumed
 		assumed.sharesCluster = map[string]bool{}
 		for _, folder := range folders {
-			assumed.sharesCluster[folder] = slices.ContainsFunc(old.roots[folder], next.IsReferenced) && !c.isOnlyEnabled(folder)
+			assumed.sharesCluster[folder] = slices.ContainsFunc(old.roots[folder], next.IsReferenced) && !c.isNewlyApplied(folder)
 		}
 		assumed.omits = func(folder, entry string) bool {
 			return !assumed.sharesCluster[folder] && next.rulesOutRoot(folder, entry)
@@ -120,7 +121,8 @@ func (c *Comparison) alignRoots() {
 	}
 }
 
-// rulesOutRoot reports whether this revision knows a file or folder (entry), but does not render its folder as a root.
+// rulesOutRoot reports whether this revision refers to entry, a file or folder of the other revision's root, or has
+// considered it as a possible root, and yet does not render folder as a root.
 func (r *renderer) rulesOutRoot(folder, entry string) bool {
 	_, isRoot := r.roots[folder]
 	return !isRoot && (r.IsReferenced(entry) || r.candidates[entry])
@@ -135,9 +137,9 @@ func (r *renderer) rootsRuledOutBy(other *renderer) (folders []string) {
 	return folders
 }
 
-// isOnlyEnabled reports whether the change merely makes an existing root apply the folder's unchanged files. Otherwise
-// the folder may have been applied by hand until now, and the changes to its objects must be reported.
-func (c *Comparison) isOnlyEnabled(folder string) bool {
+// isNewlyApplied reports whether the change merely makes an existing root apply the folder's unchanged files.
+// Otherwise the folder may have been applied by hand until now, and the changes to its objects must be reported.
+func (c *Comparison) isNewlyApplied(folder string) bool {
 	old, next := c.Before.repo, c.After.repo
 	applied := map[string]bool{}
 	for _, o := range c.After.builtObjects() {

@@ -31,17 +31,15 @@ func Diff(before, after *Fleet) (all []Change) {
 	aligned := after.CompareWith(before)
 	before, after = aligned.Before, aligned.After
 	comparison := rendered.Compare(detailsOf(before.Cells), detailsOf(after.Cells))
-	pairs := map[string]*[2]Cell{}
-	for i, f := range []*Fleet{before, after} {
-		for _, c := range f.Cells {
-			if pairs[c.Name] == nil {
-				pairs[c.Name] = &[2]Cell{}
-			}
-			pairs[c.Name][i] = c
-		}
+	old, next := map[string]Cell{}, map[string]Cell{}
+	for _, c := range before.Cells {
+		old[c.Name] = c
 	}
-	for _, name := range slices.Sorted(maps.Keys(pairs)) {
-		all = append(all, knownChanges(comparison, &pairs[name][0], &pairs[name][1])...)
+	for _, c := range after.Cells {
+		next[c.Name] = c
+	}
+	for _, name := range slices.Sorted(maps.Keys(build.Merged(old, next))) {
+		all = append(all, knownChanges(comparison, old[name], next[name])...)
 	}
 	all = withoutMoves(all, compareRegions(before.Cells, after.Cells))
 	mask := redact.New(before.secrets(false), after.secrets(false))
@@ -52,9 +50,9 @@ func Diff(before, after *Fleet) (all []Change) {
 }
 
 // knownChanges returns a cell's changes, except for objects that are invalid or unrendered in the other revision.
-func knownChanges(comparison *rendered.Comparison, before, after *Cell) (known []Change) {
-	old, next := byManifest(before), byManifest(after)
-	for _, c := range changes(*before, *after) {
+func knownChanges(comparison *rendered.Comparison, before, after Cell) (known []Change) {
+	old, next := byManifest(&before), byManifest(&after)
+	for _, c := range changes(before, after) {
 		unknown := false
 		if o := old[c.Old]; c.New == nil && o != nil {
 			successor := comparison.Successor(o)

@@ -46,7 +46,7 @@ func regionsByObject(cells []Cell) map[string][]string {
 	return regions
 }
 
-// regionPlacements holds the placement of each region by name, first for the old revision and then for the new one.
+// regionPlacements says for each region of both revisions how precisely the repository identifies its meta cluster.
 type regionPlacements [2]map[string]build.Placement
 
 func compareRegions(before, after []Cell) (p regionPlacements) {
@@ -62,10 +62,11 @@ func compareRegions(before, after []Cell) (p regionPlacements) {
 // areDifferentClusters reports whether a region of the old revision and one of the new are evidently different meta
 // clusters. Two folders count as different clusters if both exist in the same revision, which rules out a rename.
 func (p regionPlacements) areDifferentClusters(from, to string) bool {
-	old, next := p[0][from], p[1][to]
+	old, next := p[oldSide][from], p[newSide][to]
 	if from == to || old == build.AnyCluster || next == build.AnyCluster {
 		return false
 	}
-	coexist := p[0][to] != build.AnyCluster || p[1][from] != build.AnyCluster // A missing region yields AnyCluster.
+	// A region that a revision lacks yields AnyCluster, the zero value.
+	coexist := p[oldSide][to] != build.AnyCluster || p[newSide][from] != build.AnyCluster
 	return old == build.NamedCluster || next == build.NamedCluster || coexist
 }

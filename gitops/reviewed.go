@@ -24,29 +24,28 @@ type ReviewedChange struct {
 // Review assesses whether the parts of the change that are not rendered may affect Metapilot's objects.
 func (c *Comparison) Review(ctx context.Context) (*ReviewedChange, error) {
 	before, after := c.Before, c.After
-	if before.repo == nil {
+	if before.repo == nil { // There is no earlier revision, so compare with an empty repository.
 		before = newRenderer(build.NewRepository(source.New(vfs.NewIndex()), after.repo.BuildCache), assumptions{}).finish(nil)
 	}
 	changed, err := after.repo.ChangedFrom(ctx, &before.repo.Files)
 	if err = cmp.Or(c.err, err); err != nil {
 		return nil, err
 	}
-	applied := [2]*Fleet{before, after}
-	unapplied := renderUnapplied(applied, changed)
-	var revisions [2]review.Revision
-	for i, f := range applied {
-		revisions[i] = review.Revision{
-			DependencyGraph: f.graph, Applied: detailsOf(f.Cells), Unapplied: detailsOf(unapplied[i].Cells), UnappliedRepo: unapplied[i].repo.Repository,
+	unapplied := renderUnapplied([2]*Fleet{before, after}, changed) // Changed files that nothing is known to apply.
+	revisionOf := func(applied, unapplied *Fleet) review.Revision {
+		return review.Revision{
+			DependencyGraph: applied.graph, Applied: detailsOf(applied.Cells),
+			Unapplied: detailsOf(unapplied.Cells), UnappliedRepo: unapplied.repo.Repository,
 		}
 	}
 	v := &ReviewedChange{
-		Verdict: review.Assess(ctx, revisions, changed),
-		Before:  &Fleet{Cells: mergeCells(before.Cells, unapplied[0].Cells), repo: before.repo},
-		After:   &Fleet{Cells: mergeCells(after.Cells, unapplied[1].Cells), repo: after.repo},
+		Verdict: review.Assess(ctx, revisionOf(before, unapplied[oldSide]), revisionOf(after, unapplied[newSide]), changed),
+		Before:  &Fleet{Cells: mergeCells(before.Cells, unapplied[oldSide].Cells), repo: before.repo},
+		After:   &Fleet{Cells: mergeCells(after.Cells, unapplied[newSide].Cells), repo: after.repo},
 		Mask:    redact.New(before.secrets(true), after.secrets(true)).Text,
 	}
-	inferOwners(unapplied[0], before)
-	inferOwners(unapplied[1], after)
+	inferOwners(unapplied[oldSide], before)
+	inferOwners(unapplied[newSide], after)
 	v.Warnings = append(after.repo.unsetVariablesWarning(), v.Warnings...)
 	if len(c.excluded) > 0 {
 		v.Warnings = append(v.Warnings, "no longer reviewed after this change, which excludes them: "+units.Abridge(c.excluded, 3, ", "))

@@ -18,7 +18,8 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// root is a folder that no kustomization refers to, so it may be applied by itself.
+// root is a folder that no kustomization refers to, so it may be applied by itself. To "deploy" a root means to render
+// it with all that its Flux and Argo CD objects (deployers) apply; no cluster is contacted.
 type root struct {
 	folder     string
 	files      []string // Its manifests, or the resources of its kustomization.
@@ -65,7 +66,7 @@ func (r *renderer) findRoots() []root {
 	return r.withoutOmitted(roots)
 }
 
-// withoutOmitted drops the roots and files that the assumptions omit.
+// withoutOmitted drops the roots and files that a comparison with another revision has ruled out as roots.
 func (r *renderer) withoutOmitted(roots []root) (kept []root) {
 	if r.assumed.omits == nil {
 		return roots
@@ -135,6 +136,7 @@ func (r *renderer) bootstrapFolder(k root) string {
 
 // deployRoots renders the roots with Flux Kustomizations or Applications, and drops those that another root applies.
 func (r *renderer) deployRoots(roots []root) (appliedRoots []*appliedRoot) {
+	// r.Referenced is swapped while each root renders, to learn which files that root alone refers to.
 	all, referencedBy := r.Referenced, map[*appliedRoot]*sync.Map{}
 	for _, k := range roots {
 		bootstrap := r.bootstrapFolder(k)
@@ -199,7 +201,7 @@ func (r *renderer) deployAll(roots []root) []*appliedRoot {
 		}
 	}
 	appliedRoots := r.deployRoots(deployers)
-	isLocal := func(d *appliedRoot) bool { return d.local }
+	isLocal := func(d *appliedRoot) bool { return d.local } // Flux or Argo CD apply files of this repository.
 	if !slices.ContainsFunc(appliedRoots, isLocal) {
 		appliedRoots = append(appliedRoots, r.deployEach(r.withoutOmitted(r.chartRoots(r.makesApplications)))...)
 	}
@@ -210,10 +212,10 @@ func (r *renderer) deployAll(roots []root) []*appliedRoot {
 	if len(appliedRoots) > 0 {
 		return appliedRoots
 	}
-	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true })))
+	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true }))) // Only charts are left.
 }
 
-// deployEach renders roots that no deployer is known to apply.
+// deployEach renders roots that no Flux or Argo CD object is known to apply.
 func (r *renderer) deployEach(roots []root) (appliedRoots []*appliedRoot) {
 	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {

@@ -15,31 +15,33 @@ import (
 
 // This file renders unapplied roots: folders and charts that nothing in the repository applies. Something outside Git
 // may still apply them, such as an Application created in the Argo CD UI, so those that a change touches are reviewed.
-// Arrays of two fleets hold the old revision, then the new one.
 
-// unappliedRoots returns the kustomizations, charts and manifests that rendering has not read, unless unlisted.
-func (f *Fleet) unappliedRoots(unlisted func(name string) bool) (roots []root) {
+// oldSide and newSide index the arrays that have one element for each revision of a change.
+const oldSide, newSide = 0, 1
+
+// unappliedRoots returns the kustomizations, charts and manifests that rendering has not read, except skipped ones.
+func (f *Fleet) unappliedRoots(skip func(name string) bool) (roots []root) {
 	r := f.repo
 	for _, folder := range r.Kustomizations {
 		file := r.KustomizationFile(folder)
-		if r.IsBuilt(file) || r.kustomizeReferenced[folder] || unlisted(folder) {
+		if r.IsBuilt(file) || r.kustomizeReferenced[folder] || skip(folder) {
 			continue
 		}
 		if k, err := kustomize.Read(&r.Files, file); err != nil || k.Kind != types.ComponentKind {
 			roots = append(roots, root{folder: folder, kustomized: true})
 		}
 	}
-	roots = append(roots, r.unappliedManifests(unlisted)...)
+	roots = append(roots, r.unappliedManifests(skip)...)
 	if r.FleetLayout {
 		return roots
 	}
 	return append(roots, r.chartRoots(func(folder string) bool { return f.graph.IncludesMetapilotObjects(folder) })...)
 }
 
-func (r *renderer) unappliedManifests(unlisted func(name string) bool) (roots []root) {
+func (r *renderer) unappliedManifests(skip func(name string) bool) (roots []root) {
 	loose := map[string][]string{}
 	for _, name := range r.Manifests {
-		if !r.IsBuilt(name) && !r.IsBuilt(r.Resolve(name)) && !r.kustomizeReferenced[name] && !unlisted(name) {
+		if !r.IsBuilt(name) && !r.IsBuilt(r.Resolve(name)) && !r.kustomizeReferenced[name] && !skip(name) {
 			loose[path.Dir(name)] = append(loose[path.Dir(name)], name)
 		}
 	}
@@ -49,12 +51,13 @@ func (r *renderer) unappliedManifests(unlisted func(name string) bool) (roots []
 	return roots
 }
 
-// unlistedIn returns a filter for the files and folders that a kustomization lists only in the other revision. The
-// change adds them to that kustomization or removes them, so they do not count as unapplied. The exception is a folder
-// that only gains its kustomization file, because it was applied as plain manifests before.
-func unlistedIn(fleets [2]*Fleet, side int) func(name string) bool {
+// listedByOtherRevision returns a filter for the files and folders that a kustomization lists in the other revision.
+// The change adds them to that kustomization or removes them, so they do not count as unapplied. The exception is a
+// folder that only gains its kustomization file, because it was applied as plain manifests before.
+func listedByOtherRevision(fleets [2]*Fleet, side int) func(name string) bool {
 	return func(name string) bool {
-		return fleets[1-side].repo.kustomizeReferenced[name] && (side == 1 || fleets[0].repo.KustomizationFile(path.Dir(name)) != "")
+		other := fleets[1-side].repo
+		return other.kustomizeReferenced[name] && (side == newSide || fleets[oldSide].repo.KustomizationFile(path.Dir(name)) != "")
 	}
 }
 
@@ -70,7 +73,7 @@ func (f *Fleet) filesOf(k root) []string {
 // Namespace, every such root that defines Metapilot's objects counts as touched.
 func renderUnapplied(applied [2]*Fleet, changed []string) [2]*Fleet {
 	unapplied := renderUnappliedWith(applied, func(_ *Fleet, name string) bool { return slices.Contains(changed, name) })
-	if losesNamespace(applied[0], applied[1]) || losesNamespace(unapplied[0], unapplied[1]) {
+	if deletesNamespace(applied[oldSide], applied[newSide]) || deletesNamespace(unapplied[oldSide], unapplied[newSide]) {
 		unapplied = renderUnappliedWith(applied, func(f *Fleet, name string) bool {
 			return slices.Contains(changed, name) || build.DefinesMetapilot.Match(f.repo.Text(name))
 		})
@@ -83,7 +86,7 @@ func renderUnappliedWith(applied [2]*Fleet, selects func(f *Fleet, file string) 
 	var roots [2][]root
 	selected := map[string]bool{}
 	for i, f := range applied {
-		roots[i] = f.unappliedRoots(unlistedIn(applied, i))
+		roots[i] = f.unappliedRoots(listedByOtherRevision(applied, i))
 		for _, k := range roots[i] {
 			selected[k.folder] = selected[k.folder] || slices.ContainsFunc(f.filesOf(k), func(name string) bool { return selects(f, name) })
 		}
@@ -98,7 +101,7 @@ func renderUnappliedWith(applied [2]*Fleet, selects func(f *Fleet, file string) 
 // filterUnapplied keeps only Metapilot's objects, minus those that the applied fleets already account for: objects that
 // start or stop being applied, and applied objects that an unapplied owner would apply a second time.
 func filterUnapplied(unapplied, applied [2]*Fleet) {
-	counts := [2]map[string]int{countObjects(applied[0]), countObjects(applied[1])}
+	counts := [2]map[string]int{countObjects(applied[oldSide]), countObjects(applied[newSide])}
 	for i, f := range unapplied {
 		for j := range f.Cells {
 			c := &f.Cells[j]
@@ -106,7 +109,7 @@ func filterUnapplied(unapplied, applied [2]*Fleet) {
 			described.Objects = slices.DeleteFunc(described.Objects, func(o *rendered.Object) bool {
 				appliedInOtherOnly := applied[1-i].repo.IsBuilt(o.File) && !applied[i].repo.IsBuilt(o.File)
 				appliedTwice := o.Owner != nil && counts[i][o.Key] > 0
-				return appliedInOtherOnly || counts[0][o.Key] != counts[1][o.Key] || appliedTwice
+				return appliedInOtherOnly || counts[oldSide][o.Key] != counts[newSide][o.Key] || appliedTwice
 			})
 			kept := byManifest(c)
 			c.Err = nil
@@ -117,19 +120,17 @@ func filterUnapplied(unapplied, applied [2]*Fleet) {
 
 func countObjects(f *Fleet) map[string]int {
 	counts := map[string]int{}
-	for _, c := range detailsOf(f.Cells) {
-		for _, o := range c.Objects {
-			counts[o.Key]++
-		}
+	for _, o := range rendered.Objects(detailsOf(f.Cells)) {
+		counts[o.Key]++
 	}
 	return counts
 }
 
-func losesNamespace(before, after *Fleet) bool {
+func deletesNamespace(before, after *Fleet) bool {
 	old := detailsOf(before.Cells)
 	comparison := rendered.Compare(old, detailsOf(after.Cells))
-	return slices.ContainsFunc(old, func(c *rendered.Cell) bool {
-		return slices.ContainsFunc(c.Objects, func(o *rendered.Object) bool { return o.GetKind() == "Namespace" && comparison.DeletionReason(o) != "" })
+	return slices.ContainsFunc(rendered.Objects(old), func(o *rendered.Object) bool {
+		return o.GetKind() == "Namespace" && comparison.DeletionReason(o) != ""
 	})
 }
 

@@ -54,7 +54,9 @@ func (o *options) check() error {
 		return fmt.Errorf("invalid --cap.target-ratio %v: expected a ratio from 0 to 1, such as 0.5", o.targetShare)
 	}
 	o.SampleLimit = uint(min(max(o.targetShare*o.Cap.Series, 0), math.MaxInt32))
-	o.View, o.Doubt, o.estimate.Bytes = assign.StorageMode(o.storageMode), o.removalDelay.For, o.Cap.Bytes > 0
+	o.View = assign.StorageMode(o.storageMode)
+	o.Doubt = o.removalDelay.For // How long after startup the shards keep undiscovered targets.
+	o.estimate.Bytes = o.Cap.Bytes > 0
 	return errors.Join(o.checkShardSource(), o.checkRatios(), o.access.Check(o.listen))
 }
 

@@ -35,23 +35,16 @@ func settingsOf(policy *yaml.Node) (all []setting) {
 
 // mergeSettings overrides earlier settings with new bounds.
 func mergeSettings(old []setting, bounds []Bound) []setting {
-	all := map[setting]string{}
-	for _, s := range old {
-		amount := s.amount
-		s.amount = ""
-		all[s] = amount
+	all := slices.Clone(old)
+	for _, b := range bounds {
+		all = append(all, setting{b.Component, b.Which, b.Resource, b.amount()})
 	}
-	for i := range bounds {
-		b := &bounds[i]
-		all[setting{component: b.Component, minOrMax: b.Which, resource: b.Resource}] = b.amount()
+	latest := map[[3]string]setting{}
+	for _, s := range all {
+		latest[[3]string{s.component, s.minOrMax, s.resource}] = s
 	}
-	var list []setting
-	for s, amount := range all {
-		s.amount = amount
-		list = append(list, s)
-	}
-	slices.SortFunc(list, func(a, b setting) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
-	return list
+	byText := func(a, b setting) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
+	return slices.SortedFunc(maps.Values(latest), byText)
 }
 
 // entry formats a proposal as chart values. Its selector and priority put it above the namespace's other policies.
@@ -62,6 +55,7 @@ func entry(spaces int, name string, all []setting) string {
 		componentLines(spaces+2, all)
 }
 
+// componentLines formats sorted settings with a line for each component: - {name: etcd, bounds: {max: {cpu: 500m}}}.
 func componentLines(spaces int, all []setting) string {
 	text := indented(spaces, "components:")
 	for i := 0; i < len(all); {

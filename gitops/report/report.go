@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -72,7 +73,8 @@ func (r *Report) Adds() (sum Amounts) {
 
 // Risky reports whether anything is deleted, disrupted, restarted or under-provisioned.
 func (r *Report) Risky() bool {
-	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind <= Starved || e.Kind == Disrupted })
+	risky := []Kind{Deleted, Disrupted, Restarted, Starved}
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return slices.Contains(risky, e.Kind) })
 }
 
 // risks returns the messages about deletions, disruptions, restarts and shortages that open the report.
@@ -123,14 +125,11 @@ func podsOf(all []Effect) (pods int) {
 
 // regionCounts lists the four regions with the most effects.
 func regionCounts(all []Effect) string {
-	counted, names := map[string]int{}, []string{}
+	counted := map[string]int{}
 	for i := range all {
-		region := cmp.Or(all[i].Region, "not in Git")
-		counted[region]++
-		if counted[region] == 1 {
-			names = append(names, region)
-		}
+		counted[cmp.Or(all[i].Region, "not in Git")]++
 	}
+	names := slices.Collect(maps.Keys(counted))
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(counted[b], counted[a]), cmp.Compare(a, b)) })
 	const maxRegions = 4
 	more := ""

@@ -40,7 +40,7 @@ func (c *Config) Add(document map[string]any) {
 	visitMaps(document, func(fields map[string]any) {
 		c.addCluster(o, &unstructured.Unstructured{Object: fields})
 		c.addChartClusters(fields["clusterCredentials"])
-		if generate, _ := fields["generate"].(map[string]any); generate["command"] != nil {
+		if generate, _ := fields["generate"].(map[string]any); generate["command"] != nil { // A plugin definition.
 			definition := fmt.Sprint(fields, document["data"]) // Its ConfigMap may also have its scripts.
 			c.plugins = append(c.plugins, definition)
 			if fields["discover"] != nil {
@@ -60,7 +60,7 @@ func (c *Config) addCluster(document *build.Object, secret *unstructured.Unstruc
 		Name: data["name"], Server: strings.TrimRight(data["server"], "/"), Project: data["project"],
 		Labels: secret.GetLabels(), Annotations: secret.GetAnnotations(),
 	}
-	if address := found.Name + found.Server; found.Name == "" || found.Server == "" || build.ToPattern(found.Name) != found.Name ||
+	if address := found.Name + found.Server; found.Name == "" || found.Server == "" || hasPlaceholder(found.Name) ||
 		strings.Contains(address, "{{") {
 		found.nameUnknown = true
 		found.Server = fmt.Sprint(address, document.Object["spec"])
@@ -131,7 +131,7 @@ func (c *Config) serversNamed(name string) []string {
 			named = append(named, one.Server)
 		}
 	}
-	if len(named) == 0 || build.ToPattern(name) != name {
+	if len(named) == 0 || hasPlaceholder(name) {
 		named = append(named, unnamed...)
 	}
 	return sortedSet(named)
@@ -151,7 +151,7 @@ func (c *Config) generated(spec map[string]any) (parameters []string, found bool
 			if selector != nil && !selector.Matches(labels.Set(one.Labels)) {
 				continue
 			}
-			if selector != nil && !usesMetadata {
+			if selector != nil && !usesMetadata { // A change of labels then matters only if it changes the selection.
 				one.Labels, one.Annotations = nil, nil
 			}
 			parameters = append(parameters, fmt.Sprint(generator, one))
@@ -198,7 +198,7 @@ func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 		return "the definition of a plugin that may render it changes"
 	}
 	name := spec.Destination.Name
-	if generates && build.ToPattern(name) != name { // The generator supplies the name, and was compared above.
+	if generates && hasPlaceholder(name) { // The generator supplies the name, and was compared above.
 		return ""
 	}
 	remaining := next.serversNamed(name)
@@ -207,5 +207,7 @@ func (c *Config) DescribeChange(o *build.Object, next *Config) string {
 	}
 	return ""
 }
+
+func hasPlaceholder(text string) bool { return build.ToPattern(text) != text }
 
 func sortedSet(values []string) []string { return slices.Compact(slices.Sorted(slices.Values(values))) }

@@ -18,12 +18,12 @@ import (
 
 // sourceInputs returns what determines a source's output: its fields, and the revisions of the $ref sources.
 func (b *argoBuild) sourceInputs(s *argoSource) map[string]any {
-	written, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...)
-	if all, isList := written.([]any); isList {
+	written, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...) // Such as spec.source.
+	if all, isList := written.([]any); isList {                                     // s.field is spec.sources.INDEX.
 		index, _ := strconv.Atoi(s.field[2])
 		written = all[index]
 	}
-	refs := sha256.New() // Hashed, so that their URLs are not taken as a sign of Metapilot's objects.
+	refs := sha256.New() // Hashed, because the result is searched for words such as "metapilot", which a URL may have.
 	for _, other := range b.spec.Sources {
 		if other.Ref != "" {
 			fmt.Fprintln(refs, other.Ref, source.NormalURL(other.RepoURL), other.TargetRevision)
@@ -57,12 +57,12 @@ func FileReferences(r *build.Repository, o *build.Object) (p build.FileReference
 // generatorReferences returns the files that Git generators read, and the paths that override the template's path.
 func generatorReferences(r *build.Repository, spec map[string]any) (p build.FileReferences) {
 	build.VisitStrings("", spec["generators"], func(field, value string) {
-		switch overrides := strings.Contains(field, ".template.spec.source"); {
+		switch overridesSource := strings.Contains(field, ".template.spec.source"); {
 		case strings.HasSuffix(field, ".git.files.path"):
 			p.Reads = append(p.Reads, r.FromRoot(build.ToPattern(value)))
-		case overrides && strings.HasSuffix(field, ".path"):
+		case overridesSource && strings.HasSuffix(field, ".path"):
 			p.Deploys = append(p.Deploys, r.FromRoot(build.ToPattern(value)))
-		case overrides:
+		case overridesSource:
 			p.Transforms = true
 		}
 	})
@@ -76,22 +76,24 @@ func generatorReferences(r *build.Repository, spec map[string]any) (p build.File
 
 var leadingParameter = regexp.MustCompile(`^\{\{\s*\.?([\w.]+)\s*\}\}`)
 
-// possiblePaths replaces a path's leading parameter by the generators' values, or the path could be any folder.
+// possiblePaths expands the parameter at the start of an ApplicationSet's path, as in {{path}}/prod, to each value that
+// its generators give it. An unexpanded parameter would match every folder of the repository.
 func possiblePaths(set *build.Object, template string) (paths []string) {
 	match := leadingParameter.FindStringSubmatch(template)
 	if match == nil {
 		return []string{template}
 	}
-	name, rest := strings.TrimSuffix(match[1], ".path"), template[len(match[0]):]
+	parameter, rest := match[1], template[len(match[0]):]
+	isGitPath := parameter == "path" || parameter == "path.path" // The folder that a Git generator has matched.
 	generators, _, _ := unstructured.NestedFieldNoCopy(set.Object, "spec", "generators")
 	build.VisitStrings("", generators, func(field, value string) {
 		switch fromFiles := strings.HasSuffix(field, ".git.files.path"); {
-		case fromFiles && name == "path":
+		case fromFiles && isGitPath:
 			paths = append(paths, path.Dir(value)+rest)
 		case fromFiles, strings.HasSuffix(field, ".elementsYaml"), strings.Contains(field, ".plugin."): // These may set any parameter.
 			paths = append(paths, template)
-		case name == "path" && strings.HasSuffix(field, ".git.directories.path"), strings.HasSuffix(field, ".elements."+match[1]),
-			strings.HasPrefix(match[1], "values.") && strings.HasSuffix(field, "."+match[1]):
+		case isGitPath && strings.HasSuffix(field, ".git.directories.path"), strings.HasSuffix(field, ".elements."+parameter),
+			strings.HasPrefix(parameter, "values.") && strings.HasSuffix(field, "."+parameter):
 			paths = append(paths, value+rest)
 		}
 	})
@@ -113,7 +115,7 @@ func (b *argoBuild) sourceReferences(s *argoSource) (p build.FileReferences) {
 			p.Reads = append(p.Reads, b.joinPattern(folder, build.ToPattern(name)))
 		}
 		p.Reads = append(p.Reads, b.pluginInputs(s, folder)...)
-		p = b.AdjustForSource(p, b.mayBeOwn(s.RepoURL), pinnedRevision.MatchString(s.TargetRevision))
+		p = b.AdjustForSource(p, b.mayBeThisRepo(s.RepoURL), pinnedRevision.MatchString(s.TargetRevision))
 	}
 	p.Reads = append(p.Reads, referenced...)
 	return p
@@ -128,7 +130,7 @@ func (b *argoBuild) possibleFolders(s *argoSource, folder string) []string {
 	return slices.DeleteFunc(slices.Clone(b.ChartFolders), func(chart string) bool { return !pattern.MatchString(chart) })
 }
 
-func (b *argoBuild) mayBeOwn(url string) bool { return build.ToPattern(url) != url || b.IsOwnURL(url) }
+func (b *argoBuild) mayBeThisRepo(url string) bool { return hasPlaceholder(url) || b.IsOwnURL(url) }
 
 var relativePath = regexp.MustCompile(`\.\./[\w./*-]+`)
 
@@ -159,11 +161,11 @@ func (b *argoBuild) valuePatterns(s *argoSource, folder string) (local, referenc
 		name = secretsScheme.ReplaceAllString(name, "")
 		first, rest, _ := strings.Cut(name, "/")
 		switch i := slices.IndexFunc(b.spec.Sources, func(s argoSource) bool { return "$"+s.Ref == first }); {
-		case i >= 0:
-			if from := b.spec.Sources[i]; b.mayBeOwn(from.RepoURL) && !pinnedRevision.MatchString(from.TargetRevision) {
+		case i >= 0: // $REF/FILE is in another source.
+			if from := b.spec.Sources[i]; b.mayBeThisRepo(from.RepoURL) && !pinnedRevision.MatchString(from.TargetRevision) {
 				referenced = append(referenced, b.FromRoot(build.ToPattern(rest)))
 			}
-		case first == "":
+		case first == "": // /FILE starts at the top of the repository.
 			local = append(local, b.FromRoot(build.ToPattern(rest)))
 		case strings.Contains(name, "../") || !strings.Contains(folder, "*"): // Others affect only their own chart.
 			local = append(local, b.joinPattern(folder, build.ToPattern(name)))
@@ -172,7 +174,7 @@ func (b *argoBuild) valuePatterns(s *argoSource, folder string) (local, referenc
 	return local, referenced
 }
 
-// joinPattern resolves a name in a folder whose depth may be unknown.
+// joinPattern resolves a name relative to a folder. If the folder has a wildcard, ../NAME may be anywhere: *NAME.
 func (b *argoBuild) joinPattern(folder, name string) string {
 	if i := strings.LastIndex(name, "../"); i >= 0 && strings.Contains(folder, "*") {
 		return "*" + name[i+len("../"):]

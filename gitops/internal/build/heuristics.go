@@ -12,16 +12,16 @@ import (
 // These patterns guess whether a part that cannot be rendered contains Metapilot's objects.
 var (
 	// mentionsMetapilot is matched against the manifest and values of something installed from a remote source.
-	mentionsMetapilot = regexp.MustCompile(`(?i:metapilot)|` + ownKinds)
+	mentionsMetapilot = regexp.MustCompile(`(?i:metapilot)|` + metapilotKinds)
 	// DefinesMetapilot is matched against files. It is stricter, because a command or comment may name Metapilot.
-	DefinesMetapilot = regexp.MustCompile(ownType.String() + `|(?m:^[\s{-]*"?(tenants|etcdClusters)"?\s*[:=])`)
-	ownType          = regexp.MustCompile(`metapilot\.io/v\d|` + ownKinds)
+	DefinesMetapilot = regexp.MustCompile(metapilotType.String() + `|(?m:^[\s{-]*"?(tenants|etcdClusters)"?\s*[:=])`)
+	metapilotType    = regexp.MustCompile(`metapilot\.io/v\d|` + metapilotKinds)
 	tenantKey        = regexp.MustCompile(`\b(tenants|etcdClusters)"?\s*[:=]`)
 	documentStart    = regexp.MustCompile(`(?m)^---`)
 	tenantName       = regexp.MustCompile(`tenant|(^|/)region$`)
 )
 
-const ownKinds = `\b(TenantCluster|ClusterScaler|ScalingPolicy|EtcdRestore)\b`
+const metapilotKinds = `\b(TenantCluster|ClusterScaler|ScalingPolicy|EtcdRestore)\b`
 
 // metapilotHint returns why an unrendered part's inputs suggest Metapilot's objects, or "". text is the inputs as JSON.
 func metapilotHint(inputs any, text string) string {
@@ -39,19 +39,20 @@ func metapilotHint(inputs any, text string) string {
 
 // HoldsMetapilot reports whether a text matches [DefinesMetapilot], ignoring the tenants keys of unrelated software.
 func HoldsMetapilot(text []byte) bool {
-	return DefinesMetapilot.Match(text) && (ownType.Match(text) || textListsTenants(string(text)))
+	return DefinesMetapilot.Match(text) && (metapilotType.Match(text) || textListsTenants(string(text)))
 }
 
-// listsTenants reports whether a value has the region chart's tenants or etcdClusters. top marks top-level values.
-func listsTenants(value any, top bool) bool {
+// listsTenants reports whether a value has the key tenants or etcdClusters, as the values of Metapilot's region chart
+// do. Other charts use these keys too, so below the top level of Helm values their content must also fit.
+func listsTenants(value any, isTopLevel bool) bool {
 	switch v := value.(type) {
 	case string:
 		return textListsTenants(v)
 	case []any:
-		return slices.ContainsFunc(v, func(item any) bool { return listsTenants(item, top) })
+		return slices.ContainsFunc(v, func(item any) bool { return listsTenants(item, isTopLevel) })
 	case map[string]any:
 		for key, inner := range v {
-			if (key == "tenants" || key == "etcdClusters") && (top || describesClusters(inner)) ||
+			if (key == "tenants" || key == "etcdClusters") && (isTopLevel || looksLikeClusters(inner)) ||
 				listsTenants(inner, slices.Contains([]string{"values", "valuesObject", "valuesInline"}, key)) {
 				return true
 			}
@@ -60,8 +61,8 @@ func listsTenants(value any, top bool) bool {
 	return false
 }
 
-// describesClusters reports whether a nested value is a map, as for a region subchart, or has versions.
-func describesClusters(value any) bool {
+// looksLikeClusters reports whether a value is a map, as in the region chart, or has a field that ends in "version".
+func looksLikeClusters(value any) bool {
 	_, found := value.(map[string]any)
 	VisitStrings("", value, func(field, _ string) { found = found || strings.HasSuffix(strings.ToLower(field), "version") })
 	return found

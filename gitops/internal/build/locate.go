@@ -88,9 +88,9 @@ func locatePatch(s *source.Files, o *Object, steps []string, value string) strin
 		searches = [][]string{{key}}
 	}
 	for _, words := range searches {
-		for _, mustName := range []bool{true, false} {
+		for _, mustNameObject := range []bool{true, false} {
 			for _, file := range slices.Backward(o.Patches) {
-				if line := s.LineWith(file, words...); line > 0 && (!mustName || s.LineWith(file, o.GetName()) > 0) {
+				if line := s.LineWith(file, words...); line > 0 && (!mustNameObject || s.LineWith(file, o.GetName()) > 0) {
 					return fmt.Sprintf("%s:%d", file, line)
 				}
 			}
@@ -105,11 +105,11 @@ func locateValue(o *Object, steps []string, value string) string {
 	var paths [][]string
 	switch {
 	case slices.Equal(steps, []string{"metadata", "name"}):
-		paths, value = [][]string{{value}}, ""
-	case len(steps) > 1:
+		paths, value = [][]string{{value}}, "" // The name is a key in the values, as in tenants.NAME.
+	case len(steps) > 1: // For spec.version, try NAME.spec.version, NAME.version and version.
 		paths = [][]string{append([]string{o.GetName()}, steps...), append([]string{o.GetName()}, steps[1:]...), steps[1:]}
 	}
-	for _, wanted := range []string{value, ""} {
+	for _, wanted := range []string{value, ""} { // First with the same value, then with any.
 		for _, path := range paths {
 			if where := searchLayers(o.Layers, func(n *yamlv3.Node) int { return search(n, path, wanted) }); where != "" {
 				return where

@@ -95,6 +95,7 @@ func (a *artifact) copy(s *source.Files, pattern string, op copyOperation) error
 		return fmt.Errorf("invalid destination %q; it must be inside @artifact/", op.To)
 	}
 	top := s.FromRoot(".")
+	// If a subfolder of the Git repository is rendered, the pattern may still start at the top of the repository.
 	if s.Root == "" && s.FromRoot(fixedPrefix(pattern)) != s.Join(top, fixedPrefix(pattern)) {
 		top = s.Relative(".")
 	}
@@ -133,7 +134,7 @@ func (a *artifact) target(to, pattern, match string, isDir bool) string {
 	if folder, recursive := strings.CutSuffix(pattern, "/**"); recursive {
 		return path.Join(to, strings.TrimPrefix(match, folder+"/"))
 	}
-	if fixedPrefix(pattern) != path.Clean(pattern) {
+	if hasWildcard := fixedPrefix(pattern) != path.Clean(pattern); hasWildcard {
 		return path.Join(to, match)
 	}
 	if info, err := a.files.Stat(path.Clean(to)); isDir || strings.HasSuffix(to, "/") || err == nil && info.IsDir() {
@@ -142,10 +143,10 @@ func (a *artifact) target(to, pattern, match string, isDir bool) string {
 	return to
 }
 
-// fixedPrefix returns the steps of a pattern before its first wildcard.
+// fixedPrefix returns the folders of a pattern before its first wildcard, such as apps for apps/prod-*/values.yaml.
 func fixedPrefix(pattern string) string {
 	if i := strings.IndexAny(pattern, "*?["); i >= 0 {
-		return path.Dir(pattern[:i] + "x")
+		return path.Dir(pattern[:i])
 	}
 	return path.Clean(pattern)
 }
@@ -164,13 +165,13 @@ func excluded(patterns []string, name, folder string) bool {
 
 func (a *artifact) add(s *source.Files, from, to, strategy string) error {
 	var content vfs.Content = sourceFile{s, from}
-	if below, err := fs.ReadFile(a.files, to); err == nil && strategy == "Merge" {
-		var values [2]map[string]any
-		top, err := content.Bytes()
-		if err = cmp.Or(err, yaml.Unmarshal(below, &values[0]), yaml.Unmarshal(top, &values[1])); err != nil {
+	if existing, err := fs.ReadFile(a.files, to); err == nil && strategy == "Merge" {
+		var base, overrides map[string]any
+		added, err := content.Bytes()
+		if err = cmp.Or(err, yaml.Unmarshal(existing, &base), yaml.Unmarshal(added, &overrides)); err != nil {
 			return fmt.Errorf("merging %s: %w", from, err)
 		}
-		text, _ := yaml.Marshal(loader.MergeMaps(values[0], values[1])) // It was decoded from YAML.
+		text, _ := yaml.Marshal(loader.MergeMaps(base, overrides)) // It was decoded from YAML.
 		a.files.Add(to, 0, vfs.Bytes(text))
 		a.merged = append(a.merged, from, a.originals[to])
 		delete(a.originals, to)

@@ -12,11 +12,11 @@ import (
 	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
-// scheduling are the fields of Flux's and Argo CD's kinds that do not affect which objects are applied.
-var scheduling = []string{"interval", "retryInterval", "timeout", "dependsOn", "wait", "healthChecks", "driftDetection"}
+// timingFields are the fields of Flux's and Argo CD's kinds that do not affect which objects are applied.
+var timingFields = []string{"interval", "retryInterval", "timeout", "dependsOn", "wait", "healthChecks", "driftDetection"}
 
-// ownerRefs are the fields by which Flux's kinds refer to files and to other objects.
-type ownerRefs struct {
+// specRefs are the fields by which Flux's kinds refer to files and to other objects.
+type specRefs struct {
 	Path                string
 	Components          []string
 	SourceRef, ChartRef sourceRef
@@ -31,7 +31,7 @@ type ownerRefs struct {
 	PostBuild  struct{ SubstituteFrom []sourceRef }
 }
 
-func refsOf(o *build.Object) (refs ownerRefs) {
+func refsOf(o *build.Object) (refs specRefs) {
 	_ = build.Convert(o.Object["spec"], &refs) // Rendering reports an invalid spec.
 	refs.SourceRef = cmp.Or(refs.SourceRef, refs.ChartRef, refs.Chart.Spec.SourceRef)
 	return refs
@@ -40,7 +40,7 @@ func refsOf(o *build.Object) (refs ownerRefs) {
 func specOf(o *build.Object) map[string]any {
 	spec, _ := o.Object["spec"].(map[string]any)
 	spec = maps.Clone(spec)
-	maps.DeleteFunc(spec, func(field string, _ any) bool { return slices.Contains(scheduling, field) })
+	maps.DeleteFunc(spec, func(field string, _ any) bool { return slices.Contains(timingFields, field) })
 	return spec
 }
 
@@ -80,12 +80,12 @@ func producerOf(c *build.Cluster, namespace, name string) string {
 	return ""
 }
 
-// FileReferences returns what a Kustomization, HelmRelease or ResourceSet would read.
+// FileReferences returns what a Kustomization, HelmRelease or ResourceSet would read, judging by its manifest alone.
 func FileReferences(r *build.Repository, o *build.Object) (p build.FileReferences) {
-	if isFragment(o) {
+	if isFragment(o) { // A patch of a Kustomization reads nothing.
 		return p
 	}
-	if o.GetKind() == "ResourceSet" {
+	if o.GetKind() == "ResourceSet" { // Its templates are not expanded, so every path in their text counts.
 		text, _ := yaml.Marshal(o.Object["spec"]) // It was decoded from YAML.
 		for _, name := range build.PathsIn(text) {
 			p.Deploys = append(p.Deploys, r.FromRoot(name))
@@ -97,7 +97,7 @@ func FileReferences(r *build.Repository, o *build.Object) (p build.FileReference
 	refs := refsOf(o)
 	from, defined := sourceOf(r, cmp.Or(o.Cluster, build.NewCluster("")), o, refs.SourceRef)
 	if defined && from.GetKind() == "HelmChart" {
-		_ = build.Convert(from.Object["spec"], &refs.Chart.Spec) // What does not decode names no file.
+		_ = build.Convert(from.Object["spec"], &refs.Chart.Spec) // Invalid fields are left empty.
 		refs.SourceRef = refs.Chart.Spec.SourceRef
 	}
 	p = localReferences(r, o, &refs)
@@ -116,10 +116,11 @@ func FileReferences(r *build.Repository, o *build.Object) (p build.FileReference
 	return p
 }
 
+// transformField matches the fields by which a Flux object modifies the files that it applies.
 var transformField = regexp.MustCompile(`\b(patches|components|postBuild|values|valuesFrom|valuesFiles|postRenderers):`)
 
-// localReferences returns the files that an owner reads if its source is this revision of this repository.
-func localReferences(r *build.Repository, o *build.Object, refs *ownerRefs) build.FileReferences {
+// localReferences returns the files that a Flux object reads if its source is this revision of this repository.
+func localReferences(r *build.Repository, o *build.Object, refs *specRefs) build.FileReferences {
 	folder := r.FromRoot(build.ToPattern(cmp.Or(refs.Chart.Spec.Chart, refs.Path)))
 	p := build.FileReferences{Deploys: []string{folder}, Transforms: transformField.MatchString(fmt.Sprint(o.Object["spec"]))}
 	for _, name := range refs.Components {

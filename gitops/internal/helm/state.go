@@ -2,14 +2,13 @@ package helm
 
 import (
 	"bytes"
-	"crypto/sha256"
-	"fmt"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/loader/archive"
 	chart "helm.sh/helm/v4/pkg/chart/v2"
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
@@ -79,14 +78,11 @@ func (in *Installation) stateDependence(objects []build.Object, upgradeMatchesIn
 
 // upgradeTriggers returns the inputs whose change makes Flux upgrade the release.
 func (in *Installation) upgradeTriggers() []any {
-	hash := sha256.New()
-	for _, f := range in.Chart.files {
-		if chartFile.MatchString(f.Name) {
-			fmt.Fprintf(hash, "%q %d %s", f.Name, len(f.Data), f.Data)
-		}
-	}
+	files := slices.DeleteFunc(slices.Clone(in.Chart.files), func(f *archive.BufferedFile) bool {
+		return !chartFile.MatchString(f.Name)
+	})
 	spec, _ := in.Owner.Object["spec"].(map[string]any)
-	return []any{hash.Sum(nil), in.Name, in.Namespace, in.Defaults, in.Values, spec["postRenderers"], spec["commonMetadata"]}
+	return []any{digestOf(files), in.Name, in.Namespace, in.Defaults, in.Values, spec["postRenderers"], spec["commonMetadata"]}
 }
 
 // anyTemplate reports whether a template of a chart or of its enabled dependencies matches. Notes produce no objects.

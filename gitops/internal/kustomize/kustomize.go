@@ -51,7 +51,7 @@ func Build(r *build.Repository, s *source.Files, folder string, change *Overlay)
 	}
 	objects, err := runChecked(r, refs, file, k)
 	if err != nil {
-		if refs.err == nil && len(refs.dropped) > 0 { // The kustomization may need what was dropped.
+		if refs.err == nil && len(refs.dropped) > 0 { // The kustomization may need a remote part or plugin that was left out.
 			err = build.NotRenderable(refs.dropped[0].Remedy, fmt.Errorf("%w; without it: %w", refs.dropped[0].Err, err))
 		} else if refs.err == nil && change != nil && len(Build(r, s, folder, nil).Failures) == 0 {
 			err = fmt.Errorf("%s: %s", change.File, strings.TrimPrefix(err.Error(), file+": ")) // Blame the overlay.
@@ -165,13 +165,14 @@ func toObject(r *build.Repository, res *resource.Resource, refs *References, fil
 	case origin.Path != "":
 		name := r.Join(path.Dir(file), origin.Path)
 		o.Place = cmp.Or(placeOf(r, &o, []string{name}), build.Place{File: r.Original(name)})
-	default:
+	default: // A generator has produced it.
 		o.File, o.Generated = r.Original(r.Join(path.Dir(file), origin.ConfiguredIn)), generatedFiles(refs.generated, o.GetName())
 	}
 	return o, nil
 }
 
-// generatedFiles returns the files of the generator with the longest name that the object's name contains.
+// generatedFiles returns the source file of each key of a generated ConfigMap or Secret. all is indexed by
+// GENERATOR/KEY. Kustomize adds affixes to names, so the longest GENERATOR that name contains wins.
 func generatedFiles(all map[string]string, name string) map[string]string {
 	files := map[string]string{}
 	for _, id := range slices.SortedFunc(maps.Keys(all), func(a, b string) int { return cmp.Or(len(a)-len(b), cmp.Compare(a, b)) }) {
@@ -192,7 +193,7 @@ func placeOf(r *build.Repository, o *build.Object, files []string) (found build.
 			if written.Object["kind"] != kind || !strings.Contains(name, written.GetName()) {
 				continue
 			}
-			score := 2*len(written.GetName()) + 1
+			score := 2*len(written.GetName()) + 1 // The longest name wins, and the same namespace breaks a tie.
 			if written.GetNamespace() == o.GetNamespace() {
 				score++
 			}

@@ -13,6 +13,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/build"
 )
 
 // Placeholders for a secret value that is in both revisions, only in the old one, and only in the new one.
@@ -54,21 +56,12 @@ func (s Secrets) Add(secret *unstructured.Unstructured, used bool) {
 }
 
 func (s Secrets) addValue(value any, shortest int) {
-	switch v := value.(type) {
-	case map[string]any:
-		for _, inner := range v {
-			s.addValue(inner, shortest)
-		}
-	case []any:
-		for _, inner := range v {
-			s.addValue(inner, shortest)
-		}
-	case string:
+	build.VisitStrings("", value, func(_, v string) {
 		if len(strings.TrimSpace(v)) >= shortest && v != "true" && v != "false" {
 			s[strings.TrimSpace(v)], s[strings.ReplaceAll(v, "\n", "")] = true, true // Flux drops a variable's line ends.
 			s[base64.StdEncoding.EncodeToString([]byte(v))] = true
 		}
-	}
+	})
 }
 
 // Mask hides the secrets of two revisions.
@@ -157,14 +150,15 @@ func (w walker) value(value, other any, in context) any {
 		return w.fields(v, other, in)
 	case []any:
 		others, _ := other.([]any)
-		others = append(slices.Clone(others), make([]any, len(v))...)
+		others = append(slices.Clone(others), make([]any, len(v))...) // Pad it, because it may be shorter.
 		masked := make([]any, len(v))
 		for i := range v {
 			masked[i] = w.value(v[i], others[i], in)
 		}
 		return masked
 	case string:
-		if in != secretData && !embeddedSecret.MatchString(v) && (in != annotation || !strings.ContainsAny(v, "{\n")) {
+		mayBeCopyOfSecret := in == annotation && strings.ContainsAny(v, "{\n")
+		if in != secretData && !mayBeCopyOfSecret && !embeddedSecret.MatchString(v) {
 			return w.Text(v)
 		}
 	default:

@@ -9,25 +9,23 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// argoConfigs collects Argo CD's own configuration from both revisions. Argo CD's chart is usually remote and not
-// rendered, so the changed values files are searched too.
-func (v *reviewer) argoConfigs() (configs [2]*argocd.Config) {
-	for i, r := range []Revision{v.before, v.after} {
-		configs[i] = &argocd.Config{}
-		for _, o := range r.objects() {
-			configs[i].Add(o.Object)
-		}
-		for _, name := range v.changed {
-			var values map[string]any
-			if source.IsYAML(name) && len(r.objectsIn(name)) == 0 && yaml.Unmarshal(r.repo.Text(name), &values) == nil {
-				configs[i].Add(values)
-			}
+// argoConfig collects Argo CD's own configuration from a revision. Argo CD's chart is usually remote and not rendered,
+// so the changed values files are searched too.
+func (r Revision) argoConfig(changed []string) *argocd.Config {
+	config := &argocd.Config{}
+	for _, o := range r.objects() {
+		config.Add(o.Object)
+	}
+	for _, name := range changed {
+		var values map[string]any
+		if source.IsYAML(name) && len(r.objectsIn(name)) == 0 && yaml.Unmarshal(r.repo.Text(name), &values) == nil {
+			config.Add(values)
 		}
 	}
-	return configs
+	return config
 }
 
-// argoChange describes how a change to Argo CD's configuration affects an owner, if at all. The owner may be nil.
+// argoChange describes how a change to Argo CD's configuration affects an Application or ApplicationSet, if at all.
 func (v *reviewer) argoChange(owner *rendered.Object) string {
 	if owner == nil {
 		return ""
@@ -36,5 +34,6 @@ func (v *reviewer) argoChange(owner *rendered.Object) string {
 	if !build.IsApplication(o) && !build.IsApplicationSet(o) {
 		return ""
 	}
-	return v.argo()[0].DescribeChange(o, v.argo()[1])
+	before, after := v.argoConfigs()
+	return before.DescribeChange(o, after)
 }

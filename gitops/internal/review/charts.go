@@ -17,26 +17,36 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
+// localChart is the chart of a HelmRelease that is in this repository.
+type localChart struct {
+	folder string
+	paths  []string // The folder, and the release's valuesFiles.
+}
+
 // checkChartVersions checks HelmReleases whose chart is in this repository. Unless reconcileStrategy is Revision, Flux
 // packages the chart only when its version or spec.chart changes. Until then, the cluster has an older chart than the
 // one that is rendered, so a change to such a release cannot be assessed, and fails the review.
 func (v *reviewer) checkChartVersions(ctx context.Context) {
 	old, next := v.before, v.after
 	comparison := rendered.Compare(old.Applied, next.Applied)
-	pending := memoize(func(names string) string { return old.pendingEdits(ctx, strings.Split(names, "\n")) })
+	editsByPaths := memoize(func(key string) string { // Many releases share a chart, and reading Git history is slow.
+		paths := strings.Split(key, "\n")
+		return old.pendingEdits(ctx, &localChart{folder: paths[0], paths: paths})
+	})
 	for _, o := range rendered.Objects(old.Applied) {
-		names, successor := old.versionedChart(o), comparison.Successor(o)
-		if len(names) == 0 || successor == nil {
+		chart, successor := old.versionedChart(o), comparison.Successor(o)
+		if chart == nil || successor == nil {
 			continue
 		}
+		cacheKey := strings.Join(chart.paths, "\n")
 		var action, edits string
 		switch {
-		case old.packageOf(o, names[0]) != next.packageOf(successor, names[0]):
-			action, edits = "Flux also applies ", pending(strings.Join(names, "\n"))
+		case old.packagingInputs(o, chart.folder) != next.packagingInputs(successor, chart.folder):
+			action, edits = "Flux also applies ", editsByPaths(cacheKey)
 		case !reflect.DeepEqual(o.ReleaseInputs, successor.ReleaseInputs):
-			action, edits = "Flux upgrades it without ", cmp.Or(v.warnOfDeferredEdits(names), pending(strings.Join(names, "\n")))
+			action, edits = "Flux upgrades it without ", cmp.Or(v.warnOfDeferredEdits(chart), editsByPaths(cacheKey))
 		default:
-			v.warnOfDeferredEdits(names)
+			v.warnOfDeferredEdits(chart)
 		}
 		if edits != "" {
 			v.failReview(o, action+edits, reviewByHand(o.File))
@@ -44,8 +54,8 @@ func (v *reviewer) checkChartVersions(ctx context.Context) {
 	}
 }
 
-// versionedChart returns the chart folder and valuesFiles of a HelmRelease whose local chart is packaged by version.
-func (r Revision) versionedChart(o *rendered.Object) []string {
+// versionedChart returns the local chart of a HelmRelease if Flux packages it by version, and otherwise nil.
+func (r Revision) versionedChart(o *rendered.Object) *localChart {
 	release := &build.Object{Unstructured: o.Unstructured}
 	if !build.IsRelease(release) || build.StringAt(release, "spec", "chart", "spec", "reconcileStrategy") == "Revision" {
 		return nil
@@ -54,11 +64,11 @@ func (r Revision) versionedChart(o *rendered.Object) []string {
 	if len(p.Deploys) == 0 || !r.repo.IsBuilt(path.Join(p.Deploys[0], "Chart.yaml")) {
 		return nil
 	}
-	return slices.Concat(p.Deploys, p.Reads)
+	return &localChart{folder: p.Deploys[0], paths: slices.Concat(p.Deploys, p.Reads)}
 }
 
-// packageOf returns the inputs whose change makes Flux package a release's chart again.
-func (r Revision) packageOf(release *rendered.Object, folder string) string {
+// packagingInputs returns the inputs whose change makes Flux package a release's chart again.
+func (r Revision) packagingInputs(release *rendered.Object, folder string) string {
 	var chart struct{ Name, Version string }
 	_ = yaml.Unmarshal(r.repo.Text(path.Join(folder, "Chart.yaml")), &chart) // Rendering reports an invalid chart.
 	spec, _, _ := unstructured.NestedMap(release.Object, "spec", "chart", "spec")
@@ -67,33 +77,34 @@ func (r Revision) packageOf(release *rendered.Object, folder string) string {
 }
 
 // warnOfDeferredEdits warns if a chart with tenants is edited without a new version, and describes the edits, if any.
-func (v *reviewer) warnOfDeferredEdits(names []string) string {
-	if len(v.before.inputsAmong(v.changed, names)) == 0 || !v.inEither(func(r Revision) bool { return r.IncludesMetapilotObjects(names...) }) {
+func (v *reviewer) warnOfDeferredEdits(chart *localChart) string {
+	if len(v.before.inputsAmong(v.changed, chart.paths)) == 0 ||
+		!v.inEither(func(r Revision) bool { return r.IncludesMetapilotObjects(chart.paths...) }) {
 		return ""
 	}
-	warning := "Flux applies the changes to the chart " + names[0] + " only with its next version; " +
+	warning := "Flux applies the changes to the chart " + chart.folder + " only with its next version; " +
 		"raise the version, or set reconcileStrategy: Revision"
 	if !slices.Contains(v.Warnings, warning) {
 		v.Warnings = append(v.Warnings, warning)
 	}
-	return "this change's edits to " + names[0]
+	return "this change's edits to " + chart.folder
 }
 
 // pendingEdits describes the edits to a chart with tenants since its last version. Flux may not have them yet.
-func (r Revision) pendingEdits(ctx context.Context, names []string) string {
+func (r Revision) pendingEdits(ctx context.Context, chart *localChart) string {
 	var edited []string
-	commit, packaged, err := r.repo.AtLastChange(ctx, path.Join(names[0], "Chart.yaml"), "^version:")
+	commit, packaged, err := r.repo.AtLastChange(ctx, path.Join(chart.folder, "Chart.yaml"), "^version:")
 	if err == nil {
 		edited, err = r.repo.ChangedFrom(ctx, packaged)
 	}
-	edited = r.inputsAmong(edited, names)
+	edited = r.inputsAmong(edited, chart.paths)
 	heldTenants := slices.ContainsFunc(edited, func(name string) bool { return build.HoldsMetapilot(packaged.Text(name)) })
 	switch {
-	case !heldTenants && !r.IncludesMetapilotObjects(names...): // The chart has no tenants, so its edits do not matter.
+	case !heldTenants && !r.IncludesMetapilotObjects(chart.paths...): // The chart has no tenants, so its edits do not matter.
 	case err != nil:
-		return fmt.Sprintf("any edits to %s since its last version, which are unknown: %v", names[0], err)
+		return fmt.Sprintf("any edits to %s since its last version, which are unknown: %v", chart.folder, err)
 	case len(edited) > 0:
-		return fmt.Sprintf("the edits to %s since its last version, which metapilot gitops report %.12s shows", names[0], commit)
+		return fmt.Sprintf("the edits to %s since its last version, which metapilot gitops report %.12s shows", chart.folder, commit)
 	}
 	return ""
 }

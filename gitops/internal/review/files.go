@@ -15,18 +15,18 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// documentation has the extensions of files that define no objects, whatever they contain.
-var documentation = strings.Fields(".md .markdown .mdx .txt .rst .adoc .html .svg .png .jpg .jpeg .gif .webp .ico .pdf .drawio .snapshot")
+// docExtensions mark files that define no objects, whatever they contain.
+var docExtensions = strings.Fields(".md .markdown .mdx .txt .rst .adoc .html .svg .png .jpg .jpeg .gif .webp .ico .pdf .drawio .snapshot")
 
-// configuration has the extensions of files that a tool may take values from.
-var configuration = strings.Fields(".yaml .yml .json .jsonnet .libsonnet .cue .k .nix .tf .tfvars .hcl .tpl .gotmpl .j2 .jinja .toml .env .ts .py")
+// configExtensions mark files that a tool may take values from.
+var configExtensions = strings.Fields(".yaml .yml .json .jsonnet .libsonnet .cue .k .nix .tf .tfvars .hcl .tpl .gotmpl .j2 .jinja .toml .env .ts .py")
 
 func hasExtension(name string, extensions []string) bool {
 	return slices.Contains(extensions, strings.ToLower(path.Ext(name)))
 }
 
 func isDocumentation(name string) bool {
-	return hasExtension(name, documentation) || slices.Contains([]string{"README", "LICENSE", "NOTICE", "CODEOWNERS", "OWNERS"}, path.Base(name))
+	return hasExtension(name, docExtensions) || slices.Contains([]string{"README", "LICENSE", "NOTICE", "CODEOWNERS", "OWNERS"}, path.Base(name))
 }
 
 // toolFile matches the configuration of tools that maintain a repository and apply nothing from it.
@@ -52,8 +52,8 @@ func (v *reviewer) checkFile(name string) {
 	}
 }
 
-// checkFileWithoutOwner checks a changed file that is rendered although its owner is unknown. A chart's values are then
-// guessed, so a change that does not show in the output may still show with the real values.
+// checkFileWithoutOwner checks a changed file that is rendered although no Flux or Argo CD object is known to apply it.
+// A chart's values are then guessed, so a change that does not show in the output may still show with the real values.
 func (v *reviewer) checkFileWithoutOwner(name string) {
 	old, next := v.before, v.after
 	chart := cmp.Or(old.repo.ChartOf(name), next.repo.ChartOf(name))
@@ -85,7 +85,7 @@ func (v *reviewer) changesOnlyComments(name string) bool {
 func (v *reviewer) checkUnreadFile(name string) {
 	f := rendered.Finding{
 		Subject: name, File: name, Reason: "no rendering reads this file", Remedy: build.CommitOwner,
-		Inert: toolFile.MatchString(name) || !hasExtension(name, configuration) || v.inEither(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
+		Inert: toolFile.MatchString(name) || !hasExtension(name, configExtensions) || v.inEither(func(r Revision) bool { return r.repo.ChartOf(name) != "" }),
 	}
 	consumer := cmp.Or(v.before.consumerOf(name), v.after.consumerOf(name))
 	f.FailsReview = consumer != ""
@@ -105,7 +105,7 @@ func (r Revision) consumerOf(name string) string {
 		return ""
 	case r.hasMetapilotObjects(name):
 		return name
-	case !r.isSearched(name):
+	case !r.mayDefineUnownedTenants(name):
 		return ""
 	case r.IncludesMetapilotObjects(cmp.Or(chart, name)):
 		return cmp.Or(chart, name)
@@ -158,23 +158,23 @@ func (v *reviewer) checkSubmodule(name string) {
 
 // wouldRead reports whether anything would apply the files of a folder that is missing.
 func (r Revision) wouldRead(folder string) bool {
-	for at := folder; at != path.Dir(at); at = path.Dir(at) {
+	for at := folder; at != path.Dir(at); at = path.Dir(at) { // A parent folder may be applied with all that is below it.
 		if parent := path.Dir(at); r.repo.IsBuilt(parent) && r.repo.KustomizationFile(parent) == "" || r.rendersMetapilotIn(parent) {
 			return true
 		}
 	}
 	overlaps := func(pattern string) bool {
-		fixed, _, variable := strings.Cut(pattern, "*")
-		return source.Within(pattern, folder) || source.Within(folder, pattern) || variable && strings.HasPrefix(folder, fixed)
+		fixed, _, hasWildcard := strings.Cut(pattern, "*")
+		return source.Within(pattern, folder) || source.Within(folder, pattern) || hasWildcard && strings.HasPrefix(folder, fixed)
 	}
-	needs := func(part *rendered.UnrenderedPart) bool { // A kustomization's error names the missing folder.
+	needsFolder := func(part *rendered.UnrenderedPart) bool { // A kustomization's error names the missing folder.
 		return slices.ContainsFunc(slices.Concat(part.Paths, part.Deploys), overlaps) || strings.Contains(part.Err.Error(), path.Base(folder))
 	}
-	generates := func(o *rendered.Object) bool {
+	generatesFromFolder := func(o *rendered.Object) bool {
 		return o.GetKind() == "ApplicationSet" &&
 			slices.ContainsFunc(fileReferencesOf(r.repo, &build.Object{Unstructured: o.Unstructured}).Names(), overlaps)
 	}
 	return slices.ContainsFunc(r.Applied, func(c *rendered.Cell) bool {
-		return slices.ContainsFunc(c.Gaps, needs) || slices.ContainsFunc(c.Objects, generates)
+		return slices.ContainsFunc(c.Gaps, needsFolder) || slices.ContainsFunc(c.Objects, generatesFromFolder)
 	})
 }

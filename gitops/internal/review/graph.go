@@ -30,10 +30,10 @@ func fileReferencesOf(r *build.Repository, o *build.Object) build.FileReferences
 func TraceFailure(r *build.Repository, f *build.Failure) {
 	switch {
 	case f.Owner == nil: // There is nothing to trace.
-	case f.Entry != "": // The owner's other files are rendered.
+	case f.Entry != "": // Only one file or folder has failed, and the owner's other files are rendered.
 		f.Inputs += fmt.Sprint(flux.InputsOf(r, f.Owner))
 		f.Paths = slices.Concat(f.Paths, fileReferencesOf(r, f.Owner).Reads)
-	case f.Inputs == "":
+	case f.Inputs == "": // The owner has failed as a whole, and is not traced yet.
 		f.SetInputs(flux.InputsOf(r, f.Owner))
 		f.AddFileReferences(fileReferencesOf(r, f.Owner))
 	}
@@ -127,7 +127,7 @@ func (g *DependencyGraph) findIncludes(name string) []string {
 	case strings.Contains(name, "*"):
 		pattern := build.CompilePattern(name)
 		return slices.DeleteFunc(slices.Clone(g.files()), func(file string) bool { return !pattern.MatchString(file) || isIrrelevant(file) })
-	case r.Resolve(r.Original(name)) != name:
+	case r.Resolve(r.Original(name)) != name: // A symbolic link, or a copy in a generated Flux artifact.
 		return []string{r.Resolve(r.Original(name))}
 	case r.IsDir(name):
 		return slices.DeleteFunc(r.FilesIn(name), isIrrelevant)
@@ -135,7 +135,7 @@ func (g *DependencyGraph) findIncludes(name string) []string {
 		return kustomize.Inputs(&r.Files, name)
 	case build.IsChartFile(name), path.Base(name) == "requirements.yaml":
 		return g.referencesIn(name, localDependency)
-	case strings.HasSuffix(name, "sonnet"):
+	case strings.HasSuffix(name, "sonnet"): // .jsonnet or .libsonnet
 		return g.referencesIn(name, jsonnetImport)
 	}
 	return nil
@@ -161,7 +161,7 @@ func (g *DependencyGraph) findDeploys(name string) (names []string) {
 			names = append(names, fileReferencesOf(r, o).Names()...)
 		}
 	}
-	if len(objects) > 0 || source.IsKustomizationFile(name) || !hasExtension(name, configuration) {
+	if len(objects) > 0 || source.IsKustomizationFile(name) || !hasExtension(name, configExtensions) {
 		return names
 	}
 	text := r.Text(name)
@@ -209,10 +209,10 @@ func (g *DependencyGraph) findNamespaces() map[string]bool {
 func (g *DependencyGraph) findUnownedTenantFiles() []string {
 	r, ownerless := g.repo, map[string]bool{}
 	for _, o := range rendered.Objects(g.cells()) {
-		ownerless[o.File] = ownerless[o.File] || o.Owner == nil && o.Tools != rendered.Flux
+		ownerless[o.File] = ownerless[o.File] || o.Owner == nil && o.Tools != rendered.Flux // Flux owns its bootstrap folder.
 	}
 	return slices.DeleteFunc(slices.Clone(g.files()), func(name string) bool {
-		if !g.isSearched(name) || g.isRendered(name) && !ownerless[name] {
+		if !g.mayDefineUnownedTenants(name) || g.isRendered(name) && !ownerless[name] {
 			return true
 		}
 		text := r.Text(name)
@@ -220,10 +220,10 @@ func (g *DependencyGraph) findUnownedTenantFiles() []string {
 	})
 }
 
-// isSearched reports whether to search a file for unowned tenants. The fleet layout's charts always have an owner.
-func (g *DependencyGraph) isSearched(name string) bool {
+// mayDefineUnownedTenants selects the configuration files to search. The fleet layout's charts always have an owner.
+func (g *DependencyGraph) mayDefineUnownedTenants(name string) bool {
 	r := g.repo
-	return source.Within(name, ".") && hasExtension(name, configuration) && !source.IsHidden(name) && !r.Excludes(name, false) &&
+	return source.Within(name, ".") && hasExtension(name, configExtensions) && !source.IsHidden(name) && !r.Excludes(name, false) &&
 		(!r.FleetLayout || !source.Within(name, "charts"))
 }
 

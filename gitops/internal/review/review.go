@@ -46,21 +46,20 @@ type reviewer struct {
 	before, after Revision
 	changed       []string        // Sorted.
 	moved         map[string]bool // The files from which Metapilot's objects move to another folder.
-	argo          func() [2]*argocd.Config
+	argoConfigs   func() (before, after *argocd.Config)
 }
 
-// Assess reviews the parts of a change that are not rendered. sides is the old and the new revision; changed is sorted.
-func Assess(ctx context.Context, sides [2]Revision, changed []string) Verdict {
-	old, next := sides[0], sides[1]
+// Assess reviews the parts of a change that are not rendered. changed lists the changed files, sorted.
+func Assess(ctx context.Context, old, next Revision, changed []string) Verdict {
 	v := &reviewer{before: old, after: next, changed: changed}
 	v.moved = v.findMoved()
-	v.argo = sync.OnceValue(v.argoConfigs)
+	v.argoConfigs = sync.OnceValues(func() (_, _ *argocd.Config) { return old.argoConfig(changed), next.argoConfig(changed) })
 	v.Incomplete = func() bool {
 		return slices.ContainsFunc(next.Applied, func(c *rendered.Cell) bool { return len(c.Gaps) > 0 }) ||
 			slices.ContainsFunc(next.unownedTenantFiles(), func(name string) bool { return !next.isRendered(name) })
 	}
-	v.checkUnrenderedParts([2][]*rendered.Cell{old.Applied, next.Applied}, false)
-	v.checkUnrenderedParts([2][]*rendered.Cell{old.Unapplied, next.Unapplied}, true)
+	v.checkUnrenderedParts(old.Applied, next.Applied, false)
+	v.checkUnrenderedParts(old.Unapplied, next.Unapplied, true)
 	v.checkChartVersions(ctx)
 	submodules := slices.Concat(old.repo.Submodules(), next.repo.Submodules())
 	for _, name := range changed {

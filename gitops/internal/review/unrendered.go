@@ -28,10 +28,10 @@ type partChange struct {
 
 func (change *partChange) latest() *rendered.UnrenderedPart { return cmp.Or(change.next, change.old) }
 
-// partChanges pairs the unrendered parts of two revisions, in a stable order.
-func partChanges(comparison *rendered.Comparison, cells [2][]*rendered.Cell) (all []*partChange) {
+// partChanges pairs the unrendered parts (Gaps) of two revisions, in a stable order.
+func partChanges(comparison *rendered.Comparison, old, next []*rendered.Cell) (all []*partChange) {
 	byKey := map[string]*partChange{}
-	for _, c := range slices.Concat(cells[1], cells[0]) {
+	for _, c := range slices.Concat(next, old) {
 		for _, part := range c.Gaps {
 			if byKey[part.Key] == nil {
 				byKey[part.Key] = &partChange{}
@@ -40,26 +40,26 @@ func partChanges(comparison *rendered.Comparison, cells [2][]*rendered.Cell) (al
 			}
 		}
 	}
-	for i, partHiding := range []func(*rendered.Object) *rendered.UnrenderedPart{comparison.UnrenderedPartHiding, comparison.RevealedBy} {
-		for _, c := range cells[i] {
-			for _, o := range c.Objects {
-				if part := partHiding(o); part != nil && o.IsMetapilot() {
-					byKey[part.Key].hidesMetapilot = true
-				}
+	markHiding := func(cells []*rendered.Cell, partHiding func(*rendered.Object) *rendered.UnrenderedPart) {
+		for _, o := range rendered.Objects(cells) {
+			if part := partHiding(o); part != nil && o.IsMetapilot() {
+				byKey[part.Key].hidesMetapilot = true
 			}
 		}
 	}
+	markHiding(old, comparison.UnrenderedPartHiding) // Objects that the new revision no longer renders.
+	markHiding(next, comparison.RevealedBy)          // Objects that the old revision did not render.
 	return all
 }
 
 // checkUnrenderedParts adds a finding for each unrendered part that the change touches, and a caveat that lists the
 // other parts. Files that the change makes invalid are an error instead, unless nothing is known to apply them
 // (unapplied) or the change itself adds them to .metapilotignore or removes them from it.
-func (v *reviewer) checkUnrenderedParts(cells [2][]*rendered.Cell, unapplied bool) {
-	comparison, excludes := rendered.Compare(cells[0], cells[1]), v.after.repo.Exclusions()
+func (v *reviewer) checkUnrenderedParts(old, next []*rendered.Cell, unapplied bool) {
+	comparison, excludes := rendered.Compare(old, next), v.after.repo.Exclusions()
 	exclusionChanges := func(file string) bool { return excludes(file, true) != v.after.repo.Excludes(file, true) }
-	changes := partChanges(comparison, cells)
-	v.checkDeletions(comparison, cells[0], changes)
+	changes := partChanges(comparison, old, next)
+	v.checkDeletions(comparison, old, changes)
 	var untouched []string
 	for _, change := range changes {
 		switch latest := change.latest(); {
@@ -77,30 +77,28 @@ func (v *reviewer) checkUnrenderedParts(cells [2][]*rendered.Cell, unapplied boo
 		v.Caveats = append(v.Caveats, fmt.Sprintf("%s not rendered: %s; metapilot gitops render gives the reasons",
 			format.Count(len(untouched), "unchanged part")+format.Plural(len(untouched), " is", " are"), units.Abridge(untouched, 3, ", ")))
 	}
-	v.checkOwners(comparison, rendered.Objects(cells[0]))
+	v.checkOwners(comparison, rendered.Objects(old))
 }
 
 // checkDeletions marks the unrendered parts whose owner or namespace is deleted. It also adds a finding for a deleted
 // Namespace without rendered tenants, because that may hold objects which are not in Git.
 func (v *reviewer) checkDeletions(comparison *rendered.Comparison, old []*rendered.Cell, changes []*partChange) {
-	for _, c := range old {
-		for _, o := range c.Objects {
-			reason := comparison.DeletionReason(o)
-			if reason == "" {
-				continue
+	for _, o := range rendered.Objects(old) {
+		reason := comparison.DeletionReason(o)
+		if reason == "" {
+			continue
+		}
+		for _, change := range changes {
+			if change.old != nil && isOwnerOrNamespace(o, change.old) {
+				change.deletion = fmt.Sprintf("%s is deleted: %s", o, reason)
 			}
-			for _, change := range changes {
-				if change.old != nil && isOwnerOrNamespace(o, change.old) {
-					change.deletion = fmt.Sprintf("%s is deleted: %s", o, reason)
-				}
-			}
-			if o.GetKind() == "Namespace" && !v.before.hasTenantsIn(o.GetName()) {
-				v.addFinding(rendered.Finding{
-					Subject: o.String(), Namespace: o.GetName(), FailsReview: o.GetLabels()[v1alpha1.FleetNamespaceLabel] == "true",
-					File: o.File, Remedy: "protect it from pruning",
-					Reason: "it is deleted, also with what is not in this repository: " + reason,
-				})
-			}
+		}
+		if o.GetKind() == "Namespace" && !v.before.hasTenantsIn(o.GetName()) {
+			v.addFinding(rendered.Finding{
+				Subject: o.String(), Namespace: o.GetName(), FailsReview: o.GetLabels()[v1alpha1.FleetNamespaceLabel] == "true",
+				File: o.File, Remedy: "protect it from pruning",
+				Reason: "it is deleted, also with what is not in this repository: " + reason,
+			})
 		}
 	}
 }
@@ -118,7 +116,7 @@ func (r Revision) hasTenantsIn(namespace string) bool {
 	return slices.ContainsFunc(r.objects(), func(o *rendered.Object) bool { return o.GetKind() == "TenantCluster" && o.Namespace == namespace })
 }
 
-// touches reports whether the change may alter what an unrendered part holds.
+// touches reports whether the change may alter the objects that an unrendered part would produce.
 func (v *reviewer) touches(change *partChange) bool {
 	if change.old == nil || change.next == nil || change.deletion != "" {
 		return !change.latest().Partial // A Partial object is rendered, so the diff shows its addition or removal.
@@ -138,14 +136,14 @@ func (v *reviewer) touchesFiles(r Revision, part *rendered.UnrenderedPart) bool 
 // needsNoReview reports whether a file that an unrendered part deploys needs no further review. That is so if the file
 // is already rendered as the part's owner would render it, or if its chart or folder has none of Metapilot's objects.
 func (r Revision) needsNoReview(part *rendered.UnrenderedPart, name string) bool {
-	unit, asWritten := name, r.hasRead(name)
+	builtWith, asWritten := name, r.hasRead(name)
 	switch chart := r.repo.ChartOf(name); {
 	case chart != "":
-		unit, asWritten = chart, asWritten && r.guessedOutput(chart) != ""
+		builtWith, asWritten = chart, asWritten && r.guessedOutput(chart) != ""
 	case len(r.objectsIn(name)) == 0 && !source.IsKustomizationFile(name) && path.Dir(name) != ".": // A patch, or parameters.
-		unit = path.Dir(name)
+		builtWith = path.Dir(name)
 	}
-	return asWritten && !part.Transforms || !r.IncludesMetapilotObjects(unit)
+	return asWritten && !part.Transforms || !r.IncludesMetapilotObjects(builtWith)
 }
 
 // findingOf describes an unrendered part that the change touches. If the part may hold Metapilot's objects, it sets

@@ -20,9 +20,9 @@ const maxCachedBlob = 1 << 20
 // git archive, which omits or changes the files that have the attributes export-ignore or export-subst.
 func Git(ctx context.Context, folder string, listing []byte) *Index {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	objects := &objectStore{}
-	for i, mode := range []string{"--batch-check", "--batch"} {
-		objects.batches[i] = sync.OnceValues(func() (*batch, error) { return startBatch(ctx, folder, mode) })
+	objects := &objectStore{
+		sizes:    sync.OnceValues(func() (*batch, error) { return startBatch(ctx, folder, "--batch-check") }),
+		contents: sync.OnceValues(func() (*batch, error) { return startBatch(ctx, folder, "--batch") }),
 	}
 	runtime.AddCleanup(objects, func(stop context.CancelFunc) { stop() }, stop)
 	x := NewIndex()
@@ -44,7 +44,7 @@ func Git(ctx context.Context, folder string, listing []byte) *Index {
 // objectStore reads blobs through two git cat-file processes, for sizes and contents. Garbage collection stops them.
 type objectStore struct {
 	sync.Mutex
-	batches [2]func() (*batch, error)
+	sizes, contents func() (*batch, error) // Each starts its process on first use.
 }
 
 type batch struct {
@@ -97,7 +97,7 @@ func (b *blob) Size() int64 {
 	if b.cached != nil {
 		return b.cached.Size()
 	}
-	size, _, _ := request(b.store.batches[0], b.hash)
+	size, _, _ := request(b.store.sizes, b.hash)
 	return size
 }
 
@@ -107,7 +107,7 @@ func (b *blob) Bytes() ([]byte, error) {
 	if b.cached != nil {
 		return b.cached, nil
 	}
-	size, content, err := request(b.store.batches[1], b.hash)
+	size, content, err := request(b.store.contents, b.hash)
 	if err != nil {
 		return nil, err
 	}

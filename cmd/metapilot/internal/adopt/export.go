@@ -99,6 +99,7 @@ func makeEmptyDir(dir string) error {
 	return os.MkdirAll(dir, 0o700)
 }
 
+// patch merge-patches the tenant. The %q in format stands for the annotation that keeps etcd running in hibernation.
 func (e *exporter) patch(ctx context.Context, format string) error {
 	patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, format, v1alpha1.ExportAnnotation))
 	if err := e.client.Patch(ctx, e.tenant, patch, client.FieldOwner(fieldManager)); err != nil {
@@ -151,7 +152,8 @@ func (e *exporter) saveEncryptionConfig(ctx context.Context) error {
 		return fmt.Errorf("reading the encryption configuration: Secret %s lacks the key %s", ref.Name, ref.Key)
 	}
 	// The tenant's author could name any Secret here and may receive the export, so check that it may be disclosed.
-	if err := tenanttrust.CheckSecret(secret, !bytes.Contains(secret.Data[ref.Key], []byte("EncryptionConfiguration"))); err != nil {
+	requireLabel := !bytes.Contains(secret.Data[ref.Key], []byte("EncryptionConfiguration"))
+	if err := tenanttrust.CheckSecret(secret, requireLabel); err != nil {
 		return fmt.Errorf("the Secret %s is not exported as the encryption configuration, because %w", ref.Name, err)
 	}
 	return os.WriteFile(filepath.Join(e.dir, encryptionKey), secret.Data[ref.Key], 0o600)

@@ -38,12 +38,12 @@ func (in *installer) restore(ctx context.Context, s snapshot) error {
 			"which loses what was written to it", errOtherData, er.Name, revision, s.Revision)
 	}
 	ctx, stop := context.WithCancelCause(logr.NewContext(ctx, logr.Discard())) // client-go logs a read that stop interrupts.
-	uploads := make(chan struct{})
-	go func() {
-		defer close(uploads)
+	uploaderDone := make(chan struct{})
+	go func() { // The poll never reports completion, so it runs until the restore ends or an upload is forbidden.
+		defer close(uploaderDone)
 		stop(poll(ctx, func(string) {}, func() (string, error) { return "uploading", in.upload(ctx, er, s) }))
 	}()
-	defer func() { stop(nil); <-uploads }()
+	defer func() { stop(nil); <-uploaderDone }()
 	_, err = etcdops.AwaitRestore(ctx, in.client, er.DeepCopy(), in.progress)
 	if err != nil && apierrors.IsForbidden(context.Cause(ctx)) {
 		return context.Cause(ctx)
@@ -127,7 +127,7 @@ func (in *installer) prepareAgent(ctx context.Context, er *v1alpha1.EtcdRestore)
 	if err := in.client.Get(ctx, client.ObjectKey{Namespace: er.Namespace, Name: secret.Name}, secret); err != nil {
 		return nil, err
 	}
-	url := fmt.Sprintf("https://%s.agent.%s.svc:%d", pod.Name, pod.Namespace, agentapi.Port) // Parsed by the dialer.
+	url := fmt.Sprintf("https://%s.agent.%s.svc:%d", pod.Name, pod.Namespace, agentapi.Port) // Names the pod to forward to.
 	agent, err := agentapi.NewClient(url, secret.Data[agentapi.CAFile], secret.Data[agentapi.CertFile], secret.Data[agentapi.KeyFile])
 	if err == nil {
 		agent.SetDialer(in.dial)

@@ -151,7 +151,7 @@ func tenantErrors(fleet *gitops.Fleet) error {
 	relevant := &gitops.Fleet{Cells: slices.DeleteFunc(slices.Clone(fleet.Cells), func(c gitops.Cell) bool {
 		described := c.Details()
 		return c.Product == "" && !slices.ContainsFunc(described.Objects, (*rendered.Object).IsMetapilot) &&
-			!slices.ContainsFunc(described.Gaps, described.MayHold)
+			!slices.ContainsFunc(described.Gaps, described.MayHold) // No unrendered part may hold Metapilot's objects.
 	})}
 	return relevant.Err()
 }
@@ -163,20 +163,21 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet 
 	if err != nil {
 		return err
 	}
-	lines := []string{fmt.Sprintf("Relax the bounds that block scaling in %s", c.Name), ""}
+	var changes []string
 	for i := range bounds {
-		lines = append(lines, bounds[i].String())
+		changes = append(changes, bounds[i].String())
 	}
 	b := gitops.Branch{
 		Name: path.Join(po.branches, c.Name), Base: tree, Files: files,
-		Message: strings.Join(lines, "\n"), Trailer: "Proposed-Until: " + until.UTC().Format(time.DateOnly),
+		Message: fmt.Sprintf("Relax the bounds that block scaling in %s\n\n%s", c.Name, strings.Join(changes, "\n")),
+		Trailer: "Proposed-Until: " + until.UTC().Format(time.DateOnly),
 	}
 	if err := b.Write(cmd.Context(), po.repository.folder); err != nil {
 		return err
 	}
 	po.created = append(po.created,
-		createdBranch{Branch: b.Name, Cell: c.Name, Until: until.UTC().Format(time.DateOnly), Changes: lines[2:]})
-	for _, line := range lines[2:] {
+		createdBranch{Branch: b.Name, Cell: c.Name, Until: until.UTC().Format(time.DateOnly), Changes: changes})
+	for _, line := range changes {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %s\n", c.Name, line)
 	}
 	return nil

@@ -49,20 +49,21 @@ func sampleSnapshot(now time.Time) ([]byte, error) {
 }
 
 func sampleComponent(h *snapshot.Header, name string, replicas int32, load float64) snapshot.Component {
-	c := snapshot.Component{Name: name, Quorum: name == "etcd", GoMemLimit: name == "kube-apiserver", Replicas: replicas}
+	isEtcd, isAPIServer := name == "etcd", name == "kube-apiserver"
+	c := snapshot.Component{Name: name, Quorum: isEtcd, GoMemLimit: isAPIServer, Replicas: replicas}
 	millicores, mebibytes := int64(500), int64(1024)
-	if c.Quorum || c.GoMemLimit {
+	if isEtcd || isAPIServer {
 		millicores, mebibytes = 1000, 4096
 	}
-	if c.Quorum && replicas%2 == 0 {
+	if isEtcd && replicas%2 == 0 {
 		c.Replicas--
 	}
 	c.Size.Requests.CPU = resource.NewMilliQuantity(millicores, resource.DecimalSI)
 	c.Size.Requests.Memory = resource.NewQuantity(mebibytes<<20*3/4, resource.BinarySI)
 	c.Size.Limits.Memory = resource.NewQuantity(mebibytes<<20, resource.BinarySI)
-	c.Began, c.Initial = c.Size, c.Size
+	c.Began, c.Initial = c.Size, c.Size // The size has never changed.
 	for i := range h.Steps() {
-		daytime := math.Abs(math.Sin(math.Pi * float64(i*h.StepSeconds) / (24 * 60 * 60)))
+		daytime := math.Abs(math.Sin(math.Pi * float64(i*h.StepSeconds) / (24 * 60 * 60))) // 0 at midnight, 1 at noon.
 		c.CPU = append(c.CPU, int32(load*float64(millicores)*(0.4+0.6*daytime)))
 		c.Memory = append(c.Memory, int32(load*float64(mebibytes)*(0.85+0.15*daytime)))
 	}
