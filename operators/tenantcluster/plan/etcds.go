@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/controlplane"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/datastore"
@@ -136,13 +137,10 @@ func EtcdClusterNames(t *v1alpha1.TenantCluster) (all []string) {
 // planEtcds plans the workload Spec of each EtcdCluster. It returns why the main etcd cannot get the desired template.
 func planEtcds(o Observed, in rollout.Input, p *Plan) tenant.Fault {
 	main, invalid := in.DesiredTemplate(Etcd)
-	ca, peerCA := o.Credentials[EtcdClientCA].NotBefore, o.Credentials[EtcdPeerCA].NotBefore
-	if peerCA.After(ca) {
-		ca = peerCA
-	}
+	casCreated := timeutil.Later(o.Credentials[EtcdClientCA].NotBefore, o.Credentials[EtcdPeerCA].NotBefore)
 	for _, e := range allEtcds(o) {
 		s := e.Spec()
-		s.Template, s.CAsCreated, s.Stop = main, ca.UTC(), in.Hibernation.ShouldStopEtcd()
+		s.Template, s.CAsCreated, s.Stop = main, casCreated.UTC(), in.Hibernation.ShouldStopEtcd()
 		s.GuardSingle = in.Config.GuardSinglePods && e.Clients.Deployed
 		if e.Resource != "" {
 			s.Template = dedicatedTemplate(o, in, e, p.etcds[""])

@@ -31,10 +31,9 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 			err = errors.Join(err, errors.New(wrong))
 			continue
 		}
-		was, problem := old.Template(component)
-		is, another := next.Template(component)
-		problem = errors.Join(problem, another)
-		if problem != nil {
+		was, oldErr := old.Template(component)
+		is, nextErr := next.Template(component)
+		if problem := errors.Join(oldErr, nextErr); problem != nil {
 			err = errors.Join(err, problem)
 			continue
 		}

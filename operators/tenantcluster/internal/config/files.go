@@ -119,12 +119,10 @@ func FileObjects(t *v1alpha1.TenantCluster) (all []FileObject) {
 	}
 	for _, component := range components {
 		for _, f := range MountedFiles(t, component) {
-			if !slices.Contains(all, f.object) {
-				all = append(all, f.object)
-			}
+			all = append(all, f.object)
 		}
 	}
-	return all
+	return withoutDuplicates(all)
 }
 
 // FilesCopy returns the Secret with a component's files; nil if it has none. The Secret is immutable and named after its

@@ -148,7 +148,7 @@ func joinEntries(lists ...[]string) []string {
 	return nil
 }
 
-func withoutDuplicates(all []string) (distinct []string) {
+func withoutDuplicates[T comparable](all []T) (distinct []T) {
 	for _, entry := range all {
 		if !slices.Contains(distinct, entry) {
 			distinct = append(distinct, entry)

@@ -77,10 +77,7 @@ func (s State) Restoring() bool { return s.MainEtcd().Serving().Lock != nil }
 
 // Etcd returns false for a component that is not one of the tenant's etcds.
 func (s State) Etcd(component string) (datastore.Etcd, bool) {
-	if i := slices.IndexFunc(s.Etcds, func(e datastore.Etcd) bool { return e.Name() == component }); i >= 0 {
-		return s.Etcds[i], true
-	}
-	return datastore.Etcd{}, false
+	return tenant.Find(s.Etcds, func(e datastore.Etcd) bool { return e.Name() == component })
 }
 
 // DeployedVersion is the version in a workload's template; empty if there is none.

@@ -179,10 +179,7 @@ func Lost(in Input) []string {
 
 // RestoredCopy returns the copy that an EtcdRestore has handed over.
 func RestoredCopy(in Input) (Copy, bool) {
-	if i := slices.IndexFunc(in.Copies, func(c Copy) bool { return c.Source == SourceRestored }); i >= 0 {
-		return in.Copies[i], true
-	}
-	return Copy{}, false
+	return tenant.Find(in.Copies, func(c Copy) bool { return c.Source == SourceRestored })
 }
 
 // RestoredIsSpent reports whether restored credentials exist, and nothing will need them after this plan.

@@ -102,10 +102,8 @@ func (e Etcd) Quorum() int32 {
 
 // pod returns a member's pod, or the zero value if it is missing, terminating or finished.
 func (e Etcd) pod(member string) podstate.Pod {
-	if i := slices.IndexFunc(e.Pods, func(p podstate.Pod) bool { return p.Name == member && !p.Terminating && !p.Finished }); i >= 0 {
-		return e.Pods[i]
-	}
-	return podstate.Pod{}
+	pod, _ := tenant.Find(e.Pods, func(p podstate.Pod) bool { return p.Name == member && !p.Terminating && !p.Finished })
+	return pod
 }
 
 // isHealthy requires a running pod as well as a healthy member status, because the status may predate a restart.

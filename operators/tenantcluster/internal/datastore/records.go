@@ -56,10 +56,7 @@ func (in Evidence) record(resource v1alpha1.DedicatedResource) (record v1alpha1.
 }
 
 func findRecord(all []v1alpha1.DedicatedEtcd, resource v1alpha1.DedicatedResource) (v1alpha1.DedicatedEtcd, bool) {
-	if i := slices.IndexFunc(all, func(d v1alpha1.DedicatedEtcd) bool { return d.Resource == resource }); i >= 0 {
-		return all[i], true
-	}
-	return v1alpha1.DedicatedEtcd{}, false
+	return tenant.Find(all, func(d v1alpha1.DedicatedEtcd) bool { return d.Resource == resource })
 }
 
 // recovered derives the record if neither spec.identity nor the status has one. A new tenant gets the etcds in its

@@ -2,7 +2,6 @@ package datastore
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -74,9 +73,8 @@ func (e Etcd) TemplatePending(s etcdset.Spec) bool {
 func (e Etcd) WorkloadFault(s etcdset.Spec, preflights []podstate.Pod, now time.Time) tenant.Fault {
 	switch c := e.Outcome(s); c.Reason {
 	case v1alpha1.PreflightFailedReason:
-		i := slices.IndexFunc(preflights, func(p podstate.Pod) bool { return p.LastExit.Code == 0 })
-		if i >= 0 {
-			if p, failing := podstate.ProblemOf(preflights[i], tenant.Etcd); failing && p.NeedsUser(now) {
+		if pod, found := tenant.Find(preflights, func(p podstate.Pod) bool { return p.LastExit.Code == 0 }); found {
+			if p, failing := podstate.ProblemOf(pod, tenant.Etcd); failing && p.NeedsUser(now) {
 				return tenant.Stall(p.Reason, "etcd keeps its current image and flags, because the preflight check of the new "+
 					"ones fails: "+p.Cause+"; "+p.Remedy)
 			}

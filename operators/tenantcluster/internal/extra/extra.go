@@ -213,9 +213,6 @@ func (in Input) containerProblems(spec v1alpha1.ExtraComponent) []podstate.Probl
 }
 
 func requiredPlugins(keys credential.Input) []string {
-	if keys.Keyring == nil {
-		return nil
-	}
 	return rotation.EncryptionOf(keys).RequiredPlugins()
 }
 

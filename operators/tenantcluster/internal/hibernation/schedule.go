@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/cronspec"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -70,9 +71,7 @@ func nextEnd(windows []*cronspec.Window, from time.Time) (end time.Time, found b
 			if state.Endless {
 				return end, false
 			}
-			if state.Until.After(end) {
-				end = state.Until
-			}
+			end = timeutil.Later(end, state.Until)
 		}
 		if end.Equal(from) {
 			return end, true

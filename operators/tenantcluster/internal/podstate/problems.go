@@ -4,7 +4,6 @@ package podstate
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"time"
 
@@ -157,8 +156,5 @@ func AdmissionRemedy(refusal string) string {
 
 // Named finds a pod by its name.
 func Named(pods []Pod, name string) (Pod, bool) {
-	if i := slices.IndexFunc(pods, func(p Pod) bool { return p.Name == name }); i >= 0 {
-		return pods[i], true
-	}
-	return Pod{}, false
+	return tenant.Find(pods, func(p Pod) bool { return p.Name == name })
 }

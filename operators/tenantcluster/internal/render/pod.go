@@ -254,11 +254,10 @@ var shutdownSteps = map[string]float64{
 
 // gracePeriod returns how many seconds an API server with these arguments can take to stop.
 func gracePeriod(args []string) int64 {
-	total := float64(exitSeconds)
+	flags, total := config.ParseArgs(args), float64(exitSeconds)
 	for name, seconds := range shutdownSteps {
-		for _, arg := range args {
-			value, found := strings.CutPrefix(arg, "--"+name+"=")
-			if d, err := time.ParseDuration(value); found && err == nil {
+		for _, value := range flags[name] {
+			if d, err := time.ParseDuration(value); err == nil {
 				seconds = max(0, math.Ceil(d.Seconds()))
 			}
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
@@ -108,22 +107,20 @@ func AwaitedPods(in Input) string {
 	for _, name := range v1alpha1.Credentials() {
 		marks[string(name)] = annotationValue(in.Keys, string(name))
 	}
-	pending := map[string]bool{}
-	for _, component := range in.Unsettled {
-		pending[component] = true
-	}
+	pending := slices.Clone(in.Unsettled)
 	for _, pod := range in.State.Pods {
 		ready := pod.Ready || auxiliary.IsExtra(pod.Component) // A cloud's outage must not hold up a rotation.
 		if slices.ContainsFunc(credentialsOfComponent(pod.Component), func(name string) bool {
 			return !ready || pod.Annotations[RotationAnnotationPrefix+name] != marks[name]
 		}) {
-			pending[pod.Component] = true
+			pending = append(pending, pod.Component)
 		}
 	}
 	if len(pending) == 0 {
 		return ""
 	}
-	return "waiting for all pods of " + strings.Join(tenant.SortedKeys(pending), ", ") + " to be up to date and ready"
+	slices.Sort(pending)
+	return "waiting for all pods of " + strings.Join(slices.Compact(pending), ", ") + " to be up to date and ready"
 }
 
 // awaitedCopies returns a wait message until the bundle and the backups have the new keys, before they are used.

@@ -59,8 +59,7 @@ var SpecField = map[string]string{Etcd: "etcd", APIServer: "apiServer", Controll
 // HasHadData reports whether the TenantCluster itself shows that the tenant must never start empty.
 func HasHadData(t *v1alpha1.TenantCluster) bool {
 	return t.Spec.Identity != nil || t.Status.Identity != nil || t.Status.Etcd.Identity != nil ||
-		t.Status.Initialization.ControlPlaneInitialized || t.Spec.InitialData == v1alpha1.InitialDataRestore ||
-		Namespace(t) != DerivedNamespace(t)
+		t.Status.Initialization.ControlPlaneInitialized || t.Spec.InitialData == v1alpha1.InitialDataRestore || IsAdopted(t)
 }
 
 // AwaitsFirstRestore reports whether the tenant was created to be restored, and has not served yet.
@@ -217,6 +216,14 @@ func TypeMeta(version, kind string) metav1.TypeMeta {
 
 // TimeOf truncates a time as the API server does.
 func TimeOf(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
+
+// Find returns the first element that matches, or the zero value and false.
+func Find[T any](all []T, matches func(T) bool) (first T, found bool) {
+	if i := slices.IndexFunc(all, matches); i >= 0 {
+		return all[i], true
+	}
+	return first, false
+}
 
 // SortedKeys returns the keys of a map in order.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -139,12 +139,12 @@ func (c Client) startInspection(ctx context.Context, in InspectionInput, i *insp
 		ClientCAs:     c.Vault.Data(plan.APIServer)[corev1.ServiceAccountRootCAKey],
 		FrontProxyCAs: c.Vault.Data("front-proxy-client")[corev1.ServiceAccountRootCAKey],
 	}
-	for name, why := range map[string]string{plan.ControllerManager: in.Probe.Controller, plan.Scheduler: in.Probe.Scheduler} {
-		if why != "" {
-			target.StaleLeases = append(target.StaleLeases, name)
-		}
+	if in.Probe.Controller != "" {
+		target.StaleLeases = append(target.StaleLeases, plan.ControllerManager)
 	}
-	slices.Sort(target.StaleLeases)
+	if in.Probe.Scheduler != "" {
+		target.StaleLeases = append(target.StaleLeases, plan.Scheduler)
+	}
 	go func() {
 		defer close(i.done)
 		defer root.Close()

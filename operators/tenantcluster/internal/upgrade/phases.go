@@ -78,10 +78,7 @@ func (m *upgrader) startIfRequested() {
 	if !needed {
 		return
 	}
-	var last int64
-	if m.Status != nil {
-		last = m.Status.Attempt
-	}
+	last := cmp.Or(m.Status, &v1alpha1.UpgradeStatus{}).Attempt
 	// The time keeps attempts growing when the status is lost.
 	m.Status = &v1alpha1.UpgradeStatus{
 		From: m.runningVersions(), To: to, PodTemplates: templates, Attempt: max(last+1, m.Now.Unix()),
