@@ -25,8 +25,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// settle is how long a write takes to reach the cache.
-const settle = 100 * time.Millisecond
+// cacheLag is how long a write takes to reach the cache.
+const cacheLag = 100 * time.Millisecond
 
 // act executes the plan, and reports whether it changed anything.
 func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *secrets.Vault, p plan.Plan) (bool, error) {

@@ -128,7 +128,7 @@ func (r *Reconciler) forgetDeleted(key client.ObjectKey) {
 // retry ends a reconcile that could not go on. A conflict only means that the cache is behind.
 func retry(err error) (reconcile.Result, error) {
 	if apierrors.IsConflict(err) {
-		return reconcile.Result{RequeueAfter: settle}, nil
+		return reconcile.Result{RequeueAfter: cacheLag}, nil
 	}
 	return reconcile.Result{}, err
 }
@@ -148,7 +148,7 @@ func (r *Reconciler) finish(
 		return reconcile.Result{}, err
 	}
 	if changed || reportErr != nil { // dependent steps follow once the cache has the writes
-		return reconcile.Result{RequeueAfter: settle}, nil
+		return reconcile.Result{RequeueAfter: cacheLag}, nil
 	}
 	if p.Recheck > checkPeriod { // The tenant is in steady state, so cheaper checks replace reconciles.
 		return r.rest(ctx, o, p.Recheck), nil

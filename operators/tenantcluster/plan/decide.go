@@ -48,19 +48,20 @@ func DecideTenant(o Observed, c Config) Plan {
 		p.WriteBundle, p.DiscardRestored = keys.Initialized && credential.Complete(keys), credential.RestoredIsSpent(keys)
 	}
 	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, health.RestartForRoles()
-	invalid := planWorkloads(o, in, &p)
-	lost, refused, stalled := etcdFaults(o, p)
-	var routes, rules tenant.Fault
-	p.Workers, routes = expose.PlanRoutes(in.Exposure)
-	p.APIGateway, rules = gatewayrules.Deliver(t, o.APIGateway.Pods)
-	blocked, failedSplit := planOperations(o, c, &p)
-	found := health.Fault()
+	invalidSpec := planWorkloads(o, in, &p)
+	dataLost, etcdSpecRejected, etcdStalled := etcdFaults(o, p)
+	var badRoutes, badRules tenant.Fault
+	p.Workers, badRoutes = expose.PlanRoutes(in.Exposure)
+	p.APIGateway, badRules = gatewayrules.Deliver(t, o.APIGateway.Pods)
+	upgradeBlocked, failedSplit := planOperations(o, c, &p)
+	inTenant := health.Fault()
 	// The first fault is reported, so causes come before their effects.
 	p.Status = status(o, p, cmp.Or(
-		finalbackup.Fault(t, o.Backups, o.Now), credential.Fault(keys), lost, namespaceConflict(t, o.OtherNamespaces), invalid,
-		datastore.SetFault(t), failedSplit, in.FirstFault(o.requested.Spec.Version), routes, rules, blocked, refused, stalled,
-		extras.KMSFault(), extras.ContainerFault(true), blockedLeasesFirst(in.FirstStartFault(), found), sizing.Fault(o.Sizing),
-		found, extras.FirstSpecFault(), extras.ContainerFault(false), o.schedule.Fault))
+		finalbackup.Fault(t, o.Backups, o.Now), credential.Fault(keys), dataLost, namespaceConflict(t, o.OtherNamespaces),
+		invalidSpec, datastore.DroppedFault(t), failedSplit, in.FirstFault(o.requested.Spec.Version), badRoutes, badRules,
+		upgradeBlocked, etcdSpecRejected, etcdStalled, extras.KMSFault(), extras.ContainerFault(true /* sidecars */),
+		blockedLeasesFirst(in.FirstStartFault(), inTenant), sizing.Fault(o.Sizing), inTenant,
+		extras.FirstSpecFault(), extras.ContainerFault(false), o.schedule.Fault))
 	renewal := credential.NextRenewal(keys)
 	p.Recheck = in.Hibernation.Recheck(p.Status, renewal, recheck(o, p, renewal))
 	return p
@@ -146,8 +147,8 @@ func planWorkloads(o Observed, in rollout.Input, p *Plan) (invalid tenant.Fault)
 
 // supportingObjects are applied before the workloads, or deleted. The default deny comes after all other policies.
 func supportingObjects(o Observed, in render.Input) (wanted, unwanted []metav1.Object) {
-	add := func(more, fewer []metav1.Object) {
-		wanted, unwanted = slices.Concat(wanted, more), slices.Concat(unwanted, fewer)
+	add := func(toApply, toDelete []metav1.Object) {
+		wanted, unwanted = slices.Concat(wanted, toApply), slices.Concat(unwanted, toDelete)
 	}
 	add(netpol.BackendObjects(policiesOf(o)))
 	add(in.FilesObjects())
@@ -162,7 +163,7 @@ func supportingObjects(o Observed, in render.Input) (wanted, unwanted []metav1.O
 
 // planOperations advances rotations, the upgrade and splits (moves of a resource to its own etcd). An operation that
 // starts now counts as running, so one change of the spec never starts two operations that exclude each other.
-func planOperations(o Observed, c Config, p *Plan) (blocked, failedSplit tenant.Fault) {
+func planOperations(o Observed, c Config, p *Plan) (upgradeBlocked, failedSplit tenant.Fault) {
 	p.Rotation = rotation.Advance(rotationsOf(o))
 	r := withRotations(running(o), p.Rotation.Keyring)
 	u := upgradeOf(o, c).Decide(r, p.pending)
@@ -191,7 +192,7 @@ func planRemoval(o Observed, record v1alpha1.DedicatedEtcdStatus, p *Plan) {
 	if hasObjects && e.Workload().Reason != etcdset.DeletedReason {
 		s := e.Spec()
 		s.Delete = true
-		p.request(o, e, s)
+		p.addEtcdSpec(o, e, s)
 	} else {
 		p.Split.Remove = append(p.Split.Remove, e.Resource)
 	}
@@ -235,7 +236,7 @@ func recheck(o Observed, p Plan, renewal time.Duration) time.Duration {
 		upgrade.Recheck(o.Tenant, p.Status.Upgrade), health.Recheck(p.Status.Conditions),
 	}
 	next := nextProbe(p.Status)
-	if (health.Asked || health.ReadyPods(Etcd) > 0) && (next < tenant.ProbePeriod || !atRest(o, p)) {
+	if (health.Probed || health.ReadyPods(Etcd) > 0) && (next < tenant.ProbePeriod || !atRest(o, p)) {
 		waits = append(waits, next)
 	}
 	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {

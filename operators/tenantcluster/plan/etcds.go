@@ -123,7 +123,7 @@ func ComponentsOf(t *v1alpha1.TenantCluster) (all []string) {
 	for _, resource := range datastore.Resources(t) {
 		all = append(all, resource.Component())
 	}
-	return append(all, Components[1:]...)
+	return append(all, tenant.Stateless...)
 }
 
 // EtcdClusterNames returns the names of all of a tenant's EtcdClusters, the main one first.
@@ -145,7 +145,7 @@ func planEtcds(o Observed, in rollout.Input, p *Plan) tenant.Fault {
 		if e.Resource != "" {
 			s.Template = dedicatedTemplate(o, in, e, p.etcds[""])
 		}
-		p.request(o, e, s)
+		p.addEtcdSpec(o, e, s)
 	}
 	return invalid
 }
@@ -168,8 +168,8 @@ func dedicatedTemplate(o Observed, in rollout.Input, e datastore.Etcd, main etcd
 	return nil
 }
 
-// request adds the ConfigMap that holds an etcd's Spec, and the EtcdCluster update with that Spec's digest.
-func (p *Plan) request(o Observed, e datastore.Etcd, s etcdset.Spec) {
+// addEtcdSpec adds the ConfigMap that holds an etcd's Spec, and the EtcdCluster update with that Spec's digest.
+func (p *Plan) addEtcdSpec(o Observed, e datastore.Etcd, s etcdset.Spec) {
 	s.Source = o.source
 	if !s.Fits(e.Deployed) {
 		s.Replaces = e.Deployed.Hash

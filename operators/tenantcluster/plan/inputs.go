@@ -40,7 +40,7 @@ func controlPlaneOf(o Observed) controlplane.State {
 func healthOf(o Observed) finding.Input {
 	f := o.Function
 	return finding.Input{
-		State: controlPlaneOf(o), Findings: f.Findings, Asked: f.Asked, NoDefaultRoles: f.NoDefaultRoles,
+		State: controlPlaneOf(o), Findings: f.Findings, Probed: f.Asked, NoDefaultRoles: f.NoDefaultRoles,
 		CanaryFault: f.Fault, ControllerFault: f.Controller, SchedulerFault: f.Scheduler, ProberFault: f.Prober,
 	}
 }
@@ -99,9 +99,9 @@ func credentialsOf(o Observed) credential.Input {
 	if o.Address != "" {
 		in.APIHosts = expose.APIHosts(exposureOf(o))
 	}
-	in.Further = extra.Certificates(o.Tenant)
+	in.ExtraRequests = extra.Certificates(o.Tenant)
 	if HasTunnel(o.Tenant) {
-		in.Further = append(in.Further, render.TunnelCertificate(exposureOf(o)))
+		in.ExtraRequests = append(in.ExtraRequests, render.TunnelCertificate(exposureOf(o)))
 	}
 	return in
 }
@@ -121,20 +121,20 @@ func identityOf(keys credential.Input, main datastore.Etcd) *v1alpha1.TenantIden
 }
 
 func rotationsOf(o Observed) rotation.Input {
-	pods := renderOf(o, Config{})
-	main := pods.MainEtcd()
+	state := renderOf(o, Config{})
+	main := state.MainEtcd()
 	in := rotation.Input{
-		Now: o.Now, Tenant: o.Tenant, Keys: pods.Keys, State: o.Rotation, Findings: o.Function.Findings,
-		HasAPIServer: pods.HasAPIServer(), UserEncryption: config.EncryptsItself(pods.Configuration(APIServer)),
+		Now: o.Now, Tenant: o.Tenant, Keys: state.Keys, State: o.Rotation, Findings: o.Function.Findings,
+		HasAPIServer: state.HasAPIServer(), UserEncryption: config.EncryptsItself(state.Configuration(APIServer)),
 		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: main.KnownIdentity()}, AcceptedLosses: map[string]string{},
 	}
 	for _, component := range Components {
-		if pods.ReadyPods(component) == 0 || component != Etcd && !pods.Rolled(component) {
+		if state.ReadyPods(component) == 0 || component != Etcd && !state.Rolled(component) {
 			in.Unsettled = append(in.Unsettled, component)
 		}
 	}
-	for _, e := range pods.Etcds {
-		if e.GatewayLacksCAs() {
+	for _, e := range state.Etcds {
+		if e.GatewayLacksCAs() { // List the gateway as an unready pod, so that rotations wait for it.
 			in.State.Pods = append(slices.Clip(in.State.Pods), RotationPod{Component: EtcdGatewayName(e.Names())})
 		}
 	}
@@ -142,7 +142,7 @@ func rotationsOf(o Observed) rotation.Input {
 		return in
 	}
 	in.Wait = running(o).Wait(disruption.Rotation)
-	for _, c := range []metav1.Condition{healthOf(o).Available(main), pods.EtcdHealthy(main)} {
+	for _, c := range []metav1.Condition{healthOf(o).Available(main), state.EtcdHealthy(main)} {
 		if c.Status != metav1.ConditionTrue {
 			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))
 		}

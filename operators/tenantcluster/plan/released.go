@@ -25,18 +25,19 @@ const preflightPrefix = "preflight-etcd-"
 // Decide is DecideTenant plus the objects and steps that the EtcdCluster controller would plan, from the etcd pods,
 // claims and members in Observed. It is kept for callers of the released API; the operator itself calls DecideTenant.
 func Decide(o Observed, c Config) Plan {
-	reported := withReports(o, Plan{})
-	reported = withReports(o, DecideTenant(reported, c)) // Simulate the EtcdClusters' response to a first plan.
-	p := DecideTenant(reported, c)
+	simulated := withSimulatedClusters(o, Plan{})
+	simulated = withSimulatedClusters(o, DecideTenant(simulated, c)) // Simulate the EtcdClusters' response to a first plan.
+	p := DecideTenant(simulated, c)
 	p.EtcdClusters = nil
-	current := WithDedicatedEtcds(reported)
+	current := WithDedicatedEtcds(simulated)
 	for _, resource := range slices.Sorted(maps.Keys(p.etcds)) {
-		p.addLifeCycle(o, etcdOf(current, resource))
+		p.addEtcdSteps(o, etcdOf(current, resource))
 	}
 	return p
 }
 
-func (p *Plan) addLifeCycle(o Observed, e datastore.Etcd) {
+// addEtcdSteps replaces the ConfigMap with an etcd's Spec by the objects and steps that its controller would plan.
+func (p *Plan) addEtcdSteps(o Observed, e datastore.Etcd) {
 	w := workloadOf(o, e, p.etcds[e.Resource])
 	decided := etcdset.Decide(w)
 	steps := EtcdSteps{Resource: e.Resource, EndBootstrap: w.Bootstrapping && decided.Bootstrapped}
@@ -44,12 +45,12 @@ func (p *Plan) addLifeCycle(o Observed, e datastore.Etcd) {
 		steps.EtcdCluster = etcdOf(o, e.Resource).Request("")
 	}
 	objects := slices.DeleteFunc(decided.Apply, func(object metav1.Object) bool {
-		bootstrap, is := object.(*corev1.ConfigMap)
+		bootstrap, isBootstrap := object.(*corev1.ConfigMap)
 		steps.Bootstrap = cmp.Or(bootstrap, steps.Bootstrap)
-		return is
+		return isBootstrap
 	})
-	stored := slices.IndexFunc(p.Objects, func(object metav1.Object) bool { return object.GetName() == e.Names().WorkloadConfigMap() })
-	p.Objects = slices.Replace(p.Objects, stored, stored+1, objects...)
+	specAt := slices.IndexFunc(p.Objects, func(object metav1.Object) bool { return object.GetName() == e.Names().WorkloadConfigMap() })
+	p.Objects = slices.Replace(p.Objects, specAt, specAt+1, objects...)
 	p.Unwanted = append(p.Unwanted, decided.Remove...)
 	if pod, found := podstate.Named(o.Pods, decided.Restart.Restart); found {
 		steps.Restart = &Restart{Pod: pod.Name, UID: pod.UID, MoveLeader: decided.Restart.MoveLeader, Reason: "its pod template changed"}
@@ -60,7 +61,7 @@ func (p *Plan) addLifeCycle(o Observed, e datastore.Etcd) {
 	}
 	p.EtcdCluster, p.Bootstrap, p.EndBootstrap, p.Restart = steps.EtcdCluster, steps.Bootstrap, steps.EndBootstrap, steps.Restart
 	passed := w.Preflight != nil && w.Preflight.Succeeded
-	w.Preflight, w.PreflightRefusal = nil, ""
+	w.Preflight, w.PreflightRefusal = nil, "" // Decide again as if there were no preflight pod, to get its spec.
 	if pod := etcdset.Decide(w).Preflight; pod != nil {
 		pod.Name = preflightPrefix + StartDigest(w.Spec.Template.Spec)
 		if _, exists := podstate.Named(o.Preflights, pod.Name); !exists || !passed {
@@ -107,30 +108,31 @@ func memberPod(p Pod) etcdset.Pod {
 	}
 }
 
-// withReports gives each EtcdCluster the status that its controllers would report for the Specs of a plan.
-func withReports(o Observed, p Plan) Observed {
-	reported, current := o, WithDedicatedEtcds(o)
-	reported.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{}
-	maps.Copy(reported.DedicatedEtcd.Clusters, o.DedicatedEtcd.Clusters)
+// withSimulatedClusters gives each EtcdCluster the status that its controllers would report for the Specs of a plan.
+func withSimulatedClusters(o Observed, p Plan) Observed {
+	simulated, current := o, WithDedicatedEtcds(o)
+	simulated.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{}
+	maps.Copy(simulated.DedicatedEtcd.Clusters, o.DedicatedEtcd.Clusters)
 	for _, e := range allEtcds(current) {
 		seen := observedEtcd(o, e.Resource)
 		if e.Cluster == nil || e.Own() != nil {
-			seen.Cluster = report(o, e, p.etcds[e.Resource])
+			seen.Cluster = simulateCluster(o, e, p.etcds[e.Resource])
 		}
 		if e.Resource == "" {
-			reported.EtcdCluster = seen.Cluster
+			simulated.EtcdCluster = seen.Cluster
 			continue
 		}
 		leftovers := e.Cluster != nil || len(seen.Pods) > 0 || seen.Claims == nil || seen.Claims.Count > 0
 		if o.Tenant.DedicatedEtcdStatus(e.Resource).Removing && !leftovers {
 			seen.Cluster = nil
 		}
-		reported.DedicatedEtcd.Clusters[e.Resource] = seen
+		simulated.DedicatedEtcd.Clusters[e.Resource] = seen
 	}
-	return reported
+	return simulated
 }
 
-func report(o Observed, e datastore.Etcd, s etcdset.Spec) *v1alpha1.EtcdCluster {
+// simulateCluster returns an etcd's EtcdCluster as it would be once its controller has reconciled the Spec s.
+func simulateCluster(o Observed, e datastore.Etcd, s etcdset.Spec) *v1alpha1.EtcdCluster {
 	_, digest := s.ConfigMap()
 	c, seen, w := cmp.Or(e.Request(digest), e.Cluster.DeepCopy()), observedEtcd(o, e.Resource), workloadOf(o, e, s)
 	problem := etcdset.Decide(w).Problem
@@ -148,11 +150,11 @@ func report(o Observed, e datastore.Etcd, s etcdset.Spec) *v1alpha1.EtcdCluster 
 	apimeta.RemoveStatusCondition(&c.Status.Conditions, v1alpha1.AvailableCondition)
 	c.Status.Conditions = append(c.Status.Conditions, workload, tenant.ConditionTrue(v1alpha1.AvailableCondition, "Serving", ""))
 	c.Status.Bootstrapped = w.Initialized() && !seen.BootstrapExists
-	reportMembers(&c.Status, seen.Members)
+	setMemberStatuses(&c.Status, seen.Members)
 	return c
 }
 
-func reportMembers(s *v1alpha1.EtcdClusterStatus, probed []Member) {
+func setMemberStatuses(s *v1alpha1.EtcdClusterStatus, probed []Member) {
 	for i := range s.Members {
 		s.Members[i].Healthy = false
 	}
@@ -168,7 +170,7 @@ func reportMembers(s *v1alpha1.EtcdClusterStatus, probed []Member) {
 	}
 }
 
-// replacedData describes members that serve other data than the known.
+// replacedData describes how the members contradict the recorded cluster ID or revision; "" if they do not.
 func replacedData(known *v1alpha1.EtcdIdentity, members []Member) string {
 	i := slices.IndexFunc(members, func(m Member) bool { return m.Leader && m.Healthy })
 	if known == nil || i < 0 {

@@ -150,7 +150,7 @@ func (s State) IsStopped(component string) bool {
 // Settled reports whether all pods are ready, and no Deployment of the control plane is rolling out.
 func (s State) Settled() bool {
 	return !slices.ContainsFunc(s.Pods, func(pod podstate.Pod) bool { return !pod.Finished && (!pod.Ready || pod.Terminating) }) &&
-		!slices.ContainsFunc(tenant.Components[1:], func(component string) bool { return !s.Rolled(component) })
+		!slices.ContainsFunc(tenant.Stateless, func(component string) bool { return !s.Rolled(component) })
 }
 
 // CanStart reports whether what a stateless component depends on is ready.

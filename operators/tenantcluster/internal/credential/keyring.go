@@ -35,7 +35,8 @@ func LacksKeyring(in Input) bool {
 	}
 	_, exists := in.Credentials[v1alpha1.KeyringSecret]
 	source, possible := sourceOf(in, v1alpha1.KeyringSecret)
-	return exists || source != "" || !possible
+	willBeGenerated := !exists && possible && source == "" // A new, empty keyring adds nothing to trust.
+	return !willBeGenerated
 }
 
 // RotationOf returns the latest rotation of a CA or key.

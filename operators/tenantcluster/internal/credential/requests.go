@@ -113,8 +113,8 @@ type Input struct {
 	// Endpoint and APIHosts are nil until the API servers have their address.
 	Endpoint *v1alpha1.Endpoint
 	APIHosts []string
-	// Further are the requests for the certificates of the konnectivity server and of extra components.
-	Further []Request
+	// ExtraRequests are the requests for the certificates of the konnectivity server and of extra components.
+	ExtraRequests []Request
 }
 
 // Requests lists the tenant's credentials, CAs first. The API servers' certificates need their address.
@@ -144,7 +144,7 @@ func Requests(in Input) []Request {
 	if in.APIHosts != nil {
 		all = append(all, server(t, APIServerServing, CA, in.APIHosts))
 	}
-	return append(all, in.Further...)
+	return append(all, in.ExtraRequests...)
 }
 
 func authority(t *v1alpha1.TenantCluster, name string) Request {

@@ -11,7 +11,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Evidence is the input for finding out which dedicated etcds a tenant has. All fields but Tenant are optional.
+// Evidence is the input for finding out which dedicated etcds a tenant has: those that store a single resource, such as
+// events. A record describes one, and is Routed if API servers use it. All fields but Tenant are optional.
 type Evidence struct {
 	Tenant           *v1alpha1.TenantCluster
 	Copies           []credential.Copy
@@ -19,11 +20,11 @@ type Evidence struct {
 	// HasAPIServers is true if the API servers have a Deployment, and APIServerArgs are its arguments.
 	HasAPIServers bool
 	APIServerArgs []string
-	// Found lists the resources of which an etcd has left a StatefulSet, a volume or an EtcdCluster.
+	// Found lists the resources whose etcd still has a StatefulSet, a volume or an EtcdCluster.
 	Found []v1alpha1.DedicatedResource
 }
 
-// Records returns the dedicated etcds that the tenant has now. A split adds one that is neither initialized nor routed.
+// Records returns the dedicated etcds that the tenant has now, including those whose data is still being moved in.
 func (in Evidence) Records() (all []v1alpha1.DedicatedEtcd) {
 	for _, resource := range v1alpha1.DedicatedResources() {
 		if record, has := in.record(resource); has {
@@ -114,8 +115,8 @@ func MayBootstrap(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource
 	return has && !record.Initialized
 }
 
-// SetFault rejects a spec.etcd.dedicated that omits a resource which already has its own etcd. A preset may omit one.
-func SetFault(t *v1alpha1.TenantCluster) tenant.Fault {
+// DroppedFault rejects a spec.etcd.dedicated that omits a resource which already has its own etcd. A preset may do so.
+func DroppedFault(t *v1alpha1.TenantCluster) tenant.Fault {
 	var names []string
 	lacks := false
 	for _, record := range (Evidence{Tenant: t}).Records() {

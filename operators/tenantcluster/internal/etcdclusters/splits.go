@@ -15,8 +15,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// Migrations reads the EtcdMigrations of dedicated etcds. Until API servers use an etcd, it bypasses the cache, because
-// a missing EtcdMigration allows that etcd to be removed.
+// Migrations reads the EtcdMigrations of splits, which move a resource to its own etcd. Until API servers use that etcd
+// (Routed), it bypasses the cache, because a missing EtcdMigration allows the etcd to be removed.
 func (r Client) Migrations(
 	ctx context.Context, records []v1alpha1.DedicatedEtcdStatus,
 ) (map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration, error) {
@@ -30,7 +30,8 @@ func (r Client) Migrations(
 		if err != nil {
 			return nil, err
 		}
-		if m != nil && m.Spec.Resource == string(s.Resource) && m.Spec.Target.Name == m.Name && (!s.Routed || len(m.Finalizers) > 0) {
+		isSplit := m != nil && m.Spec.Resource == string(s.Resource) && m.Spec.Target.Name == m.Name
+		if isSplit && (!s.Routed || len(m.Finalizers) > 0) {
 			all[s.Resource] = m
 		}
 	}
@@ -41,7 +42,7 @@ func (r Client) key(name string) client.ObjectKey {
 	return client.ObjectKey{Namespace: r.Tenant.Namespace, Name: name}
 }
 
-// Targets reads the clusters to which whole etcds of the tenant were migrated.
+// Targets reads the EtcdClusters to which whole etcds were migrated: those that serve the key prefix "", or all keys.
 func (r Client) Targets(
 	ctx context.Context, main *v1alpha1.EtcdCluster, dedicated map[v1alpha1.DedicatedResource]plan.ObservedEtcd,
 ) (map[string]*v1alpha1.EtcdCluster, error) {

@@ -31,8 +31,8 @@ const (
 type Input struct {
 	controlplane.State
 	Findings Set
-	// Asked is true if the API probe ran. NoDefaultRoles is true if the default ClusterRoles are missing.
-	Asked, NoDefaultRoles bool
+	// Probed is true if the API probe ran. NoDefaultRoles is true if the default ClusterRoles are missing.
+	Probed, NoDefaultRoles bool
 	// Why each check fails, or "": the canary (a test write, read and watch), the leader Leases, and the prober's RBAC.
 	CanaryFault, ControllerFault, SchedulerFault, ProberFault string
 }
@@ -67,7 +67,7 @@ func (in Input) EtcdConditions(all []datastore.Etcd) (healthy, usable metav1.Con
 
 // Available is the condition Available, as far as it depends on the API servers and on one etcd.
 func (in Input) Available(e datastore.Etcd) metav1.Condition {
-	failing := !in.Asked || in.CanaryFault != ""
+	failing := !in.Probed || in.CanaryFault != ""
 	lock, lost := e.Serving().Lock, e.DataLoss()
 	switch {
 	case lock != nil:
@@ -86,7 +86,7 @@ func (in Input) Available(e datastore.Etcd) metav1.Condition {
 
 func (in Input) apiAvailable() metav1.Condition {
 	switch {
-	case !in.Asked:
+	case !in.Probed:
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", in.NotReady(tenant.APIServer))
 	case in.CanaryFault != "":
 		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", in.CanaryFault)
@@ -102,7 +102,7 @@ func (in Input) ComponentsHealthy() metav1.Condition {
 	faults := map[string]string{tenant.ControllerManager: in.ControllerFault, tenant.Scheduler: in.SchedulerFault}
 	maps.DeleteFunc(faults, func(_, why string) bool { return why == "" })
 	switch {
-	case !in.Asked:
+	case !in.Probed:
 		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked",
 			"cannot check the leader Leases because the tenant's API server is not ready")
 	case len(faults) > 0 && in.Findings.LeasesBlocked != "":
@@ -131,7 +131,7 @@ func (in Input) proberAdmitted() []metav1.Condition {
 	switch {
 	case in.ProberFault != "":
 		return []metav1.Condition{tenant.ConditionFalse(v1alpha1.ProberAdmittedCondition, "NotAdmitted", in.ProberFault)}
-	case in.Asked && in.CanaryFault == "" &&
+	case in.Probed && in.CanaryFault == "" &&
 		tenant.FindCondition(in.Tenant.Status.Conditions, v1alpha1.ProberAdmittedCondition) != nil:
 		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted",
 			"the cluster-scaler's probe has access to the tenant")}
@@ -148,13 +148,13 @@ func (in Input) inspectedConditions() (all []metav1.Condition) {
 		{in.permissionsIntact(), inspected || in.NoDefaultRoles},
 		{in.podsAdmitted(), inspected}, {in.issuersReachable(), inspected},
 		{in.retiredCAsRemoved(), in.Findings.TrustCurrent || in.Findings.TrustError != ""},
-		{in.canaryAdmitted(), in.Asked && in.CanaryFault == ""},
+		{in.canaryAdmitted(), in.Probed && in.CanaryFault == ""},
 	} {
 		switch last := tenant.FindCondition(stored, c.Type); {
 		case last == nil && (!c.known || c.Status == metav1.ConditionTrue): // It has never been False: omit it.
 		case c.known:
 			all = append(all, c.Condition)
-		case in.Asked || last.Status != metav1.ConditionFalse: // There is no new result: keep the stored one.
+		case in.Probed || last.Status != metav1.ConditionFalse: // There is no new result: keep the stored one.
 			all = append(all, *last)
 		default:
 			all = append(all, metav1.Condition{

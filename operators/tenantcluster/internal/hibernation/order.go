@@ -76,7 +76,7 @@ func (in Input) Stop(steps *Steps) {
 
 // Wake scales up each Deployment once its dependencies are ready, as for a new tenant. etcd starts without waiting.
 func (in Input) Wake(steps *Steps) {
-	for _, component := range tenant.Components[1:] {
+	for _, component := range tenant.Stateless {
 		if !in.KeepsStopped(component) {
 			steps.Scale = in.Scale(steps.Scale, component, tenant.Replicas(in.Tenant, component))
 		}
@@ -85,7 +85,7 @@ func (in Input) Wake(steps *Steps) {
 
 // ShouldStopEtcd reports whether etcd must stop: all its clients have, and no export or final backup needs it.
 func (in Input) ShouldStopEtcd() bool {
-	running := slices.ContainsFunc(tenant.Components[1:], func(component string) bool { return !in.IsStopped(component) })
+	running := slices.ContainsFunc(tenant.Stateless, func(component string) bool { return !in.IsStopped(component) })
 	return in.ShouldSleep() && !running && !tenant.AwaitsFinalBackup(in.Tenant) && !awaitsExport(in.Tenant)
 }
 
@@ -191,7 +191,7 @@ func stopping(component string, pods []string) string {
 
 func (in Input) wakeStatus(s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
 	waking := in.inPhase(v1alpha1.PhaseWaking)
-	started := !slices.ContainsFunc(tenant.Components[1:], func(component string) bool { return in.Deployments[component].Replicas == 0 })
+	started := !slices.ContainsFunc(tenant.Stateless, func(component string) bool { return in.Deployments[component].Replicas == 0 })
 	if started && (tenant.Serving(desired) || in.Now.Sub(waking.Since.Time) >= wakeTimeout) {
 		held := slices.ContainsFunc(tenant.Components, in.Holds) // A held template may differ from the spec.
 		if tenant.Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && held {

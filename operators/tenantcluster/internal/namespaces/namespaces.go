@@ -173,6 +173,7 @@ func repair(ctx context.Context, c metacluster.Client, tc *v1alpha1.TenantCluste
 		return fmt.Errorf("namespace %s is no longer labeled as this tenant's", before.Name)
 	}
 	after := before.DeepCopy()
+	// Two annotations list the keys that the operator has added. Remove those keys, so that only wanted ones return.
 	for record, added := range map[string]map[string]string{
 		v1alpha1.TemplateLabelsAnnotation: after.Labels, v1alpha1.ExtraAnnotationsAnnotation: after.Annotations,
 	} {
@@ -199,7 +200,7 @@ const (
 	namespacePrefix = "namespace "
 	// podGraceSeconds is short, because a deleted tenant has no clients to drain.
 	podGraceSeconds = int64(1)
-	page            = int64(500)
+	pageSize        = int64(500)
 )
 
 // RetryAfter is how long to wait for what Delete has reported as left.
@@ -265,7 +266,7 @@ func clearNamespace(ctx context.Context, c metacluster.Client, name string) (str
 func volumesLeft(ctx context.Context, c metacluster.Client, namespace string) (string, error) {
 	var list corev1.PersistentVolumeList
 	for {
-		if err := c.Direct.List(ctx, &list, client.Limit(page), client.Continue(list.Continue)); err != nil {
+		if err := c.Direct.List(ctx, &list, client.Limit(pageSize), client.Continue(list.Continue)); err != nil {
 			return "", err
 		}
 		for _, v := range list.Items {

@@ -36,8 +36,9 @@ func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
 		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
 		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves, Bootstrapped: s.Bootstrapped,
 	}
-	if s.Identity != nil { // Count revision steps as package datastore does: doublings, then RevisionCopyStep.
-		steps := s.Identity.Revision/datastore.RevisionCopyStep + int64(bits.Len64(uint64(min(s.Identity.Revision, datastore.RevisionCopyStep))))
+	if s.Identity != nil { // The revision counts as changed when it doubles, and later once per RevisionCopyStep.
+		doublings := bits.Len64(uint64(min(s.Identity.Revision, datastore.RevisionCopyStep)))
+		steps := int64(doublings) + s.Identity.Revision/datastore.RevisionCopyStep
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
 	}
 	if g := s.Gateway; g != nil {

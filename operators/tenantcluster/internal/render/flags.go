@@ -195,7 +195,7 @@ func controllerTuningFlags(t *v1alpha1.TenantCluster, component string) config.F
 			all.Add(group)
 		}
 	}
-	secret := programs[component].secrets[0] // its own certificate
+	secret := podSettingsOf[component].secrets[0] // its own certificate
 	// Without a certificate, a controller generates RSA keys at each start, and every probe costs an RSA signature.
 	addGroup(config.Flags{"tls-cert-file": tenant.CertFile(secret), "tls-private-key-file": tenant.KeyFile(secret)}, "cert-dir")
 	addGroup(leaseTiming, "config") // Flags would override the timing in the scheduler's file.

@@ -43,8 +43,8 @@ const (
 	evictableVolumesAnnotation = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
 )
 
-// program is what differs between the components' pods.
-type program struct {
+// podSettings is what differs between the components' pods.
+type podSettings struct {
 	component string
 	name      string   // of its workload and container; the component, except for a dedicated etcd
 	sizedAs   string   // whose size applies: a dedicated etcd's own, even when hashed under the main name
@@ -61,7 +61,7 @@ type probes struct {
 	startup, failing int32  // seconds until the startup probe and the liveness probe fail
 }
 
-var programs = map[string]program{
+var podSettingsOf = map[string]podSettings{
 	tenant.Etcd: {
 		secrets: []string{credential.EtcdServer, credential.EtcdPeer}, ports: etcdset.Ports, grace: 30,
 		probe: probes{tenant.MetricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
@@ -100,7 +100,7 @@ func (in Input) emptyTemplate(name string) corev1.PodTemplateSpec {
 	}
 }
 
-func (in Input) unhashedTemplate(p program, r Revision) (corev1.PodTemplateSpec, error) {
+func (in Input) unhashedTemplate(p podSettings, r Revision) (corev1.PodTemplateSpec, error) {
 	image, err := in.Image(p.component)
 	if err != nil {
 		return corev1.PodTemplateSpec{}, err
@@ -141,7 +141,7 @@ func forbidEmptyStart(t *v1alpha1.TenantCluster, name string, pods *corev1.PodTe
 }
 
 // container returns a component's own container, and adds its volumes to the pod.
-func (in Input) container(p program, r Revision, image string, pod *corev1.PodSpec) corev1.Container {
+func (in Input) container(p podSettings, r Revision, image string, pod *corev1.PodSpec) corev1.Container {
 	size := sizing.InitialSize(in.Tenant, p.component)
 	if in.Config.SizeInTemplate {
 		size = sizing.TemplateSize(in.Sizing, in.Tenant, p.sizedAs)
@@ -150,9 +150,9 @@ func (in Input) container(p program, r Revision, image string, pod *corev1.PodSp
 		Name: p.name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
 		Command: []string{p.component}, Args: in.argsAt(p.name, r),
 		Resources: size.Requirements(), ResizePolicy: inPlace, SecurityContext: podspec.ContainerSecurity(),
-		StartupProbe:   p.probe.get(p.probe.live, 1, p.probe.startup),
-		LivenessProbe:  p.probe.get(p.probe.live, 10, p.probe.failing),
-		ReadinessProbe: p.probe.get(p.probe.ready, 1, 3),
+		StartupProbe:   p.probe.httpGet(p.probe.live, 1, p.probe.startup),
+		LivenessProbe:  p.probe.httpGet(p.probe.live, 10, p.probe.failing),
+		ReadinessProbe: p.probe.httpGet(p.probe.ready, 1, 3),
 	}
 	for _, name := range tenant.SortedKeys(p.ports) {
 		c.Ports = append(c.Ports, corev1.ContainerPort{Name: name, ContainerPort: p.ports[name], Protocol: corev1.ProtocolTCP})
@@ -185,7 +185,7 @@ func configMapVolume(name, configMap string) corev1.Volume {
 	}}}
 }
 
-// adaptToPlatforms makes the container's changes of RevisionPlatforms.
+// adaptToPlatforms adds what RevisionPlatforms changes in a container: a capability, error logs and probe timeouts.
 func adaptToPlatforms(c *corev1.Container) {
 	if c.Name == tenant.APIServer {
 		// The official binary has this file capability, and Linux refuses to execute it outside the bounding set.
@@ -205,13 +205,14 @@ var inPlace = []corev1.ContainerResizePolicy{
 	{ResourceName: corev1.ResourceMemory, RestartPolicy: corev1.NotRequired},
 }
 
-// get returns an HTTP probe that fails after the given seconds.
-func (p probes) get(path string, period, giveUp int32) *corev1.Probe {
+// httpGet returns an HTTP probe that runs every period seconds, and fails after failAfter seconds of errors.
+func (p probes) httpGet(path string, period, failAfter int32) *corev1.Probe {
 	return &corev1.Probe{
 		ProbeHandler: corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{
 			Path: path, Port: intstr.FromInt32(p.port), Scheme: p.scheme,
 		}},
-		PeriodSeconds: period, TimeoutSeconds: min(5, max(1, giveUp/2)), FailureThreshold: max(giveUp/period, 1), SuccessThreshold: 1,
+		PeriodSeconds: period, TimeoutSeconds: min(5, max(1, failAfter/2)),
+		FailureThreshold: max(failAfter/period, 1), SuccessThreshold: 1,
 	}
 }
 
@@ -284,8 +285,8 @@ var connectionHealthCheck = []corev1.EnvVar{
 	{Name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", Value: "10"}, {Name: "HTTP2_PING_TIMEOUT_SECONDS", Value: "5"},
 }
 
-// tuneForIdle makes the changes of RevisionIdle to a complete pod, except for its flags.
-func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
+// tuneForIdle lowers the cost of an idle pod and speeds up failover. It makes all changes of RevisionIdle but flags.
+func tuneForIdle(t *v1alpha1.TenantCluster, p podSettings, pod *corev1.PodSpec) {
 	own := &pod.Containers[0]
 	own.Env = append(own.Env, sizing.RuntimeEnv(t.Spec.Preset, p.name)...)
 	podspec.KeepSizingCached(pod)

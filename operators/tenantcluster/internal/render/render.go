@@ -175,7 +175,7 @@ func (in Input) TemplateAt(component string, r Revision) (corev1.PodTemplateSpec
 	if r < RevisionPlatforms { // RevisionInitial ignores these settings, so setting them restarts no pod.
 		in.Config.PullSecrets, in.Config.OmitUserIDs, in.Config.Images.sharedOnly = nil, false, true
 	}
-	p := programs[tenant.KindOf(component)]
+	p := podSettingsOf[tenant.KindOf(component)]
 	p.component, p.name, p.sizedAs = tenant.KindOf(component), component, component
 	t, err := in.unhashedTemplate(p, r)
 	hashed := t
@@ -198,7 +198,7 @@ func (in Input) hashTemplate(t corev1.PodTemplateSpec, secrets []string) string 
 
 // IsTrusted reports whether all CAs and keys of a component are known. The hash of its template depends on them.
 func (in Input) IsTrusted(component string) bool {
-	return credential.Trusted(in.Keys, programs[tenant.KindOf(component)].secrets)
+	return credential.Trusted(in.Keys, podSettingsOf[tenant.KindOf(component)].secrets)
 }
 
 // Version returns the version that a component is to run. The controller manager and the scheduler must not be newer
@@ -242,12 +242,12 @@ func (i Images) forTenant(t *v1alpha1.TenantCluster) Images {
 // Etcd returns the image of an etcd version.
 func (i Images) Etcd(version string) (string, error) { return i.find(tenant.Etcd, version) }
 
-func (i Images) find(program, version string) (string, error) {
+func (i Images) find(component, version string) (string, error) {
 	source := "kubernetes"
-	if program == tenant.Etcd {
+	if component == tenant.Etcd {
 		source = tenant.Etcd
 	}
-	if image, ok := i.Exact[program+"@"+version]; ok && !i.sharedOnly {
+	if image, ok := i.Exact[component+"@"+version]; ok && !i.sharedOnly {
 		return image, nil
 	}
 	if image, ok := i.Exact[source+"@"+version]; ok {
@@ -255,12 +255,12 @@ func (i Images) find(program, version string) (string, error) {
 	}
 	if i.Repository == "" {
 		return "", fmt.Errorf("no image is configured for %s %s; start master-operator with --image %s@%s=<image> "+
-			"or --image-repository", program, version, source, version)
+			"or --image-repository", component, version, source, version)
 	}
-	if program == tenant.Etcd {
+	if component == tenant.Etcd {
 		version = strings.TrimPrefix(version, "v") + "-0" // as registry.k8s.io tags it
 	}
-	return i.Repository + "/" + program + ":" + version, nil
+	return i.Repository + "/" + component + ":" + version, nil
 }
 
 // InitialEtcdVersion is that of a new tenant. It prefers the newest etcd for which the operator was given an image.

@@ -72,9 +72,9 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 			{Name: credential.FrontProxyClient, MountPath: path.Join(tenant.PKIFolder, credential.FrontProxyClient), ReadOnly: true},
 			{Name: gatewayrules.ConfigMap, MountPath: apiGatewayFolder, ReadOnly: true},
 		},
-		StartupProbe:   health.get("/api-gateway/healthz", 1, 60),
-		LivenessProbe:  health.get("/api-gateway/healthz", 10, 60),
-		ReadinessProbe: health.get("/api-gateway/healthz", 2, 6),
+		StartupProbe:   health.httpGet("/api-gateway/healthz", 1, 60),
+		LivenessProbe:  health.httpGet("/api-gateway/healthz", 10, 60),
+		ReadinessProbe: health.httpGet("/api-gateway/healthz", 2, 6),
 	}
 	adaptToPlatforms(&container)
 	return container
@@ -223,7 +223,7 @@ func (in Input) extraContainer(spec v1alpha1.ExtraComponent, pod *corev1.PodSpec
 	if check := spec.HealthCheck; check != nil {
 		health := probes{port: check.Port, scheme: cmp.Or(corev1.URIScheme(check.Scheme), corev1.URISchemeHTTP)}
 		at := cmp.Or(check.Path, "/healthz")
-		container.ReadinessProbe, container.LivenessProbe = health.get(at, 10, 30), health.get(at, 60, 300)
+		container.ReadinessProbe, container.LivenessProbe = health.httpGet(at, 10, 30), health.httpGet(at, 60, 300)
 	}
 	return container
 }

@@ -121,7 +121,7 @@ func tunnelSidecar(image string, apiReady *corev1.Probe) corev1.Container {
 		Ports:           []corev1.ContainerPort{{Name: expose.TunnelPortName, ContainerPort: expose.TunnelPort, Protocol: corev1.ProtocolTCP}},
 		VolumeMounts:    []corev1.VolumeMount{{Name: expose.TunnelServer, MountPath: path.Join(tenant.PKIFolder, expose.TunnelServer), ReadOnly: true}},
 		SecurityContext: podspec.ContainerSecurity(), TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
-		LivenessProbe: health.get("/healthz", 10, 60), ReadinessProbe: agentHeadStart(apiReady),
+		LivenessProbe: health.httpGet("/healthz", 10, 60), ReadinessProbe: agentHeadStart(apiReady),
 	}
 }
 

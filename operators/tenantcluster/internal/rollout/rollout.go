@@ -83,7 +83,7 @@ func (in Input) awaitsAPIServers(component string) bool {
 
 // Plan skips the components whose spec is invalid, and returns the first fault.
 func (in Input) Plan() (steps Steps, invalid tenant.Fault) {
-	for _, component := range tenant.Components[1:] {
+	for _, component := range tenant.Stateless {
 		invalid = cmp.Or(invalid, in.planDeployment(&steps, component))
 		in.planBudget(&steps, component)
 	}
@@ -170,7 +170,7 @@ func (in Input) extraIsHeld(spec v1alpha1.ExtraComponent) bool {
 // revertRollouts rolls failing rollouts back to the template of the ready pods before a hibernation, and reports
 // whether there are any. After waking there would be no old pod to fall back on.
 func (in Input) revertRollouts(steps *Steps) (reverting bool) {
-	for _, component := range tenant.Components[1:] {
+	for _, component := range tenant.Stateless {
 		if d := in.Deployments[component]; d.LastReady != nil {
 			reverted := render.Deployment(in.Tenant, *d.LastReady, component, d.Replicas)
 			steps.Objects, reverting = append(steps.Objects, reverted), true

@@ -32,27 +32,28 @@ func cannotStartRotation(in Input) string {
 // waitsFor returns what keeps a running rotation in its phase; "" if it may go on.
 func waitsFor(in Input, name v1alpha1.Credential) string {
 	r := credential.KeyringOf(in.Keys).Rotation(name)
-	own := ""
+	phaseWait := ""
 	switch {
 	case r.Phase == v1alpha1.RotationWaitingForClients:
-		own = awaitedClients(in, name, r)
+		phaseWait = awaitedClients(in, name, r)
 	case r.Phase == v1alpha1.RotationRewriting && !progressOf(in, name).Done:
-		own = cmp.Or(progressOf(in, name).Message, "rewriting objects")
+		phaseWait = cmp.Or(progressOf(in, name).Message, "rewriting objects")
 	case r.Phase == v1alpha1.RotationRetiring && AwaitedPods(in) == "":
-		own = awaitedRemoval(in, name, r)
+		phaseWait = awaitedRemoval(in, name, r)
 	}
 	if isAsleep(in.Tenant) {
 		return "waiting for the tenant to wake from hibernation"
 	}
 	// All rotations share these gates, so that those that started together restart pods together.
-	return cmp.Or(own, awaitedCredentials(in), AwaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))
+	return cmp.Or(phaseWait, awaitedCredentials(in), AwaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))
 }
 
 // awaitedRemoval returns a wait message while the tenant still publishes a retired CA. If admission rejects the
 // removal, the rotation goes on, because the tenant's admin must not be able to block it.
 func awaitedRemoval(in Input, name v1alpha1.Credential, r keyring.Rotation) string {
 	found := in.Findings
-	if name != credential.CA && name != credential.FrontProxyCA || found.Started.After(r.Since) && (found.TrustCurrent || found.TrustError != "") {
+	removedOrRejected := found.Started.After(r.Since) && (found.TrustCurrent || found.TrustError != "")
+	if name != credential.CA && name != credential.FrontProxyCA || removedOrRejected {
 		return ""
 	}
 	return "removing the old CA from the tenant's ConfigMap kube-system/extension-apiserver-authentication"
@@ -103,15 +104,15 @@ func awaitedCredentials(in Input) string {
 
 // AwaitedPods returns a wait message while pods are unready or have an earlier phase's keys. Terminating pods count.
 func AwaitedPods(in Input) string {
-	marks := map[string]string{}
+	wanted := map[string]string{}
 	for _, name := range v1alpha1.Credentials() {
-		marks[string(name)] = annotationValue(in.Keys, string(name))
+		wanted[string(name)] = annotationValue(in.Keys, string(name))
 	}
 	pending := slices.Clone(in.Unsettled)
 	for _, pod := range in.State.Pods {
 		ready := pod.Ready || auxiliary.IsExtra(pod.Component) // A cloud's outage must not hold up a rotation.
 		if slices.ContainsFunc(credentialsOfComponent(pod.Component), func(name string) bool {
-			return !ready || pod.Annotations[RotationAnnotationPrefix+name] != marks[name]
+			return !ready || pod.Annotations[RotationAnnotationPrefix+name] != wanted[name]
 		}) {
 			pending = append(pending, pod.Component)
 		}

@@ -21,13 +21,13 @@ type Amounts struct {
 	CPU, Memory resource.Quantity
 }
 
-// presetS is the initial size: an idle tenant's measured usage plus headroom (see bench/README.md). Memory has a limit, to
-// isolate tenants. CPU has none, to avoid throttling on an idle node.
+// presetS has the initial CPU request, memory request and memory limit: an idle tenant's usage plus headroom (see
+// bench/README.md). The limit isolates tenants. CPU has none, to avoid throttling on an idle node.
 var presetS = map[string]Size{
-	tenant.Etcd:              {Amounts{resource.MustParse("50m"), resource.MustParse("96Mi")}, Amounts{Memory: resource.MustParse("512Mi")}},
-	tenant.APIServer:         {Amounts{resource.MustParse("100m"), resource.MustParse("320Mi")}, Amounts{Memory: resource.MustParse("1Gi")}},
-	tenant.ControllerManager: {Amounts{resource.MustParse("30m"), resource.MustParse("96Mi")}, Amounts{Memory: resource.MustParse("512Mi")}},
-	tenant.Scheduler:         {Amounts{resource.MustParse("20m"), resource.MustParse("64Mi")}, Amounts{Memory: resource.MustParse("256Mi")}},
+	tenant.Etcd:              presetSizeOf("50m", "96Mi", "512Mi"),
+	tenant.APIServer:         presetSizeOf("100m", "320Mi", "1Gi"),
+	tenant.ControllerManager: presetSizeOf("30m", "96Mi", "512Mi"),
+	tenant.Scheduler:         presetSizeOf("20m", "64Mi", "256Mi"),
 }
 
 // EffectiveSize is the initial size overridden by spec.sizing. If a request exceeds its limit, spec.sizing wins.

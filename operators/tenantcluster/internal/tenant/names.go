@@ -118,6 +118,9 @@ const (
 // Components are all components in starting order.
 var Components = []string{Etcd, APIServer, ControllerManager, Scheduler}
 
+// Stateless are the Components that run as Deployments: all but etcd.
+var Stateless = Components[1:]
+
 // Ports of the components.
 const (
 	APIPort        = 6443

@@ -66,7 +66,7 @@ func (in Planner) CheckNeeds() (needs Requirements) {
 }
 
 func (in Planner) inspectionDue() bool {
-	if !in.Health.Asked || !in.Requested.Awake() { // The API is not being probed.
+	if !in.Health.Probed || !in.Requested.Awake() {
 		return false
 	}
 	u := in.Tenant.Status.Upgrade

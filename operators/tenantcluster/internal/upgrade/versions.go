@@ -57,13 +57,13 @@ func (in Planner) runningVersions() v1alpha1.UpgradeVersions {
 // oldestMinor is the lowest minor version of any Kubernetes component. The skew policy permits one more.
 func (in Planner) oldestMinor() int {
 	oldest := MinorNumber(in.runningVersions().Kubernetes)
-	for _, component := range tenant.Components[1:] {
+	for _, component := range tenant.Stateless {
 		if version := in.DeployedVersion(component); version != "" {
 			oldest = min(oldest, MinorNumber(version))
 		}
 	}
 	for _, pod := range in.Seen.Pods {
-		if slices.Contains(tenant.Components[1:], pod.Component) && !pod.Terminating {
+		if slices.Contains(tenant.Stateless, pod.Component) && !pod.Terminating {
 			oldest = min(oldest, MinorNumber(pod.Version))
 		}
 	}

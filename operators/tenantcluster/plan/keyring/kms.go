@@ -51,7 +51,7 @@ func (k *Keyring) ForPlugins(available []string) *Keyring {
 
 type object = map[string]any
 
-// providersFor returns the providers of a resource's keys, starting with that of the first key.
+// providersFor returns a resource's providers for an EncryptionConfiguration, starting with that of the first key.
 func providersFor(resource string, keys []Key) (providers []object) {
 	local := slices.DeleteFunc(slices.Clone(keys), func(k Key) bool { return k.Plugin != "" })
 	for _, key := range keys {
@@ -61,7 +61,7 @@ func providersFor(resource string, keys []Key) (providers []object) {
 				"apiVersion": "v2", "name": kmsplugin.ProviderName(key.Plugin, key.Name, resource),
 				"endpoint": kmsplugin.Endpoint(kmsplugin.SocketDir, key.Plugin),
 			}})
-		case key.Name == local[0].Name:
+		case key.Name == local[0].Name: // One provider holds all keys without a plugin, at the place of the first.
 			providers = append(providers, object{"secretbox": object{"keys": local}})
 		}
 	}
