@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// scoreWindowSlots is the window of the scores' moving averages. It is long, to outweigh one bad hour.
+	// scoreWindowSlots is the window of the scores' moving averages, in 5-minute slots. It outweighs one bad hour.
 	scoreWindowSlots = 3 * model.Day
 	// changeCost is the cost of one in-place resize. The unit of cost is a whole request left idle for one slot.
 	changeCost = 6
@@ -21,7 +21,7 @@ const (
 
 // decreaseThreshold is the share of the current recommendation below which a lower target is followed. On service
 // traces, 0.65 halves the CPU resizes and adds at most three percentage points of unused capacity.
-var decreaseThreshold = [model.Resources]float64{0.65, 0.9}
+var decreaseThreshold = [model.Resources]float64{model.CPU: 0.65, model.Memory: 0.9}
 
 // Auto is the default algorithm. It recommends CPU with a margin that is calibrated to the target exceedance, and
 // memory by the algorithm that has scored best on this container. Call Learn first, once per pass.
@@ -40,8 +40,8 @@ func Auto(c *model.Container, r model.Resource) Recommendation {
 		rec = withBounds(grown, "1h peak plus 3h of projected growth")
 	}
 	rec = atLeastCurrentUsage(c, r, rec.Target, rec.Reason)
-	if held := float64(learned.Held); rec.Target < held && rec.Target > held*decreaseThreshold[r] {
-		return withBounds(held, rec.Reason)
+	if last := float64(learned.Held); rec.Target < last && rec.Target > last*decreaseThreshold[r] {
+		return withBounds(last, rec.Reason)
 	}
 	return rec
 }
@@ -53,7 +53,7 @@ func Loss(r model.Resource, s model.Score) float64 {
 
 // shortageCost is the cost of one slot with usage above the request, in the unit of changeCost. On service traces, VPA
 // accepts 10 to 20 points of unused CPU to avoid one point of exceedance. For memory, a shortage is an OOM kill.
-var shortageCost = [model.Resources]float32{13, 200}
+var shortageCost = [model.Resources]float32{model.CPU: 13, model.Memory: 200}
 
 // Learn is Settings.Learn with the default settings.
 func Learn(c *model.Container) {
@@ -83,22 +83,23 @@ func advanceSlot(c *model.Container, r model.Resource) int {
 	learned := &c.Learned[r]
 	elapsed := uint8(c.Usage(r).Newest()) - learned.Slot
 	learned.Slot += elapsed
-	learned.Raised += min(elapsed, math.MaxUint8-learned.Raised)
+	learned.Raised += min(elapsed, math.MaxUint8-learned.Raised) // slots since the last increase, saturating
 	return int(elapsed)
 }
 
-// backtest scores each algorithm's simulated request against the previous slot and the first sample of the new one.
+// backtest scores each algorithm by the request that it would have set (Score.Held), against the peak of the previous
+// slot and the first sample of the new one. The first day of history is not scored.
 func backtest(c *model.Container, r model.Resource) {
 	u, learned := c.Usage(r), &c.Learned[r]
 	var buffer [2]float64
 	used := u.Recent(len(buffer), buffer[:0])
 	scoredSpan := u.Span() - 24*time.Hour
-	cost := 1 / float32(samplesPerSlot(c, u))
+	sampleShare := 1 / float32(samplesPerSlot(c, u))
 	rate := float32(1 / min(scoreWindowSlots, max(1, float64(scoredSpan/model.Slot))))
 	for i, a := range All {
 		s := &learned.Scores[i]
 		if scoredSpan >= 0 && s.Held > 0 {
-			updateScore(s, float32(used[0]), float32(used[1]), cost, rate)
+			updateScore(s, float32(used[0]), float32(used[1]), sampleShare, rate)
 		}
 		target := float32(a.Recommend(c, r).Target)
 		if s.Held == 0 && target > 0 {
@@ -112,11 +113,11 @@ func backtest(c *model.Container, r model.Resource) {
 	}
 }
 
-// updateScore adds one slot to the moving averages. A gap does not count as idle capacity.
-func updateScore(s *model.Score, previousPeak, firstSample, cost, rate float32) {
+// updateScore adds one slot to the averages of shortage (Under) and idle capacity (Over). A negative peak is a gap.
+func updateScore(s *model.Score, previousPeak, firstSample, sampleShare, rate float32) {
 	under := float32(0)
 	if max(previousPeak, firstSample) > s.Held {
-		under = cost
+		under = sampleShare
 	}
 	s.Under += (under - s.Under) * rate
 	if previousPeak >= 0 {
@@ -142,7 +143,7 @@ func simulateResize(s *model.Score, r model.Resource, target, rate float32) {
 	s.Held = target
 }
 
-// selectAlgorithm switches to the best algorithm once it has been clearly better for long enough.
+// selectAlgorithm switches to the best algorithm once it has led clearly for long enough, which learned.Slots counts.
 func selectAlgorithm(learned *model.Learned, r model.Resource) {
 	best := learned.Chosen
 	for i := range All {

@@ -41,7 +41,7 @@ type calibration struct {
 	container *model.Container
 	usage     *model.Usage
 	state     *model.Learned
-	day, week []float64 // peaks, oldest first
+	day, week []float64 // usage peaks per 5-minute slot and per 3-hour period, oldest first; -1 is a gap
 	debt      float64
 	margin    float64
 	tail      float64 // share of samples above the measured percentile
@@ -75,7 +75,7 @@ func (s *Settings) calibrate(c *model.Container, elapsed int) {
 	if max(peak, highest(day[:leadSlots])) > current && k.raise() {
 		return
 	}
-	if observed > 0 && state.Raised >= slotsPerHour && u.Span() >= minHistory {
+	if observed > 0 && state.Raised >= slotsPerHour && u.Span() >= minHistory { // no increase for an hour
 		k.lower(observed)
 	}
 }
@@ -158,11 +158,12 @@ func (k *calibration) raise() bool {
 		return false
 	}
 	k.setRecommendation(max(target, minTarget), false)
-	k.state.Raised = 0
+	k.state.Raised = 0 // slots since the last increase
 	return true
 }
 
-// lower decreases the recommendation when a daily low begins, or when enough of it has been unused.
+// lower decreases the recommendation when the quiet hours of the day begin (a daily low), or when enough of it has been
+// unused. state.Slots accumulates the unused capacity, in the unit of idleToLower.
 func (k *calibration) lower(slots int) {
 	current := float64(k.state.Held)
 	maxTarget := current * (1 - minStep)

@@ -2,48 +2,50 @@ package estimator
 
 import "github.com/metapilot/metapilot/recommender/model"
 
+// A daily low is the quiet hours of a day, such as the night, during which less CPU is recommended. It is predicted
+// from the usage peaks of 5-minute slots (calibration.day) and of 3-hour periods (calibration.week); -1 is a gap.
 const (
 	// lowConfirmSlots is the number of slots for which low usage must have lasted before the recommendation follows it.
 	lowConfirmSlots = 6
 	// lowDays is the number of days on which the same hours must have been low.
 	lowDays = 3
-	// nearlyBest is the share of the day's best saving that a low must offer. Without it, the recommendation would go
-	// down in several steps as usage declines.
-	nearlyBest = 0.85
+	// minSavingShare is the share of the day's best saving that a low must offer. Without it, the recommendation would
+	// go down in several steps as usage declines.
+	minSavingShare = 0.85
 
-	slotsPerLong = int(model.Long / model.Slot)
+	slotsPerPeriod = int(model.Long / model.Slot)
 )
 
 // dailyLow returns a lower recommendation for the quiet hours that begin now, predicted from the previous days. It
-// returns 0 unless the saving compared with full, the normal recommendation, is worth two resizes.
-func (k *calibration) dailyLow(full float64) (target float64) {
+// returns 0 unless the saving compared with the normal recommendation is worth two resizes.
+func (k *calibration) dailyLow(normal float64) (target float64) {
 	if !k.knowsTimeOfDay() {
 		return 0
 	}
-	factor := k.margin * peakHeadroom
+	margin := k.margin * peakHeadroom
 	confirming := k.day[model.Day-lowConfirmSlots:]
 	if observedSlots(confirming) < lowConfirmSlots {
 		return 0
 	}
-	level, saving := highest(confirming), 0.0
-	slotsIntoPeriod := k.usage.Newest()%slotsPerLong + 1
+	lowPeak, saving := highest(confirming), 0.0
+	slotsIntoPeriod := k.usage.Newest()%slotsPerPeriod + 1
 	// Extend the low slot by slot along yesterday's usage, and keep the length that saves most.
 	for ahead, yesterday := range k.day[:model.Day-lowConfirmSlots] {
 		if yesterday < 0 {
 			break // Usage may have been high during a gap.
 		}
-		level = max(level, yesterday)
-		if slot := slotsIntoPeriod + ahead; slot%slotsPerLong == 0 && ahead >= slotsPerLong {
-			level = max(level, k.peakOnEarlierDays(slot/slotsPerLong-1))
+		lowPeak = max(lowPeak, yesterday)
+		if slot := slotsIntoPeriod + ahead; slot%slotsPerPeriod == 0 && ahead >= slotsPerPeriod { // a whole period is low
+			lowPeak = max(lowPeak, k.peakOnEarlierDays(slot/slotsPerPeriod-1))
 		}
-		if level*factor >= full {
+		if lowPeak*margin >= normal {
 			break
 		}
-		if s := (full - level*factor) * float64(ahead-leadSlots); s > saving {
-			saving, target = s, level*factor
+		if s := (normal - lowPeak*margin) * float64(ahead-leadSlots); s > saving {
+			saving, target = s, lowPeak*margin
 		}
 	}
-	if saving <= k.settings.LowSaving*float64(k.state.Held) || saving < nearlyBest*bestSaving(k.day, full, factor) {
+	if saving <= k.settings.LowSaving*float64(k.state.Held) || saving < minSavingShare*bestSaving(k.day, normal, margin) {
 		return 0
 	}
 	return target
@@ -64,9 +66,9 @@ func (k *calibration) peakOnEarlierDays(ahead int) (peak float64) {
 }
 
 // bestSaving returns the most that one low of the day would have saved, in millicores times slots.
-func bestSaving(day []float64, full, factor float64) (best float64) {
-	for tenths := 1.0; tenths <= 8; tenths++ {
-		ceiling := full * tenths / 10 / factor
+func bestSaving(day []float64, normal, margin float64) (best float64) {
+	for tenths := 1.0; tenths <= 8; tenths++ { // Try lows that need at most 10% to 80% of normal.
+		ceiling := normal * tenths / 10 / margin
 		slots, peak := 0, 0.0
 		for _, used := range day {
 			if used < 0 || used > ceiling {
@@ -74,7 +76,7 @@ func bestSaving(day []float64, full, factor float64) (best float64) {
 				continue
 			}
 			slots, peak = slots+1, max(peak, used)
-			best = max(best, (full-peak*factor)*float64(slots-leadSlots-lowConfirmSlots))
+			best = max(best, (normal-peak*margin)*float64(slots-leadSlots-lowConfirmSlots))
 		}
 	}
 	return best

@@ -53,7 +53,7 @@ const reasonNoSamples = "no samples yet"
 
 // peakMargin multiplies an observed peak. Memory gets 20%, because a shortage is an OOM kill. A CPU shortage only delays
 // work, and on service traces 4% wastes less than 10% with the same exceedance.
-var peakMargin = [model.Resources]float64{1.04, 1.2}
+var peakMargin = [model.Resources]float64{model.CPU: 1.04, model.Memory: 1.2}
 
 const slotsPerHour = 12
 

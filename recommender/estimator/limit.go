@@ -75,7 +75,7 @@ func (p MemoryPolicy) limit(
 // provisional: the first regular samples replace it, even though a short history normally blocks decreases.
 func withStartup(c *model.Container, b Bounds, rec Recommendation, previous Published) (Recommendation, Published) {
 	switch u, startup := c.Usage(model.CPU), c.StartupCPU(); {
-	case startup == 0:
+	case startup == 0: // The container did not begin in a crash loop.
 	case u.Samples() == 0:
 		rec = withBounds(startup, "peak usage during startup; the container keeps restarting")
 	case rec.Target > 0 && u.Span() < minHistory && previous.Target == b.clamp(model.CPU, startup):
@@ -154,5 +154,5 @@ func roundUp(r model.Resource, amount float64) float64 {
 	if r == model.Memory {
 		unit = memoryUnit
 	}
-	return math.Ceil(amount/unit-1e-9) * unit
+	return math.Ceil(amount/unit-1e-9) * unit // 1e-9 keeps a floating-point error from adding a unit.
 }

@@ -11,7 +11,7 @@ const (
 	periodsPerDay  = 8
 	minSeasonDays  = 2
 	seasonPeakDays = 3
-	// lowSettleSlots is how long usage must be low before the daily low counts as begun, because its start varies.
+	// lowSettleSlots is for how many 5-minute slots usage must be low before the quiet hours (the daily low) begin.
 	lowSettleSlots = 15
 	// leadSlots is how long before the end of yesterday's low the full size is recommended again.
 	leadSlots = 6
@@ -20,7 +20,7 @@ const (
 )
 
 // seasonMargin has no margin for CPU, because the peak of three days is already conservative.
-var seasonMargin = [model.Resources]float64{1, peakMargin[model.Memory]}
+var seasonMargin = [model.Resources]float64{model.CPU: 1, model.Memory: peakMargin[model.Memory]}
 
 // lowThresholds are the candidate definitions of low usage, as shares of the peak.
 var lowThresholds = [...]float64{0.6, 0.5, 0.4, 0.3, 0.2}
@@ -82,7 +82,7 @@ func (p lowPeriod) saving(peak float64) float64 {
 // currentLowPeriod returns the period around now with usage up to level, predicting its remainder from yesterday. A gap
 // yesterday ends the period. ok is false if it has just begun, is about to end, or covers the whole day.
 func currentLowPeriod(day []float64, level float64) (low lowPeriod, ok bool) {
-	end, begin := 0, len(day)
+	end, begin := 0, len(day) // day starts 24 hours ago: its first slots predict the future, its last are the past.
 	for end < len(day) && day[end] >= 0 && day[end] <= level {
 		low.add(day[end])
 		end++

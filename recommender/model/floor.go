@@ -8,7 +8,7 @@ type Floor struct {
 	Need  float64 // the minimum, in bytes
 	Limit float64 // the memory limit at the last kill, or the observed peak if higher, in bytes
 	At    uint32  // time of the last kill, in Unix seconds
-	Slots uint16  // slots of low usage since the last kill or the last usage close to Limit
+	Slots uint16  // 5-minute slots of low usage since the last kill or the last usage close to Limit
 	Level uint8   // consecutive kills, each at a higher limit than the previous one
 	Kills uint8   // total kills; saturates at 255
 }
@@ -23,7 +23,7 @@ const (
 	repeatWindow = 30 * time.Minute
 )
 
-// bumpFactors multiply the limit after the first, second and later consecutive kills: 237 MiB, 356 MiB, 1 GiB, 4 GiB.
+// bumpFactors multiply the memory limit after the first, the second and every later consecutive kill.
 var bumpFactors = []float64{1.5, 3, 4}
 
 // Kill is an OOM kill.
@@ -81,7 +81,7 @@ func (f *Floor) raise(at uint32, base float64) {
 // observeUsage counts the slots of low usage. Usage close to the limit resets the count.
 func (f *Floor) observeUsage(amount float64, newSlot bool) {
 	switch {
-	case f.Need == 0:
+	case f.Need == 0: // There is no floor.
 	case amount >= f.Limit*closeToLimit:
 		f.Slots = 0
 	case newSlot:
@@ -95,7 +95,7 @@ func (f *Floor) decay(amount float64) {
 	if f.Slots <= lowSlotsBeforeDecay {
 		return
 	}
-	f.Slots = lowSlotsBeforeDecay - Day
+	f.Slots = lowSlotsBeforeDecay - Day // The next decay is due after one more day.
 	f.Need *= dailyDecay
 	if f.Need <= amount*1.2 || f.Need <= f.Limit*closeToLimit {
 		*f = Floor{At: f.At} // Keep the time, so that the same kill is not recorded again.

@@ -13,19 +13,19 @@ type decayingMean struct{ value, variance, weight float32 }
 
 // add records a sample that covers interval seconds. at is its Unix time, and newest that of the newest sample so far.
 func (m *decayingMean) add(amount float64, interval uint32, at, newest int64) {
-	kept, added := float64(m.weight), min(float64(interval), Slot.Seconds())
-	if int64(interval) == at { // The first sample of a replica has no interval.
-		added = 1
+	oldWeight, newWeight := float64(m.weight), min(float64(interval), Slot.Seconds())
+	if int64(interval) == at { // A replica's first sample: its interval was measured from time 0.
+		newWeight = 1
 	}
-	if fade := math.Exp(-math.Abs(float64(at-newest)) / meanAge.Seconds()); at > newest {
-		kept *= fade
+	if decay := math.Exp(-math.Abs(float64(at-newest)) / meanAge.Seconds()); at > newest {
+		oldWeight *= decay
 	} else {
-		added *= fade
+		newWeight *= decay // The sample is no newer than the mean, so it is the one that has aged.
 	}
-	if total := kept + added; total > 0 {
+	if total := oldWeight + newWeight; total > 0 {
 		deviation := amount - float64(m.value)
-		m.variance = float32(kept / total * (float64(m.variance) + added/total*deviation*deviation))
-		m.value, m.weight = float32((float64(m.value)*kept+amount*added)/total), float32(total)
+		m.variance = float32(oldWeight / total * (float64(m.variance) + newWeight/total*deviation*deviation))
+		m.value, m.weight = float32((float64(m.value)*oldWeight+amount*newWeight)/total), float32(total)
 	}
 }
 

@@ -14,8 +14,8 @@ type ring struct {
 	top    int16  // exponent of the code 255
 }
 
-// codeRatio is the ratio between the amounts of two adjacent codes.
-const codeRatio = 1.02
+// codeRatio is the ratio between the amounts of two adjacent codes, and topCode is the highest code.
+const codeRatio, topCode = 1.02, 255
 
 var logCodeRatio = math.Log(codeRatio)
 
@@ -32,28 +32,28 @@ func (r ring) amount(code uint8) float64 {
 	if code == 0 {
 		return -1
 	}
-	return power(int(r.top) - 255 + int(code))
+	return power(int(r.top) - topCode + int(code))
 }
 
 // powers caches the powers of codeRatio, from exponent -255 to that of the largest valid sample.
 var powers = func() (all [2048]float64) {
 	for i := range all {
-		all[i] = math.Pow(codeRatio, float64(i-255))
+		all[i] = math.Pow(codeRatio, float64(i-topCode))
 	}
 	return all
 }()
 
 func power(exponent int) float64 {
-	if i := exponent + 255; i >= 0 && i < len(powers) {
+	if i := exponent + topCode; i >= 0 && i < len(powers) {
 		return powers[i]
 	}
 	return math.Pow(codeRatio, float64(exponent))
 }
 
 // fractionOfTop maps each code to its amount relative to code 255.
-var fractionOfTop = func() (all [256]float64) {
+var fractionOfTop = func() (all [topCode + 1]float64) {
 	for code := range all {
-		all[code] = math.Pow(codeRatio, float64(code)-255)
+		all[code] = math.Pow(codeRatio, float64(code)-topCode)
 	}
 	return all
 }()
@@ -66,7 +66,7 @@ func (r *ring) add(codes []uint8, slot uint32, amount float64) {
 		r.rebase(codes, e)
 	}
 	at := &codes[slot%uint32(len(codes))]
-	*at = max(*at, uint8(max(1, 255-int(r.top-e))))
+	*at = max(*at, uint8(max(1, topCode-int(r.top-e))))
 }
 
 // advance makes slot the newest and clears the reused slots. It rescales the codes if the highest peak has dropped out.
@@ -79,8 +79,8 @@ func (r *ring) advance(codes []uint8, slot uint32) {
 	}
 	r.newest = slot
 	highest := slices.Max(codes)
-	if 0 < highest && highest < 128 {
-		r.rebase(codes, r.top-int16(255-highest))
+	if 0 < highest && highest <= topCode/2 { // The upper half of the codes is unused.
+		r.rebase(codes, r.top-int16(topCode-highest))
 	}
 }
 
@@ -104,7 +104,7 @@ func (r *ring) rebase(codes []uint8, top int16) {
 	shift := int(r.top) - int(top)
 	for i, c := range codes {
 		if c > 0 {
-			codes[i] = uint8(min(255, max(1, int(c)+shift)))
+			codes[i] = uint8(min(topCode, max(1, int(c)+shift)))
 		}
 	}
 	r.top = top
@@ -121,7 +121,7 @@ func (r ring) sampled(codes []uint8, first, last int) int {
 
 // last appends the amounts of the newest n slots, the oldest first; -1 is a gap.
 func (r ring) last(codes []uint8, n int, into []float64) []float64 {
-	top := r.amount(255)
+	top := r.amount(topCode)
 	for _, part := range r.newestCodes(codes, n) {
 		for _, code := range part {
 			if code == 0 {

@@ -24,6 +24,7 @@ func (t target) awakeSince(now time.Time) (since time.Time, awake bool) {
 	return since, awake
 }
 
+// sleep records that the workload has no pods. Its usage history does not age until wake is called.
 func (h *history) sleep(at time.Time) {
 	for _, c := range h.containers {
 		c.Sleep(at)

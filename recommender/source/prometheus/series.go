@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/recommender/model"
@@ -16,9 +15,11 @@ import (
 // units converts cores and bytes to the model's units.
 var units = [model.Resources]float64{model.CPU: 1000, model.Memory: 1}
 
+type containerKey struct{ namespace, pod, container string }
+
 // containerSeries holds the merged points of one container.
 type containerSeries struct {
-	name     [3]string // namespace, pod, container
+	name     containerKey
 	labels   map[string]string
 	points   []promclient.Point
 	conflict string // if two series overlap in time, a label in which they differ
@@ -34,12 +35,12 @@ type groupedSeries struct {
 
 func (s *Source) groupByContainer(all []promclient.Series, namespaces []string) *groupedSeries {
 	g := &groupedSeries{labels: s.labels}
-	index := map[[3]string]int{}
+	index := map[containerKey]int{}
 	for _, series := range all {
 		name, points := g.name(series), series.Points
 		i, seen := index[name]
 		switch {
-		case !slices.Contains(namespaces, name[0]), name[1] == "", name[2] == "":
+		case !slices.Contains(namespaces, name.namespace), name.pod == "", name.container == "":
 			g.unexpected++
 		case len(points) == 0:
 			g.empty++
@@ -53,8 +54,8 @@ func (s *Source) groupByContainer(all []promclient.Series, namespaces []string) 
 	return g
 }
 
-func (g *groupedSeries) name(s promclient.Series) [3]string {
-	return [3]string{s.Labels[g.labels.Namespace], s.Labels[g.labels.Pod], s.Labels[g.labels.Container]}
+func (g *groupedSeries) name(s promclient.Series) containerKey {
+	return containerKey{s.Labels[g.labels.Namespace], s.Labels[g.labels.Pod], s.Labels[g.labels.Container]}
 }
 
 // merge adds another series of the container, such as that of a recreated pod. At equal times the higher value wins.
@@ -104,7 +105,8 @@ func (g *groupedSeries) readings(r model.Resource) []source.Reading {
 	for _, c := range g.containers {
 		for _, p := range c.points {
 			all = append(all, source.Reading{
-				Namespace: c.name[0], Pod: c.name[1], Container: c.name[2], Resource: r, At: p.At, Amount: p.Value * units[r],
+				Namespace: c.name.namespace, Pod: c.name.pod, Container: c.name.container, Resource: r,
+				At: p.At, Amount: p.Value * units[r],
 			})
 		}
 	}
@@ -116,9 +118,10 @@ func (g *groupedSeries) fault() error {
 	var all []error
 	conflicting := slices.DeleteFunc(slices.Clone(g.containers), func(c containerSeries) bool { return c.conflict == "" })
 	if n := len(conflicting); n > 0 {
+		first := conflicting[0].name
 		all = append(all, fmt.Errorf("duplicate series for %d container(s), first %s, differing in %s; using the highest "+
 			"value; add a matcher, or scrape each kubelet only once",
-			n, source.Quote(strings.Join(conflicting[0].name[:], "/")), source.Quote(conflicting[0].conflict)))
+			n, source.Quote(first.namespace+"/"+first.pod+"/"+first.container), source.Quote(conflicting[0].conflict)))
 	}
 	if g.unexpected > 0 {
 		all = append(all, fmt.Errorf("ignored %d series that do not match the query; check any proxy in front of Prometheus", g.unexpected))

@@ -25,6 +25,7 @@ func testAllReadings(t *testing.T, k Kind) {
 	expectReadings(t, k.newSource(t, k.Serve(sampleReadings())).Read(t.Context(), []string{"tc-one", "tc-two"}), sampleReadings())
 }
 
+// testNamespaceFilter relies on the order of sampleReadings: the first four are in tc-one, and the others in tc-two.
 func testNamespaceFilter(t *testing.T, k Kind) {
 	expectReadings(t, k.newSource(t, k.Serve(sampleReadings())).Read(t.Context(), []string{"tc-two"}), sampleReadings()[4:])
 }

@@ -85,7 +85,7 @@ func testServerFaults(t *testing.T, k Kind) {
 			s := k.newSource(t, server)
 			expectFault(t, s.Read(t.Context(), []string{"tc-one"}))
 			server.Handler = k.Serve(sampleReadings())
-			expectReadings(t, s.Read(t.Context(), []string{"tc-one"}), sampleReadings()[:4])
+			expectReadings(t, s.Read(t.Context(), []string{"tc-one"}), sampleReadings()[:4]) // those of tc-one
 		})
 	}
 	t.Run("no data", func(t *testing.T) {
@@ -97,7 +97,7 @@ func testServerFaults(t *testing.T, k Kind) {
 }
 
 func testHistoryFaults(t *testing.T, k Kind) {
-	k.newHistoryReader(t, k.Serve(nil))
+	k.newHistoryReader(t, k.Serve(nil)) // skips the test if the source has no history
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {
 			expectFault(t, k.newHistoryReader(t, fault(k.Serve(sampleReadings()))).History(t.Context(), "tc-one", Noon, Noon.Add(time.Hour)))
