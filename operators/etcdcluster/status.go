@@ -22,10 +22,8 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
-const (
-	// driftInterval is the least time between status writes if only the revision or database sizes changed slightly.
-	driftInterval = 10 * time.Minute
-)
+// driftInterval is the least time between status writes if only the revision or database sizes changed slightly.
+const driftInterval = 10 * time.Minute
 
 // report stores the status. It returns a conflict if the plan was made for an outdated EtcdCluster, which may have been
 // locked, paused or restored since.

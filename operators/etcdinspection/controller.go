@@ -121,7 +121,10 @@ func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.
 			"inspections pause until five minutes after the tenant has woken, so the status describes the last one"))
 	}
 	err := r.inspect(ctx, before, ei)
-	return nextInspection(ei), isReady(ei), err
+	if isReady(ei) {
+		return interval(ei), true, err
+	}
+	return min(retryInterval, interval(ei)), false, err
 }
 
 // hibernation returns how long to wait for a cluster that hibernates or has just woken, and 0 for any other.
@@ -203,11 +206,4 @@ func (r reader) List(ctx context.Context, list client.ObjectList, options ...cli
 
 func interval(ei *v1alpha1.EtcdInspection) time.Duration {
 	return cmp.Or(ei.Spec.Interval, &metav1.Duration{Duration: defaultInterval}).Duration
-}
-
-func nextInspection(ei *v1alpha1.EtcdInspection) time.Duration {
-	if isReady(ei) {
-		return interval(ei)
-	}
-	return min(retryInterval, interval(ei))
 }

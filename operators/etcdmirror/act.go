@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -173,8 +172,8 @@ func (r *Reconciler) removeLearner(ctx context.Context, s *state) error {
 // changeFinalizer updates m in place, so that the status is written at the new resource version.
 func (r *Reconciler) changeFinalizer(ctx context.Context, m *v1alpha1.EtcdMirror, change func(client.Object, string) bool) error {
 	err := agentrun.Edit(ctx, r.Client, m, func() bool { return change(m, plan.Finalizer) })
-	if !apierrors.IsNotFound(err) || m.DeletionTimestamp == nil {
-		return err
+	if m.DeletionTimestamp != nil {
+		return client.IgnoreNotFound(err)
 	}
-	return nil
+	return err
 }

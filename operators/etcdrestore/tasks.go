@@ -62,9 +62,7 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 	if err != nil {
 		return err
 	}
-	if secret != nil {
-		s.tls = secret.Data
-	}
+	s.tls = agentrun.Stored(secret)
 	if s.preparePod, err = r.findAgent(ctx, s.key(plan.PrepareName(s.Restore)), prepareRole); s.preparePod == nil {
 		return err
 	}

@@ -3,6 +3,7 @@
 package nodeoperation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,10 +85,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 		}
 	}
 	r.errors = r.act(ctx, p)
-	if p.Recheck == 0 {
-		p.Recheck = lingerInterval
-	}
-	return reconcile.Result{RequeueAfter: p.Recheck}, nil
+	return reconcile.Result{RequeueAfter: cmp.Or(p.Recheck, lingerInterval)}, nil
 }
 
 func retry(err error) (reconcile.Result, error) {

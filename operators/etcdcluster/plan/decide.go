@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -134,10 +135,7 @@ func (c *cluster) replicas(dataLost bool) *int32 {
 	if c.imported() || (stored == nil && c.identity == nil) {
 		return nil
 	}
-	current := c.Workload.Replicas
-	if stored != nil {
-		current = *stored
-	}
+	current := *cmp.Or(stored, &c.Workload.Replicas)
 	needed := c.neededReplicas()
 	switch {
 	case c.source != nil && !dataLost:

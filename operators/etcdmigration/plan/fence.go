@@ -170,10 +170,6 @@ func (d *decision) setFence(f Fence) phase.Outcome {
 	return d.wait(pausedMessage)
 }
 
-func (d *decision) allReplicas(holds func(Replica) bool) bool {
-	return !slices.ContainsFunc(d.Gateway.Replicas, func(r Replica) bool { return !holds(r) })
-}
-
 func (d *decision) anyReplica(holds func(Replica) bool) bool {
 	return slices.ContainsFunc(d.Gateway.Replicas, holds)
 }
@@ -182,7 +178,7 @@ func (d *decision) awaitDrained() phase.Outcome {
 	if d.Gateway.Fence.ID != d.status.Fence.ID {
 		return d.setFence(Fence{}) // A fence without options pauses only writes.
 	}
-	if !d.allReplicas(func(r Replica) bool { return r.Drained }) {
+	if d.anyReplica(func(r Replica) bool { return !r.Drained }) {
 		return d.wait(pausedMessage)
 	}
 	return phase.Proceed()
@@ -191,7 +187,7 @@ func (d *decision) awaitDrained() phase.Outcome {
 // seal pauses reads too, and then has the agent seal the copy, so no client sees a revision that the destination lacks.
 func (d *decision) seal() phase.Outcome {
 	switch id := d.status.Fence.ID; {
-	case !d.allReplicas(func(r Replica) bool { return r.Unreachable == "" }):
+	case d.anyReplica(func(r Replica) bool { return r.Unreachable != "" }):
 		return d.wait(pausedMessage)
 	case !d.Gateway.Fence.PauseReads:
 		return d.setFence(Fence{PauseReads: true})
@@ -204,15 +200,13 @@ func (d *decision) seal() phase.Outcome {
 
 // commitFence first commits the fence, so that no replica can lift it alone, and then tells all replicas to switch.
 func (d *decision) commitFence() phase.Outcome {
-	seal := d.Agent.Seal
-	fence := Fence{PauseReads: true, Committed: true, FromRevision: seal.FromRevision, MinRevision: seal.MinRevision}
-	if d.Gateway.Fence.Committed {
-		fence.Switch = d.allReplicas(func(r Replica) bool { return r.Committed })
-		if !fence.Switch {
-			return d.wait(pausedMessage)
-		}
+	seal, committed := d.Agent.Seal, d.Gateway.Fence.Committed
+	if committed && d.anyReplica(func(r Replica) bool { return !r.Committed }) {
+		return d.wait(pausedMessage)
 	}
-	return d.setFence(fence)
+	return d.setFence(Fence{
+		PauseReads: true, Committed: true, Switch: committed, FromRevision: seal.FromRevision, MinRevision: seal.MinRevision,
+	})
 }
 
 // isSwitching reports whether clients may have moved although the status has no cutover. Nothing may then remove the fence.

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
@@ -208,16 +209,13 @@ func (d *decision) handOver() phase.Outcome {
 }
 
 func (d *decision) awaitServing() phase.Outcome {
-	serving := false
-	for _, m := range d.Members {
-		serving = serving || m.HasLeader && m.ClusterID == d.status.ClusterID
-	}
+	serves := func(m Member) bool { return m.HasLeader && m.ClusterID == d.status.ClusterID }
 	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
 	switch current := d.identity().ClusterID; {
 	case current != "" && current != d.status.ClusterID:
 		return d.fail(ClusterChangedReason, "the cluster ID is %s instead of the restored %s; create a new EtcdRestore "+
 			"if it is still needed", current, d.status.ClusterID)
-	case serving && d.clusterReady():
+	case slices.ContainsFunc(d.Members[:], serves) && d.clusterReady():
 		return phase.Succeed(RestoredReason, d.summary())
 	case d.Cluster.Status.Hibernated:
 		return phase.Succeed(RestoredReason, "the data was restored; the cluster serves it once its tenant wakes")

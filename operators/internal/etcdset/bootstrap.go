@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // Cluster locates the members of an etcd cluster.
@@ -23,9 +24,8 @@ func (c Cluster) EnvFrom() []corev1.EnvFromSource {
 	names := etcdnames.Cluster(c)
 	var sources []corev1.EnvFromSource
 	for _, name := range []string{names.BootstrapConfigMap(), names.JoinConfigMap()} {
-		optional := true
 		sources = append(sources, corev1.EnvFromSource{ConfigMapRef: &corev1.ConfigMapEnvSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: &optional,
+			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true),
 		}})
 	}
 	return sources
@@ -72,14 +72,7 @@ func RefusedEmptyStart(message string) bool {
 // down. A kubelet forgets a ConfigMap, and that it is absent, five minutes after it last read it, and rereads only those
 // of mounted volumes. It stops that while it cannot read the pod's claim, so this covers an outage's first minutes.
 func KeepEnvFromCached(pod *corev1.PodSpec) {
-	c := &pod.Containers[0]
-	for i, source := range c.EnvFrom {
-		name := "env-" + strconv.Itoa(i)
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
-			ConfigMap: &corev1.ConfigMapVolumeSource{
-				LocalObjectReference: source.ConfigMapRef.LocalObjectReference, Optional: new(true), DefaultMode: new(int32(0o440)),
-			},
-		}})
-		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: "/etc/metapilot/" + name, ReadOnly: true})
+	for i, source := range pod.Containers[0].EnvFrom {
+		podspec.MountConfigMap(pod, "env-"+strconv.Itoa(i), source.ConfigMapRef.Name)
 	}
 }

@@ -92,12 +92,8 @@ func (s Spec) names() etcdnames.Cluster {
 	return etcdnames.Cluster{Namespace: s.Meta.Namespace, Name: s.Meta.Name}
 }
 
-func (s Spec) meta(name string) metav1.ObjectMeta {
+func (s Spec) configMap(name string, data map[string]string) *corev1.ConfigMap {
 	meta := *s.Meta.DeepCopy()
 	meta.Name = name
-	return meta
-}
-
-func (s Spec) configMap(name string, data map[string]string) *corev1.ConfigMap {
-	return &corev1.ConfigMap{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, ObjectMeta: s.meta(name), Data: data}
+	return &corev1.ConfigMap{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, ObjectMeta: meta, Data: data}
 }

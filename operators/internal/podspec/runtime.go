@@ -18,12 +18,15 @@ func MaxProcsEnv(component string) corev1.EnvVar {
 
 // KeepSizingCached mounts the sizing ConfigMap into a pod that uses MaxProcsEnv. A kubelet drops a ConfigMap that only variables
 // refer to from its cache, and could then not restart a container while the meta cluster's API is down.
-func KeepSizingCached(pod *corev1.PodSpec) {
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: SizingConfigMap, VolumeSource: corev1.VolumeSource{
+func KeepSizingCached(pod *corev1.PodSpec) { MountConfigMap(pod, SizingConfigMap, SizingConfigMap) }
+
+// MountConfigMap mounts an optional ConfigMap into a pod's first container, at /etc/metapilot/<volume>.
+func MountConfigMap(pod *corev1.PodSpec, volume, name string) {
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{
 		ConfigMap: &corev1.ConfigMapVolumeSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: SizingConfigMap}, Optional: new(true), DefaultMode: new(int32(0o440)),
+			LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true), DefaultMode: new(int32(0o440)),
 		},
 	}})
 	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts,
-		corev1.VolumeMount{Name: SizingConfigMap, MountPath: "/etc/metapilot/sizing", ReadOnly: true})
+		corev1.VolumeMount{Name: volume, MountPath: "/etc/metapilot/" + volume, ReadOnly: true})
 }
