@@ -35,7 +35,8 @@ func (r *Reconciler) act(ctx context.Context, g *gateway) error {
 	if err := g.recordProblem(r.storeConfig(ctx, g, config)); err != nil {
 		return err
 	}
-	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) { // Imported: needs the spec's Secret.
+	// The pods of an imported cluster cannot be rendered without spec.gateway, which names their TLS Secret.
+	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) {
 		err = g.recordProblem(r.applyObjects(ctx, g))
 	}
 	err = errors.Join(err, g.recordProblem(r.applyBackendCredentials(ctx, g)))

@@ -87,7 +87,7 @@ func (r *Reconciler) isDetached(ctx context.Context, g *gateway, ec *v1alpha1.Et
 		g.Detaching = g.Detaching || record.Moved
 		return false, nil
 	}
-	override := resource.Group() + "/" + string(resource) + "#"
+	override := resource.Group() + "/" + string(resource) + "#" // The start of its entry in --etcd-servers-overrides.
 	needed, err := anyAPIServer(ctx, r.Direct, t.Namespace, func(pod corev1.PodSpec) bool { return !hasArg(pod, override) })
 	g.Detaching = g.Detaching || needed
 	return !needed, err

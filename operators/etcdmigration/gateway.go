@@ -56,7 +56,7 @@ func (s *state) pollGateway(ctx context.Context) error {
 	}
 	g, routing := &s.Gateway, s.router.Routing()
 	destination := s.destinationBackend()
-	g.Home, g.Fence, g.Replicas = s.router.ClusterName(homeRoute(routing, plan.Prefix(s.Migration)).Backend), plan.Fence{}, nil
+	g.Home, g.Fence, g.Replicas = s.router.ClusterName(routeFor(routing, plan.Prefix(s.Migration)).Backend), plan.Fence{}, nil
 	g.HasBackend = destination == etcdgatewayapi.DefaultBackend ||
 		slices.ContainsFunc(routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.Name == destination })
 	g.HasOrigin = s.originBackend() != etcdgatewayapi.DefaultBackend && slices.ContainsFunc(routing.Routes, s.cameFromOrigin)
@@ -71,6 +71,7 @@ func (s *state) pollGateway(ctx context.Context) error {
 	return err
 }
 
+// fenceOf converts a fence, the gateway rule that pauses clients during the cutover, for the plan.
 func fenceOf(f etcdgatewayapi.Fence) plan.Fence {
 	route := cmp.Or(f.Route, &etcdgatewayapi.Route{})
 	return plan.Fence{
@@ -102,6 +103,7 @@ func (s *state) destinationBackend() string {
 	return s.router.BackendName(to)
 }
 
+// originBackend names the cluster that the data leaves: the source, or in a rollback the target.
 func (s *state) originBackend() string {
 	from, _ := plan.Ends(s.Migration)
 	return s.router.BackendName(from)
@@ -115,15 +117,15 @@ func (s *state) ownsFence(f etcdgatewayapi.Fence) bool {
 	return strings.HasPrefix(f.ID, plan.FencePrefix(s.Migration))
 }
 
-// homeRoute returns the route that the keys with a prefix take.
-func homeRoute(routing etcdgatewayapi.Routing, prefix string) etcdgatewayapi.Route {
-	home := etcdgatewayapi.Route{Backend: etcdgatewayapi.DefaultBackend}
+// routeFor returns the route that the keys with a prefix take, which is the longest match.
+func routeFor(routing etcdgatewayapi.Routing, prefix string) etcdgatewayapi.Route {
+	longest := etcdgatewayapi.Route{Backend: etcdgatewayapi.DefaultBackend}
 	for _, route := range routing.Routes {
-		if strings.HasPrefix(prefix, route.Prefix) && len(route.Prefix) >= len(home.Prefix) {
-			home = route
+		if strings.HasPrefix(prefix, route.Prefix) && len(route.Prefix) >= len(longest.Prefix) {
+			longest = route
 		}
 	}
-	return home
+	return longest
 }
 
 // editRouting stores a change. The replicas get it with the next poll, or from the gateway's controller.

@@ -92,7 +92,8 @@ func (r *Reconciler) observeLearnerInputs(ctx context.Context, s *state) (err er
 	}
 	s.etcdVersion = s.Target.Spec.Managed.Version
 	if s.learner != nil && len(s.learner.Spec.Template.Spec.Containers) > 1 && !s.targetRunsItsSpec() {
-		s.etcdImage = s.learner.Spec.Template.Spec.Containers[1].Image // Keep it until the target runs the new one.
+		// etcd is the second container, after the agent. It keeps its image until the target runs the new one.
+		s.etcdImage = s.learner.Spec.Template.Spec.Containers[1].Image
 		s.etcdVersion = cmp.Or(s.Target.Status.Version, s.etcdVersion)
 	} else if image := s.Target.Spec.Managed.Image; image != "" {
 		s.etcdImage = image

@@ -40,7 +40,7 @@ func Decide(o Observed) Plan {
 	} else {
 		problem = p.run(o)
 	}
-	p.Conditions = append(health(o, problem).Conditions(), notes(o, p.Status)...)
+	p.Conditions = append(health(o, problem).Conditions(), otherConditions(o, p.Status)...)
 	p.Recheck = p.recheck(o, problem)
 	p.recordHistory(o)
 	p.recordProgress(o)

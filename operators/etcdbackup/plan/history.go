@@ -64,7 +64,8 @@ func (h *History) nextLoss(stored *v1alpha1.EtcdBackupStatus, now time.Time) *v1
 	known, detected := stored.HistoryLoss, &v1alpha1.BackupHistoryLoss{DetectedTime: metav1.NewTime(now.Truncate(time.Second))}
 	switch {
 	case h.lost(stored.OldestTime):
-		detected.PreviousOldestTime = cmp.Or(cmp.Or(known, detected).PreviousOldestTime, stored.OldestTime)
+		first := cmp.Or(known, detected) // A further loss keeps the start of the range from before the first one.
+		detected.PreviousOldestTime = cmp.Or(first.PreviousOldestTime, stored.OldestTime)
 		return detected
 	case h.LostArchives > 0:
 		return cmp.Or(known, detected)

@@ -12,11 +12,11 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
-// progressInterval is how often the status follows a healthy backup.
+// progressInterval is how often the status is written if only the revision and time of the backup have advanced.
 const progressInterval = 5 * time.Minute
 
-// variable matches the parts of an error that differ between attempts: ports, request IDs and times.
-var variable = regexp.MustCompile(`\w*\d\w*`)
+// variableParts matches the parts of an error that differ between attempts: ports, request IDs and times.
+var variableParts = regexp.MustCompile(`\w*\d\w*`)
 
 // health decides the conditions Ready, Reconciling and Stalled.
 func health(o Observed, problem agentpod.Problem) phase.Outcome {
@@ -30,7 +30,8 @@ func health(o Observed, problem agentpod.Problem) phase.Outcome {
 	case problem.Reason == "":
 		return phase.Succeed(BackedUpReason, "the backup is current")
 	}
-	if stored := apimeta.FindStatusCondition(o.Backup.Status.Conditions, v1alpha1.ReadyCondition); repeats(o, stored, problem) {
+	stored := apimeta.FindStatusCondition(o.Backup.Status.Conditions, v1alpha1.ReadyCondition)
+	if repeatsStoredError(o, stored, problem) { // Keeping the message avoids a status write.
 		problem.Message = stored.Message
 	}
 	return agentpod.Block(problem)
@@ -43,15 +44,15 @@ func lacksEncryptionKeys(o Observed) bool {
 	return o.EncryptedAtRest && o.Backup.Spec.Storage.EncryptionSecretRef == nil
 }
 
-// repeats reports whether the agent's error equals the stored condition, apart from details that vary per attempt.
-func repeats(o Observed, stored *metav1.Condition, problem agentpod.Problem) bool {
+// repeatsStoredError reports whether the agent's error equals the stored condition, apart from variableParts.
+func repeatsStoredError(o Observed, stored *metav1.Condition, problem agentpod.Problem) bool {
 	return stored != nil && stored.ObservedGeneration == o.Backup.Generation && stored.Reason == problem.Reason &&
 		o.Agent.Report != nil && o.Agent.Report.Refusal.Reason == problem.Reason &&
-		variable.ReplaceAllString(stored.Message, "") == variable.ReplaceAllString(problem.Message, "")
+		variableParts.ReplaceAllString(stored.Message, "") == variableParts.ReplaceAllString(problem.Message, "")
 }
 
-// notes returns the conditions that do not affect Ready.
-func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition) {
+// otherConditions returns the conditions that do not affect Ready.
+func otherConditions(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition) {
 	if status.LastDrill != nil {
 		all = append(all, drillCondition(status.LastDrill))
 	}
@@ -90,7 +91,7 @@ func (p *Plan) recordProgress(o Observed) {
 	if !report.BackedUpUntil.IsZero() {
 		latest.BackedUpUntil = new(metav1.NewTime(report.BackedUpUntil.Truncate(time.Second)))
 	}
-	if p.Agent == Remove || p.isNews(o.Backup.Status) || progressIsOld(o.Backup.Status, o.Now) {
+	if p.Agent == Remove || p.hasOtherChanges(o.Backup.Status) || progressIsOld(o.Backup.Status, o.Now) {
 		p.Status = p.Latest
 	}
 }
@@ -99,8 +100,8 @@ func progressIsOld(stored v1alpha1.EtcdBackupStatus, now time.Time) bool {
 	return stored.BackedUpUntil == nil || now.Sub(stored.BackedUpUntil.Time) >= progressInterval
 }
 
-// isNews reports whether more than the progress has changed.
-func (p *Plan) isNews(stored v1alpha1.EtcdBackupStatus) bool {
+// hasOtherChanges reports whether more than the progress has changed. The first of p.Conditions is Ready.
+func (p *Plan) hasOtherChanges(stored v1alpha1.EtcdBackupStatus) bool {
 	ready, latest := apimeta.FindStatusCondition(stored.Conditions, v1alpha1.ReadyCondition), p.Latest
 	return ready == nil || ready.Reason != p.Conditions[0].Reason ||
 		stored.LastSnapshot == nil || !stored.LastSnapshot.Time.Equal(&latest.LastSnapshot.Time) ||

@@ -90,9 +90,9 @@ func stall(reason, message string) step {
 }
 
 // firstOf returns the first step that is set.
-func firstOf(concerns ...func() step) step {
-	for _, concern := range concerns {
-		if s := concern(); s.isSet() {
+func firstOf(checks ...func() step) step {
+	for _, check := range checks {
+		if s := check(); s.isSet() {
 			return s
 		}
 	}

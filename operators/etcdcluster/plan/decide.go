@@ -10,13 +10,13 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 )
 
-// Intervals at which a cluster that is not at rest is observed.
+// Intervals at which a cluster is observed unless it is at rest, which means healthy with nothing to do.
 const (
-	afterAction = 200 * time.Millisecond
-	quickly     = time.Second
-	slowly      = 10 * time.Second
-	// quickPeriod is how long after the last change of a condition a cluster is observed quickly.
-	quickPeriod = 3 * time.Minute
+	recheckAfterAction = 200 * time.Millisecond
+	recheckFast        = time.Second
+	recheckSlow        = 10 * time.Second
+	// fastPeriod is how long after the last change of a condition a cluster is observed at recheckFast.
+	fastPeriod = 3 * time.Minute
 )
 
 // disruptions are the reasons that are copied to status.disruption, even if the conditions report another problem.
@@ -58,7 +58,7 @@ func (c *cluster) locked(p Plan) Plan {
 	for i := range p.Status.Members {
 		p.Status.Members[i].UnhealthySince = nil // Time spent stopped must not lead to a replacement.
 	}
-	p.Recheck = slowly
+	p.Recheck = recheckSlow
 	return p
 }
 
@@ -79,14 +79,14 @@ func (c *cluster) nextChange() step {
 }
 
 func (c *cluster) mostUrgent() step {
-	concerns := []func() step{c.corruption, c.noSpace, c.defragmentation}
+	checks := []func() step{c.corruption, c.noSpace, c.defragmentation}
 	if !c.imported() {
-		concerns = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
+		checks = []func() step{c.staleGrant, c.corruption, c.noSpace, c.stuckClaim, c.membership, c.cleanUp, c.defragmentation}
 	}
 	// The first check with actions wins. One that only waits must not block a later one, which may resolve it.
 	var reported step
-	for _, concern := range concerns {
-		s := c.unlessPaused(concern())
+	for _, check := range checks {
+		s := c.unlessPaused(check())
 		if slices.Contains(disruptions, s.Reason) && (c.disruption == "" || len(s.actions) > 0) {
 			c.disruption = s.Reason
 		}
@@ -138,7 +138,7 @@ func (c *cluster) replicas(dataLost bool) *int32 {
 	current := *cmp.Or(stored, &c.Workload.Replicas)
 	needed := c.neededReplicas()
 	switch {
-	case c.source != nil && !dataLost:
+	case c.source != nil && !dataLost: // With quorum the member list is current, so pods that it lacks may go.
 		needed = max(needed, min(current, c.Desired))
 	case current > 0: // Without quorum the member list may be outdated, so no pod is given up.
 		needed = max(needed, current)
@@ -161,21 +161,21 @@ func (c *cluster) neededReplicas() int32 {
 
 func (c *cluster) recheck(p Plan, s step) time.Duration {
 	if len(p.Actions)+len(p.Expansions) > 0 {
-		return afterAction
+		return recheckAfterAction
 	}
 	hasPod := slices.ContainsFunc(c.Workload.Slots, func(slot Slot) bool { return slot.Pod != nil })
 	if s.Stalled || !s.isSet() || !hasPod { // The pod watch reports the first pod.
-		return slowly
+		return recheckSlow
 	}
 	for _, stored := range c.Cluster.Status.Conditions {
-		if !c.hasElapsed(stored.LastTransitionTime.Time, quickPeriod) {
-			return quickly
+		if !c.hasElapsed(stored.LastTransitionTime.Time, fastPeriod) {
+			return recheckFast
 		}
 	}
-	if g := c.Workload.Grant; g != nil && !c.hasElapsed(g.Created, quickPeriod) {
-		return quickly
+	if g := c.Workload.Grant; g != nil && !c.hasElapsed(g.Created, fastPeriod) {
+		return recheckFast
 	}
-	return slowly
+	return recheckSlow
 }
 
 // running returns the operations that are under way on the cluster and on its tenant.

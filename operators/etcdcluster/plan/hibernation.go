@@ -19,11 +19,11 @@ func (c *cluster) noteWake(status *v1alpha1.EtcdClusterStatus) {
 // mayHibernate reports whether to stop the members. It is false while a pod is all that keeps a deleted volume alive.
 // Any other change survives an interruption, as it would a power failure, and resumes after the tenant wakes.
 func (c *cluster) mayHibernate() bool {
-	_, atRisk := c.find(func(m member) bool { return isDoomed(m) && m.Pod != nil })
+	_, atRisk := c.find(func(m member) bool { return isLosingVolume(m) && m.Pod != nil })
 	return c.Hibernate && !atRisk && !c.Workload.Bootstrapping
 }
 
-// hibernated takes no action, and reports only lost data. status.replicas stays, so that all members start at once.
+// hibernated is the plan for stopped members: it only reports lost data. status.replicas stays, so all wake at once.
 func (c *cluster) hibernated(p Plan, loss step) Plan {
 	const message = "the members are stopped while the tenant hibernates"
 	p.Status.Hibernated = true
@@ -44,7 +44,7 @@ func (c *cluster) hibernated(p Plan, loss step) Plan {
 	}
 	// The first hibernated plan is never AtRest, which makes the controller read the volumes afresh for it.
 	p.AtRest = c.Cluster.Status.Hibernated && !slices.ContainsFunc(c.Workload.Slots, func(s Slot) bool { return s.Pod != nil })
-	p.ApplyingSpec, p.Recheck = false, slowly
+	p.ApplyingSpec, p.Recheck = false, recheckSlow
 	return p
 }
 
@@ -52,7 +52,7 @@ func (c *cluster) lostWhileStopped() step {
 	if c.Unresolved != nil || c.source != nil {
 		return c.unresolved()
 	}
-	return firstOf(c.beyondRepair, c.stillBeyondRepair)
+	return firstOf(c.unrecoverable, c.stillUnrecoverable)
 }
 
 // waking reports members that have not served since their hibernation ended, for as long as a start may take.

@@ -51,7 +51,7 @@ func (c *cluster) advanceLearner() step {
 	switch {
 	case m.Name == "" && !c.isGranted(m): // etcd lists a member without a name until it has started once.
 		return progress(reason, "giving the learner "+m.name+" a new volume", append(c.wipe(m), c.grant(m))...)
-	case m.healthy && m.Name != "" && !isDoomed(m):
+	case m.healthy && m.Name != "" && !isLosingVolume(m):
 		request.Operation = Promote
 		return progress(reason, "promoting the learner "+m.name, append(c.revoke(), request)...)
 	case m.Pod.crashedWith(DiskFull):
@@ -65,7 +65,7 @@ func (c *cluster) joinFailure(m member) string {
 	switch {
 	case m.ordinal >= c.Desired:
 		return "it is no longer desired"
-	case m.Name != "" && isDoomed(m):
+	case m.Name != "" && isLosingVolume(m):
 		return "its volume is being deleted"
 	case m.healthy || !c.hasElapsed(m.unhealthySince, joinRetry):
 		return ""
@@ -74,7 +74,7 @@ func (c *cluster) joinFailure(m member) string {
 	case isInconsistent(m):
 		return "its data differs from that of the voters"
 	case m.Name != "": // etcd's leader remembers what a learner has stored, so it cannot start empty a second time.
-		return c.neverReturns(m)
+		return c.whyLost(m)
 	case c.isGranted(m) && m.Pod.crashedWith(DamagedData):
 		return "its WAL or database is damaged"
 	}

@@ -37,6 +37,7 @@ func (c *cluster) checkIdentity(status *v1alpha1.EtcdClusterStatus) step {
 	return step{}
 }
 
+// compareWithSource compares the identity with c.source, the most advanced member that served a linearizable read.
 func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
 	found := v1alpha1.EtcdIdentity{ClusterID: hex(c.source.ClusterID), Revision: c.revision()}
 	switch {
@@ -63,15 +64,15 @@ func (c *cluster) newIdentityID() string {
 	if c.imported() {
 		return fmt.Sprintf("%s/%s/%s", c.Cluster.Namespace, c.Cluster.Name, hex(c.source.ClusterID))
 	}
-	if c.Workload.Bootstrapping && c.awaitsFounder() {
+	if c.Workload.Bootstrapping && c.awaitsInitialMember() {
 		return ""
 	}
 	return c.NewIdentityID
 }
 
-// awaitsFounder reports whether a member of --initial-cluster has never started, and still has time to. etcd lists
-// such a member with its name, but without client URLs.
-func (c *cluster) awaitsFounder() bool {
+// awaitsInitialMember reports whether a member of --initial-cluster has never started, and still has time to. etcd
+// lists such a member with its name, but without client URLs.
+func (c *cluster) awaitsInitialMember() bool {
 	_, unstarted := c.find(func(m member) bool { return len(m.ClientURLs) == 0 })
 	return unstarted && !c.hasHadQuorumFor(etcdset.FormationGrace)
 }
@@ -111,7 +112,7 @@ func (c *cluster) withoutQuorum() step {
 	if c.source != nil {
 		return step{}
 	}
-	return firstOf(c.notStarted, c.beyondRepair, c.noMajority, c.stillBeyondRepair, c.unresolved, c.stuckClaim, c.waking,
+	return firstOf(c.notStarted, c.unrecoverable, c.noMajority, c.stillUnrecoverable, c.unresolved, c.stuckClaim, c.waking,
 		c.unavailable)
 }
 
@@ -127,8 +128,8 @@ func (c *cluster) notStarted() step {
 	return c.bootstrap()
 }
 
-// beyondRepair reports a cluster that cannot regain quorum by itself.
-func (c *cluster) beyondRepair() step {
+// unrecoverable reports a cluster that cannot regain quorum by itself.
+func (c *cluster) unrecoverable() step {
 	if len(c.Workload.Slots) == 0 {
 		return step{}
 	}
@@ -137,16 +138,16 @@ func (c *cluster) beyondRepair() step {
 			c.restoreRemedy())
 	}
 	voters := c.presumedVoters()
-	lost, causes := c.withCause(voters, c.dataGone)
+	lost, causes := c.withCause(voters, c.whyDataGone)
 	if len(lost) > 0 && len(lost) == len(voters) {
 		return stall(v1alpha1.DataLostReason, fmt.Sprintf("no member has usable data (%s); %s", causes, c.restoreRemedy()))
 	}
 	if len(c.members) == 0 { // Any one of the pods may be a cluster of its own, as it is after a restore.
 		return step{}
 	}
-	lost, causes = c.withCause(voters, c.neverReturns)
+	lost, causes = c.withCause(voters, c.whyLost)
 	if len(voters)-len(lost) < c.quorum() {
-		if slices.ContainsFunc(voters, c.mayYetBeLost) {
+		if slices.ContainsFunc(voters, c.isUndiagnosed) {
 			return step{}
 		}
 		return c.quorumLost(lost, causes)
@@ -158,10 +159,10 @@ func (c *cluster) beyondRepair() step {
 	return step{}
 }
 
-// mayYetBeLost reports whether it is still unknown if a member has its data. Pods that lose their volumes together
+// isUndiagnosed reports whether it is still unknown if a member has its data. Pods that lose their volumes together
 // restart one after the other, and the last of them must not be recommended as the source of a recovery.
-func (c *cluster) mayYetBeLost(m member) bool {
-	if c.neverReturns(m) != "" || m.probe != nil && !isDoomed(m) {
+func (c *cluster) isUndiagnosed(m member) bool {
+	if c.whyLost(m) != "" || m.probe != nil && !isLosingVolume(m) {
 		return false
 	}
 	return !c.hasElapsed(m.unhealthySince, diagnosisGrace) || m.Pod.running() && !c.hasElapsed(m.Pod.RunningSince, diagnosisGrace)
@@ -206,8 +207,8 @@ func (c *cluster) quorumLost(lost []member, causes string) step {
 		len(lost), len(c.voters()), causes, remedy))
 }
 
-// stillBeyondRepair keeps a stored Stalled condition while crashing containers restart and briefly show no error.
-func (c *cluster) stillBeyondRepair() step {
+// stillUnrecoverable keeps a stored Stalled condition while crashing containers restart and briefly show no error.
+func (c *cluster) stillUnrecoverable() step {
 	stalled := c.stored(v1alpha1.StalledCondition)
 	final := []string{v1alpha1.DataLostReason, v1alpha1.QuorumLostReason, v1alpha1.NoSpaceReason}
 	if !slices.Contains(final, stalled.Reason) || len(c.members) == 0 {
@@ -235,8 +236,8 @@ func (c *cluster) unavailable() step {
 	return progress(UnreachableReason, "no member responds: "+strings.Join(failures, "; "))
 }
 
-// dataGone returns the evidence that a member's data no longer exists or cannot be used.
-func (c *cluster) dataGone(m member) string {
+// whyDataGone returns the evidence that a member's data no longer exists or cannot be used.
+func (c *cluster) whyDataGone(m member) string {
 	switch {
 	case m.probe != nil || m.ordinal == noOrdinal:
 		return ""
@@ -247,10 +248,10 @@ func (c *cluster) dataGone(m member) string {
 	case c.identity == nil || m.ID == 0 || m.Pod.running():
 		return "" // A claim that is missing may be one that is not created yet.
 	}
-	return volumeGone(m.Claim)
+	return whyVolumeGone(m.Claim)
 }
 
-func volumeGone(claim *Claim) string {
+func whyVolumeGone(claim *Claim) string {
 	switch {
 	case claim == nil || claim.Terminating:
 		return "its PersistentVolumeClaim was deleted"
@@ -262,9 +263,9 @@ func volumeGone(claim *Claim) string {
 	return ""
 }
 
-// neverReturns returns the evidence that a member will not come back by itself.
-func (c *cluster) neverReturns(m member) string {
-	if why := c.dataGone(m); why != "" {
+// whyLost returns the evidence that a member will not come back by itself.
+func (c *cluster) whyLost(m member) string {
+	if why := c.whyDataGone(m); why != "" {
 		return why
 	}
 	if m.probe == nil && m.Node.Down && c.hasElapsed(m.unhealthySince, c.replaceAfter()) {

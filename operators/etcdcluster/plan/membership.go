@@ -36,20 +36,20 @@ func (c *cluster) membership() step {
 
 func (c *cluster) removeLost() step {
 	for _, m := range c.voters() {
-		if why := c.needsReplacement(m); why != "" {
+		if why := c.whyReplace(m); why != "" {
 			return c.replace(m, why)
 		}
 	}
 	return step{}
 }
 
-// needsReplacement returns why a voter must be replaced, or "". A crash for a cause other than its data or node, such
+// whyReplace returns why a voter must be replaced, or "". A crash for a cause other than its data or node, such
 // as an invalid flag, an OOM kill or a failed image pull, does not count, because it would repeat on a new volume.
-func (c *cluster) needsReplacement(m member) string {
+func (c *cluster) whyReplace(m member) string {
 	if m.healthy {
 		return ""
 	}
-	if why := c.dataGone(m); why != "" {
+	if why := c.whyDataGone(m); why != "" {
 		return why
 	}
 	if m.Pod.crashedWith(DiskFull) && m.Pod.Restarts > 0 && c.fitsNewVolume(m) {
@@ -58,15 +58,15 @@ func (c *cluster) needsReplacement(m member) string {
 	if !c.hasHadQuorumFor(min(rejoinGrace, c.replaceAfter())) {
 		return ""
 	}
-	if why := c.neverReturns(m); why != "" {
+	if why := c.whyLost(m); why != "" {
 		return why
 	}
-	return c.unresponsive(m)
+	return c.whyUnresponsive(m)
 }
 
-// unresponsive returns why a running but unhealthy member is replaced. It is kept while another's volume is deleted.
-func (c *cluster) unresponsive(m member) string {
-	if _, atRisk := c.find(func(other member) bool { return other.ID != m.ID && isDoomed(other) }); atRisk {
+// whyUnresponsive returns why a running but unhealthy member is replaced. It is kept while another's volume is deleted.
+func (c *cluster) whyUnresponsive(m member) string {
+	if _, atRisk := c.find(func(other member) bool { return other.ID != m.ID && isLosingVolume(other) }); atRisk {
 		return ""
 	}
 	limit := c.replaceAfter()
@@ -139,7 +139,7 @@ func (c *cluster) joinReason() string {
 // removeExcess removes one voter whose ordinal is not desired: an unhealthy one if there is one, or else the highest.
 func (c *cluster) removeExcess() step {
 	excess := c.filter(func(m member) bool { return m.ordinal >= c.Desired })
-	if _, atRisk := c.find(isDoomed); atRisk || len(excess) == 0 { // evacuate handles a deleted volume first.
+	if _, atRisk := c.find(isLosingVolume); atRisk || len(excess) == 0 { // evacuate handles a deleted volume first.
 		return step{}
 	}
 	m := excess[len(excess)-1]
@@ -161,12 +161,12 @@ func (c *cluster) awaitsClients() bool {
 	return c.MembersInUse > c.Desired && (since.Status == "" || !c.hasElapsed(since.LastTransitionTime.Time, clientGrace))
 }
 
-// isDoomed reports whether a member will lose its data when its pod ends.
-func isDoomed(m member) bool { return m.Claim != nil && (m.Claim.Terminating || m.Claim.Lost) }
+// isLosingVolume reports whether a member will lose its data when its pod ends.
+func isLosingVolume(m member) bool { return m.Claim != nil && (m.Claim.Terminating || m.Claim.Lost) }
 
 // evacuate replaces a member that still runs on a deleted volume, while the others can supply its data.
 func (c *cluster) evacuate() step {
-	m, found := c.find(isDoomed)
+	m, found := c.find(isLosingVolume)
 	if !found || len(c.healthyVoters()) < len(c.members) {
 		return step{}
 	}

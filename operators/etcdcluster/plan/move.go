@@ -66,15 +66,16 @@ func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {
 	if wait := c.running().Wait(op); wait != "" {
 		return wait
 	}
-	var gate []disruption.Member
+	var candidates []disruption.Member
 	for _, other := range c.members {
-		gate = append(gate, disruption.Member{Name: other.name, Outdated: other.ID == m.ID, Healthy: other.healthy})
+		candidates = append(candidates, disruption.Member{Name: other.name, Outdated: other.ID == m.ID, Healthy: other.healthy})
 	}
-	return disruption.Next(gate).Wait
+	return disruption.Next(candidates).Wait
 }
 
 // successorOf picks the next leader. It prefers a member on another node, which the same drain will not move.
 func (c *cluster) successorOf(leader member) member {
 	others := without(c.healthyVoters(), leader)
-	return others[max(0, slices.IndexFunc(others, func(m member) bool { return m.Node.Name != leader.Node.Name }))]
+	elsewhere := slices.IndexFunc(others, func(m member) bool { return m.Node.Name != leader.Node.Name })
+	return others[max(0, elsewhere)] // If all share the node, take the first.
 }

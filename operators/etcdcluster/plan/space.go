@@ -44,14 +44,16 @@ func (c *cluster) defragmentation() step {
 	return next
 }
 
-// defragmentNext defragments one of the healthy members that is due, and the leader last: a member serves nothing while
-// it is defragmented, as if it were restarted.
+// defragmentNext defragments one of the healthy members that is due, and the leader last. A member serves nothing
+// meanwhile, so the rules for rolling restarts pick it: Outdated stands for "due", and Restart for "defragment".
 func (c *cluster) defragmentNext(members []member, due func(member) bool) step {
-	var gate []disruption.Member
+	var candidates []disruption.Member
 	for _, m := range members {
-		gate = append(gate, disruption.Member{Name: hex(m.ID), Outdated: due(m), Healthy: m.healthy, Leader: c.isLeader(m)})
+		candidates = append(candidates, disruption.Member{
+			Name: hex(m.ID), Outdated: due(m), Healthy: m.healthy, Leader: c.isLeader(m),
+		})
 	}
-	next := disruption.Next(gate)
+	next := disruption.Next(candidates)
 	m, found := c.find(func(m member) bool { return hex(m.ID) == next.Restart })
 	if !found {
 		return step{}

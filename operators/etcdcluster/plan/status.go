@@ -80,7 +80,7 @@ func (c *cluster) role(m member) string {
 
 // whyUnhealthy explains a member's state. The text must be stable between probes, because a change writes the status.
 func (c *cluster) whyUnhealthy(m member) string {
-	if why := c.dataGone(m); why != "" && !m.Learner {
+	if why := c.whyDataGone(m); why != "" && !m.Learner {
 		return why
 	}
 	return cmp.Or(whyNotRunning(m), c.whyNotResponding(m))

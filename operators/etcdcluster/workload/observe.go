@@ -39,7 +39,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	read := func(name string, into client.Object) bool {
 		err := r.Direct.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: name}, into)
 		failed = errors.Join(failed, client.IgnoreNotFound(err))
-		return err == nil && s.claim(into)
+		return err == nil && s.trackOwnership(into)
 	}
 	names := plan.Names(ec)
 	if set := new(appsv1.StatefulSet); read(ec.Name, set) {
@@ -50,7 +50,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	if pod := new(corev1.Pod); read(names.PreflightPod(), pod) {
 		s.Preflight = pod
 	}
-	read(names.JoinConfigMap(), &corev1.ConfigMap{})
+	read(names.JoinConfigMap(), &corev1.ConfigMap{}) // Like the client Service, it is read only for trackOwnership.
 	if service := new(corev1.Service); read(ec.Name, service) {
 		s.SavedHistory = etcdset.ReadHistory(service.Annotations)
 	}
@@ -85,8 +85,8 @@ func (r *Reconciler) secretNames(ec *v1alpha1.EtcdCluster) (names []string) {
 	return append(names, plan.CASecrets(ec)...)
 }
 
-// claim reports whether an object has the cluster's labels, and records it as the cluster's own or as a name conflict.
-func (s *snapshot) claim(o client.Object) bool {
+// trackOwnership reports whether an object has the cluster's labels, and records it as its own or as a conflict.
+func (s *snapshot) trackOwnership(o client.Object) bool {
 	labels := o.GetLabels()
 	if labels[v1alpha1.EtcdClusterLabel] != s.Cluster.Name || labels[v1alpha1.TenantLabel] != "" {
 		s.Conflicts = append(s.Conflicts, reflect.TypeOf(o).Elem().Name()+" "+o.GetName())

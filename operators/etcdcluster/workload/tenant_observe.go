@@ -96,7 +96,7 @@ func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (fai
 	}
 	t.Bootstrapping = read(t.names.BootstrapConfigMap(), &corev1.ConfigMap{})
 	t.HasBudget = read(t.names.Name, &policyv1.PodDisruptionBudget{})
-	read(t.names.JoinConfigMap(), &corev1.ConfigMap{})
+	read(t.names.JoinConfigMap(), &corev1.ConfigMap{}) // This adds it to the objects that are deleted with the cluster.
 	var pods corev1.PodList
 	if err := reader.List(ctx, &pods, client.InNamespace(t.names.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 		return err
@@ -113,7 +113,7 @@ func (t *tenantEtcd) readObjects(ctx context.Context, reader client.Reader) (fai
 	return failed
 }
 
-// readClaims reads the claims, and adds the annotations against pruning that an older claim template lacks.
+// readClaims reads the claims. It adds the annotations against GitOps pruning that an older claim template lacks.
 func (r *Reconciler) readClaims(ctx context.Context, t *tenantEtcd) error {
 	var list corev1.PersistentVolumeClaimList
 	if err := r.Direct.List(ctx, &list, client.InNamespace(t.names.Namespace)); err != nil {

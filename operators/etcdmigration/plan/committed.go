@@ -50,7 +50,7 @@ func (d *decision) switchClients() phase.Outcome {
 	}
 	for _, r := range d.Gateway.Replicas {
 		if r.Problem != "" && !d.deleted() {
-			return d.awaitOthers(GatewayUnavailableReason, "waiting for gateway pod %s to apply the route: %s", r.Name, r.Problem)
+			return d.waitOrStall(GatewayUnavailableReason, "waiting for gateway pod %s to apply the route: %s", r.Name, r.Problem)
 		}
 	}
 	if fence := d.status.Fence; fence != nil {
@@ -78,8 +78,8 @@ func (d *decision) removeOrigin() phase.Outcome {
 
 func (d *decision) compareObjects() phase.Outcome {
 	switch c, result := d.cutover(), d.Objects; {
-	case d.Agent.Step != StepSealed:
-		return d.awaitOthers(d.status.Phase, "waiting for the agent to find its seal")
+	case d.Agent.Step != StepSealed: // Sealed means that the agent has copied the last changes and stopped writing.
+		return d.waitOrStall(d.status.Phase, "waiting for the agent to find its seal")
 	case d.Tenant == nil || c.Objects != "": // There is nothing to compare, or the result is already stored.
 	case result.Equal != "":
 		c.Objects = result.Equal
@@ -103,14 +103,14 @@ func (d *decision) soakEnd() time.Time { return d.status.Cutover.Time.Add(soak(d
 func (d *decision) soak() phase.Outcome {
 	d.status.Progress = nil
 	if left := d.deletePods(Roles()...); left || d.Now.Before(d.soakEnd()) {
-		return d.wait("the target has the data; %s. A rollback is possible until %s", d.nextStep(),
+		return d.wait("the target has the data; %s. A rollback is possible until %s", d.clientHint(),
 			d.soakEnd().UTC().Format(time.RFC3339))
 	}
 	return phase.Proceed()
 }
 
-// nextStep returns the part of a message that tells users how clients reach the target.
-func (d *decision) nextStep() string {
+// clientHint returns the part of a message that tells users how clients reach the target.
+func (d *decision) clientHint() string {
 	if d.hasGateway() {
 		return "clients reach it through the gateway of " + d.status.Gateway
 	}
@@ -124,9 +124,9 @@ func (d *decision) cleanUp() phase.Outcome {
 	switch {
 	case !d.isSplit():
 		return phase.Succeed(MigratedReason, fmt.Sprintf("EtcdCluster %s has the data; %s. %s keeps what it had at "+
-			"revision %d", d.spec.Target.Name, d.nextStep(), d.spec.Source.Name, d.status.Cutover.FromRevision))
+			"revision %d", d.spec.Target.Name, d.clientHint(), d.spec.Source.Name, d.status.Cutover.FromRevision))
 	case d.Tenant == nil || !d.Tenant.DedicatedEtcdStatus(resource).Routed || d.isRouted():
-		return d.awaitOthers(d.status.Phase, "waiting for the tenant's API servers to connect to EtcdCluster %s directly; "+
+		return d.waitOrStall(d.status.Phase, "waiting for the tenant's API servers to connect to EtcdCluster %s directly; "+
 			"see the TenantCluster's conditions", d.spec.Target.Name)
 	case task.Result != nil:
 		return phase.Succeed(MigratedReason, fmt.Sprintf("EtcdCluster %s has the %s; %d keys were deleted from %s, which "+

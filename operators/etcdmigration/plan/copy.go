@@ -35,7 +35,7 @@ func (d *decision) checkGateway() phase.Outcome {
 	case g.Cluster == nil || g.Cluster.Spec.Gateway == nil:
 		return phase.Stall(GatewayUnavailableReason, "EtcdCluster "+name+" has no gateway any more; set its spec.gateway again")
 	case !g.Exists:
-		return d.awaitOthers(GatewayUnavailableReason, "waiting for the gateway of EtcdCluster %s; see its status.gateway", name)
+		return d.waitOrStall(GatewayUnavailableReason, "waiting for the gateway of EtcdCluster %s; see its status.gateway", name)
 	case !g.HasBackend:
 		d.do(AddBackend)
 		return d.wait("connecting the gateway to EtcdCluster %s", d.destination().Object.Name)
@@ -46,19 +46,19 @@ func (d *decision) checkGateway() phase.Outcome {
 func (d *decision) checkReplicas() phase.Outcome {
 	for _, r := range d.Gateway.Replicas {
 		if r.Problem != "" {
-			return d.awaitOthers(GatewayUnavailableReason, "waiting for gateway pod %s: %s", r.Name, r.Problem)
+			return d.waitOrStall(GatewayUnavailableReason, "waiting for gateway pod %s: %s", r.Name, r.Problem)
 		}
 		if r.Unreachable != "" {
-			return d.awaitOthers(GatewayUnavailableReason, "gateway pod %s cannot use EtcdCluster %s yet: %s",
+			return d.waitOrStall(GatewayUnavailableReason, "gateway pod %s cannot use EtcdCluster %s yet: %s",
 				r.Name, d.destination().Object.Name, r.Unreachable)
 		}
 	}
 	switch {
 	case len(d.Gateway.Replicas) < minReplicas:
-		return d.awaitOthers(GatewayUnavailableReason, "waiting for the gateway of EtcdCluster %s to have %d pods",
+		return d.waitOrStall(GatewayUnavailableReason, "waiting for the gateway of EtcdCluster %s to have %d pods",
 			d.status.Gateway, minReplicas)
 	case d.Gateway.Bypassed:
-		return d.awaitOthers(GatewayUnavailableReason, "waiting for the tenant's API servers to finish rolling out "+
+		return d.waitOrStall(GatewayUnavailableReason, "waiting for the tenant's API servers to finish rolling out "+
 			"behind the gateway; see the TenantCluster's conditions")
 	}
 	return phase.Proceed()

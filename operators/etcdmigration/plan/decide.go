@@ -79,8 +79,8 @@ func (d *decision) followSpec() phase.Result {
 	case d.status.Cutover == nil && (d.deleted() || d.spec.Rollback):
 		d.status.Fence, d.plan.Urgent = nil, d.Gateway.Fence.ID != ""
 		return d.aborting().Run("") // The empty phase makes the state machine enter its first phase.
-	case d.deleted() && d.mayStopHere():
-		return d.stopHere().Result(stored)
+	case d.deleted() && d.mayCancel():
+		return d.cancelAfterCutover().Result(stored)
 	}
 	d.keepClaims()
 	switch {
@@ -100,7 +100,7 @@ func (d *decision) forward() phase.Machine {
 		{Phase: v1alpha1.MigrationFencing, Message: "starting the cutover", Run: d.cutOver},
 		{Phase: v1alpha1.MigrationSwitching, Message: "routing the clients to the target", Run: d.switchClients},
 		{Phase: v1alpha1.MigrationVerifying, Message: "verifying the target", Run: d.verify},
-		{Phase: v1alpha1.MigrationSoaking, Message: "the target has the data; " + d.nextStep(), Run: d.soak},
+		{Phase: v1alpha1.MigrationSoaking, Message: "the target has the data; " + d.clientHint(), Run: d.soak},
 		{Phase: v1alpha1.MigrationCleaningUp, Message: "the soak has ended", Run: d.cleanUp},
 	}
 }
@@ -184,7 +184,7 @@ func (d *decision) wait(format string, args ...any) phase.Outcome {
 	return phase.Wait(d.status.Phase, fmt.Sprintf(format, args...))
 }
 
-// awaitOthers waits for something that usually ends by itself, and stalls if that takes too long.
-func (d *decision) awaitOthers(reason, format string, args ...any) phase.Outcome {
+// waitOrStall waits for something that usually ends by itself, and stalls if that takes too long.
+func (d *decision) waitOrStall(reason, format string, args ...any) phase.Outcome {
 	return agentpod.Block(agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...), Transient: d.phaseAge() < settleTime})
 }

@@ -49,7 +49,7 @@ func (d *decision) removeFence() phase.Outcome {
 	if d.Gateway.Fence.ID == "" {
 		return phase.Proceed()
 	}
-	d.do(SetFence)
+	d.do(SetFence) // Setting an empty fence removes it.
 	d.plan.Urgent = true
 	return d.wait("removing the fence")
 }
@@ -65,7 +65,8 @@ func (d *decision) unseal() phase.Outcome {
 
 func (d *decision) backOff() phase.Outcome {
 	last := d.status.LastAbandoned
-	if last == nil || d.Now.Sub(last.Time.Time) >= min(maxBackoff, firstBackoff<<min(max(d.status.Attempts-1, 0), 8)) {
+	doublings := min(max(d.status.Attempts-1, 0), 8) // The cap prevents an overflow.
+	if last == nil || d.Now.Sub(last.Time.Time) >= min(maxBackoff, firstBackoff<<doublings) {
 		return phase.Proceed()
 	}
 	message := fmt.Sprintf("attempt %d at the cutover was given up, because %s; no client has moved, and it is tried again",
@@ -83,7 +84,7 @@ func (d *decision) awaitDestination() phase.Outcome {
 	case serving != phase.Proceed():
 		return serving
 	case apimeta.IsStatusConditionFalse(c.Status.Conditions, v1alpha1.MembersHealthyCondition):
-		return d.awaitOthers(ClusterUnavailableReason, "waiting for all members of EtcdCluster %s to be healthy", c.Name)
+		return d.waitOrStall(ClusterUnavailableReason, "waiting for all members of EtcdCluster %s to be healthy", c.Name)
 	case Reversed(d.Migration):
 		return phase.Proceed()
 	}
@@ -95,7 +96,7 @@ func (d *decision) awaitDestination() phase.Outcome {
 
 func (d *decision) awaitLag() phase.Outcome {
 	if d.Agent.Lag > maxLag {
-		return d.awaitOthers(d.status.Phase, "waiting for the replay to catch up with the writes; see status.progress")
+		return d.waitOrStall(d.status.Phase, "waiting for the replay to catch up with the writes; see status.progress")
 	}
 	return phase.Proceed()
 }
@@ -229,7 +230,7 @@ func (d *decision) awaitOutcome() phase.Outcome {
 		return d.wait(pausedMessage)
 	}
 	_, to := Ends(d.Migration)
-	return d.awaitOthers(GatewayUnavailableReason, "waiting for the gateway to record the outcome of the cutover in "+
+	return d.waitOrStall(GatewayUnavailableReason, "waiting for the gateway to record the outcome of the cutover in "+
 		"EtcdCluster %s; check that cluster and the gateway's log", to)
 }
 
@@ -256,7 +257,7 @@ func (d *decision) sealWithoutGateway() phase.Outcome {
 	}
 	return phase.First(d.awaitCopy, d.awaitDestination, func() phase.Outcome {
 		if from, _ := Ends(d.Migration); d.Now.Sub(d.status.Progress.SourceRevisionTime.Time) < quietPeriod {
-			return d.awaitOthers(SourceInUseReason, "waiting until EtcdCluster %s has had no write for %s; stop its clients",
+			return d.waitOrStall(SourceInUseReason, "waiting until EtcdCluster %s has had no write for %s; stop its clients",
 				from, quietPeriod)
 		}
 		d.add(Action{Verb: SealAgent, Fence: Fence{ID: d.fenceID()}})

@@ -76,7 +76,7 @@ func (d *decision) recordProgress() {
 // checkRefusal blocks the phase with the error that the agent reports, if any. The agent itself keeps retrying.
 func (d *decision) checkRefusal() phase.Outcome {
 	if refusal := d.Agent.Refusal; refusal.Transient {
-		return d.awaitOthers(refusal.Reason, "%s", refusal.Message)
+		return d.waitOrStall(refusal.Reason, "%s", refusal.Message)
 	}
 	return agentpod.Block(d.Agent.Refusal)
 }

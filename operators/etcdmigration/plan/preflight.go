@@ -15,7 +15,7 @@ import (
 // preflight fails a migration that is invalid or unsafe. It writes no data to either cluster.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkResource, d.checkExclusive, d.checkClusters, d.checkSplit, d.chooseGateway, d.checkTarget,
-		d.awaitGate, d.claim, d.checkServing, d.runPreflight)
+		d.awaitConflicts, d.claim, d.checkServing, d.runPreflight)
 }
 
 func refuse(reason, format string, args ...any) phase.Outcome {
@@ -46,10 +46,10 @@ func (d *decision) checkClusters() phase.Outcome {
 	names := []string{d.spec.Source.Name, d.spec.Target.Name}
 	for i, c := range []Cluster{d.Source, d.Target} {
 		if c.Object == nil {
-			return d.awaitOthers(ClusterUnavailableReason, "EtcdCluster %s does not exist; create it", names[i])
+			return d.waitOrStall(ClusterUnavailableReason, "EtcdCluster %s does not exist; create it", names[i])
 		}
 		if c.Problem != "" {
-			return d.awaitOthers(ClusterUnavailableReason, "EtcdCluster %s cannot be used: %s", names[i], c.Problem)
+			return d.waitOrStall(ClusterUnavailableReason, "EtcdCluster %s cannot be used: %s", names[i], c.Problem)
 		}
 	}
 	return phase.Proceed()
@@ -102,7 +102,7 @@ func (d *decision) useGateway(owner *v1alpha1.EtcdCluster) phase.Outcome {
 	case d.spec.Mode == v1alpha1.MigrationV2ToV3 && owner.Spec.Imported == nil:
 		return refuse(InvalidRequestReason, "mode V2ToV3 needs an imported source, because the clusters that Metapilot "+
 			"runs serve no v2 store")
-	case d.spec.Mode == v1alpha1.MigrationV2ToV3:
+	case d.spec.Mode == v1alpha1.MigrationV2ToV3: // This mode uses no gateway.
 	case available:
 		d.status.Gateway = owner.Name
 	case d.spec.Mode != v1alpha1.MigrationCold:
@@ -114,16 +114,16 @@ func (d *decision) useGateway(owner *v1alpha1.EtcdCluster) phase.Outcome {
 
 func (d *decision) checkTarget() phase.Outcome {
 	target := d.Target.Object
-	returns := target.Name == d.status.Gateway
+	movesBack := target.Name == d.status.Gateway // The data returns to the cluster whose gateway the clients use.
 	switch {
 	case isReadOnly(target):
 		return refuse(ClusterReadOnlyReason, "%s", readOnlyMessage(target))
 	case len(d.Target.RoutedFrom) > 0:
 		return refuse(InvalidRequestReason, "EtcdCluster %s serves the clients of %s; use another target",
 			target.Name, d.Target.RoutedFrom[0].Name)
-	case target.RoutedTo("") != "" && !returns:
+	case target.RoutedTo("") != "" && !movesBack:
 		return refuse(ClusterMovedReason, "the clients of EtcdCluster %s use %s; use another target", target.Name, target.RoutedTo(""))
-	case target.Spec.Tenant != nil && !d.isSplit() && !returns:
+	case target.Spec.Tenant != nil && !d.isSplit() && !movesBack:
 		return refuse(InvalidRequestReason, "EtcdCluster %s belongs to a tenant; use a managed or imported target", target.Name)
 	}
 	return phase.Proceed()
@@ -137,8 +137,8 @@ func readOnlyMessage(c *v1alpha1.EtcdCluster) string {
 	return "Metapilot may only read EtcdCluster " + c.Name + "; set its spec.imported.allowMaintenance to true"
 }
 
-// awaitGate waits for conflicting operations. It also runs after the claims, which the tenant controller may see late.
-func (d *decision) awaitGate() phase.Outcome {
+// awaitConflicts waits for conflicting operations, even after claiming: the tenant controller may see claims late.
+func (d *decision) awaitConflicts() phase.Outcome {
 	wait := disruption.OfOthers(string(d.Migration.UID), d.Tenant, d.Source.Object, d.Target.Object).Wait(disruption.Migration)
 	switch {
 	case d.spec.DryRun: // A dry run disrupts nothing, so it need not wait.
@@ -168,12 +168,12 @@ func (d *decision) checkServing() phase.Outcome {
 
 func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {
 	if c.DeletionTimestamp != nil {
-		return d.awaitOthers(ClusterUnavailableReason, "EtcdCluster %s is being deleted; roll this EtcdMigration back", c.Name)
+		return d.waitOrStall(ClusterUnavailableReason, "EtcdCluster %s is being deleted; roll this EtcdMigration back", c.Name)
 	}
 	ready := cmp.Or(apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.ReadyCondition),
 		&metav1.Condition{Message: "it has no status yet"})
 	if ready.Status != metav1.ConditionTrue || c.Status.Hibernated || c.Status.Identity == nil {
-		return d.awaitOthers(ClusterUnavailableReason, "waiting for EtcdCluster %s to be Ready: %s", c.Name, ready.Message)
+		return d.waitOrStall(ClusterUnavailableReason, "waiting for EtcdCluster %s to be Ready: %s", c.Name, ready.Message)
 	}
 	return phase.Proceed()
 }

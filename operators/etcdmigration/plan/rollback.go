@@ -85,24 +85,24 @@ func (d *decision) finishRollback() phase.Outcome {
 func (d *decision) endRollback() phase.Outcome {
 	t, resource := d.Tenant, v1alpha1.DedicatedResource(d.spec.Resource)
 	if d.isSplit() && t != nil && t.DeletionTimestamp == nil && t.DedicatedEtcdStatus(resource).Moved {
-		return d.awaitOthers(d.status.Phase, "waiting for TenantCluster %s to record the rollback", t.Name)
+		return d.waitOrStall(d.status.Phase, "waiting for TenantCluster %s to record the rollback", t.Name)
 	}
 	d.deleteBackups()
 	return phase.Succeed(RolledBackReason, fmt.Sprintf("EtcdCluster %s has the data again, with all that was written to %s",
 		d.spec.Source.Name, d.spec.Target.Name))
 }
 
-// mayStopHere reports whether a migration that is deleted after the cutover can end without a further step. A fence,
+// mayCancel reports whether a migration that is deleted after the cutover can end without a further step. A fence,
 // the gateway rule that pauses clients, must first be replaced with its route if it has switched them.
-func (d *decision) mayStopHere() bool {
+func (d *decision) mayCancel() bool {
 	if d.inPhase(v1alpha1.MigrationSwitching, v1alpha1.MigrationRollbackSwitching) {
 		return !d.Gateway.Fence.Committed && !d.isRouted()
 	}
 	return !d.inPhase(v1alpha1.MigrationRollbackVerifying)
 }
 
-// stopHere leaves the clients where they are, and deletes no data.
-func (d *decision) stopHere() phase.Outcome {
+// cancelAfterCutover leaves the clients where they are, and deletes no data.
+func (d *decision) cancelAfterCutover() phase.Outcome {
 	if d.status.Fence != nil {
 		d.status.Fence, d.plan.Urgent = nil, true
 		return d.wait("removing the fence")

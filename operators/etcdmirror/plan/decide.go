@@ -79,7 +79,8 @@ func bestInformed(agents []Agent) Agent {
 			return 0
 		}
 		r := a.Report
-		return 5 - slices.Index([]bool{r.Promoted, r.Leader, r.Started && r.SourceReachable, r.Started, true}, true)
+		bestFirst := []bool{r.Promoted, r.Leader, r.Started && r.SourceReachable, r.Started, true}
+		return len(bestFirst) - slices.Index(bestFirst, true) // The first criterion that holds sets the rank.
 	}
 	if len(agents) == 0 {
 		return Agent{}

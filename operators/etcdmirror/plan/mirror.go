@@ -121,7 +121,7 @@ func (d *decision) promote() phase.Outcome {
 }
 
 func (d *decision) promoteLearner() phase.Outcome {
-	waiting := d.run(Serve)
+	waiting := d.run(Serve) // The learner's etcd stops, and its agent serves the database to an EtcdRestore.
 	switch r := d.agent.Report; {
 	case d.Restore != nil:
 		d.status.TargetRevision = d.Restore.Status.NewRevision

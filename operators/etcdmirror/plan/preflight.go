@@ -14,7 +14,7 @@ import (
 // preflight checks both clusters. It stalls instead of failing, so the mirror starts once the cause is removed.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkClusters, d.checkLearner, d.checkExclusive, d.checkSetup, d.awaitRestore,
-		func() phase.Outcome { return d.run(Run) }, d.awaitAdmission)
+		func() phase.Outcome { return d.run(Run) }, d.awaitAgentStart)
 }
 
 func (d *decision) checkSetup() phase.Outcome { return agentpod.Block(d.SetupProblem) }
@@ -81,9 +81,9 @@ func (d *decision) awaitRestore() phase.Outcome {
 	return d.wait("EtcdRestore %s is preparing the target: %s", name, message)
 }
 
-// awaitAdmission waits for the agent's own checks, and restores a target whose revision is too low. The agent reports
+// awaitAgentStart waits for the agent's own checks, and restores a target whose revision is too low. The agent reports
 // that only for an empty target that has passed all other checks, and only that cluster ID is replaced.
-func (d *decision) awaitAdmission() phase.Outcome {
+func (d *decision) awaitAgentStart() phase.Outcome {
 	switch r := d.agent.Report; {
 	case r.Started:
 		return phase.Proceed()

@@ -45,7 +45,7 @@ func ReadCABundle(ctx context.Context, r client.Reader, cluster etcdnames.Cluste
 	return json.Marshal(bundle)
 }
 
-// JoinBundles returns one JSON object that can be read as either of two bundles. One of them may be nil.
+// JoinBundles splices two JSON objects, {a} and {b}, into {a,b}, which parses as either bundle. One of them may be nil.
 func JoinBundles(cluster, tenant []byte) []byte {
 	if cluster == nil || tenant == nil {
 		return slices.Concat(cluster, tenant)

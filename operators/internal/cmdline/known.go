@@ -45,7 +45,7 @@ func DidYouMean(name string, flagsOf []string) string {
 
 // NearestName returns the candidate that differs least from a name; empty if none is near.
 func NearestName(name string, candidates []string) (best string) {
-	nearest := 4
+	nearest := 4 // A candidate must be fewer edits away than this.
 	for _, candidate := range candidates {
 		if d := distance(name, candidate); d < nearest {
 			best, nearest = candidate, d

@@ -42,13 +42,13 @@ func Decide(w Workload) (p Plan) {
 	if p.Bootstrapped && w.Bootstrapping { // It may also have come back with a restore of the namespace.
 		p.Remove = append(p.Remove, bootstrap)
 	}
-	held, desired := cmp.Or(p.preflight(w), w.resumeProblem()), w.Spec.Template
-	if desired == nil || held != (Problem{}) {
+	holdBack, desired := cmp.Or(p.preflight(w), w.resumeProblem()), w.Spec.Template
+	if desired == nil || holdBack != (Problem{}) {
 		desired = w.deployedTemplate()
 	}
 	template, history := w.chooseTemplate(desired)
 	if template == nil {
-		p.Problem = cmp.Or(w.dataProblem(), held, Problem{ProgressingReason, "waiting for the pod template"})
+		p.Problem = cmp.Or(w.dataProblem(), holdBack, Problem{ProgressingReason, "waiting for the pod template"})
 		return p
 	}
 	history = w.carryOver(history)
@@ -67,13 +67,13 @@ func Decide(w Workload) (p Plan) {
 		p.Remove = append(p.Remove, objects.Budget(0))
 	}
 	hash := template.Annotations[HashAnnotation]
-	p.Restart = w.nextRestart(hash, held.Reason == ProgressingReason)
-	p.Problem = cmp.Or(w.dataProblem(), w.rollbackProblem(history), w.admissionProblem(hash), held, w.startProblem(),
+	p.Restart = w.nextRestart(hash, holdBack.Reason == ProgressingReason)
+	p.Problem = cmp.Or(w.dataProblem(), w.rollbackProblem(history), w.admissionProblem(hash), holdBack, w.startProblem(),
 		w.rolloutProblem(hash, history, p.Restart))
 	return p
 }
 
-// carryOver adds what still holds of the deployed history to a new one.
+// carryOver copies the rejected template and the recreation time from the deployed history to h, while they apply.
 func (w Workload) carryOver(h History) History {
 	if w.Spec.Template == nil { // The owner may ask for the rejected template again, such as after a hibernation.
 		h.Rejected = cmp.Or(h.Rejected, w.Deployed.History.Rejected)
@@ -116,9 +116,9 @@ func (w Workload) statefulSet(objects Set, template corev1.PodTemplateSpec, hist
 
 // minAvailable sizes the PodDisruptionBudget. It is 0 for an unguarded single member, whose budget would block drains.
 func (w Workload) minAvailable() int32 {
-	grown := drainapi.Members(w.Cluster, w.Spec.Members)
+	grown := drainapi.Members(w.Cluster, w.Spec.Members) // A node drain scales a single member up while it moves.
 	switch {
-	case grown > w.Spec.Members && w.Spec.SingleEndpoint:
+	case grown > w.Spec.Members && w.Spec.SingleEndpoint: // A client knows only one member, so none may be evicted.
 		return grown
 	case grown > w.Spec.Members:
 		return grown/2 + 1

@@ -110,12 +110,12 @@ func (p *Plan) preflight(w Workload) Problem {
 	case !obsolete:
 		return w.preflightResult()
 	}
-	return trying
+	return preflightPending
 }
 
 const keptPrefix = "the members keep their image, flags and placement, because "
 
-var trying = Problem{ProgressingReason, "trying the new image, flags and placement in a preflight pod"}
+var preflightPending = Problem{ProgressingReason, "trying the new image, flags and placement in a preflight pod"}
 
 func (w Workload) preflightResult() Problem {
 	pod := w.Preflight
@@ -127,9 +127,9 @@ func (w Workload) preflightResult() Problem {
 		return Problem{v1alpha1.PreflightFailedReason,
 			keptPrefix + "pod " + pod.Name + " does not run with the new ones: " + pod.Problem + "; correct " + w.Spec.Field}
 	case pod.Unschedulable:
-		return Problem{trying.Reason, trying.Message + ", which has no node: " + pod.Problem}
+		return Problem{ProgressingReason, preflightPending.Message + ", which has no node: " + pod.Problem}
 	}
-	return trying
+	return preflightPending
 }
 
 // requiredNodeLabels are those that the pod's required spread constraints need.

@@ -60,7 +60,7 @@ const requestAnnotation = "reconcile.fluxcd.io/requestedAt"
 
 // ReadSpec parses the Spec in a ConfigMap. It is current if it matches the EtcdCluster's digest and the tenant's
 // present spec. An older operator release updates neither ConfigMap nor digest, and may have upgraded etcd meanwhile.
-// It may also have hibernated the tenant or retried a template, so the tenant itself has the last word on those.
+// It may also have hibernated the tenant or retried a template, so Stop and RetryToken also come from the tenant.
 func ReadSpec(cm *corev1.ConfigMap, ec *v1alpha1.EtcdCluster, tc *v1alpha1.TenantCluster) (s Spec, current bool) {
 	raw := cm.Data[SpecKey]
 	err := json.Unmarshal([]byte(raw), &s)

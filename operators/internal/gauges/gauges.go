@@ -46,16 +46,16 @@ func (s *Set) Retain(keys []client.ObjectKey) {
 type Batch struct {
 	set    *Set
 	key    client.ObjectKey
-	shared []string
+	shared []string // label values that all series have
 	values map[series]float64
 }
 
 type series struct {
 	gauge  *Gauge
-	labels [3]string
+	labels [3]string // an array, so that series can be a map key
 }
 
-// For starts the next series of an object. The label values come first in each of them.
+// For starts a Batch to replace an object's series. These label values precede those passed to Add.
 func (s *Set) For(object client.Object, labels ...string) *Batch {
 	return &Batch{s, client.ObjectKeyFromObject(object), labels, map[series]float64{}}
 }

@@ -12,8 +12,8 @@ import (
 // DeleteCluster deletes the objects of a cluster, its claims among them, once its StatefulSet is stopped. Until then it
 // returns false, and has to be called again. set may be nil, and must not come from a cache.
 //
-// Deleting a StatefulSet does not stop its controller: a sync that has started still creates missing claims, which a later
-// cluster of that name would take for lost data. Syncs never overlap, so none follows the status of a spec without replicas.
+// It scales to zero first, because a sync of the StatefulSet controller that is in flight could recreate deleted claims,
+// which a later cluster of that name would take for lost data. No such sync is left once that generation is observed.
 func DeleteCluster(ctx context.Context, c client.Client, set *appsv1.StatefulSet, objects []client.Object) (stopped bool, _ error) {
 	if set != nil && (*set.Spec.Replicas > 0 || set.Status.ObservedGeneration < set.Generation) {
 		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"replicas":0}}`, set.UID)

@@ -54,7 +54,7 @@ func Merge[T any, P interface {
 				return err
 			}
 		}
-		defer func() { latest = nil }()
+		defer func() { latest = nil }() // A retry reads the object again.
 		return Change(ctx, c, latest, func() { edit(latest) })
 	}))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/shard"
 )
 
-// ForClusters returns the gate of a controller of EtcdClusters.
+// ForClusters returns the gate that limits a controller of EtcdClusters to the objects of its own shard.
 func ForClusters(cache client.Reader) *shard.Gate {
 	return For(cache, func(ec *v1alpha1.EtcdCluster) string { return ec.Name })
 }

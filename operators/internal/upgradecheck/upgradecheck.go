@@ -30,16 +30,16 @@ func Run(ctx context.Context, servers []kubernetes.Interface, from, to string) (
 			findings = append(findings, cannotCheck(name, err))
 		}
 	}
-	counted, metricsErr := scrapeAll(ctx, servers)
+	scraped, metricsErr := scrapeAll(ctx, servers)
 	if target := minorOf(to); target != minorOf(from) {
 		skewed, err := skewedNodes(ctx, servers[0], target)
 		report(v1alpha1.CheckNodeSkew, skewed, err, fmt.Sprintf(
 			"%s supports kubelets from 1.%d to 1.%d, so upgrade or remove these nodes", to, target-maxKubeletSkew, target))
-		report(v1alpha1.CheckRemovedAPIs, counted.removedBy(target), metricsErr,
+		report(v1alpha1.CheckRemovedAPIs, scraped.removedBy(target), metricsErr,
 			"migrate the clients, then skip this check: an API server remembers a request until it restarts")
 	}
-	silent, err := silentWebhooks(ctx, servers[0], counted)
-	report(v1alpha1.CheckWebhooks, silent, err, "repair or delete the webhook, or set its failurePolicy to Ignore")
+	unresponsive, err := unresponsiveWebhooks(ctx, servers[0], scraped)
+	report(v1alpha1.CheckWebhooks, unresponsive, err, "repair or delete the webhook, or set its failurePolicy to Ignore")
 	return findings
 }
 

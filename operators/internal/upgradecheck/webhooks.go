@@ -30,8 +30,8 @@ type webhook struct {
 	service *admissionregistrationv1.ServiceReference // nil for a URL
 }
 
-// silentWebhooks describes the fail-closed admission webhooks that do not answer.
-func silentWebhooks(ctx context.Context, api kubernetes.Interface, counted counters) (silent []string, err error) {
+// unresponsiveWebhooks describes the fail-closed admission webhooks that do not answer.
+func unresponsiveWebhooks(ctx context.Context, api kubernetes.Interface, scraped counters) (unresponsive []string, err error) {
 	hooks, err := failClosedWebhooks(ctx, api)
 	if err != nil {
 		return nil, err
@@ -41,17 +41,17 @@ func silentWebhooks(ctx context.Context, api kubernetes.Interface, counted count
 	group.SetLimit(parallelWebhooks)
 	for i, hook := range hooks {
 		group.Go(func() (err error) {
-			causes[i], err = probe(ctx, api, hook, counted)
+			causes[i], err = probe(ctx, api, hook, scraped)
 			return err
 		})
 	}
 	err = group.Wait()
 	for i, cause := range causes {
 		if cause != "" {
-			silent = append(silent, fmt.Sprintf("webhook %s fails closed and %s", hooks[i].name, cause))
+			unresponsive = append(unresponsive, fmt.Sprintf("webhook %s fails closed and %s", hooks[i].name, cause))
 		}
 	}
-	return silent, err
+	return unresponsive, err
 }
 
 func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []webhook, err error) {
@@ -96,7 +96,7 @@ func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []
 // probe returns why a webhook does not answer, or "". A webhook that pods serve is called through the API server's
 // Service proxy. The proxy cannot reach any other webhook, and the operator must not dial an address that a tenant
 // chose, so those are judged by the API servers' metrics.
-func probe(ctx context.Context, api kubernetes.Interface, hook webhook, counted counters) (cause string, err error) {
+func probe(ctx context.Context, api kubernetes.Interface, hook webhook, scraped counters) (cause string, err error) {
 	if ref := hook.service; ref != nil {
 		service, err := api.CoreV1().Services(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 		switch {
@@ -108,7 +108,7 @@ func probe(ctx context.Context, api kubernetes.Interface, hook webhook, counted 
 			return probeService(ctx, api, ref)
 		}
 	}
-	if counted.neverAnswered(hook.name) {
+	if scraped.neverAnswered(hook.name) {
 		return "has answered none of the API servers' calls", nil
 	}
 	return "", nil

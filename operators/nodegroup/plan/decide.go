@@ -102,7 +102,7 @@ func Decide(o Observed) []GroupPlan {
 		d.markNodes(g)
 		d.syncPlaceholders(g)
 	}
-	d.unmarkStrays()
+	d.unmarkUngrouped()
 	plans, meter := make([]GroupPlan, len(d.groups)), nodeusage.NewMeter(d.Cluster)
 	for i, g := range d.groups {
 		usage := meter.Measure(g.nodes)

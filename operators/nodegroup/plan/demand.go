@@ -40,7 +40,7 @@ type demand struct {
 
 // collectDemand lists all demand, the most urgent first.
 func (d *decision) collectDemand(groups []*group) {
-	for _, pod := range d.podsOn[""] {
+	for _, pod := range d.podsOn[""] { // These pods have no node yet.
 		if unschedulable(pod) && !needsNoNode(pod) && d.isManaged(pod) {
 			d.demand = append(d.demand,
 				&demand{kind: pendingPod, description: "unschedulable pod " + podName(pod), pod: pod, volumes: d.volumesOf(pod)})

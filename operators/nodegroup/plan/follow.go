@@ -43,7 +43,7 @@ func (d *decision) followOperations(g *group) {
 // replicas were already lowered, because Cluster API would then delete another Machine.
 func (g *group) unmarkAborted() {
 	deployment := g.Deployment
-	if !g.usable || deployment == nil || g.operations[scaleIn] != nil || int(deployment.Replicas) < len(deployment.Machines) {
+	if !g.providerOK || deployment == nil || g.operations[scaleIn] != nil || int(deployment.Replicas) < len(deployment.Machines) {
 		return
 	}
 	for i := range deployment.Machines {
@@ -66,9 +66,9 @@ func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
 		if ready := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.ReadyCondition); ready != nil {
 			failure += ": " + ready.Message
 		}
-		d.retire(g, op, failure)
+		d.backOffAndDrop(g, op, failure)
 	case p == move, p == relief: // These only move a pod, so the node stays.
-		d.retire(g, op, "")
+		d.backOffAndDrop(g, op, "")
 	default:
 		d.removeNode(g, p, op, node)
 	}
@@ -80,10 +80,10 @@ func (d *decision) followDrain(g *group, p purpose, op *v1alpha1.NodeOperation, 
 	case !g.allows(p) || d.obsolete(g, p, node):
 		g.drop(op)
 	case p == scaleIn && g.granted+g.denied > 0: // The group needs more nodes again.
-		d.retire(g, op, "")
+		d.backOffAndDrop(g, op, "")
 	case stalled == nil: // The drain is making progress.
 	case op.Status.Phase == v1alpha1.NodeOperationPlanning && d.Now.Sub(stalled.LastTransitionTime.Time) >= blockedTimeout:
-		d.retire(g, op, stalled.Message)
+		d.backOffAndDrop(g, op, stalled.Message)
 	default:
 		g.stall(ReasonDrainBlocked, "NodeOperation "+op.Name+": "+stalled.Message)
 	}
@@ -113,11 +113,11 @@ func (d *decision) removeNode(g *group, p purpose, op *v1alpha1.NodeOperation, n
 	switch machine := g.machines[node.Name]; {
 	case !node.Spec.Unschedulable || len(d.movablePods(node.Name)) > 0:
 		if waited >= cacheGrace {
-			d.retire(g, op, "it was uncordoned or has received pods after its drain, so it was not removed")
+			d.backOffAndDrop(g, op, "it was uncordoned or has received pods after its drain, so it was not removed")
 		}
 		return
 	case d.dataLostWith(node.Name) != "":
-		d.retire(g, op, d.dataLostWith(node.Name))
+		d.backOffAndDrop(g, op, d.dataLostWith(node.Name))
 		return
 	case machine != nil && !machine.Deleting && g.mayRemove(p, machine):
 		g.removeMachine(p, machine)
@@ -129,7 +129,7 @@ func (d *decision) removeNode(g *group, p purpose, op *v1alpha1.NodeOperation, n
 }
 
 func (g *group) mayRemove(p purpose, machine *Machine) bool {
-	return g.usable && !g.breakerOpen && (g.mode(p) == v1alpha1.ModeAuto || machine.Marked)
+	return g.providerOK && !g.breakerOpen && (g.mode(p) == v1alpha1.ModeAuto || machine.Marked)
 }
 
 // removeMachine takes the next step to remove a Machine. A scale-in first annotates it for deletion, and then lowers

@@ -62,21 +62,21 @@ type group struct {
 	// inactive is true if the group is invalid or paused. It then only cancels what it has started.
 	inactive bool
 
-	machines    map[string]*Machine // by node
-	unjoined    *Machine            // the first that has no node in the group and is not being deleted
-	usable      bool                // the provider can add and remove nodes
-	exhausted   bool                // requested nodes have not joined within spec.scaleOut.timeout
-	breakerOpen bool                // so many nodes have failed that none is drained
-	size        int32               // nodes that stay, and upcoming ones
-	upcoming    int32               // nodes that were requested or are starting
-	granted     int32               // further nodes to request
-	denied      int32               // further nodes that cannot be requested
-	unhealthy   []*corev1.Node
-	outdated    []*corev1.Node
-	replace     *corev1.Node // the next node to repair or upgrade
-	replaceFor  purpose
-	loads       map[string]load            // by node; nil without packing
-	packing     *v1alpha1.NodeGroupPacking // the group's spec.packing, or else that of the catch-all group
+	machines     map[string]*Machine // by node
+	unjoined     *Machine            // the first that has no node in the group and is not being deleted
+	providerOK   bool                // the provider can add and remove nodes
+	joinTimedOut bool                // requested nodes have not joined within spec.scaleOut.timeout
+	breakerOpen  bool                // so many nodes have failed that none is drained
+	size         int32               // nodes that stay, and upcoming ones
+	upcoming     int32               // nodes that were requested or are starting
+	granted      int32               // further nodes to request
+	denied       int32               // further nodes that cannot be requested
+	unhealthy    []*corev1.Node
+	outdated     []*corev1.Node
+	replace      *corev1.Node // the next node to repair or upgrade
+	replaceFor   purpose
+	loads        map[string]load            // by node; nil without packing
+	packing      *v1alpha1.NodeGroupPacking // the group's spec.packing, or else that of the catch-all group
 
 	stalled, busy phase.Outcome // the first causes found for Stalled and for Reconciling
 	notes         []string
@@ -125,7 +125,7 @@ func (g *group) conclude() {
 }
 
 func (g *group) mayDrain() bool {
-	return !g.inactive && !g.Spec.CatchAll && g.usable && !g.exhausted && !g.breakerOpen
+	return !g.inactive && !g.Spec.CatchAll && g.providerOK && !g.joinTimedOut && !g.breakerOpen
 }
 
 func (g *group) hasPlaceholders() bool {

@@ -22,7 +22,7 @@ func (d *decision) assess(g *group) {
 	d.countNodes(g)
 	g.out.Status.Unhealthy, g.out.Status.Outdated = int32(len(g.unhealthy)), int32(len(g.outdated))
 	d.checkBreaker(g)
-	d.checkDelivery(g)
+	d.checkJoinTimeout(g)
 	d.chooseReplacement(g)
 }
 
@@ -71,7 +71,7 @@ func (g *group) countStaying(node *corev1.Node, machine *Machine) {
 // tooManyFailures returns a message if so many nodes are not Ready that they probably have a common cause, or "".
 func (d *decision) tooManyFailures(g *group) string {
 	percent := int(g.Spec.Repair.MaxUnhealthyPercent)
-	exceeds := func(failed, all int) bool { return failed > (all*percent+99)/100 }
+	exceeds := func(failed, all int) bool { return failed > (all*percent+99)/100 } // The limit is rounded up.
 	if exceeds(len(g.unhealthy), len(g.nodes)) {
 		return fmt.Sprintf("%d of the group's %d nodes are not Ready (%s)", len(g.unhealthy), len(g.nodes), names(g.unhealthy))
 	}
@@ -87,6 +87,7 @@ func (d *decision) tooManyFailures(g *group) string {
 	return ""
 }
 
+// checkBreaker opens a circuit breaker, which suspends all drains, during a mass failure and for breakerCooldown.
 func (d *decision) checkBreaker(g *group) {
 	status := &g.out.Status
 	if failures := d.tooManyFailures(g); failures != "" {
@@ -116,8 +117,8 @@ func (d *decision) checkBreaker(g *group) {
 	g.set(v1alpha1.NodesHealthyCondition, true, ReasonHealthy, "no node has failed")
 }
 
-// checkDelivery sets g.exhausted if requested nodes have not joined in time. Each new node restarts the timeout.
-func (d *decision) checkDelivery(g *group) {
+// checkJoinTimeout sets g.joinTimedOut if requested nodes are overdue. Each new node restarts the timeout.
+func (d *decision) checkJoinTimeout(g *group) {
 	since := g.Status.WaitingSince
 	if since == nil || g.Retry || g.Deployment != nil && g.upcoming == 0 {
 		return
@@ -126,7 +127,7 @@ func (d *decision) checkDelivery(g *group) {
 		return
 	}
 	g.out.Status.WaitingSince = since
-	g.exhausted = d.Now.Sub(since.Time) >= g.Spec.ScaleOut.Timeout.Duration
+	g.joinTimedOut = d.Now.Sub(since.Time) >= g.Spec.ScaleOut.Timeout.Duration
 }
 
 // chooseReplacement picks the node to repair, or else the one to upgrade. Its pods then need capacity elsewhere.

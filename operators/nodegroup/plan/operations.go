@@ -95,13 +95,13 @@ func (g *group) quiet() bool {
 
 // startReplacement drains a node once all its pods fit elsewhere.
 func (d *decision) startReplacement(g *group) {
-	for _, w := range d.demand {
-		if w.kind != displacedPod || w.owner != g || w.node != "" {
+	for _, dem := range d.demand {
+		if dem.kind != displacedPod || dem.owner != g || dem.node != "" {
 			continue
 		}
-		if w.group == nil || w.denied {
+		if dem.group == nil || dem.denied { // No group can add a node for the pod.
 			g.stall(ReasonDrainBlocked, fmt.Sprintf("cannot %s node %s: pod %s fits on no other node, and none can be "+
-				"requested for it; add capacity", g.replaceFor, g.replace.Name, podName(w.pod)))
+				"requested for it; add capacity", g.replaceFor, g.replace.Name, podName(dem.pod)))
 		}
 		return
 	}
@@ -112,25 +112,25 @@ func (d *decision) startReplacement(g *group) {
 
 // startMove moves a pod whose scale-up fits on another node. The scaler resizes it there.
 func (d *decision) startMove(g *group) {
-	for _, w := range d.demand {
-		if w.kind != blockedGrowth || w.node == "" || w.node == w.running.Spec.NodeName || d.mover(w) != g {
+	for _, dem := range d.demand {
+		if dem.kind != blockedGrowth || dem.node == "" || dem.node == dem.running.Spec.NodeName || d.mover(dem) != g {
 			continue
 		}
-		source := w.running.Spec.NodeName
-		if !g.mayMove(w.target, source) || d.inOperation(source) {
+		source := dem.running.Spec.NodeName
+		if !g.mayMove(dem.target, source) || d.inOperation(source) {
 			continue
 		}
-		g.startPodMove(move, w, w.target.name())
+		g.startPodMove(move, dem, dem.target.name())
 		return
 	}
 }
 
 // mover returns the group that moves a pod: that of the destination node, or else that of the pod's current node.
-func (d *decision) mover(w *demand) *group {
-	if g := d.groupOf[w.node]; g != nil && g.usable && !g.Spec.CatchAll {
+func (d *decision) mover(dem *demand) *group {
+	if g := d.groupOf[dem.node]; g != nil && g.providerOK && !g.Spec.CatchAll {
 		return g
 	}
-	return d.groupOf[w.running.Spec.NodeName]
+	return d.groupOf[dem.running.Spec.NodeName]
 }
 
 // mayMove limits how often a component's pods are moved, because the scheduler may choose another full node.
@@ -177,8 +177,8 @@ func hasBackoff(backoffs []v1alpha1.NodeGroupBackoff, node, component string) bo
 // backoff is how long an operation is not repeated on a node.
 const backoff = 30 * time.Minute
 
-// retire records a backoff that keeps an operation from being repeated, and deletes the operation once that is stored.
-func (d *decision) retire(g *group, op *v1alpha1.NodeOperation, failure string) {
+// backOffAndDrop records a backoff against repeating an operation, and deletes the operation once that is stored.
+func (d *decision) backOffAndDrop(g *group, op *v1alpha1.NodeOperation, failure string) {
 	node, component := nodeOf(op), op.Annotations[componentAnnotation]
 	if hasBackoff(g.Status.Backoffs, node, component) {
 		g.drop(op)

@@ -65,7 +65,7 @@ func reserve(cluster *nodefit.Cluster, groups []*group) {
 
 // markNodes marks nodes as packed, for the cluster-scaler, and as full, so that the scheduler avoids them.
 func (d *decision) markNodes(g *group) {
-	cpu, memory := g.arriving()
+	cpu, memory := g.movingPodNeeds()
 	for _, node := range g.nodes {
 		l, measured := g.loads[node.Name]
 		full := measured && (l.hot != "" || l.freeMemory < memory || cpu > 0 && l.freeCPU < cpu)
@@ -82,8 +82,8 @@ func (d *decision) markNodes(g *group) {
 	}
 }
 
-// unmarkStrays removes the packing marks from nodes that are in no group. The first group's plan carries the changes.
-func (d *decision) unmarkStrays() {
+// unmarkUngrouped removes the packing marks from nodes that are in no group. The first group's plan carries the changes.
+func (d *decision) unmarkUngrouped() {
 	for _, node := range d.Cluster.Nodes {
 		if d.groupOf[node.Name] != nil || len(d.groups) == 0 {
 			continue

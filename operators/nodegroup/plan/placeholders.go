@@ -82,10 +82,10 @@ func (g *group) taintKeys() (keys []string) {
 	return slices.Compact(keys)
 }
 
-// placeholder returns a pause pod that makes an autoscaler provide capacity for w.pod. Its name changes with its spec.
-func (d *decision) placeholder(g *group, w *demand) *corev1.Pod {
-	spec := g.podSpec(nodefit.Requests(w.pod))
-	if own := &w.pod.Spec; g.Spec.CatchAll {
+// placeholder returns a pause pod that makes an autoscaler provide capacity for dem.pod. Its name hashes its spec.
+func (d *decision) placeholder(g *group, dem *demand) *corev1.Pod {
+	spec := g.podSpec(nodefit.Requests(dem.pod))
+	if own := &dem.pod.Spec; g.Spec.CatchAll {
 		spec.NodeSelector, spec.Tolerations = maps.Clone(own.NodeSelector), slices.Clone(own.Tolerations)
 		spec.Affinity = &corev1.Affinity{NodeAffinity: cmp.Or(own.Affinity, &corev1.Affinity{}).NodeAffinity.DeepCopy()}
 	}
@@ -96,19 +96,19 @@ func (d *decision) placeholder(g *group, w *demand) *corev1.Pod {
 	spec.Containers[0].SecurityContext = &corev1.SecurityContext{
 		AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 	}
-	role, id := "demand", digest(podName(w.pod), spec)
-	if w.kind == hotPod { // Pods with equal constraints share one placeholder, whatever their usage.
+	role, id := "demand", digest(podName(dem.pod), spec)
+	if dem.kind == hotPod { // Pods with equal constraints share one placeholder, whatever their usage.
 		id = digest(spec.NodeSelector, spec.Affinity, spec.Tolerations)
-		requireNewNode(&spec, d.nodes[w.running.Spec.NodeName])
+		requireNewNode(&spec, d.nodes[dem.running.Spec.NodeName])
 	}
-	if w.kind == headroom {
+	if dem.kind == headroom {
 		role = "headroom"
 	}
 	return &corev1.Pod{Spec: spec, ObjectMeta: metav1.ObjectMeta{
 		Namespace: g.Namespace, Name: g.Name + "-" + role + "-" + id,
 		Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name, v1alpha1.PlaceholderLabel: role},
 		Annotations: map[string]string{
-			"kubernetes.io/description": w.description, "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
+			"kubernetes.io/description": dem.description, "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
 		},
 		OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
 	}}
@@ -134,19 +134,19 @@ func (d *decision) syncPlaceholders(g *group) {
 	if g.Spec.Paused {
 		return
 	}
-	wanted, yielded := d.wantedPlaceholders(g), d.nodesForGrowth()
+	wanted, vacated := d.wantedPlaceholders(g), d.nodesForGrowth()
 	for _, pod := range d.Cluster.Pods {
 		if pod.Labels[v1alpha1.PlaceholderLabel] == "" || !metav1.IsControlledBy(pod, g.NodeGroup) {
 			continue
 		}
-		if pod.DeletionTimestamp == nil && (wanted[pod.Name] == nil || nodefit.IsFinished(pod) || yielded[pod.Spec.NodeName]) {
+		if pod.DeletionTimestamp == nil && (wanted[pod.Name] == nil || nodefit.IsFinished(pod) || vacated[pod.Spec.NodeName]) {
 			g.out.DeletePlaceholders = append(g.out.DeletePlaceholders, pod)
 		}
 		delete(wanted, pod.Name)
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		// A new headroom pod could take the capacity that was just freed for a scale-up.
-		if pod := wanted[name]; len(yielded) == 0 || pod.Labels[v1alpha1.PlaceholderLabel] != "headroom" {
+		if pod := wanted[name]; len(vacated) == 0 || pod.Labels[v1alpha1.PlaceholderLabel] != "headroom" {
 			g.out.CreatePlaceholders = append(g.out.CreatePlaceholders, pod)
 		}
 	}
@@ -157,9 +157,9 @@ func (d *decision) wantedPlaceholders(g *group) map[string]*corev1.Pod {
 	if g.inactive || !g.hasPlaceholders() || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto {
 		return wanted
 	}
-	for _, w := range d.demand {
-		if w.kind != pendingPod && w.group == g && !w.denied || w.kind == headroom && w.owner == g && w.node != "" {
-			pod := d.placeholder(g, w)
+	for _, dem := range d.demand {
+		if dem.kind != pendingPod && dem.group == g && !dem.denied || dem.kind == headroom && dem.owner == g && dem.node != "" {
+			pod := d.placeholder(g, dem)
 			wanted[pod.Name] = pod
 		}
 	}
@@ -170,9 +170,9 @@ func (d *decision) wantedPlaceholders(g *group) map[string]*corev1.Pod {
 // in-place resize preempts no pod. A scale-up that is held until a later time (Held.Until) does not count yet.
 func (d *decision) nodesForGrowth() map[string]bool {
 	nodes := map[string]bool{}
-	for _, w := range d.demand {
-		if w.kind == blockedGrowth && w.node != "" && w.target.component.Held.Until == nil {
-			nodes[w.node] = true
+	for _, dem := range d.demand {
+		if dem.kind == blockedGrowth && dem.node != "" && dem.target.component.Held.Until == nil {
+			nodes[dem.node] = true
 		}
 	}
 	return nodes

@@ -34,25 +34,27 @@ func (d *decision) placeDemand(groups []*group) {
 	reserve(p.cluster, groups)
 	unplaced := slices.DeleteFunc(slices.Clone(d.demand), p.placeOnExisting)
 	p.addExpectedNodes()
-	unplaced = slices.DeleteFunc(unplaced, func(w *demand) bool { return p.placeOnFuture(w, false) || d.leaveToAutoscaler(w) })
-	for _, w := range unplaced {
-		if !p.placeOnFuture(w, true) && len(p.groups) > 0 {
-			d.unplaceable = append(d.unplaceable, w.description)
+	unplaced = slices.DeleteFunc(unplaced, func(dem *demand) bool {
+		return p.placeOnFuture(dem, false) || d.leaveToAutoscaler(dem)
+	})
+	for _, dem := range unplaced {
+		if !p.placeOnFuture(dem, true) && len(p.groups) > 0 {
+			d.unplaceable = append(d.unplaceable, dem.description)
 		}
 	}
 }
 
 // leaveToAutoscaler assigns a pod that must leave a packed node to the catch-all group, unless another provider is
 // responsible. That group's autoscaler chooses the machines, so the group records only that it needs one node.
-func (d *decision) leaveToAutoscaler(w *demand) bool {
+func (d *decision) leaveToAutoscaler(dem *demand) bool {
 	g := d.catchAll
-	if g == nil || !g.usable || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto || w.running == nil {
+	if g == nil || !g.providerOK || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto || dem.running == nil {
 		return false
 	}
-	if home := d.groupOf[w.running.Spec.NodeName]; home == nil || !home.packs() || home != g && home.Spec.Provider != nil {
+	if home := d.groupOf[dem.running.Spec.NodeName]; home == nil || !home.packs() || home != g && home.Spec.Provider != nil {
 		return false
 	}
-	w.group, g.granted = g, 1
+	dem.group, g.granted = g, 1
 	return true
 }
 
@@ -63,32 +65,33 @@ func cheaperFirst(a, b *group) int {
 	return cmp.Or(gpus, x.Memory.Cmp(y.Memory), x.CPU.Cmp(y.CPU), cmp.Compare(a.Name, b.Name))
 }
 
-func (p *placement) placeOnExisting(w *demand) bool {
-	p.cluster.UseWithheld = w.kind != hotPod
-	if w.kind == blockedGrowth {
-		home, mark := w.running.Spec.NodeName, p.cluster.Mark()
-		p.cluster.Remove(w.running)
-		if p.cluster.Fits(w.pod, home) == "" {
-			p.cluster.Add(w.pod, home)
-			w.node = home
+func (p *placement) placeOnExisting(dem *demand) bool {
+	p.cluster.UseWithheld = dem.kind != hotPod // A pod off an overloaded node must leave packing's headroom free.
+	if dem.kind == blockedGrowth {
+		home, mark := dem.running.Spec.NodeName, p.cluster.Mark()
+		p.cluster.Remove(dem.running)
+		if p.cluster.Fits(dem.pod, home) == "" { // The larger pod fits on its current node.
+			p.cluster.Add(dem.pod, home)
+			dem.node = home
 			return true
 		}
 		p.cluster.Rollback(mark)
 	}
-	w.node, _ = p.cluster.Place(w.pod, w.volumes...)
-	return w.node != ""
+	dem.node, _ = p.cluster.Place(dem.pod, dem.volumes...)
+	return dem.node != ""
 }
 
 // mayGrow reports whether another node may be requested. A timeout does not stop an autoscaler, which has alternatives.
 func (g *group) mayGrow() bool {
-	return g.usable && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto && (!g.exhausted || g.hasPlaceholders()) &&
+	return g.providerOK && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto && (!g.joinTimedOut || g.hasPlaceholders()) &&
 		g.size+g.granted < g.Spec.MaxNodes
 }
 
-// addExpectedNodes adds the nodes that are on their way, and those that minNodes calls for.
+// addExpectedNodes adds the nodes that are on their way, and those that minNodes calls for. A further node counts as
+// granted if the group may request it, and otherwise as denied.
 func (p *placement) addExpectedNodes() {
 	for _, g := range p.groups {
-		for i := int32(0); i < g.upcoming && !g.exhausted; i++ {
+		for i := int32(0); i < g.upcoming && !g.joinTimedOut; i++ {
 			p.addNode(g)
 		}
 		for !g.hasPlaceholders() && g.size+g.granted+g.denied < g.Spec.MinNodes {
@@ -110,32 +113,32 @@ func (p *placement) addNode(g *group) string {
 }
 
 // placeOnFuture places a pod on a new node. With denied set, it also uses groups that may not grow, to report the need.
-func (p *placement) placeOnFuture(w *demand, denied bool) bool {
-	w.denied, p.cluster.UseWithheld = denied, w.kind != hotPod
+func (p *placement) placeOnFuture(dem *demand, denied bool) bool {
+	dem.denied, p.cluster.UseWithheld = denied, dem.kind != hotPod
 	if len(p.future) > 0 {
-		if node, _ := p.cluster.Place(w.pod, w.volumes...); node != "" {
-			w.group = p.future[node]
-			if w.group == nil {
-				w.node = node // A further zone or host can satisfy a spread constraint on an existing node.
+		if node, _ := p.cluster.Place(dem.pod, dem.volumes...); node != "" {
+			dem.group = p.future[node]
+			if dem.group == nil {
+				dem.node = node // A further zone or host can satisfy a spread constraint on an existing node.
 			}
 			return true
 		}
 	}
-	return slices.ContainsFunc(p.groups, func(g *group) bool { return (denied || g.mayGrow()) && p.placeOnNewNode(w, g) })
+	return slices.ContainsFunc(p.groups, func(g *group) bool { return (denied || g.mayGrow()) && p.placeOnNewNode(dem, g) })
 }
 
-func (p *placement) placeOnNewNode(w *demand, g *group) bool {
+func (p *placement) placeOnNewNode(dem *demand, g *group) bool {
 	mark := p.cluster.Mark()
 	name := p.addNode(g)
-	p.cluster.Remove(w.pod)
-	if p.cluster.Fits(w.pod, name, w.volumes...) != "" {
+	p.cluster.Remove(dem.pod)
+	if p.cluster.Fits(dem.pod, name, dem.volumes...) != "" {
 		p.cluster.Rollback(mark)
 		delete(p.future, name)
 		return false
 	}
-	p.cluster.Add(w.pod, name)
-	w.group = g
-	if w.denied {
+	p.cluster.Add(dem.pod, name)
+	dem.group = g
+	if dem.denied {
 		g.denied++
 	} else {
 		g.granted++

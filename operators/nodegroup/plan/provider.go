@@ -53,7 +53,7 @@ func DeploymentName(g *v1alpha1.NodeGroup) types.NamespacedName {
 // linkProvider finds the Machine of each node, and whether the provider can be used. Nodes are matched by provider ID,
 // because a name could also be that of a node in another cluster.
 func (g *group) linkProvider() {
-	g.usable, g.machines = g.hasPlaceholders(), map[string]*Machine{}
+	g.providerOK, g.machines = g.hasPlaceholders(), map[string]*Machine{}
 	if DeploymentName(g.NodeGroup).Name == "" {
 		return
 	}
@@ -61,8 +61,8 @@ func (g *group) linkProvider() {
 	if g.Deployment != nil {
 		problem = cmp.Or(g.linkMachines(), g.Deployment.Conflict)
 	}
-	g.usable = problem == ""
-	if !g.usable {
+	g.providerOK = problem == ""
+	if !g.providerOK {
 		g.stall(ReasonProviderUnusable, fmt.Sprintf("MachineDeployment %s: %s", DeploymentName(g.NodeGroup), problem))
 	}
 }

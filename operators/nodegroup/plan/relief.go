@@ -18,8 +18,8 @@ const (
 	// These annotations on a NodeOperation hold the millicores and bytes that the moved pod needs.
 	movedCPUAnnotation    = "metapilot.io/moved-cpu"
 	movedMemoryAnnotation = "metapilot.io/moved-memory"
-	// reliefSettles is how long the metrics API takes to show the effect of a move.
-	reliefSettles = time.Minute
+	// metricsDelay is how long the metrics API takes to show the effect of a move.
+	metricsDelay = time.Minute
 )
 
 // mayRelieve reports whether pods may be moved off overloaded nodes. That adds no node, so it needs no provider.
@@ -46,10 +46,11 @@ func (d *decision) collectRelief(g *group) {
 	}
 }
 
-// justRelieved reports whether a pod left the node within reliefSettles. The move ended when its backoff began.
+// justRelieved reports whether a pod left the node within metricsDelay. The move ended when its backoff began.
 func (d *decision) justRelieved(g *group, node string) bool {
 	return slices.ContainsFunc(g.out.Status.Backoffs, func(b v1alpha1.NodeGroupBackoff) bool {
-		return b.Node == node && b.Component != "" && d.Now.Before(b.Until.Add(reliefSettles-backoff))
+		movedAt := b.Until.Add(-backoff)
+		return b.Node == node && b.Component != "" && d.Now.Before(movedAt.Add(metricsDelay))
 	})
 }
 
@@ -58,19 +59,19 @@ func (d *decision) justRelieved(g *group, node string) bool {
 func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
 	hot := g.loads[node].hot
 	onePercent := nodepack.Amounts(d.nodes[node].Status.Allocatable).Of(hot) / 100
-	excess, member := map[*corev1.Pod]int64{}, map[*corev1.Pod]int{}
+	excess, sortsLast := map[*corev1.Pod]int64{}, map[*corev1.Pod]int{}
 	pods := slices.DeleteFunc(d.movablePods(node), func(pod *corev1.Pod) bool {
 		used := d.Usage.Pods[podName(pod)].Of(hot)
 		excess[pod] = used - d.usualUsage(pod).Of(hot)
 		if controllerOf(pod).Kind == "StatefulSet" {
-			member[pod] = 1
+			sortsLast[pod] = 1
 		}
 		helps := used >= onePercent && used < onePercent*int64(g.packing.TargetPercent) // A larger pod overloads any node.
 		moved := func(b v1alpha1.NodeGroupBackoff) bool { return b.Component == workloadOf(pod) }
 		return !d.isManaged(pod) || !helps || slices.ContainsFunc(g.out.Status.Backoffs, moved)
 	})
 	slices.SortStableFunc(pods, func(a, b *corev1.Pod) int {
-		return cmp.Or(cmp.Compare(member[a], member[b]), cmp.Compare(excess[b], excess[a]))
+		return cmp.Or(cmp.Compare(sortsLast[a], sortsLast[b]), cmp.Compare(excess[b], excess[a]))
 	})
 	for _, pod := range pods {
 		result := d.planDrain(node, v1alpha1.PodReference{Namespace: pod.Namespace, Name: pod.Name})
@@ -108,25 +109,25 @@ func workloadOf(pod *corev1.Pod) string {
 
 // startRelief moves one pod at a time, once another node has room for what it uses.
 func (d *decision) startRelief(g *group) {
-	for _, w := range d.demand {
-		if w.kind != hotPod || w.owner != g {
+	for _, dem := range d.demand {
+		if dem.kind != hotPod || dem.owner != g {
 			continue
 		}
-		if w.node == "" {
-			if w.group == nil || w.denied {
+		if dem.node == "" {
+			if dem.group == nil || dem.denied {
 				g.stall(reasonNodeHot, fmt.Sprintf("%s cannot move: no other node can take it and stay below %d%%, "+
-					"and no node can be requested; add a node, or set spec.provider", w.description, g.packing.TargetPercent))
+					"and no node can be requested; add a node, or set spec.provider", dem.description, g.packing.TargetPercent))
 			}
 			continue
 		}
-		g.startPodMove(relief, w, workloadOf(w.running))
+		g.startPodMove(relief, dem, workloadOf(dem.running))
 		return
 	}
 }
 
-func (g *group) startPodMove(p purpose, w *demand, component string) {
-	needs := nodefit.Requests(w.pod)
-	op := g.start(p, w.running.Spec.NodeName, v1alpha1.PodReference{Namespace: w.running.Namespace, Name: w.running.Name})
+func (g *group) startPodMove(p purpose, dem *demand, component string) {
+	needs := nodefit.Requests(dem.pod)
+	op := g.start(p, dem.running.Spec.NodeName, v1alpha1.PodReference{Namespace: dem.running.Namespace, Name: dem.running.Name})
 	op.Annotations = map[string]string{
 		componentAnnotation:   component,
 		movedCPUAnnotation:    strconv.FormatInt(needs.Cpu().MilliValue(), 10),
@@ -134,8 +135,8 @@ func (g *group) startPodMove(p purpose, w *demand, component string) {
 	}
 }
 
-// arriving returns the resources that a pod being moved needs. The scheduler sees only its current requests.
-func (g *group) arriving() (cpu, memory int64) {
+// movingPodNeeds returns the resources that a pod being moved needs. The scheduler sees only its current requests.
+func (g *group) movingPodNeeds() (cpu, memory int64) {
 	for _, p := range []purpose{relief, move} {
 		if op := g.operations[p]; op != nil && !op.Finished() {
 			opCPU, _ := strconv.ParseInt(op.Annotations[movedCPUAnnotation], 10, 64)

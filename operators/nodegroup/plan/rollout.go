@@ -84,12 +84,12 @@ func (d *decision) advance(g *group) (complete bool) {
 		}
 	}
 	batch, started := lastBatch(done)
-	failure, doubt := d.batchHealth(g, done, batch, started)
+	failure, waiting := d.batchHealth(g, done, batch, started)
 	switch {
 	case failure != "":
 		state.Failure = failure
-	case doubt != "" || d.Now.Sub(started) < g.Spec.Rollout.Soak.Duration:
-		g.progress(ReasonRollingOut, cmp.Or(doubt, "watching "+names(batch)+" with the new labels and taints"))
+	case waiting != "" || d.Now.Sub(started) < g.Spec.Rollout.Soak.Duration:
+		g.progress(ReasonRollingOut, cmp.Or(waiting, "watching "+names(batch)+" with the new labels and taints"))
 	case len(remaining) == 0:
 		return true
 	default:
@@ -124,13 +124,13 @@ func (d *decision) startBatch(g *group, remaining []*corev1.Node, canary bool) {
 		size = g.Spec.Rollout.Canaries
 	}
 	// Ready nodes with many pods go first, because they are the most likely to reveal a problem.
-	evidence := func(node *corev1.Node) int {
+	priority := func(node *corev1.Node) int {
 		if !nodefit.IsReady(node) {
 			return -1
 		}
 		return len(d.podsOn[node.Name])
 	}
-	slices.SortStableFunc(remaining, func(a, b *corev1.Node) int { return cmp.Compare(evidence(b), evidence(a)) })
+	slices.SortStableFunc(remaining, func(a, b *corev1.Node) int { return cmp.Compare(priority(b), priority(a)) })
 	batch := remaining[:min(int(size), len(remaining))]
 	for _, node := range batch {
 		g.update(node, withMetadata(node, g.Spec.Template.NodeGroupMetadata, g.out.Status.Rollout.Revision, d.Now))

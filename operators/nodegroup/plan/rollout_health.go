@@ -15,14 +15,14 @@ import (
 // unreadyGrace is how long a pod on an updated node may be unready, as when a new label starts a DaemonSet.
 const unreadyGrace = 2 * time.Minute
 
-// batchHealth returns why the rollout has failed (failure), or why the last batch cannot be judged yet (doubt).
-func (d *decision) batchHealth(g *group, done, batch []*corev1.Node, started time.Time) (failure, doubt string) {
+// batchHealth returns why the rollout has failed (failure), or why the last batch cannot be judged yet (waiting).
+func (d *decision) batchHealth(g *group, done, batch []*corev1.Node, started time.Time) (failure, waiting string) {
 	for _, node := range done {
 		if ready, since := nodeReady(node); !ready && !since.Before(appliedTo(node).At) {
 			return "node " + node.Name + " is no longer Ready", ""
 		}
 	}
-	if pod, node := d.repelledPod(g, done); pod != nil {
+	if pod, node := d.excludedPod(g, done); pod != nil {
 		return fmt.Sprintf("pod %s is unschedulable, and would fit on node %s without them", podName(pod), node), ""
 	}
 	for _, node := range batch {
@@ -34,14 +34,14 @@ func (d *decision) batchHealth(g *group, done, batch []*corev1.Node, started tim
 			if d.Now.Sub(c.LastTransitionTime.Time) >= unreadyGrace {
 				return fmt.Sprintf("pod %s on node %s is no longer Ready", podName(pod), node.Name), ""
 			}
-			doubt = fmt.Sprintf("waiting for pod %s on node %s to be Ready", podName(pod), node.Name)
+			waiting = fmt.Sprintf("waiting for pod %s on node %s to be Ready", podName(pod), node.Name)
 		}
 	}
-	return "", doubt
+	return "", waiting
 }
 
-// repelledPod finds an unschedulable pod that only the new labels and taints keep off an updated node.
-func (d *decision) repelledPod(g *group, done []*corev1.Node) (*corev1.Pod, string) {
+// excludedPod finds an unschedulable pod that only the new labels and taints keep off an updated node.
+func (d *decision) excludedPod(g *group, done []*corev1.Node) (*corev1.Pod, string) {
 	pending := slices.DeleteFunc(slices.Clone(d.podsOn[""]), func(pod *corev1.Pod) bool { return !unschedulable(pod) })
 	if len(pending) == 0 || len(done) == 0 {
 		return nil, ""

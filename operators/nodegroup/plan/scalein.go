@@ -114,12 +114,12 @@ func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 }
 
 func (c *consolidation) demandFits() bool {
-	defer c.cluster.Rollback(c.cluster.Mark())
-	for _, w := range c.demand {
-		if w.node == "" {
+	defer c.cluster.Rollback(c.cluster.Mark()) // Mark runs now, so the trial placements are undone.
+	for _, dem := range c.demand {
+		if dem.node == "" {
 			continue
 		}
-		if node, _ := c.cluster.Place(w.pod, w.volumes...); node == "" {
+		if node, _ := c.cluster.Place(dem.pod, dem.volumes...); node == "" {
 			return false
 		}
 	}

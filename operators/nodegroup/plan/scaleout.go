@@ -19,18 +19,18 @@ const maxListedDemand = 10
 func (d *decision) scaleOut(g *group) {
 	status := &g.out.Status
 	var causes []string
-	for _, w := range d.demand {
-		if w.group == g {
-			causes = append(causes, w.description)
+	for _, dem := range d.demand {
+		if dem.group == g {
+			causes = append(causes, dem.description)
 		}
 	}
 	status.Demand = slices.Clone(causes[:min(len(causes), maxListedDemand)])
 	status.Needed = g.upcoming + g.granted + g.denied
-	if g.exhausted && g.Deployment != nil { // The denied nodes replace the overdue ones, so count them once.
+	if g.joinTimedOut && g.Deployment != nil { // The denied nodes replace the overdue ones, so count them once.
 		status.Needed = max(g.upcoming, g.denied)
 	}
-	if g.upcoming+g.granted == 0 || !g.usable {
-		status.WaitingSince, g.exhausted = nil, false
+	if g.upcoming+g.granted == 0 || !g.providerOK {
+		status.WaitingSince, g.joinTimedOut = nil, false
 	} else if status.WaitingSince == nil {
 		status.WaitingSince = new(metav1.NewTime(d.Now.Truncate(time.Second)))
 	}
@@ -52,23 +52,25 @@ func (g *group) shrinking() bool {
 }
 
 func (d *decision) reportCapacity(g *group, need string) {
-	lacks := func(reason, message string, report func(reason, message string)) {
+	setShortage := func(reason, message string, report func(reason, message string)) {
 		g.set(v1alpha1.CapacityAvailableCondition, false, reason, message)
 		report(reason, message)
 	}
 	note := func(_, message string) { g.note("%s", message) }
 	switch {
-	case g.exhausted:
-		lacks(ReasonProviderNoCapacity, fmt.Sprintf("the group needs %s, but none has become Ready within %s, so no node is drained: %s",
+	case g.joinTimedOut:
+		setShortage(ReasonProviderNoCapacity, fmt.Sprintf(
+			"the group needs %s, but none has become Ready within %s, so no node is drained: %s",
 			need, g.Spec.ScaleOut.Timeout.Duration, g.providerHint()), g.stall)
-	case g.denied > 0 && g.usable && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto:
-		lacks(ReasonMaxNodesReached, fmt.Sprintf("the group needs %s; raise spec.maxNodes from %d", need, g.Spec.MaxNodes), g.stall)
+	case g.denied > 0 && g.providerOK && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto:
+		setShortage(ReasonMaxNodesReached,
+			fmt.Sprintf("the group needs %s; raise spec.maxNodes from %d", need, g.Spec.MaxNodes), g.stall)
 	case g.denied > 0:
-		lacks(ReasonNodesNeeded, "dry run: would request "+need, note)
+		setShortage(ReasonNodesNeeded, "dry run: would request "+need, note)
 	case g.upcoming+g.granted > 0:
-		lacks(ReasonScalingOut, "waiting for "+need, g.progress)
+		setShortage(ReasonScalingOut, "waiting for "+need, g.progress)
 	case len(d.unplaceable) > 0:
-		lacks(ReasonNoTemplateFits, "no node and no group's template fits "+units.Abridge(d.unplaceable, 3, ", ")+
+		setShortage(ReasonNoTemplateFits, "no node and no group's template fits "+units.Abridge(d.unplaceable, 3, ", ")+
 			"; compare its requests, node selector, tolerations and volumes with spec.template", note)
 	default:
 		g.set(v1alpha1.CapacityAvailableCondition, true, ReasonEnoughNodes, "the group needs no further node")

@@ -46,7 +46,7 @@ func (t *target) tenant() string {
 	return t.scaler.Name
 }
 
-// indexKey returns the key under which targetsOf finds the target: its namespace, its backup, or its tenant.
+// indexKey is the key for targetsOf: "namespace" for plain workloads, else "namespace//backup" or "namespace/tenant".
 func (t *target) indexKey() string {
 	if len(t.scaler.Spec.Workloads) > 0 {
 		return t.scaler.Namespace

@@ -124,9 +124,9 @@ func Decide(o Observed) Plan {
 // NeedsDecision reports whether an operation has to be evaluated. It is false for a finished operation, and for a dry
 // run with an up-to-date plan, because a plan that a user is reviewing must not change by itself.
 func NeedsDecision(op *v1alpha1.NodeOperation, replan bool) bool {
-	stands := op.Spec.DryRun && op.Status.Phase == v1alpha1.NodeOperationPlanned &&
+	planIsCurrent := op.Spec.DryRun && op.Status.Phase == v1alpha1.NodeOperationPlanned &&
 		op.Status.ObservedGeneration == op.Generation && op.DeletionTimestamp == nil && !replan
-	return !op.Finished() && !stands
+	return !op.Finished() && !planIsCurrent
 }
 
 func (f *fleet) newRun(op *v1alpha1.NodeOperation) *run {
@@ -187,7 +187,7 @@ func (r *run) isReviewed() bool {
 // cancel waits until the operation's cordons and annotations are gone. addChanges removes them, as none is requested.
 func (r *run) cancel() phase.Result {
 	r.Status.Moves = nil
-	if left := leftOf(r.name(), r.Snapshot); left != nil || r.Operation.Status.Phase == v1alpha1.NodeOperationDraining {
+	if left := stillAnnotatedBy(r.name(), r.Snapshot); left != nil || r.Operation.Status.Phase == v1alpha1.NodeOperationDraining {
 		message := r.withError("uncordoning the nodes, and withdrawing requests to move pods", left)
 		return phase.Wait(v1alpha1.NodeOperationCancelling, message).Result(v1alpha1.NodeOperationCancelling)
 	}

@@ -53,7 +53,7 @@ func (r *run) hasFinished(m *v1alpha1.ActiveMove) bool {
 // memberHasMoved reports whether an etcd member's move is over. It sets m.Shrinking to undo a temporary scale-up.
 func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 	ec := r.planner.EtcdCluster(m.EtcdCluster)
-	if ec == nil || r.yields(*m, ec) {
+	if ec == nil || r.shouldAbandon(*m, ec) {
 		return true
 	}
 	complete := len(ec.Status.Members) == nodeplan.DesiredMembers(ec) && disruption.OthersHealthy(ec, "")
@@ -67,9 +67,9 @@ func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 	return !m.Shrinking
 }
 
-// yields reports whether a member's move is abandoned, so that the node's remaining pods are planned again. Another
-// tool may have evicted a different member first, which then has to be replaced before this one can go.
-func (r *run) yields(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
+// shouldAbandon reports whether to give up a member's move, so that the node's remaining pods are planned again.
+// Another tool may have evicted a different member first, which then has to be replaced before this one can go.
+func (r *run) shouldAbandon(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	if ec.Status.Hibernated || ec.Status.Lock != nil {
 		return true
 	}

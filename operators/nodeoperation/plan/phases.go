@@ -20,6 +20,7 @@ import (
 // budgetTimeout is how long a pod's controller gets to repair its PodDisruptionBudget.
 const budgetTimeout = 2 * time.Minute
 
+// follows reports whether another tool cordons and drains the nodes, and this operation only assists it.
 func (r *run) follows() bool { return r.spec.Mode == v1alpha1.NodeOperationFollow }
 
 func (r *run) paused() phase.Outcome {
@@ -77,7 +78,7 @@ func (r *run) record(result nodeplan.Result) {
 // revalidate plans the remaining pods again on the current state, and requests the PodDisruptionBudgets they need.
 func (r *run) revalidate() nodeplan.Result {
 	result := r.planner.Reserve(r.spec, r.nodes)
-	result.Moves = slices.DeleteFunc(result.Moves, r.hasReturned)
+	result.Moves = slices.DeleteFunc(result.Moves, r.bypassedCordon)
 	for i := range result.Moves {
 		m := &result.Moves[i]
 		if r.isMoving(*m) { // A pod's own move can make it look unhealthy or without capacity.
@@ -91,8 +92,8 @@ func (r *run) revalidate() nodeplan.Result {
 	return result
 }
 
-// hasReturned reports whether a pod tolerates the cordon and came after the start. Evicting such pods might never end.
-func (r *run) hasReturned(m nodeplan.Move) bool {
+// bypassedCordon reports whether a pod tolerates the cordon and came after the start. Evicting those might never end.
+func (r *run) bypassedCordon(m nodeplan.Move) bool {
 	return m.Tenant == "" && nodefit.ToleratesCordon(m.Pod) && r.Status.StartTime != nil &&
 		!m.Pod.CreationTimestamp.Before(r.Status.StartTime)
 }
@@ -129,15 +130,15 @@ func (r *run) awaitBudget(m nodeplan.Move) phase.Outcome {
 func (r *run) drain() phase.Outcome {
 	result := r.revalidate()
 	done := len(result.Moves)+len(r.Status.Moves) == 0
-	open := r.cordon(done)
-	if open == nil && !r.spec.Paused {
+	schedulable := r.cordon(done)
+	if schedulable == nil && !r.spec.Paused {
 		r.admit(result.Moves)
 	}
 	r.advanceMoves()
 	r.record(result)
 	switch {
-	case open != nil:
-		return phase.Wait(CordoningReason, r.withError("cordoning node "+open.Name, open))
+	case schedulable != nil:
+		return phase.Wait(CordoningReason, r.withError("cordoning node "+schedulable.Name, schedulable))
 	case done:
 		return r.finish()
 	case r.spec.Paused:
@@ -156,17 +157,17 @@ func (r *run) withError(message string, o metav1.Object) string {
 
 // cordon requests the nodes' cordons, and returns a node that is still schedulable, or nil. A drain is complete only
 // once all nodes are cordoned, because a pod may have arrived since the plan was made.
-func (r *run) cordon(done bool) (open *corev1.Node) {
+func (r *run) cordon(done bool) (schedulable *corev1.Node) {
 	if r.follows() || (done && len(r.spec.Pods) > 0) {
 		return nil
 	}
 	for _, node := range r.nodes {
 		r.requests.cordons[node.Name] = r.name()
 		if !node.Spec.Unschedulable {
-			open = cmp.Or(open, node)
+			schedulable = cmp.Or(schedulable, node)
 		}
 	}
-	return open
+	return schedulable
 }
 
 // finish removes the operation's annotation from its cordoned nodes first, so that deleting it cannot uncordon them.
@@ -176,7 +177,7 @@ func (r *run) finish() phase.Outcome {
 			r.requests.released[node.Name] = true
 		}
 	}
-	if left := leftOf(r.name(), r.Snapshot); left != nil {
+	if left := stillAnnotatedBy(r.name(), r.Snapshot); left != nil {
 		return phase.Wait(v1alpha1.NodeOperationDraining, r.withError("all pods have moved; cleaning up", left))
 	}
 	switch {

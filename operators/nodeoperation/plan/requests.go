@@ -50,6 +50,7 @@ func (r *requests) annotate(o metav1.Object, name, value string) {
 	r.annotations[annotationKey{o.GetUID(), name}] = value
 }
 
+// guard requests a PodDisruptionBudget that keeps a single API server or etcd member from being evicted.
 func (r *requests) guard(operation string, m nodeplan.Move) {
 	if m.Etcd != nil {
 		r.annotate(m.Etcd, drainapi.GuardAnnotation, operation)
@@ -58,8 +59,8 @@ func (r *requests) guard(operation string, m nodeplan.Move) {
 	}
 }
 
-// leftOf returns an object that still has an annotation of the operation, or nil.
-func leftOf(operation string, s nodeplan.Snapshot) metav1.Object {
+// stillAnnotatedBy returns an object that still has an annotation of the operation, or nil.
+func stillAnnotatedBy(operation string, s nodeplan.Snapshot) metav1.Object {
 	for _, node := range s.Nodes {
 		if node.Annotations[drainapi.CordonAnnotation] == operation {
 			return node

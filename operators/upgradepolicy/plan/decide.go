@@ -113,7 +113,7 @@ func (c candidate) count(now time.Time) (queued bool) {
 		b.observe(t, now)
 		switch {
 		case admitted:
-			b.take(t)
+			b.takeSlot(t)
 		case u.Pending():
 			b.status.Waiting++
 			if len(u.BlockedBy) > 0 {
@@ -137,14 +137,14 @@ func (c candidate) admitIfPossible(now time.Time) {
 	for _, b := range c.budgets {
 		if refuser == "" {
 			b.status.Waiting--
-			b.take(c.tenant)
+			b.takeSlot(c.tenant)
 		} else if b.refusal.reason == "" {
 			b.refusal = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + refuser}
 		}
 	}
 }
 
-func (b *budget) take(t *v1alpha1.TenantCluster) {
+func (b *budget) takeSlot(t *v1alpha1.TenantCluster) {
 	b.status.Upgrading++
 	b.status.Admitted = append(b.status.Admitted, attemptOf(t))
 	b.upgrading = append(b.upgrading, t.Name)

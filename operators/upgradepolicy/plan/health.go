@@ -101,22 +101,22 @@ func upgradeRequested(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) bool
 
 // obstacleFor returns why the canaries keep another tenant from starting its upgrade, or the zero value.
 func (g *canaryGate) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obstacle {
-	switch untried := g.untried(t.Status.Upgrade); {
+	switch untestedVersion := g.untestedVersion(t.Status.Upgrade); {
 	case g.count == 0:
 		return obstacle{reasonNoCanary, "spec.canaries.selector matches no tenant that is awake; label one", true}
 	case g.busy.reason != "":
 		return g.busy
-	case untried != "":
+	case untestedVersion != "":
 		return obstacle{reason: reasonWaitingForCanaries, message: fmt.Sprintf(
-			"no canary runs %s or newer, which %s wants; raise the version of a canary", untried, t.Name)}
+			"no canary runs %s or newer, which %s wants; raise the version of a canary", untestedVersion, t.Name)}
 	case now.Before(g.soakedAt):
 		return obstacle{reason: reasonSoaking, message: "the canaries soak until " + g.soakedAt.UTC().Format(time.RFC3339)}
 	}
 	return obstacle{}
 }
 
-// untried returns the upgrade's Kubernetes or etcd version if it is newer than that of every canary, or "".
-func (g *canaryGate) untried(u *v1alpha1.UpgradeStatus) string {
+// untestedVersion returns the upgrade's Kubernetes or etcd version if it is newer than that of every canary, or "".
+func (g *canaryGate) untestedVersion(u *v1alpha1.UpgradeStatus) string {
 	if u.To.Kubernetes != u.From.Kubernetes && newer(g.newest.Kubernetes, u.To.Kubernetes) != g.newest.Kubernetes {
 		return u.To.Kubernetes
 	}

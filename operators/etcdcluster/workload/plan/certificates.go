@@ -82,13 +82,13 @@ func caProblem(o Observed) problem {
 		switch ca, exists := o.Certificates[name]; {
 		case !exists && o.StatefulSet == nil && awaitsRestore(o):
 			return etcdset.WaitingForRestore()
-		case !exists && history(o) == "":
+		case !exists && dataEvidence(o) == "":
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
 				"Secret %s was deleted while the cluster was starting; delete StatefulSet %s to get a new CA",
 				name, o.Cluster.Name)}
 		case !exists:
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf("Secret %s is missing, and no new CA is created because %s; %s%s",
-				name, history(o), remedy, o.Cluster.Name)}
+				name, dataEvidence(o), remedy, o.Cluster.Name)}
 		case ca.Invalid != "":
 			return problem{Reason: CAUnavailableReason, Message: fmt.Sprintf(
 				"Secret %s is invalid: %s; restore its keys tls.crt and tls.key", name, ca.Invalid)}

@@ -25,7 +25,7 @@ func Decide(o Observed, c Config) Plan {
 				"give the EtcdCluster another name, or delete them if nothing uses them",
 			v1alpha1.EtcdClusterLabel, o.Cluster.Name, strings.Join(o.Conflicts, ", "))})
 	}
-	isNew := history(o) == ""
+	isNew := dataEvidence(o) == ""
 	if !isNew { // The CAs outlive the EtcdCluster, and record that it must never start empty again.
 		p.MarkInitialized = slices.DeleteFunc(CASecrets(o.Cluster), func(name string) bool { return !o.Certificates[name].Uninitialized })
 	}
@@ -77,9 +77,9 @@ func clientSecretProblem(o Observed) problem {
 	return problem{Reason: ProgressingReason, Message: "creating Secret " + ClientSecret(o.Cluster)}
 }
 
-// history returns the evidence that the cluster has had data or is to get it from a backup, or "" if it is new. Only a
-// new cluster gets CAs and may start empty.
-func history(o Observed) string {
+// dataEvidence returns the evidence that the cluster has had data or is to get it from a backup, or "" if it is new.
+// Only a new cluster gets CAs and may start empty.
+func dataEvidence(o Observed) string {
 	_, hasClientSecret := o.Certificates[ClientSecret(o.Cluster)]
 	switch {
 	case hasClientSecret || workloadOf(o).Initialized():
