@@ -66,8 +66,7 @@ func (a Tenant) Read(ctx context.Context, key client.ObjectKey) Reading {
 	return read
 }
 
-// Apply writes the change of one component and returns the new generation. It retries conflicts unless the spec
-// changed.
+// Apply writes one component's change and returns the new generation. It retries conflicts unless the spec changed.
 func (a Tenant) Apply(ctx context.Context, read Reading, component string, change Change) (generation int64, err error) {
 	tc, err := read()
 	if err != nil {
@@ -97,8 +96,7 @@ func (a Tenant) read(ctx context.Context, key client.ObjectKey) (*unstructured.U
 	return tc, nil
 }
 
-// write applies the change together with everything else that the scaler owns, which server-side apply would otherwise
-// remove.
+// write applies the change with all other fields that the scaler owns, which server-side apply would otherwise remove.
 func (a Tenant) write(ctx context.Context, tc *unstructured.Unstructured, component string, change Change) (int64, error) {
 	if change.RestartedAt != nil { // A sidecar restarts with its pods.
 		component = auxiliary.WorkloadOf(component)

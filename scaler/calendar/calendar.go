@@ -46,8 +46,8 @@ func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Mainten
 	}
 	for i := range all {
 		s := c.At(all[i], now)
-		if s.Wrong != "" {
-			problem = fmt.Sprintf("spec.maintenance[%d]: %s", i, s.Wrong)
+		if invalid := s.Wrong; invalid != "" {
+			problem = fmt.Sprintf("spec.maintenance[%d]: %s", i, invalid)
 			continue
 		}
 		m.Open = m.Open || s.Open
@@ -55,19 +55,18 @@ func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Mainten
 			m.Next = s.Next
 		}
 	}
+	message := problem
 	if owner != nil && problem != "" { // The ScalingPolicy's own status reports the problem.
-		problem, m.Says = "", policy.Name(owner)+", "+problem
-	} else {
-		m.Says = problem
+		problem, message = "", policy.Name(owner)+", "+problem
 	}
-	if !m.Next.IsZero() {
-		m.Says = ""
+	if m.Next.IsZero() { // No window will open, so tell the user why.
+		m.Says = message
 	}
 	return m, problem
 }
 
 // Freeze merges the freezes of all policies, and reports the one that ends last. An invalid freeze might be active, so
-// it blocks scale-downs and restarts, but no scale-ups.
+// it is reported in f.Doubt, which blocks scale-downs and restarts, but no scale-ups.
 func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 	for _, p := range l.Policies() {
 		for i := range p.Spec.Freezes {
@@ -82,9 +81,9 @@ func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 				if s.Endless {
 					wait.Says += "; it never ends"
 				}
-				f.Choices = f.Choices.Longer(wait)
-				if freeze.Rescues != nil && !*freeze.Rescues { // This freeze also blocks emergency scale-ups.
-					f.Rescues = f.Rescues.Longer(wait)
+				f.Choices = f.Choices.Longer(wait) // blocks routine changes
+				if freeze.Rescues != nil && !*freeze.Rescues {
+					f.Rescues = f.Rescues.Longer(wait) // also blocks emergency scale-ups
 				}
 			}
 		}

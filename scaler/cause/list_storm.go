@@ -71,8 +71,7 @@ func (d *detector) isSustained() bool {
 	return start >= 0 && slices.Min(peaks[start:])*100 > d.obs.Size.Requests.CPU*sustainedPercent
 }
 
-// flows sums each FlowSchema over all API servers. It also returns their total work, and whether a server is
-// overloaded.
+// flows sums each FlowSchema over all API servers. total is their Work: the APF seats requested per second.
 func (d *detector) flows() (all []model.Flow, total float64, overloaded bool) {
 	d.eachAPIServer(func(pod *model.Pod, r *model.Reading) {
 		used := d.cpuUsage(pod)

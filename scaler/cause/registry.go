@@ -29,7 +29,7 @@ var All = []Cause{
 	{"SlowWebhook", slowWebhook},
 	{"SlowDisk", slowDisk},
 	{"QuotaNear", quotaNear},
-	{"TooSmallFromBirth", tooSmallFromBirth},
+	{"TooSmallFromBirth", initialSizeTooSmall},
 	{"CPUBound", cpuBound},
 	{"Leak", leak},
 }

@@ -18,8 +18,7 @@ const (
 )
 
 // seatsFull detects requests that are queued or rejected for lack of seats (the concurrency units of API Priority and
-// Fairness) while the API server has idle CPU. The cause's CPU, Memory and Replicas say whether more of each would
-// help.
+// Fairness) while the API server has idle CPU. The cause's CPU, Memory and Replicas say whether more would help.
 func seatsFull(d *detector) model.Cause {
 	c := model.Cause{CPU: model.CannotHelp, Memory: model.CannotHelp, Replicas: model.Helps}
 	var full []string

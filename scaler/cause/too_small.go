@@ -17,12 +17,11 @@ const (
 	ampleMemoryPercent = 50
 )
 
-// tooSmallFromBirth detects a component that was OOM-killed or throttled in its first hour, without unusual load.
-func tooSmallFromBirth(d *detector) model.Cause {
-	o := d.obs
-	// The rule needs the creation time (Born), and a component that was never made smaller. Lowered is the record of
-	// the last scale-down. Shrunk is a time in the status, which also covers reverts and outlives that record.
-	if o.Born.IsZero() || !o.Lowered.At.IsZero() || !o.Shrunk.IsZero() {
+// initialSizeTooSmall detects a component that was OOM-killed or throttled in its first hour, without unusual load.
+func initialSizeTooSmall(d *detector) model.Cause {
+	o, createdAt := d.obs, d.obs.Born
+	everScaledDown := !o.Lowered.At.IsZero() || !o.Shrunk.IsZero() // according to a ScalingRecord, or to the status
+	if createdAt.IsZero() || everScaledDown {
 		return none
 	}
 	// Says is the finding and Helps the remedy, both as text for the user.
@@ -30,13 +29,14 @@ func tooSmallFromBirth(d *detector) model.Cause {
 		Says:  "the initial size was too small: the component was OOM-killed or throttled within an hour of its creation",
 		Helps: "use a larger preset or bounds.min for similar tenants; the autoscaler scales this one up",
 	}
-	if k := o.Kills; killedAtStartup(o, d.policy) {
-		c.Confidence = d.undersizedConfidence(&k[0])
+	if killedAtStartup(o, d.policy) {
+		c.Confidence = d.undersizedConfidence(&o.Kills[0])
 	}
-	if k := o.Kills; c.Confidence > 0 {
-		c.Memory = model.Helps // The enum model.Helps, unlike the text c.Helps, means that more memory would help.
+	if c.Confidence > 0 {
+		kill, age := &o.Kills[0], o.Kills[0].At.Sub(createdAt).Round(time.Second)
+		c.Memory = model.Helps // More memory would help.
 		c.Evidence = append(c.Evidence, fmt.Sprintf("%s was killed at %s, %s after creation",
-			k[0].Pod, model.Short(model.Memory, k[0].Limit), model.ShortDuration(k[0].At.Sub(o.Born).Round(time.Second))))
+			kill.Pod, model.Short(model.Memory, kill.Limit), model.ShortDuration(age)))
 	}
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; throttledAtStartup(o, pod) {
@@ -50,15 +50,15 @@ func tooSmallFromBirth(d *detector) model.Cause {
 	return c
 }
 
-// killedAtStartup reports whether the first kill at the memory limit came within startupPeriod of the creation (Born)
-// and before any scale-up (Grown), and whether the last kill is recent.
+// killedAtStartup reports whether OOM kills began soon after the creation, before any scale-up, and are still recent.
 func killedAtStartup(o *model.Observed, p *model.Policy) bool {
 	if len(o.Kills) == 0 || !o.Kills[0].AtLimit() {
 		return false
 	}
 	first, last := o.Kills[0].At, o.Kills[len(o.Kills)-1].At
-	return !first.Before(o.Born) && first.Sub(o.Born) <= startupPeriod &&
-		(o.Grown.IsZero() || !o.Grown.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
+	createdAt, lastScaleUp := o.Born, o.Grown
+	return !first.Before(createdAt) && first.Sub(createdAt) <= startupPeriod &&
+		(lastScaleUp.IsZero() || !lastScaleUp.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
 }
 
 // undersizedConfidence returns the confidence that ordinary usage, not a burst, caused a kill. A scale-up may replace
@@ -89,13 +89,13 @@ func samplesBefore(o *model.Observed, kill *model.Kill) (samples []model.Sample)
 	})
 }
 
-// stormSeen reports whether the API servers' metrics show a list storm, or the API gateway saw one in the last hour.
+// stormSeen reports whether the API servers' metrics show a flood of LISTs, or the API gateway recently saw one.
 func (d *detector) stormSeen() bool {
 	if at := d.obs.StormRecorded; !at.Before(d.obs.Born) && d.obs.Now.Sub(at) <= startupPeriod || d.obs.HadCause("ListStorm") {
 		return true
 	}
 	servers := *d.obs
-	servers.Pods = slices.Concat(d.obs.Pods, d.obs.Beside["kube-apiserver"])
+	servers.Pods = slices.Concat(d.obs.Pods, d.obs.Beside["kube-apiserver"]) // Beside has the other components' pods.
 	return listStorm(&detector{obs: &servers, policy: d.policy}).Confidence > 0
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // NextIdle advances a resource's idle period: the time for which its usage and recommendation have stayed below the
-// scale-down threshold.
+// scale-down threshold, which is rule.Below percent of the current size.
 //
 // Time without metrics does not count, and a gap longer than maxGap ends the period. The period therefore survives a
 // restart of the scaler, but not a jump of the clock.
@@ -24,9 +24,9 @@ func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
 	case inUse(o, p, r, rule):
 		return model.Idle{}
 	case incidentDuringIdle(o, &idle, r) || idle.Highest*100 >= o.Size.Amount(r)*rule.Below:
-		idle = model.Idle{}
+		idle = model.Idle{} // Start a new period. Highest is the highest recommendation of the old one.
 	}
-	return extendIdle(idle, o.Now, rule.Worth, rule.Window, o.Target)
+	return extendIdle(idle, o.Now, rule.Worth, rule.Window, o.Target) // Worth is the recommended size.
 }
 
 // pauseIdle notes that metrics are missing, and ends the period if that has lasted too long.
@@ -107,7 +107,7 @@ func MissingUsage(o *model.Observed) string {
 	return o.Profile.Problem(o.Now)
 }
 
-// inUse reports whether a resource is too busy to scale down.
+// inUse reports whether a resource is too busy to scale down, by its estimated demand (rule.Needs) or its recent usage.
 func inUse(o *model.Observed, p *model.Policy, r model.Resource, rule ScaleDownRule) bool {
 	current := o.Size.Amount(r)
 	return current == 0 || o.Profile.Of(r).Target == 0 || rule.Needs*100 >= current*rule.Below ||

@@ -26,8 +26,7 @@ func initialLimitFloor(o *model.Observed, _ *model.Policy) model.Proposal {
 	return floor
 }
 
-// sourcePeer marks a memory limit that was raised because the component's etcd or API server, its peer, ran out of
-// memory.
+// sourcePeer marks a memory limit that was raised because the component's etcd or API server ran out of memory.
 const sourcePeer = "peer"
 
 // limitFromPeer raises an API server's memory limit in proportion after its etcd ran out of memory, and vice versa.
@@ -49,7 +48,8 @@ func limitFromPeer(o *model.Observed, p *model.Policy) model.Proposal {
 	case slices.ContainsFunc(o.Admission.Constraints, limitQuota):
 		return abstain(model.Memory, "the quota for memory limits is kept for emergency scale-ups")
 	}
-	value := min(initial/100*o.Peer.LimitPercent, max(initial, o.Profile.Memory.Peak)/100*p.ListRoom)
+	withListHeadroom := max(initial, o.Profile.Memory.Peak) / 100 * p.ListRoom // ListRoom is a percentage.
+	value := min(initial/100*o.Peer.LimitPercent, withListHeadroom)
 	if p.Max.Memory > 0 {
 		value = min(value, p.Max.Memory)
 	}

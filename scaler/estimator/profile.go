@@ -65,9 +65,9 @@ func profileScaleUp(o *model.Observed, p *model.Policy, r model.Resource, value 
 	switch {
 	case r == model.MemoryRequest:
 		finding = "recommends, for the usage that recurs or lasts,"
-	case packed(o, p, r):
+	case packed(o, p, r): // The pods run on densely packed nodes, where a CPU request need not cover peaks.
 		source, finding = model.SourcePacking, "recommends, for a packed node,"
-	case Followed(o, p, r):
+	case Followed(o, p, r): // The request tracks the daily load (follow.enabled).
 		finding = "expects the next hours to need"
 	}
 	return model.Proposal{
@@ -136,13 +136,12 @@ func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, idle 
 	case packed(o, p, r):
 		return idle.Highest // the highest recommendation of the idle period
 	case r == model.MemoryRequest, Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
-		return max(idle.Highest, peak(o.Pods, r))
+		return max(idle.Highest, peak(o.Pods, r)) // These requests may be used in full, so no headroom is added.
 	}
 	return max(idle.Highest, smallestStableSize(o, p, r, boost.UsageTrigger(o, p), p.CPUTarget))
 }
 
-// smallestStableSize returns the smallest amount at which neither usage, its trend nor a recent OOM kill would trigger
-// a scale-up.
+// smallestStableSize returns the smallest amount at which no usage, trend or recent OOM kill would trigger a scale-up.
 func smallestStableSize(o *model.Observed, p *model.Policy, r model.Resource, trigger model.Utilization, target int64) int64 {
 	used := peak(o.Pods, r)
 	size := sizeForUsage(used, trigger, target)

@@ -75,8 +75,7 @@ func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
-// Followed reports whether a request tracks the daily load, so that the policy's follow section lowers it, not
-// scaleDown.
+// Followed reports whether a request tracks the daily load: the policy's follow section lowers it instead of scaleDown.
 func Followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
 }

@@ -14,11 +14,11 @@ import (
 // Place is a candidate's position in the queue.
 type Place struct {
 	Candidate
-	Turn    model.Turn
-	At      time.Time // earliest admission, not rounded like Turn.Until; zero if unknown
-	Number  int       // position, starting at 1
-	Of      int       // length of the queue
-	Stopped bool      // scale-down is suspended for its group or for the fleet
+	Turn    model.Turn // whether it is admitted (Open), or else why it waits (Says) and until when
+	At      time.Time  // earliest admission, not rounded like Turn.Until; zero if unknown
+	Number  int        // position, starting at 1
+	Of      int        // length of the queue
+	Stopped bool       // scale-down is suspended for its group or for the fleet
 }
 
 // Schedule is the state of the scale-down queue.
@@ -40,9 +40,9 @@ type Stop struct {
 // About names the scope of the suspension, for messages.
 func (s *Stop) About() string { return scopeName(s.Group, s.Fleet) }
 
-func scopeName(group string, all bool) string {
+func scopeName(group string, wholeFleet bool) string {
 	switch {
-	case all:
+	case wholeFleet:
 		return "the fleet"
 	case group == "":
 		return "the tenants without a group"
@@ -208,11 +208,12 @@ func (q *queue) tryAdmit(c *Candidate) (turn model.Turn, stopped bool) {
 // enqueue returns the turn of a waiting candidate, with its earliest admission and the budget that delays it.
 func (q *queue) enqueue(p *Place) (turn model.Turn) {
 	never := false
-	for i, l := range q.limitersFor(p.Group) {
+	for _, l := range q.limitersFor(p.Group) {
+		wholeFleet := l == q.fleet
 		if b := l.exhausted(q.now); b != nil && turn.Says == "" {
 			turn.Says = fmt.Sprintf("%s may have %d %s per %s%s",
-				scopeName(p.Group, i == 0), b.Count, render.Plural(b.Count, "scale-down", "scale-downs"), model.ShortDuration(b.Within),
-				l.origin(b, budgetField("downs", i == 0)))
+				scopeName(p.Group, wholeFleet), b.Count, render.Plural(b.Count, "scale-down", "scale-downs"),
+				model.ShortDuration(b.Within), l.origin(b, budgetField("downs", wholeFleet)))
 		}
 		at := l.enqueue(q.now)
 		never, turn.Until = never || at.IsZero(), timeutil.Later(turn.Until, at)

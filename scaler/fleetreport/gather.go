@@ -98,8 +98,7 @@ func addPage(b *report.Builder, fleet *savings.Fleet, page client.ObjectList) {
 	}
 }
 
-// Each calls onPage after reading each page into list. If the continue token expires, it resumes at the latest resource
-// version.
+// Each reads each page into list and calls onPage. If the continue token expires, it resumes at the latest version.
 func (r Reader) Each(ctx context.Context, list client.ObjectList, onPage func(), options ...client.ListOption) error {
 	options = append(options, client.Limit(r.Page))
 	for next := ""; ; {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,8 +21,7 @@ import (
 
 // Prometheus reads container usage from cAdvisor's metrics, and requests and limits from kube-state-metrics if present.
 //
-// After a partial response its methods fill in the data that they received, and return an error that matches
-// ErrPartial.
+// After a partial response its methods keep the data that they received, and return an error that matches ErrPartial.
 type Prometheus struct{ client *promclient.Client }
 
 var _ Measurer = Prometheus{}
@@ -100,6 +100,7 @@ const maxQueryPoints = 8640
 // Used adds only the usage to the histories, sampled at the end of each step. A long period is split into several
 // queries. Some of them may be empty, because the period may exceed Prometheus's retention.
 func (p Prometheus) Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error {
+	usageQueries := slices.DeleteFunc(metricQueries(namespace, step), func(q metricQuery) bool { return q.optional })
 	found := false
 	var partial error
 	for ; !from.Add(step).After(to); from = from.Add(maxQueryPoints * step) {
@@ -108,7 +109,7 @@ func (p Prometheus) Used(ctx context.Context, namespace string, from, to time.Ti
 			part[i] = report.History{Component: all[i].Component, Workload: all[i].Workload, Container: all[i].Container}
 		}
 		end := timeutil.Earlier(from.Add(maxQueryPoints*step), to)
-		err := p.measure(ctx, metricQueries(namespace, step)[:2], queryRange{Start: from.Add(step), End: end, Step: step}, part)
+		err := p.measure(ctx, usageQueries, queryRange{Start: from.Add(step), End: end, Step: step}, part)
 		switch {
 		case errors.Is(err, ErrPartial):
 			partial = err

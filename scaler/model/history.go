@@ -33,7 +33,8 @@ func (d *Decided) EffectiveAt() time.Time { return d.Had }
 // LastChange returns the last applied change of the size. It is never nil.
 func (o *Observed) LastChange() *Decided { return &o.Carried }
 
-// Remember adds a decision to the history. Call it in chronological order.
+// Remember adds a decision to the history, which keeps the last one of each kind: Carried is the last applied change,
+// Lowered the last applied scale-down, and Regretted the time of the last rollback. Call it in chronological order.
 func (o *Observed) Remember(d Decided) {
 	d.From, d.To = d.From.ComparableTo(o.Size), d.To.ComparableTo(o.Size)
 	if d.Decision == Down {
@@ -63,8 +64,9 @@ func (o *Observed) Remember(d Decided) {
 
 // rememberUp stores a scale-up, and notes whether it answered a lack of memory or added a replica.
 func (o *Observed) rememberUp(d Decided) {
-	if d.Source == PressureSource {
-		o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
+	if d.Source == PressureSource { // Keep the times of the last MaxPressureRescues such scale-ups.
+		kept := o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]
+		o.PressureRescues = append(slices.Clip(kept), d.At)
 	}
 	if IsRescue(d.Source) && d.To.Limits.Memory > d.From.Limits.Memory {
 		o.Rescued = d.At
@@ -84,7 +86,7 @@ func (o *Observed) rememberRevert(d Decided) {
 	}
 	if d.To.Replicas < d.From.Replicas {
 		if o.Added.Checked && !o.Added.Good {
-			o.Useless = d.At
+			o.Useless = d.At // The removed replica had failed its outcome check.
 		}
 		o.Added = Decided{}
 	}
@@ -118,8 +120,8 @@ func (d *Decided) Reduced(r Resource, size Size) bool {
 	return d.Decision == Down && d.To.Amount(r) < d.From.Amount(r) && d.To.Amount(r) == size.Amount(r)
 }
 
-// DateChanges sets Grown or Shrunk to the time of the last change, in case the scaler stopped before writing the
-// status.
+// DateChanges advances the time of the last scale-up (Grown), or scale-down or revert (Shrunk), to that of the last
+// change. Both times come from the status, which the scaler may not have written before it stopped.
 func (o *Observed) DateChanges() {
 	if o.Carried.To != o.Size {
 		return

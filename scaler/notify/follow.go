@@ -65,8 +65,7 @@ func (f Follower) Start(ctx context.Context) error {
 	return nil
 }
 
-// handlers returns the handlers for one kind. Events from the initial list go to the backlog, and later ones to the
-// queue.
+// handlers returns the handlers for one kind. Events of the initial list go to the backlog, later ones to the queue.
 func (f Follower) handlers(ctx context.Context, kind int, missed *backlog) toolscache.ResourceEventHandler {
 	eventsOf := kinds[kind].eventsOf
 	return toolscache.ResourceEventHandlerDetailedFuncs{

@@ -22,8 +22,7 @@ type delivery struct {
 	index       int // position in the deliveryHeap; -1 once removed
 }
 
-// queue is a bounded queue that drops its oldest event. Events are ordered within a subject, and subjects are
-// independent.
+// queue is a bounded queue that drops its oldest event. Events are ordered only within their subject.
 type queue struct {
 	capacity int
 	seen     *lru.Cache // event IDs, for deduplication

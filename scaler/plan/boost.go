@@ -29,8 +29,7 @@ func NeedsBoosts(o *model.Observed, p *model.Policy) bool {
 	return needed
 }
 
-// Boosts returns the CPU boosts that a component's pods should have. A boost ends cooldown.boost after it was last
-// needed.
+// Boosts returns the CPU boosts that a component's pods should have. Each ends cooldown.boost after it was last needed.
 func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []model.Boost) {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -101,7 +100,7 @@ func largestAllowed(drafts []*draft, causes []model.Cause) (largest *draft) {
 
 // endStoredBoost drafts the return to the regular CPU request, if release 0.2 stored a boost as the tenant's size.
 func endStoredBoost(o *model.Observed) *draft {
-	last, request := &o.Carried, o.Size.Requests.CPU // Carried is the last applied change.
+	last, request := o.LastChange(), o.Size.Requests.CPU
 	from := max(last.BoostedFrom, o.Override.Of(model.CPU))
 	if last.BoostedFrom == 0 || from >= request || last.To.Requests.CPU != request {
 		return nil

@@ -59,8 +59,7 @@ func alreadyRecorded(recorded, wanted, current model.Size) bool {
 	return true
 }
 
-// SimilarSizes reports whether two sizes change the current one in the same directions, by amounts that differ only by
-// noise.
+// SimilarSizes reports whether two sizes change the current one in the same directions, and differ only by noise.
 func SimilarSizes(a, b, current model.Size) bool {
 	for _, r := range resources {
 		x, y, have := a.Amount(r), b.Amount(r), current.Amount(r)

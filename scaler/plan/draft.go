@@ -33,8 +33,7 @@ type draft struct {
 }
 
 // immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. That holds
-// for urgent drafts and for precautions. Precautions still leave quota for rollouts, and never set the Stalled
-// condition.
+// for urgent drafts and for precautions. A precaution still leaves quota for rollouts, and never reports Stalled.
 func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
 // isPrecaution reports whether a source scales up before a shortage has been observed in the component itself.

@@ -18,18 +18,19 @@ func restore(o *model.Observed) *draft {
 	}
 }
 
-// proposeLimitBeforeReset proposes the last autoscaled memory limit if another writer (Foreign) has reset the size and
-// the workload runs out of memory again. Going there in one step (Back) avoids the OOM kills of growing gradually.
+// proposeLimitBeforeReset proposes the last autoscaled memory limit if another field manager has reset the size and
+// the workload runs out of memory again. Going there in one step avoids the OOM kills of growing gradually.
 func proposeLimitBeforeReset(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && isIncrease(o, &p, model.Memory) })
-	before := &o.LastChange().To
-	if i < 0 || o.Yields.IsZero() || o.Size.Limits.Memory == 0 || before.Limits.Memory <= proposals[i].Value {
+	before, wasReset := &o.LastChange().To, !o.Yields.IsZero()
+	if i < 0 || !wasReset || o.Size.Limits.Memory == 0 || before.Limits.Memory <= proposals[i].Value {
 		return nil
 	}
-	again := proposals[i]
-	again.Estimator, again.Value, again.Proven, again.Back = "regrow", before.Limits.Memory, before.Requests.Memory, true
-	again.Says += "; restoring " + model.Short(model.Memory, again.Value) + ", the limit before " + o.Foreign + " reset it"
-	return []model.Proposal{again}
+	p, otherManager := proposals[i], o.Foreign
+	p.Estimator, p.Value, p.Proven = "regrow", before.Limits.Memory, before.Requests.Memory
+	p.Back = true // exempts the proposal from the maximum step, and makes Proven the new request
+	p.Says += "; restoring " + model.Short(model.Memory, p.Value) + ", the limit before " + otherManager + " reset it"
+	return []model.Proposal{p}
 }
 
 // deferToOtherWriter blocks changes until Observed.Yields, after another writer has changed a plain workload's size. A

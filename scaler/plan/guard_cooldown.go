@@ -9,7 +9,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// guardCooldown delays a change until the effect of the previous one can be seen.
+// guardCooldown blocks (Held) a draft, which is a tentative change, until the effect of the last change can be seen.
 func guardCooldown(d *draft) model.Verdict {
 	if d.immediate() {
 		return passed
@@ -24,7 +24,7 @@ func guardCooldown(d *draft) model.Verdict {
 			"not apply it; the retry waits %s"
 	case d.decision == model.Down:
 		wait, why = d.policy.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
-	case d.decision == model.Follow:
+	case d.decision == model.Follow: // lowers a request that tracks the daily load
 		wait, why = d.policy.FollowWindow, "the last request change, scale-up, OOM kill or rollback was less than %s ago "+
 			"(follow.window)"
 	case d.decision == model.Restart:
@@ -37,22 +37,20 @@ func guardCooldown(d *draft) model.Verdict {
 	return passed
 }
 
-// cooldownStart returns the time of the last event that starts the draft's cooldown. Grown is the last scale-up, and
-// Shrunk the last scale-down or revert. A Follow decision lowers a request that tracks the daily load.
+// cooldownStart returns the time of the last event that starts the draft's cooldown.
 func (d *draft) cooldownStart() time.Time {
-	switch d.decision {
-	case model.Restart:
-		return latest(d.obs.Grown, d.obs.Shrunk, d.obs.LastKill(), d.obs.Restarted)
-	case model.Follow:
-		return latest(d.obs.Grown, d.obs.Reverted.At, d.obs.LastKill(), d.lastFollow())
-	case model.Down:
-		return latest(d.obs.Grown, d.obs.Reverted.At, d.obs.LastKill())
-	case model.Up, model.Revert, model.Stay, model.Hold: // handled below
-	}
-	if d.unrelatedToLastScaleUp() {
+	lastScaleUp, lastDecrease, lastRevert := d.obs.Grown, d.obs.Shrunk, d.obs.Reverted.At
+	switch {
+	case d.decision == model.Restart:
+		return latest(lastScaleUp, lastDecrease, d.obs.LastKill(), d.obs.Restarted)
+	case d.decision == model.Follow:
+		return latest(lastScaleUp, lastRevert, d.obs.LastKill(), d.lastFollow())
+	case d.decision == model.Down:
+		return latest(lastScaleUp, lastRevert, d.obs.LastKill())
+	case d.unrelatedToLastScaleUp():
 		return time.Time{}
 	}
-	return d.obs.Grown
+	return lastScaleUp
 }
 
 // unrelatedToLastScaleUp reports whether the last scale-up cannot have relieved what the draft responds to. A larger
@@ -68,7 +66,8 @@ func (d *draft) unrelatedToLastScaleUp() bool {
 
 // lastFollow returns when the follow policy last lowered this resource, if that was the last change, and else zero.
 func (d *draft) lastFollow() time.Time {
-	if last := &d.obs.Carried; last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
+	last := d.obs.LastChange()
+	if last.Decision == model.Follow && last.From.Amount(d.resource) != last.To.Amount(d.resource) {
 		return last.At
 	}
 	return time.Time{}
@@ -85,14 +84,14 @@ func (d *draft) replicaCooldown() model.Verdict {
 	}
 	last := &d.obs.Added // the last decision that added a replica; Checked and Good are the result of its outcome check
 	end := last.At.Add(d.policy.LateCheck)
-	switch checked := last.EffectiveAt().Add(d.policy.EarlyCheck); {
+	switch checkDue := last.EffectiveAt().Add(d.policy.EarlyCheck); {
 	case last.At.IsZero() || !d.obs.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
 		return passed
 	case last.Checked:
 		return model.Verdict{Held: true, Until: end, Says: "the API server added at " +
 			last.At.UTC().Format(time.DateTime) + " did not help, so no other is added until outcome.late has passed"}
-	case d.obs.Now.Before(checked):
-		return model.Verdict{Held: true, Until: checked, Says: "waiting to see whether the last added API server helps " +
+	case d.obs.Now.Before(checkDue):
+		return model.Verdict{Held: true, Until: checkDue, Says: "waiting to see whether the last added API server helps " +
 			"(outcome.early)"}
 	}
 	return block("waiting for the outcome check of the last added API server")
@@ -131,8 +130,8 @@ func (d *draft) repeatsRevertedScaleDown() bool {
 	if d.decision != model.Down || reverted.At.IsZero() || d.resource == model.CPU && restoredMemory {
 		return false
 	}
-	tried, step := reverted.From.Amount(d.resource), d.obs.Size.Amount(d.resource)*(100-d.policy.DownStep)/100
-	return tried < reverted.To.Amount(d.resource) && max(d.value, step) <= tried &&
+	tried, afterMaxStep := reverted.From.Amount(d.resource), d.obs.Size.Amount(d.resource)*(100-d.policy.DownStep)/100
+	return tried < reverted.To.Amount(d.resource) && max(d.value, afterMaxStep) <= tried &&
 		d.obs.Now.Before(reverted.At.Add(retryRevertedAfter))
 }
 

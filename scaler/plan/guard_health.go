@@ -50,8 +50,7 @@ func guardProbe(d *draft) model.Verdict {
 	return passed
 }
 
-// guardMissingData blocks restarts without usage metrics, and scale-downs without complete usage and a reliable
-// profile.
+// guardMissingData blocks restarts without usage metrics, and scale-downs without full usage and a reliable profile.
 func guardMissingData(d *draft) model.Verdict {
 	o, why := d.obs, ""
 	switch {

@@ -75,8 +75,7 @@ var passed = model.Verdict{}
 
 func block(message string) model.Verdict { return model.Verdict{Held: true, Says: message} }
 
-// targetClause separates the evidence from the target size in an estimator's message, as in ": scaling to 300% of
-// 96Mi".
+// targetClause separates evidence from target size in an estimator's message, as in ": scaling to 300% of 96Mi".
 const targetClause = ": scaling to "
 
 // runGuard runs one guard. If the guard reduces a scale-up, its message replaces the outdated target in d.reason.

@@ -37,8 +37,7 @@ func scaleUp(o *model.Observed, p *model.Policy, r model.Resource, proposals []m
 }
 
 // requestForNewLimit returns the memory request to set along with a larger limit: the observed need (Proven), or zero
-// to keep the request. If a WorkloadProfile maintains it in place, only a rollback (Back) or an eviction raises it
-// here.
+// to keep the request. If a WorkloadProfile sizes the request in place, only a rollback (Back) or an eviction sets it.
 func requestForNewLimit(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
 	if p.Profile && o.Profile.Name != "" && !o.Replaced && !proposal.Back && proposal.Estimator != "eviction" {
 		return 0
@@ -81,7 +80,7 @@ func isIncrease(o *model.Observed, proposal *model.Proposal, r model.Resource) b
 func maxStepFor(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
 	switch have := o.Size.Amount(proposal.Resource); {
 	case proposal.Back:
-		return proposal.Value/max(have, 1)*100 + 200 // an earlier size is restored in one step
+		return proposal.Value/max(have, 1)*100 + 200 // generously rounded up, to restore an earlier size in one step
 	case isPrecaution(proposal.Source): // the amount is not derived from noisy samples
 		return proposal.Value*100/max(have, 1) + 1
 	case proposal.Urgent:

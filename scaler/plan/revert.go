@@ -10,8 +10,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// revert drafts undoing a size that the pods cannot get, or a replica that did not help. It returns nil if neither
-// applies.
+// revert drafts undoing a size that the pods cannot get, or a replica that did not help. Otherwise it returns nil.
 func revert(o *model.Observed, p *model.Policy, causes []model.Cause, proposals []model.Proposal) *draft {
 	d := cmp.Or(restoreLimit(o), revertStuckScaleDown(o), revertInfeasible(o), revertInadmissible(o), revertUnschedulable(o))
 	if deferred := revertDeferred(o); d == nil && deferred != nil && deferralBlocksMemory(o, p, causes, proposals) {

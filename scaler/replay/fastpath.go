@@ -25,7 +25,7 @@ var cheapEstimators = slices.DeleteFunc(slices.Clone(estimator.All), func(e esti
 func (r *Run) steadyKey() (key decisionKey) {
 	pods := r.observed.Pods
 	if len(pods[0].Usage) > 0 {
-		r.observed.Pods = pods[:1]
+		r.observed.Pods = pods[:1] // The first pod is the busiest.
 	}
 	if !r.config.Thorough && r.isSteady() {
 		r.fillKey(&key)
@@ -41,7 +41,7 @@ func (r *Run) isSteady() bool {
 		return false
 	}
 	if _, watched := estimator.Watched(o, p); watched || plan.Debt(o, p) != "" {
-		return false
+		return false // The last scale-down may still be rolled back, or the pods need a restart.
 	}
 	for i := range cheapEstimators {
 		if cheapEstimators[i].Propose(o, p).Value > 0 {
@@ -77,7 +77,7 @@ type decisionKey struct {
 	headroom    int64     // lower bound of the memory limit, for LIST requests
 	windows     model.Maintenance
 	freeze      model.Freeze
-	turn        model.Turn
+	turn        model.Turn // the state in the fleet's scale-down queue
 }
 
 // scaleDown is the proposed reduction of one resource.
@@ -112,20 +112,20 @@ func (key *decisionKey) isNoop() bool {
 
 // scaleDownOf returns what the profile estimator would propose for a resource.
 func (r *Run) scaleDownOf(resource model.Resource) scaleDown {
-	o, p, s := &r.observed, &r.policy, r.nextIdle.Of(resource)
-	if s.Since.IsZero() {
+	o, p, idle := &r.observed, &r.policy, r.nextIdle.Of(resource)
+	if idle.Since.IsZero() {
 		return scaleDown{}
 	}
 	current, rule := o.Size.Amount(resource), estimator.ScaleDownRuleFor(o, p, resource)
-	if o.Now.Sub(s.Since) < rule.Window {
+	if o.Now.Sub(idle.Since) < rule.Window {
 		return scaleDown{}
 	}
-	to := estimator.ScaleDownTarget(o, p, resource, s)
+	to := estimator.ScaleDownTarget(o, p, resource, idle)
 	if to >= current || resource == model.Memory && current <= o.Initial.Limits.Memory {
 		return scaleDown{}
 	}
 	if to < current-current*max(rule.Step, p.Tolerance)/100-roundingMargin.Of(resource) {
-		to = stepLimited
+		to = stepLimited // All targets this low lead to the same size, so they share a key.
 	}
 	return scaleDown{to, cmp.Or(estimator.MissingUsage(o), o.Profile.HistoryProblem(resource, o.Now, p.History))}
 }

@@ -29,7 +29,7 @@ type Hold struct {
 	For   time.Duration
 }
 
-// Sum is requests multiplied by time. It uses integers, so that the order of additions does not affect the result.
+// Sum is requests multiplied by time, in millicore-seconds and KiB-seconds. Integers add up equally in any order.
 type Sum struct{ MilliSeconds, KiBSeconds int64 }
 
 // CoreHours returns the requested core-hours.
@@ -40,7 +40,7 @@ func (s Sum) GiBHours() float64 { return float64(s.KiBSeconds) / (1 << 20) / 360
 
 func (s *Sum) add(a model.Amounts, replicas int, d time.Duration) {
 	seconds := int64(d/time.Second) * int64(replicas)
-	s.MilliSeconds, s.KiBSeconds = s.MilliSeconds+a.CPU*seconds, s.KiBSeconds+a.Memory>>10*seconds
+	s.MilliSeconds, s.KiBSeconds = s.MilliSeconds+a.CPU*seconds, s.KiBSeconds+(a.Memory>>10)*seconds
 }
 
 // Add adds the totals of another replay.

@@ -7,8 +7,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// addCauses counts a component's root causes. It keeps the alphabetically first remedy, to be independent of input
-// order.
+// addCauses counts a component's root causes. It keeps the alphabetically first remedy (Helps), for a stable result.
 func (b *Builder) addCauses(c *v1alpha1.ScaledComponent) {
 	for i := range c.Causes {
 		cause := &c.Causes[i]

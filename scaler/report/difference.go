@@ -148,8 +148,7 @@ func (c *Outcome) description() string {
 	return text
 }
 
-// Riskier sorts by additional OOM kills, downtime, rollbacks, CPU shortage and restarts, and then by the change in
-// requests.
+// Riskier sorts by added OOM kills, downtime, rollbacks, CPU shortage and restarts, then by the change in requests.
 func Riskier(a, b *ComponentDifference) int {
 	increase := func(d *ComponentDifference, metric func(*Side) int64) int64 {
 		return max(metric(&d.New.Side)-metric(&d.Old.Side), 0)

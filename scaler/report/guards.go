@@ -19,14 +19,14 @@ func (b *Builder) guardRow(guard string) *v1alpha1.ReportHold {
 // addBlocked counts a blocked change. The example is the alphabetically first reason, whatever the input order.
 func (b *Builder) addBlocked(guard string, c change, held *v1alpha1.HeldChange) {
 	row := b.guardRow(guard)
-	row.Now++
-	row.Growth += int32(c.up)
+	row.Now++                 // changes that are blocked now
+	row.Growth += int32(c.up) // the scale-ups among them
 	if held != nil && held.Guard == guard && (row.Example == "" || held.Reason < row.Example) {
 		row.Example = held.Reason
 	}
 }
 
-// topGuards returns the guards that block the most changes, up to Options.Top.
+// topGuards returns the guards that block the most changes. The number of ScalingRecords (WrittenDown) breaks ties.
 func (b *Builder) topGuards() (all []v1alpha1.ReportHold) {
 	for _, row := range b.guards {
 		all = append(all, *row)

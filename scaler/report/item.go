@@ -32,7 +32,7 @@ func (b *Builder) reportSaving(comp *component, c change, item Item) {
 	}
 	item.Namespace, item.Tenant, item.Scaler = comp.tenant.namespace, comp.tenant.name, comp.tenant.scaler
 	item.Component, item.Saved = comp.name, plan.InAPI(c.saved)
-	for _, l := range comp.lines[1:] {
+	for _, l := range comp.lines[1:] { // The first line is the fleet's total.
 		item.Groups = append(item.Groups, truncate(l.name))
 	}
 	b.onSaving(item)

@@ -24,7 +24,7 @@ type retained struct {
 
 func (kept *retained) add(r *v1alpha1.ScalingRecord, o *Options) {
 	kept.exists = true
-	if r.Spec.DecidedAt.Time.Before(o.From) {
+	if r.Spec.DecidedAt.Time.Before(o.From) { // A record that may outlive newer ones (Lingers) proves nothing.
 		kept.complete = kept.complete || !record.Lingers(r, o.To.Sub(r.Spec.DecidedAt.Time))
 	} else {
 		kept.records++
@@ -35,7 +35,7 @@ func (kept *retained) add(r *v1alpha1.ScalingRecord, o *Options) {
 func (b *Builder) countPruned() (applied, unapplied int) {
 	span := b.options.To.Sub(b.options.From)
 	for _, t := range b.tenants {
-		kept := b.retention(t)
+		limits := b.retention(t)
 		for _, comp := range t.components {
 			categories := 0
 			for _, remaining := range comp.retained {
@@ -43,10 +43,11 @@ func (b *Builder) countPruned() (applied, unapplied int) {
 			}
 			pruned := func(category record.Category) bool {
 				remaining := comp.retained[category]
-				return remaining.records > 0 && !remaining.complete && (span > kept.MaxAge || int(remaining.records) >= kept.Limit(categories, span))
+				return remaining.records > 0 && !remaining.complete &&
+					(span > limits.MaxAge || int(remaining.records) >= limits.Limit(categories, span))
 			}
 			applied += oneIf(pruned(record.Resize) || pruned(record.StepDown) || pruned(record.Restart))
-			unapplied += oneIf(pruned(record.Nothing))
+			unapplied += oneIf(pruned(record.Nothing)) // the category of dry runs, and of blocked and failed changes
 		}
 	}
 	return applied, unapplied

@@ -13,9 +13,9 @@ type OOMFloor func(now time.Time, k model.Kill) int64
 // recordedProfile serves a snapshot's recommendations as a WorkloadProfile, raised by the OOM kills of the replay.
 type recordedProfile struct {
 	header     *snapshot.Header
-	skipped    time.Duration // the time from the start of the snapshot to the start of the replay
-	advice     *snapshot.Advice
-	newFloor   func() OOMFloor
+	skipped    time.Duration    // the time from the start of the snapshot to the start of the replay
+	advice     *snapshot.Advice // the recorded recommendations, one for each interval of header.AdviceSeconds
+	newFloor   func() OOMFloor  // creates recordKill at the first OOM kill
 	recordKill OOMFloor
 	floor      int64 // lowest memory recommendation, after the OOM kills so far
 	profile    model.Profile
@@ -45,11 +45,12 @@ func (p *recordedProfile) Profile(now time.Time, _ *model.Sample, kills []model.
 	p.recommend(&p.profile.CPU, &p.advice.CPU, 1)
 	p.recommend(&p.profile.Memory, &p.advice.Memory, mi)
 	if m := &p.profile.Memory; m.Target < p.floor {
-		m.Target, m.Uncapped, m.Upper = p.floor, max(m.Uncapped, p.floor), max(m.Upper, p.floor*6/5)
+		m.Target, m.Uncapped, m.Upper = p.floor, max(m.Uncapped, p.floor), max(m.Upper, p.floor*6/5) // floor + 20%
 	}
 	return &p.profile
 }
 
+// recommend copies the current entry of a recorded series, whose values are multiples of unit.
 func (p *recordedProfile) recommend(into *model.Recommendation, from *snapshot.AdviceSeries, unit int64) {
 	i := p.index - 1
 	value := func(all []int32) int64 {

@@ -43,8 +43,7 @@ func checkSingleDocument(text []byte) error {
 	return nil
 }
 
-// invalidQuantities returns an error with the path of each invalid quantity and a remedy. The parser's error has
-// neither.
+// invalidQuantities returns an error with each invalid quantity's path and a remedy. The parser's error has neither.
 func invalidQuantities(text []byte) (err error) {
 	var loose struct {
 		Components map[string][]struct{ UpTo, Floor map[string]any }

@@ -165,8 +165,7 @@ func (m *MaxScale) limits() [len(dimensions)]*int64 {
 	return [...]*int64{m.Nodes, m.Pods, m.Objects, bytes, m.Requests}
 }
 
-// Floor returns a component's minimum size at a scale, and describes the matching row. It is zero for an unlisted
-// component.
+// Floor returns a component's minimum size at a scale, or zero if it is not listed, and describes the matching row.
 func (t *Table) Floor(component string, s *model.Scale) (model.Amounts, string) {
 	rows := t.Components[component]
 	if rows == nil && component == "etcd-pods" { // The rows of etcd were measured mostly with Pod objects.

@@ -16,8 +16,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// scalerNamespace holds what a snapshot needs from the TenantClusters and ScalingRecords in a ClusterScaler's
-// namespace.
+// scalerNamespace holds what a snapshot needs of the TenantClusters and ScalingRecords in a ClusterScaler's namespace.
 type scalerNamespace struct {
 	tenants   map[string]tenant
 	histories map[historyKey]*recordHistory

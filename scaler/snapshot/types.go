@@ -95,8 +95,7 @@ type Change struct {
 	To       v1alpha1.Size     `json:"to"`
 }
 
-// Advice is what a WorkloadProfile would have recommended from usage alone. A replay adds the effect of its own OOM
-// kills.
+// Advice is what a WorkloadProfile would have recommended from usage alone. A replay adds the effect of its OOM kills.
 type Advice struct {
 	Algorithm string       `json:"algorithm"`
 	CPU       AdviceSeries `json:"cpu"`

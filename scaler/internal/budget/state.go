@@ -38,7 +38,7 @@ type State struct {
 	fleetDisruptions, groupDisruptions []time.Time
 }
 
-// ApplyTo copies the state into the inputs of a decision.
+// ApplyTo copies the state into the inputs of a decision. The model calls a disruption, which replaces pods, a move.
 func (s State) ApplyTo(o *model.Observed, p *model.Policy) {
 	o.Turn, o.Group, o.Owed, o.RequestsWait = s.turn, s.group, s.replicaBlocked, s.requestsBlocked
 	o.Moves, o.GroupMoves = s.fleetDisruptions, s.groupDisruptions

@@ -67,6 +67,7 @@ func BlockingGuard(spec *v1alpha1.ScalingRecordSpec) string {
 	return spec.Guards[i].Guard
 }
 
+// addOutcome sets when the pods had the size (Had), the result of the first check, and any rollback's time (Regret).
 func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {
 	if status.EffectiveAt != nil {
 		d.Had = status.EffectiveAt.Time

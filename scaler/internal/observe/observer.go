@@ -82,7 +82,7 @@ func (r *Observer) Observe(
 		c, obs := &t.Components[i], &all[i]
 		*obs = newObservation(cs, t, c, now)
 		obs.addIdlePeriods(up)
-		obs.Observed.Replaced = c.SizedInTemplate() || c.Workload == nil && r.SizeInTemplate
+		obs.Observed.Replaced = c.SizedInTemplate() || c.Workload == nil && r.SizeInTemplate // a resize replaces pods
 		candidates := profiles
 		if c.Namespace != t.Namespace { // a backup agent, or a migration's target
 			candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName))
@@ -139,8 +139,8 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 			Stuck: t.Immutable, Windows: t.Maintenance, Freeze: t.Freeze,
 			Override: override,
 			Kills:    mergeKills(nil, previous.Kills),
-			Grown:    convert.TimeFromAPI(previous.Grown),
-			Shrunk:   convert.TimeFromAPI(previous.Shrunk),
+			Grown:    convert.TimeFromAPI(previous.Grown),  // the last scale-up
+			Shrunk:   convert.TimeFromAPI(previous.Shrunk), // the last scale-down or revert
 			Boosts:   convert.BoostsFromAPI(previous.Boosts),
 			Causes:   convert.CauseStartTimes(previous.Causes),
 		},
@@ -170,8 +170,8 @@ func (obs *Observation) addSources(sources []source.Source, tenant types.Namespa
 	for _, s := range sources {
 		s.Look(source.Component{
 			Name: c.Name, Tenant: tenant, Home: c.Namespace, Container: c.Container, Pods: c.Pods, Selector: c.Selector,
-			Bears:            estimator.Bears(o, &obs.Policy),
-			Follows:          cpuTrigger.Above >= 100,
+			Bears:            estimator.Bears(o, &obs.Policy), // the usage above which a scale-up is triggered
+			Follows:          cpuTrigger.Above >= 100,         // using the whole CPU request is normal
 			NearLimitPercent: obs.Policy.Pressure.Threshold(),
 		}, o)
 	}

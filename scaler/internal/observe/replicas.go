@@ -18,11 +18,12 @@ func (obs *Observation) addReplicas(tc *v1alpha1.TenantCluster) {
 	o := &obs.Observed
 	o.Replicas = int(tc.APIServers())
 	o.Size.Replicas = int64(o.Replicas)
-	o.Idle.Crowded, o.Idle.Needed = convert.TimeFromAPI(obs.Previous.Crowded), convert.TimeFromAPI(obs.Previous.Needed)
+	o.Idle.Crowded = convert.TimeFromAPI(obs.Previous.Crowded) // since when requests have been queued or rejected
+	o.Idle.Needed = convert.TimeFromAPI(obs.Previous.Needed)   // when all replicas were last needed
 	if tc.Spec.Replicas != nil {
-		o.Asked = int(*tc.Spec.Replicas)
+		o.Asked = int(*tc.Spec.Replicas) // a minimum for autoscaling, like the policy's
 	}
-	o.Extra = o.Size.Replicas > max(obs.Policy.Replicas.Min, int64(o.Asked))
+	o.Extra = o.Size.Replicas > max(obs.Policy.Replicas.Min, int64(o.Asked)) // Both minimums allow a removal.
 }
 
 // unmanagedReplicas returns the replica count in spec.sizing, or 0 if spec.replicas is at least as high.

@@ -25,7 +25,8 @@ const (
 	applyTimeout = time.Minute
 )
 
-// observed is the state of one tenant from which its rules are decided. Its methods do no I/O.
+// observed is the state of one tenant from which API gateway rules against storms are decided. A storm is a client that
+// overloads the API servers, usually with LISTs. The methods do no I/O.
 type observed struct {
 	now      time.Time
 	scaler   *v1alpha1.ClusterScaler
@@ -68,18 +69,18 @@ func (o *observed) needsRule(s storm) bool {
 // propose returns the record of a rule against the worst storm that continued during the latest interval, or nil. A
 // storm also slows down other clients, so those are judged only after its rule has had time to work.
 func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
-	threshold := stormSeconds
-	if hasListStormCause(o.scaler) && len(o.desiredRules()) == 0 { // The cause remains for a while after a rule.
-		threshold = suspectSeconds
+	threshold := stormSeconds                                      // API server time per minute
+	if hasListStormCause(o.scaler) && len(o.desiredRules()) == 0 { // After a rule, the diagnosis may be outdated.
+		threshold = suspectSeconds // lower, because the API servers' own metrics confirm a storm
 	}
 	for _, s := range o.suspects {
 		switch rule := s.rule(o.now.Add(o.policy.RuleDuration)); {
-		case min(s.Seconds, s.secondsPerMinute(latest)) < threshold:
+		case min(s.Seconds, s.secondsPerMinute(latest)) < threshold: // too cheap, or it has stopped
 		case o.settling(&rule):
 			return nil
 		case o.needsRule(s):
 			return o.newRecord(&s, &rule, o.merged.WindowSeconds)
-		case !o.mayEnforce(&rule) && !limitsSystemUser(&rule): // A dry run leaves the others slow.
+		case !o.mayEnforce(&rule) && !limitsSystemUser(&rule): // The storm goes on, so others cannot be judged.
 			return nil
 		}
 	}
@@ -102,8 +103,8 @@ func (o *observed) hasHits(rule *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(o.merged.Rules, func(r gatewayapi.Rule) bool { return r.Name == rule.Name && r.Hits > 0 })
 }
 
-// cameTooLate reports whether the client stopped by itself before the record's rule affected any request.
-func (o *observed) cameTooLate(r *v1alpha1.ScalingRecord) bool {
+// stoppedByItself reports whether the client stopped by itself before the record's rule affected any request.
+func (o *observed) stoppedByItself(r *v1alpha1.ScalingRecord) bool {
 	ongoing := func(s storm) bool { return sameClient(r.Spec.Rule, new(s.rule(o.now))) }
 	return r.Status.Phase == v1alpha1.PhaseEffective && o.settled(r) && len(o.reports) > 0 &&
 		!o.hasHits(r.Spec.Rule) && !slices.ContainsFunc(o.suspects, ongoing)
@@ -156,7 +157,7 @@ func (o *observed) desiredRules() (rules []v1alpha1.APIGatewayRule) {
 		if pending(r) && !r.Spec.DryRun && o.now.Sub(r.Spec.DecidedAt.Time) < applyTimeout {
 			candidates = append(candidates, *r.Spec.Rule)
 		}
-		if o.cameTooLate(r) {
+		if o.stoppedByItself(r) {
 			candidates = slices.DeleteFunc(candidates, func(c v1alpha1.APIGatewayRule) bool { return c.Name == r.Spec.Rule.Name })
 		}
 	}
@@ -187,7 +188,7 @@ func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordS
 	case s.Phase != v1alpha1.PhaseApplied && s.Phase != v1alpha1.PhaseEffective:
 	case o.policy.ListStorms != model.Auto || o.expired(rule):
 		s.Phase, s.Message = v1alpha1.PhaseSuperseded, "the rule was removed before its effect was measured"
-	case o.cameTooLate(r):
+	case o.stoppedByItself(r):
 		s.Phase, s.Message = v1alpha1.PhaseSuperseded, "the rule was removed because the client had stopped by itself"
 	case s.Phase == v1alpha1.PhaseApplied && o.inForce(rule.Name):
 		s.Phase, s.EffectiveAt, s.Message = v1alpha1.PhaseEffective, &now, "the gateways enforce the rule"

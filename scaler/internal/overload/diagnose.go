@@ -30,11 +30,11 @@ const (
 	slowSeconds    = 0.1       // or this slow
 )
 
-// Watches and writes are cheap, so a storm of them needs stormRequests. alikeUsers or more users with the same user
-// agent count as one client, but only if together they cost alikeSeconds.
 const (
-	stormRequests            = 600
-	alikeUsers, alikeSeconds = 4, 3 * stormSeconds
+	stormRequests = 600 // replaces stormLists for watches and writes, which are cheap
+	// This many similar users with the same user agent, such as kubelets, count as one client, such as system:node:*.
+	minPatternUsers   = 4
+	minPatternSeconds = 3 * stormSeconds // the API server time from which such a client can be a storm
 )
 
 // A Limit rule allows the client about allowedBytes and allowedSeconds per minute on each API server. The rate is
@@ -52,10 +52,10 @@ type storm struct {
 	share float64 // of the time spent on all lists, or on all requests for other verbs
 }
 
-func (s *storm) lists() int64    { return max(1, s.Requests-s.Pages) }
-func (s *storm) meanSize() int64 { return s.Bytes / s.lists() }
-
-func (s *storm) meanSeconds() float64 { return s.Seconds / float64(s.lists()) }
+// calls returns the number of served requests, counting all pages of a paginated list as one.
+func (s *storm) calls() int64         { return max(1, s.Requests-s.Pages) }
+func (s *storm) meanSize() int64      { return s.Bytes / s.calls() }
+func (s *storm) meanSeconds() float64 { return s.Seconds / float64(s.calls()) }
 
 // findStorms returns the clients that have cost at least minSeconds and can be named in a rule, worst first.
 func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
@@ -66,30 +66,32 @@ func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
 		}
 	}
 	allSeconds := listcost.TotalSeconds(clients)
-	programs := listcost.Fold(byUserAgent(clients, listcost.Product), alikeUsers)
-	users := byUserAgent(clients, func(string) string { return "" })
-	for _, u := range slices.Concat(programs, slices.DeleteFunc(users, func(u listcost.Usage) bool { return listcost.IsPattern(u.User) })) {
+	// A user is judged for each of its user agents first, and as a whole only if none of those is a storm.
+	perAgent := listcost.Fold(byUserAgent(clients, listcost.Product), minPatternUsers)
+	perUser := byUserAgent(clients, func(string) string { return "" })
+	perUser = slices.DeleteFunc(perUser, func(u listcost.Usage) bool { return listcost.IsPattern(u.User) })
+	for _, u := range slices.Concat(perAgent, perUser) {
 		s := storm{Usage: u, share: u.Seconds / allSeconds}
 		if u.Verb == "" {
 			s.share = u.Seconds / listSeconds
 		}
-		named := func(other storm) bool {
+		sameUser := func(other storm) bool {
 			return other.User == s.User && other.Resource == s.Resource && other.Verb == s.Verb
 		}
-		if s.overloads(minSeconds) && canBeNamed(s.Key) && (s.UserAgent != "" || !slices.ContainsFunc(storms, named)) {
+		if s.overloads(minSeconds) && canBeNamed(s.Key) && (s.UserAgent != "" || !slices.ContainsFunc(storms, sameUser)) {
 			storms = append(storms, s)
 		}
 	}
-	// The budgets queue the requests of a storm, so the time spent serving it understates its demand.
+	// The gateways queue the requests of a storm, so the time spent serving it understates its demand.
 	slices.SortStableFunc(storms, func(a, b storm) int { return cmp.Compare(b.Seconds+b.WaitSeconds, a.Seconds+a.WaitSeconds) })
 	return storms
 }
 
 // secondsPerMinute returns the API server time that the storm used per minute of an interval; zero if it has stopped.
 func (s *storm) secondsPerMinute(during *interval) (pace float64) {
-	prefix, many := strings.CutSuffix(s.User, "*")
+	prefix, isPattern := strings.CutSuffix(s.User, "*")
 	for k, seconds := range during.spent {
-		sameUser := k.User == s.User || many && strings.HasPrefix(k.User, prefix)
+		sameUser := k.User == s.User || isPattern && strings.HasPrefix(k.User, prefix)
 		if sameUser && k.Verb == s.Verb && k.Resource == s.Resource && strings.HasPrefix(k.UserAgent, s.UserAgent) {
 			pace += seconds / during.length.Minutes()
 		}
@@ -97,7 +99,7 @@ func (s *storm) secondsPerMinute(during *interval) (pace float64) {
 	return pace
 }
 
-// byUserAgent sums the clients whose user agents have the same name.
+// byUserAgent replaces each client's user agent with name(agent), and sums the clients that become equal.
 func byUserAgent(clients []listcost.Usage, name func(string) string) []listcost.Usage {
 	renamed := slices.Clone(clients)
 	for i := range renamed {
@@ -109,13 +111,13 @@ func byUserAgent(clients []listcost.Usage, name func(string) string) []listcost.
 // overloads reports whether the client passes the thresholds of a storm.
 func (s *storm) overloads(minSeconds float64) bool {
 	switch {
-	case !(s.share >= stormShare), listcost.IsPattern(s.User) && s.Seconds < alikeSeconds:
+	case !(s.share >= stormShare), listcost.IsPattern(s.User) && s.Seconds < minPatternSeconds: // share may be NaN
 		return false
 	case s.Verb != "":
 		return s.Seconds >= stormSeconds && s.Requests+s.Rejected >= stormRequests && s.Resource != "leases"
 	}
 	expensive := s.meanSize() >= largeBytes || s.meanSeconds() >= slowSeconds
-	return s.Seconds >= minSeconds && s.lists()+s.Rejected >= stormLists && expensive
+	return s.Seconds >= minSeconds && s.calls()+s.Rejected >= stormLists && expensive
 }
 
 // canBeNamed reports whether a rule can select the client. It excludes single system users. A rule against a pattern of
@@ -135,16 +137,16 @@ func (s *storm) rule(expires time.Time) v1alpha1.APIGatewayRule {
 	if s.UserAgent != "" {
 		r.UserAgents = []string{s.UserAgent}
 	}
-	affordable := int64(min(allowedSeconds/s.meanSeconds(), math.MaxInt32))
+	rateByTime := int64(min(allowedSeconds/s.meanSeconds(), math.MaxInt32)) // requests per minute
 	id := []any{s.User, s.UserAgent, s.Resource}
 	switch {
 	case s.Verb != "":
 		r.Action, r.Verbs, id = v1alpha1.ActionLimit, []string{s.Verb}, append(id, s.Verb)
-		r.RequestsPerMinute = int32(max(maxRate, min(affordable, s.Requests/4)))
-		r.Burst = r.RequestsPerMinute / 6
-	case s.meanSize() >= largeBytes || s.Rewritable*2 <= s.Requests:
+		r.RequestsPerMinute = int32(max(maxRate, min(rateByTime, s.Requests/4))) // aims at a quarter of its rate or less
+		r.Burst = r.RequestsPerMinute / 6                                        // ten seconds of requests
+	case s.meanSize() >= largeBytes || s.Rewritable*2 <= s.Requests: // large, or ReadCache would cover at most half
 		r.Action, r.MaxInFlight = v1alpha1.ActionLimit, 1
-		r.RequestsPerMinute = int32(min(maxRate, max(minRate, min(affordable, allowedBytes/max(1, s.meanSize())))))
+		r.RequestsPerMinute = int32(min(maxRate, max(minRate, min(rateByTime, allowedBytes/max(1, s.meanSize())))))
 	}
 	r.Name = "storm-" + shortHash(append(id, r.Action)...)
 	return r
@@ -180,7 +182,7 @@ func (s *storm) evidence(windowSeconds float64) string {
 	}
 	return fmt.Sprintf("%d %s of %d KiB on average took %.1f s in the last %.0f s, which is %.0f%% of the time "+
 		"spent on all %s; %d more were rejected",
-		s.lists(), s.noun(), s.meanSize()>>10, s.Seconds, windowSeconds, s.share*100, whole, s.Rejected)
+		s.calls(), s.noun(), s.meanSize()>>10, s.Seconds, windowSeconds, s.share*100, whole, s.Rejected)
 }
 
 func (s *storm) remedy() string {

@@ -86,7 +86,8 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 	// A mistake in the spec must not erase cooldowns and OOM kills of the components that it hides.
 	for _, old := range in.Scaler.Status.Components {
 		if !slices.ContainsFunc(components, func(c v1alpha1.ScaledComponent) bool { return c.Name == old.Name }) {
-			old.Turn, old.Boosts, old.BoostedFrom = nil, nil, nil // Nothing would update these fields.
+			// Drop its scale-down queue entry (Turn) and its boosts, and mark its idle periods as lacking metrics.
+			old.Turn, old.Boosts, old.BoostedFrom = nil, nil, nil
 			old.Idle = editIdle(old.Idle, func(p *v1alpha1.IdleResource) { p.Unknown = cmp.Or(p.Unknown, convert.TimeToAPI(in.Now)) })
 			components = append(components, old)
 		}
@@ -95,7 +96,7 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 }
 
 // hibernatedComponents returns the previous component statuses with their sizes, cooldowns, idle periods and OOM kills.
-// Pending changes, boosts and diagnosed causes are cleared, because the pods are gone.
+// The pods are gone, so it clears blocked (Held), dry-run (Would) and queued (Turn) changes, boosts and causes.
 func hibernatedComponents(in *Input) []v1alpha1.ScaledComponent {
 	components := slices.Clone(in.Scaler.Status.Components)
 	for i := range components {
@@ -112,8 +113,7 @@ func hibernatedComponents(in *Input) []v1alpha1.ScaledComponent {
 	return components
 }
 
-// withOutage adds the latest outage to a probe result. An outage lasts until a probe succeeds, also across restarts of
-// the scaler.
+// withOutage adds the latest outage to a probe result. It lasts until a probe succeeds, even if the scaler restarts.
 func withOutage(old, probe *v1alpha1.ProbeStatus) *v1alpha1.ProbeStatus {
 	if old != nil {
 		probe.Outage = old.Outage
@@ -154,6 +154,7 @@ func keepDuringWarmUp(old, next *v1alpha1.ClusterScalerStatus) v1alpha1.ClusterS
 	return kept
 }
 
+// withoutProbeEffects clears the probe result, and the messages, unapplied changes and idle periods that depend on it.
 func withoutProbeEffects(s v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScalerStatus {
 	s.Probe, s.Components = nil, slices.Clone(s.Components)
 	for i := range s.Components {

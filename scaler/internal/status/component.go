@@ -43,18 +43,18 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		Replicas:      int32(state.Replicas),
 		Says:          c.message(),
 		WhyNotSmaller: c.whyNotSmaller(),
-		Would:         c.Preview,
+		Would:         c.Preview, // the change that a mode or a guard prevents
 		Held:          c.blockedChange(),
 		Turn:          QueueEntry(state, &obs.Policy, p, obs.Previous.Turn),
 		Causes:        buildCauses(obs.Previous.Causes, p.Causes, state.Now),
 		Kills:         convert.KillsToAPI(state.Kills),
 		Idle:          convert.IdleToAPI(&p.Idle),
-		Crowded:       convert.TimeToAPI(p.Idle.Crowded),
-		Needed:        convert.TimeToAPI(p.Idle.Needed),
-		Grown:         convert.TimeToAPI(state.Grown),
-		Shrunk:        convert.TimeToAPI(state.Shrunk),
-		Yields:        convert.TimeToAPI(obs.YieldUntil),
-		RestartDebt:   p.Debt,
+		Crowded:       convert.TimeToAPI(p.Idle.Crowded), // since when API requests have been queued or rejected
+		Needed:        convert.TimeToAPI(p.Idle.Needed),  // when all API servers were last needed
+		Grown:         convert.TimeToAPI(state.Grown),    // the last scale-up
+		Shrunk:        convert.TimeToAPI(state.Shrunk),   // the last scale-down or revert
+		Yields:        convert.TimeToAPI(obs.YieldUntil), // until when another field manager's size is kept
+		RestartDebt:   p.Debt,                            // why the pods need a restart
 		LastRecord:    cmp.Or(c.Record, obs.Previous.LastRecord),
 		Waits:         record.PendingReason(state),
 		UsageUnknown:  state.Metrics,
@@ -129,7 +129,7 @@ func ScaleUpBlocked(c *v1alpha1.ScaledComponent) bool {
 }
 
 // QueueEntry returns the component's entry in the scale-down queue, or nil if it has no scale-down that waits only for
-// the queue. The budget tracker reads these entries from the status.
+// the queue. p.Lower is the target of that scale-down. The budget tracker reads these entries from the status.
 func QueueEntry(state *model.Observed, policy *model.Policy, p *model.Plan, old *v1alpha1.Turn) *v1alpha1.Turn {
 	if p.Lower == (model.Size{}) || p.Lower == state.Size || p.Decision == model.Down && !p.DryRun {
 		return nil

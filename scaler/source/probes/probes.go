@@ -73,7 +73,7 @@ type Source struct {
 	mu        sync.Mutex
 	known     map[types.NamespacedName]*tenant
 	fleet     model.Fleet
-	announced model.Fleet // like fleet, but starts in an outage, which a previous leader may have announced
+	announced model.Fleet // like fleet, but starts in an outage, so that one from a previous leader gets its end reported
 }
 
 var (
@@ -188,9 +188,10 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		o.Probe = notProbed
 		return
 	}
-	loweredAt := timeutil.Later(o.Lowered.At, o.Lowered.Had) // A scale-down can take effect long after the decision.
-	if o.Now.Sub(loweredAt) < scaleDownWatch && loweredAt.Add(scaleDownWatch).After(t.watchUntil) {
-		t.watchUntil = loweredAt.Add(scaleDownWatch)
+	lastScaleDown := &o.Lowered // It can take effect long after the decision.
+	watchUntil := timeutil.Later(lastScaleDown.At, lastScaleDown.EffectiveAt()).Add(scaleDownWatch)
+	if o.Now.Before(watchUntil) && watchUntil.After(t.watchUntil) {
+		t.watchUntil = watchUntil
 		s.queue.Update(t, o.Now.Add(s.config.Period/2), duequeue.High)
 	}
 	o.Probe, t.changed = t.currentResult(o.Now, s.config.maxResultAge(len(s.known))), false

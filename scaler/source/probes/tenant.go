@@ -36,7 +36,7 @@ type tenant struct {
 	watchUntil    time.Time // end of the frequent probes after a scale-down
 	lastFull      time.Time // last probe with allRequests
 	probe         model.Probe
-	changed       bool   // the tenant started failing or recovered since its last Look
+	changed       bool   // the tenant started failing or recovered since Source.Look last reported it
 	failedRequest string // name of the request that failed in the last probe
 }
 
@@ -104,18 +104,19 @@ func (t *tenant) nextRequests(now time.Time) []probeRequest {
 
 // record stores a result. The message stays the same while the same request fails, so that the status does not churn.
 func (t *tenant) record(at time.Time, r result) {
-	p := &t.probe
+	p, failing := &t.probe, r.failed != ""
 	switch {
 	case r.unknown != "":
-		*p, t.failedRequest = model.Probe{Asked: true, Unknown: r.unknown}, ""
+		*p, t.failedRequest = model.Probe{Asked: true, Unknown: r.unknown}, "" // Asked means that probes are enabled.
 		return
-	case p.Unknown != "" || p.Failing != (r.failed != ""):
-		p.Since, t.changed = at, p.Failing || r.failed != ""
+	case p.Unknown != "" || p.Failing != failing: // A new state begins. Going from unknown to healthy is no recovery.
+		p.Since, t.changed = at, p.Failing || failing
 	}
 	if r.failed != t.failedRequest || p.Unknown != "" {
-		p.Says = r.message
+		p.Says, t.failedRequest = r.message, r.failed
 	}
-	p.Unknown, p.New, p.Failing, p.Slow, p.At, t.failedRequest = "", false, r.failed != "", r.slow, at, r.failed
+	p.Unknown, p.New = "", false
+	p.At, p.Failing, p.Slow = at, failing, r.slow
 }
 
 // currentResult returns the last result, or an unknown one if that is too old.

@@ -19,12 +19,12 @@ func apiServerOf(scrape *exposition.Scrape, r *exposition.Rates) *model.APIServe
 	}
 	for labels, rate := range r.Of(requests) {
 		s.Requests += rate
-		if labels[0] == "429" {
+		if code := labels[0]; code == "429" {
 			s.Rejected += rate
 		}
 	}
 	s.Levels, s.Flows, s.Webhooks = levelsOf(r), flowsOf(r), webhooksOf(r)
-	s.Storage = r.Latencies(storage, false)[""]
+	s.Storage = r.Latencies(storage, false)[""] // of requests to etcd; a histogram without labels has the key ""
 	return s
 }
 
@@ -39,22 +39,25 @@ func objectsOf(scrape *exposition.Scrape) map[string]int64 {
 	}
 	all := map[string]int64{}
 	for labels, count := range scrape.Of(family) {
-		if count > 0 {
+		if resource, group := labels[0], labels[1]; count > 0 {
 			// Intern the names, because most tenants have the same resources.
-			all[unique.Make(strings.TrimSuffix(labels[0]+"."+labels[1], ".")).Value()] = int64(count)
+			all[unique.Make(strings.TrimSuffix(resource+"."+group, ".")).Value()] = int64(count)
 		}
 	}
 	return all
 }
 
+// Positions of the labels priority_level, flow_schema and reason in the API Priority and Fairness metrics.
+const levelLabel, schemaLabel, reasonLabel = 0, 1, 2
+
 // levelsOf returns the seats, queue length and rejections of each API Priority and Fairness level, sorted by name.
 func levelsOf(r *exposition.Rates) []model.PriorityLevel {
 	all := map[string]*model.PriorityLevel{}
 	level := func(labels exposition.Labels) *model.PriorityLevel {
-		if all[labels[0]] == nil {
-			all[labels[0]] = &model.PriorityLevel{Name: labels[0]}
+		if name := labels[levelLabel]; all[name] == nil {
+			all[name] = &model.PriorityLevel{Name: name}
 		}
-		return all[labels[0]]
+		return all[labels[levelLabel]]
 	}
 	for labels, value := range r.Of(seats) {
 		level(labels).Seats = value
@@ -65,16 +68,17 @@ func levelsOf(r *exposition.Rates) []model.PriorityLevel {
 	for labels, value := range r.Of(queued) {
 		level(labels).Queued = value
 	}
-	reasons := map[string]map[string]float64{}
+	reasons := map[string]map[string]float64{} // rejections per second, by level and reason
 	for labels, rate := range r.Of(rejectedRequests) {
 		if rate == 0 {
 			continue
 		}
 		level(labels).Rejected += rate
-		if reasons[labels[0]] == nil {
-			reasons[labels[0]] = map[string]float64{}
+		name, reason := labels[levelLabel], labels[reasonLabel]
+		if reasons[name] == nil {
+			reasons[name] = map[string]float64{}
 		}
-		reasons[labels[0]][labels[2]] += rate
+		reasons[name][reason] += rate
 	}
 	var sorted []model.PriorityLevel
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -106,9 +110,9 @@ const (
 func flowsOf(r *exposition.Rates) []model.Flow {
 	all := map[exposition.Labels]*model.Flow{}
 	flow := func(labels exposition.Labels) *model.Flow {
-		labels[2] = "" // the reason of a rejection
+		labels[reasonLabel] = "" // Rejections are summed over all reasons.
 		if all[labels] == nil {
-			all[labels] = &model.Flow{Level: labels[0], Schema: labels[1]}
+			all[labels] = &model.Flow{Level: labels[levelLabel], Schema: labels[schemaLabel]}
 		}
 		return all[labels]
 	}
@@ -120,8 +124,8 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 	}
 	writeRates := maps.Collect(r.Of(watchedWrites))
 	for labels, rate := range r.Of(watchers) {
-		f := flow(labels)
-		f.Work = max(f.Work-min(rate/watchersPerSeat, writeRates[labels]*(maxSeats-1)), min(f.Work, f.Requests))
+		f, watcherSeats := flow(labels), min(rate/watchersPerSeat, writeRates[labels]*(maxSeats-1))
+		f.Work = max(f.Work-watcherSeats, min(f.Work, f.Requests)) // Each request keeps at least one seat.
 	}
 	for labels, rate := range r.Of(rejectedRequests) {
 		flow(labels).Rejected += rate
@@ -141,7 +145,7 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 
 // webhooksOf returns the admission webhooks that were called.
 func webhooksOf(r *exposition.Rates) []model.Webhook {
-	rejected := map[string]float64{}
+	rejected := map[string]float64{} // by webhook name, which is the only label
 	families := [...]string{webhookRejections, webhookFailOpens}
 	if r.Has(legacyRejections) || r.Has(legacyFailOpens) { // Kubernetes 1.38 counts under both names.
 		families = [...]string{legacyRejections, legacyFailOpens}

@@ -11,8 +11,8 @@ func etcdOf(scrape *exposition.Scrape, r *exposition.Rates) *model.Etcd {
 	if r == nil {
 		return e
 	}
-	e.Fsync, e.Commit = r.Latencies(fsync, false)[""], r.Latencies(commit, false)[""]
-	e.LeaderChanges = r.Total(leaderChanges) * 3600
+	e.Fsync, e.Commit = r.Latencies(fsync, false)[""], r.Latencies(commit, false)[""] // Without labels, the key is "".
+	e.LeaderChanges = r.Total(leaderChanges) * 3600                                   // per hour
 	e.ProposalsFailed = r.Total(proposalsFailed)
 	return e
 }
