@@ -97,7 +97,7 @@ func (c *Client) Bundle(ctx context.Context) ([]byte, error) {
 
 // Database streams the restored database from a prepare agent.
 func (c *Client) Database(ctx context.Context) (io.ReadCloser, error) {
-	return c.open(ctx, http.MethodGet, SnapshotPath)
+	return c.send(ctx, http.MethodGet, SnapshotPath, nil)
 }
 
 // ParseResult parses a termination message.
@@ -120,16 +120,12 @@ func (c *Client) getJSON(ctx context.Context, path string, into any) error {
 func (c *Client) read(ctx context.Context, method, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	body, err := c.open(ctx, method, path)
+	body, err := c.send(ctx, method, path, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer body.Close()
 	return io.ReadAll(io.LimitReader(body, maxResponseBytes))
-}
-
-func (c *Client) open(ctx context.Context, method, path string) (io.ReadCloser, error) {
-	return c.send(ctx, method, path, nil)
 }
 
 func (c *Client) send(ctx context.Context, method, path string, content io.Reader) (io.ReadCloser, error) {

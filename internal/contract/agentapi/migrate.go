@@ -21,7 +21,7 @@ import (
 //     --prepare-url, and start the target, as a restore does. The agent notices the seeded target by itself.
 //     Never seed twice: an agent that restarts while the target is down reports MigrateAwaitingSeed again.
 //  4. Add the target as a backend of the gateway. Wait for MigrateReady with a small Lag.
-//  5. Add a fence with a new ID and a deadline. Wait until all replicas report it as Drained.
+//  5. Pause writes with an etcdgatewayapi.Fence that has a new ID and a deadline. Wait until all replicas report Drained.
 //  6. Set the fence's PauseReads, and wait for all replicas. Then call Client.Seal with the fence's ID.
 //  7. Set Committed, with the route for the Seal. Once all replicas report Committed and not Lifted, set Switch.
 //  8. The commit point is the outcome Switched. Record it with the Seal, and replace the fence with its route.
@@ -289,7 +289,7 @@ const objectsTimeout = 2 * time.Minute
 func (c *Client) Objects(ctx context.Context, prefix string) (ObjectSet, error) {
 	ctx, cancel := context.WithTimeout(ctx, objectsTimeout)
 	defer cancel()
-	body, err := c.open(ctx, http.MethodGet, ObjectsPath+"?prefix="+url.QueryEscape(prefix))
+	body, err := c.send(ctx, http.MethodGet, ObjectsPath+"?prefix="+url.QueryEscape(prefix), nil)
 	if err != nil {
 		return ObjectSet{}, err
 	}

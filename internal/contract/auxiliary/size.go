@@ -15,7 +15,7 @@ const (
 	etcdGatewayLimit = 128 << 20
 )
 
-// InitialSize is the size without spec.sizing. memoryLimit is the user's setting, and may be nil.
+// InitialSize returns the container's resources before any autoscaling. memoryLimit is the user's, and may be nil.
 func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRequirements {
 	cpu, request, limit := "50m", "64Mi", resource.NewQuantity(defaultLimit, resource.BinarySI)
 	switch {
@@ -23,7 +23,7 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 		cpu, request = "10m", "32Mi"
 	case c.Backup != "", c.Extra:
 		cpu = "20m"
-	default:
+	default: // an etcd gateway
 		limit.Set(etcdGatewayLimit)
 	}
 	if memoryLimit != nil && (!c.Extra || memoryLimit.Value() >= MinExtraMemory) { // The tenant reports a limit that is too low.
@@ -37,12 +37,12 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 	})
 }
 
-// Size is the initial size with the tenant's spec.sizing on top.
+// Size returns the initial resources, overridden by the amounts in the tenant's spec.sizing.
 func (c Component) Size(t *v1alpha1.TenantCluster, initial corev1.ResourceRequirements) corev1.ResourceRequirements {
 	sizing, _ := t.Spec.Sizing.Auxiliary.Lookup(c.Name)
-	decided, size := sizing.Resources, *initial.DeepCopy()
-	size.Requests, size.Limits = overlay(size.Requests, decided.Requests), overlay(size.Limits, decided.Limits)
-	if decided.Limits.Memory == nil && size.Requests.Memory().Cmp(*size.Limits.Memory()) > 0 {
+	override, size := sizing.Resources, *initial.DeepCopy()
+	size.Requests, size.Limits = overlay(size.Requests, override.Requests), overlay(size.Limits, override.Limits)
+	if override.Limits.Memory == nil && size.Requests.Memory().Cmp(*size.Limits.Memory()) > 0 {
 		size.Limits[corev1.ResourceMemory] = *size.Requests.Memory()
 	}
 	return capRequests(KeepInitialLimit(size, initial))
@@ -51,21 +51,21 @@ func (c Component) Size(t *v1alpha1.TenantCluster, initial corev1.ResourceRequir
 // KeepInitialLimit raises a size's memory limit to the initial limit, so that a user's increase of the initial limit
 // overrides an earlier scaling decision.
 func KeepInitialLimit(size, initial corev1.ResourceRequirements) corev1.ResourceRequirements {
-	if least := initial.Limits.Memory(); size.Limits.Memory().Cmp(*least) < 0 {
-		size.Limits[corev1.ResourceMemory] = *least
+	if initialLimit := initial.Limits.Memory(); size.Limits.Memory().Cmp(*initialLimit) < 0 {
+		size.Limits[corev1.ResourceMemory] = *initialLimit
 	}
 	return size
 }
 
-func overlay(list corev1.ResourceList, decided v1alpha1.Quantities) corev1.ResourceList {
+func overlay(list corev1.ResourceList, override v1alpha1.Quantities) corev1.ResourceList {
 	if list == nil {
 		list = corev1.ResourceList{}
 	}
-	if decided.CPU != nil && decided.CPU.Sign() > 0 {
-		list[corev1.ResourceCPU] = decided.CPU.DeepCopy()
+	if override.CPU != nil && override.CPU.Sign() > 0 {
+		list[corev1.ResourceCPU] = override.CPU.DeepCopy()
 	}
-	if decided.Memory != nil && decided.Memory.Sign() > 0 {
-		list[corev1.ResourceMemory] = decided.Memory.DeepCopy()
+	if override.Memory != nil && override.Memory.Sign() > 0 {
+		list[corev1.ResourceMemory] = override.Memory.DeepCopy()
 	}
 	return list
 }
@@ -85,7 +85,7 @@ func (c Component) GoMemLimit(limit int64) string {
 	case c.Name == APIGateway:
 		return strconv.FormatInt(limit/4*3, 10)
 	case limit == defaultLimit:
-		return "200MiB" // Another spelling would change the pod template's hash.
+		return "200MiB" // Any other string would change the pod template, and restart the pods.
 	}
 	return strconv.FormatInt(units.GoMemLimit(limit), 10)
 }

@@ -41,16 +41,16 @@ func Preset(name v1alpha1.EtcdQoSPreset) (v1alpha1.EtcdQoS, bool) {
 	}
 	// kubectl describe shows a rejected read as an absence of events, so reads wait for as long as a class may. The
 	// bursts cover a few people who read a pod's events at once, and the deletion of a namespace's events.
-	patient := &metav1.Duration{Duration: longestMaxWait}
+	readWait := &metav1.Duration{Duration: longestMaxWait}
 	// Deletes free space, so a full database does not slow them further.
 	add(v1alpha1.EtcdQoSClass{QPS: 1},
 		v1alpha1.EtcdQoSRule{Name: "events-quota", Priority: 40, QuotaUsedAbovePercent: 90}, v1alpha1.EtcdOperationPut)
-	add(v1alpha1.EtcdQoSClass{QPS: 1, Burst: 20, MaxInFlight: 1, MaxWait: patient},
+	add(v1alpha1.EtcdQoSClass{QPS: 1, Burst: 20, MaxInFlight: 1, MaxWait: readWait},
 		v1alpha1.EtcdQoSRule{Name: "events-scan", Priority: 30, KeysScannedAbove: 1000}, v1alpha1.EtcdOperationRange)
 	// Writes come before reads, because kube-apiserver's write transactions read the key if they fail.
 	add(v1alpha1.EtcdQoSClass{QPS: 20, Burst: 500}, v1alpha1.EtcdQoSRule{Name: "events-write", Priority: 20},
 		v1alpha1.EtcdOperationPut, v1alpha1.EtcdOperationDeleteRange)
-	add(v1alpha1.EtcdQoSClass{QPS: 20, Burst: 500, MaxInFlight: 2, MaxWait: patient},
+	add(v1alpha1.EtcdQoSClass{QPS: 20, Burst: 500, MaxInFlight: 2, MaxWait: readWait},
 		v1alpha1.EtcdQoSRule{Name: "events-read", Priority: 10}, v1alpha1.EtcdOperationRange)
 	return q, true
 }

@@ -18,8 +18,8 @@ const slots = 1 << 14
 var (
 	seed = maphash.MakeSeed()
 
-	mu     sync.Mutex
-	recent [slots]any
+	mu          sync.Mutex
+	internTable [slots]any
 )
 
 // Transform is a cache's transform function. It returns an equal object without managed fields, and does not change its
@@ -36,26 +36,26 @@ func Transform(object any) (any, error) {
 	}
 	mu.Lock()
 	defer mu.Unlock()
-	share(result.Elem())
+	intern(result.Elem())
 	return result.Interface(), nil
 }
 
-// share replaces the strings, pointers, slices and maps in v by equal shared values, or by copies. It returns v's hash.
-func share(v reflect.Value) uint64 {
+// intern replaces the strings, pointers, slices and maps in v by equal shared values, or by copies. It returns v's hash.
+func intern(v reflect.Value) uint64 {
 	switch kind := v.Kind(); {
 	case kind == reflect.String && v.Len() > 0:
-		return reuse(v, maphash.String(seed, v.String()))
+		return loadOrStore(v, maphash.String(seed, v.String()))
 	case kind == reflect.Struct:
-		return shareFields(v)
+		return internFields(v)
 	case kind == reflect.Pointer && !v.IsNil():
 		target := reflect.New(v.Type().Elem())
 		target.Elem().Set(v.Elem())
 		v.Set(target)
-		return reuse(v, mix(1, share(target.Elem())))
+		return loadOrStore(v, combineHashes(1, intern(target.Elem())))
 	case kind == reflect.Slice && v.Len() > 0:
-		return reuse(v, shareItems(v))
+		return loadOrStore(v, internSlice(v))
 	case kind == reflect.Map && v.Len() > 0:
-		return reuse(v, shareEntries(v))
+		return loadOrStore(v, internMap(v))
 	}
 	return hashOfScalar(v)
 }
@@ -70,7 +70,7 @@ func hashOfScalar(v reflect.Value) uint64 {
 	return 1
 }
 
-func shareFields(v reflect.Value) (hash uint64) {
+func internFields(v reflect.Value) (hash uint64) {
 	switch opaque := v.Addr().Interface().(type) {
 	case *resource.Quantity:
 		return uint64(opaque.MilliValue())
@@ -79,14 +79,14 @@ func shareFields(v reflect.Value) (hash uint64) {
 	}
 	for i := range v.NumField() {
 		if field := v.Field(i); field.CanSet() {
-			hash = mix(hash, share(field))
+			hash = combineHashes(hash, intern(field))
 		}
 	}
 	return hash
 }
 
-// shareItems copies a slice without spare capacity, so that an append cannot write to shared memory.
-func shareItems(v reflect.Value) (hash uint64) {
+// internSlice copies a slice without spare capacity, so that an append cannot write to shared memory.
+func internSlice(v reflect.Value) (hash uint64) {
 	items := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 	reflect.Copy(items, v)
 	v.Set(items)
@@ -94,26 +94,27 @@ func shareItems(v reflect.Value) (hash uint64) {
 		return maphash.Bytes(seed, v.Bytes())
 	}
 	for i := range items.Len() {
-		hash = mix(hash, share(items.Index(i)))
+		hash = combineHashes(hash, intern(items.Index(i)))
 	}
 	return hash
 }
 
-func shareEntries(v reflect.Value) (hash uint64) {
+func internMap(v reflect.Value) (hash uint64) {
 	entries := reflect.MakeMapWithSize(v.Type(), v.Len())
 	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
 	for entry := v.MapRange(); entry.Next(); {
 		key.SetIterKey(entry)
 		value.SetIterValue(entry)
-		hash += mix(share(key), share(value)) // A sum does not depend on the order.
+		hash += combineHashes(intern(key), intern(value)) // A sum does not depend on the order.
 		entries.SetMapIndex(key, value)
 	}
 	v.Set(entries)
 	return hash
 }
 
-func reuse(v reflect.Value, hash uint64) uint64 {
-	slot := &recent[maphash.Comparable(seed, struct {
+// loadOrStore sets v to the value in its slot of the table if they are equal, and otherwise stores v. It returns hash.
+func loadOrStore(v reflect.Value, hash uint64) uint64 {
+	slot := &internTable[maphash.Comparable(seed, struct {
 		reflect.Type
 		uint64
 	}{v.Type(), hash})%slots]
@@ -125,4 +126,4 @@ func reuse(v reflect.Value, hash uint64) uint64 {
 	return hash
 }
 
-func mix(a, b uint64) uint64 { return (bits.RotateLeft64(a, 5) ^ b) * 0x9e3779b97f4a7c15 }
+func combineHashes(a, b uint64) uint64 { return (bits.RotateLeft64(a, 5) ^ b) * 0x9e3779b97f4a7c15 }

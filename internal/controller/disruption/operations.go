@@ -12,26 +12,25 @@ type Operation string
 
 // The operations. docs/development/controllers.md describes them.
 const (
-	Rescue          Operation = "Rescue"
-	Resize          Operation = "Resize"
-	Rollout         Operation = "Rollout"
-	Defragmentation Operation = "Defragmentation"
-	Membership      Operation = "Membership"
-	Drain           Operation = "Drain"
-	DrainSingle     Operation = "DrainSingle"
-	Upgrade         Operation = "Upgrade"
-	Rotation        Operation = "Rotation"
-	Hibernation     Operation = "Hibernation"
-	Restore         Operation = "Restore"
-	Migration       Operation = "Migration"
-	Split           Operation = "Split"
-	Mirror          Operation = "Mirror"
-	MirrorSource    Operation = "MirrorSource"
+	Rescue          Operation = "Rescue"          // replacing a pod that does not serve
+	Resize          Operation = "Resize"          // replacing a serving pod to change its resources
+	Rollout         Operation = "Rollout"         // restarting etcd members for a new pod template
+	Defragmentation Operation = "Defragmentation" // of an etcd member
+	Membership      Operation = "Membership"      // adding, removing or replacing an etcd member
+	Drain           Operation = "Drain"           // moving an etcd member off its node
+	DrainSingle     Operation = "DrainSingle"     // the same for an only member, by growing the cluster to three
+	Upgrade         Operation = "Upgrade"         // of the tenant's versions
+	Rotation        Operation = "Rotation"        // of a CA or a key
+	Hibernation     Operation = "Hibernation"     // stopping a tenant, until it has woken
+	Restore         Operation = "Restore"         // an EtcdRestore
+	Migration       Operation = "Migration"       // an EtcdMigration
+	Split           Operation = "Split"           // a migration of one resource to a dedicated etcd
+	Mirror          Operation = "Mirror"          // an EtcdMirror that writes to the cluster
+	MirrorSource    Operation = "MirrorSource"    // an EtcdMirror that reads from the cluster
 
-	// These are later steps of a drain and of a migration.
-	Eviction       Operation = "Eviction"
-	EvictionSingle Operation = "EvictionSingle"
-	Cutover        Operation = "Cutover"
+	Eviction       Operation = "Eviction"       // the step of Drain that evicts the member
+	EvictionSingle Operation = "EvictionSingle" // the same step of DrainSingle
+	Cutover        Operation = "Cutover"        // the step of a migration that pauses the clients
 
 	// Stopped is the part of a hibernation in which the members do not run. It has no rule, because nothing starts it.
 	Stopped Operation = "Stopped"
@@ -44,10 +43,10 @@ type Rule struct {
 }
 
 var (
-	moves  = []Operation{Migration, Split}
-	drains = []Operation{Drain, DrainSingle}
+	migrations = []Operation{Migration, Split}
+	drains     = []Operation{Drain, DrainSingle}
 	// A migration copies from and into a cluster that nothing else may change meanwhile.
-	beforeMove = slices.Concat([]Operation{Restore, Mirror, MirrorSource}, moves,
+	migrationBlockers = slices.Concat([]Operation{Restore, Mirror, MirrorSource}, migrations,
 		[]Operation{Hibernation, Upgrade, Rotation, Membership, Defragmentation, Rollout}, drains)
 )
 
@@ -57,20 +56,20 @@ var Table = []Rule{
 	{Rescue, []Operation{Restore}},
 	{Resize, []Operation{Restore, Hibernation, Membership, Defragmentation}},
 	{Rollout, []Operation{Restore, Hibernation, Membership, Defragmentation}},
-	{Defragmentation, slices.Concat([]Operation{Restore, Hibernation, Membership, Rollout}, moves, drains)},
+	{Defragmentation, slices.Concat([]Operation{Restore, Hibernation, Membership, Rollout}, migrations, drains)},
 	// A tenant may need a member to be replaced before it can hibernate, or finish waking.
 	{Membership, []Operation{Restore, Stopped}},
-	{Drain, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Rollout}, moves, drains)},
+	{Drain, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Rollout}, migrations, drains)},
 	// The API servers must be given the added members, but an upgrade or a rotation freezes their pod template.
-	{DrainSingle, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Upgrade, Rotation}, moves, drains)},
-	{Upgrade, slices.Concat([]Operation{Restore, Hibernation, Rotation, DrainSingle}, moves)},
-	{Rotation, slices.Concat([]Operation{Restore, Hibernation, Upgrade, DrainSingle}, moves)},
-	{Hibernation, moves},
-	{Restore, slices.Concat([]Operation{Restore, Mirror}, moves)},
-	{Migration, beforeMove},
-	{Split, beforeMove},
-	{Mirror, slices.Concat([]Operation{Restore, Mirror, MirrorSource}, moves)},
-	{MirrorSource, slices.Concat([]Operation{Restore, Mirror}, moves)},
+	{DrainSingle, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Upgrade, Rotation}, migrations, drains)},
+	{Upgrade, slices.Concat([]Operation{Restore, Hibernation, Rotation, DrainSingle}, migrations)},
+	{Rotation, slices.Concat([]Operation{Restore, Hibernation, Upgrade, DrainSingle}, migrations)},
+	{Hibernation, migrations},
+	{Restore, slices.Concat([]Operation{Restore, Mirror}, migrations)},
+	{Migration, migrationBlockers},
+	{Split, migrationBlockers},
+	{Mirror, slices.Concat([]Operation{Restore, Mirror, MirrorSource}, migrations)},
+	{MirrorSource, slices.Concat([]Operation{Restore, Mirror}, migrations)},
 	// A rollout may start during a drain or a migration. A single member's rollout waits until its drain has ended.
 	{Eviction, []Operation{Restore, Stopped, Rollout}},
 	{EvictionSingle, []Operation{Restore, Stopped}},

@@ -12,7 +12,7 @@ func Of(t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
 	return OfOthers("", t, clusters...)
 }
 
-// OfOthers is like Of, but ignores the claims of the migration or mirror with this UID.
+// OfOthers is like Of, but ignores the EtcdMigration or EtcdMirror with this UID, so that it does not block itself.
 func OfOthers(uid string, t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
 	r := descriptions{}
 	for _, ec := range clusters {
@@ -49,12 +49,12 @@ func OfClaim(claim v1alpha1.EtcdOperationClaim) Operation {
 	return Mirror
 }
 
-func (r descriptions) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster, own string) {
+func (r descriptions) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster, ignoredUID string) {
 	if lock := ec.Status.Lock; lock != nil {
 		r[Restore] = lock.Kind + " " + lock.Name
 	}
 	for _, claim := range ec.Status.Operations {
-		if own != "" && claim.UID == own {
+		if ignoredUID != "" && claim.UID == ignoredUID {
 			continue
 		}
 		op := OfClaim(claim)
@@ -67,23 +67,23 @@ func (r descriptions) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdClus
 }
 
 func (r descriptions) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
-	of := " of EtcdCluster " + ec.Name
+	ofCluster := " of EtcdCluster " + ec.Name
 	members, rollingOut := ownerState(t, ec)
 	if rollingOut || ec.Status.RollingOut {
-		r[Rollout] = "the rollout" + of
+		r[Rollout] = "the rollout" + ofCluster
 	}
 	if ec.Status.Hibernated {
 		r[Hibernation], r[Stopped] = "the tenant's hibernation", "the tenant's hibernation"
 	}
 	if ec.Status.Disruption == v1alpha1.DefragmentingReason {
-		r[Defragmentation] = "the defragmentation" + of
+		r[Defragmentation] = "the defragmentation" + ofCluster
 	} else if ec.Status.Disruption != "" || isScaling(ec, members) {
-		r[Membership] = "the membership change" + of
+		r[Membership] = "the membership change" + ofCluster
 	}
 	if move := drainapi.MoveOf(ec); move != nil && move.Grow {
-		r[DrainSingle] = "the move of the member" + of
+		r[DrainSingle] = "the move of the member" + ofCluster
 	} else if move != nil {
-		r[Drain] = "the move of a member" + of
+		r[Drain] = "the move of a member" + ofCluster
 	}
 }
 

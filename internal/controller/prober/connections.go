@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	// maxKept limits the connections kept open in the process. Beyond it, checks connect each time.
-	maxKept = 512
+	// maxOpenConnections limits the connections kept open in the process. Beyond it, checks connect each time.
+	maxOpenConnections = 512
 	// maxConnectionAge forces reconnects, so that faults that affect only new connections are detected.
 	maxConnectionAge = 4 * time.Minute
 )
 
-var keptCount atomic.Int64
+var openConnections atomic.Int64
 
 // connections holds the connections that an object's periodic check reuses. A reconcile closes them and connects anew,
 // because it has to see what a new client would.
@@ -57,7 +57,7 @@ func (k *connections) take(name string) (connection, bool) {
 		return c, false
 	}
 	delete(k.byName, name)
-	keptCount.Add(-1)
+	openConnections.Add(-1)
 	if time.Now().After(c.expires) {
 		c.close()
 		return c, false
@@ -68,7 +68,7 @@ func (k *connections) take(name string) (connection, bool) {
 func (k *connections) put(name string, c connection) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if _, taken := k.byName[name]; taken || keptCount.Load() >= maxKept {
+	if _, taken := k.byName[name]; taken || openConnections.Load() >= maxOpenConnections {
 		c.close()
 		return
 	}
@@ -76,14 +76,14 @@ func (k *connections) put(name string, c connection) {
 		k.byName = map[string]connection{}
 	}
 	k.byName[name] = c
-	keptCount.Add(1)
+	openConnections.Add(1)
 }
 
 func (k *connections) close() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range k.byName {
-		keptCount.Add(-1)
+		openConnections.Add(-1)
 		go c.close() // It may wait for a peer that does not answer.
 	}
 	k.byName = nil

@@ -35,7 +35,8 @@ func Complete(b *builder.Builder, r reconcile.Reconciler, o Options) error {
 		WithOptions(controller.Options{MaxConcurrentReconciles: o.Workers, NewQueue: s.newQueue}).Complete(s)
 }
 
-// scheduler wraps a controller's reconciler, and passes each object between the workers and the prober.
+// scheduler wraps a reconciler to split each reconcile in three: a worker starts it, the prober makes its network
+// requests (the observation), and a worker runs the remainder (the Step).
 type scheduler struct {
 	Options
 	next  reconcile.Reconciler
@@ -90,7 +91,7 @@ func (s *scheduler) begin(request reconcile.Request) (*object, Step) {
 	o.stop()
 	o.reconciling = true
 	if step == nil {
-		o.urgent, o.changed, o.realChange = o.urgent || o.realChange, false, false
+		o.urgent, o.changed, o.liveEvent = o.urgent || o.liveEvent, false, false
 	}
 	return o, step
 }
@@ -159,7 +160,7 @@ func (q eventQueue) AddWithOpts(options priorityqueue.AddOpts, requests ...recon
 	defer q.scheduler.mu.Unlock()
 	for _, request := range requests {
 		o := q.scheduler.object(request)
-		o.changed, o.realChange = true, o.realChange || ptr.Deref(options.Priority, 0) >= 0 // Lists and resyncs have priority < 0.
+		o.changed, o.liveEvent = true, o.liveEvent || ptr.Deref(options.Priority, 0) >= 0 // Lists and resyncs have priority < 0.
 		if !o.probing {
 			q.PriorityQueue.AddWithOpts(options, request)
 		}

@@ -23,26 +23,27 @@ func Done(result reconcile.Result, err error) Step {
 	return func(context.Context) (reconcile.Result, error) { return result, err }
 }
 
-// object is the scheduling state of one object in one controller. Its reconciles and probes never overlap.
+// object is the scheduling state of one API object in one controller. A probe is the part of its work that waits for the
+// network outside the workers: an observation (Observe) or a periodic check (Rest). It never overlaps a reconcile.
 type object struct {
 	scheduler *scheduler
 	request   reconcile.Request
 
 	reconciling, probing bool
-	// changed is true after an event that no reconcile has handled. realChange excludes initial lists and resyncs.
-	changed, realChange bool
-	// urgent is true if the next observation follows a realChange. slow is true if the last one exceeded slowProbe.
+	// changed is true after an event that no reconcile has handled. liveEvent excludes initial lists and resyncs.
+	changed, liveEvent bool
+	// urgent gives the next observation priority, after a liveEvent. slow is true if the last one exceeded slowProbe.
 	urgent, slow bool
 
 	// ctx is the context of the reconcile that set observe or check. It lasts as long as the controller.
 	ctx      context.Context
-	observe  func(context.Context) Step
-	step     Step
-	observed time.Time
+	observe  func(context.Context) Step // set by Observe, until the probe starts
+	step     Step                       // the result of observe, until a worker runs it
+	observed time.Time                  // when observe returned
 
-	check       func(context.Context) bool
-	period      time.Duration
-	connections connections
+	check       func(context.Context) bool // set by Rest; false starts a reconcile
+	period      time.Duration              // between checks
+	connections connections                // kept open between checks
 }
 
 type objectKey struct{}
@@ -166,7 +167,7 @@ func (o *object) finishCheck(unchanged bool) {
 		o.scheduleCheck(jitter.JitteredIntervalDuration(o.period))
 		return
 	}
-	o.changed, o.realChange = true, true
+	o.changed, o.liveEvent = true, true
 	o.scheduler.queue.Add(o.request)
 }
 

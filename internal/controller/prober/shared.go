@@ -27,7 +27,7 @@ type sharedKey struct {
 
 func (r sharedReader) Get(ctx context.Context, name client.ObjectKey, into client.Object, options ...client.GetOption) error {
 	key := sharedKey{reflect.TypeOf(into), name}
-	if ctx.Value(connectionsKey{}) == nil {
+	if inPeriodicCheck := ctx.Value(connectionsKey{}) != nil; !inPeriodicCheck {
 		sharedObjects.Delete(key) // The next check must not see an older object than this reconcile.
 		return r.Reader.Get(ctx, name, into, options...)
 	}

@@ -21,7 +21,7 @@ const (
 	minPoll, maxPoll = 100 * time.Millisecond, 30 * time.Second
 )
 
-// SetupWithManager registers the controller that takes and hands over claims.
+// SetupWithManager registers the controller for claims: the Leases that record which shard owns each tenant.
 func (s *Shard) SetupWithManager(m ctrl.Manager) error {
 	s.client, s.direct = m.GetClient(), m.GetAPIReader()
 	tenants, err := m.GetCache().GetInformer(context.Background(), s.config.Tenant) // It syncs before any gate opens.
@@ -68,20 +68,21 @@ func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (recon
 	if state.held && !selected {
 		state.held, state.releasing = false, true
 	}
-	settled, busy, admitted := !state.releasing && state.held == selected, state.active > 0, maps.Clone(state.admitted)
+	settled := !state.releasing && state.held == selected
+	busy, admitted := state.active > 0, maps.Clone(state.admitted)
 	s.mu.Unlock()
 
 	switch {
 	case settled:
 		state.holder = holderObservation{}
 		return reconcile.Result{}, nil
-	case busy:
+	case busy: // A controller is still working on the tenant.
 		return reconcile.Result{RequeueAfter: minPoll}, nil
 	}
 	if err := s.release(ctx, state, admitted); err != nil {
 		return reconcile.Result{}, err
 	}
-	return s.move(ctx, tenant, state, selected)
+	return s.syncClaim(ctx, tenant, state, selected)
 }
 
 // release calls Gate.Release for each object of a tenant that the controllers have reconciled.
@@ -100,8 +101,8 @@ func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[ga
 	return nil
 }
 
-// move acquires or releases the claim of an idle tenant, depending on whether the selector matches it.
-func (s *Shard) move(ctx context.Context, tenant client.ObjectKey, state *tenantState, selected bool) (reconcile.Result, error) {
+// syncClaim acquires or releases the claim of an idle tenant, depending on whether the selector matches it.
+func (s *Shard) syncClaim(ctx context.Context, tenant client.ObjectKey, state *tenantState, selected bool) (reconcile.Result, error) {
 	c, err := s.readClaim(ctx, tenant)
 	if err != nil {
 		return reconcile.Result{}, err
@@ -121,7 +122,7 @@ func (s *Shard) move(ctx context.Context, tenant client.ObjectKey, state *tenant
 	return s.record(ctx, tenant, state, held, selected), nil
 }
 
-// record notes the outcome of a move, and schedules the next attempt to get a claim.
+// record stores the result of syncClaim, and requeues a tenant whose claim another shard still holds.
 func (s *Shard) record(ctx context.Context, tenant client.ObjectKey, state *tenantState, held, selected bool) reconcile.Result {
 	s.mu.Lock()
 	defer s.mu.Unlock()

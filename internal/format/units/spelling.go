@@ -26,7 +26,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		if err != nil {
 			return 0, invalid
 		}
-		days += n * map[byte]float64{'d': 1, 'w': 7, 'y': 365}[m[2][0]]
+		days += n * map[byte]float64{'d': 1, 'w': 7, 'y': 365}[m[2][0]] // by the first letter of the unit
 		rest = rest[len(m[0]):]
 	}
 	if rest == "" && text != "" {
@@ -63,13 +63,14 @@ func QuantityHint(text string) string {
 	if m == nil {
 		return general
 	}
-	number, unit := m[1], byteUnit.FindStringSubmatch(strings.ToUpper(m[2]))
+	number, suffix := m[1], m[2]
+	unit := byteUnit.FindStringSubmatch(strings.ToUpper(suffix)) // unit[1] is K, M, G, T or P
 	switch {
-	case m[2] == "" || m[2] == "m":
-		return "not a valid quantity; write " + number + m[2]
+	case suffix == "" || suffix == "m":
+		return "not a valid quantity; write " + number + suffix
 	case unit == nil:
 		return general
-	case unit[2] != "":
+	case unit[2] != "": // a binary unit, such as GiB
 		return fmt.Sprintf("not a valid quantity; write %s%si", number, unit[1])
 	}
 	return fmt.Sprintf("not a valid quantity; write %s%si or %[1]s%[3]s", number, unit[1], strings.Replace(unit[1], "K", "k", 1))

@@ -43,8 +43,8 @@ func pullOCI(ctx context.Context, address, version string, target func(version s
 
 // resolveTag returns the highest version in a range. Anything else is a tag or digest already.
 func resolveTag(ctx context.Context, repository *orasremote.Repository, version string) (string, error) {
-	_, notRange := semver.NewConstraint(version)
-	if _, notExact := semver.StrictNewVersion(strings.TrimPrefix(version, "v")); notRange != nil || notExact == nil {
+	_, rangeErr := semver.NewConstraint(version)
+	if _, exactErr := semver.StrictNewVersion(strings.TrimPrefix(version, "v")); rangeErr != nil || exactErr == nil {
 		return version, nil
 	}
 	tags, err := registry.Tags(ctx, repository)

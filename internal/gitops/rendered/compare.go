@@ -2,12 +2,12 @@ package rendered
 
 import "slices"
 
-// revision indexes the objects and unrendered parts of one Git revision.
+// revision indexes one Git revision: its rendered objects, and the parts that could not be rendered (Cell.Gaps).
 type revision struct {
-	byKey      map[string][]*Object
-	clusters   map[string]bool
+	byKey      map[string][]*Object       // by Object.Key, for all clusters
+	clusters   map[string]bool            // the names of the clusters that have objects
 	unrendered map[string]*UnrenderedPart // By key.
-	exists     func(name string) bool
+	exists     func(name string) bool     // whether the revision has a file or folder
 	// exclusiveParts are the unrendered parts that the other revision does not have, by the ID of the folder, owner or
 	// cell that they affect. A part that is unrendered in both revisions cannot explain why only one has an object.
 	exclusiveParts map[string]*UnrenderedPart
@@ -51,7 +51,7 @@ func (r *revision) findExclusiveParts(cells []*Cell, other *revision) {
 	}
 }
 
-// copies returns the definitions of an object in its own cluster.
+// copies returns every definition of an object for the same cluster. Several owners may apply one object.
 func (r *revision) copies(o *Object) []*Object {
 	return slices.DeleteFunc(slices.Clone(r.byKey[o.Key]), func(other *Object) bool { return other.Cluster.Name != o.Cluster.Name })
 }
@@ -71,7 +71,7 @@ func (r *revision) counterpart(o *Object, from *revision) *Object {
 	if len(found) == 0 {
 		return nil
 	}
-	return found[max(0, slices.IndexFunc(found, func(other *Object) bool { return sameOwner(o, other) }))]
+	return found[max(0, slices.IndexFunc(found, func(other *Object) bool { return sameOwner(o, other) }))] // or the first
 }
 
 func sameOwner(a, b *Object) bool {
@@ -91,8 +91,8 @@ func (r *revision) partHiding(o *Object, from *revision) *UnrenderedPart {
 // Comparison relates the objects of two revisions.
 type Comparison struct {
 	old, next *revision
-	deletions map[*Object]string
-	outOfSync map[string]bool // See isOutOfSync.
+	deletions map[*Object]string // Caches DeletionReason.
+	outOfSync map[string]bool    // See isOutOfSync.
 }
 
 // Compare indexes two revisions.

@@ -18,7 +18,7 @@ func (c *Comparison) DeletionReason(o *Object) string {
 	reason, known := c.deletions[o]
 	if !known {
 		c.deletions[o] = "" // Break cycles: owners may apply each other, or their own Namespace.
-		reason = cmp.Or(c.deletionByOwner(o), c.deletionByAnnotation(o), c.deletionWithContainer(o))
+		reason = cmp.Or(c.deletionByOwner(o), c.deletionByAnnotation(o), c.deletionWithParent(o))
 		c.deletions[o] = reason
 	}
 	return reason
@@ -39,8 +39,8 @@ func (c *Comparison) deletionByOwner(o *Object) string {
 	}
 	nextOwner := c.Successor(owner)
 	switch {
-	case nextOwner == nil:
-		return reasonIf(c.leavesOrphan(o) && rules.prunes(owner, o), "%s stays in the cluster and prunes it", owner)
+	case nextOwner == nil: // The owner has left Git, but keeps running in the cluster.
+		return reasonIf(c.removedFromOwnersFolder(o) && rules.prunes(owner, o), "%s stays in the cluster and prunes it", owner)
 	case next != nil && reinstalls(owner, nextOwner, o.Chart, next.Chart):
 		return reasonIf(rules.cascades(owner, o), "%s gets another release name, namespace or chart, so it is uninstalled first", owner)
 	}
@@ -99,8 +99,9 @@ func (c *Comparison) Relocation(o *Object) *Object {
 	return nil
 }
 
-// leavesOrphan reports whether an object's file is removed from the folder of an owner that left Git but keeps running.
-func (c *Comparison) leavesOrphan(o *Object) bool {
+// removedFromOwnersFolder reports whether the change deletes an object's file, but keeps the folder that its owner
+// applies.
+func (c *Comparison) removedFromOwnersFolder(o *Object) bool {
 	exists := c.next.exists
 	return exists != nil && o.Folder != "" && exists(o.Folder) && !exists(o.File) && c.UnrenderedPartHiding(o) == nil
 }
@@ -116,10 +117,10 @@ func (c *Comparison) ownerOf(o *Object) *Object {
 	return o.Owner
 }
 
-// deletionWithContainer returns why an object is deleted with its Namespace or its CRD, or "". Kubernetes does that
+// deletionWithParent returns why an object is deleted with its Namespace or its CRD, or "". Kubernetes does that
 // regardless of the annotations that prevent pruning.
-func (c *Comparison) deletionWithContainer(o *Object) string {
-	keys := []string{"Namespace /" + o.Namespace}
+func (c *Comparison) deletionWithParent(o *Object) string {
+	keys := []string{"Namespace /" + o.Namespace} // Keys have the form "Kind.group namespace/name".
 	if o.IsMetapilot() {
 		keys = append(keys, crdKey(o.GetKind()))
 	}
@@ -128,17 +129,17 @@ func (c *Comparison) deletionWithContainer(o *Object) string {
 		cluster = Cluster{Name: o.Owner.Target, Named: true}
 	}
 	for _, key := range keys {
-		for _, container := range c.containers(key, cluster) {
-			if reason := c.DeletionReason(container); reason != "" && container != o {
-				return fmt.Sprintf("its %s %s is deleted: %s", container.GetKind(), container.GetName(), reason)
+		for _, parent := range c.parentsIn(key, cluster) {
+			if reason := c.DeletionReason(parent); reason != "" && parent != o {
+				return fmt.Sprintf("its %s %s is deleted: %s", parent.GetKind(), parent.GetName(), reason)
 			}
 		}
 	}
 	return ""
 }
 
-// containers returns a cluster's definitions of a Namespace or CRD, or else those in other folders that may apply.
-func (c *Comparison) containers(key string, cluster Cluster) []*Object {
+// parentsIn returns a cluster's definitions of a Namespace or CRD, or else those in other folders that may apply.
+func (c *Comparison) parentsIn(key string, cluster Cluster) []*Object {
 	if own := c.old.copies(&Object{Key: key, Cluster: cluster}); len(own) > 0 {
 		return own
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Marks are the annotation (Packed) and the taint (Full) that packing sets on a node. An unpacked node has neither.
+// Marks are what a NodeGroup with spec.packing sets on a node. Packed is an annotation that lets the node's pods request
+// less than their peak CPU. Full is a taint that steers new pods to other nodes.
 type Marks struct{ Packed, Full bool }
 
 func isFullTaint(t corev1.Taint) bool { return t.Key == v1alpha1.FullTaint }
@@ -35,8 +36,8 @@ func (m Marks) On(node *corev1.Node, now time.Time) (marked *corev1.Node, change
 	result := *node
 	result.Annotations = maps.Clone(node.Annotations)
 	delete(result.Annotations, v1alpha1.PackedAnnotation)
-	delete(result.Annotations, v1alpha1.CPUHistoryAnnotation)
-	if !m.Packed || !packedByEarlierRelease(node, now) { // The cluster-scaler may not have been upgraded yet.
+	delete(result.Annotations, v1alpha1.CPUHistoryAnnotation) // Only earlier releases set it.
+	if !m.Packed || !packedByEarlierRelease(node, now) {      // The cluster-scaler may not have been upgraded yet.
 		delete(result.Annotations, v1alpha1.PackedUntilAnnotation)
 	}
 	if m.Packed {

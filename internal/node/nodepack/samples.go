@@ -1,4 +1,5 @@
-// Package nodepack tracks the usage of packed nodes, in millicores and bytes, and marks them. It does no I/O.
+// Package nodepack tracks the usage of packed nodes, whose pods may request less than their peak CPU because some are
+// moved away when the node is overloaded. Amounts are in millicores and bytes. It does no I/O.
 package nodepack
 
 import (
@@ -40,32 +41,32 @@ func Amounts(list corev1.ResourceList) Sample {
 type Samples []Sample
 
 // With appends a sample, unless it is not newer than the last. After more than maxGap, the older samples are dropped.
-func (all Samples) With(s Sample) Samples {
-	if len(all) > 0 {
-		switch gap := s.At.Sub(all[len(all)-1].At); {
+func (samples Samples) With(s Sample) Samples {
+	if len(samples) > 0 {
+		switch gap := s.At.Sub(samples[len(samples)-1].At); {
 		case gap.Abs() > maxGap:
 			return Samples{s}
 		case gap <= 0:
-			return all
+			return samples
 		}
 	}
-	for len(all) > 1 && s.At.Sub(all[1].At) >= maxWindow {
-		all = all[1:]
+	for len(samples) > 1 && s.At.Sub(samples[1].At) >= maxWindow {
+		samples = samples[1:]
 	}
-	return append(slices.Clip(all), s)
+	return append(slices.Clip(samples), s)
 }
 
 // Average returns the average CPU over the last window, and the last reading. It is known once the samples cover the window.
-func (all Samples) Average(now time.Time, window time.Duration) (average, latest int64, known bool) {
-	if len(all) == 0 {
+func (samples Samples) Average(now time.Time, window time.Duration) (average, latest int64, known bool) {
+	if len(samples) == 0 {
 		return 0, 0, false
 	}
-	last := all[len(all)-1]
-	if now.Sub(last.At).Abs() > maxGap || last.At.Sub(all[0].At) < window {
+	last := samples[len(samples)-1]
+	if now.Sub(last.At).Abs() > maxGap || last.At.Sub(samples[0].At) < window {
 		return 0, 0, false
 	}
 	var sum, n int64
-	for _, s := range all {
+	for _, s := range samples {
 		if last.At.Sub(s.At) < window {
 			sum, n = sum+s.CPU, n+1
 		}
@@ -75,12 +76,12 @@ func (all Samples) Average(now time.Time, window time.Duration) (average, latest
 
 // Hot returns the resource whose usage exceeds percent, or "". CPU must exceed it on average over the window, because a
 // spike only slows pods down. Memory counts at once, because the kubelet evicts pods when it runs out.
-func (all Samples) Hot(now time.Time, window time.Duration, allocatable Sample, percent int64) corev1.ResourceName {
-	average, latest, known := all.Average(now, window)
+func (samples Samples) Hot(now time.Time, window time.Duration, allocatable Sample, percent int64) corev1.ResourceName {
+	average, latest, known := samples.Average(now, window)
 	switch {
 	case !known:
 		return ""
-	case all[len(all)-1].Memory*100 > allocatable.Memory*percent:
+	case samples[len(samples)-1].Memory*100 > allocatable.Memory*percent:
 		return corev1.ResourceMemory
 	case min(average, latest)*100 > allocatable.CPU*percent:
 		return corev1.ResourceCPU
@@ -100,12 +101,12 @@ type Usage struct {
 	Since time.Time
 }
 
-// Watches reports whether a node's usage is being reported. After a restart, it returns previous for up to maxOutage.
-func (u Usage) Watches(node string, now time.Time, previous bool) bool {
-	if all := u.Nodes[node]; len(all) > 0 {
-		return now.Sub(all[len(all)-1].At) < maxOutage
+// Watches reports whether a node has recent samples. If it has none, wasPacked applies for maxOutage after startup.
+func (u Usage) Watches(node string, now time.Time, wasPacked bool) bool {
+	if samples := u.Nodes[node]; len(samples) > 0 {
+		return now.Sub(samples[len(samples)-1].At) < maxOutage
 	}
-	return previous && now.Sub(u.Since) < maxOutage
+	return wasPacked && now.Sub(u.Since) < maxOutage
 }
 
 // With returns the usage after a further reading. A node gets no sample if most of its running pods lack a fresh one.

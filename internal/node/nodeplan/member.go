@@ -18,7 +18,7 @@ func DesiredMembers(ec *v1alpha1.EtcdCluster) int {
 	if n := ec.Status.DesiredMembers; n > 0 {
 		return int(n)
 	}
-	_, desired, _ := strings.Cut(ec.Status.ReadyMembers, "/") // An older master-operator has written the status.
+	_, desired, _ := strings.Cut(ec.Status.ReadyMembers, "/") // Older releases report only "ready/desired".
 	n, _ := strconv.Atoi(desired)
 	return n
 }
@@ -26,7 +26,7 @@ func DesiredMembers(ec *v1alpha1.EtcdCluster) int {
 // chooseMemberStrategy picks how an etcd member moves. It assumes that the volume can follow; place corrects that.
 func (p *Planner) chooseMemberStrategy(m *Move, node *corev1.Node) {
 	m.Etcd, m.Strategy = p.etcdOf(m.Pod), v1alpha1.MoveMemberStrategy
-	if m.Pod.UID == "" {
+	if m.Pod.UID == "" { // a placeholder for a member that has a volume but no pod
 		m.block(v1alpha1.LocalDataReason, "the etcd member is stopped, and its volume is local to the node; wake or restore "+
 			"its cluster, or delete the claim if the data is no longer needed")
 	}
@@ -58,14 +58,15 @@ func checkCluster(m *Move) {
 	}
 }
 
-// placeGrown places a single etcd member. The temporary members must fit too, but only its own capacity is reserved.
-func (p *Planner) placeGrown(m *Move) {
+// placeSingleMember places the only member of a cluster, which grows to three members for the move. The temporary
+// members must fit too, unless the move has begun, but only the member's own capacity is reserved.
+func (p *Planner) placeSingleMember(m *Move) {
 	mark := p.fit.Mark()
 	var why string
 	for i := 1; i < drainapi.GrownMembers && why == "" && drainapi.MoveOf(m.Etcd) == nil; i++ {
-		extra := *m.Pod
-		extra.Name = fmt.Sprintf("%s+%d", m.Pod.Name, i)
-		_, why = p.fit.Place(&extra)
+		temporary := *m.Pod
+		temporary.Name = fmt.Sprintf("%s+%d", m.Pod.Name, i)
+		_, why = p.fit.Place(&temporary)
 	}
 	if why == "" {
 		m.Destination, why = p.fit.Place(m.Pod)

@@ -94,7 +94,7 @@ func checkPermission(spec v1alpha1.NodeOperationSpec, m *Move) {
 // place finds the destination, and takes the capacity there.
 func (p *Planner) place(m *Move) {
 	if m.Strategy == v1alpha1.GrowAndMoveStrategy {
-		p.placeGrown(m)
+		p.placeSingleMember(m)
 		return
 	}
 	var why string

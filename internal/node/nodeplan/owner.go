@@ -39,7 +39,7 @@ func etcdClusterKey(o metav1.Object) (types.NamespacedName, bool) {
 func isMember(pod *corev1.Pod) bool {
 	_, labeled := etcdClusterKey(pod)
 	owner := metav1.GetControllerOfNoCopy(pod)
-	return labeled && (pod.UID == "" || (owner != nil && owner.Kind == "StatefulSet"))
+	return labeled && (pod.UID == "" || (owner != nil && owner.Kind == "StatefulSet")) // No UID: see addStrandedMember.
 }
 
 // etcdOf returns a member's EtcdCluster, or nil. Anyone can set labels, so the cluster has to confirm the namespace.

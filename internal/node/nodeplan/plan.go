@@ -58,7 +58,7 @@ func (p *Planner) Plan(spec v1alpha1.NodeOperationSpec) Result {
 		return Result{Problem: problem}
 	}
 	if spec.Nodes.Count > 0 {
-		return p.planSome(spec, nodes)
+		return p.planByCount(spec, nodes)
 	}
 	for _, node := range nodes {
 		if holder := p.held[node.Name]; holder != "" {

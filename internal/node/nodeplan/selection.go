@@ -25,7 +25,7 @@ func (p *Planner) candidates(s v1alpha1.NodeSelection) ([]*corev1.Node, Problem)
 		}
 	}
 	nodes := slices.DeleteFunc(slices.Clone(p.nodes), func(n *corev1.Node) bool {
-		return !selector.Matches(labels.Set(n.Labels)) || !p.meets(s, n) || sparesControlPlane(s, n)
+		return !selector.Matches(labels.Set(n.Labels)) || !p.meetsCriteria(s, n) || isProtectedControlPlane(s, n)
 	})
 	if len(nodes) == 0 {
 		return nil, Problem{v1alpha1.NoNodesSelectedReason,
@@ -39,16 +39,16 @@ func (p *Planner) candidates(s v1alpha1.NodeSelection) ([]*corev1.Node, Problem)
 	return nodes, Problem{}
 }
 
-// sparesControlPlane keeps the planner from choosing a node of the meta cluster's own control plane, whose static pods
-// make it look empty.
-func sparesControlPlane(s v1alpha1.NodeSelection, n *corev1.Node) bool {
+// isProtectedControlPlane reports whether an automatic selection must skip a node, because it runs the meta cluster's
+// own control plane. Such a node looks empty, as it has only static pods.
+func isProtectedControlPlane(s v1alpha1.NodeSelection, n *corev1.Node) bool {
 	_, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
 	_, master := n.Labels["node-role.kubernetes.io/master"]
-	chooses := s.Empty || s.UtilizationBelowPercent > 0 || s.OlderThan != nil || s.Count > 0
-	return (controlPlane || master) && chooses && len(s.Names) == 0
+	automatic := s.Empty || s.UtilizationBelowPercent > 0 || s.OlderThan != nil || s.Count > 0
+	return (controlPlane || master) && automatic && len(s.Names) == 0
 }
 
-func (p *Planner) meets(s v1alpha1.NodeSelection, n *corev1.Node) bool {
+func (p *Planner) meetsCriteria(s v1alpha1.NodeSelection, n *corev1.Node) bool {
 	switch {
 	case len(s.Names) > 0 && !slices.Contains(s.Names, n.Name):
 		return false
@@ -98,9 +98,9 @@ func (p *Planner) impact(pod *corev1.Pod) float64 {
 	return 4
 }
 
-// planSome takes up to spec.nodes.count of the candidates, and skips those that cannot be drained along with the
+// planByCount takes up to spec.nodes.count of the candidates, and skips those that cannot be drained along with the
 // earlier ones. A node that is cordoned already is taken only if it is named.
-func (p *Planner) planSome(spec v1alpha1.NodeOperationSpec, candidates []*corev1.Node) Result {
+func (p *Planner) planByCount(spec v1alpha1.NodeOperationSpec, candidates []*corev1.Node) Result {
 	chosen, firstSkipped := p.choose(spec, candidates)
 	for ; len(chosen) > 0; chosen = chosen[:len(chosen)-1] { // A fresh placement may pack the pods less tightly.
 		if r := p.try(spec, chosen); r.Problem == (Problem{}) {

@@ -23,7 +23,7 @@ func (u Usage) Status() *v1alpha1.NodeUsage {
 		return nil
 	}
 	percent := func(a amount) int32 { return int32(math.Round(100 * float64(a.used) / float64(max(1, a.allocatable)))) }
-	limit, _ := u.limit()
+	limit, _ := u.fullestResource()
 	return &v1alpha1.NodeUsage{
 		CPUPercent: percent(u.cpu), MemoryPercent: percent(u.memory), PodsPercent: percent(u.pods), VolumesPercent: percent(u.volumes),
 		LimitedBy: limit, Remedy: u.remedy(),
@@ -32,7 +32,7 @@ func (u Usage) Status() *v1alpha1.NodeUsage {
 
 // Wasteful reports whether the CPU and memory requests would fit on at least 20% fewer nodes, and at least two fewer.
 func (u Usage) Wasteful() bool {
-	saved := u.Nodes - u.needed(u.cpu, u.memory)
+	saved := u.Nodes - u.nodesNeeded(u.cpu, u.memory)
 	return saved >= 2 && saved*5 >= u.Nodes
 }
 
@@ -40,10 +40,10 @@ func (u Usage) Wasteful() bool {
 func (u Usage) NeededWithout(milliCPU, memory int64) int {
 	u.cpu.used -= milliCPU
 	u.memory.used -= memory
-	return u.needed(u.cpu, u.memory, u.pods, u.volumes)
+	return u.nodesNeeded(u.cpu, u.memory, u.pods, u.volumes)
 }
 
-func (u Usage) limit() (v1alpha1.NodeLimit, amount) {
+func (u Usage) fullestResource() (v1alpha1.NodeLimit, amount) {
 	limit, fullest := v1alpha1.NodeLimitCPU, u.cpu
 	others := []amount{u.memory, u.pods, u.volumes}
 	for i, name := range []v1alpha1.NodeLimit{v1alpha1.NodeLimitMemory, v1alpha1.NodeLimitPods, v1alpha1.NodeLimitVolumes} {
@@ -54,26 +54,26 @@ func (u Usage) limit() (v1alpha1.NodeLimit, amount) {
 	return limit, fullest
 }
 
-// needed estimates the well-packed nodes that some limits require. It ignores affinities and the sizes of single pods.
-func (u Usage) needed(limits ...amount) int {
-	needed := minNodes
+// nodesNeeded estimates how many nodes the given resources fill to packedShare. It ignores affinities and pod sizes.
+func (u Usage) nodesNeeded(limits ...amount) int {
+	nodes := minNodes
 	for _, a := range limits {
 		if a.allocatable == 0 {
 			continue
 		}
-		room := packedShare*float64(a.allocatable) - float64(a.perNode)
-		if room <= 0 {
+		usable := packedShare*float64(a.allocatable) - float64(a.perNode) // perNode is taken by DaemonSets and static pods.
+		if usable <= 0 {
 			return u.Nodes
 		}
-		needed = max(needed, int(math.Ceil(float64(u.Nodes)*float64(a.used-a.perNode)/room)))
+		nodes = max(nodes, int(math.Ceil(float64(u.Nodes)*float64(a.used-a.perNode)/usable)))
 	}
-	return min(needed, u.Nodes)
+	return min(nodes, u.Nodes)
 }
 
 func (u Usage) remedy() string {
 	var steps []string
-	packed := u.needed(u.cpu, u.memory, u.pods, u.volumes)
-	if saved := u.Nodes - packed; saved >= 2 && saved*10 >= u.Nodes {
+	packed := u.nodesNeeded(u.cpu, u.memory, u.pods, u.volumes)
+	if saved := u.Nodes - packed; saved >= 2 && saved*10 >= u.Nodes { // at least 10% fewer
 		steps = append(steps, fmt.Sprintf("the pods would fit on about %d of %d nodes: set the scheduler's scoring strategy "+
 			"to MostAllocated, and remove emptied nodes", packed, u.Nodes))
 	}
@@ -84,7 +84,7 @@ func (u Usage) remedy() string {
 }
 
 func (u Usage) limitRemedy() string {
-	limit, fullest := u.limit()
+	limit, fullest := u.fullestResource()
 	requests := max(u.cpu.share(), u.memory.share())
 	switch {
 	case limit == v1alpha1.NodeLimitPods && fullest.share() > imbalance*requests:

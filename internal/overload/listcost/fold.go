@@ -4,10 +4,10 @@ import "strings"
 
 // Patterns that stand for many users.
 const (
-	nodes                 = "system:node:*"
-	systemServiceAccounts = "system:serviceaccount:kube-system:*"
-	serviceAccounts       = "system:serviceaccount:*"
-	anyUser               = "*"
+	anyNode                 = "system:node:*"
+	anySystemServiceAccount = "system:serviceaccount:kube-system:*"
+	anyServiceAccount       = "system:serviceaccount:*"
+	anyUser                 = "*"
 )
 
 // Alike is the minimum number of similar users, such as nodes, that a ranking merges into one pattern.
@@ -16,11 +16,11 @@ const Alike = 10
 // IsPattern reports whether a user is a pattern with a trailing asterisk, such as system:node:*.
 func IsPattern(user string) bool { return strings.HasSuffix(user, "*") }
 
-// folded returns the key, with a user pattern, under which similar clients are summed, and whether there is one.
-func (k Key) folded() (Key, bool) {
+// patternKey returns the key, with a user pattern, under which similar clients are summed, and whether there is one.
+func (k Key) patternKey() (Key, bool) {
 	user := k.User
 	k.User, k.UserAgent = anyUser, Product(k.UserAgent)
-	for _, pattern := range [...]string{nodes, systemServiceAccounts, serviceAccounts} {
+	for _, pattern := range [...]string{anyNode, anySystemServiceAccount, anyServiceAccount} {
 		if strings.HasPrefix(user, strings.TrimSuffix(pattern, "*")) {
 			k.User = pattern
 			return k, true
@@ -30,31 +30,31 @@ func (k Key) folded() (Key, bool) {
 	return k, named && !strings.HasPrefix(user, "system:") && !strings.HasPrefix(user, "metapilot:")
 }
 
-type alikeClients struct {
-	seconds float64
-	users   map[string]float64
+type userGroup struct {
+	seconds float64            // time spent serving all users with one patternKey
+	users   map[string]float64 // the same, by user
 }
 
 // Fold merges the users of one kind, such as nodes, that run the same program against the same resource, and ranks the
-// result. least is the smallest group to merge. A user with an outsized share of the cost is listed separately.
-func Fold(clients []Usage, least int) []Usage {
-	groups := map[Key]*alikeClients{}
+// result. minUsers is the smallest group to merge. A user with an outsized share of the cost is listed separately.
+func Fold(clients []Usage, minUsers int) []Usage {
+	groups := map[Key]*userGroup{}
 	for i := range clients {
-		if key, ok := clients[i].folded(); ok {
+		if key, ok := clients[i].patternKey(); ok {
 			if groups[key] == nil {
-				groups[key] = &alikeClients{users: map[string]float64{}}
+				groups[key] = &userGroup{users: map[string]float64{}}
 			}
 			groups[key].seconds += clients[i].Seconds
 			groups[key].users[clients[i].User] += clients[i].Seconds
 		}
 	}
 	for key, g := range groups {
-		g.keepMinorUsers(key.User, least)
+		g.keepMergeable(key.User, minUsers)
 	}
 	all := make([]Usage, len(clients))
 	for i, u := range clients {
-		if key, ok := u.folded(); ok {
-			if _, minor := groups[key].users[u.User]; minor {
+		if key, ok := u.patternKey(); ok {
+			if _, merge := groups[key].users[u.User]; merge {
 				u.Key = key
 			}
 		}
@@ -63,15 +63,16 @@ func Fold(clients []Usage, least int) []Usage {
 	return Rank(all)
 }
 
-// keepMinorUsers keeps the users to merge: those with at most 1.2/least of the group's cost, if there are enough.
-func (g *alikeClients) keepMinorUsers(pattern string, least int) {
-	_, begun := g.users[pattern]
+// keepMergeable removes the users that cost over 20% more than an equal share among minUsers. If too few remain, it
+// removes all, unless the input already has an entry for the pattern.
+func (g *userGroup) keepMergeable(pattern string, minUsers int) {
+	_, alreadyMerged := g.users[pattern]
 	for user, seconds := range g.users {
-		if seconds*float64(least) > 1.2*g.seconds {
+		if seconds*float64(minUsers) > 1.2*g.seconds {
 			delete(g.users, user)
 		}
 	}
-	if !begun && len(g.users) < least {
+	if !alreadyMerged && len(g.users) < minUsers {
 		clear(g.users)
 	}
 }

@@ -140,11 +140,11 @@ func TotalSeconds(all []Usage) (seconds float64) {
 // the total cost is always present. An evicted client is summed under its pattern, as in Fold, if it has enough similar
 // ones, and otherwise under Other. It is not safe for concurrent use.
 type Table struct {
-	capacity int
-	index    map[Key]int
-	entries  []entry
-	alike    map[Key]map[string]int // entries by folded key and user
-	evicted  map[Key]*Usage
+	capacity  int
+	index     map[Key]int // position in entries
+	entries   []entry
+	byPattern map[Key]map[string]int // number of entries, by patternKey and user
+	evicted   map[Key]*Usage         // sums by patternKey, or under Other
 }
 
 type entry struct {
@@ -154,7 +154,7 @@ type entry struct {
 
 // NewTable returns a Table that holds at most capacity keys.
 func NewTable(capacity int) *Table {
-	return &Table{capacity: capacity, index: map[Key]int{}, alike: map[Key]map[string]int{}, evicted: map[Key]*Usage{}}
+	return &Table{capacity: capacity, index: map[Key]int{}, byPattern: map[Key]map[string]int{}, evicted: map[Key]*Usage{}}
 }
 
 // Add counts usage.
@@ -163,7 +163,7 @@ func (t *Table) Add(u Usage) {
 	if !found {
 		at = t.freeEntry()
 		t.index[u.Key], t.entries[at].Usage = at, Usage{Key: u.Key}
-		t.countAlike(u.Key, 1)
+		t.countByPattern(u.Key, 1)
 	}
 	t.entries[at].add(&u)
 	t.entries[at].weight += u.Seconds
@@ -184,34 +184,34 @@ func (t *Table) freeEntry() (at int) {
 	return at
 }
 
-func (t *Table) countAlike(k Key, change int) {
-	key, ok := k.folded()
+func (t *Table) countByPattern(k Key, change int) {
+	key, ok := k.patternKey()
 	if !ok {
 		return
 	}
-	if t.alike[key] == nil {
-		t.alike[key] = map[string]int{}
+	if t.byPattern[key] == nil {
+		t.byPattern[key] = map[string]int{}
 	}
-	users := t.alike[key]
+	users := t.byPattern[key]
 	users[k.User] += change
 	if users[k.User] == 0 {
 		delete(users, k.User)
 	}
 	if len(users) == 0 {
-		delete(t.alike, key)
+		delete(t.byPattern, key)
 	}
 }
 
 func (t *Table) evict(u *Usage) {
-	key, ok := u.folded()
-	if !ok || len(t.alike[key]) < Alike || t.evicted[key] == nil && len(t.evicted) >= t.capacity/4 {
+	key, ok := u.patternKey()
+	if !ok || len(t.byPattern[key]) < Alike || t.evicted[key] == nil && len(t.evicted) >= t.capacity/4 {
 		key = Key{User: Other}
 	}
 	if t.evicted[key] == nil {
 		t.evicted[key] = &Usage{Key: key}
 	}
 	t.evicted[key].add(u)
-	t.countAlike(u.Key, -1)
+	t.countByPattern(u.Key, -1)
 }
 
 // Usage returns what was counted, in no particular order.

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// traceLog ranks traces.
+// traceLog is the entrySink for the Trace lines that kube-apiserver logs for slow requests. It ignores audit events.
 type traceLog struct{ tally }
 
 // A trace's fields are joined by commas without quoting, and user agents contain commas. So a value ends at the next
@@ -35,16 +35,17 @@ func (t *traceLog) text(line []byte) {
 		return
 	}
 	t.found++
-	if !slices.Contains(tracedVerbs, string(header[1])) {
+	verb, fields, totalTime := string(header[1]), header[2], string(header[3])
+	if !slices.Contains(tracedVerbs, verb) {
 		return
 	}
-	milliseconds, err := strconv.ParseFloat(string(header[3]), 32)
+	milliseconds, err := strconv.ParseFloat(totalTime, 32)
 	if err != nil {
 		t.skipped++
 		return
 	}
-	resource := cmp.Or(firstGroup(traceResource, header[2]), firstGroup(traceURL, header[2]))
-	key := NewKey(Unknown, firstGroup(traceUserAgent, header[2]), resource).WithVerb(strings.ToLower(string(header[1])))
+	resource := cmp.Or(firstGroup(traceResource, fields), firstGroup(traceURL, fields))
+	key := NewKey(Unknown, firstGroup(traceUserAgent, fields), resource).WithVerb(strings.ToLower(verb))
 	t.add(maphash.Bytes(entrySeed, header[0]), Usage{Key: key, Requests: 1, Seconds: milliseconds / 1000})
 }
 

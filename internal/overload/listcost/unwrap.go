@@ -29,8 +29,8 @@ const (
 var (
 	gzipMagic, base64GzipMagic = []byte{0x1f, 0x8b}, []byte(`"H4sI`)
 	auditKey, traceMarker      = []byte("auditID"), []byte("Trace[")
-	// lateKey is a JSON key near the end of every audit event. It identifies an event whose start is missing.
-	lateKey = []byte("stageTimestamp")
+	// eventTailKey is a JSON key near the end of every audit event. It identifies an event whose start is missing.
+	eventTailKey = []byte("stageTimestamp")
 	// criPrefix precedes each piece of a line in a container runtime's log. P marks all but the last.
 	criPrefix = regexp.MustCompile(`^\S+ std(?:out|err) ([PF]) `)
 	csvQuote  = regexp.MustCompile(`""(?:auditID|[A-Z][a-z]+)""`)
@@ -67,12 +67,12 @@ type unwrapper struct {
 	entrySink
 	nesting int
 
-	data     []byte // input since the start of the outermost open object or string
-	open     []object
-	events   int // number of audit events in open
-	stringAt int // offset of the open string in data, or -1
-	escaped  bool
-	partial  []byte // the pieces so far of a line that Docker has split
+	data        []byte // input since the start of the outermost open object or string
+	openObjects []object
+	openEvents  int    // number of audit events in openObjects
+	stringAt    int    // offset of the open string in data, or -1
+	escaped     bool   // the previous byte of that string was a backslash
+	partial     []byte // the pieces so far of a line that Docker has split
 	// lineHandled is true if the current line was part of an event or of nested text, or was reported as damaged.
 	lineHandled bool
 }
@@ -106,7 +106,7 @@ func (u *unwrapper) startLine(line []byte) []byte {
 		if cri[1][0] == 'P' {
 			line = bytes.TrimSuffix(line, []byte("\n"))
 		}
-	} else if len(line) > 0 && line[0] == '{' && u.events > 0 {
+	} else if len(line) > 0 && line[0] == '{' && u.openEvents > 0 {
 		u.reset() // The previous event was cut off.
 	}
 	return line
@@ -115,15 +115,15 @@ func (u *unwrapper) startLine(line []byte) []byte {
 func (u *unwrapper) line(line []byte, atStart bool) {
 	if atStart {
 		line = u.startLine(line)
-		if len(u.open) == 0 && bytes.Contains(line, []byte(`""`)) && csvQuote.Match(line) {
+		if len(u.openObjects) == 0 && bytes.Contains(line, []byte(`""`)) && csvQuote.Match(line) {
 			u.csvRecord(line)
 			return
 		}
 	}
 	u.text(line)
-	u.lineHandled = len(u.open) > 0
+	u.lineHandled = len(u.openObjects) > 0
 	u.scan(line)
-	if !u.lineHandled && len(u.open) == 0 && u.partial == nil && bytes.Contains(line, lateKey) {
+	if !u.lineHandled && len(u.openObjects) == 0 && u.partial == nil && bytes.Contains(line, eventTailKey) {
 		u.damaged() // The event has lost its start.
 	}
 }
@@ -155,8 +155,8 @@ func (u *unwrapper) scan(chunk []byte) {
 		case c == '"':
 			u.stringAt = i
 		case c == '{':
-			u.open = append(u.open, object{at: i})
-		case c == '}' && len(u.open) > 0:
+			u.openObjects = append(u.openObjects, object{at: i})
+		case c == '}' && len(u.openObjects) > 0:
 			u.closeObject(i)
 		}
 	}
@@ -166,7 +166,7 @@ func (u *unwrapper) scan(chunk []byte) {
 func (u *unwrapper) inString(i int) {
 	switch c := u.data[i]; {
 	case c == '\n':
-		if u.events == 0 && bytes.Contains(u.data[bytes.LastIndexByte(u.data[:i], '\n')+1:i], auditKey) {
+		if u.openEvents == 0 && bytes.Contains(u.data[bytes.LastIndexByte(u.data[:i], '\n')+1:i], auditKey) {
 			u.damaged()
 		}
 		u.reset()
@@ -184,11 +184,11 @@ func (u *unwrapper) inString(i int) {
 // takeString looks for entries nested in a JSON string. It ignores strings inside an event, which clients control.
 func (u *unwrapper) takeString(literal []byte) {
 	switch content := literal[1 : len(literal)-1]; {
-	case u.events > 0:
-	case bytes.Equal(content, auditKey) && len(u.open) > 0:
-		u.open[len(u.open)-1].isEvent = true
-		u.events++
-	case u.partial != nil && !u.followsLogKey(literal):
+	case u.openEvents > 0:
+	case bytes.Equal(content, auditKey) && len(u.openObjects) > 0:
+		u.openObjects[len(u.openObjects)-1].isEvent = true
+		u.openEvents++
+	case u.partial != nil && !u.followsLogKey(literal): // another field of Docker's record, between two pieces
 	case u.partial != nil, bytes.Contains(content, auditKey), bytes.Contains(content, traceMarker),
 		bytes.HasPrefix(literal, base64GzipMagic):
 		var text string
@@ -202,7 +202,8 @@ func (u *unwrapper) takeString(literal []byte) {
 
 // followsLogKey reports whether a string in data is the value of Docker's key "log".
 func (u *unwrapper) followsLogKey(literal []byte) bool {
-	return bytes.HasSuffix(bytes.TrimRight(u.data[:cap(u.data)-cap(literal)], " "), []byte(`{"log":`))
+	offset := cap(u.data) - cap(literal) // literal is a subslice of u.data.
+	return bytes.HasSuffix(bytes.TrimRight(u.data[:offset], " "), []byte(`{"log":`))
 }
 
 // join reassembles a line that Docker has split, and scans it once it is complete.
@@ -232,12 +233,12 @@ func (u *unwrapper) nested(text []byte) {
 }
 
 func (u *unwrapper) closeObject(end int) {
-	o := u.open[len(u.open)-1]
-	u.open = u.open[:len(u.open)-1]
+	o := u.openObjects[len(u.openObjects)-1]
+	u.openObjects = u.openObjects[:len(u.openObjects)-1]
 	if !o.isEvent {
 		return
 	}
-	u.events--
+	u.openEvents--
 	if o.at < 0 {
 		u.damaged()
 		return
@@ -248,7 +249,7 @@ func (u *unwrapper) closeObject(end int) {
 
 // trim bounds the buffer by dropping its oldest data. The start of a large enclosing object is not needed.
 func (u *unwrapper) trim() {
-	if len(u.open) == 0 && u.stringAt < 0 {
+	if len(u.openObjects) == 0 && u.stringAt < 0 {
 		u.data = u.data[:0]
 	}
 	if len(u.data) < 2*maxEntryBytes {
@@ -256,8 +257,8 @@ func (u *unwrapper) trim() {
 	}
 	dropped := len(u.data) - maxEntryBytes
 	u.data = append(u.data[:0], u.data[dropped:]...)
-	for i := range u.open {
-		u.open[i].at -= dropped
+	for i := range u.openObjects {
+		u.openObjects[i].at -= dropped
 	}
 	if u.stringAt >= 0 {
 		u.stringAt = max(0, u.stringAt-dropped)
@@ -265,10 +266,10 @@ func (u *unwrapper) trim() {
 }
 
 func (u *unwrapper) reset() {
-	if u.events > 0 {
+	if u.openEvents > 0 {
 		u.damaged()
 	}
-	u.open, u.events, u.stringAt, u.escaped = u.open[:0], 0, -1, false
+	u.openObjects, u.openEvents, u.stringAt, u.escaped = u.openObjects[:0], 0, -1, false
 }
 
 func (u *unwrapper) close() {

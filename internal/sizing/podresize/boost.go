@@ -25,15 +25,15 @@ type boostRecord struct {
 	To   int64 `json:"to"`
 }
 
-func boostOf(pod *corev1.Pod, container string) (n boostRecord, found bool) {
+func boostOf(pod *corev1.Pod, container string) (record boostRecord, found bool) {
 	raw, found := pod.Annotations[containerKey(boostPrefix, container)]
-	return n, found && json.Unmarshal([]byte(raw), &n) == nil
+	return record, found && json.Unmarshal([]byte(raw), &record) == nil
 }
 
 // BoostedFrom returns a container's CPU request without its boost, in millicores; zero if it has no boost.
 func BoostedFrom(pod *corev1.Pod, container string) int64 {
-	n, _ := boostOf(pod, container)
-	return n.From
+	record, _ := boostOf(pod, container)
+	return record.From
 }
 
 // Boosts returns the millicores that boosts add to a pod's requests, by container.
@@ -79,27 +79,26 @@ func EndBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container s
 // advanceBoost starts, withdraws or ends a boost. It raises the request only if hasSize says that no resize is pending.
 func advanceBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, want boostRecord, hasSize bool) error {
 	last, boosted := boostOf(pod, container)
-	deferred, _ := pending(pod)
-	switch wanted, has := want.To > want.From, cpuRequest(pod, container); {
+	switch wanted, current := want.To > want.From, cpuRequest(pod, container); {
 	case boosted && !wanted:
 		return endBoost(ctx, c, pod, container, want.From)
-	case boosted && deferred == Held && has > want.From:
+	case boosted && pendingReason(pod) != "" && current > want.From: // Keep the record, so that it is not tried again.
 		return setCPURequest(ctx, c, pod, container, want.From)
-	case boosted && has > want.To, wanted && last != want && hasSize:
+	case boosted && current > want.To, wanted && last != want && hasSize: // Lower a boost, or start one not tried yet.
 		return startBoost(ctx, c, pod, container, want)
 	}
 	return nil
 }
 
-func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, n boostRecord) error {
-	raw, err := json.Marshal(n)
+func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, record boostRecord) error {
+	raw, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}
-	if err := annotateBoost(ctx, c, pod, container, string(raw)); err != nil {
+	if err := annotate(ctx, c, pod, containerKey(boostPrefix, container), string(raw)); err != nil {
 		return err
 	}
-	err = setCPURequest(ctx, c, pod, container, n.To)
+	err = setCPURequest(ctx, c, pod, container, record.To)
 	if message := refusalMessage(err); message != "" {
 		log.FromContext(ctx).Info("Admission rejected a CPU boost", "pod", client.ObjectKeyFromObject(pod), "reason", message)
 		return nil
@@ -113,11 +112,7 @@ func endBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container s
 	if neverRaised := refusalMessage(err) != "" && cpuRequest(pod, container) <= request; err != nil && !neverRaised {
 		return err
 	}
-	return annotateBoost(ctx, c, pod, container, nil)
-}
-
-func annotateBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, value any) error {
-	return annotate(ctx, c, pod, containerKey(boostPrefix, container), value)
+	return annotate(ctx, c, pod, containerKey(boostPrefix, container), nil)
 }
 
 func setCPURequest(ctx context.Context, c client.Client, pod *corev1.Pod, container string, millicores int64) error {

@@ -21,8 +21,8 @@ type admissionResult struct {
 
 // CheckSize returns why admission would reject replacing pods with the given number of new ones, or "" if it would not.
 func CheckSize(ctx context.Context, c client.Client, pods []*corev1.Pod, replicas int, r Replacement) (refusal string, err error) {
-	v, err := check(ctx, c, pods, replicas, r)
-	return v.refusal, err
+	result, err := check(ctx, c, pods, replicas, r)
+	return result.refusal, err
 }
 
 // AdmittedSize returns the size that admission would give the container of one more pod; nil if it would be refused.
@@ -31,15 +31,15 @@ func AdmittedSize(ctx context.Context, c client.Client, r Replacement) (*corev1.
 	if err != nil {
 		return nil, err
 	}
-	v, err := dryRun(ctx, c, pod)
-	return v.sizeOf(r.Container), err
+	result, err := dryRun(ctx, c, pod)
+	return result.sizeOf(r.Container), err
 }
 
-func (v admissionResult) sizeOf(container string) *corev1.ResourceRequirements {
-	if v.admitted == nil || Container(v.admitted, container) == nil {
+func (result admissionResult) sizeOf(container string) *corev1.ResourceRequirements {
+	if result.admitted == nil || Container(result.admitted, container) == nil {
 		return nil
 	}
-	return &Container(v.admitted, container).Resources
+	return &Container(result.admitted, container).Resources
 }
 
 // checkReplacement finds out whether the pod's replacement would be rejected, or would be no better than the pod. After
@@ -47,15 +47,14 @@ func (v admissionResult) sizeOf(container string) *corev1.ResourceRequirements {
 //
 // It needs RBAC to get and create pods and to list ResourceQuotas. It changes nothing.
 func checkReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (admissionResult, error) {
-	v, err := check(ctx, c, []*corev1.Pod{pod}, 1, r)
-	if size := v.sizeOf(r.Container); size != nil && !helps(*size, pod, r) {
-		v.refusal, v.overridden = "admission would give a new pod "+Describe(*size), true
+	result, err := check(ctx, c, []*corev1.Pod{pod}, 1, r)
+	if size := result.sizeOf(r.Container); size != nil && !justifiesReplacement(*size, pod, r) {
+		result.refusal, result.overridden = "admission would give a new pod "+Describe(*size), true
 	}
-	return v, err
+	return result, err
 }
 
-// helps reports whether a new pod with the admitted size is worth deleting the old one for.
-func helps(admitted corev1.ResourceRequirements, pod *corev1.Pod, r Replacement) bool {
+func justifiesReplacement(admitted corev1.ResourceRequirements, pod *corev1.Pod, r Replacement) bool {
 	memory := admitted.Limits.Memory().Value()
 	if Matches(admitted, r.Size) || memory > actualLimit(pod, r.Container) {
 		return true
@@ -71,20 +70,20 @@ func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int
 	if err != nil {
 		return admissionResult{}, err
 	}
-	v, err := dryRun(ctx, c, pod)
-	if conclusive := !exceedsQuota(v.refusal) && (v.refusal != "" || replicas <= 1); err != nil || conclusive {
-		return v, err
+	result, err := dryRun(ctx, c, pod)
+	if conclusive := !exceedsQuota(result.refusal) && (result.refusal != "" || replicas <= 1); err != nil || conclusive {
+		return result, err
 	}
 	old, err = livePods(ctx, c, old)
 	if err != nil {
 		return admissionResult{}, err
 	}
-	d := demand{pod: v.admitted, replicas: replicas, old: old, reported: v.refusal}
+	d := demand{pod: result.admitted, replicas: replicas, old: old, reported: result.refusal}
 	if d.pod == nil {
 		d.pod = r.estimate(pod, old)
 	}
-	v.refusal, err = checkQuotas(ctx, c, d)
-	return v, err
+	result.refusal, err = checkQuotas(ctx, c, d)
+	return result, err
 }
 
 func dryRun(ctx context.Context, c client.Client, pod *corev1.Pod) (admissionResult, error) {
@@ -137,7 +136,7 @@ func fromTemplate(owner client.Object, controller string, template *corev1.PodTe
 func addClaims(pod *corev1.Pod, claims []corev1.PersistentVolumeClaim) {
 	for i := range claims {
 		name := claims[i].Name
-		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })
+		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(result corev1.Volume) bool { return result.Name == name })
 		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + pod.Name},
 		}})

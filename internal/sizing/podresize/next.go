@@ -56,13 +56,13 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	if last := lastResize(pod, container); last != nil && !last.Settled && last.To == specLimit(pod, container) && runsWithSize(status, want) {
 		return Settle, ""
 	}
-	return held(pod, container)
+	return heldOrDone(pod, container)
 }
 
-// held returns Held if the kubelet has a pending resize, unless that is for another container, and otherwise Done.
-func held(pod *corev1.Pod, container string) (Step, string) {
-	if step, why := pending(pod); step == Held && !ResizesOthers(pod, container) {
-		return step, why
+// heldOrDone returns Held if the kubelet has a pending resize, unless that is for another container.
+func heldOrDone(pod *corev1.Pod, container string) (Step, string) {
+	if why := pendingReason(pod); why != "" && !ResizesOthers(pod, container) {
+		return Held, why
 	}
 	return Done, ""
 }
@@ -130,9 +130,8 @@ func killedDuringResize(pod *corev1.Pod, container string, kill *Kill) bool {
 // (kubernetes/kubernetes#138760). That needs status.observedGeneration, which kubelets set since 1.34.
 func stoppedDuringResize(pod *corev1.Pod, container string) bool {
 	last, status := lastResize(pod, container), Status(pod, container)
-	step, _ := pending(pod)
 	return last != nil && !last.Settled && last.Generation > 0 && pod.Status.ObservedGeneration >= last.Generation &&
-		step != Held && status != nil && status.State.Running == nil
+		pendingReason(pod) == "" && status != nil && status.State.Running == nil
 }
 
 // resizeStep returns the step for a container whose spec differs from the wanted size.
@@ -169,9 +168,9 @@ func restartsImmediately(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 // notInPlace returns why the API server would reject a resize of a container, or "".
 func notInPlace(pod *corev1.Pod, c *corev1.Container, want corev1.ResourceRequirements) string {
 	for _, inClass := range [...]func(corev1.ResourceRequirements) bool{guaranteed, bestEffort} {
-		keepsPodOut := func(other corev1.Container) bool { return other.Name != c.Name && !inClass(other.Resources) }
+		isOutsideClass := func(other corev1.Container) bool { return other.Name != c.Name && !inClass(other.Resources) }
 		if inClass(c.Resources) != inClass(want) &&
-			!slices.ContainsFunc(slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers), keepsPodOut) {
+			!slices.ContainsFunc(slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers), isOutsideClass) {
 			return "an in-place resize would change the pod's QoS class"
 		}
 	}
@@ -194,12 +193,12 @@ func equal(a, b corev1.ResourceList) bool {
 	return a.Cpu().MilliValue() == b.Cpu().MilliValue() && a.Memory().Cmp(*b.Memory()) == 0
 }
 
-// pending returns Held and the reason if the pod has the condition PodResizePending.
-func pending(pod *corev1.Pod) (Step, string) {
+// pendingReason describes the pod's PodResizePending condition, or returns "" if that is not true.
+func pendingReason(pod *corev1.Pod) string {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodResizePending && c.Status == corev1.ConditionTrue {
-			return Held, "the kubelet reports the resize as " + c.Reason + ": " + c.Message
+			return "the kubelet reports the resize as " + c.Reason + ": " + c.Message
 		}
 	}
-	return Done, ""
+	return ""
 }

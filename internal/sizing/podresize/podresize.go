@@ -132,11 +132,11 @@ func resizableContainers(pod *corev1.Pod) (names []string) {
 
 // ResizesOthers reports whether the pod's resize conditions are about other containers than this one.
 func ResizesOthers(pod *corev1.Pod, container string) bool {
-	behind := func(name string) bool {
+	isResizing := func(name string) bool {
 		c, status := Container(pod, name), Status(pod, name)
 		return c != nil && status != nil && status.Resources != nil && !equalRequirements(*status.Resources, c.Resources)
 	}
-	return !behind(container) && slices.ContainsFunc(resizableContainers(pod), behind)
+	return !isResizing(container) && slices.ContainsFunc(resizableContainers(pod), isResizing)
 }
 
 // Finished reports whether the pod has ended for good, for example by eviction. It serves nothing and holds no quota.

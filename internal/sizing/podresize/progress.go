@@ -20,21 +20,18 @@ type Progress struct {
 	Step   Step
 	Reason string
 	// Stuck is set with Recreate if the pod is not Ready and the kubelet does not apply its larger memory limit.
-	Stuck bool
-	// RequeueAfter is when to come back even if the pod does not change; zero for never.
-	RequeueAfter time.Duration
-	// Generation is the pod's generation after Advance has resized it.
-	Generation int64
-	// Refusal is what Refused reports for the size, including a refusal that Advance has just recorded.
-	Refusal string
+	Stuck        bool
+	RequeueAfter time.Duration // when to come back even if the pod does not change; zero for never
+	Generation   int64         // the pod's generation after Advance has resized it
+	Refusal      string        // why admission has rejected the size, or empty
 }
 
 // Assess is like Next, but also considers time: it retries expired refusals, and recreates a pod whose resize is stuck.
 func Assess(pod *corev1.Pod, container string, want corev1.ResourceRequirements, now time.Time) Progress {
 	var p Progress
 	p.Step, p.Reason = next(pod, container, want)
-	if wait, starved := starvedFor(pod, container, want, now); starved {
-		p = p.starved(pod, wait)
+	if wait, undersized := timeUntilStuck(pod, container, want, now); undersized {
+		p = p.recreateIfStuck(pod, wait)
 	}
 	r := refusalOf(pod, container, want)
 	if r == nil {
@@ -47,12 +44,12 @@ func Assess(pod *corev1.Pod, container string, want corev1.ResourceRequirements,
 	return p
 }
 
-// starved adjusts the progress of an unready pod below its wanted memory limit: once wait is over, it is recreated.
-func (p Progress) starved(pod *corev1.Pod, wait time.Duration) Progress {
+// recreateIfStuck changes the step of an unready, undersized pod to Recreate once wait is over.
+func (p Progress) recreateIfStuck(pod *corev1.Pod, wait time.Duration) Progress {
 	switch {
 	case !pod.DeletionTimestamp.IsZero():
-		if canShorten(pod) {
-			p.RequeueAfter = max(wait, stuckAfter/2) // for Expedite
+		if canShortenGrace(pod) {
+			p.RequeueAfter = max(wait, stuckAfter/2) // The caller may then shorten the grace period with Expedite.
 		}
 	case p.Step == InPlace, p.Step == Held, p.Step == Settle: // not requested yet, deferred or already applied
 	case wait > 0:
@@ -64,17 +61,17 @@ func (p Progress) starved(pod *corev1.Pod, wait time.Duration) Progress {
 	return p
 }
 
-// starvedFor reports whether the pod is not Ready and runs below the wanted memory limit, and how much longer that is
-// tolerated.
-func starvedFor(
+// timeUntilStuck reports whether the pod is not Ready and runs below the wanted memory limit, and how much longer the
+// kubelet may take to raise it.
+func timeUntilStuck(
 	pod *corev1.Pod, container string, want corev1.ResourceRequirements, now time.Time,
-) (wait time.Duration, starved bool) {
+) (wait time.Duration, undersized bool) {
 	since, unready := unreadySince(pod)
 	status := Status(pod, container)
 	if !unready || Finished(pod) || status == nil || status.State.Running == nil {
 		return 0, false
 	}
-	if has := actualLimit(pod, container); has == 0 || has >= want.Limits.Memory().Value() {
+	if limit := actualLimit(pod, container); limit == 0 || limit >= want.Limits.Memory().Value() {
 		return 0, false
 	}
 	if last := lastResize(pod, container); last != nil {

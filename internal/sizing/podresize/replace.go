@@ -47,14 +47,14 @@ func Replace(
 	if r.Covers(pod) {
 		return false, nil
 	}
-	v, err := checkReplacement(ctx, c, pod, r)
+	result, err := checkReplacement(ctx, c, pod, r)
 	switch {
 	case err != nil:
 		return false, err
-	case v.overridden && now.Before(r.Since.Add(Propagation)):
-		return false, fmt.Errorf("not replacing pod %s yet: %s", client.ObjectKeyFromObject(pod), v.refusal)
-	case v.refusal != "":
-		return false, RefuseReplacement(ctx, c, pod, r, v.refusal, now)
+	case result.overridden && now.Before(r.Since.Add(Propagation)):
+		return false, fmt.Errorf("not replacing pod %s yet: %s", client.ObjectKeyFromObject(pod), result.refusal)
+	case result.refusal != "":
+		return false, RefuseReplacement(ctx, c, pod, r, result.refusal, now)
 	}
 	if !r.KeepGracePeriod && Assess(pod, r.Container, r.Size, now).Stuck {
 		opts = append(slices.Clip(opts), shortGrace)
@@ -66,15 +66,15 @@ func Replace(
 // wanted memory limit, and has been unready for stuckAfter and since before its deletion. A pod that turned unready
 // later is left alone, because it is shutting down and may be flushing data.
 func Expedite(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time) error {
-	wait, starved := starvedFor(pod, r.Container, r.Size, now)
-	if r.KeepGracePeriod || !canShorten(pod) || !starved || wait > 0 || !waitsForOldPod(r.Owner) {
+	wait, undersized := timeUntilStuck(pod, r.Container, r.Size, now)
+	if r.KeepGracePeriod || !canShortenGrace(pod) || !undersized || wait > 0 || !waitsForOldPod(r.Owner) {
 		return nil
 	}
 	_, err := remove(ctx, c, pod, shortGrace)
 	return err
 }
 
-func canShorten(pod *corev1.Pod) bool {
+func canShortenGrace(pod *corev1.Pod) bool {
 	grace := pod.DeletionGracePeriodSeconds
 	if pod.DeletionTimestamp.IsZero() || grace == nil || *grace <= int64(shortGrace) {
 		return false

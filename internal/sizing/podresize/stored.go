@@ -64,12 +64,15 @@ func (s *StoredSizes) Of(container string) (size corev1.ResourceRequirements, ke
 	size = corev1.ResourceRequirements{Requests: corev1.ResourceList{}, Limits: corev1.ResourceList{}}
 	for _, name := range sizedResources {
 		key := s.key(container, name)
-		if q := parseStored(s.Annotations[key]); q != nil && q[0].Equal(declared.Requests[name]) && q[1].Equal(declared.Limits[name]) {
-			size.Requests[name], size.Limits[name], keys = q[2], q[3], append(keys, key)
+		q := parseStored(s.Annotations[key])
+		if q != nil && q[oldRequest].Equal(declared.Requests[name]) && q[oldLimit].Equal(declared.Limits[name]) {
+			size.Requests[name], size.Limits[name], keys = q[newRequest], q[newLimit], append(keys, key)
 		}
 	}
 	return overlay(corev1.ResourceRequirements{}, size), keys
 }
+
+const oldRequest, oldLimit, newRequest, newLimit = 0, 1, 2, 3 // indexes in the result of parseStored
 
 // parseStored returns the four amounts of an annotation, or nil if it is malformed.
 func parseStored(value string) (amounts []resource.Quantity) {
@@ -80,7 +83,7 @@ func parseStored(value string) (amounts []resource.Quantity) {
 		}
 		amounts = append(amounts, q)
 	}
-	if len(amounts) != 4 || !amounts[3].IsZero() && amounts[2].Cmp(amounts[3]) > 0 {
+	if len(amounts) != 4 || !amounts[newLimit].IsZero() && amounts[newRequest].Cmp(amounts[newLimit]) > 0 {
 		return nil
 	}
 	return amounts

@@ -21,19 +21,20 @@ func Check(t *testing.T, op disruption.Operation, starts func(begin Begin) bool,
 		t.Fatalf("%s does not start although nothing is running", op)
 	}
 	rule := disruption.Table[slices.IndexFunc(disruption.Table, func(r disruption.Rule) bool { return r.Operation == op })]
-	for other := range records(nil, nil) {
+	for other := range runningMarkers(nil, nil) { // Only the keys are used.
 		if slices.Contains(skipped, other) {
 			continue
 		}
-		waits := slices.Contains(rule.WaitsFor, other) ||
+		mustWait := slices.Contains(rule.WaitsFor, other) ||
 			other == disruption.Stopped && slices.Contains(rule.WaitsFor, disruption.Hibernation)
-		if starts(func(tc *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) { records(tc, ec)[other]() }) == waits {
-			t.Errorf("%s during %s: started is %t, but the table has %v", op, other, waits, rule.WaitsFor)
+		if starts(func(tc *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) { runningMarkers(tc, ec)[other]() }) == mustWait {
+			t.Errorf("%s during %s: started is %t, but the table has %v", op, other, mustWait, rule.WaitsFor)
 		}
 	}
 }
 
-func records(tc *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) map[disruption.Operation]func() {
+// runningMarkers returns, for each operation, a function that marks it as running in the two objects.
+func runningMarkers(tc *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) map[disruption.Operation]func() {
 	claim := func(kind, name string, readOnly bool) {
 		ec.Status.Operations = []v1alpha1.EtcdOperationClaim{{Kind: kind, Name: name, UID: name, ReadOnly: readOnly}}
 	}

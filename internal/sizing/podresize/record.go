@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// resizeRecord describes a container's last resize. It is stored as JSON in Annotation.
+// resizeRecord is a pod annotation about a container's last resize. It tells at which memory limit an OOM kill happened.
 type resizeRecord struct {
 	At            time.Time `json:"at"`
 	From          int64     `json:"from"`              // memory limit before the resize
@@ -23,15 +23,15 @@ type resizeRecord struct {
 }
 
 // appliesTo reports whether a container that has ended is the one that was seen with the new size, or a later one.
-func (n *resizeRecord) appliesTo(end *corev1.ContainerStateTerminated) bool {
-	return n.Settled && (end.ContainerID == n.Running || end.FinishedAt.After(n.Started))
+func (r *resizeRecord) appliesTo(end *corev1.ContainerStateTerminated) bool {
+	return r.Settled && (end.ContainerID == r.Running || end.FinishedAt.After(r.Started))
 }
 
 // settle records that the running container has the new size.
-func (n *resizeRecord) settle(status *corev1.ContainerStatus) {
-	n.Settled = true
+func (r *resizeRecord) settle(status *corev1.ContainerStatus) {
+	r.Settled = true
 	if status != nil && status.State.Running != nil {
-		n.Running, n.Started = status.ContainerID, status.State.Running.StartedAt.UTC()
+		r.Running, r.Started = status.ContainerID, status.State.Running.StartedAt.UTC()
 	}
 }
 
@@ -41,22 +41,22 @@ func lastResize(pod *corev1.Pod, container string) *resizeRecord {
 	if raw, found := pod.Annotations[annotationOf(pod, container)]; found {
 		return parseResizeRecord(raw)
 	}
-	if n := parseResizeRecord(pod.Annotations[Annotation]); n != nil && (n.To == 0 || n.To == specLimit(pod, container)) {
-		return n
+	if r := parseResizeRecord(pod.Annotations[Annotation]); r != nil && (r.To == 0 || r.To == specLimit(pod, container)) {
+		return r
 	}
 	return nil
 }
 
 func parseResizeRecord(raw string) *resizeRecord {
-	var n resizeRecord
-	if raw == "" || json.Unmarshal([]byte(raw), &n) != nil || n.At.IsZero() {
+	var r resizeRecord
+	if raw == "" || json.Unmarshal([]byte(raw), &r) != nil || r.At.IsZero() {
 		return nil
 	}
-	return &n
+	return &r
 }
 
-func (n resizeRecord) String() string {
-	raw, err := json.Marshal(n)
+func (r resizeRecord) String() string {
+	raw, err := json.Marshal(r)
 	if err != nil {
 		panic(err) // all fields can be marshaled
 	}
@@ -65,20 +65,20 @@ func (n resizeRecord) String() string {
 
 // newResizeRecord describes a resize to a memory limit. From is the last limit that is known to have been in effect.
 func newResizeRecord(pod *corev1.Pod, container string, to int64, now time.Time) resizeRecord {
-	n := resizeRecord{At: now.UTC(), From: specLimit(pod, container), To: to}
+	r := resizeRecord{At: now.UTC(), From: specLimit(pod, container), To: to}
 	switch last := lastResize(pod, container); {
 	case last == nil:
 	case !last.Settled:
-		n.From = last.From
+		r.From = last.From
 	case last.To > 0:
-		n.From = last.To
+		r.From = last.To
 	}
 	if status := Status(pod, container); status != nil {
 		for _, end := range []*corev1.ContainerStateTerminated{status.LastTerminationState.Terminated, status.State.Terminated} {
 			if end != nil {
-				n.LastExitID, n.LastExitLimit = end.ContainerID, LimitAt(pod, container, end)
+				r.LastExitID, r.LastExitLimit = end.ContainerID, LimitAt(pod, container, end)
 			}
 		}
 	}
-	return n
+	return r
 }
