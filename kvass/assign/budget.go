@@ -19,8 +19,8 @@ type tenantIndex struct {
 func (d *planner) indexTenants() tenantIndex {
 	t := tenantIndex{byTarget: make([]int32, len(d.fleet.Targets)), bitsetWords: (len(d.fleet.Shards) + 63) / 64}
 	ids := map[string]int32{"": None}
-	for _, it := range d.unassigned {
-		t.add(ids, d.fleet.Targets[it.target].Tenant)
+	for _, item := range d.unassigned {
+		t.add(ids, d.fleet.Targets[item.target].Tenant)
 	}
 	for i := range d.fleet.Targets {
 		name := d.fleet.Targets[i].Tenant
@@ -34,9 +34,9 @@ func (d *planner) indexTenants() tenantIndex {
 		t.byTarget[i] = n
 	}
 	t.shardBits = make([]uint64, len(t.names)*t.bitsetWords)
-	for i, on := range d.plan.On {
-		if on != None {
-			t.markShard(i, on)
+	for i, shard := range d.plan.On {
+		if shard != None {
+			t.markShard(i, shard)
 		}
 	}
 	return t
@@ -85,22 +85,22 @@ func (d *planner) applyBudgets() {
 	if len(all) == 0 {
 		return
 	}
-	over := make([]bool, len(d.tenants.names)+1) // The last entry is for targets without a tenant.
+	overBudget := make([]bool, len(d.tenants.names)+1) // The last entry is for targets without a tenant.
 	for _, s := range all {
-		over[s.tenant] = true
+		overBudget[s.tenant] = true
 		d.noteBudget(s)
 	}
-	d.markQuarantineShards(d.seriesOf(over), quarantineShare)
+	d.markQuarantineShards(d.seriesOf(overBudget), quarantineShare)
 	// If the surplus is most of a shard, it is cheaper to quarantine that shard and move the other targets away.
-	d.markQuarantineShards(d.surplusOn(d.surpluses()), 0.5)
+	d.markQuarantineShards(d.surplusByShard(d.surpluses()), 0.5)
 	for i, kind := range d.kinds {
-		if kind == shared && d.onQuarantineShard(i) && over[d.tenant(i)] {
+		if kind == shared && d.onQuarantineShard(i) && overBudget[d.tenant(i)] {
 			d.kinds[i] = quarantine
 		}
 	}
-	for _, s := range d.surpluses() {
-		for _, it := range s.targets {
-			d.kinds[it.target] = quarantine
+	for _, s := range d.surpluses() { // What remains over budget on shared shards must move.
+		for _, item := range s.targets {
+			d.kinds[item.target] = quarantine
 		}
 	}
 }
@@ -116,9 +116,9 @@ func (d *planner) tenant(i int) int {
 // seriesOf returns the series of the selected tenants, by shard.
 func (d *planner) seriesOf(tenants []bool) []float64 {
 	series := make([]float64, len(d.shards))
-	for i, on := range d.plan.On {
-		if on != None && tenants[d.tenant(i)] {
-			series[on] += d.fleet.Targets[i].Load.Series
+	for i, shard := range d.plan.On {
+		if shard != None && tenants[d.tenant(i)] {
+			series[shard] += d.fleet.Targets[i].Load.Series
 		}
 	}
 	return series
@@ -133,38 +133,36 @@ func (d *planner) markQuarantineShards(series []float64, share float64) {
 	}
 }
 
-// surplusOn returns the surplus series by shard.
-func (d *planner) surplusOn(all []surplus) []float64 {
+func (d *planner) surplusByShard(all []surplus) []float64 {
 	series := make([]float64, len(d.shards))
 	for _, s := range all {
-		for _, it := range s.targets {
-			if on := d.plan.On[it.target]; on != None {
-				series[on] += it.weight
+		for _, item := range s.targets {
+			if shard := d.plan.On[item.target]; shard != None {
+				series[shard] += item.weight
 			}
 		}
 	}
 	return series
 }
 
-// onQuarantineShard reports whether target i is planned on a shard for over-budget tenants.
 func (d *planner) onQuarantineShard(i int) bool {
-	on := d.plan.On[i]
-	return on != None && d.shards[on].kind == quarantine
+	shard := d.plan.On[i]
+	return shard != None && d.shards[shard].kind == quarantine
 }
 
 // surpluses returns the tenants whose series on shared shards exceed the budget.
 func (d *planner) surpluses() []surplus {
 	var all []surplus
-	position := make([]int, len(d.tenants.names)) // by tenant: 1 + its index in all, or 0 if within budget
+	position := slices.Repeat([]int{None}, len(d.tenants.names)) // by tenant: its index in all, if it is over budget
 	for n, series := range d.sharedSeries() {
 		if series > d.Budget {
 			all = append(all, surplus{tenant: int32(n), series: series})
-			position[n] = len(all)
+			position[n] = len(all) - 1
 		}
 	}
 	for i, n := range d.tenants.byTarget {
-		if n != None && position[n] > 0 && d.countsTowardsBudget(i) {
-			s := &all[position[n]-1]
+		if n != None && position[n] != None && d.countsTowardsBudget(i) {
+			s := &all[position[n]]
 			s.targets = append(s.targets, weightedTarget{int32(i), d.fleet.Targets[i].Load.Series})
 		}
 	}
@@ -193,11 +191,11 @@ func (d *planner) countsTowardsBudget(i int) bool {
 func (d *planner) pickSurplus(all []weightedTarget, series float64) []weightedTarget {
 	slices.SortFunc(all, heaviestFirst)
 	var unassigned, rest []weightedTarget
-	for _, it := range all {
-		if d.plan.On[it.target] == None {
-			unassigned = append(unassigned, it)
+	for _, item := range all {
+		if d.plan.On[item.target] == None {
+			unassigned = append(unassigned, item)
 		} else {
-			rest = append(rest, it)
+			rest = append(rest, item)
 		}
 	}
 	sum := totalWeight(unassigned)

@@ -24,72 +24,71 @@ func Handover(plan *Plan, h *Holdings, mode StorageMode) Orders {
 	for shard, replicas := range h.reports {
 		orders[shard] = make([][]int, len(replicas))
 	}
-	var old []*holding
-	for i, on := range plan.On {
-		if on == None {
+	var oldHolders []*holding
+	for i, planned := range plan.On {
+		if planned == None {
 			h.keepInPlace(orders, i)
 			continue
 		}
-		old = h.otherHolders(i, on, old[:0])
-		if mode == Single && len(old) > 0 && h.newestHolder(i).shard != on {
+		oldHolders = h.otherHolders(i, planned, oldHolders[:0])
+		if mode == Single && len(oldHolders) > 0 && h.newestHolder(i).shard != planned {
 			continue // The old shard stops first, even if the new one still has the target from before an outage.
 		}
-		h.handOver(orders, i, on, old, mode)
+		h.handOver(orders, i, planned, oldHolders, mode)
 	}
 	return orders
 }
 
 // keepInPlace leaves an unassigned target on the replicas that have it, because an unready server may still scrape.
 func (h *Holdings) keepInPlace(orders Orders, i int) {
-	for n := h.first[i]; n != None; n = h.all[n].next {
-		holder := &h.all[n]
+	for holder := range h.holders(i) {
 		orders[holder.shard][holder.replica] = append(orders[holder.shard][holder.replica], i)
 	}
 }
 
-// handOver adds target i to the scrape lists of its planned shard (on), and of the replicas of other shards (old) that
+// handOver adds target i to the scrape lists of its planned shard, and of the replicas of other shards that
 // cannot stop yet. With Dedup, replica n of the new shard starts once the replicas before it have scraped the target,
 // and replica n of the old shard stops once its counterpart has.
-func (h *Holdings) handOver(orders Orders, i, on int, old []*holding, mode StorageMode) {
-	ready, anyConfirmed := h.progress(i, on)
-	for replica := range orders[on] {
-		if len(old) == 0 || h.held(i, on, replica) != nil || mode == Dedup && replica <= ready {
-			orders[on][replica] = append(orders[on][replica], i)
+func (h *Holdings) handOver(orders Orders, i, planned int, oldHolders []*holding, mode StorageMode) {
+	ready, anyConfirmed := h.progress(i, planned)
+	for replica := range orders[planned] {
+		if len(oldHolders) == 0 || h.held(i, planned, replica) != nil || mode == Dedup && replica <= ready {
+			orders[planned][replica] = append(orders[planned][replica], i)
 		}
 	}
 	if mode == Single {
 		return // The old replicas stop immediately.
 	}
-	for _, o := range old {
-		if !anyConfirmed || ready <= min(o.replica, len(orders[on])-1) {
-			orders[o.shard][o.replica] = append(orders[o.shard][o.replica], i)
+	for _, holder := range oldHolders {
+		if !anyConfirmed || ready <= min(holder.replica, len(orders[planned])-1) {
+			orders[holder.shard][holder.replica] = append(orders[holder.shard][holder.replica], i)
 		}
 	}
 }
 
 // otherHolders appends the replicas of other shards that still scrape a target.
-func (h *Holdings) otherHolders(i, on int, all []*holding) []*holding {
-	for n := h.first[i]; n != None; n = h.all[n].next {
-		if holder := &h.all[n]; holder.shard != on && !h.inactive(holder) {
+func (h *Holdings) otherHolders(i, planned int, all []*holding) []*holding {
+	for holder := range h.holders(i) {
+		if holder.shard != planned && !h.inactive(holder) {
 			all = append(all, holder)
 		}
 	}
 	return all
 }
 
-// progress reports how far target i has moved to shard on. ready counts the shard's replicas, from the first, that have
+// progress reports how far target i has moved to its planned shard. ready counts the leading replicas there that have
 // scraped the target or are unreachable. anyConfirmed is true if at least one has scraped it.
-func (h *Holdings) progress(i, on int) (ready int, anyConfirmed bool) {
-	before := h.previousHolder(i, on)
-	if before == nil {
+func (h *Holdings) progress(i, planned int) (ready int, anyConfirmed bool) {
+	previous := h.previousHolder(i, planned)
+	if previous == nil {
 		return 0, false
 	}
 	blocked := false
-	for replica := range h.reports[on] {
-		held := h.held(i, on, replica)
-		done := held != nil && held.confirmed(before.Up) // If the target was up before, it must be up here too.
+	for replica := range h.reports[planned] {
+		held := h.held(i, planned, replica)
+		done := held != nil && held.confirmed(previous.Up) // If the target was up before, it must be up here too.
 		anyConfirmed = anyConfirmed || done
-		reachable := h.reports[on][replica].Answers
+		reachable := h.reports[planned][replica].Answers
 		blocked = blocked || !done && reachable
 		if !blocked {
 			ready++
@@ -100,8 +99,8 @@ func (h *Holdings) progress(i, on int) (ready int, anyConfirmed bool) {
 
 // held returns a replica's report on a target, or nil if it does not have the target.
 func (h *Holdings) held(i, shard, replica int) *Held {
-	for n := h.first[i]; n != None; n = h.all[n].next {
-		if holder := &h.all[n]; holder.shard == shard && holder.replica == replica {
+	for holder := range h.holders(i) {
+		if holder.shard == shard && holder.replica == replica {
 			return holder.Held
 		}
 	}

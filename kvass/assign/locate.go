@@ -3,6 +3,7 @@ package assign
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -47,8 +48,8 @@ func Join(holds, ordered []Held) []Held {
 	return slices.CompactFunc(all, func(a, b Held) bool { return a.Key == b.Key })
 }
 
-// confirmed reports whether the replica has scraped the target. If up is true, the scrape must have succeeded.
-func (h *Held) confirmed(up bool) bool { return h.Scraped.After(h.Since) && (h.Up || !up) }
+// confirmed reports whether the replica has scraped the target. With mustBeUp, the scrape must have succeeded.
+func (h *Held) confirmed(mustBeUp bool) bool { return h.Scraped.After(h.Since) && (h.Up || !mustBeUp) }
 
 // Holdings indexes the replicas that have each target, as one linked list per target.
 type Holdings struct {
@@ -63,6 +64,15 @@ type holding struct {
 	*Held
 	shard, replica int
 	next           int32 // the target's next holding, or None
+}
+
+// holders yields the replicas that have target i.
+func (h *Holdings) holders(i int) iter.Seq[*holding] {
+	return func(yield func(*holding) bool) {
+		for n := h.first[i]; n != None && yield(&h.all[n]); {
+			n = h.all[n].next
+		}
+	}
 }
 
 // Locate updates the fleet's shard states and target locations from the reports, which are indexed by shard and
@@ -134,7 +144,7 @@ func stateOf(now time.Time, r *Report, minInterval time.Duration) State {
 func (h *Holdings) state(shard int) State {
 	best := Starting
 	for _, s := range h.states[shard] {
-		best = min(best, s)
+		best = min(best, s) // States are ordered from best to worst.
 	}
 	return best
 }
@@ -147,27 +157,27 @@ func (h *Holdings) inactive(holder *holding) bool {
 // locateTarget sets target i's shard to the one that received it last. If that move has failed, it reverts the move and
 // returns the failed shard. Otherwise it returns None.
 func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
-	t, on := &f.Targets[i], h.newestHolder(i)
-	if f.moveInProgress(t, on) {
+	t, newest := &f.Targets[i], h.newestHolder(i)
+	if f.moveInProgress(t, newest) {
 		return None
 	}
-	if on == nil {
+	if newest == nil {
 		t.On = None // No shard received it.
 		return None
 	}
-	t.On = on.shard
-	t.Moved = timeutil.Later(t.Moved, on.Since)
+	t.On = newest.shard
+	t.Moved = timeutil.Later(t.Moved, newest.Since)
 	if previous := h.previousHolder(i, t.On); previous != nil {
 		t.From, t.Up = previous.shard, previous.Up
 	}
 	if h.moveFailed(f, i) {
 		t.On = t.From                  // Return the target to the shard that last scraped it.
 		t.Moved, t.Back = f.Now, f.Now // Start the cooldown, and the backoff after a failed move.
-		return on.shard
+		return newest.shard
 	}
-	moveComplete := t.From == t.On || !f.mayBeScraping(t.From) || on.confirmed(t.Up)
+	moveComplete := t.From == t.On || !f.mayBeScraping(t.From) || newest.confirmed(t.Up)
 	if moveComplete {
-		t.From, t.Up = t.On, on.Up
+		t.From, t.Up = t.On, newest.Up
 	}
 	return None
 }
@@ -180,18 +190,18 @@ func (f *Fleet) moveInProgress(t *Target, last *holding) bool {
 
 // newestHolder returns the replica that got target i last, or nil.
 func (h *Holdings) newestHolder(i int) (last *holding) {
-	for n := h.first[i]; n != None; n = h.all[n].next {
-		if holder := &h.all[n]; last == nil || h.isNewer(holder, last) {
+	for holder := range h.holders(i) {
+		if last == nil || h.isNewer(holder, last) {
 			last = holder
 		}
 	}
 	return last
 }
 
-// previousHolder returns a replica outside shard on that still scrapes target i, preferably with success.
-func (h *Holdings) previousHolder(i, on int) (previous *holding) {
-	for n := h.first[i]; n != None; n = h.all[n].next {
-		if holder := &h.all[n]; holder.shard != on && !h.inactive(holder) && (previous == nil || holder.Up && !previous.Up) {
+// previousHolder returns a replica of another shard that still scrapes target i, preferably with success.
+func (h *Holdings) previousHolder(i, except int) (previous *holding) {
+	for holder := range h.holders(i) {
+		if holder.shard != except && !h.inactive(holder) && (previous == nil || holder.Up && !previous.Up) {
 			previous = holder
 		}
 	}
@@ -204,8 +214,7 @@ func (h *Holdings) moveFailed(f *Fleet, i int) bool {
 	if t.From == t.On || f.state(t.From) != Responding || f.Now.Sub(t.Moved) < fileSDDelay+3*t.Interval {
 		return false
 	}
-	for n := h.first[i]; n != None; n = h.all[n].next {
-		holder := &h.all[n]
+	for holder := range h.holders(i) {
 		if holder.shard == t.On && h.states[holder.shard][holder.replica] == Responding && !holder.confirmed(t.Up) {
 			return true
 		}

@@ -22,17 +22,17 @@ func (d *planner) moveMisplaced() {
 			misplaced = append(misplaced, weightedTarget{int32(i), d.shards[on].share(d.fleet.Targets[i].Load)})
 		}
 	}
-	for _, it := range d.sortForPacking(misplaced) {
+	for _, item := range d.sortForPacking(misplaced) {
 		reason := Oversized
-		if d.kinds[it.target] == quarantine || d.onQuarantineShard(int(it.target)) {
+		if d.kinds[item.target] == quarantine || d.onQuarantineShard(int(item.target)) {
 			reason = OverBudget
-		} else if d.shards[d.plan.On[it.target]].isolated {
+		} else if d.shards[d.plan.On[item.target]].isolated {
 			reason = Isolated
 		}
-		if !d.tryMove(int(it.target), reason) {
-			d.overflow = append(d.overflow, it)
-			s := &d.shards[d.plan.On[it.target]]
-			s.temporary = s.temporary.plus(d.fleet.Targets[it.target].Load)
+		if !d.tryMove(int(item.target), reason) {
+			d.overflow = append(d.overflow, item)
+			s := &d.shards[d.plan.On[item.target]]
+			s.temporary = s.temporary.plus(d.fleet.Targets[item.target].Load)
 		}
 	}
 }
@@ -49,22 +49,23 @@ func (d *planner) misplaced(i, on int) bool {
 // sortForPacking puts targets that need a separate shard first, and the heaviest first within each kind. It is a stable
 // counting sort on rounded weights, which preserves memory locality and makes large plans twice as fast.
 func (d *planner) sortForPacking(all []weightedTarget) []weightedTarget {
-	const weights = 1 << 10 // buckets per kind: the exponent and top two mantissa bits of a float32
-	bucket := func(it weightedTarget) int {
-		return int(anyKind-d.kinds[it.target])*weights + weights - 1 - int(math.Float32bits(float32(it.weight))>>21)
+	const bucketsPerKind = 1 << 10 // A weight's bucket is the exponent and top two mantissa bits of its float32.
+	bucket := func(item weightedTarget) int {
+		roundedWeight := int(math.Float32bits(float32(item.weight)) >> 21)
+		return int(anyKind-d.kinds[item.target])*bucketsPerKind + bucketsPerKind - 1 - roundedWeight
 	}
-	var next [(int(anyKind) + 1) * weights]int32
-	for _, it := range all {
-		next[bucket(it)]++
+	var next [(int(anyKind) + 1) * bucketsPerKind]int32 // each bucket's size, and then its next index in sorted
+	for _, item := range all {
+		next[bucket(item)]++
 	}
 	sum := int32(0)
 	for n, count := range next {
 		next[n], sum = sum, sum+count
 	}
 	sorted := make([]weightedTarget, len(all))
-	for _, it := range all {
-		n := &next[bucket(it)]
-		sorted[*n] = it
+	for _, item := range all {
+		n := &next[bucket(item)]
+		sorted[*n] = item
 		*n++
 	}
 	return sorted
@@ -77,7 +78,7 @@ func (d *planner) relieveOverloaded() {
 	mean := d.meanUtilization()
 	goal := d.Low
 	if mean > d.Low {
-		goal = min((mean+3*d.High)/4, d.High)
+		goal = min((mean+3*d.High)/4, d.High) // a quarter of the way from High down to the mean
 	}
 	awaitScaleUp := mean > nearlyFull*d.High && d.canScaleUp()
 	for n := range d.shards {
@@ -95,8 +96,8 @@ func (d *planner) relieveOverloaded() {
 
 // shedLoad brings shard n down to goal or, failing that, below Policy.High. Targets that fit nowhere cause a scale-up.
 func (d *planner) shedLoad(n int, goal float64) {
-	for _, it := range d.excessTargets(n, goal) {
-		if d.tryMove(int(it.target), ShardFull) && d.plan.On[it.target] == n {
+	for _, item := range d.excessTargets(n, goal) {
+		if d.tryMove(int(item.target), ShardFull) && d.plan.On[item.target] == n {
 			return // The target fits elsewhere, but may not move yet.
 		}
 	}
@@ -104,14 +105,14 @@ func (d *planner) shedLoad(n int, goal float64) {
 	if s.steadyUtilization() <= d.High {
 		return
 	}
-	ready, cooling := d.movableTargets(n)
-	ready = append(ready, cooling...)
-	need := s.steadyUtilization() - d.High
-	for at, it := range ready {
-		if at+1 < len(ready) && ready[at+1].weight >= need {
+	movable, coolingDown := d.movableTargets(n)
+	movable = append(movable, coolingDown...)
+	excess := s.steadyUtilization() - d.High
+	for at, item := range movable {
+		if at+1 < len(movable) && movable[at+1].weight >= excess {
 			continue // A smaller target is enough.
 		}
-		if d.tryMove(int(it.target), ShardFull) && (s.steadyUtilization() <= d.High || d.plan.On[it.target] == n) {
+		if d.tryMove(int(item.target), ShardFull) && (s.steadyUtilization() <= d.High || d.plan.On[item.target] == n) {
 			return
 		}
 	}
@@ -149,8 +150,8 @@ func (d *planner) meanUtilization() float64 {
 
 // rebalanceShard brings shard n down to goal, without raising another shard above it.
 func (d *planner) rebalanceShard(n int, goal float64) {
-	for _, it := range d.excessTargets(n, goal) {
-		i := int(it.target)
+	for _, item := range d.excessTargets(n, goal) {
+		i := int(item.target)
 		if to := d.chooseShard(i, shared, fitsFully); to != None && d.shards[to].utilizationWith(d.fleet.Targets[i].Load) <= goal {
 			d.tryMove(i, Uneven)
 		}
@@ -160,64 +161,64 @@ func (d *planner) rebalanceShard(n int, goal float64) {
 // excessTargets returns targets whose removal brings shard n down to goal. It prefers those not in cooldown.
 func (d *planner) excessTargets(n int, goal float64) []weightedTarget {
 	s := &d.shards[n]
-	need := s.bottleneckShare()(s.assigned.minus(s.temporary)) - goal
-	ready, cooling := d.movableTargets(n)
-	if totalWeight(ready) < need && len(cooling) > 0 {
-		ready = append(ready, cooling...)
-		slices.SortFunc(ready, heaviestFirst)
+	excess := s.bottleneckShare()(s.assigned.minus(s.temporary)) - goal
+	movable, coolingDown := d.movableTargets(n)
+	if totalWeight(movable) < excess && len(coolingDown) > 0 {
+		movable = append(movable, coolingDown...)
+		slices.SortFunc(movable, heaviestFirst)
 	}
-	return coveringSubset(ready, need)
+	return coveringSubset(movable, excess)
 }
 
 // movableTargets returns shard n's targets, heaviest first. Those in cooldown are returned only if n is overloaded.
-func (d *planner) movableTargets(n int) (ready, cooling []weightedTarget) {
-	weigh, over := d.shards[n].bottleneckShare(), d.shards[n].utilization() > 1
+func (d *planner) movableTargets(n int) (movable, coolingDown []weightedTarget) {
+	weigh, overloaded := d.shards[n].bottleneckShare(), d.shards[n].utilization() > 1
 	for i, on := range d.plan.On {
 		if on != n || d.fleet.Targets[i].On != n || d.inMoveBackoff(i) {
 			continue
 		}
-		it := weightedTarget{int32(i), weigh(d.fleet.Targets[i].Load)}
+		item := weightedTarget{int32(i), weigh(d.fleet.Targets[i].Load)}
 		if !d.inCooldown(i) {
-			ready = append(ready, it)
-		} else if over {
-			cooling = append(cooling, it)
+			movable = append(movable, item)
+		} else if overloaded {
+			coolingDown = append(coolingDown, item)
 		}
 	}
-	slices.SortFunc(ready, heaviestFirst)
-	slices.SortFunc(cooling, heaviestFirst)
-	return ready, cooling
+	slices.SortFunc(movable, heaviestFirst)
+	slices.SortFunc(coolingDown, heaviestFirst)
+	return movable, coolingDown
 }
 
 func totalWeight(all []weightedTarget) (weight float64) {
-	for _, it := range all {
-		weight += it.weight
+	for _, item := range all {
+		weight += item.weight
 	}
 	return weight
 }
 
-// coveringSubset picks items whose total weight just reaches need, from a list sorted heaviest first. It returns the
+// coveringSubset picks items whose total weight just reaches excess, from a list sorted heaviest first. It returns the
 // greedy selection, or a single sufficient item if that is lighter.
-func coveringSubset(all []weightedTarget, need float64) []weightedTarget {
-	if need <= 0 || len(all) == 0 {
+func coveringSubset(all []weightedTarget, excess float64) []weightedTarget {
+	if excess <= 0 || len(all) == 0 {
 		return nil
 	}
 	var taken []weightedTarget
-	sum, last, alone := 0.0, None, None // The lightest item not taken, and the lightest that suffices by itself.
-	for n, it := range all {
+	sum, skipped, sufficient := 0.0, None, None // The lightest item not taken, and the lightest that suffices by itself.
+	for n, item := range all {
 		switch {
-		case it.weight >= need:
-			last, alone = n, n
-		case sum+it.weight <= need:
-			taken, sum = append(taken, it), sum+it.weight
+		case item.weight >= excess:
+			skipped, sufficient = n, n
+		case sum+item.weight <= excess:
+			taken, sum = append(taken, item), sum+item.weight
 		default:
-			last = n
+			skipped = n
 		}
 	}
-	if sum < need && last != None {
-		taken, sum = append(taken, all[last]), sum+all[last].weight
+	if sum < excess && skipped != None {
+		taken, sum = append(taken, all[skipped]), sum+all[skipped].weight
 	}
-	if alone != None && (sum < need || all[alone].weight <= sum) {
-		return all[alone : alone+1]
+	if sufficient != None && (sum < excess || all[sufficient].weight <= sum) {
+		return all[sufficient : sufficient+1]
 	}
 	return taken
 }

@@ -24,10 +24,10 @@ func (d *planner) scaleDown() {
 		d.plan.Shards = last
 	}
 	d.skipEmpty = candidate != last
-	ready, _ := d.movableTargets(candidate)
-	for _, it := range ready {
+	movable, _ := d.movableTargets(candidate)
+	for _, item := range movable {
 		if d.movesLeft > 0 {
-			d.tryMove(int(it.target), ShardSpare)
+			d.tryMove(int(item.target), ShardSpare)
 		}
 	}
 	d.skipEmpty = false
@@ -63,7 +63,7 @@ func (d *planner) scaleDownTimer(candidate int) Spare {
 // removed, so if its targets need a quarantine or dedicated shard, another shard is drained for them first.
 func (d *planner) shardToDrain() int {
 	last := len(d.shards) - 1
-	needsSeparateShard := func(it weightedTarget) bool { return d.kinds[it.target] != shared }
+	needsSeparateShard := func(item weightedTarget) bool { return d.kinds[item.target] != shared }
 	if last < max(d.Min, 1) || !d.noShardWorseThan(Responding) || slices.ContainsFunc(d.unassigned, needsSeparateShard) {
 		return None
 	}
@@ -73,7 +73,7 @@ func (d *planner) shardToDrain() int {
 				continue
 			}
 			if d.shards[candidate].count == 0 {
-				candidate = last
+				candidate = last // The empty shard can take the last one's targets.
 			}
 			if d.canDrain(candidate) {
 				return candidate
@@ -85,7 +85,7 @@ func (d *planner) shardToDrain() int {
 
 // drainCandidates returns an empty shard of the kind, or else its last and its least loaded shard.
 func (d *planner) drainCandidates(k kind) []int {
-	last, least := None, None
+	last, leastLoaded := None, None
 	for _, n := range d.order {
 		s := &d.shards[n]
 		if s.kind != k || k == dedicated {
@@ -95,22 +95,22 @@ func (d *planner) drainCandidates(k kind) []int {
 			return []int{int(n)}
 		}
 		last = max(last, int(n))
-		if least == None {
-			least = int(n)
+		if leastLoaded == None {
+			leastLoaded = int(n)
 		}
 	}
 	if last == None {
 		return nil
 	}
-	return slices.Compact([]int{last, least})
+	return slices.Compact([]int{last, leastLoaded})
 }
 
 // hasCapacityWithout reports whether the shards of a kind, without the removed one, could carry all load of that kind
 // and stay below the scale-down utilization, Policy.Shrink.
 func (d *planner) hasCapacityWithout(k kind, removed int) bool {
-	var total, limit Load
-	for _, it := range d.unassigned {
-		total = total.plus(d.fleet.Targets[it.target].Load)
+	var total, capacity Load
+	for _, item := range d.unassigned {
+		total = total.plus(d.fleet.Targets[item.target].Load)
 	}
 	for n := range d.shards {
 		s := &d.shards[n]
@@ -122,17 +122,17 @@ func (d *planner) hasCapacityWithout(k kind, removed int) bool {
 			if d.shards[removed].count > 0 { // Stale series expire, so they are no reason to keep an empty shard.
 				total.Series += s.stale
 			}
-			limit = limit.plus(d.fleet.Shards[n].Cap)
+			capacity = capacity.plus(d.fleet.Shards[n].Cap)
 		}
 	}
-	share := d.Shrink
+	maxUtilization := d.Shrink
 	if len(d.shards) > d.Max {
-		share = d.High
+		maxUtilization = d.High
 	}
-	below := func(total, limit, inverse float64) bool { return inverse == 0 || total <= share*limit }
-	inverse := d.shards[removed].inverseCapacity
-	return below(total.Series, limit.Series, inverse.Series) && below(total.Samples, limit.Samples, inverse.Samples) &&
-		below(total.Bytes, limit.Bytes, inverse.Bytes)
+	below := func(total, capacity, inverse float64) bool { return inverse == 0 || total <= maxUtilization*capacity }
+	inverse := d.shards[removed].inverseCapacity // 0 in a dimension without a limit
+	return below(total.Series, capacity.Series, inverse.Series) && below(total.Samples, capacity.Samples, inverse.Samples) &&
+		below(total.Bytes, capacity.Bytes, inverse.Bytes)
 }
 
 // canDrain simulates draining a shard, because a large target may fit nowhere although the total capacity suffices.
@@ -193,8 +193,8 @@ const nearlyFull = 0.995
 func (d *planner) shardsForOverflow() int {
 	var bins []shard
 	empty, firstNotFull := newShard(&Shard{Cap: d.fleet.Shards[len(d.fleet.Shards)-1].Cap}), 0
-	for _, it := range d.sortForPacking(d.overflow) {
-		load, k := d.fleet.Targets[it.target].Load, d.kinds[it.target]
+	for _, item := range d.sortForPacking(d.overflow) {
+		load, k := d.fleet.Targets[item.target].Load, d.kinds[item.target]
 		for firstNotFull < len(bins) && bins[firstNotFull].utilization() > nearlyFull*d.High {
 			firstNotFull++
 		}

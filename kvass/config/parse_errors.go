@@ -28,14 +28,17 @@ func (f *File) parseLenient(path string, raw []byte, read func([]byte) error) er
 			f.Unsupported = append(f.Unsupported, unsupported...)
 			return nil
 		}
-		fields := unknownFieldPattern.FindAllStringSubmatch(err.Error(), -1)
+		var fields []position
+		for _, match := range unknownFieldPattern.FindAllStringSubmatch(err.Error(), -1) {
+			fields = append(fields, position{line: lineNumber(match[1]), name: match[2]})
+		}
 		if err := rejectUnknownDiscoveryFields(path, d, fields); err != nil {
 			return err
 		}
 		unsupported = append(unsupported, unsupportedJobs(d, fields)...)
 		e := &editor{document: d}
 		for _, field := range fields {
-			if warning, missesTargets := e.blankUnknownField(path, lineNumber(field[1]), field[2]); warning != "" {
+			if warning, missesTargets := e.blankUnknownField(path, field.line, field.name); warning != "" {
 				warnings, incomplete = append(warnings, warning), incomplete || missesTargets
 			}
 		}
@@ -95,7 +98,7 @@ func (e *editor) blankField(n *yaml.Node, line int, name string) (section string
 		section, found = e.blankField(child, line, name)
 		if found {
 			if n.Kind == yaml.MappingNode {
-				section = n.Content[i&^1].Value // the key of this value
+				section = n.Content[i-i%2].Value // the key of this value
 			}
 			return section, true
 		}
@@ -232,7 +235,7 @@ func (d *document) locateError(n *yaml.Node, problem string, read func([]byte) e
 		return n
 	}
 	count := len(n.Content) / nodesPerEntry(n)
-	needed := sort.Search(count, func(kept int) bool {
+	needed := sort.Search(count, func(kept int) bool { // the fewest leading entries that reproduce the error
 		e := &editor{document: d}
 		for i := kept; i < count; i++ {
 			e.blankEntry(n, i)
@@ -243,9 +246,9 @@ func (d *document) locateError(n *yaml.Node, problem string, read func([]byte) e
 	if needed == 0 {
 		return n
 	}
-	last := (needed-1)*nodesPerEntry(n) + nodesPerEntry(n) - 1
-	if n.Content[last].Kind == yaml.ScalarNode || n.Content[last].Kind == yaml.AliasNode {
-		return n.Content[needed*nodesPerEntry(n)-nodesPerEntry(n)]
+	key, value := n.Content[(needed-1)*nodesPerEntry(n)], n.Content[needed*nodesPerEntry(n)-1] // the same in a list
+	if value.Kind == yaml.ScalarNode || value.Kind == yaml.AliasNode {
+		return key
 	}
-	return d.locateError(n.Content[last], problem, read)
+	return d.locateError(value, problem, read)
 }

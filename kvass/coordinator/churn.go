@@ -9,8 +9,8 @@ import (
 
 // churnWindow measures a shard's series churn: the ratio of stale to live series, as 15-minute minimums over four
 // hours. The series of moved targets expire within three hours, so what remains is churn of the shard's own targets.
-type churnWindow [4*4 + 2]struct {
-	quarter  int64 // 15-minute periods since the Unix epoch
+type churnWindow [4*time.Hour/churnBucket + 2]struct {
+	period   int64 // 15-minute periods since the Unix epoch
 	minRatio float64
 }
 
@@ -20,20 +20,20 @@ const (
 	minCapacityShare = 0.25
 )
 
-func (c *churnWindow) record(now time.Time, share float64) {
-	at := now.Unix() / int64(churnBucket.Seconds())
-	if bucket := &c[at%int64(len(c))]; bucket.quarter == at {
-		bucket.minRatio = min(bucket.minRatio, share)
+func (c *churnWindow) record(now time.Time, ratio float64) {
+	period := now.Unix() / int64(churnBucket.Seconds())
+	if bucket := &c[period%int64(len(c))]; bucket.period == period {
+		bucket.minRatio = min(bucket.minRatio, ratio)
 	} else {
-		bucket.quarter, bucket.minRatio = at, share
+		bucket.period, bucket.minRatio = period, ratio
 	}
 }
 
 // minimum returns the lowest ratio in the window, or 0 if the window is not full.
 func (c *churnWindow) minimum(now time.Time) float64 {
-	at, minRatio := now.Unix()/int64(churnBucket.Seconds()), math.Inf(1)
+	period, minRatio := now.Unix()/int64(churnBucket.Seconds()), math.Inf(1)
 	for _, bucket := range c {
-		if at-bucket.quarter >= int64(len(c)) {
+		if period-bucket.period >= int64(len(c)) {
 			return 0
 		}
 		minRatio = min(minRatio, bucket.minRatio)
@@ -43,22 +43,22 @@ func (c *churnWindow) minimum(now time.Time) float64 {
 
 // applyChurn lowers a shard's capacity by its steady churn, and counts only the remainder as stale series. Churn is
 // modeled as a fraction of the live series, because it follows the targets when they move.
-func (c *Coordinator) applyChurn(now time.Time, s *assign.Shard, first *replicaState) {
+func (c *Coordinator) applyChurn(now time.Time, s *assign.Shard, replica *replicaState) {
 	window := c.churns[s.Name]
 	if window == nil {
 		window = &churnWindow{}
 		c.churns[s.Name] = window
 	}
-	if first.state == nil || first.state.Server.Head < 0 {
+	if replica.state == nil || replica.state.Server.Head < 0 { // Head is the number of series in memory, if known.
 		return
 	}
-	live := float64(first.state.Server.Head) - s.StaleSeries
-	if first.reached {
-		share := 0.0 // A shard without targets never truncates its head, which is not churn.
+	live := float64(replica.state.Server.Head) - s.StaleSeries
+	if replica.reached {
+		ratio := 0.0 // A shard without targets never truncates its head, which is not churn.
 		if live > 0 {
-			share = s.StaleSeries / live
+			ratio = s.StaleSeries / live
 		}
-		window.record(now, share)
+		window.record(now, ratio)
 	}
 	steadyChurn := window.minimum(now)
 	s.Cap.Series *= max(1/(1+steadyChurn), minCapacityShare)

@@ -29,22 +29,16 @@ import (
 
 // Options configure a Coordinator.
 type Options struct {
-	// Policy.Max of 0 disables shard autoscaling.
-	Policy assign.Policy
-	View   assign.StorageMode
-	Cap    assign.Load // capacity of each shard
-	// Look is the interval at which the shards are polled.
-	Look time.Duration
-	// Patience is how long the first plan waits for service discovery.
-	Patience time.Duration
-	// Doubt is how long after startup shards keep undiscovered targets, because discovery may still be incomplete.
-	Doubt time.Duration
-	// Retention is how long a drained Prometheus keeps running to serve its local data.
-	Retention time.Duration
-	// Tenant and Zone name the target labels that hold the tenant and the zone.
-	Tenant, Zone string
-	// Kept is the optional file that stores the last good configuration.
-	Kept string
+	Policy   assign.Policy      // Policy.Max of 0 disables shard autoscaling.
+	View     assign.StorageMode // whether two shards may scrape a target at once during a move
+	Cap      assign.Load        // capacity of each shard
+	Look     time.Duration      // interval at which the shards are polled
+	Patience time.Duration      // timeout of the first plan's wait for service discovery
+	// Doubt is a grace period after startup, in which shards keep the targets that discovery has not reported yet.
+	Doubt        time.Duration
+	Retention    time.Duration // how long a drained Prometheus keeps running to serve its local data
+	Tenant, Zone string        // names of the target labels that hold the tenant and the zone
+	Kept         string        // optional path of the file that stores the last good configuration
 	// Loader reads the configuration. It is a pointer so that Options stay comparable; nil has the defaults.
 	Loader *config.Loader
 	// SampleLimit is the sample_limit of jobs that have none. 0 means unlimited.
@@ -73,7 +67,7 @@ type Coordinator struct {
 	term       atomic.Pointer[leaderTerm] // nil on a standby
 	shardList  atomic.Pointer[shardList]
 	passDone   chan struct{}
-	scaling    atomic.Bool
+	scaling    atomic.Bool // a call of Shards.Scale is in flight
 	config     atomic.Pointer[activeConfig]
 	scaleError atomic.Pointer[string] // from the last attempt; empty on success
 
@@ -84,7 +78,7 @@ type Coordinator struct {
 	httpSDShards    map[string]*httpSDShard // by shard name
 	churns          map[string]*churnWindow // by shard name
 	crashes         crashTracker
-	spare           assign.Spare
+	scaleDownTimer  assign.Spare
 	moves           []Move
 	requestedShards int  // 0 unless scaling is in progress
 	ready           bool // a plan was made
@@ -98,9 +92,9 @@ type shardList struct {
 
 // placement carries the location fields of an assign.Target from one pass to the next.
 type placement struct {
-	on, from    int
-	moved, back time.Time
-	up          bool
+	shard, previousShard  int
+	movedAt, moveFailedAt time.Time
+	up                    bool
 }
 
 // New returns a coordinator, which is a standby until Lead is called.

@@ -14,7 +14,7 @@ const httpSDDelay = 75 * time.Second
 
 // httpSDShard models a shard without a sidecar. It reports nothing, so each change is assumed done after httpSDDelay.
 type httpSDShard struct {
-	held      []assign.Held
+	held      []assign.Held        // the targets that it is assumed to scrape, sorted by key
 	removedAt map[uint64]time.Time // by target key
 }
 
@@ -25,6 +25,7 @@ func (c *Coordinator) httpSDShard(name string) *httpSDShard {
 	return c.httpSDShards[name]
 }
 
+// report tells the planner that the shard is reachable, and has scraped each target whose delay (Since) has passed.
 func (s *httpSDShard) report(now time.Time) assign.Report {
 	for i := range s.held {
 		if target := &s.held[i]; target.Scraped.IsZero() && now.After(target.Since) {

@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	// crashMemory is how long a crash counts against the targets that the shard had.
-	crashMemory = time.Hour
-	// probation is how long a shard must run with isolated targets before they are released.
-	probation = 15 * time.Minute
+	// crashRecordTTL is how long a crash counts against the targets that the shard had.
+	crashRecordTTL = time.Hour
+	// isolationPeriod is how long a shard must run with isolated targets before they are released.
+	isolationPeriod = 15 * time.Minute
 )
 
 // crashTracker keeps failover from carrying a target that crashes Prometheus from shard to shard. A target that was on
 // two crashing shards is isolated: it stays on the second one, and the other targets are moved away.
 type crashTracker struct {
 	crashed  map[string]bool       // by shard name, in the last pass
-	suspects map[wire.Key]*suspect // by series
+	suspects map[wire.Key]*suspect // by Target.Series, a key that survives edits of the job
 }
 
 // suspect is a target that was on a shard when that crashed.
@@ -40,7 +40,7 @@ func (s *replicaState) crashed() bool {
 
 // record marks as suspects the targets of each shard that has been lost to a crash since the last pass.
 func (c *crashTracker) record(obs *observation) {
-	maps.DeleteFunc(c.suspects, func(_ wire.Key, s *suspect) bool { return obs.now.Sub(s.lastDown) > crashMemory })
+	maps.DeleteFunc(c.suspects, func(_ wire.Key, s *suspect) bool { return obs.now.Sub(s.lastDown) > crashRecordTTL })
 	crashed := map[string]bool{}
 	for n, shard := range obs.fleet.Shards {
 		replica := slices.IndexFunc(obs.replicas[n], func(s replicaState) bool { return s.crashed() })
@@ -57,7 +57,7 @@ func (c *crashTracker) record(obs *observation) {
 				s = &suspect{shard: shard.Name, series: obs.loads[i].Series}
 				c.suspects[obs.set.Targets[i].Series] = s
 			}
-			s.isolated = s.isolated || s.shard != shard.Name
+			s.isolated = s.isolated || s.shard != shard.Name // A second shard has crashed with it.
 			s.shard, s.lastDown = shard.Name, obs.now
 		}
 	}
@@ -77,7 +77,7 @@ func (c *crashTracker) isolated(obs *observation) map[int][]int {
 		if n >= 0 && slices.ContainsFunc(obs.replicas[n], func(r replicaState) bool { return r.reached && !r.ready() }) {
 			s.lastDown = obs.now
 		}
-		s.isolated = n >= 0 && obs.now.Sub(s.lastDown) < probation
+		s.isolated = n >= 0 && obs.now.Sub(s.lastDown) < isolationPeriod
 		if s.isolated {
 			byShard[n] = append(byShard[n], i)
 		}
@@ -90,13 +90,13 @@ func (c *crashTracker) isolated(obs *observation) map[int][]int {
 func (c *Coordinator) isolate(obs *observation) {
 	c.crashes.record(obs)
 	for n, targets := range c.crashes.isolated(obs) {
-		grown := func(i int) bool {
+		grown := func(i int) bool { // to more than twice its size, and a quarter of a shard's capacity
 			return obs.loads[i].Series > max(2*c.crashes.suspects[obs.set.Targets[i].Series].series, c.Cap.Series/4)
 		}
-		explained := slices.ContainsFunc(targets, grown)
+		causeFound := slices.ContainsFunc(targets, grown)
 		for _, i := range targets {
 			t := &obs.set.Targets[i]
-			if explained && obs.loads[i].Source == estimate.Probe && !grown(i) {
+			if causeFound && obs.loads[i].Source == estimate.Probe && !grown(i) {
 				c.crashes.suspects[t.Series].isolated = false
 				continue
 			}

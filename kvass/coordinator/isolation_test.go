@@ -32,7 +32,7 @@ func TestTargetCrashesAtMostTwoShards(t *testing.T) {
 			t.Fatalf("crashed: %v; %v targets are isolated; %v", crashed, isolated, w.scraped())
 		}
 		w.now(func(n *node) { n.ended = false })
-		time.Sleep(2 * probation)
+		time.Sleep(2 * isolationPeriod)
 		if testutil.ToFloat64(c.metrics.isolated) != 0 || len(w.scraped()[last]) <= left {
 			t.Errorf("the recovered shard %s is not used again: %v", last, w.scraped())
 		}

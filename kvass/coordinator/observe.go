@@ -13,8 +13,7 @@ import (
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-// observation is the input of one pass: the discovered targets, the state of the shards, and the planner's view of
-// both.
+// observation is the input of one planning pass: the discovered targets and the state of the shards.
 type observation struct {
 	now       time.Time
 	notReady  string // why no plan can be made yet
@@ -25,7 +24,7 @@ type observation struct {
 	loads    []estimate.Load   // by index in set
 	holders  []uint8           // number of shards that have each target
 	unsized  [][]int           // by shard: scraped targets whose size it does not report
-	leaving  map[wire.Key]bool // targets that their old shard still scrapes, in single mode
+	leaving  map[wire.Key]bool // targets that their old shard still scrapes, if scrapes must not overlap
 	known    map[wire.Key]bool // targets of earlier plans
 	isolated int               // number of isolated targets
 	// discoverySettled means that a target which no provider reports can be removed.
@@ -42,16 +41,16 @@ type observation struct {
 // observe collects the input of one pass from service discovery, the estimator and the last poll of the shards.
 func (c *Coordinator) observe(now time.Time) *observation {
 	obs := &observation{now: now, set: c.Discovery.Set(), shardList: c.shardList.Load(), known: c.known}
-	obs.discoverySettled = now.Sub(c.started) >= c.Doubt && !c.config.Load().refused
+	obs.discoverySettled = now.Sub(c.started) >= c.Doubt && !c.config.Load().refused // Doubt is the startup grace period.
 	obs.files, obs.sampleLimit = c.config.Load().all.Tenants, c.SampleLimit
-	obs.fleet = assign.Fleet{Now: now, Spare: c.spare}
+	obs.fleet = assign.Fleet{Now: now, Spare: c.scaleDownTimer}
 	obs.leaving = map[wire.Key]bool{}
 	obs.holders = make([]uint8, len(obs.set.Targets))
 	if obs.shardList != nil {
 		c.observeShards(obs)
 	}
 	obs.loads = c.Estimator.Loads(now, obs.set.Targets)
-	for i := range obs.unsized {
+	for i := range obs.unsized { // staleSeries could not subtract these targets, so subtract their estimates.
 		for _, index := range obs.unsized[i] {
 			obs.fleet.Shards[i].StaleSeries -= obs.loads[index].Series
 		}
@@ -60,10 +59,10 @@ func (c *Coordinator) observe(now time.Time) *observation {
 			c.applyChurn(now, &obs.fleet.Shards[i], &obs.replicas[i][0])
 		}
 	}
-	obs.deferProbing()
+	obs.skipTargetsAwaitingProbe()
 	c.buildFleetTargets(obs)
 	obs.policy = &c.Policy
-	if c.Policy.Max == 0 {
+	if c.Policy.Max == 0 { // Shard autoscaling is off.
 		fixed := c.Policy
 		fixed.Min, fixed.Max = len(obs.fleet.Shards), len(obs.fleet.Shards)
 		obs.policy = &fixed
@@ -118,27 +117,27 @@ func (obs *observation) recordLeaving(leaving []wire.Status) {
 
 // observeTargets passes a replica's target sizes to the estimator, and returns its targets under their current keys.
 // obs.holders counts shards, so only the first replica of a shard adds to it.
-func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, shard int, first bool) []assign.Held {
-	var renamed []assign.Held
+func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, shard int, firstReplica bool) []assign.Held {
+	var rekeyed []assign.Held
 	for at, s := range obs.statuses(replica) {
 		t := &obs.set.Targets[at]
 		if replica.ready() {
 			c.Estimator.Learn(t, s)
 		}
-		if first && replica.ready() {
+		if firstReplica && replica.ready() {
 			c.trackOnAgent(obs.now, t, s, &replica.state.Server)
 		}
-		if t.Key != s.Key {
-			renamed = append(renamed, heldTarget(t.Key, s))
+		if t.Key != s.Key { // Its job was edited.
+			rekeyed = append(rekeyed, heldTarget(t.Key, s))
 		}
-		if first {
+		if firstReplica {
 			obs.holders[at]++
 		}
-		if first && s.Kept < 0 && !s.Scraped.IsZero() {
+		if firstReplica && s.Kept < 0 && !s.Scraped.IsZero() { // Kept is the sample count after relabeling, if known.
 			obs.unsized[shard] = append(obs.unsized[shard], at)
 		}
 	}
-	return assign.Join(replica.held, renamed)
+	return assign.Join(replica.held, rekeyed)
 }
 
 // trackOnAgent probes a target whose size the server cannot report: vmagent counts samples only before
@@ -193,16 +192,16 @@ func (obs *observation) discountLost() {
 
 // staleSeries returns the series in a server's head block that belong to no target of known size.
 func staleSeries(state *wire.State) float64 {
-	if state == nil || state.Server.Head < 0 {
+	if state == nil || state.Server.Head < 0 { // The number of head series is unknown.
 		return 0
 	}
-	left := state.Server.Head
+	stale := state.Server.Head
 	for i := range state.Targets {
 		if state.Targets[i].Kept >= 0 {
-			left -= state.Targets[i].Kept + estimate.ScrapeSeries
+			stale -= state.Targets[i].Kept + estimate.ScrapeSeries
 		}
 	}
-	return float64(left)
+	return float64(stale)
 }
 
 // safeToRemove reports whether an empty shard is known to be removable without losing data.
@@ -219,9 +218,9 @@ func (c *Coordinator) safeToRemove(now time.Time, replicas []replicaState) bool 
 	return len(replicas) > 0
 }
 
-// deferProbing removes from this pass the unassigned targets that are waiting for a size probe.
-func (obs *observation) deferProbing() {
-	if !slices.ContainsFunc(obs.loads, func(one estimate.Load) bool { return one.Source == estimate.Waiting }) {
+// skipTargetsAwaitingProbe removes from this pass the unassigned targets that are waiting for a size probe.
+func (obs *observation) skipTargetsAwaitingProbe() {
+	if !slices.ContainsFunc(obs.loads, func(l estimate.Load) bool { return l.Source == estimate.Waiting }) {
 		return // Avoid the copy, which for a large fleet takes as long as planning.
 	}
 	kept := &discovery.Set{Jobs: obs.set.Jobs}
@@ -241,11 +240,11 @@ func (c *Coordinator) buildFleetTargets(obs *observation) {
 		t := &obs.set.Targets[i]
 		p, ok := c.placements[t.Series]
 		if !ok {
-			p.on, p.from = assign.None, assign.None
+			p.shard, p.previousShard = assign.None, assign.None
 		}
 		obs.fleet.Targets[i] = assign.Target{
 			Key: uint64(t.Key), Load: obs.loads[i].Load, Interval: t.Interval,
-			On: p.on, Moved: p.moved, From: p.from, Up: p.up, Back: p.back,
+			On: p.shard, Moved: p.movedAt, From: p.previousShard, Up: p.up, Back: p.moveFailedAt,
 		}
 		if c.Tenant != "" {
 			obs.fleet.Targets[i].Tenant = t.Labels.Get(c.Tenant)

@@ -50,7 +50,7 @@ func (obs *observation) allUnreachable() bool {
 	return len(all) > 0 && !slices.ContainsFunc(all, func(s replicaState) bool { return !s.noResponse })
 }
 
-// sendOrders sends each reachable replica the changes to its assignment.
+// sendOrders sends each reachable sidecar an order: a request with the targets to add and to remove.
 func (c *Coordinator) sendOrders(ctx context.Context, term *leaderTerm, obs *observation, orders assign.Orders) {
 	for i, shard := range obs.shardList.shards {
 		for r, url := range shard.Replicas {
@@ -62,7 +62,7 @@ func (c *Coordinator) sendOrders(ctx context.Context, term *leaderTerm, obs *obs
 			if o == nil {
 				continue
 			}
-			o.Leader, o.Alone = term.ID, c.Options.View == assign.Single
+			o.Leader, o.Alone = term.ID, c.Options.View == assign.Single // Alone forbids overlapping scrapes.
 			replica := c.peers.get(url)
 			c.peers.send(ctx, replica, o, func(err error) { c.handleOrderResult(term, replica, err) })
 		}
@@ -77,10 +77,10 @@ func (obs *observation) nextOrder(epoch int64, s *replicaState, want []int) *wir
 	if s.state.AcceptsFiles {
 		files, o.SampleLimit = obs.files, obs.sampleLimit
 	}
-	for _, i := range want {
+	for _, i := range want { // want and current are both sorted by key.
 		t := &obs.set.Targets[i]
 		for len(current) > 0 && current[0].Key < t.Key {
-			current = obs.drop(o, current)
+			current = obs.removeFirst(o, current)
 		}
 		if file := files[t.Job.JobName]; obs.mustSend(t, file, current) {
 			addTarget(o, t.Wire(), file)
@@ -90,7 +90,7 @@ func (obs *observation) nextOrder(epoch int64, s *replicaState, want []int) *wir
 		}
 	}
 	for len(current) > 0 {
-		current = obs.drop(o, current)
+		current = obs.removeFirst(o, current)
 	}
 	if changesNothing(o, s.state) {
 		return nil
@@ -100,7 +100,7 @@ func (obs *observation) nextOrder(epoch int64, s *replicaState, want []int) *wir
 
 func changesNothing(o *wire.Order, state *wire.State) bool {
 	return len(o.Add)+len(o.Remove) == 0 && o.Epoch == state.Epoch && o.SampleLimit == state.SampleLimit &&
-		state.Generation > 0 && !state.Waits
+		state.Generation > 0 && !state.Waits // A restarted shard that Waits needs an order, even an empty one.
 }
 
 // addTarget adds a target to an order, with the file of its job unless that is nil.
@@ -118,7 +118,7 @@ func addTarget(o *wire.Order, t wire.Target, file *jobfiles.File) {
 // current holds the replica's remaining targets, and must start at the target's key or a later one.
 func (obs *observation) mustSend(t *discovery.Target, file *jobfiles.File, current []wire.Status) bool {
 	if len(current) == 0 || current[0].Key != t.Key {
-		return !obs.leaving[t.Key]
+		return !obs.leaving[t.Key] // Wait until its old shard has stopped scraping it.
 	}
 	if file != nil && current[0].FileHash != file.Hash {
 		return true
@@ -142,12 +142,13 @@ func emptyOrder(epoch int64, s *replicaState) (o *wire.Order, current []wire.Sta
 	return o, s.state.Targets
 }
 
-// drop adds the first target of current to the order's removals, and returns the rest. A target that this coordinator
-// has never seen is not removed while service discovery may still report it.
-func (obs *observation) drop(o *wire.Order, current []wire.Status) []wire.Status {
+// removeFirst adds the first target of current to the order's removals, and returns the rest. A target that this
+// coordinator has never seen is not removed while service discovery may still report it.
+func (obs *observation) removeFirst(o *wire.Order, current []wire.Status) []wire.Status {
 	first := &current[0]
 	complete := obs.discoverySettled || first.FileHash != 0 // The first result for a tenant's job has all its pods.
-	if obs.known[first.Key] || complete && !obs.set.JobPending(first.Job) || obs.set.Find(first.Key) != nil || obs.set.Successor(first) >= 0 {
+	seen := obs.known[first.Key] || obs.set.Find(first.Key) != nil || obs.set.Successor(first) >= 0
+	if seen || complete && !obs.set.JobPending(first.Job) {
 		o.Remove = append(o.Remove, first.Key)
 	}
 	return current[1:]

@@ -14,10 +14,10 @@ const moveHistory = 1000
 
 // recordPlan stores the plan for the next pass, so that moves in progress are not planned again.
 func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders assign.Orders) {
-	c.spare = plan.Spare
+	c.scaleDownTimer = plan.Spare
 	for _, m := range plan.Moves {
 		t := &obs.set.Targets[m.Target]
-		if p, ok := c.placements[t.Series]; ok && p.on == m.To {
+		if p, ok := c.placements[t.Series]; ok && p.shard == m.To {
 			continue // The move is already in progress.
 		}
 		move := Move{At: obs.now, Key: t.Key, Target: t.URL(), To: obs.fleet.Shards[m.To].Name, Why: string(m.Why)}
@@ -33,7 +33,7 @@ func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders ass
 		if len(shard.Replicas) > 0 || c.term.Load() == nil {
 			continue
 		}
-		keys := make([]wire.Key, len(orders[i][0]))
+		keys := make([]wire.Key, len(orders[i][0])) // A shard without a sidecar counts as one replica, and uses HTTP SD.
 		for n, index := range orders[i][0] {
 			keys[n] = obs.set.Targets[index].Key
 		}
@@ -44,14 +44,14 @@ func (c *Coordinator) recordPlan(obs *observation, plan *assign.Plan, orders ass
 // recordPlacements stores the shard of each target. Removed targets are kept for a while, so that a returning target
 // goes back to the shard that has its series.
 func (c *Coordinator) recordPlacements(obs *observation, plan *assign.Plan) {
-	if len(c.placements) > 2*len(plan.On)+1000 {
+	if len(c.placements) > 2*len(plan.On)+1000 { // Most entries are of removed targets.
 		c.placements, c.known = make(map[wire.Key]placement, len(plan.On)), make(map[wire.Key]bool, len(plan.On))
 	}
-	for i, on := range plan.On {
+	for i, shard := range plan.On {
 		t := &obs.fleet.Targets[i]
-		current := placement{on: on, from: t.From, moved: t.Moved, up: t.Up, back: t.Back}
-		if t.On != assign.None && on != t.On {
-			current.moved = obs.now
+		current := placement{shard: shard, previousShard: t.From, movedAt: t.Moved, up: t.Up, moveFailedAt: t.Back}
+		if t.On != assign.None && shard != t.On {
+			current.movedAt = obs.now
 		}
 		c.placements[obs.set.Targets[i].Series], c.known[obs.set.Targets[i].Key] = current, true
 	}
@@ -64,7 +64,7 @@ func (c *Coordinator) report(obs *observation, plan *assign.Plan, orders assign.
 		At: obs.now, Waits: obs.notReady, Set: obs.set, Loads: obs.loads, On: plan.On, Wanted: plan.Shards, Moves: slices.Clip(c.moves),
 		Shards: c.shardsOf(obs, plan, orders), Notes: c.notes(obs, plan), Incomplete: len(active.all.Unsupported) > 0, Took: time.Since(obs.now),
 	}
-	v.Blind = v.Incomplete
+	v.Blind = v.Incomplete // Blind is the former name, as Debt is of StaleSeries.
 	if term := c.term.Load(); term != nil {
 		v.Leads, v.Epoch = true, term.Epoch()
 	}
@@ -82,7 +82,7 @@ func (c *Coordinator) shardsOf(obs *observation, plan *assign.Plan, orders assig
 			Shard: obs.shardList.shards[i], Cap: s.Cap, StaleSeries: s.StaleSeries, Debt: s.StaleSeries, Lost: s.State == assign.Lost,
 		}
 		if orders != nil {
-			all[i].Given = orders[i][0]
+			all[i].Given = orders[i][0] // the targets that its first replica must scrape
 		}
 		if len(obs.replicas[i]) == 0 {
 			all[i].assumed = Replica{State: c.httpSDShard(all[i].Name).state()}
@@ -93,12 +93,12 @@ func (c *Coordinator) shardsOf(obs *observation, plan *assign.Plan, orders assig
 			})
 		}
 	}
-	for i, on := range plan.On {
-		if on != assign.None {
-			all[on].Targets++
-			all[on].Load.Series += obs.loads[i].Series
-			all[on].Load.Samples += obs.loads[i].Samples
-			all[on].Load.Bytes += obs.loads[i].Bytes
+	for i, shard := range plan.On {
+		if shard != assign.None {
+			all[shard].Targets++
+			all[shard].Load.Series += obs.loads[i].Series
+			all[shard].Load.Samples += obs.loads[i].Samples
+			all[shard].Load.Bytes += obs.loads[i].Bytes
 		}
 	}
 	return all

@@ -23,8 +23,8 @@ import (
 // pattern, so that they can be added and removed even while the user's configuration is invalid or rejected.
 const generatedPattern = "jobs-*.yml"
 
-// generatedFiles maintains, in the shard's directory, the generated job files that the shard's targets need. Only the
-// goroutine of Run may use it.
+// generatedFiles maintains, in the shard's directory, the files of generated scrape jobs (such as one per tenant) that
+// the shard's targets need. The server is the shard's Prometheus. Only the goroutine of Run may use it.
 type generatedFiles struct {
 	folder string
 	write  func(path string, raw []byte) error
@@ -46,10 +46,10 @@ type jobFile struct {
 	sampleLimit uint
 
 	raw           []byte
-	jobs          map[string]bool // see jobsOf
+	jobs          map[string]bool // by job name: whether the job sets the instance label
 	unknownFields bool
 	err           error
-	retry         time.Time // when a file with an error is tried again
+	retryAt       time.Time // when a file with an error is tried again
 	expires       time.Time // when the file is removed, unless a target still needs it
 }
 
@@ -90,44 +90,44 @@ func newGeneratedFiles(folder string, write func(string, []byte) error) (*genera
 func gracePeriod(interval time.Duration) time.Duration { return 3*interval + 15*time.Second }
 
 // sync updates the files, and reports whether the server must reload. An error in one file does not affect others.
-func (g *generatedFiles) sync(d syncInput) (changed bool, err error) {
-	next, latest, taken := fileSet{}, fileSet{}, map[string]bool{}
-	maps.Copy(taken, d.mainJobs)
-	neededFiles := g.neededFiles(d)
+func (g *generatedFiles) sync(input syncInput) (changed bool, err error) {
+	next, latest, definedJobs := fileSet{}, fileSet{}, map[string]bool{}
+	maps.Copy(definedJobs, input.mainJobs)
+	neededFiles := g.neededFiles(input)
 	for _, name := range slices.Sorted(maps.Keys(neededFiles)) {
 		path := filepath.Join(g.folder, fmt.Sprintf("jobs-%s.yml", wire.KeyOf(name, nil)))
-		f := g.rewrite(g.latest[path], source{name, neededFiles[name].text}, d.sampleLimit)
+		f := g.rewrite(g.latest[path], source{name, neededFiles[name].text}, input.sampleLimit)
 		latest[path] = f
 		problem := cmp.Or(neededFiles[name].err, f.err)
 		err = cmp.Or(err, problem)
 		// Keep the last accepted version of a bad file. Unknown fields are only tried on a running server, which
 		// rejects them, whereas a starting server would exit.
-		if problem != nil || f.unknownFields && !d.serverReady {
+		if problem != nil || f.unknownFields && !input.serverReady {
 			f = g.loaded[path]
 		}
 		if f != nil {
 			f.expires = time.Now().Add(gracePeriod(neededFiles[name].interval))
-			next.add(path, f, taken)
+			next.add(path, f, definedJobs)
 		}
 	}
 	for path, f := range g.written {
 		if latest[path] == nil && time.Now().Before(f.expires) {
-			next.add(path, f, taken)
+			next.add(path, f, definedJobs)
 		}
 	}
 	g.latest = latest
-	changed, failed := g.apply(next)
-	return changed, cmp.Or(failed, err)
+	changed, writeErr := g.apply(next)
+	return changed, cmp.Or(writeErr, err)
 }
 
 // add adds a file, unless one of its job names is taken, because the server would then reject all configuration.
-func (s fileSet) add(path string, f *jobFile, taken map[string]bool) {
+func (s fileSet) add(path string, f *jobFile, definedJobs map[string]bool) {
 	for job := range f.jobs {
-		if _, found := taken[job]; found {
+		if _, found := definedJobs[job]; found {
 			return
 		}
 	}
-	maps.Copy(taken, f.jobs)
+	maps.Copy(definedJobs, f.jobs)
 	s[path] = f
 }
 
@@ -138,22 +138,22 @@ type neededFile struct {
 }
 
 // neededFiles returns the files that define the jobs of the assigned targets, by path.
-func (g *generatedFiles) neededFiles(d syncInput) map[string]neededFile {
-	if !slices.Equal(g.entries, d.entries) {
-		g.entries, g.local = d.entries, map[string]*jobfiles.Entry{}
-		for _, e := range slices.Backward(d.entries) { // The first of duplicate jobs wins, as in the coordinator.
+func (g *generatedFiles) neededFiles(input syncInput) map[string]neededFile {
+	if !slices.Equal(g.entries, input.entries) {
+		g.entries, g.local = input.entries, map[string]*jobfiles.Entry{}
+		for _, e := range slices.Backward(input.entries) { // The first of duplicate jobs wins, as in the coordinator.
 			for _, job := range e.Jobs {
 				g.local[job] = e
 			}
 		}
 	}
 	neededFiles := map[string]neededFile{}
-	for _, t := range d.assignment.Targets {
+	for _, t := range input.assignment.Targets {
 		path, local := t.File, g.local[t.Job]
 		if path == "" && local != nil {
 			path = local.Path
 		}
-		n := neededFile{text: d.assignment.Files[path]}
+		n := neededFile{text: input.assignment.Files[path]}
 		if n.text == "" {
 			if local == nil {
 				continue
@@ -170,14 +170,14 @@ func (g *generatedFiles) neededFiles(d syncInput) map[string]neededFile {
 // rewrite returns a generated file as rewritten for this shard. It reuses last if that is up to date.
 func (g *generatedFiles) rewrite(last *jobFile, from source, sampleLimit uint) *jobFile {
 	if last != nil && last.source == from && last.sampleLimit == sampleLimit &&
-		(last.err == nil || time.Now().Before(last.retry)) {
+		(last.err == nil || time.Now().Before(last.retryAt)) {
 		return last
 	}
 	shard := config.Shard{Folder: g.folder, SampleLimit: sampleLimit}
 	raw, parsed, err := config.RewriteJobs(from.path, []byte(from.text), shard)
-	f := &jobFile{source: from, sampleLimit: sampleLimit, raw: raw, err: err, retry: time.Now().Add(retryInterval)}
+	f := &jobFile{source: from, sampleLimit: sampleLimit, raw: raw, err: err, retryAt: time.Now().Add(retryInterval)}
 	if err == nil {
-		f.jobs, f.unknownFields = jobsOf(parsed), len(parsed.Warnings) > 0
+		f.jobs, f.unknownFields = setsInstanceByJob(parsed), len(parsed.Warnings) > 0
 	}
 	return f
 }
@@ -208,7 +208,6 @@ func (g *generatedFiles) apply(next fileSet) (changed bool, err error) {
 
 func (f *jobFile) equal(other *jobFile) bool { return other != nil && bytes.Equal(f.raw, other.raw) }
 
-// markLoaded records that the server has accepted the written files.
 func (g *generatedFiles) markLoaded() { g.loaded = maps.Clone(g.written) }
 
 // findRejected finds the changed files that made a reload fail, by bisection, because the server does not name them.
@@ -220,7 +219,7 @@ func (g *generatedFiles) findRejected(reload func() error) bool {
 	if len(pending) == 0 {
 		return false
 	}
-	if err := g.try(pending, nil, reload); errors.Is(err, errRefused) {
+	if err := g.tryReload(pending, nil, reload); errors.Is(err, errRefused) {
 		// The cause is elsewhere, such as in a rule file. Prometheus applies the jobs despite that.
 		maps.Copy(g.loaded, pending)
 	} else if err == nil {
@@ -230,19 +229,19 @@ func (g *generatedFiles) findRejected(reload func() error) bool {
 }
 
 func (g *generatedFiles) bisect(pending fileSet, paths []string, reload func() error) {
-	switch err := g.try(pending, paths, reload); {
+	switch err := g.tryReload(pending, paths, reload); {
 	case !errors.Is(err, errRefused):
 	case len(paths) == 1:
 		f := pending[paths[0]]
-		f.err, f.retry = fmt.Errorf("%s: %w", f.source.path, err), time.Now().Add(retryInterval)
+		f.err, f.retryAt = fmt.Errorf("%s: %w", f.source.path, err), time.Now().Add(retryInterval)
 	default:
 		g.bisect(pending, paths[:len(paths)/2], reload)
 		g.bisect(pending, paths[len(paths)/2:], reload)
 	}
 }
 
-// try reloads the server with the accepted files and some of the pending ones.
-func (g *generatedFiles) try(pending fileSet, paths []string, reload func() error) error {
+// tryReload reloads the server with the accepted files and some of the pending ones.
+func (g *generatedFiles) tryReload(pending fileSet, paths []string, reload func() error) error {
 	next := maps.Clone(g.loaded)
 	for _, path := range paths {
 		next[path] = pending[path]
@@ -257,7 +256,7 @@ func (g *generatedFiles) try(pending fileSet, paths []string, reload func() erro
 	return nil
 }
 
-// jobs returns the jobs of the written files, as jobsOf does.
+// jobs returns the jobs of the written files, as setsInstanceByJob does.
 func (g *generatedFiles) jobs() map[string]bool {
 	all := map[string]bool{}
 	for _, f := range g.written {

@@ -25,10 +25,10 @@ const (
 	// retryWithoutServerAfter replaces it while the server is down, as an upgraded server may reject the old file too.
 	retryWithoutServerAfter = 15 * time.Minute
 	// maxRefusedConnections is how many reloads may find the server down before a rollback. It outlasts a crash loop.
-	maxRefusedConnections = int(5 * time.Minute / editInterval)
+	maxRefusedConnections = int(5 * time.Minute / reconcileInterval)
 )
 
-// pendingConfig is a configuration that the server has not accepted yet, with the data to roll it back. It is saved to
+// pendingConfig is a configuration that Prometheus has not accepted yet, with the data to roll it back. It is saved to
 // disk, because a server that starts with an invalid file exits instead of reporting an error.
 type pendingConfig struct {
 	Hash     string          `json:"hash"`
@@ -53,7 +53,7 @@ func (s *Sidecar) resumePending(last *pendingConfig) error {
 
 // applyUserConfig installs the user's file if it has changed. On an error, the last good one stays in use.
 func (s *Sidecar) applyUserConfig(f *config.File, err error) {
-	if err == nil && s.alreadyHandled(f) {
+	if err == nil && s.isInUseOrRejected(f) {
 		if f.Hash == s.config.Hash { // An invalid edit was reverted.
 			s.config.Problem = ""
 		}
@@ -72,10 +72,10 @@ func (s *Sidecar) applyUserConfig(f *config.File, err error) {
 	s.syncTargetFiles()
 }
 
-// alreadyHandled reports whether the file is in use, or was rejected and is not due for a retry. A retry waits longer
-// if the server is down, because a running server can reject the file, but a starting one exits.
-func (s *Sidecar) alreadyHandled(f *config.File) bool {
-	if s.pending.Hash == s.config.Hash || !bytes.Equal(f.Raw, s.pending.Text) {
+// isInUseOrRejected reports whether the file is in use, or was rejected and is not due for a retry. A retry waits longer
+// if Prometheus is down, because a running one can reject the file, but a starting one exits.
+func (s *Sidecar) isInUseOrRejected(f *config.File) bool {
+	if rejected := s.pending.Hash != s.config.Hash && bytes.Equal(f.Raw, s.pending.Text); !rejected {
 		return f.Hash == s.pending.Hash
 	}
 	since := time.Since(s.rolledBackAt)
@@ -112,7 +112,7 @@ func (s *Sidecar) install(f *config.File) error {
 		s.active = f
 	}
 	s.config.Hash, s.config.Problem = f.Hash, ""
-	s.jobs, s.parts = jobsOf(f), nil
+	s.jobs, s.parts = setsInstanceByJob(f), nil
 	for _, part := range parts {
 		s.parts = append(s.parts, part.Path)
 	}
@@ -137,8 +137,8 @@ func (s *Sidecar) backUpChanged(parts []config.Part) (changed []config.Part, err
 	return changed, nil
 }
 
-// jobsOf returns, by job name, whether the job's relabel_configs set the instance label.
-func jobsOf(f *config.File) map[string]bool {
+// setsInstanceByJob returns, by job name, whether the job's relabel_configs set the instance label.
+func setsInstanceByJob(f *config.File) map[string]bool {
 	jobs := make(map[string]bool, len(f.Jobs))
 	for _, job := range f.Jobs {
 		jobs[job.JobName] = config.WritesLabel(job, model.InstanceLabel)
@@ -151,7 +151,7 @@ func (s *Sidecar) handleReloadResult(err error) {
 	if err == nil {
 		s.reloadErr, s.pending.Backup = nil, nil
 		s.log.Info("Prometheus loaded the configuration")
-		if s.parts != nil {
+		if s.parts != nil { // It is nil if the reload followed a rollback.
 			s.active, s.config.Jobs, s.config.Refused = s.installed, s.installed.Names, false
 			s.removeObsolete()
 		}
@@ -195,7 +195,7 @@ func (s *Sidecar) rollBack(err error) {
 func (s *Sidecar) useConfigOnDisk() {
 	if s.jobs == nil {
 		if f, err := new(jobfiles.Index).Exclude(config.Loader{}).Read(filepath.Join(s.Folder, config.Main)); err == nil {
-			s.jobs, s.config.Jobs = jobsOf(f), f.Names
+			s.jobs, s.config.Jobs = setsInstanceByJob(f), f.Names
 		}
 	}
 	s.syncTargetFiles()
@@ -255,7 +255,7 @@ func (s *Sidecar) syncTargetFiles() {
 	}
 }
 
-// writeTargetFiles writes the changed files, and removes those of deleted jobs.
+// writeTargetFiles writes changed files and removes unwanted ones. Without an assignment (Generation 0), it only adds.
 func (s *Sidecar) writeTargetFiles(wanted map[string][]byte) error {
 	paths, err := filepath.Glob(filepath.Join(s.Folder, "targets-*.json"))
 	for path, raw := range wanted {
@@ -265,9 +265,8 @@ func (s *Sidecar) writeTargetFiles(wanted map[string][]byte) error {
 		}
 		err = errors.Join(err, s.write(path, raw))
 	}
-	paths = slices.DeleteFunc(paths, func(path string) bool { return wanted[path] != nil })
 	for _, path := range paths {
-		if s.assignment.Generation > 0 && s.config.Problem == "" {
+		if wanted[path] == nil && s.assignment.Generation > 0 && s.config.Problem == "" {
 			err = errors.Join(err, os.Remove(path))
 		}
 	}

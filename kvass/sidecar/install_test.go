@@ -209,8 +209,8 @@ func TestServerThatDoesNotStart(t *testing.T) {
 			server.broken, server.busy = true, true
 			s := server.start()
 			pass := func(d time.Duration) {
-				for range d / editInterval {
-					time.Sleep(editInterval)
+				for range d / reconcileInterval {
+					time.Sleep(reconcileInterval)
 					s.reconcile(t.Context())
 				}
 			}

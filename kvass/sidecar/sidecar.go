@@ -48,7 +48,7 @@ type Sidecar struct {
 	leaving            leavingTargets
 	awaitingOrder      bool            // nothing is scraped until an order arrives
 	config             wire.Config     // status of the configuration in use
-	jobs               map[string]bool // its jobs; see jobsOf
+	jobs               map[string]bool // its jobs; see setsInstanceByJob
 	parts              []string        // its files; nil after a rollback
 	file               *config.File    // the last parsed user file, or nil; used only by the goroutine of Run
 	pending            pendingConfig
@@ -137,15 +137,15 @@ const (
 
 // The pause after a poll of the server is pollPauseFactor times its duration, from pollInterval to maxPollInterval.
 const (
-	editInterval    = 2 * time.Second
-	pollInterval    = 2 * time.Second
-	maxPollInterval = 10 * time.Second
-	pollPauseFactor = 50
+	reconcileInterval = 2 * time.Second
+	pollInterval      = 2 * time.Second
+	maxPollInterval   = 10 * time.Second
+	pollPauseFactor   = 50
 )
 
 // Run reconciles the configuration and polls the server until ctx is canceled. It leaves the files in place.
 func (s *Sidecar) Run(ctx context.Context) {
-	edits := time.NewTicker(editInterval)
+	edits := time.NewTicker(reconcileInterval)
 	defer edits.Stop()
 	poll := time.NewTimer(0)
 	defer poll.Stop()

@@ -27,7 +27,7 @@ type group struct {
 type targetID struct{ job, group, address string }
 
 // renderTargetFiles returns the target files by path, and each target's key by ID. Prometheus before 3.0 needs escaped
-// label names. setsInstance is the result of jobsOf.
+// label names. setsInstance is the result of setsInstanceByJob.
 func renderTargetFiles(
 	a *assignment, folder string, beforeV3 bool, setsInstance map[string]bool,
 ) (files map[string][]byte, keys map[targetID]wire.Key, err error) {

@@ -22,9 +22,9 @@ import (
 const Secret = "cluster-scaler"
 
 //go:embed jobs.yml.tmpl
-var text string
+var jobsTemplateText string
 
-var jobsTemplate = template.Must(template.New("jobs").Parse(text))
+var jobsTemplate = template.Must(template.New("jobs").Parse(jobsTemplateText))
 
 // Render returns the file of scrape jobs for the tenant that a Secret belongs to. An invalid certificate is an error,
 // because Prometheus would reject all jobs for it.
@@ -53,8 +53,8 @@ func Render(s *corev1.Secret, metrics Metrics) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		first := "- job_name: " + s.Namespace + "/" + job + "\n"
-		file = strings.Replace(file, first, first+fields, 1)
+		nameLine := "- job_name: " + s.Namespace + "/" + job + "\n"
+		file = strings.Replace(file, nameLine, nameLine+fields, 1)
 	}
 	return []byte(file), nil
 }

@@ -54,9 +54,9 @@ func (s Selection) validate() error {
 		return fmt.Errorf("unknown set %q: expected Minimal, Standard or All", s.Set)
 	}
 	for _, expression := range slices.Concat(s.Keep, s.Drop) {
-		_, alone := regexp.Compile(expression)
-		_, grouped := regexp.Compile(anyOf([]string{expression}))
-		if err := cmp.Or(alone, grouped); err != nil {
+		_, errAlone := regexp.Compile(expression)
+		_, errGrouped := regexp.Compile(anyOf([]string{expression}))
+		if err := cmp.Or(errAlone, errGrouped); err != nil {
 			return fmt.Errorf("invalid metric name pattern %q: %w", expression, err)
 		}
 	}
@@ -103,7 +103,7 @@ func (s Selection) rules(job string) (rules []rule) {
 		if len(s.Keep) > 0 {
 			mark(name, anyOf(s.Keep))
 		}
-		unmarked := ";.+"
+		unmarked := ";.+" // an empty keepLabel, the separator, and any metric name
 		if s.Set == Standard {
 			unmarked = ";.+_bucket"
 		}

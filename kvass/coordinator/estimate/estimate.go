@@ -57,8 +57,8 @@ type Estimator struct {
 	known   map[wire.Key]Load // reported or probed, by Target.Series
 	classes map[uint64]*class
 
-	tracked  map[wire.Key]measurement // by series
-	inFlight int                      // probes that Track has started
+	tracked  map[wire.Key]lastProbe // by series
+	inFlight int                    // probes that Track has started
 }
 
 // class is the probe state of similar targets.
@@ -78,7 +78,7 @@ const ScrapeSeries = 5
 func New(ctx context.Context, log *slog.Logger, o Options) *Estimator {
 	return &Estimator{
 		options: o, prober: newProber(ctx, log, o), changed: make(chan struct{}, 1),
-		known: map[wire.Key]Load{}, classes: map[uint64]*class{}, tracked: map[wire.Key]measurement{},
+		known: map[wire.Key]Load{}, classes: map[uint64]*class{}, tracked: map[wire.Key]lastProbe{},
 	}
 }
 
@@ -188,7 +188,7 @@ func (e *Estimator) prune(targets []discovery.Target) {
 		}
 	}
 	e.known = kept
-	maps.DeleteFunc(e.tracked, func(series wire.Key, _ measurement) bool { return kept[series].Source == "" })
+	maps.DeleteFunc(e.tracked, func(series wire.Key, _ lastProbe) bool { return kept[series].Source == "" })
 }
 
 // loadStats aggregates the known loads by class and by job.

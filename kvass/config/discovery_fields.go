@@ -16,17 +16,17 @@ type position struct {
 
 // rejectUnknownDiscoveryFields rejects unknown fields in relabel_configs and service discovery. The coordinator
 // evaluates those sections and removes them from the shards' configuration, so ignoring an unknown field could change
-// which targets are scraped. unknownFields are matches of unknownFieldPattern.
-func rejectUnknownDiscoveryFields(path string, d *document, unknownFields [][]string) error {
+// which targets are scraped.
+func rejectUnknownDiscoveryFields(path string, d *document, unknownFields []position) error {
 	if d.root == nil || len(unknownFields) == 0 {
 		return nil
 	}
 	sections := discoveryFields(d.root)
 	for _, field := range unknownFields {
-		if section, found := sections[position{lineNumber(field[1]), field[2]}]; found {
-			return fmt.Errorf("%s:%s: unsupported field %s in %s: kvass evaluates this section itself, and ignoring "+
+		if section, found := sections[field]; found {
+			return fmt.Errorf("%s:%d: unsupported field %s in %s: kvass evaluates this section itself, and ignoring "+
 				"the field could change the targets; correct or remove it (vmagent's extensions are not supported)",
-				path, field[1], field[2], section)
+				path, field.line, field.name, section)
 		}
 	}
 	return nil
@@ -43,7 +43,7 @@ func discoveryFields(root *yaml.Node) map[position]string {
 		}
 		visited[n] = true
 		for i, child := range n.Content {
-			if n.Kind == yaml.MappingNode && i%2 == 0 {
+			if n.Kind == yaml.MappingNode && i%2 == 0 { // Keys and values alternate in a mapping's Content.
 				fields[position{child.Line, child.Value}] = section
 			}
 			collect(child, section)
@@ -69,13 +69,9 @@ func discoveryFields(root *yaml.Node) map[position]string {
 }
 
 // unsupportedJobs returns the names of the jobs with a service discovery among unknownFields.
-func unsupportedJobs(d *document, unknownFields [][]string) (names []string) {
+func unsupportedJobs(d *document, unknownFields []position) (names []string) {
 	if d.root == nil {
 		return nil
-	}
-	unknownAt := map[position]bool{}
-	for _, field := range unknownFields {
-		unknownAt[position{lineNumber(field[1]), field[2]}] = strings.HasSuffix(field[2], "_sd_configs")
 	}
 	for _, section := range entries(d.root, nil) {
 		if section.key.Value != "scrape_configs" {
@@ -86,7 +82,8 @@ func unsupportedJobs(d *document, unknownFields [][]string) (names []string) {
 				Name string `yaml:"job_name"`
 			}
 			affected := slices.ContainsFunc(entries(job, nil), func(e entry) bool {
-				return unknownAt[position{e.key.Line, e.key.Value}]
+				field := position{e.key.Line, e.key.Value}
+				return strings.HasSuffix(field.name, "_sd_configs") && slices.Contains(unknownFields, field)
 			})
 			if affected && job.Decode(&named) == nil {
 				names = append(names, named.Name)
