@@ -28,7 +28,7 @@ func (s *session) verifySnapshot(ctx context.Context, file *os.File, m *format.M
 		keys.add(digestOf(revision, key, encoded))
 	})
 	m.Checkpoint = checkpoint
-	if err != nil || m.Timeline == m.ID {
+	if err != nil || m.Timeline == m.ID { // A snapshot that starts a timeline has no deltas that lead to it.
 		return err
 	}
 	equal, err := s.compare(ctx, latest, summary, keys.sum)
@@ -46,9 +46,9 @@ func (s *session) verifySnapshot(ctx context.Context, file *os.File, m *format.M
 	return nil
 }
 
-// compare reports whether a new snapshot equals the latest chain at the same revision. It prefers to replay the stored
-// chain, which also proves that the chain can be restored. It uses the faster digestLog if the agent cannot decrypt the
-// chain, or if the snapshot was taken on request and someone is waiting for it.
+// compare reports whether a new snapshot equals the latest chain (a snapshot and its deltas) at the same revision. It
+// prefers to replay the chain, which also proves that it can be restored. It uses the faster digestLog, a local file of
+// hashes, if the agent cannot decrypt the chain, or if the snapshot was requested and someone is waiting for it.
 func (s *session) compare(ctx context.Context, latest format.Manifest, snapshot database.Summary, sum uint64) (bool, error) {
 	inDigestLog, _ := s.digestLog.covers(latest.ID)
 	if !s.store.Keys.WriteOnly() && (s.needsNewChain(latest) || !inDigestLog) {

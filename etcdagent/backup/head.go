@@ -18,7 +18,8 @@ const (
 	claimAttempts = 10
 )
 
-// otherWriter tracks another agent that writes to the same store. A new agent takes over at once, because its
+// otherWriter tracks another agent that writes to the same store. The newest head, one of a series of numbered objects
+// that record the backup's state, names the agent that may write. A new agent takes over at once, because its
 // predecessor has normally exited. An agent that has been displaced waits until the other one stops writing.
 type otherWriter struct {
 	claimed bool      // this agent has been the writer before
@@ -81,7 +82,7 @@ func (s *session) putHead(ctx context.Context, head format.Head) (err error) {
 	if s.options.IdleInterval > 0 {
 		head.Next = head.Written.Add(s.options.IdleInterval)
 	}
-	if s.headSequence == 0 && head.Snapshot != "" {
+	if s.headSequence == 0 && head.Snapshot != "" { // The backup has format 1, whose only head has no number.
 		err = s.store.LeaveV1(ctx, head)
 	} else {
 		err = s.store.PutHead(ctx, s.headSequence+1, head)
@@ -128,7 +129,7 @@ func (s *session) updateHead(ctx context.Context, change func(*format.Head)) err
 	head := s.head
 	change(&head)
 	if s.streamed.Timeline != "" && s.streamed.Timeline == head.Timeline {
-		head.Position = s.streamed
+		head.Position = s.streamed // the end of the stored deltas
 	}
 	if err := s.putHead(ctx, head); errors.Is(err, fs.ErrExist) {
 		return s.conflict()

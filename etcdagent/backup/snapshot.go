@@ -17,8 +17,8 @@ import (
 )
 
 // snapshotWithBackoff takes a snapshot, after a delay if the previous attempt failed. If startTimeline is not nil, the
-// snapshot starts a new timeline. The function is called before the upload, so that the watch starts before etcd can
-// compact the changes that follow the snapshot.
+// snapshot starts a new timeline: a run of revisions without a gap. The function is called before the upload, so that
+// the watch starts before etcd can compact the changes that follow the snapshot.
 func (s *session) snapshotWithBackoff(ctx context.Context, startTimeline func(format.Position)) error {
 	if err := replica.Sleep(ctx, min(time.Until(s.snapshotAfter), s.snapshotDelay)); err != nil {
 		return err
@@ -97,6 +97,7 @@ func (s *session) commitSnapshot(ctx context.Context, manifest format.Manifest, 
 	return err
 }
 
+// pathOf returns a path by which a scratch file can be opened again, although it is unlinked.
 func pathOf(scratch *os.File) string { return fmt.Sprint("/dev/fd/", scratch.Fd()) }
 
 // receiveSnapshot downloads etcd's snapshot to a file instead of streaming it to the storage. That reveals its exact

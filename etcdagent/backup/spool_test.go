@@ -19,7 +19,7 @@ func TestSpoolIsBoundedAndKeepsEveryRevision(t *testing.T) {
 	for revision := int64(1); err == nil && revision < 1000; revision++ {
 		if err = r.startRevision(revision, time.Now()); err == nil {
 			r.segment.rawBytes += maxSegmentBytes / 4
-			err = r.cut()
+			err = r.endDelta()
 		}
 	}
 	if !errors.Is(err, errRestart) {
@@ -27,13 +27,13 @@ func TestSpoolIsBoundedAndKeepsEveryRevision(t *testing.T) {
 	}
 	r.flush(format.Position{})
 	var deltas []store.Delta
-	for c := range r.spool.cuts {
+	for c := range r.spool.uploads {
 		if c.close(); c.segment != nil {
 			deltas = append(deltas, c.segment.delta)
 		}
 	}
-	want := int64(1 + 4*(maxSpooledCuts-1)) // Only the first is cut before it is full.
-	if _, reached := store.Contiguous(deltas, 0); len(deltas) != maxSpooledCuts || reached != want || r.position.Revision != want {
+	want := int64(1 + 4*(maxSpooledUploads-1)) // Only the first is cut before it is full.
+	if _, reached := store.Contiguous(deltas, 0); len(deltas) != maxSpooledUploads || reached != want || r.position.Revision != want {
 		t.Errorf("%d deltas reach revision %d of %d, want %d", len(deltas), reached, r.position.Revision, want)
 	}
 }

@@ -24,8 +24,8 @@ const (
 	maxCachedLeases = 1 << 16
 )
 
-// cut is one unit of upload: a position in the stream, and the delta that leads to it if anything has changed.
-type cut struct {
+// deltaUpload is a position in the stream, and the delta that leads to it if anything has changed.
+type deltaUpload struct {
 	position format.Position
 	segment  *segment
 	// deferred is true if the upload is postponed because all changes are routine. segment is then nil.
@@ -43,17 +43,17 @@ type streamer struct {
 	position format.Position
 	// partial is true while that revision may have more events.
 	partial bool
-	digest  hash.Hash
+	digest  hash.Hash // of the events of that revision
 	segment *segment
 	// marks are the marks whose revisions the watch has not delivered yet.
 	marks    []replica.Mark
-	leases   map[int64]int64
-	recorded format.Checkpoint
+	leases   map[int64]int64   // TTLs by lease ID
+	recorded format.Checkpoint // the last HashKV result that was written to a delta
 
 	// hasNonRoutine is true if the segment has a change for which isRoutine is false.
 	hasNonRoutine bool
 
-	// cutUntil is the time of the last cut's position.
+	// lastCut is when an upload was last queued, and cutUntil what position.Until was then.
 	cutUntil                       time.Time
 	lastCut, lastUpload, lastEvent time.Time
 }
@@ -155,7 +155,7 @@ func (r *streamer) run(ctx context.Context, batches <-chan replica.Revision, mar
 			err = r.addMark(mark)
 		}
 		if err == nil && !r.partial && r.cutIsDue(r.confirmMarks()) {
-			err = r.cut()
+			err = r.endDelta()
 		}
 		if err != nil {
 			return err

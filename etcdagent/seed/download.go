@@ -14,12 +14,11 @@ import (
 )
 
 const (
-	chunkBytes = 32 << 20
-	// chunkTimeout ends a download that has stalled.
-	chunkTimeout = 2 * time.Minute
+	syncEveryBytes = 32 << 20
+	stallTimeout   = 2 * time.Minute
 )
 
-// download copies the database from the prepare agent. TLS protects it on the way.
+// download copies the database, over TLS, from the prepare agent, which has restored it from a backup.
 func download(ctx context.Context, o Options, v volume, path string) (Result, error) {
 	client, err := newClient(o)
 	if err != nil {
@@ -74,11 +73,11 @@ func save(body io.Reader, path string, size int64, abort func()) error {
 		return err
 	}
 	defer file.Close()
-	stalled := time.AfterFunc(chunkTimeout, abort)
+	stalled := time.AfterFunc(stallTimeout, abort)
 	defer stalled.Stop()
-	buffer, synced := make([]byte, 1<<20), make(chan error, 1)
-	synced <- nil
-	for ; size > 0; stalled.Reset(chunkTimeout) {
+	buffer, lastSync := make([]byte, 1<<20), make(chan error, 1)
+	lastSync <- nil // The channel has the result of the last sync, and is empty while one runs.
+	for ; size > 0; stalled.Reset(stallTimeout) {
 		n := int(min(size, int64(len(buffer))))
 		if _, err := io.ReadFull(body, buffer[:n]); err != nil {
 			return err
@@ -87,12 +86,12 @@ func save(body io.Reader, path string, size int64, abort func()) error {
 			return err
 		}
 		size -= int64(n)
-		if size%chunkBytes < int64(n) && len(synced) > 0 {
-			if err := <-synced; err != nil {
+		if size%syncEveryBytes < int64(n) && len(lastSync) > 0 { // This write crossed a multiple of syncEveryBytes.
+			if err := <-lastSync; err != nil {
 				return err
 			}
-			go func() { synced <- file.Sync() }()
+			go func() { lastSync <- file.Sync() }()
 		}
 	}
-	return <-synced
+	return <-lastSync
 }

@@ -21,8 +21,8 @@ const (
 type Appender struct {
 	db        *bolt.DB
 	tx        *bolt.Tx
-	main, sub int64
-	pending   int
+	main, sub int64 // the revision, and the index of the next change within it
+	pending   int   // estimated bytes in tx
 }
 
 // NewAppender opens the file.
@@ -49,10 +49,10 @@ func (a *Appender) Append(record format.Record) (err error) {
 	case format.KindPut:
 		return a.put(revisionKey(a.main, a.sub), record.Body)
 	case format.KindDelete:
-		return a.put(append(revisionKey(a.main, a.sub), 't'), record.Body)
+		return a.put(append(revisionKey(a.main, a.sub), 't'), record.Body) // 't' marks a tombstone.
 	case format.KindLease:
 		return a.grant(record.Lease())
-	case format.KindCheckpoint:
+	case format.KindCheckpoint: // A hash for verification, which etcd does not store.
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (a *Appender) grant(lease format.Lease) error {
 		}
 		lease.TTL = endedLeaseTTL
 	}
-	var value []byte // A leasepb.Lease.
+	var value []byte // An encoded leasepb.Lease, whose field 1 is the ID and field 2 the TTL.
 	value = protowire.AppendVarint(protowire.AppendTag(value, 1, protowire.VarintType), uint64(lease.ID))
 	value = protowire.AppendVarint(protowire.AppendTag(value, 2, protowire.VarintType), uint64(lease.TTL))
 	return leases.Put(key, value)

@@ -34,6 +34,7 @@ func Compact(ctx context.Context, path string, summary Summary) (size int64, err
 	return size, os.Rename(compacted, path)
 }
 
+// copyCurrent copies the metadata and the current keys. live[n] is true if the nth entry, from 1, is a current key.
 func copyCurrent(ctx context.Context, from *bolt.Tx, db *bolt.DB, live []bool) error {
 	if err := db.Update(func(to *bolt.Tx) error { return copyMetadata(from, to) }); err != nil {
 		return err

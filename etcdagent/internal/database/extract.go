@@ -37,7 +37,7 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 	compactions := map[string]int64{string(scheduledCompactKey): e.Revision}
 	if e.Snapshot != "" {
 		err = transact(e.Snapshot, false, func(from *bolt.Tx) error {
-			if currentRevision(from) == e.Revision {
+			if currentRevision(from) == e.Revision { // The history stays readable, so keep the snapshot's compactions.
 				for _, key := range [][]byte{scheduledCompactKey, finishedCompactKey} {
 					compactions[string(key)] = mainRevision(from.Bucket(metaBucket).Get(key))
 				}
@@ -53,6 +53,7 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 	return db.Update(func(tx *bolt.Tx) error { return e.finish(tx, compactions) })
 }
 
+// finish writes e.Key, with a sub revision above that of any real change, and records the compacted revisions.
 func (e Extraction) finish(tx *bolt.Tx, compactions map[string]int64) error {
 	last := mvccpb.KeyValue{Key: e.Key, Value: e.Value, CreateRevision: e.Revision, ModRevision: e.Revision, Version: 1}
 	value, err := last.Marshal()

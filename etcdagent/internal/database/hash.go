@@ -31,7 +31,7 @@ type Summary struct {
 	live *liveEntries
 }
 
-// Summarize hashes the database, and compares it with the newest checkpoint that applies to it.
+// Summarize hashes the database, and compares it with the newest applicable checkpoint: a result of etcd's HashKV.
 func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, err error) {
 	var kms kmscheck.Collector
 	collect := func(_ int64, _, encoded []byte) {
@@ -45,7 +45,7 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 		var found format.Checkpoint
 		summary, found = summarize(tx, recorded, collect)
 		switch {
-		case found.Revision == 0:
+		case found.Revision == 0: // No checkpoint can be compared.
 		case found != recorded:
 			return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the restored data has the hash %d, but the "+
 				"live cluster had %d; restore an earlier revision", recorded.Revision, found.Hash, recorded.Hash)
@@ -65,6 +65,7 @@ type Visitor func(revision int64, key, encoded []byte)
 // that call, which blocks its writes.
 func Fingerprint(path string, visit Visitor) (summary Summary, checkpoint format.Checkpoint, err error) {
 	err = transact(path, false, func(tx *bolt.Tx) error {
+		// etcd reports the CompactRevision -1 if it has never compacted.
 		at := format.Checkpoint{Revision: currentRevision(tx), CompactRevision: cmp.Or(compactRevision(tx), -1)}
 		summary, checkpoint = summarize(tx, at, visit)
 		return nil
@@ -83,18 +84,19 @@ func newestApplicable(checkpoints []format.Checkpoint, revision, compacted int64
 	return newest
 }
 
-// summarize computes the Summary, and the hash of the checkpoint at as etcd does: a CRC of the entries after the
+// summarize computes the Summary, and the hash of the checkpoint as etcd does: a CRC of the entries after the
 // compaction and of older entries that are still live. Without live keys it returns no checkpoint, because etcd's hash
 // then depends on which entries it has not removed yet.
-func summarize(tx *bolt.Tx, at format.Checkpoint, visit Visitor) (Summary, format.Checkpoint) {
+func summarize(tx *bolt.Tx, checkpoint format.Checkpoint, visit Visitor) (Summary, format.Checkpoint) {
 	s := Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
 	table, content, anyLive := crc32.MakeTable(crc32.Castagnoli), xxhash.New(), false
-	at.Hash = crc32.Checksum(keyBucket, table)
-	s.live = new(findLiveEntries(tx, at.Revision))
+	checkpoint.Hash = crc32.Checksum(keyBucket, table)
+	s.live = new(findLiveEntries(tx, checkpoint.Revision))
 	for e := range entries(tx) {
 		live, liveAtEnd := s.live.atCheckpoint[e.number], s.live.atEnd[e.number]
-		if main := mainRevision(e.key); live || main > at.CompactRevision && main <= at.Revision {
-			at.Hash, anyLive = crc32.Update(crc32.Update(at.Hash, table, e.key), table, e.value), anyLive || live
+		if main := mainRevision(e.key); live || main > checkpoint.CompactRevision && main <= checkpoint.Revision {
+			checkpoint.Hash = crc32.Update(crc32.Update(checkpoint.Hash, table, e.key), table, e.value)
+			anyLive = anyLive || live
 		}
 		if liveAtEnd && len(e.value) > 0 { // An empty entry marks a revision bump.
 			_, _ = content.Write(e.value) // It never fails.
@@ -106,5 +108,5 @@ func summarize(tx *bolt.Tx, at format.Checkpoint, visit Visitor) (Summary, forma
 	if !anyLive {
 		return s, format.Checkpoint{}
 	}
-	return s, at
+	return s, checkpoint
 }

@@ -67,10 +67,10 @@ func (m *Member) ScanKeys(ctx context.Context, s Scope, visit func(*mvccpb.KeyVa
 type cursor struct {
 	member *Member
 	scope  Scope
-	// request is the request for the next page. end is the end of the whole range. If folder is not empty, the request
+	// request is the request for the next page. end is the end of the whole range. If prefix is not empty, the request
 	// is narrowed to the keys with that prefix, so that etcd has fewer keys to count.
 	request     pb.RangeRequest
-	end, folder []byte
+	end, prefix []byte
 	done        bool
 }
 
@@ -128,14 +128,14 @@ func (c *cursor) advance(response *pb.RangeResponse) {
 		first, last := response.Kvs[0].Key, response.Kvs[len(response.Kvs)-1].Key
 		c.request.Key = keyAfter(last)
 		c.request.Limit = max(1, min(c.request.Limit*pageBytes/int64(response.Size()), 8*c.request.Limit, maxPageKeys))
-		if shared := commonPrefix(first, last); response.Count > maxCountedKeys && len(shared) > len(c.folder) {
-			c.folder = shared
+		if shared := commonPrefix(first, last); response.Count > maxCountedKeys && len(shared) > len(c.prefix) {
+			c.prefix = shared
 		}
-	} else {
-		c.request.Key, c.folder = c.request.RangeEnd, c.folder[:max(0, len(c.folder)-1)]
+	} else { // This range is exhausted. Continue after it, with a prefix that is one byte shorter.
+		c.request.Key, c.prefix = c.request.RangeEnd, c.prefix[:max(0, len(c.prefix)-1)]
 		c.done = bytes.Equal(c.request.RangeEnd, c.end)
 	}
-	_, c.request.RangeEnd = Span(string(c.folder))
+	_, c.request.RangeEnd = Span(string(c.prefix))
 	if !isBefore(c.request.RangeEnd, c.end) {
 		c.request.RangeEnd = c.end
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
+	"strings"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -18,7 +20,7 @@ type Snapshot struct {
 	StoredBytes int64
 }
 
-// Catalog is the head and the manifests of a store.
+// Catalog is what a store has: the head, which records the backup's state, and the manifest of each snapshot.
 type Catalog struct {
 	Head format.Head
 	// HeadSequence is the number of the newest head.
@@ -30,7 +32,7 @@ type Catalog struct {
 	// LastID is the highest snapshot ID in use, committed or not.
 	LastID string
 
-	uncommitted []string
+	uncommitted []string // IDs of the snapshots that have data but no manifest
 }
 
 // Catalog reads the head and the manifests. It reads the head first, so that every snapshot the head names is listed.
@@ -67,12 +69,13 @@ func (s *Store) listSnapshots(ctx context.Context) (ids []string, sizes map[stri
 	objects, err := s.List(ctx, snapshotFolder, "", "")
 	sizes = map[string]int64{}
 	for _, object := range objects {
-		switch match := snapshotPattern.FindStringSubmatch(object.Name); {
-		case match == nil, match[1] == fenceID, s.beforeSnapshot != "" && match[1] >= s.beforeSnapshot:
-		case match[2] == "json":
-			ids = append(ids, match[1])
+		switch id, extension, _ := strings.Cut(object.Name, "."); {
+		case !snapshotPattern.MatchString(object.Name), id == v1BlockerID:
+		case s.beforeSnapshot != "" && id >= s.beforeSnapshot:
+		case extension == "json":
+			ids = append(ids, id)
 		default:
-			sizes[match[1]] = object.Size
+			sizes[id] = object.Size
 		}
 	}
 	return ids, sizes, err
@@ -100,13 +103,7 @@ func IsDamage(err error) bool {
 
 // Readable returns the snapshots whose manifests are intact.
 func (c *Catalog) Readable() []Snapshot {
-	var readable []Snapshot
-	for _, snapshot := range c.Snapshots {
-		if snapshot.Damage == nil {
-			readable = append(readable, snapshot)
-		}
-	}
-	return readable
+	return slices.DeleteFunc(slices.Clone(c.Snapshots), func(s Snapshot) bool { return s.Damage != nil })
 }
 
 // Find returns the snapshot with an ID, if its manifest is intact.
@@ -119,7 +116,7 @@ func (c *Catalog) Find(id string) (Snapshot, bool) {
 	return Snapshot{}, false
 }
 
-// End returns the furthest position that a timeline is known to have reached.
+// End returns the furthest position that a timeline, a run of revisions without a gap, is known to have reached.
 func (c *Catalog) End(timeline string) format.Position {
 	end := format.Position{Timeline: timeline}
 	for _, position := range c.positions() {

@@ -17,9 +17,9 @@ import (
 const (
 	V1HeadName   = "head.json"
 	V1BundleName = "credentials.bin"
-	// fenceID is the ID of a placeholder manifest in format 2. A release that knows only format 1 rejects it as too
+	// v1BlockerID is the ID of a placeholder manifest in format 2. A release that knows only format 1 rejects it as too
 	// new. Without it, such a release would ignore the new deltas and restore old data.
-	fenceID = "0000000000-00000000"
+	v1BlockerID = "0000000000-00000000"
 )
 
 // HeadName returns the object name of a head. Heads are numbered from 1 without gaps; 0 is the head of format 1.
@@ -58,12 +58,12 @@ func (s *Store) PutHead(ctx context.Context, sequence int64, head format.Head) e
 	return err
 }
 
-// LeaveV1 upgrades an existing backup from format 1. It stores the fenceID manifest, which stops the agents and readers
-// of that format, and then the first numbered head.
+// LeaveV1 upgrades an existing backup from format 1. It stores the v1BlockerID manifest, which stops the agents and
+// readers of that format, and then the first numbered head.
 func (s *Store) LeaveV1(ctx context.Context, head format.Head) error {
-	err := s.getDocument(ctx, ManifestName(fenceID), &format.Manifest{})
+	err := s.getDocument(ctx, ManifestName(v1BlockerID), &format.Manifest{})
 	if errors.Is(err, fs.ErrNotExist) {
-		err = s.PutManifest(ctx, format.Manifest{ID: fenceID})
+		err = s.PutManifest(ctx, format.Manifest{ID: v1BlockerID})
 	}
 	if err != nil && !IsDamage(err) {
 		return err

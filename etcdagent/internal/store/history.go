@@ -17,7 +17,8 @@ func Summarize(m format.Manifest) agentapi.StoredSnapshot {
 
 func (s Snapshot) isIntact() bool { return s.Damage == nil && s.StoredBytes == s.SizeBytes }
 
-// History returns the chains and archived snapshots that can be restored. It lists all deltas, which is expensive.
+// History returns what can be restored: chains, which are snapshots with the deltas that follow them, and archives,
+// which are snapshots alone. It lists the deltas of all timelines (runs of revisions without a gap), which is costly.
 func (s *Store) History(ctx context.Context, c *Catalog) (*agentapi.History, error) {
 	all, err := s.listDeltas(ctx, "", "")
 	if err != nil {
@@ -56,7 +57,7 @@ func (c *Catalog) completeChains(deltas map[string][]Delta) []Snapshot {
 		}
 		preceding := cmp.Or(chain.Previous.Timeline, chain.Timeline)
 		if !slices.ContainsFunc(chains[:i], func(older Snapshot) bool { return older.Timeline == preceding }) {
-			return chains[i:]
+			return chains[i:] // No older chain leads up to this one.
 		}
 	}
 	return nil

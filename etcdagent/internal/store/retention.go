@@ -17,7 +17,7 @@ const (
 // ErrDeleteRefused means that retention has removed what it could, and that a lock or a policy protects the rest.
 var ErrDeleteRefused = errors.New("the storage has refused to delete expired objects")
 
-// Retention limits the chains that are kept. Zero values mean no limit.
+// Retention limits the chains (a snapshot and the deltas that follow it) that are kept. Zero values mean no limit.
 type Retention struct {
 	Chains int
 	MaxAge time.Duration
@@ -92,28 +92,28 @@ type pruner struct {
 	refused    bool
 }
 
-// removeSnapshots deletes the manifests of expired snapshots, newest first, except those listed in tiers. If a manifest
+// removeSnapshots deletes the manifests of expired snapshots, newest first, except the exempt ones. If a manifest
 // is locked, its whole chain is kept. Once a later snapshot has been deleted, only the locked snapshot is kept, because
 // one object under a legal hold must not retain all deltas since.
-func (p *pruner) removeSnapshots(ctx context.Context, tiers []string) error {
+func (p *pruner) removeSnapshots(ctx context.Context, exempt []string) error {
 	latest, oldest := p.kept[0], p.kept[len(p.kept)-1]
-	first, unbroken := oldest.ID, true
+	first, noneDeleted := oldest.ID, true
 	for _, snapshot := range slices.Backward(p.catalog.Snapshots) {
-		if snapshot.ID >= oldest.ID || slices.Contains(tiers, snapshot.ID) || snapshot.Damage == nil && snapshot.Owner != latest.Owner {
+		if snapshot.ID >= oldest.ID || slices.Contains(exempt, snapshot.ID) || snapshot.Damage == nil && snapshot.Owner != latest.Owner {
 			continue
 		}
 		switch refused, err := p.Delete(ctx, []string{ManifestName(snapshot.ID)}); {
 		case err != nil:
 			return err
 		case len(refused) == 0:
-			unbroken, p.unusedData = false, append(p.unusedData, SnapshotName(snapshot.ID))
-		case unbroken:
+			noneDeleted, p.unusedData = false, append(p.unusedData, SnapshotName(snapshot.ID))
+		case noneDeleted:
 			first, p.refused = snapshot.ID, true
 		default:
 			p.archived, p.refused = append(p.archived, snapshot.ID), true
 		}
 	}
-	p.archived = append(p.archived, tiers...)
+	p.archived = append(p.archived, exempt...)
 	p.keepFrom(first)
 	return nil
 }
