@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -31,9 +32,9 @@ type budgets struct {
 	mu      sync.Mutex
 	queues  *lru.Cache // *listQueue by queueKey
 	waiting map[*listQueue]struct{}
-	waiters int
-	lanes   map[lane]int64
-	// measuring holds each family's first list while it is in flight. Its size is unknown, so it runs alone.
+	waiters int            // lists in all queues
+	lanes   map[lane]int64 // bytes in flight
+	// measuring has the running list of unknown size for each family (lists of the same objects). Others wait for it.
 	measuring map[family]*reservation
 	// stalled holds the lists of slow readers that wait to move into a slow lane (slow.go).
 	stalled []*reservation
@@ -55,9 +56,9 @@ type queueKey struct{ principal, group, resource string }
 
 // listQueue is one user's lists of one resource.
 type listQueue struct {
-	inFlight int64
-	waiting  []*reservation
-	served   time.Time
+	inFlight   int64 // bytes
+	waiting    []*reservation
+	lastServed time.Time
 	// clientTimeout is how long the client waited before it disconnected. timeoutSeenAt is when that last applied.
 	clientTimeout time.Duration
 	timeoutSeenAt time.Time
@@ -65,7 +66,7 @@ type listQueue struct {
 	lastSlowRead time.Time
 }
 
-func (q *listQueue) gaveUp(after time.Duration) {
+func (q *listQueue) recordClientTimeout(after time.Duration) {
 	q.clientTimeout, q.timeoutSeenAt = max(after, minClientTimeout), time.Now()
 }
 
@@ -76,16 +77,16 @@ type reservation struct {
 	budget    int64
 	// timeout is the request's timeout parameter, or zero.
 	timeout time.Duration
-	// cutOff aborts the response.
-	cutOff func()
+	// abort aborts the response.
+	abort func()
 
-	queue            *listQueue
-	arrived, started time.Time
-	slowSince        time.Time
-	admitted         chan bool
-	cost             int64
-	lane             lane
-	first, running   bool
+	queue               *listQueue
+	arrived, started    time.Time
+	slowSince           time.Time
+	result              chan *rejection // gets nil if the list may start
+	cost                int64
+	lane                lane
+	unmeasured, running bool
 	// scan is the cost that a slow reader's list also holds in scanLane, until its response begins.
 	scan int64
 }
@@ -102,8 +103,8 @@ func (b *budgets) acquire(ctx context.Context, c *reservation) *rejection {
 	timer := time.NewTimer(b.enqueue(c))
 	defer timer.Stop()
 	select {
-	case admitted := <-c.admitted:
-		return rejectionUnless(admitted)
+	case result := <-c.result:
+		return result
 	case <-ctx.Done():
 	case <-timer.C:
 	}
@@ -113,14 +114,7 @@ func (b *budgets) acquire(ctx context.Context, c *reservation) *rejection {
 		b.shed(c, ctx.Err() != nil)
 		b.dispatch()
 	}
-	return rejectionUnless(<-c.admitted)
-}
-
-func rejectionUnless(admitted bool) *rejection {
-	if admitted {
-		return nil
-	}
-	return errOverBudget
+	return <-c.result
 }
 
 // enqueue queues a list, or rejects it if the queue is full. It returns how long the list may wait.
@@ -134,13 +128,13 @@ func (b *budgets) enqueue(c *reservation) time.Duration {
 		b.queues.Add(key, cached)
 	}
 	q := cached.(*listQueue)
-	c.queue, c.arrived, c.admitted = q, time.Now(), make(chan bool, 1)
+	c.queue, c.arrived, c.result = q, time.Now(), make(chan *rejection, 1)
 	at := len(q.waiting)
 	if c.continues { // Later pages of a paginated list go before new lists.
-		at = slices.IndexFunc(append(slices.Clip(q.waiting), &reservation{}), func(w *reservation) bool { return !w.continues })
+		at = sort.Search(len(q.waiting), func(i int) bool { return !q.waiting[i].continues })
 	}
 	if at >= maxWaiting || at > 0 && b.waiters >= maxWaitingInAll {
-		c.admitted <- false
+		c.result <- errOverBudget
 		return budgetTimeout
 	}
 	q.waiting, b.waiting[q] = slices.Insert(q.waiting, at, c), struct{}{}
@@ -163,53 +157,53 @@ func (b *budgets) longestWait(c *reservation) time.Duration {
 }
 
 // shed rejects a queued list whose client has disconnected or is about to time out.
-func (b *budgets) shed(c *reservation, left bool) {
+func (b *budgets) shed(c *reservation, disconnected bool) {
 	switch q := c.queue; {
-	case left:
-		q.gaveUp(time.Since(c.arrived))
+	case disconnected:
+		q.recordClientTimeout(time.Since(c.arrived))
 	case time.Since(q.timeoutSeenAt) < clientTimeoutTTL:
 		q.timeoutSeenAt = time.Now()
 	}
-	b.dequeue(c, false)
+	b.dequeue(c, errOverBudget)
 }
 
-func (b *budgets) dequeue(c *reservation, admitted bool) {
+func (b *budgets) dequeue(c *reservation, result *rejection) {
 	q := c.queue
 	q.waiting = slices.DeleteFunc(q.waiting, func(w *reservation) bool { return w == c })
 	if len(q.waiting) == 0 {
 		delete(b.waiting, q)
 	}
 	b.waiters--
-	c.admitted <- admitted
+	c.result <- result
 }
 
 // dispatch starts queued lists until none fits the budgets. The caller holds b.mu.
 func (b *budgets) dispatch() {
 	b.moveSlowReaders()
-	c, wanted := b.next()
-	for ; c != nil; c, wanted = b.next() {
+	c, contended := b.next()
+	for ; c != nil; c, contended = b.next() {
 		c.started, c.running = time.Now(), true
-		c.queue.inFlight, c.queue.served = c.queue.inFlight+c.cost, c.started
+		c.queue.inFlight, c.queue.lastServed = c.queue.inFlight+c.cost, c.started
 		b.lanes[c.lane] += c.cost
-		if c.first {
+		if c.unmeasured {
 			b.measuring[c.family] = c
 		}
 		if scanLane, needed := c.scanLane(); needed {
 			c.scan = c.cost
 			b.lanes[scanLane] += c.scan
 		}
-		b.dequeue(c, true)
+		b.dequeue(c, nil)
 	}
-	b.cutOffSlowReaders(wanted)
+	b.abortSlowReaders(contended)
 }
 
 // next returns a list that fits, preferring the user who was served longest ago. If none fits, it returns the full
 // lanes that lists are waiting for. No list overtakes one that waits for the same lane.
-func (b *budgets) next() (_ *reservation, wanted map[lane]bool) {
-	full, wanted := map[lane]bool{}, map[lane]bool{}
-	hasRoom := func(c *reservation, in lane) bool {
+func (b *budgets) next() (_ *reservation, contended map[lane]bool) {
+	full, contended := map[lane]bool{}, map[lane]bool{}
+	fitsLane := func(c *reservation, in lane) bool {
 		if full[in] || !c.fits(b.lanes[in]) {
-			full[in], wanted[in] = true, true
+			full[in], contended[in] = true, true
 		}
 		return !full[in]
 	}
@@ -218,34 +212,34 @@ func (b *budgets) next() (_ *reservation, wanted map[lane]bool) {
 		if c == nil {
 			continue
 		}
-		c.cost, c.first = b.costs.estimate(&c.listShape, c.budget)
-		c.cost, c.lane = c.place(time.Since(q.lastSlowRead) < slowReaderTTL)
-		c.first = c.first && !c.lane.slow
+		c.cost, c.unmeasured = b.costs.estimate(&c.listShape, c.budget)
+		c.cost, c.lane = c.costAndLane(time.Since(q.lastSlowRead) < slowReaderTTL)
+		c.unmeasured = c.unmeasured && !c.lane.slow
 		scanLane, scans := c.scanLane()
 		switch measured := b.measuring[c.family]; {
-		case !c.fits(q.inFlight):
-		case c.first && measured != nil:
-			wanted[measured.lane] = true
-		case !hasRoom(c, c.lane):
-		case scans && !hasRoom(c, scanLane):
+		case !c.fits(q.inFlight): // The user's own budget is used up.
+		case c.unmeasured && measured != nil:
+			contended[measured.lane] = true
+		case !fitsLane(c, c.lane):
+		case scans && !fitsLane(c, scanLane):
 		default:
 			return c, nil
 		}
 	}
-	return nil, wanted
+	return nil, contended
 }
 
-// place returns a list's cost and lane. A slow reader's unmeasured list is charged the whole budget.
-func (c *reservation) place(slow bool) (int64, lane) {
+// costAndLane returns a list's cost and lane. A slow reader's unmeasured list is charged the whole budget.
+func (c *reservation) costAndLane(slow bool) (int64, lane) {
 	cost := c.cost
-	if slow && c.first {
+	if slow && c.unmeasured {
 		cost = max(cost, c.budget)
 	}
 	return cost, lane{large: cost > c.budget/4, cached: c.cached, slow: slow}
 }
 
 func leastRecentlyServed(a, b *listQueue) int {
-	return cmp.Or(a.served.Compare(b.served), a.waiting[0].arrived.Compare(b.waiting[0].arrived))
+	return cmp.Or(a.lastServed.Compare(b.lastServed), a.waiting[0].arrived.Compare(b.waiting[0].arrived))
 }
 
 func (c *reservation) fits(inFlight int64) bool { return inFlight == 0 || inFlight+c.cost <= c.budget }
@@ -283,16 +277,16 @@ func (b *budgets) endScan(c *reservation) {
 	b.lanes[scanLane], c.scan = b.lanes[scanLane]-c.scan, 0
 }
 
-// finish releases a list's budget. cost is the measured cost, or zero. left is when the client disconnected, or zero.
-func (b *budgets) finish(c *reservation, cost int64, left time.Time) {
+// finish releases a list's budget. cost is the measured cost, or zero. disconnectedAt is zero if the client stayed.
+func (b *budgets) finish(c *reservation, cost int64, disconnectedAt time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
 	case !c.slowSince.IsZero(): // A partly read response understates the cost.
-		expected, _ := c.place(true)
+		expected, _ := c.costAndLane(true)
 		c.queue.lastSlowRead, cost = time.Now(), max(cost, expected)
-	case !left.IsZero():
-		c.queue.gaveUp(left.Sub(c.arrived))
+	case !disconnectedAt.IsZero():
+		c.queue.recordClientTimeout(disconnectedAt.Sub(c.arrived))
 	}
 	if cost > 0 {
 		b.costs.record(&c.listShape, cost, cmp.Or(c.slowSince, time.Now()).Sub(c.started))

@@ -112,7 +112,7 @@ func TestBystandersDoNotWaitForAStorm(t *testing.T) {
 // readSlowly serves a list whose client takes 20 seconds to read it, and reports whether the client got it.
 func (b *budgets) readSlowly(ctx context.Context, user string, cached bool, open *atomic.Int32) bool {
 	c, cut := newReservation(user, cached), make(chan struct{})
-	c.cutOff = func() { close(cut) }
+	c.abort = func() { close(cut) }
 	if b.acquire(ctx, c) != nil {
 		return false
 	}

@@ -120,7 +120,7 @@ func (c costs) record(s *listShape, bytes int64, duration time.Duration) {
 }
 
 // estimate returns the expected cost of a list, and whether no list of its family has been measured.
-func (c costs) estimate(s *listShape, budget int64) (bytes int64, first bool) {
+func (c costs) estimate(s *listShape, budget int64) (bytes int64, unmeasured bool) {
 	if known := c.lookup(*s).bytes; known > 0 {
 		return known, false
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -15,7 +16,7 @@ import (
 
 // credentials is everything that is built from the certificate files. It is replaced as a whole when one changes.
 type credentials struct {
-	files     [][]byte
+	files     map[string][]byte // contents by path
 	serving   *tls.Config
 	clientCAs *x509.CertPool
 	// Only requests with a verified client certificate use the front-proxy certificate. On such a connection, a request
@@ -64,17 +65,17 @@ func (g *Gateway) reloadCredentials() (changed bool, err error) {
 	o := &g.options
 	upstreamCA := cmp.Or(o.UpstreamCAFile, o.ClientCAFile)
 	paths := []string{o.CertFile, o.KeyFile, o.ProxyCertFile, o.ProxyKeyFile, o.ClientCAFile, upstreamCA}
-	files := make([][]byte, len(paths))
-	for i, path := range paths {
-		if files[i], err = os.ReadFile(path); err != nil {
+	files := map[string][]byte{}
+	for _, path := range paths {
+		if files[path], err = os.ReadFile(path); err != nil {
 			return false, err
 		}
 	}
 	old := g.credentials.Load()
-	if old != nil && slices.EqualFunc(old.files, files, bytes.Equal) {
+	if old != nil && maps.EqualFunc(old.files, files, bytes.Equal) {
 		return false, nil
 	}
-	next, err := g.parseCredentials(paths, files)
+	next, err := g.parseCredentials(files, upstreamCA)
 	if err != nil {
 		return false, err
 	}
@@ -85,29 +86,30 @@ func (g *Gateway) reloadCredentials() (changed bool, err error) {
 	return true, nil
 }
 
-func (g *Gateway) parseCredentials(paths []string, files [][]byte) (*credentials, error) {
-	serving, err := tls.X509KeyPair(files[0], files[1])
+func (g *Gateway) parseCredentials(files map[string][]byte, upstreamCAFile string) (*credentials, error) {
+	o := &g.options
+	serving, err := tls.X509KeyPair(files[o.CertFile], files[o.KeyFile])
 	if err != nil {
-		return nil, fmt.Errorf("loading %s and %s: %w", paths[0], paths[1], err)
+		return nil, fmt.Errorf("loading %s and %s: %w", o.CertFile, o.KeyFile, err)
 	}
-	proxy, err := tls.X509KeyPair(files[2], files[3])
+	proxy, err := tls.X509KeyPair(files[o.ProxyCertFile], files[o.ProxyKeyFile])
 	if err != nil {
-		return nil, fmt.Errorf("loading %s and %s: %w", paths[2], paths[3], err)
+		return nil, fmt.Errorf("loading %s and %s: %w", o.ProxyCertFile, o.ProxyKeyFile, err)
 	}
 	clientCAs, upstreamCAs := x509.NewCertPool(), x509.NewCertPool()
-	for i, pool := range map[int]*x509.CertPool{4: clientCAs, 5: upstreamCAs} {
-		if !pool.AppendCertsFromPEM(files[i]) {
-			return nil, fmt.Errorf("%s holds no PEM certificate", paths[i])
+	for pool, path := range map[*x509.CertPool]string{clientCAs: o.ClientCAFile, upstreamCAs: upstreamCAFile} {
+		if !pool.AppendCertsFromPEM(files[path]) {
+			return nil, fmt.Errorf("%s holds no PEM certificate", path)
 		}
 	}
 	// An API server that did not trust it as a front proxy would give every client this certificate's identity.
 	if isClientCertificate(proxy, clientCAs) {
 		return nil, fmt.Errorf("%s is signed by a CA in %s, so clients could gain its identity; "+
-			"use a separate front-proxy CA", paths[2], paths[4])
+			"use a separate front-proxy CA", o.ProxyCertFile, o.ClientCAFile)
 	}
 	c := &credentials{files: files, serving: g.servingTLS.Clone(), clientCAs: clientCAs}
 	c.serving.Certificates, c.serving.ClientCAs = []tls.Certificate{serving}, clientCAs
-	upstream := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: upstreamCAs, ServerName: g.options.UpstreamServerName}
+	upstream := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: upstreamCAs, ServerName: o.UpstreamServerName}
 	c.withoutCert = newTransports(upstream)
 	upstream.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &proxy, nil }
 	c.withProxyCert = newTransports(upstream)

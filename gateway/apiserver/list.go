@@ -49,13 +49,13 @@ func (x *exchange) admitList(l *list) bool {
 		l.flushUsage()
 		return false
 	}
-	start, left := time.Now(), make(chan time.Time, 1)
-	stop := context.AfterFunc(x.request.Context(), func() { left <- time.Now() })
+	start, disconnected := time.Now(), make(chan time.Time, 1)
+	stop := context.AfterFunc(x.request.Context(), func() { disconnected <- time.Now() })
 	x.list, l.end = l, sync.OnceFunc(func() {
-		var gaveUp time.Time
+		var gaveUp time.Time // when the client disconnected, if the list was incomplete then
 		// Closing a watch is no sign of a timeout if the end of its initial events is unmarked: they may be complete.
 		if !stop() && (l.body == nil || !l.body.complete && (!l.streams || l.marksInitialEvents())) {
-			gaveUp = <-left
+			gaveUp = <-disconnected
 		}
 		if l.reservation != nil {
 			g.budgets.finish(l.reservation, l.measuredCost(), gaveUp)
@@ -69,10 +69,10 @@ func (x *exchange) admitList(l *list) bool {
 func (x *exchange) awaitBudget(l *list) *rejection {
 	// Unverified tokens share one budget. Otherwise every invalid token would get a queue of its own.
 	l.reservation = &reservation{listShape: l.shape(x.request), principal: l.usage.User, budget: l.rules.ListBudget}
-	l.reservation.cutOff = func() {
+	l.reservation.abort = func() {
 		x.gateway.metrics.rejected.WithLabelValues("budget").Inc()
 		x.gateway.logRarely("Ended a list whose client reads slowly, because others wait", "user", l.reservation.principal)
-		_ = http.NewResponseController(x.writer).SetWriteDeadline(time.Unix(1, 0)) // Works on HTTP/1.1 and HTTP/2.
+		_ = http.NewResponseController(x.writer).SetWriteDeadline(time.Unix(1, 0)) // A past deadline fails the write.
 	}
 	if timeout, err := time.ParseDuration(l.query.Get("timeout")); err == nil && timeout > 0 {
 		l.reservation.timeout = timeout
@@ -100,7 +100,7 @@ func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, 
 	if client := r.Context(); l.reservation != nil {
 		ctx, cancel := context.WithCancel(context.WithoutCancel(client))
 		stop := context.AfterFunc(client, func() { time.AfterFunc(abandonedWait, cancel) })
-		defer func() {
+		defer func() { // Once the response has begun, a disconnect cancels it at once.
 			stop()
 			context.AfterFunc(client, cancel)
 		}()
@@ -127,7 +127,7 @@ type meteredBody struct {
 	io.ReadCloser
 	gzipped, complete bool
 	bytes             int64
-	tail              [4]byte
+	tail              [4]byte // the last bytes read, for gzip's trailer
 }
 
 func (b *meteredBody) Read(p []byte) (int, error) {

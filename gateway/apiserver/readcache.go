@@ -38,11 +38,8 @@ func (g *Gateway) isUncached(c *collection) bool {
 }
 
 func (g *Gateway) hasWatchCache(c *collection) bool {
-	if g.isUncached(c) {
-		return false
-	}
-	aggregated := g.aggregated.Load()
-	return c.group == "" || aggregated != nil && !(*aggregated)[c.version+"."+c.group]
+	knowsAggregated := g.aggregated.Load() != nil // Until then, only the core group is sure to be served locally.
+	return !g.isUncached(c) && (c.group == "" || knowsAggregated && !g.isAggregated(c))
 }
 
 func (g *Gateway) isAggregated(c *collection) bool {

@@ -13,9 +13,10 @@ const (
 	slowReadThreshold, slowReaderTTL = 2 * time.Second, 5 * time.Minute
 )
 
-// markSlowReader moves a list to a slow lane, so that it does not block other users. It still needs a budget, since the
-// API server holds it in memory until it is read. If the slow lane is full, the list stays in its lane and is aborted
-// once another list needs that lane. A list in a slow lane, such as the client's retry, is never aborted.
+// markSlowReader moves a list to a slow lane, so that it does not block other users. A lane is a class of lists that
+// share a memory budget, and the API server holds a list in memory until it is read. If the slow lane is full, the list
+// is stalled: it stays in its lane, and is aborted once another list needs that lane. A list in a slow lane, such as
+// the client's retry, is never aborted.
 func (b *budgets) markSlowReader(c *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -31,7 +32,7 @@ func (b *budgets) markSlowReader(c *reservation) {
 
 func (b *budgets) moveSlowReaders() {
 	b.stalled = slices.DeleteFunc(b.stalled, func(c *reservation) bool {
-		cost, to := c.place(true)
+		cost, to := c.costAndLane(true)
 		if used := b.lanes[to]; used > 0 && used+cost > c.budget {
 			return false
 		}
@@ -44,12 +45,12 @@ func (b *budgets) moveSlowReaders() {
 	})
 }
 
-func (b *budgets) cutOffSlowReaders(wanted map[lane]bool) {
+func (b *budgets) abortSlowReaders(contended map[lane]bool) {
 	b.stalled = slices.DeleteFunc(b.stalled, func(c *reservation) bool {
-		if wanted[c.lane] {
-			c.cutOff()
+		if contended[c.lane] {
+			c.abort()
 		}
-		return wanted[c.lane]
+		return contended[c.lane]
 	})
 }
 
@@ -58,9 +59,9 @@ func (b *budgets) cutOffSlowReaders(wanted map[lane]bool) {
 type timedBody struct {
 	io.ReadCloser
 	begun func()
-	timer *time.Timer // nil once it has fired
-	left  time.Duration
-	since time.Time
+	timer *time.Timer   // nil once it has fired
+	left  time.Duration // what remains of slowReadThreshold
+	since time.Time     // end of the last read
 }
 
 func newTimedBody(body io.ReadCloser, begun, slow func()) *timedBody {

@@ -120,7 +120,7 @@ func (g *Gateway) watchConfigMap(ctx context.Context) error {
 		return err
 	}
 	g.rules.SetError(configMapSource, nil)
-	g.loadConfigMap(append(found.Items, configMap{})[0])
+	g.loadConfigMap(append(found.Items, configMap{})[0]) // An empty one stands in for a missing ConfigMap.
 	body, err := g.client.open(ctx, http.MethodGet, configMapPath+"&watch=1&timeoutSeconds="+watchSeconds+
 		"&resourceVersion="+url.QueryEscape(found.Metadata.ResourceVersion), nil)
 	if err != nil {

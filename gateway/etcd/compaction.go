@@ -19,7 +19,7 @@ const (
 	compactTimeout = 5 * time.Second
 )
 
-// compactions has each cluster's revision at the previous compaction of the home cluster.
+// compactions has each cluster's revision at the previous compaction of the home cluster (the default route's).
 type compactions struct {
 	mu        sync.Mutex
 	revisions map[*backend.Cluster]int64

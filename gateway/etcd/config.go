@@ -27,7 +27,7 @@ const reloadInterval = time.Second
 // state is the content of state.json, which keeps the configuration across restarts.
 type state struct {
 	Config etcdgatewayapi.Config `json:"config"`
-	// Lifted has the IDs of the fences that expired before they were committed.
+	// Lifted has the IDs of the fences (pauses of writes for a migration) that expired before they were committed.
 	Lifted []string `json:"lifted,omitempty"`
 	// Outcomes has the fences that have ended, by ID.
 	Outcomes outcomes `json:"outcomes,omitempty"`

@@ -31,7 +31,7 @@ type shape struct{ exact, family uint64 }
 var seed = maphash.MakeSeed()
 
 func shapeOf(r *wire.Request) (s shape) {
-	const prime = 1099511628211
+	const prime = 1099511628211 // The 64-bit FNV prime, to combine the hashes in order.
 	ranged := false
 	for _, op := range r.Ops {
 		ranged = ranged || len(op.End) > 0
@@ -50,7 +50,7 @@ type costs struct {
 	mu                sync.Mutex
 	current, previous map[uint64]Cost
 	started           time.Time
-	measuring         map[uint64]chan struct{}
+	measuring         map[uint64]chan struct{} // by shape.exact; closed when the first such request ends
 }
 
 func (c *costs) lookup(s shape) (Cost, bool) {

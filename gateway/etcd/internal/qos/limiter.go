@@ -31,9 +31,9 @@ type rule struct {
 	class      *class
 	kinds      wire.Kind
 	prefixes   []wire.Span
-	above      Cost
+	above      Cost // keysScannedAbove and responseSizeAbove
 	quotaAbove float64
-	results    *[wouldReject + 1]atomic.Uint64
+	results    *[wouldReject + 1]atomic.Uint64 // requests by result
 }
 
 type ruleSet struct {
@@ -133,12 +133,12 @@ func exempt(request *wire.Request) bool {
 type Ticket struct {
 	limiter          *Limiter
 	set              *ruleSet
-	entered          *class
-	observed         []*class
-	shape            shape
+	entered          *class   // the class in which the request counts as in flight
+	observed         []*class // the classes that only count it, because of observeOnly
+	shape            shape    // identifies requests of the same cost
 	estimate         Cost
-	estimated, first bool
-	blocks           bool
+	estimated, first bool // first: identical requests wait for this one's cost
+	blocks           bool // it waits for another client, as Lock does, and takes no slot
 }
 
 // Admit waits until a request may go to etcd, or returns the gRPC error that rejects it. The caller calls Done on the

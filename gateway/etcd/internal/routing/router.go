@@ -28,10 +28,11 @@ const (
 	queuedBytes = 16 << 20
 )
 
+// fence pauses the writes to a prefix during a migration. It lifts at its deadline, unless it is committed by then.
 type fence struct {
 	etcdgatewayapi.Fence
 	span   wire.Span
-	lifted bool
+	lifted bool // writes may have passed it before it was committed
 	queued *int // shared by the fences of one ID in successive configurations
 }
 
@@ -65,8 +66,8 @@ type Router struct {
 	allUncertainUntil time.Time
 }
 
-// NewRouter returns a router that must be configured before it is used. After a restart, no fence is drained for
-// uncertainPeriod, because etcd may still apply writes of the previous process.
+// NewRouter returns a router that must be configured before it is used. After a restart, no fence is reported as drained
+// (free of writes in flight) for uncertainPeriod, because etcd may still apply writes of the previous process.
 func NewRouter(restarted bool) *Router {
 	r := &Router{changed: make(chan struct{}), inFlight: map[*wire.Request]struct{}{}, queue: semaphore.NewWeighted(queuedBytes)}
 	if restarted {

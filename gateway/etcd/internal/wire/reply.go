@@ -23,31 +23,32 @@ type replyField struct {
 	number uint64
 }
 
-// nested has the protobuf fields whose messages may contain a count of keys, and counts has the count fields.
-var (
-	nested = map[replyField]Reply{
-		{txnReply, 3}: opReply, {rangeStreamReply, 1}: rangeReply,
-		{opReply, opRangeField}: rangeReply, {opReply, opDeleteField}: deleteReply, {opReply, opTxnField}: txnReply,
-	}
-	counts = map[replyField]bool{{rangeReply, 4}: true, {deleteReply, 2}: true}
+// Field numbers of the responses in etcd's rpc.proto.
+const (
+	rangeKvsField, rangeCountField, deletedField = 2, 4, 2
+	txnResponsesField, streamRangeField          = 3, 1
 )
+
+// nested has the type of each field whose message may contain a count of keys.
+var nested = map[replyField]Reply{
+	{txnReply, txnResponsesField}: opReply, {rangeStreamReply, streamRangeField}: rangeReply,
+	{opReply, opRangeField}: rangeReply, {opReply, opDeleteField}: deleteReply, {opReply, opTxnField}: txnReply,
+}
 
 // KeyCounter is a streaming protobuf parser that sums the key counts that a response reports for its ranges.
 type KeyCounter struct {
-	// Keys is the sum so far.
-	Keys int64
-	// Returned counts the keys that the response has contained so far, which can be fewer.
-	Returned int64
+	Keys     int64 // the sum so far
+	Returned int64 // the keys that the response has contained so far, which can be fewer
 
-	stack        []frame
-	offset, skip uint64
-	varint       []byte
-	tag          uint64 // 0 while a tag is being read
+	stack        []frame // the messages that enclose the current position, outermost first
+	offset, skip uint64  // bytes read so far, and bytes left of a field that is skipped
+	varint       []byte  // the start of a varint, which may continue in the next piece
+	tag          uint64  // 0 while a tag is being read
 }
 
 type frame struct {
 	reply Reply
-	end   uint64
+	end   uint64 // the offset at which the message ends
 }
 
 // Begin starts a message.
@@ -64,7 +65,7 @@ func (k *KeyCounter) Feed(p []byte) {
 		}
 		b := p[0]
 		p, k.offset, k.varint = p[1:], k.offset+1, append(k.varint, b)
-		if b < 0x80 || len(k.varint) == binary.MaxVarintLen64 {
+		if b < 0x80 || len(k.varint) == binary.MaxVarintLen64 { // The last byte of a varint has no high bit.
 			value, _ := binary.Uvarint(k.varint)
 			k.varint = k.varint[:0]
 			k.next(value)
@@ -75,7 +76,8 @@ func (k *KeyCounter) Feed(p []byte) {
 // next processes one decoded varint: a field's tag, length or value.
 func (k *KeyCounter) next(value uint64) {
 	if k.tag == 0 {
-		for k.tag = value; len(k.stack) > 1 && k.offset > k.stack[len(k.stack)-1].end; {
+		k.tag = value
+		for len(k.stack) > 1 && k.offset > k.stack[len(k.stack)-1].end { // Leave the messages that have ended.
 			k.stack = k.stack[:len(k.stack)-1]
 		}
 		return
@@ -84,16 +86,16 @@ func (k *KeyCounter) next(value uint64) {
 	k.tag = 0
 	switch {
 	case wireType == protowire.VarintType:
-		if counts[field] {
+		if field == (replyField{rangeReply, rangeCountField}) || field == (replyField{deleteReply, deletedField}) {
 			k.Keys += int64(value)
 		}
-	case wireType != protowire.BytesType || len(k.stack) > 2*maxDepth+3: // etcd never sends such a response.
-		k.stack = nil
+	case wireType != protowire.BytesType || len(k.stack) > 2*maxDepth+3: // A nested transaction takes two frames.
+		k.stack = nil // etcd never sends such a response, so stop counting.
 	case nested[field] != otherReply:
 		k.stack = append(k.stack, frame{nested[field], k.offset + value})
 	default:
 		k.skip = value
-		if field == (replyField{rangeReply, 2}) {
+		if field == (replyField{rangeReply, rangeKvsField}) {
 			k.Returned++
 		}
 	}

@@ -147,15 +147,15 @@ func (r *Request) parseOtherOps(method string, message []byte) {
 	case "/etcdserverpb.Auth/Authenticate":
 		r.add(Op{Kind: Authenticate})
 	case "/v3lockpb.Lock/Lock", "/v3electionpb.Election/Campaign":
-		r.add(Op{Kind: Put, Span: PrefixSpan(string(bytesField(message, 1)) + "/")})
+		r.add(Op{Kind: Put, Span: PrefixSpan(string(bytesField(message, nameField)) + "/")})
 	case "/v3electionpb.Election/Leader", "/v3electionpb.Election/Observe":
-		r.add(Op{Kind: Range, Span: PrefixSpan(string(bytesField(message, 1)) + "/")})
+		r.add(Op{Kind: Range, Span: PrefixSpan(string(bytesField(message, nameField)) + "/")})
 	case "/v3lockpb.Lock/Unlock":
-		r.add(Op{Kind: DeleteRange, Span: Span{Key: bytesField(message, 1)}})
+		r.add(Op{Kind: DeleteRange, Span: Span{Key: bytesField(message, keyField)}})
 	case "/v3electionpb.Election/Proclaim":
-		r.add(Op{Kind: Put, Span: Span{Key: bytesField(bytesField(message, 1), 2)}})
+		r.add(Op{Kind: Put, Span: Span{Key: bytesField(bytesField(message, leaderField), leaderKeyField)}})
 	case "/v3electionpb.Election/Resign":
-		r.add(Op{Kind: DeleteRange, Span: Span{Key: bytesField(bytesField(message, 1), 2)}})
+		r.add(Op{Kind: DeleteRange, Span: Span{Key: bytesField(bytesField(message, leaderField), leaderKeyField)}})
 	default:
 		if changesAuth(method) {
 			r.add(Op{Kind: AuthChange})
@@ -170,11 +170,12 @@ func changesAuth(method string) bool {
 
 func (r *Request) add(op Op) { r.Ops, r.Kinds = append(r.Ops, op), r.Kinds|op.Kind }
 
-// Field numbers of etcd's rpc.proto.
+// Field numbers of etcd's rpc.proto, and of its lock and election services.
 const (
 	keyField, rangeEndField, putLeaseField              = 1, 2, 3
 	limitField, keysOnlyField, countOnlyField           = 3, 8, 9
-	revisionField                                       = 4
+	revisionField, leaseIDField                         = 4, 1
+	nameField, leaderField, leaderKeyField              = 1, 1, 2
 	compareField, successField, failureField            = 1, 2, 3
 	compareKeyField, compareEndField                    = 3, 64
 	opRangeField, opPutField, opDeleteField, opTxnField = 1, 2, 3, 4
@@ -196,7 +197,7 @@ func (r *Request) parseOp(kind Kind, message []byte) error {
 		case number == revisionField:
 			r.readsAt(int64(value))
 		case number == limitField, number == keysOnlyField, number == countOnlyField:
-			op.Variant += value << (16 * (number % 4))
+			op.Variant += value << (16 * (number % 4)) // The three numbers differ modulo 4, so each gets 16 bits.
 		}
 		return nil
 	})
@@ -256,7 +257,7 @@ func (r *Request) parseRequestOp(message []byte, depth int) error {
 // LeaseID returns the lease of a revoke or keep-alive request.
 func LeaseID(message []byte) (id int64) {
 	_ = eachField(message, func(number int, _ []byte, value uint64) error { // etcd rejects a malformed request.
-		if number == 1 {
+		if number == leaseIDField {
 			id = int64(value)
 		}
 		return nil
