@@ -31,17 +31,17 @@ func (f *comparison) addBackupSecretChanges(t *transition) {
 // the old revision renders the Secret, and next is nil if the change deletes it.
 func (f *comparison) storageSecret(t *transition, field ...string) (old, next *rendered.Object) {
 	name, _, _ := unstructured.NestedString(specOf(t.next), slices.Concat([]string{"storage"}, field, []string{"name"})...)
-	for i := range f.cells[0] {
-		if name == "" || f.cells[0][i].Namespace != t.key.namespace {
+	for i := range f.oldCells {
+		if name == "" || f.oldCells[i].Namespace != t.key.namespace {
 			continue
 		}
-		for _, o := range cellDetails(f.cells[0][i : i+1])[0].Objects {
+		for _, o := range f.oldCells[i].Details().Objects {
 			if o.GetKind() != "Secret" || o.GetName() != name || o.Namespace != t.key.namespace {
 				continue
 			}
-			next = f.owners.Successor(o)
+			next = f.owners.Successor(o) // the same Secret in the new revision
 			if next == nil && f.owners.DeletionReason(o) == "" {
-				next = o
+				next = o // It leaves Git, but stays in the cluster.
 			}
 			return o, next
 		}

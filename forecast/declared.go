@@ -35,11 +35,11 @@ type outcome struct {
 // rule returns the effect of a change. The functions below build and combine rules.
 type rule func(change) outcome
 
-func always(kind report.Kind, says string) rule {
-	return func(change) outcome { return outcome{kind, says} }
+func always(kind report.Kind, message string) rule {
+	return func(change) outcome { return outcome{kind, message} }
 }
-func harmless(says string) rule { return always(report.Changed, says) }
-func disrupts(says string) rule { return always(report.Disrupted, says) }
+func harmless(message string) rule { return always(report.Changed, message) }
+func disrupts(message string) rule { return always(report.Disrupted, message) }
 
 func either(condition func(change) bool, then, otherwise rule) rule {
 	return func(c change) outcome {
@@ -112,7 +112,10 @@ var (
 	addon              = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
 )
 
-// effectsByKind has the rules for each of Metapilot's kinds, in the order: created, deleted, changed fields.
+// effectsByKind has what the report says when a Git change touches one of Metapilot's kinds. Each entry has the rule
+// for creating an object, the rule for deleting it, and the rules for changing the fields of its spec.
+// Read each(r, "a b") as "r applies to spec.a and spec.b"; a nested each only adds the rules of further fields.
+// Read either(c, x, y) as "if c then x, else y".
 var effectsByKind = map[string]kindEffects{
 	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
 		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler standbyControllers version

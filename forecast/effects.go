@@ -22,10 +22,10 @@ const toleratedCPUShortage = 6000
 
 // scalerEffects converts the replay of one ClusterScaler to effects on its components.
 func scalerEffects(replayed *simulate.ScalerDifference, sizes map[string]componentSize) (effects []report.Effect) {
-	for i := range replayed.Ruled {
+	for i := range replayed.Ruled { // the components whose settings change
 		d := &replayed.Ruled[i]
 		blocked := ""
-		if !replayed.Abandoned {
+		if !replayed.Abandoned { // The new revision still has the ClusterScaler.
 			blocked = newlyBlocked(d)
 		}
 		if e, affected := componentEffect(d, sizes[d.Component].pods, blocked); affected {
@@ -41,7 +41,7 @@ func scalerEffects(replayed *simulate.ScalerDifference, sizes map[string]compone
 	return effects
 }
 
-// componentEffect returns the riskiest effect on a component. Blocked describes its newly blocked change, if any.
+// componentEffect returns the riskiest effect on a component. blocked describes its newly blocked change, if any.
 func componentEffect(d *scalerreport.ComponentDifference, pods int, blocked string) (e report.Effect, affected bool) {
 	old, next := plan.SizeOf(d.Old.To), plan.SizeOf(d.New.To)
 	perPod := report.Amounts{MilliCPU: next.Requests.CPU - old.Requests.CPU, Bytes: next.Requests.Memory - old.Requests.Memory}
@@ -96,7 +96,7 @@ func newlyBlocked(d *scalerreport.ComponentDifference) string {
 func isScaleUp(old, next model.Size) bool {
 	millicores := next.Amount(model.CPU) - old.Amount(model.CPU)
 	memory := cmp.Or(next.Requests.Memory-old.Requests.Memory, next.Limits.Memory-old.Limits.Memory)
-	return millicores+memory>>22 > 0
+	return millicores+memory>>22 > 0 // The shift divides by 4 MiB, the equivalent of a millicore.
 }
 
 // formatSize prints the amounts that the cluster-scaler controls. It adds the memory request if other's differs.

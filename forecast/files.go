@@ -74,7 +74,7 @@ func (f *comparison) addFileChanges(key objectKey, t *v1alpha1.TenantCluster) {
 	spec := specOf(f.after.objects[tenantKind+" "+key.String()])
 	for component, refs := range fileRefsByWorkload(t, spec) {
 		for _, ref := range refs {
-			old, next := ref.content(f.cells[0], key.namespace), ref.content(f.cells[1], key.namespace)
+			old, next := ref.content(f.oldCells, key.namespace), ref.content(f.newCells, key.namespace)
 			if old == nil || reflect.DeepEqual(old, next) {
 				continue
 			}

@@ -3,15 +3,14 @@ package forecast
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/metapilot/metapilot/gitops/report"
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
 // addFindings reports the parts of a change that could not be assessed. Such a part is an error if it may contain
-// Metapilot's objects: either it looks so, or a snapshot has a tenant that no manifest renders. unrendered names one
-// such tenant for each namespace.
+// Metapilot's objects: either FailsReview says so, or a snapshot of the live cluster has a tenant that no manifest
+// renders. unrendered names one such tenant for each namespace.
 func addFindings(r *report.Report, findings []rendered.Finding, unrendered map[string]string) {
 	for _, f := range findings {
 		r.Effects = append(r.Effects, report.Effect{Kind: report.NotAssessed, Name: f.Subject, Says: f.Reason})
@@ -20,9 +19,11 @@ func addFindings(r *report.Report, findings []rendered.Finding, unrendered map[s
 			contents += " (" + f.FailureHint + ")"
 		}
 		if !f.FailsReview {
-			// Without a known namespace, use the first that has such a tenant. "~" sorts after every name.
-			namespace := cmp.Or(f.Namespace, slices.Min(append(sortedKeys(unrendered), "~")))
-			if f.Inert || unrendered[namespace] == "" {
+			namespace := f.Namespace
+			if namespace == "" && len(unrendered) > 0 { // The part may be for any namespace.
+				namespace = sortedKeys(unrendered)[0]
+			}
+			if f.Inert || unrendered[namespace] == "" { // An inert part is known to define no tenant.
 				continue
 			}
 			contents = fmt.Sprintf("the tenant %s/%s, which is in a snapshot but is rendered nowhere", namespace, unrendered[namespace])

@@ -97,7 +97,7 @@ func (f *comparison) compare(ctx context.Context, old, next []gitops.Cell) error
 		return err
 	}
 	f.report.Warnings = append(f.report.Warnings, expiredProposals(f.after, f.At)...)
-	f.regions, f.cells = regionsByNamespace(old, next), [2][]gitops.Cell{old, next}
+	f.regions, f.oldCells, f.newCells = regionsByNamespace(old, next), old, next
 	if err := f.replaySnapshots(ctx); err != nil {
 		return err
 	}
@@ -108,13 +108,13 @@ func (f *comparison) compare(ctx context.Context, old, next []gitops.Cell) error
 // comparison compares the two revisions for one group of regions, which share a meta cluster.
 type comparison struct {
 	*forecast
-	files         []snapshotFile
-	cells         [2][]gitops.Cell // The old and the new revision.
-	transitions   []*transition
-	before, after *inventory
-	regions       map[string]string                      // By namespace.
-	sizes         map[objectKey]map[string]componentSize // From snapshots, by tenant and component.
-	inSnapshot    map[objectKey]bool                     // ClusterScalers that a snapshot contains.
+	files              []snapshotFile
+	oldCells, newCells []gitops.Cell
+	transitions        []*transition
+	before, after      *inventory
+	regions            map[string]string                      // By namespace.
+	sizes              map[objectKey]map[string]componentSize // From snapshots, by tenant and component.
+	inSnapshot         map[objectKey]bool                     // ClusterScalers that a snapshot contains.
 }
 
 // componentSize is the current size of a component.

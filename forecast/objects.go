@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/render"
 )
 
-// compareObjects reports what happens to Metapilot's objects at the merge.
+// compareObjects reports what happens to Metapilot's objects when the Git change is merged.
 func (f *comparison) compareObjects() {
 	for _, t := range f.transitions {
 		switch {
@@ -22,7 +22,7 @@ func (f *comparison) compareObjects() {
 			f.addOutcome(t, "moves to another cluster with "+t.relocatedBy.String(),
 				outcome{report.Disrupted, "it starts there without its data, and keeps running unmanaged in the old one"})
 		case t.kept:
-			f.addRemovedFromGit(t)
+			f.addOutcome(t, "leaves Git", outcome{report.Changed, "it stays in the cluster until it is deleted by hand"})
 		case t.old == nil:
 			f.addCreation(t)
 		default:
@@ -76,13 +76,10 @@ func (f *comparison) addDeletion(t *transition) {
 			o = created
 		}
 		f.addOutcome(t, "is deleted ("+t.deletion+") and created again", o)
+		// A deleted ClusterScaler (Abandoned) is not reported if its tenant is deleted with it.
 	case o.kind != report.Abandoned || f.before.tenants[t.key] == nil || f.after.tenants[t.key] != nil:
 		f.addOutcome(t, "is deleted ("+t.deletion+")", o)
 	}
-}
-
-func (f *comparison) addRemovedFromGit(t *transition) {
-	f.addOutcome(t, "leaves Git", outcome{report.Changed, "it stays in the cluster until it is deleted by hand"})
 }
 
 func (f *comparison) warnOfKeptTenants() {
@@ -112,7 +109,7 @@ func (f *comparison) addUpdate(t *transition) {
 	}
 	explained := len(f.report.Effects)+len(f.report.Red) > reported
 	for o, names := range fields {
-		if o.message == "" && !explained {
+		if o.message == "" && !explained { // The rule leaves the message to the tenant's plan, which found no effect.
 			o.message = "no pod is replaced"
 		}
 		if o.message != "" {
@@ -140,10 +137,5 @@ func compareFields(rules map[string]rule, prefix string, c change, visit func(fi
 }
 
 func hasChildren(rules map[string]rule, field string) bool {
-	for other := range rules {
-		if strings.HasPrefix(other, field+".") {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(sortedKeys(rules), func(other string) bool { return strings.HasPrefix(other, field+".") })
 }
