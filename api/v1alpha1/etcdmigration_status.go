@@ -14,7 +14,7 @@ const (
 	MigrationPreparing = "Preparing"
 	// MigrationCopying copies and verifies the data, and replays the source's changes.
 	MigrationCopying = "Copying"
-	// MigrationFencing pauses the clients and copies the last changes. Leaving it is the commit point.
+	// MigrationFencing pauses the clients and copies the last changes. Its end commits the cutover.
 	MigrationFencing = "Fencing"
 	// MigrationSwitching routes the clients to the target.
 	MigrationSwitching = "Switching"
@@ -32,7 +32,7 @@ const (
 
 // Phases of a rollback.
 const (
-	// MigrationAborting ends a migration before its commit point.
+	// MigrationAborting ends a migration before its cutover is committed.
 	MigrationAborting = "Aborting"
 	// MigrationRollbackCopying is Copying from the target to the source.
 	MigrationRollbackCopying = "RollbackCopying"
@@ -68,7 +68,7 @@ type EtcdMigrationStatus struct {
 	//
 	// +optional
 	Phase string `json:"phase,omitempty"`
-	// Gateway is the name of the EtcdCluster whose gateway fences and routes the clients. It is empty if none does.
+	// Gateway is the name of the EtcdCluster whose gateway pauses and routes the clients. It is empty if none does.
 	//
 	// +optional
 	Gateway string `json:"gateway,omitempty"`
@@ -92,19 +92,19 @@ type EtcdMigrationStatus struct {
 	//
 	// +optional
 	Fence *EtcdMigrationFence `json:"fence,omitempty"`
-	// Attempts counts the fences of the cutover, or of the rollback once that has started.
+	// Attempts counts the attempts to pause the clients for the cutover, or for the rollback once that has started.
 	//
 	// +optional
 	Attempts int32 `json:"attempts,omitempty"`
-	// LastAbandoned is the last fence that was given up before the commit point.
+	// LastAbandoned is the last attempt to pause the clients that was given up before the cutover was committed.
 	//
 	// +optional
 	LastAbandoned *EtcdMigrationAbandonedFence `json:"lastAbandoned,omitempty"`
-	// Cutover is set at the commit point. The data is then in the target.
+	// Cutover is set when the move of the clients is committed. The data is then in the target.
 	//
 	// +optional
 	Cutover *EtcdMigrationCutover `json:"cutover,omitempty"`
-	// RollbackCutover is set at the commit point of a rollback. The data is then in the source again.
+	// RollbackCutover is set when a rollback is committed. The data is then in the source again.
 	//
 	// +optional
 	RollbackCutover *EtcdMigrationCutover `json:"rollbackCutover,omitempty"`
@@ -131,7 +131,8 @@ type EtcdMigrationStatus struct {
 
 // EtcdMigrationProgress is the state of the copy.
 type EtcdMigrationProgress struct {
-	// Step is Connecting, Snapshotting, AwaitingSeed, Copying, Verifying, Ready or Sealed.
+	// Step is Connecting, Snapshotting, AwaitingSeed (the target has yet to start from the snapshot), Copying,
+	// Verifying, Ready (for the cutover) or Sealed (the copy is final).
 	Step string `json:"step"`
 	// ProcessedBytes is what the current snapshot, copy or verification has read.
 	//
@@ -174,13 +175,13 @@ type EtcdMigrationFence struct {
 type EtcdMigrationAbandonedFence struct {
 	// Time is when it was given up.
 	Time metav1.Time `json:"time"`
-	// Message is why.
+	// Message explains why it was given up.
 	Message string `json:"message"`
 }
 
 // EtcdMigrationCutover records the move of the clients from one cluster to the other.
 type EtcdMigrationCutover struct {
-	// Time is the commit point.
+	// Time is when the move was committed.
 	Time metav1.Time `json:"time"`
 	// FromRevision is the last revision of the cluster that the clients have left.
 	FromRevision int64 `json:"fromRevision"`

@@ -4,10 +4,10 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // What a NodeGroup with spec.packing sets on its nodes.
 const (
-	// FullTaint is a PreferNoSchedule taint on a node that is hot, that needs its remaining memory for storms and
-	// rescues, or that has too little capacity for a pod that is being moved.
+	// FullTaint is a PreferNoSchedule taint on a node whose usage is above hotPercent, that needs its remaining memory
+	// for bursts of lists and emergency scale-ups, or that has too little capacity for a pod that is being moved.
 	FullTaint = "metapilot.io/full"
-	// PackedAnnotation is "true" on a node that is relieved when it gets hot. Its pods may request less than their peak CPU.
+	// PackedAnnotation is "true" on a node whose pods may request less than their peak CPU. Some move if it gets hot.
 	PackedAnnotation = "metapilot.io/packed"
 	// PackedUntilAnnotation is a time until which a node counts as packed. Only earlier releases set it. It is removed
 	// once it has expired.
@@ -26,8 +26,8 @@ type NodeGroupPacking struct {
 	// +optional
 	Mode ModeType `json:"mode,omitempty"`
 	// TargetPercent is the share of a node's allocatable memory from which its requests make it full, so that new pods
-	// prefer other nodes. Relief and scale-in also keep a node's usage below this share. CPU requests may fill a
-	// node. Defaults to 90.
+	// prefer other nodes. Moves off hot nodes and scale-in also keep a node's usage below this share. CPU requests may
+	// fill a node. Defaults to 90.
 	//
 	// +kubebuilder:default=90
 	// +kubebuilder:validation:Minimum=20

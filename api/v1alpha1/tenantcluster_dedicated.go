@@ -67,7 +67,7 @@ func (r DedicatedResource) IsValid() bool {
 // Group returns the resource's API group, which serves it in version v1.
 func (r DedicatedResource) Group() string { return dedicatedStorage[r].group }
 
-// KeyPrefix returns the prefix of the resource's keys in a tenant's etcd, or "" for no resource.
+// KeyPrefix returns the prefix of the resource's keys in a tenant's etcd, or "" if r is empty.
 func (r DedicatedResource) KeyPrefix() string {
 	if r == "" {
 		return ""
@@ -80,11 +80,11 @@ func (r DedicatedResource) HasOwnSizing() bool {
 	return r == DedicatedEvents || r == DedicatedLeases || r == DedicatedPods
 }
 
-// Component returns the name of the resource's etcd within a tenant, such as etcd-events, or "etcd" for no resource. It
+// Component returns the name of the resource's etcd within a tenant, such as etcd-events, or "etcd" if r is empty. It
 // names the component, the StatefulSet, the Service and the container.
 func (r DedicatedResource) Component() string { return r.ClusterName("etcd") }
 
-// ClusterName returns the name of the resource's EtcdCluster, such as demo-events, or the tenant's for no resource.
+// ClusterName returns the name of the resource's EtcdCluster, such as demo-events, or the tenant's if r is empty.
 func (r DedicatedResource) ClusterName(tenant string) string {
 	if r == "" {
 		return tenant
@@ -113,7 +113,7 @@ type DedicatedEtcd struct {
 	//
 	// +optional
 	Routed bool `json:"routed,omitempty"`
-	// Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+	// Moved is true if the resource was migrated here from the main etcd. Until it is routed, the API servers reach it
 	// through the main etcd's gateway.
 	//
 	// +optional
@@ -124,7 +124,7 @@ type DedicatedEtcd struct {
 type DedicatedEtcdStatus struct {
 	// Name is the name of the component, such as etcd-events.
 	Name string `json:"name"`
-	// Removing is true while a cluster is deleted whose split was rolled back or has failed.
+	// Removing is true while the cluster is being deleted, because the migration to it was rolled back or has failed.
 	//
 	// +optional
 	Removing bool `json:"removing,omitempty"`
@@ -148,11 +148,11 @@ func (c *EtcdCluster) TenantName() string {
 	if c.Spec.Tenant == nil {
 		return ""
 	}
-	return strings.TrimSuffix(c.Name, c.Spec.Tenant.Resource.ClusterName(""))
+	return strings.TrimSuffix(c.Name, c.Spec.Tenant.Resource.ClusterName("")) // Removes a suffix such as "-events".
 }
 
-// ServingEtcdCluster returns the name of the EtcdCluster that has the data of a dedicated etcd, or of the main one for
-// no resource. After a migration that is the target.
+// ServingEtcdCluster returns the name of the EtcdCluster that has the data of a dedicated etcd, or of the main one if
+// resource is empty. After a migration that is the migration's target.
 func (t *TenantCluster) ServingEtcdCluster(resource DedicatedResource) string {
 	if resource == "" {
 		return cmp.Or(t.Status.Etcd.ServedBy, t.Name)

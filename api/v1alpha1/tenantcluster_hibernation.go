@@ -81,7 +81,7 @@ type IdleStatus struct {
 	//
 	// +optional
 	StartTime *metav1.Time `json:"startTime,omitempty"`
-	// RequestDigest stands for the API servers' counts of those requests.
+	// RequestDigest is a hash that changes when an API server has served a user's request or has restarted.
 	//
 	// +optional
 	RequestDigest string `json:"requestDigest,omitempty"`
@@ -95,7 +95,7 @@ type IdleStatus struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Hibernates reports whether the tenant was found idle, and has not been woken since. Both may be nil.
+// Hibernates reports whether the tenant was found idle, and has not been woken since. s and spec may be nil.
 func (s *IdleStatus) Hibernates(spec *HibernationSchedule) bool {
 	return s != nil && s.HibernationTime != nil && spec != nil && spec.IdleAfter != nil &&
 		(spec.ResumeTime == nil || !spec.ResumeTime.After(s.HibernationTime.Time))

@@ -125,8 +125,9 @@ func CredentialsDigest(bundle []byte) string {
 func RestoredCredentialsSecret(tenant string) string { return tenant + "-restored-credentials" }
 
 // TemplateLabelsAnnotation on a tenant's namespace lists the labels that it has from the master-operator's template and
-// from spec.namespaceMetadata, so that those which leave them are removed.
+// from spec.namespaceMetadata, so that a label is removed once neither has it.
 const TemplateLabelsAnnotation = "metapilot.io/template-labels"
 
-// OwnCredentialsAnnotation on that Secret makes a new tenant take only the encryption keys from another tenant's bundle.
+// OwnCredentialsAnnotation on the RestoredCredentialsSecret makes a new tenant take only the encryption keys from
+// another tenant's bundle.
 const OwnCredentialsAnnotation = "metapilot.io/own-credentials"
