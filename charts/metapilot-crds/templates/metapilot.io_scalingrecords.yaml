@@ -552,8 +552,8 @@ spec:
               source:
                 description: |-
                   Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
-                  profile, probe, override, packing, boost for the end of one that release 0.2 stored, peer for a rescue of the tenant's etcd or
-                  API server, or ready for an unready pod. Empty for restarts and some reverts.
+                  profile, probe, override, packing, ready (an unready pod), peer (the tenant's etcd or API server ran out of
+                  memory) or boost (the end of a CPU boost that release 0.2 stored). Empty for restarts and some reverts.
                 type: string
               targetUID:
                 description: |-

@@ -2048,7 +2048,7 @@ spec:
                           type: boolean
                         moved:
                           description: |-
-                            Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+                            Moved is true if the resource was migrated here from the main etcd. Until it is routed, the API servers reach it
                             through the main etcd's gateway.
                           type: boolean
                         resource:
@@ -3822,7 +3822,7 @@ spec:
                       type: integer
                     moved:
                       description: |-
-                        Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+                        Moved is true if the resource was migrated here from the main etcd. Until it is routed, the API servers reach it
                         through the main etcd's gateway.
                       type: boolean
                     name:
@@ -3833,8 +3833,8 @@ spec:
                         members, such as "3/3".
                       type: string
                     removing:
-                      description: Removing is true while a cluster is deleted whose
-                        split was rolled back or has failed.
+                      description: Removing is true while the cluster is being deleted,
+                        because the migration to it was rolled back or has failed.
                       type: boolean
                     resource:
                       description: Resource is the resource, such as events.
@@ -4004,7 +4004,7 @@ spec:
                           type: boolean
                         moved:
                           description: |-
-                            Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+                            Moved is true if the resource was migrated here from the main etcd. Until it is routed, the API servers reach it
                             through the main etcd's gateway.
                           type: boolean
                         resource:
@@ -4087,8 +4087,8 @@ spec:
                       it will not.
                     type: string
                   requestDigest:
-                    description: RequestDigest stands for the API servers' counts
-                      of those requests.
+                    description: RequestDigest is a hash that changes when an API
+                      server has served a user's request or has restarted.
                     type: string
                   startTime:
                     description: StartTime is since when the tenant has had neither

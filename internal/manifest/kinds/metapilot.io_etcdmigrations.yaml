@@ -164,8 +164,8 @@ spec:
             description: Status is the observed state.
             properties:
               attempts:
-                description: Attempts counts the fences of the cutover, or of the
-                  rollback once that has started.
+                description: Attempts counts the attempts to pause the clients for
+                  the cutover, or for the rollback once that has started.
                 format: int32
                 type: integer
               completionTime:
@@ -235,8 +235,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               cutover:
-                description: Cutover is set at the commit point. The data is then
-                  in the target.
+                description: Cutover is set when the move of the clients is committed.
+                  The data is then in the target.
                 properties:
                   fromRevision:
                     description: FromRevision is the last revision of the cluster
@@ -261,7 +261,7 @@ spec:
                       all of the gateway's replicas had removed it.
                     type: string
                   time:
-                    description: Time is the commit point.
+                    description: Time is when the move was committed.
                     format: date-time
                     type: string
                   toRevision:
@@ -303,18 +303,18 @@ spec:
                 type: object
               gateway:
                 description: Gateway is the name of the EtcdCluster whose gateway
-                  fences and routes the clients. It is empty if none does.
+                  pauses and routes the clients. It is empty if none does.
                 type: string
               keys:
                 description: Keys is the number of keys to move, as found in preflight.
                 format: int64
                 type: integer
               lastAbandoned:
-                description: LastAbandoned is the last fence that was given up before
-                  the commit point.
+                description: LastAbandoned is the last attempt to pause the clients
+                  that was given up before the cutover was committed.
                 properties:
                   message:
-                    description: Message is why.
+                    description: Message explains why it was given up.
                     type: string
                   time:
                     description: Time is when it was given up.
@@ -371,14 +371,15 @@ spec:
                     format: date-time
                     type: string
                   step:
-                    description: Step is Connecting, Snapshotting, AwaitingSeed, Copying,
-                      Verifying, Ready or Sealed.
+                    description: |-
+                      Step is Connecting, Snapshotting, AwaitingSeed (the target has yet to start from the snapshot), Copying,
+                      Verifying, Ready (for the cutover) or Sealed (the copy is final).
                     type: string
                 required:
                 - step
                 type: object
               rollbackCutover:
-                description: RollbackCutover is set at the commit point of a rollback.
+                description: RollbackCutover is set when a rollback is committed.
                   The data is then in the source again.
                 properties:
                   fromRevision:
@@ -404,7 +405,7 @@ spec:
                       all of the gateway's replicas had removed it.
                     type: string
                   time:
-                    description: Time is the commit point.
+                    description: Time is when the move was committed.
                     format: date-time
                     type: string
                   toRevision:

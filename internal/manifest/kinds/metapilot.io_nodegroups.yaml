@@ -158,8 +158,8 @@ spec:
                     default: 90
                     description: |-
                       TargetPercent is the share of a node's allocatable memory from which its requests make it full, so that new pods
-                      prefer other nodes. Relief and scale-in also keep a node's usage below this share. CPU requests may fill a
-                      node. Defaults to 90.
+                      prefer other nodes. Moves off hot nodes and scale-in also keep a node's usage below this share. CPU requests may
+                      fill a node. Defaults to 90.
                     format: int32
                     maximum: 100
                     minimum: 20
