@@ -65,7 +65,8 @@ func replicaStarting(o *model.Observed) bool {
 // revertRequests restores the requests from before a recent scale-up.
 func revertRequests(o *model.Observed, pod *model.Pod) *draft {
 	size := withLowerRequests(o.Size, o.LastChange().From)
-	if guaranteed(o.Size) { // the limits must stay equal to the requests
+	// A Guaranteed pod would lose its memory limit with its request. That is not worth it for a rollout's surge pod.
+	if guaranteed(o.Size) && !desiredReplicasFit(o) {
 		size = o.LastChange().From
 		size.Replicas = o.Size.Replicas
 	}
@@ -73,6 +74,18 @@ func revertRequests(o *model.Observed, pod *model.Pod) *draft {
 		return nil
 	}
 	return urgentRevert(size, pod.Name+" is unschedulable with its new requests: "+pod.Says)
+}
+
+// desiredReplicasFit reports whether nodes have accepted the current size for the desired number of pods.
+func desiredReplicasFit(o *model.Observed) bool {
+	fitting := 0
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		if pod.Placed && !pod.Terminating && pod.Size == o.Size.Pod() && (pod.Pending == "" || pod.Pending == "InProgress") {
+			fitting++
+		}
+	}
+	return o.Replicas > 0 && fitting >= o.Replicas
 }
 
 // deferralTimeout is how long a deferred resize may wait for free capacity on its node.

@@ -38,6 +38,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		pods := 1
 		d.MaybeScanArgs(t, "pods", &pods)
 		w.build(d.CmdArgs[0].Key, pods, d.HasArg("quorum"), size(t, d))
+		d.MaybeScanArgs(t, "desired", &w.replicas)
 		w.o.Initial.Limits.Memory = amount(t, d, model.Memory, cmp.Or(value(d, "initial"), "32Mi"))
 		w.o.Initial.Requests.CPU = amount(t, d, model.CPU, value(d, "initial-cpu"))
 		w.o.Replaced = d.HasArg("replaced")
