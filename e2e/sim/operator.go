@@ -21,7 +21,7 @@ func runOperator(f *fleet, t *tenant) {
 			case f.mustRecreate(c, p):
 				p.release()
 				c.pods[i] = f.newPod(c, p.number)
-				c.pods[i].crashLoopSince = p.crashLoopSince
+				c.pods[i].crashLoopSince, c.pods[i].surge = p.crashLoopSince, p.surge
 			case p.running && p.size != c.size:
 				p.setSize(c.size)
 			default:
@@ -64,9 +64,13 @@ func (f *fleet) rollQuorum(c *component) {
 // rollWithSurge replaces outdated pods one at a time. It deletes an old pod only once its replacement is ready.
 func (f *fleet) rollWithSurge(c *component) {
 	if i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.surge }); i >= 0 {
-		if fresh := c.pods[i]; fresh.ready(f.now) {
+		switch fresh, old := c.pods[i], slices.IndexFunc(c.pods, c.outdated); {
+		case old < 0: // The old pod was recreated meanwhile, so the Deployment has one pod too many.
+			c.deletePod(i)
+		case fresh.ready(f.now):
 			fresh.surge = false
-			f.dropOutdated(c)
+			f.checkReplacement(c, c.pods[old])
+			c.deletePod(old)
 		}
 		return
 	}
@@ -79,12 +83,7 @@ func (f *fleet) rollWithSurge(c *component) {
 
 func (c *component) outdated(p *pod) bool { return p.created.Before(c.restartedAt) }
 
-func (f *fleet) dropOutdated(c *component) {
-	i := slices.IndexFunc(c.pods, c.outdated)
-	if i < 0 {
-		return
-	}
-	f.checkReplacement(c, c.pods[i])
+func (c *component) deletePod(i int) {
 	c.pods[i].release()
 	c.pods = slices.Delete(c.pods, i, i+1)
 }
