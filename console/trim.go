@@ -15,10 +15,13 @@ func trim(object any) {
 	switch o := object.(type) {
 	case *v1alpha1.TenantCluster:
 		s := &o.Status
-		o.Spec = v1alpha1.TenantClusterSpec{APIGateway: o.Spec.APIGateway}
+		o.Spec = v1alpha1.TenantClusterSpec{
+			APIGateway: o.Spec.APIGateway, Hibernate: o.Spec.Hibernate, HibernationSchedule: o.Spec.HibernationSchedule,
+		}
 		o.Status = v1alpha1.TenantClusterStatus{
 			Namespace: s.Namespace, Version: s.Version, Etcd: v1alpha1.EtcdStatus{ReadyMembers: s.Etcd.ReadyMembers},
-			Sizes: s.Sizes, Hibernation: s.Hibernation, APIGateway: s.APIGateway, Conditions: s.Conditions,
+			Sizes: s.Sizes, APIGateway: s.APIGateway, Conditions: s.Conditions,
+			Hibernation: s.Hibernation, HibernationSchedule: s.HibernationSchedule, Idle: s.Idle,
 		}
 	case *v1alpha1.ScalingRecord:
 		s := &o.Spec
