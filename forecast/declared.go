@@ -58,6 +58,8 @@ func specHas(value any, path ...string) func(change) bool {
 	}
 }
 
+func isPromoted(c change) bool { return c.spec["promote"] != nil }
+
 func isRemoved(c change) bool { return c.next == nil }
 
 func isTurnedOff(c change) bool {
@@ -100,7 +102,7 @@ var (
 		disrupts("the etcd cluster stops, and its data is replaced"))
 	migration = either(specHas(true, "dryRun"), harmless("it only runs the preflight checks"),
 		disrupts("the data moves to another etcd cluster, and clients pause at the cutover"))
-	promotion = either(specHas(true, "promote"), disrupts("the standby is promoted, which ends the mirror and cannot be undone"),
+	promotion = either(isPromoted, disrupts("the standby is promoted, which ends the mirror and cannot be undone"),
 		harmless("the source is copied to the target"))
 	drain = either(specHas(true, "dryRun"), harmless("it only plans a drain"),
 		disrupts("nodes are drained, which moves the pods of tenants"))
@@ -147,7 +149,7 @@ var effectsByKind = map[string]kindEffects{
 		each(migration, "dryRun mode resource source target", each(harmless("it paces the migration"), "maxPause memoryLimit soak"), map[string]rule{
 			"rollback": either(specHas(true, "rollback"), disrupts("clients return to the source, with a second cutover"), migration),
 		})},
-	"EtcdMirror": {promotion, either(specHas(true, "promote"), harmless("it has been promoted"), disrupts("the standby is no longer updated")),
+	"EtcdMirror": {promotion, either(isPromoted, harmless("it has been promoted"), disrupts("the standby is no longer updated")),
 		each(harmless("the mirror continues"), "consistencyCheck maxLag memoryLimit replicas workers",
 			each(immutable, "learner prefixes source target"), each(promotion, "promote"))},
 	"EtcdInspection": {harmless("it only reads"), harmless("inspections stop"),
@@ -166,7 +168,7 @@ var effectsByKind = map[string]kindEffects{
 			each(either(specHas("Auto", "packing", "mode"), disrupts("CPU requests fall toward the mean usage, and pods are moved off hot nodes"),
 				harmless("pods have their usual CPU requests, which may take more nodes")), "packing"),
 			each(harmless("it describes or labels the nodes"), "monthlyNodePrice template.architecture template.cpu template.gpu template.labels template.memory"),
-			each(either(addsItems, disrupts("a new taint may evict the pods of tenants"), harmless("taints are removed")), "template.taints")),
+			each(either(addsItems, disrupts("a new taint may keep the new pods of tenants off these nodes"), harmless("taints are removed")), "template.taints")),
 	},
 	"TenantClusterTemplate": {
 		harmless("a ClusterClass can use it"), harmless("its tenants stay"),

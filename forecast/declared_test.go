@@ -79,6 +79,8 @@ func TestLosingAProtectionIsARisk(t *testing.T) {
 		{tenantKind, "{}", "{deletionPolicy: Delete}", false},
 		{tenantKind, "{upgrade: {requireBackup: true}}", "{}", true},
 		{tenantKind, "{}", "{upgrade: {requireBackup: true}}", false},
+		{"EtcdMirror", "{}", "{promote: {}}", true},
+		{"EtcdMirror", "{}", "{promote: {force: true}}", true},
 		{"EtcdCluster", "{managed: {}}", "{managed: {deletionPolicy: Delete}}", true},
 		{"EtcdCluster", "{managed: {deletionPolicy: Delete}}", "{managed: {}}", false},
 	} {

@@ -40,16 +40,20 @@ func fileRefs(value any) (refs []fileRef) {
 	return refs
 }
 
-// fileRefsByWorkload returns the files that each workload of a tenant mounts. spec is the tenant's unstructured spec.
+// fileRefsByWorkload returns the files that each workload of the old tenant t mounts according to its new spec.
 func fileRefsByWorkload(t *v1alpha1.TenantCluster, spec map[string]any) map[string][]fileRef {
 	refs := map[string][]fileRef{}
 	for field, component := range componentsByField {
 		refs[component] = append(refs[component], fileRefs(spec[field])...)
 	}
 	extras, _ := spec["extraComponents"].([]any)
-	for i := range min(len(extras), len(t.Spec.ExtraComponents)) {
-		workload := auxiliary.Extra(t.Spec.ExtraComponents[i]).Deployment
-		refs[workload] = append(refs[workload], fileRefs(extras[i])...)
+	for _, existing := range t.Spec.ExtraComponents {
+		workload := auxiliary.Extra(existing).Deployment
+		for _, extra := range extras {
+			if fields, _ := extra.(map[string]any); fields["name"] == existing.Name {
+				refs[workload] = append(refs[workload], fileRefs(extra)...)
+			}
+		}
 	}
 	return refs
 }
