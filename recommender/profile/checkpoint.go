@@ -24,6 +24,7 @@ type checkpointState struct {
 	saved           time.Time // zero if never saved
 	retries         int       // failed saves while its tenant leaves the shard
 	fault           fault     // the last read or write error
+	checked         time.Time // when forgetIfDeleted last read the object
 	readOnly        bool      // the object must not be overwritten
 }
 
@@ -119,6 +120,7 @@ func (r *Recommender) backUpCheckpoint(ctx context.Context, c *v1alpha1.Workload
 func (r *Recommender) save(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history) {
 	now := r.Clock.Now()
 	c := &h.checkpoint
+	r.forgetIfDeleted(ctx, p, h)
 	if c.readOnly || h.samples() == 0 && h.unsavedKills == 0 {
 		return
 	}
@@ -140,6 +142,19 @@ func (r *Recommender) save(ctx context.Context, p *v1alpha1.WorkloadProfile, h *
 		c.fault = r.resolveConflict(ctx, p, h, err)
 	default:
 		c.fault = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
+	}
+}
+
+// forgetIfDeleted lets saving resume once a user has deleted a checkpoint that must not be overwritten.
+func (r *Recommender) forgetIfDeleted(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history) {
+	c := &h.checkpoint
+	blocked := c.readOnly || h.samples() < c.samples
+	if !blocked || r.Clock.Since(c.checked) < jitter(p.UID, r.writeInterval(r.Options.Save)) {
+		return
+	}
+	c.checked = r.Clock.Now()
+	if apierrors.IsNotFound(r.Live.Get(ctx, client.ObjectKeyFromObject(p), &v1alpha1.WorkloadProfileCheckpoint{})) {
+		*c = checkpointState{}
 	}
 }
 

@@ -346,6 +346,12 @@ func testLess(t *testing.T, w *world) {
 	if c, err := w.checkpoint(p.Name); err != nil || c.Spec.Samples != math.MaxInt32 {
 		t.Errorf("it was written over: %v, %d samples", err, c.Spec.Samples)
 	}
+	if err := w.Delete(t.Context(), saved); err != nil {
+		t.Fatal(err)
+	}
+	w.profile("api", func(p *v1alpha1.WorkloadProfile) bool {
+		return is(p, v1alpha1.CheckpointSavedCondition, metav1.ConditionTrue, "Saved")
+	})
 }
 
 func testRivals(t *testing.T, w *world) {
