@@ -91,8 +91,8 @@ func (e *Explanation) lastKill(c *v1alpha1.ScaledComponent) *v1alpha1.OOMKill {
 func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.OOMKill) *Headline {
 	size, what := plan.SizeOf(c.Size), fmt.Sprintf("OOM kill: %s, %s ago", c.Name, FormatAge(kill.Time.Time, e.Now))
 	setting, from, to := "limit", kill.Limit, size.Limits.Memory
-	if kill.Cause == v1alpha1.KillCauseNodeOOM { // Only the request protects a container on a full node.
-		setting, from, to = "request", kill.Used, size.Requests.Memory
+	if kill.Cause == v1alpha1.KillCauseNodeOOM || kill.Limit == 0 { // Only the request protects it on a full node.
+		setting, from, to = "request", max(kill.Used, kill.RequestAtKill), size.Requests.Memory
 	}
 	reason := fmt.Sprintf("killed at %s; the memory %s is %s now",
 		model.Short(model.Memory, from), setting, model.Short(model.Memory, to))

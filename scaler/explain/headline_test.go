@@ -200,3 +200,17 @@ scaler:
 		}
 	}
 }
+
+func TestKillWithoutALimitIsJudgedByTheRequest(t *testing.T) {
+	kill := &v1alpha1.OOMKill{Time: metav1.NewTime(monday), RequestAtKill: 512 << 20}
+	for request, want := range map[string]Severity{"512Mi": Warning, "768Mi": Info} {
+		c := &v1alpha1.ScaledComponent{}
+		if err := yaml.UnmarshalStrict([]byte("size: {requests: {memory: "+request+"}}"), c); err != nil {
+			t.Fatal(err)
+		}
+		got := (&Explanation{Now: monday}).killHeadline(c, kill)
+		if got.Severity != want || !strings.Contains(got.Reason, "the memory request is "+request) {
+			t.Errorf("with a request of %s: got %+v", request, got)
+		}
+	}
+}

@@ -136,11 +136,11 @@ type Category uint8
 
 // Categories of records.
 const (
-	Nothing  Category = iota // not applied: a dry run, or a blocked or failed change
-	Resize                   // any change of the size but a scale-down
-	StepDown                 // a scale-down
-	Restart
-	Categories // the number of categories
+	Nothing    Category = iota // not applied: a dry run, or a blocked or failed change
+	Resize                     // any change of the size but a scale-down
+	StepDown                   // a scale-down
+	Restart                    // applied without changing the size: a restart or a gateway rule
+	Categories                 // the number of categories
 )
 
 // CategoryOf returns the category of a record.
@@ -148,7 +148,7 @@ func CategoryOf(r *v1alpha1.ScalingRecord) Category {
 	switch {
 	case r.Spec.DryRun, r.Spec.Decision == v1alpha1.DecisionHold, r.Status.Phase == v1alpha1.PhaseFailed:
 		return Nothing
-	case r.Spec.Decision == v1alpha1.DecisionRestart:
+	case r.Spec.Decision == v1alpha1.DecisionRestart, r.Spec.Decision == v1alpha1.DecisionProtect:
 		return Restart
 	case r.Spec.Decision == v1alpha1.DecisionDown:
 		return StepDown

@@ -19,6 +19,7 @@ func TestRecordsOfALargeFleet(t *testing.T) {
 		"two sorts have a half each":    {"etcd 30, etcd 31, etcd 32, etcd 33 Hold, etcd 34 Hold, etcd 35 Hold", 4, "etcd 32, etcd 35 Hold"},
 		"the newest of each sort stays": {"etcd 30, etcd 31, etcd 32 Down, etcd 33 Down, etcd 34 Restart, etcd 35 Restart", 2, "etcd 31, etcd 33 Down, etcd 35 Restart"},
 		"and for a day the one before":  {"etcd 1 Hold, etcd 2 Hold, etcd 3 Hold", 0, "etcd 3 Hold"},
+		"rules do not evict the size":   {"gateway 30 Protect, gateway 31 Protect, gateway 32", 2, "gateway 31 Protect"},
 		"a rescue stays for a day":      {"etcd 1, etcd 2, etcd 3, etcd 4 oom, etcd 25 oom", 2, "etcd 3, etcd 25 oom"},
 	} {
 		if got := dropped(t, Retention{Keep: 50, Share: tc.share, MaxAge: 720 * time.Hour}, tc.newestFirst); !slices.Equal(got, fields(tc.want)) {

@@ -54,6 +54,7 @@ type objectKey struct{ namespace, name string }
 type tenant struct {
 	objectKey
 	scaler     string
+	hibernated bool
 	labels     map[string]string
 	components map[string]*component
 	risks      []risk
@@ -114,10 +115,10 @@ func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
 	}
 	b.tenants[objectKey{cs.Namespace, cs.Name}] = t
 	t.risks = b.risksOf(cs)
-	hibernated := slices.ContainsFunc(cs.Status.Conditions, func(c metav1.Condition) bool {
+	t.hibernated = slices.ContainsFunc(cs.Status.Conditions, func(c metav1.Condition) bool {
 		return c.Type == v1alpha1.ReadyCondition && c.Reason == v1alpha1.HibernatedReason
 	})
-	if len(cs.Status.Components) == 0 || hibernated { // A hibernated tenant requests no resources.
+	if len(cs.Status.Components) == 0 || t.hibernated { // A hibernated tenant requests no resources.
 		b.countedComponent(t, "")
 		return
 	}

@@ -23,7 +23,12 @@ func parseBy(by string) (grouping, error) {
 	case by == "namespace", by == "owner":
 		return func(comp *component) string { return comp.tenant.namespace }, nil
 	case by == "component":
-		return func(comp *component) string { return cmp.Or(comp.name, "(not yet reconciled)") }, nil
+		return func(comp *component) string {
+			if comp.tenant.hibernated {
+				return cmp.Or(comp.name, "(hibernated)")
+			}
+			return cmp.Or(comp.name, "(not yet reconciled)")
+		}, nil
 	case isLabel && key != "":
 		return func(comp *component) string { return cmp.Or(comp.tenant.labels[key], "(no "+key+" label)") }, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
+	"github.com/metapilot/metapilot/scaler/record"
 )
 
 // History is one component's data for the period of a report.
@@ -68,7 +69,7 @@ func (h *History) appliedResizes() (all []*v1alpha1.ScalingRecord) {
 		switch r.Status.Phase {
 		case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld:
 		default:
-			if r.Spec.Decision != v1alpha1.DecisionRestart && r.Spec.Decision != v1alpha1.DecisionHold {
+			if category := record.CategoryOf(r); category == record.Resize || category == record.StepDown {
 				all = append(all, r)
 			}
 		}

@@ -48,3 +48,17 @@ func TestReportListsTenantsThatCouldHibernate(t *testing.T) {
 		t.Errorf("got %q and %q", fields, rows)
 	}
 }
+
+func TestHibernatedTenantsHaveTheirOwnLine(t *testing.T) {
+	now := time.Date(2027, 1, 4, 0, 0, 0, 0, time.UTC)
+	b, err := New(Options{From: now, To: now, Top: 5, By: []string{"component"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cs := &v1alpha1.ClusterScaler{}
+	cs.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReadyCondition, Reason: v1alpha1.HibernatedReason}}
+	b.Scaler(cs, "asleep")
+	if lines := b.lines[0]; len(lines) != 1 || lines["(hibernated)"] == nil {
+		t.Errorf("got the lines %v", lines)
+	}
+}
