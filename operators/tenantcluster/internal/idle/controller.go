@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/controller/shard"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
@@ -124,8 +126,9 @@ func (r *Reconciler) withAPIServers(
 	if err != nil {
 		return err
 	}
-	return tenantapi.WithAPIServers(ctx, r.Client, tc, pods.Items, func(servers []kubernetes.Interface) error {
-		if len(servers) < len(pods.Items) {
+	live := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return podresize.Finished(&p) })
+	return tenantapi.WithAPIServers(ctx, r.Client, tc, live, func(servers []kubernetes.Interface) error {
+		if len(servers) < len(live) {
 			return errors.New("an API server is not ready")
 		}
 		return use(ctx, servers)
