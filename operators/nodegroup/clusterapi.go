@@ -56,10 +56,13 @@ func readDeployment(ctx context.Context, reader client.Reader, name client.Objec
 	strategy, _, _ := unstructured.NestedString(md.Object, "spec", "rollout", "strategy", "type")
 	observed, _, _ := unstructured.NestedInt64(md.Object, "status", "observedGeneration")
 	machines, err := readMachines(ctx, reader, name)
+	if err != nil {
+		return nil, err
+	}
 	return &plan.Deployment{
 		ResourceVersion: md.GetResourceVersion(), Replicas: int32(replicas), Current: observed == md.GetGeneration(),
 		OnDelete: strategy == "OnDelete", Conflict: conflictOf(md), Machines: machines,
-	}, err
+	}, nil
 }
 
 func conflictOf(md *unstructured.Unstructured) string {
