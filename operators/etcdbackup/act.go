@@ -26,7 +26,7 @@ func (r *Reconciler) act(ctx context.Context, s *state, p plan.Plan) error {
 func (r *Reconciler) changeAgent(ctx context.Context, s *state, change plan.Change) error {
 	switch change {
 	case plan.Run:
-		applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: &r.writes}
+		applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: r.writes.Of(s.Backup)}
 		for _, object := range s.desired {
 			if _, err := applier.Apply(ctx, object); err != nil {
 				return err

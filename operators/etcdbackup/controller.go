@@ -50,7 +50,7 @@ type Reconciler struct {
 	// Locate replaces the address of agent pods in tests.
 	Locate agentrun.Locator
 
-	writes apply.History
+	writes apply.Histories
 }
 
 // SetupWithManager registers the controller.
@@ -70,7 +70,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(backupRole, drillRole)))
 	}
 	return prober.Complete(templatesize.Watch(b, r.Client, r.backupsOf), r, prober.Options{
-		Workers: r.Workers, Forget: exported.Forget,
+		Workers: r.Workers, Forget: r.forget,
 		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdBackup) string { return o.Spec.ClusterRef.Name }),
 	})
 }
@@ -104,7 +104,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, err
 	}
 	if backup == nil || backup.DeletionTimestamp != nil {
-		exported.Forget(request.NamespacedName)
+		r.forget(request.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
@@ -158,4 +158,9 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p 
 		}
 	}
 	return err
+}
+
+func (r *Reconciler) forget(key client.ObjectKey) {
+	exported.Forget(key)
+	r.writes.Forget(key)
 }

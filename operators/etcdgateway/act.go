@@ -82,7 +82,7 @@ func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
 }
 
 func (r *Reconciler) apply(ctx context.Context, g *gateway, objects ...client.Object) error {
-	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: &r.writes}
+	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: r.writes.Of(g.Cluster)}
 	for _, object := range objects {
 		if err := r.checkNameIsFree(ctx, g, object); err != nil {
 			return err

@@ -58,7 +58,7 @@ type Reconciler struct {
 	// Locate replaces the address of a pod's admin API in tests.
 	Locate func(*corev1.Pod) string
 
-	writes apply.History
+	writes apply.Histories
 }
 
 // SetupWithManager registers the controller.
@@ -76,7 +76,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b = templatesize.Watch(b, r.Client, func(_ context.Context, cluster client.ObjectKey) []reconcile.Request {
 		return []reconcile.Request{{NamespacedName: cluster}}
 	})
-	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client)})
+	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client), Forget: r.writes.Forget})
 }
 
 var membersChanged = watches.Changes(func(ec *v1alpha1.EtcdCluster) any {
@@ -118,6 +118,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*gateway, error) {
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, key)
 	if ec == nil || ec.DeletionTimestamp != nil {
+		r.writes.Forget(key)
 		return nil, err
 	}
 	g, err := r.observe(ctx, ec, r.Cache)

@@ -64,11 +64,11 @@ func (r *Reconciler) run(ctx context.Context, s *state, p *plan.Plan) error {
 	if s.Mirror.Spec.Learner != nil {
 		return r.runLearner(ctx, s, p, objects)
 	}
-	return r.apply(ctx, append(objects, s.newDeployment(r.Config))...)
+	return r.apply(ctx, s, append(objects, s.newDeployment(r.Config))...)
 }
 
-func (r *Reconciler) apply(ctx context.Context, objects ...client.Object) error {
-	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: &r.writes}
+func (r *Reconciler) apply(ctx context.Context, s *state, objects ...client.Object) error {
+	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: r.writes.Of(s.Mirror)}
 	for _, object := range objects {
 		if _, err := applier.Apply(ctx, object); err != nil {
 			return err
@@ -89,14 +89,14 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 	set := s.newLearner(r.Config, p)
 	hash := set.Spec.Template.Annotations[templateAnnotation]
 	if s.learner != nil && s.learner.Spec.Template.Annotations[templateAnnotation] == hash {
-		return errors.Join(r.apply(ctx, append(secrets, s.newService(), set)...), r.replaceOutdated(ctx, s, hash))
+		return errors.Join(r.apply(ctx, s, append(secrets, s.newService(), set)...), r.replaceOutdated(ctx, s, hash))
 	}
 	// Try the new pod in a dry run: a StatefulSet reports no rejection, and the running pod would be lost.
 	pod := &corev1.Pod{ObjectMeta: meta(s.Mirror, set.Name+"-0"), Spec: *set.Spec.Template.Spec.DeepCopy()}
 	if err := r.Client.Create(ctx, pod, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
 		return err
 	}
-	return r.apply(ctx, append(secrets, s.newService(), set)...)
+	return r.apply(ctx, s, append(secrets, s.newService(), set)...)
 }
 
 // replaceOutdated deletes the learner's pod once the StatefulSet would create it from the current template.

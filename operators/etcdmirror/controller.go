@@ -41,7 +41,7 @@ type Reconciler struct {
 	// Locate replaces the address of agent pods in tests.
 	Locate agentrun.Locator
 
-	writes apply.History
+	writes apply.Histories
 }
 
 // SetupWithManager registers the controller. Clusters and restores are not watched, because a mirror is polled anyway.
@@ -51,7 +51,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(role)))
 	}
 	return prober.Complete(b, r, prober.Options{
-		Workers: r.Workers, Forget: exported.Forget,
+		Workers: r.Workers, Forget: r.forget,
 		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdMirror) string { return o.Spec.Source.Name }),
 	})
 }
@@ -61,7 +61,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	mirror, err := agentrun.Find[v1alpha1.EtcdMirror](ctx, r.Direct, request.NamespacedName)
 	if mirror == nil {
 		if err == nil {
-			exported.Forget(request.NamespacedName)
+			r.forget(request.NamespacedName)
 		}
 		return reconcile.Result{}, err
 	}
@@ -90,4 +90,9 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdMirror, p 
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
 	measure(after)
 	return status.Report(ctx, r.Client, r.Recorder, before, after)
+}
+
+func (r *Reconciler) forget(key client.ObjectKey) {
+	exported.Forget(key)
+	r.writes.Forget(key)
 }

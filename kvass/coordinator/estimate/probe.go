@@ -40,23 +40,22 @@ type prober struct {
 	slots        chan struct{}
 
 	lock    sync.Mutex
-	hosts   map[string]*sync.Mutex
+	hosts   map[string]chan struct{} // closed when the last queued probe of the host ends
 	clients map[*config.ScrapeConfig]*http.Client
 }
 
 func newProber(ctx context.Context, log *slog.Logger, o Options) *prober {
 	return &prober{
 		ctx: ctx, log: log, maxBodyBytes: o.Body, slots: make(chan struct{}, o.AtOnce),
-		hosts: map[string]*sync.Mutex{}, clients: map[*config.ScrapeConfig]*http.Client{},
+		hosts: map[string]chan struct{}{}, clients: map[*config.ScrapeConfig]*http.Client{},
 	}
 }
 
 // start probes a target in the background and calls done with the result. Each host gets one probe at a time.
 func (p *prober) start(t *discovery.Target, done func(Load, bool)) {
 	go func() {
-		host := p.hostLock(t)
-		host.Lock()
-		defer host.Unlock()
+		unlock := p.lockHost(t)
+		defer unlock()
 		select {
 		case <-p.ctx.Done():
 			return
@@ -82,14 +81,24 @@ func withoutURL(err error) error {
 	return err
 }
 
-func (p *prober) hostLock(t *discovery.Target) *sync.Mutex {
+// lockHost waits for the earlier probes of a target's host. A host without probes takes no memory.
+func (p *prober) lockHost(t *discovery.Target) (unlock func()) {
 	name := (&url.URL{Host: t.Labels.Get(model.AddressLabel)}).Hostname()
 	p.lock.Lock()
-	defer p.lock.Unlock()
-	if p.hosts[name] == nil {
-		p.hosts[name] = &sync.Mutex{}
+	previous, done := p.hosts[name], make(chan struct{})
+	p.hosts[name] = done
+	p.lock.Unlock()
+	if previous != nil {
+		<-previous
 	}
-	return p.hosts[name]
+	return func() {
+		p.lock.Lock()
+		defer p.lock.Unlock()
+		close(done)
+		if p.hosts[name] == done {
+			delete(p.hosts, name)
+		}
+	}
 }
 
 func (p *prober) client(c *config.ScrapeConfig) (*http.Client, error) {

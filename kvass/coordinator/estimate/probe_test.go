@@ -1,7 +1,9 @@
 package estimate
 
 import (
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
@@ -24,8 +26,22 @@ func TestOnlyProbesOfOneHostWaitForEachOther(t *testing.T) {
 		{"[fd00::1]:9100", "[fd00::1]:9200", true},
 		{"[fd00::1]:9100", "[fd00::2]:9100", false},
 	} {
-		if got := p.hostLock(target(test.a)) == p.hostLock(target(test.b)); got != test.sameHost {
-			t.Errorf("%s and %s share a lock: got %t, want %t", test.a, test.b, got, test.sameHost)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			var ran atomic.Bool
+			unlock := p.lockHost(target(test.a))
+			go func() {
+				p.lockHost(target(test.b))()
+				ran.Store(true)
+			}()
+			synctest.Wait()
+			if waits := !ran.Load(); waits != test.sameHost {
+				t.Errorf("%s waits for %s: got %t, want %t", test.b, test.a, waits, test.sameHost)
+			}
+			unlock()
+			synctest.Wait()
+			if !ran.Load() || len(p.hosts) > 0 {
+				t.Errorf("the second probe ran: %t; hosts that are still stored: %v", ran.Load(), p.hosts)
+			}
+		})
 	}
 }

@@ -28,8 +28,7 @@ func (r *Reconciler) remove(ctx context.Context, objects []metav1.Object) (faile
 
 // applier returns an Applier that compares objects with the cache, but the StatefulSet with the one the plan has seen.
 func (r *Reconciler) applier(cache client.Client, l *liveSet) apply.Applier {
-	history, _ := r.writes.LoadOrStore(client.ObjectKeyFromObject(l.cluster), &apply.History{})
-	return apply.Applier{Client: observedSet{cache, l.set}, Owner: fieldManager, History: history.(*apply.History)}
+	return apply.Applier{Client: observedSet{cache, l.set}, Owner: fieldManager, History: r.writes.Of(l.cluster)}
 }
 
 // observedSet reads the observed StatefulSet, so that a later resize by the cluster-scaler is not reverted as drift.

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -19,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/internal/apply"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 
@@ -38,16 +38,14 @@ type Reconciler struct {
 	// Dialer, if set, opens the connections to members.
 	Dialer etcdaccess.Dialer
 
-	writes sync.Map // key of an EtcdCluster -> *apply.History
+	writes apply.Histories
 }
-
-func (r *Reconciler) forget(key client.ObjectKey) { r.writes.Delete(key) }
 
 // Reconcile observes, decides, acts and reports for one standalone cluster.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	ec, err := r.standaloneCluster(ctx, request.NamespacedName)
 	if ec == nil {
-		r.forget(request.NamespacedName)
+		r.writes.Forget(request.NamespacedName)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if !ec.DeletionTimestamp.IsZero() {

@@ -41,7 +41,7 @@ func isPaused(tc *v1alpha1.TenantCluster) bool {
 func (r *Reconciler) readTenant(ctx context.Context, reader client.Reader, key client.ObjectKey) (*tenantEtcd, error) {
 	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, reader, key)
 	if ec == nil || ec.Spec.Tenant == nil || !ec.DeletionTimestamp.IsZero() {
-		r.forget(key)
+		r.writes.Forget(key)
 		return nil, err
 	}
 	target, err := etcdaccess.Resolve(ctx, reader, ec)

@@ -52,7 +52,7 @@ func controllerFor(m ctrl.Manager, name string, selects func(v1alpha1.EtcdCluste
 }
 
 func (r *Reconciler) complete(b *builder.Builder, reconciler reconcile.Reconciler) error {
-	return prober.Complete(b, reconciler, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client), Forget: r.forget})
+	return prober.Complete(b, reconciler, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client), Forget: r.writes.Forget})
 }
 
 // clusterInputs returns the fields whose change triggers a reconcile. It omits the frequent updates about members.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
 // Back-off for writing the same content to the same object again and again.
@@ -24,6 +25,18 @@ type History struct {
 	lock   sync.Mutex
 	writes map[string]map[string]write // by namespace, then by kind and name
 }
+
+// Histories has a History for each owner, such as an EtcdBackup, that shares its namespace with other owners.
+type Histories struct{ byOwner sync.Map }
+
+// Of returns an owner's History.
+func (h *Histories) Of(owner client.Object) *History {
+	history, _ := h.byOwner.LoadOrStore(client.ObjectKeyFromObject(owner), &History{})
+	return history.(*History)
+}
+
+// Forget drops the History of an owner that is gone.
+func (h *Histories) Forget(owner client.ObjectKey) { h.byOwner.Delete(owner) }
 
 // write is the latest write of one object.
 type write struct {
