@@ -48,10 +48,10 @@ func measure(ctx context.Context, o options) error {
 	}
 	all := sizesOf(rows)
 	rows = append(rows, extrapolateLimits(all)...)
-	if err := os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(drawChart(all)), 0o644); err != nil {
+	if err := bench.Write(os.Stdout, o.out, "fleet", rows); err != nil {
 		return err
 	}
-	return bench.Write(os.Stdout, o.out, "fleet", rows)
+	return os.WriteFile(filepath.Join(o.out, "fleet.svg"), []byte(drawChart(all)), 0o644)
 }
 
 // sizeSuffix returns the suffix of a fleet size in metric names.

@@ -31,5 +31,8 @@ func drawLoads(folder string, loads [len(strategies)][]float64) error {
 	panel.Series = append(panel.Series, chart.Series{
 		Name: "capacity", Color: chart.Gray, Style: chart.Dashed, Points: []chart.Point{{X: 1, Y: 1}, {X: comparedShards, Y: 1}},
 	})
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return err
+	}
 	return os.WriteFile(filepath.Join(folder, "kvass-loads.svg"), []byte(chart.SVG(1, panel)), 0o644)
 }

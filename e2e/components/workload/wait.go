@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"strconv"
 	"sync/atomic"
 	"syscall"
@@ -31,6 +32,7 @@ func hog(mib string) error {
 		held = append(held, block)
 	}
 	fmt.Println("holding", len(held), "MiB")
+	defer runtime.KeepAlive(held)
 	return wait()
 }
 
