@@ -3,7 +3,6 @@ package etcdbackup
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -34,7 +33,7 @@ func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
 	}
 	if pod := s.drillPod; pod != nil {
 		result := agentrun.ExitResult(pod)
-		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result, b.Status.LastDrill)
+		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result)
 		if err := r.checkFit(ctx, s, result); err != nil {
 			return err
 		}
@@ -78,7 +77,7 @@ func (s *state) observeDrillSchedule() {
 	s.Drill.Due = schedule.Next(last.UTC())
 }
 
-func drillResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.RestoreDrill {
+func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
 	if result.Refusal != nil {
 		return &v1alpha1.RestoreDrill{Reason: result.Refusal.Reason, Message: agentpod.Truncate(result.Refusal.Error())}
 	}
@@ -86,7 +85,7 @@ func drillResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.
 		return nil
 	}
 	if result.ChecksumsOnly {
-		return checksumsResult(result, last)
+		return &v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: result.Revision}
 	}
 	rounded := func(d time.Duration) *metav1.Duration {
 		return &metav1.Duration{Duration: max(0, d).Round(time.Millisecond)}
@@ -95,16 +94,6 @@ func drillResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.
 		Succeeded: true, Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
 		Duration: rounded(time.Duration(result.Seconds * float64(time.Second))),
 	}
-}
-
-// checksumsResult converts the result of a drill that only verified checksums. Those cannot disprove an earlier hash
-// mismatch, so that failure is kept, which also keeps retention from deleting older snapshots.
-func checksumsResult(result agentapi.Result, last *v1alpha1.RestoreDrill) *v1alpha1.RestoreDrill {
-	if last == nil || last.Reason != agentapi.ReasonHashMismatch {
-		return &v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: result.Revision}
-	}
-	const prefix = "add the private key to the encryption Secret for one drill, to check this earlier failure again: "
-	return &v1alpha1.RestoreDrill{ChecksumsOnly: true, Reason: last.Reason, Message: prefix + strings.TrimPrefix(last.Message, prefix)}
 }
 
 // checkFit fails a drill (a test restore) whose data the cluster could not start with, as a real restore would.
@@ -151,7 +140,7 @@ func (r *Reconciler) observeKMSCheck(ctx context.Context, s *state, result agent
 	return nil
 }
 
-// dryRun returns that EtcdRestore. The drill's pod owns it, so it is garbage-collected however the drill ends.
+// dryRun returns the EtcdRestore of the KMS check. The drill's pod owns it, so it is deleted however the drill ends.
 func dryRun(s *state) *v1alpha1.EtcdRestore {
 	b, pod := s.Backup, s.drillPod
 	return &v1alpha1.EtcdRestore{

@@ -143,15 +143,10 @@ func (f *fixture) checkMove() {
 
 func TestChecksumsAreNotReportedAsARestore(t *testing.T) {
 	checksums := agentapi.Result{Done: true, ChecksumsOnly: true, Revision: 5, Seconds: 1}
-	got := drillResult(checksums, &v1alpha1.RestoreDrill{Reason: agentapi.ReasonTruncated})
-	if *got != (v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: 5}) {
-		t.Errorf("after a damaged object was replaced: %+v", got)
+	if got := drillResult(checksums); *got != (v1alpha1.RestoreDrill{Succeeded: true, ChecksumsOnly: true, Revision: 5}) {
+		t.Errorf("checksums are reported as %+v", got)
 	}
-	got = drillResult(checksums, &v1alpha1.RestoreDrill{Reason: agentapi.ReasonHashMismatch, Message: "a member is damaged"})
-	if got.Succeeded || got.Reason != agentapi.ReasonHashMismatch || *drillResult(checksums, got) != *got {
-		t.Errorf("checksums have changed what a restore found: %+v", got)
-	}
-	if got = drillResult(agentapi.Result{Done: true}, got); !got.Succeeded || got.Duration == nil {
-		t.Errorf("a restore has not ended the failure: %+v", got)
+	if got := drillResult(agentapi.Result{Done: true}); !got.Succeeded || got.ChecksumsOnly || got.Duration == nil {
+		t.Errorf("a restore is reported as %+v", got)
 	}
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -60,7 +61,19 @@ func (p *Plan) followKMSCheck(check KMSCheck, start, now time.Time) {
 	}
 }
 
+// recordDrill stores a result. An earlier hash mismatch stays until a drill restores the data, because nothing else
+// disproves it, and it keeps retention from deleting the last good snapshot.
 func (p *Plan) recordDrill(start time.Time, result v1alpha1.RestoreDrill) {
+	const mismatch, separator = "HashMismatch", "; this earlier failure remains: "
+	restored := result.Succeeded && !result.ChecksumsOnly
+	if last := p.Status.LastDrill; last != nil && last.Reason == mismatch && result.Reason != mismatch && !restored {
+		if result.ChecksumsOnly {
+			result.Message = "add the private key to the encryption Secret for one drill, because checksums are not enough"
+		}
+		_, finding, _ := strings.Cut(last.Message, separator)
+		result.Succeeded, result.Reason = false, mismatch
+		result.Message += separator + cmp.Or(finding, last.Message)
+	}
 	result.Time = metav1.NewTime(start.Truncate(time.Second))
 	p.Status.LastDrill = &result
 }
