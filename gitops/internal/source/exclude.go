@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/fluxcd/pkg/sourceignore"
 	"github.com/fluxcd/pkg/sourceignore/gitignore"
@@ -46,8 +47,10 @@ func (s *Files) WithSourceIgnore(rules string) *Files {
 		}
 		return patterns[folder]
 	}
-	defaults := append(sourceignore.VCSPatterns(nil), sourceignore.DefaultPatterns(nil)...)
+	vcs, defaults := sourceignore.VCSPatterns(nil), sourceignore.NewDefaultMatcher(nil, nil)
 	own := sourceignore.ReadPatterns(strings.NewReader(rules), nil)
+	// Flux applies its defaults, such as *.png and .github/, only if the whole repository has no rule of its own.
+	hasRules := sync.OnceValue(func() bool { return len(own) > 0 || s.hasIgnoreRules(path.Clean(top)) })
 	filtered := *s
 	filtered.Filter = "flux " + rules
 	filtered.Ignored = func(name string, isDir bool) bool {
@@ -62,13 +65,23 @@ func (s *Files) WithSourceIgnore(rules string) *Files {
 			return false
 		}
 		steps := strings.Split(inside, "/")
-		all := slices.Clone(defaults)
+		all := slices.Clone(vcs)
 		for i := range steps {
 			all = append(all, patternsOf(steps[:i:i])...)
 		}
-		return sourceignore.NewMatcher(append(all, own...)).Match(steps, false)
+		return sourceignore.NewMatcher(append(all, own...)).Match(steps, false) || defaults.Match(steps, false) && !hasRules()
 	}
 	return &filtered
+}
+
+// hasIgnoreRules reports whether a .sourceignore has a rule at or below a path from the top of the Git repository.
+func (s *Files) hasIgnoreRules(folder string) bool {
+	text, _ := s.ReadBytes(s.Relative(path.Join(folder, sourceignore.IgnoreFile)))
+	entries, _ := fs.ReadDir(s.Top, folder)
+	return len(sourceignore.ReadPatterns(bytes.NewReader(text), nil)) > 0 || slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		name := path.Join(folder, e.Name())
+		return e.IsDir() && e.Name() != ".git" && !s.GitIgnored[name] && s.hasIgnoreRules(name)
+	})
 }
 
 // isLinked reports whether a name is a symbolic link, or lies below one.
