@@ -108,7 +108,7 @@ func TestPreflightRefusesWithoutAChange(t *testing.T) {
 		{"ClusterReadOnly", "allowMaintenance", func(w *world) { w.o.Target.Object.Spec.Imported = &v1alpha1.ImportedEtcd{} }},
 		{"InvalidRequest", "belongs to a tenant", func(w *world) { w.o.Target.Object.Spec.Tenant = &v1alpha1.TenantEtcd{} }},
 		{"ClusterMoved", "has moved to next", func(w *world) { w.o.Source.Object = new(routed("old", "next")) }},
-		{"InvalidRequest", "no fence would pause them all", func(w *world) { w.o.Source.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "old")} }},
+		{"InvalidRequest", "could not pause them all", func(w *world) { w.o.Source.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "old")} }},
 		{"InvalidRequest", "serves the clients of x", func(w *world) { w.o.Target.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "new")} }},
 		{"InvalidRequest", "spec.etcd.dedicated", func(w *world) { w.asSplitAfterMigration(); w.o.Source.RoutedFrom = nil }},
 		{"ClusterReadOnly", "EtcdCluster old", func(w *world) {

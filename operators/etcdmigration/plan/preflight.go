@@ -90,7 +90,7 @@ func (d *decision) chooseGateway() phase.Outcome {
 	case len(inbound) == 0: // No other cluster's gateway routes to the source.
 	case len(inbound) > 1 || source.Spec.Gateway != nil || d.entryPoint() == source:
 		return refuse(InvalidRequestReason, "clients reach EtcdCluster %s through the gateway of %s and in other ways, so "+
-			"no fence would pause them all; leave them one gateway", source.Name, inbound[0].Name)
+			"a cutover could not pause them all; route all clients through one gateway", source.Name, inbound[0].Name)
 	}
 	return d.useGateway(d.entryPoint())
 }

@@ -21,7 +21,7 @@ func ProposalsToAPI(proposals []model.Proposal) (out []v1alpha1.Proposal) {
 	return out
 }
 
-// VerdictsToAPI converts the verdicts of the guards.
+// VerdictsToAPI converts each guard's result: whether it blocks the change (Held), and its message (Says).
 func VerdictsToAPI(verdicts []model.Verdict) (out []v1alpha1.GuardVerdict) {
 	for _, v := range verdicts {
 		converted := v1alpha1.GuardVerdict{Guard: v.Guard, Resource: string(v.Resource), Held: v.Held, Says: v.Says}
@@ -36,6 +36,7 @@ func VerdictsToAPI(verdicts []model.Verdict) (out []v1alpha1.GuardVerdict) {
 // DecisionFromRecord converts a ScalingRecord to the history entry that later decisions read.
 func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
 	spec := &r.Spec
+	sizeWasWritten := r.Status.Phase != "" && r.Status.Phase != v1alpha1.PhaseDecided
 	d := model.Decided{
 		Decision: model.Decision(spec.Decision),
 		DryRun:   spec.DryRun,
@@ -44,14 +45,14 @@ func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
 		At:       spec.DecidedAt.Time,
 		Source:   spec.Source,
 		Guard:    BlockingGuard(spec),
-		Stored:   r.Status.Phase != "" && r.Status.Phase != v1alpha1.PhaseDecided,
+		Stored:   sizeWasWritten,
 
 		BoostedFrom: QuantityFromAPI(model.CPU, spec.BoostedFrom),
 	}
 	if spec.Decision == v1alpha1.DecisionRevert {
 		d.Reason = spec.Reason
 	}
-	if spec.Unserved != nil {
+	if spec.Unserved != nil { // API requests that were queued or rejected before a replica was added
 		d.Unserved = spec.Unserved.MilliValue()
 	}
 	addOutcome(&d, &r.Status)
@@ -67,18 +68,18 @@ func BlockingGuard(spec *v1alpha1.ScalingRecordSpec) string {
 	return spec.Guards[i].Guard
 }
 
-// addOutcome sets when the pods had the size (Had), the result of the first check, and any rollback's time (Regret).
+// addOutcome copies what happened after the decision was applied.
 func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {
 	if status.EffectiveAt != nil {
-		d.Had = status.EffectiveAt.Time
+		d.Had = status.EffectiveAt.Time // when all pods first ran with the new size
 	}
 	if status.Phase == v1alpha1.PhaseSuperseded { // A superseded decision is never checked, so it counts as good.
 		d.Checked, d.Good = true, true
 	}
 	if n := len(status.Outcomes); n > 0 {
-		d.Checked, d.Good = true, status.Outcomes[0].Good
+		d.Checked, d.Good = true, status.Outcomes[0].Good // whether the first outcome check passed
 		if status.Phase == v1alpha1.PhaseRegretted {
-			d.Regret = status.Outcomes[n-1].At.Time
+			d.Regret = status.Outcomes[n-1].At.Time // when the change was rolled back
 		}
 	}
 }
