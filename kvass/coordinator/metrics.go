@@ -28,6 +28,7 @@ type metrics struct {
 	isolated     prometheus.Gauge
 	configErrors *prometheus.GaugeVec
 	undiscovered *prometheus.GaugeVec
+	shardCount   int                      // in the last report
 	reported     map[undiscoveredJob]bool // the label values that undiscovered currently exports
 }
 
@@ -142,9 +143,12 @@ func (m *metrics) reportConfig(active *activeConfig, v *View) {
 }
 
 func (m *metrics) reportShards(v *View) {
-	m.load.Reset()
-	m.series.Reset()
-	m.staleSeries.Reset()
+	if len(v.Shards) < m.shardCount { // Otherwise no series is obsolete, and a Reset could hide one from a scrape.
+		m.load.Reset()
+		m.series.Reset()
+		m.staleSeries.Reset()
+	}
+	m.shardCount = len(v.Shards)
 	lost := 0.0
 	for i := range v.Shards {
 		s := &v.Shards[i]

@@ -160,20 +160,20 @@ func (j *job) applyRemovals(now time.Time, delay RemovalDelay) {
 	case now.Sub(j.delayedSince) >= delay.For:
 		gone, j.delayedSince = nil, time.Time{}
 	}
-	j.retained = len(gone)
-	j.targets = j.discovered
-	if len(gone) > 0 {
-		j.targets = sortUnique(slices.Concat(j.discovered, gone))
-	}
-	j.applyTargetLimit()
+	j.setTargets(gone)
 }
 
-// applyTargetLimit enforces target_limit across all shards. It keeps the lowest keys, so the choice is stable.
-func (j *job) applyTargetLimit() {
-	j.overLimit = 0
-	if limit := int(j.config.TargetLimit); limit > 0 && len(j.targets) > limit {
-		j.overLimit = len(j.targets) - limit
-		j.targets = j.targets[:limit:limit]
+// setTargets enforces target_limit across all shards. Vanished targets get only the places that discovered ones leave.
+// It keeps the lowest keys, so the choice is stable.
+func (j *job) setTargets(vanished []Target) {
+	j.targets = j.discovered
+	if limit := int(j.config.TargetLimit); limit > 0 {
+		j.targets = slices.Clip(j.targets[:min(limit, len(j.targets))])
+		vanished = vanished[:min(limit-len(j.targets), len(vanished))]
+	}
+	j.overLimit, j.retained = len(j.discovered)-len(j.targets), len(vanished)
+	if len(vanished) > 0 {
+		j.targets = sortUnique(slices.Concat(j.targets, vanished))
 	}
 }
 

@@ -110,3 +110,13 @@ func TestTargetLimitIsOfAllShards(t *testing.T) {
 		t.Errorf("got %d targets and %d beyond, want the same 10 and 89", len(w.job.targets), w.job.overLimit)
 	}
 }
+
+func TestVanishedTargetsDoNotDisplaceLiveOnes(t *testing.T) {
+	w := newWorld(10)
+	w.update(0, 100, true)
+	w.update(time.Hour, 100, true)
+	w.update(time.Second, 3, true)
+	if lost := missing(w.job.discovered, w.job.targets); len(lost) > 0 || w.job.retained != 7 || w.job.overLimit != 0 {
+		t.Errorf("%d live targets are not scraped, %d are retained and %d over the limit", len(lost), w.job.retained, w.job.overLimit)
+	}
+}
