@@ -50,11 +50,14 @@ func AddResource(kustomization []byte, file string) ([]byte, error) {
 	}
 	lines := strings.SplitAfter(string(kustomization), "\n")
 	key, list := child(roots[0], "resources")
+	newList := indented(roots[0].Column-1, "resources:") + indented(roots[0].Column-1, "- "+file)
 	switch {
 	case key == nil:
-		return replaceLines(lines, roots[0].Line, roots[0].Line, "resources:\n- "+file+"\n"), nil
+		return replaceLines(lines, roots[0].Line, roots[0].Line, newList), nil
+	case list.Kind == yaml.AliasNode:
+		return nil, errors.New("resources is a YAML alias; write the list in its place, so that a resource can be added")
 	case list.Kind != yaml.SequenceNode:
-		return replaceLines(lines, key.Line, key.Line+1, "resources:\n- "+file+"\n"), nil
+		return replaceLines(lines, key.Line, key.Line+1, newList), nil
 	case slices.ContainsFunc(list.Content, func(item *yaml.Node) bool { return path.Clean(item.Value) == file }):
 		return kustomization, nil
 	case list.Style&yaml.FlowStyle != 0:
