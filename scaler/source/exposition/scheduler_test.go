@@ -59,9 +59,13 @@ func serve(t *testing.T, budget *Budget, targets ...*fakeTarget) *fleet {
 		}
 		f.peak = max(f.peak, f.running)
 		f.lock.Unlock()
-		select {
-		case <-ctx.Done():
-		case <-time.After(target.latency):
+		// Timers that are due at once run in parallel. In a synctest bubble they share one context of the race detector,
+		// which can crash Go 1.26.
+		if target.latency > 0 {
+			select {
+			case <-ctx.Done():
+			case <-time.After(target.latency):
+			}
 		}
 		f.lock.Lock()
 		defer f.lock.Unlock()
