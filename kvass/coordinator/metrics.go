@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -28,7 +29,7 @@ type metrics struct {
 	isolated     prometheus.Gauge
 	configErrors *prometheus.GaugeVec
 	undiscovered *prometheus.GaugeVec
-	shardCount   int                      // in the last report
+	lastShards   []Shard                  // in the last report
 	reported     map[undiscoveredJob]bool // the label values that undiscovered currently exports
 }
 
@@ -143,12 +144,12 @@ func (m *metrics) reportConfig(active *activeConfig, v *View) {
 }
 
 func (m *metrics) reportShards(v *View) {
-	if len(v.Shards) < m.shardCount { // Otherwise no series is obsolete, and a Reset could hide one from a scrape.
-		m.load.Reset()
+	if !slices.EqualFunc(m.lastShards, v.Shards, func(a, b Shard) bool { return a.Name == b.Name }) {
+		m.load.Reset() // Only when the shards change, because a scrape can miss the series meanwhile.
 		m.series.Reset()
 		m.staleSeries.Reset()
 	}
-	m.shardCount = len(v.Shards)
+	m.lastShards = v.Shards
 	lost := 0.0
 	for i := range v.Shards {
 		s := &v.Shards[i]

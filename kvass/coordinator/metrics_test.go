@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 )
 
 func TestUndiscoveredJobsAreExported(t *testing.T) {
@@ -40,4 +41,23 @@ func TestUndiscoveredJobsAreExported(t *testing.T) {
 		w.configure(t, twenty()+"- {job_name: custom}\n- {job_name: broken}\n")
 		expect()
 	})
+}
+
+func TestShardSeriesLastAsLongAsTheirShard(t *testing.T) {
+	m := newMetrics(prometheus.NewRegistry())
+	report := func(name string) {
+		var s Shard
+		s.Name = name
+		m.reportShards(&View{Shards: []Shard{s}})
+	}
+	report("a")
+	series := m.load.WithLabelValues("a")
+	report("a")
+	if m.load.WithLabelValues("a") != series {
+		t.Error("the series was deleted and created again")
+	}
+	report("b")
+	if got := testutil.CollectAndCount(m.load); got != 1 {
+		t.Errorf("got %d series for one renamed shard", got)
+	}
 }
