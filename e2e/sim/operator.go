@@ -18,11 +18,11 @@ func runOperator(f *fleet, t *tenant) {
 		}
 		for i, p := range c.pods {
 			switch {
-			case f.mustRecreate(c, p):
+			case c.mustRecreate(p):
 				p.release()
 				c.pods[i] = f.newPod(c, p.number)
 				c.pods[i].crashLoopSince, c.pods[i].surge = p.crashLoopSince, p.surge
-			case p.running && p.size != c.size:
+			case p.size != c.size && (p.running || p.failures == 1): // The first restart has no backoff.
 				p.setSize(c.size)
 			default:
 				f.applyBoost(c, p)
@@ -37,10 +37,11 @@ func runOperator(f *fleet, t *tenant) {
 }
 
 // mustRecreate reports whether an outdated pod is unscheduled or in backoff, and so cannot be resized in place.
-func (f *fleet) mustRecreate(c *component, p *pod) bool {
+func (c *component) mustRecreate(p *pod) bool {
 	n := len(p.kills)
 	below := n > 0 && p.kills[n-1].Limit < c.size.Limits.Memory
-	return p.node == nil && p.size != c.size || !p.running && f.now.Before(p.backoffUntil) && (p.size != c.size || below)
+	inBackOff := !p.running && p.failures > 1 // A pod shows CrashLoopBackOff until the kubelet has restarted it.
+	return p.node == nil && p.size != c.size || inBackOff && (p.size != c.size || below)
 }
 
 // rollQuorum replaces the outdated quorum member that internal/controller/disruption selects, if any.
