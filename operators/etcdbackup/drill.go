@@ -108,8 +108,8 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 	}
 	var limits restorefit.Limits
 	limits.ReadMembers(s.target.Storage, members)
-	if s.target.Tenant != nil {
-		limits.ReadTenant(s.target.Tenant)
+	if tenant := s.keyOwner(); tenant != nil {
+		limits.ReadTenant(tenant)
 	}
 	switch problem := limits.Check(agentrun.RestoredData(result)); {
 	case problem.Reason != "":

@@ -48,12 +48,15 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 		plan.DeleteKMSCheck:     func() error { return agentrun.DeletePod(ctx, r.Client, s.kmsCheckPod, false) },
 		plan.RecordKMSPlugins:   func() error { return r.recordKMSPlugins(ctx, s) },
 		plan.DeleteSecrets:      func() error { return r.deleteSecrets(ctx, s) },
-		plan.RestoreCredentials: func() error { return r.restoreCredentials(ctx, s) },
-		plan.GenerateCAs:        func() error { return r.generateCAs(ctx, s) },
-		plan.Lock:               func() error { return r.lock(ctx, s) },
-		plan.Unlock:             func() error { return r.unlock(ctx, s) },
-		plan.HandOver:           func() error { return r.handOver(ctx, s, p.Identity, ordinal) },
-		plan.CreateClaim:        func() error { return r.createClaim(ctx, s, ordinal) },
+		plan.RestoreCredentials: func() error { return r.restoreCredentials(ctx, s, s.Cluster.TenantName()) },
+		plan.RestoreTenantCredentials: func() error {
+			return r.restoreCredentials(ctx, s, s.Cluster.Status.Serves)
+		},
+		plan.GenerateCAs: func() error { return r.generateCAs(ctx, s) },
+		plan.Lock:        func() error { return r.lock(ctx, s) },
+		plan.Unlock:      func() error { return r.unlock(ctx, s) },
+		plan.HandOver:    func() error { return r.handOver(ctx, s, p.Identity, ordinal) },
+		plan.CreateClaim: func() error { return r.createClaim(ctx, s, ordinal) },
 		plan.MarkClaim: func() error {
 			claim := s.claims[ordinal]
 			return r.patch(ctx, claim, func() { metav1.SetMetaDataAnnotation(&claim.ObjectMeta, plan.UIDAnnotation, uid) })

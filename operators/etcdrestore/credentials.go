@@ -17,13 +17,13 @@ import (
 
 const caValidity = 10 * 365 * 24 * time.Hour
 
-// restoreCredentials passes a tenant's bundle to the tenant controller, or creates a standalone cluster's missing CAs.
-func (r *Reconciler) restoreCredentials(ctx context.Context, s *state) error {
+// restoreCredentials passes the bundle to a tenant's controller. With no tenant, it creates the cluster's missing CAs.
+func (r *Reconciler) restoreCredentials(ctx context.Context, s *state, tenant string) error {
 	data, err := s.prepare.Bundle(ctx)
 	if err != nil {
 		return fmt.Errorf("fetching the credentials from pod %s: %w", s.preparePod.Name, err)
 	}
-	if tenant := s.Cluster.TenantName(); tenant != "" {
+	if tenant != "" {
 		labels := map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: s.Cluster.Namespace}
 		meta := agentrun.OwnedMeta(s.Restore, plan.LockKind, v1alpha1.RestoredCredentialsSecret(tenant), labels)
 		if from := s.Restore.Spec.Backup; from.AllowForeign && !from.UseSourceCredentials && !s.Workload.Exists {

@@ -57,8 +57,8 @@ type state struct {
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	return s, agentrun.Observe(ctx, s,
-		r.observeCluster, r.observeTenant, r.observeOthers, r.observeOperations, r.observeWorkload, r.observeSource,
-		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck)
+		r.observeCluster, r.observeTenant, r.observeServedTenant, r.observeOthers, r.observeOperations, r.observeWorkload,
+		r.observeSource, r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed, r.observeAdmission, r.observeKMSCheck)
 }
 
 func (s *state) key(name string) client.ObjectKey {
@@ -96,6 +96,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *state) (err error) {
 	return nil
 }
 
+// observeTenant reads the tenant that the cluster belongs to.
 func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 	if s.Cluster == nil || s.Cluster.Spec.Tenant == nil {
 		return nil
@@ -104,10 +105,6 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.InitialData, s.placement = s.tenant.Spec.InitialData, s.tenant.Spec.Placement
-	s.Workload.ReadTenant(s.tenant)
-	if stalled := apimeta.FindStatusCondition(s.tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
-		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
-	}
 	if name := s.tenant.Status.Namespace; name != "" && s.target == nil {
 		namespace, err := agentrun.Find[corev1.Namespace](ctx, r.Direct, client.ObjectKey{Name: name})
 		if err != nil {
@@ -115,7 +112,20 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 		}
 		s.NoVolumes = namespace == nil
 	}
-	pending, err := agentrun.Find[corev1.Secret](ctx, r.Direct, s.key(v1alpha1.RestoredCredentialsSecret(s.tenant.Name)))
+	return nil
+}
+
+// observeServedTenant reads the state of the tenant whose objects the cluster holds, also as a migration's target.
+func (r *Reconciler) observeServedTenant(ctx context.Context, s *state) error {
+	tenant := cmp.Or(s.tenant, s.servedTenant())
+	if tenant == nil {
+		return nil
+	}
+	s.Workload.ReadTenant(tenant)
+	if stalled := apimeta.FindStatusCondition(tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
+		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
+	}
+	pending, err := agentrun.Find[corev1.Secret](ctx, r.Direct, s.key(v1alpha1.RestoredCredentialsSecret(tenant.Name)))
 	s.CredentialsPending = pending != nil
 	return err
 }

@@ -136,7 +136,10 @@ func TestBackUpAndRestore(t *testing.T) {
 		f := newFixture(t, binary, etcdnames.Cluster{Namespace: fleet, Name: clusterName})
 		f.createNamespace(fleet, map[string]string{})
 		f.create(f.standalone(v1alpha1.InitialDataEmpty))
-		f.checkRebuild(f.startCluster("fleet/prod/first"))
+		f.serveTenant()
+		backup := f.startCluster("fleet/prod/first")
+		f.checkServedTenant(backup)
+		f.checkRebuild(backup)
 		f.checkSurvivor()
 	})
 }
@@ -150,19 +153,51 @@ func (f *fixture) standalone(initial v1alpha1.InitialData) *v1alpha1.EtcdCluster
 
 func (f *fixture) startTenant() *v1alpha1.EtcdBackup {
 	f.createNamespace(fleet, map[string]string{})
-	bundle := meta(f.names.Namespace, "credentials-bundle")
-	bundle.Labels = map[string]string{v1alpha1.TenantLabel: clusterName, v1alpha1.FleetLabel: fleet}
-	f.createNamespace(f.names.Namespace, maps.Clone(bundle.Labels))
+	f.createTenant(clusterName, f.names.Namespace, "keys")
+	f.create(claim(f.names.Namespace, f.names.ClaimName(1)),
+		&v1alpha1.EtcdCluster{ObjectMeta: meta(fleet, clusterName), Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}})
+	return f.startCluster(f.names.Namespace)
+}
+
+func (f *fixture) createTenant(name, namespace, keys string) {
+	bundle := meta(namespace, "credentials-bundle")
+	bundle.Labels = map[string]string{v1alpha1.TenantLabel: name, v1alpha1.FleetLabel: fleet}
+	f.createNamespace(namespace, maps.Clone(bundle.Labels))
 	tenant := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"version": "v1.36.3"}}}
 	tenant.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantCluster"))
 	tenant.SetNamespace(fleet)
-	tenant.SetName(clusterName)
-	f.create(tenant, claim(f.names.Namespace, f.names.ClaimName(1)),
-		&v1alpha1.EtcdCluster{ObjectMeta: meta(fleet, clusterName), Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}},
-		&corev1.Secret{ObjectMeta: bundle, StringData: map[string]string{"bundle": "keys"}})
-	status := client.RawPatch(types.MergePatchType, []byte(`{"status": {"namespace": "`+f.names.Namespace+`"}}`))
+	tenant.SetName(name)
+	f.create(tenant, &corev1.Secret{ObjectMeta: bundle, StringData: map[string]string{"bundle": keys}})
+	status := client.RawPatch(types.MergePatchType, []byte(`{"status": {"namespace": "`+namespace+`"}}`))
 	must(f.t, f.Status().Patch(f.t.Context(), tenant, status))
-	return f.startCluster(f.names.Namespace)
+}
+
+// serveTenant makes the cluster the target of a tenant's migration, until it is rebuilt. The bundle is from a newer
+// Kubernetes version than the tenant has.
+func (f *fixture) serveTenant() {
+	f.createTenant("moved", "moved-data", `{"version":1,"tenant":"moved","kubernetesVersion":"v1.37.0"}`)
+	must(f.t, f.Status().Patch(f.t.Context(), f.cluster(), client.RawPatch(types.MergePatchType, []byte(`{"status": {"serves": "moved"}}`))))
+}
+
+func (f *fixture) checkServedTenant(backup *v1alpha1.EtcdBackup) {
+	f.snapshot(backup, f.put("moved"))
+	from := v1alpha1.RestoreFromBackup{Name: backup.Name}
+	f.finish(f.request("newer", v1alpha1.EtcdRestoreSpec{Backup: &from, DryRun: true}), "NewerKubernetesVersion")
+	if drill := f.runDrill(backup); drill.Reason != "NewerKubernetesVersion" {
+		f.t.Errorf("got the drill %+v", drill)
+	}
+
+	from.CredentialsOnly = true
+	restore := f.request("keys", v1alpha1.EtcdRestoreSpec{Backup: &from})
+	f.until(restore, func(ready metav1.Condition) bool {
+		return strings.Contains(ready.Message, "waiting for the tenant controller")
+	})
+	handedOver := f.secret(fleet, "moved-restored-credentials")
+	if got := string(handedOver.Data["bundle"]); !strings.Contains(got, `"tenant":"moved"`) {
+		f.t.Error("the tenant controller did not get the tenant's bundle")
+	}
+	must(f.t, f.Delete(f.t.Context(), handedOver))
+	f.finish(restore, "CredentialsRestored")
 }
 
 func (f *fixture) checkDrill(backup *v1alpha1.EtcdBackup) {

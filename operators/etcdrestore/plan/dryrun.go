@@ -80,12 +80,13 @@ func (d *decision) reportDryRun() phase.Outcome {
 
 // credentialsReport says whose CAs and keys a tenant has after the restore of a backup.
 func (d *decision) credentialsReport() string {
-	if !d.isTenant() || d.Cluster.Spec.Tenant.Resource != "" {
+	isMainEtcd, isTarget := d.isTenant() && d.Cluster.Spec.Tenant.Resource == "", d.Cluster.Status.Serves != ""
+	if !isMainEtcd && !isTarget {
 		return ""
 	}
 	source := d.Prepare.Result
 	return "; " + restorefit.Credentials{
-		TenantExists: d.Workload.Exists, Stored: source.HasCredentials, Foreign: d.foreign(), Owner: source.OwnerName,
+		TenantExists: d.Workload.Exists || isTarget, Stored: source.HasCredentials, Foreign: d.foreign(), Owner: source.OwnerName,
 		UseSource: d.spec.Backup.UseSourceCredentials,
 	}.String()
 }

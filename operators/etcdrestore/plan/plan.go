@@ -183,6 +183,8 @@ const (
 
 	// RestoreCredentials installs the backup's CAs and keys where they are missing.
 	RestoreCredentials Verb = "RestoreCredentials"
+	// RestoreTenantCredentials does that for the tenant that was migrated to the cluster.
+	RestoreTenantCredentials Verb = "RestoreTenantCredentials"
 	// GenerateCAs creates the missing CAs of a standalone cluster.
 	GenerateCAs Verb = "GenerateCAs"
 

@@ -148,8 +148,10 @@ func (d *decision) knownRevision() int64 {
 
 // restoreCredentials installs missing CAs and keys. It never replaces existing ones.
 func (d *decision) restoreCredentials() phase.Outcome {
-	if verb := d.credentialsVerb(); verb != "" && !d.status.CredentialsRestored {
-		d.do(verb)
+	if verbs := d.credentialsVerbs(); len(verbs) > 0 && !d.status.CredentialsRestored {
+		for _, verb := range verbs {
+			d.do(verb)
+		}
 		d.status.CredentialsRestored = true
 		return d.wait("restoring missing CAs and keys")
 	}
@@ -162,16 +164,23 @@ func (d *decision) restoreCredentials() phase.Outcome {
 	return phase.Succeed(CredentialsRestoredReason, "missing CAs and keys were restored; etcd was not changed")
 }
 
-func (d *decision) credentialsVerb() Verb {
+func (d *decision) credentialsVerbs() (verbs []Verb) {
 	isNew := !d.Workload.Exists && d.Cluster.Status.Identity == nil && (d.NoVolumes || d.awaitsRestore())
-	stored := d.spec.Backup != nil && d.Prepare.Result.HasCredentials
 	switch {
-	case stored && (!d.foreign() || d.needsForeignCredentials(isNew)):
-		return RestoreCredentials
+	case d.hasCredentials(d.needsForeignCredentials(isNew)):
+		verbs = []Verb{RestoreCredentials}
 	case isNew && !d.isTenant():
-		return GenerateCAs
+		verbs = []Verb{GenerateCAs}
 	}
-	return ""
+	if d.Cluster.Status.Serves != "" && d.hasCredentials(ReplacesData(d.Restore)) {
+		verbs = append(verbs, RestoreTenantCredentials)
+	}
+	return verbs
+}
+
+// hasCredentials reports whether the source is a backup with CAs and keys. Another cluster's count only if accepted.
+func (d *decision) hasCredentials(acceptForeign bool) bool {
+	return d.spec.Backup != nil && d.Prepare.Result.HasCredentials && (acceptForeign || !d.foreign())
 }
 
 // needsForeignCredentials is true for a new tenant, which has no other source of CAs, and for an existing one, which

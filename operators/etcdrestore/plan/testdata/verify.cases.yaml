@@ -72,6 +72,17 @@ cases:
 - name: a tenant gets the bundle of an allowed foreign backup, for its encryption keys
   given: {restore: {spec: {backup: {allowForeign: true}}}, prepare: {result: {ownerID: other, hasCredentials: true}}}
   want: Verifying Reconciling/Verifying [RestoreCredentials]
+- name: a migrated tenant gets that bundle too, but its target does not take the CAs
+  given:
+    cluster: {spec: {tenant: null, managed: {}}, status: {serves: moved}}
+    restore: {spec: {backup: {allowForeign: true}}}
+    prepare: {result: {ownerID: other, hasCredentials: true}}
+  want: Verifying Reconciling/Verifying [RestoreTenantCredentials]
+- name: the target's own backup has the CAs of both
+  given:
+    cluster: {spec: {tenant: null, managed: {}}, status: {serves: moved}}
+    prepare: {result: {hasCredentials: true}}
+  want: Verifying Reconciling/Verifying [RestoreCredentials RestoreTenantCredentials]
 - name: an imported cluster
   given: {cluster: {spec: {tenant: null, imported: {}}}}
   want: Failed Stalled/ClusterImported []
