@@ -93,8 +93,24 @@ func testLearner(f *fixture) {
 	_, err := f.target.Client().Delete(ctx, "/", clientv3.WithPrefix())
 	must(t, err)
 	f.awaitMembers(2)
+	f.checkDeletedVolumeKeepsItsPod("again")
 	must(t, f.Delete(ctx, f.mirror))
 	f.awaitMembers(1)
+}
+
+// A promotion replaces the learner's pod, which is all that keeps a deleted claim and its data.
+func (f *fixture) checkDeletedVolumeKeepsItsPod(name string) {
+	t, ctx := f.t, f.t.Context()
+	f.await(name, "InSync", "")
+	var before, after corev1.PodList
+	must(t, f.List(ctx, &before, client.MatchingLabels(labels(f.mirror))),
+		f.Delete(ctx, &corev1.PersistentVolumeClaim{ObjectMeta: meta(f.mirror, workloadName(f.mirror))}),
+		f.patch("spec: {promote: {}}"))
+	f.await(name, "VolumeDeleted", name+"-learner")
+	must(t, f.List(ctx, &after, client.MatchingLabels(labels(f.mirror))))
+	if len(after.Items) != 1 || after.Items[0].UID != before.Items[0].UID || after.Items[0].DeletionTimestamp != nil {
+		t.Error("the learner's pod was deleted")
+	}
 }
 
 func (f *fixture) awaitMembers(want int) {
