@@ -58,13 +58,17 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
+	dryRunErr := r.observeRollout(ctx, s)
 	p := plan.Decide(s.Observed, r.Config)
+	if dryRunErr != nil { // Only restarts wait for a broken webhook on pods. A hibernation or restore must not.
+		p.Restart = disruption.Step{}
+	}
 	o := outcome{condition: p.Condition, rollingOut: s.rollingOut}
 	if err = r.removeAndMark(ctx, s, p); err == nil { // No client may get a certificate while a member could still start empty.
 		o.bootstrapped, o.historyDigest = p.Bootstrapped, p.HistoryDigest
 		err = r.issueAndConverge(ctx, s, p)
 	}
-	return r.finish(ctx, ec, o, podresize.Sooner(s.resizeRecheck, p.Recheck), err)
+	return r.finish(ctx, ec, o, podresize.Sooner(s.resizeRecheck, p.Recheck), errors.Join(dryRunErr, err))
 }
 
 func (r *Reconciler) removeAndMark(ctx context.Context, s *snapshot, p plan.Plan) (failed error) {

@@ -102,7 +102,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster) (*sn
 		return s, err
 	}
 	s.readCertificates()
-	return s, errors.Join(r.readPullSecrets(ctx, s), r.findBackup(ctx, s), r.observeRollout(ctx, s))
+	return s, errors.Join(r.readPullSecrets(ctx, s), r.findBackup(ctx, s))
 }
 
 func (r *Reconciler) readPullSecrets(ctx context.Context, s *snapshot) error {
@@ -137,7 +137,7 @@ func (r *Reconciler) findBackup(ctx context.Context, s *snapshot) error {
 
 // observeRollout leaves resizing in place to the cluster-scaler, and finds the pods that need a restart for their size.
 func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error) {
-	if s.set == nil || len(s.set.Spec.Template.Spec.Containers) == 0 {
+	if s.set == nil || len(s.Conflicts) > 0 || len(s.set.Spec.Template.Spec.Containers) == 0 {
 		return nil
 	}
 	etcd := s.set.Spec.Template.Spec.Containers[0]

@@ -212,6 +212,7 @@ func TestWorkload(t *testing.T) {
 			"rollout": testRollout, "deletion": testDeletion, "conflict": testConflict, "validation": testValidation,
 			"target": testDeletionOfATarget, "late claim": testDeletionDuringClaimCreation,
 			"withdrawn restore": testWithdrawnRestore, "broken webhook": testBrokenWebhook,
+			"broken pod webhook": testBrokenPodWebhook,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -292,25 +293,48 @@ func testWithdrawnRestore(t *testing.T, c *cluster) {
 	c.await(plan.UpToDateReason, "")
 }
 
-func testBrokenWebhook(t *testing.T, c *cluster) {
+// breakWebhook registers an unreachable webhook for creating a resource, and waits until it refuses the probe.
+func (c *cluster) breakWebhook(resource string, probe client.Object) client.Object {
+	t := c.t
 	webhook := &admissionregistrationv1.ValidatingWebhookConfiguration{}
 	must(t, yaml.Unmarshal(fmt.Appendf(nil, `
 metadata: {name: %[1]s}
 webhooks:
-- name: budgets.example.org
+- name: broken.example.org
   admissionReviewVersions: [v1]
   sideEffects: None
   clientConfig: {service: {namespace: %[1]s, name: missing}}
   namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
-  rules: [{operations: ["*"], apiGroups: [policy], apiVersions: [v1], resources: [poddisruptionbudgets]}]
-`, c.names.Namespace), webhook))
+  rules: [{operations: [CREATE], apiGroups: ["*"], apiVersions: [v1], resources: [%[2]s]}]
+`, c.names.Namespace, resource), webhook))
 	must(t, c.client.Create(t.Context(), webhook))
 	etcdtest.Eventually(t, func(ctx context.Context) error {
-		if c.client.Create(ctx, &policyv1.PodDisruptionBudget{ObjectMeta: c.meta("probe")}, client.DryRunAll) == nil {
+		if !apierrors.IsInternalError(c.client.Create(ctx, probe.DeepCopyObject().(client.Object), client.DryRunAll)) {
 			return errors.New("the webhook is not called yet")
 		}
 		return nil
 	})
+	return webhook
+}
+
+// The dry run before a restart fails. That keeps the pod, but must not keep a hibernation or restore from stopping it.
+func testBrokenPodWebhook(t *testing.T, c *cluster) {
+	c.create(1)
+	c.await(plan.UpToDateReason, "")
+	pod := &corev1.Pod{ObjectMeta: c.meta("db-0")}
+	must(t, c.get(pod))
+	c.breakWebhook("pods", &corev1.Pod{ObjectMeta: c.meta("probe"), Spec: pod.Spec})
+	must(t, c.patch(`spec: {managed: {resources: {limits: {memory: 1Gi}}}}`))
+	c.await(etcdset.ActFailedReason, "failed calling webhook")
+	c.write()
+
+	hibernate := client.RawPatch(types.MergePatchType, []byte(`{"status": {"hibernated": true}}`))
+	must(t, c.client.Status().Patch(t.Context(), &v1alpha1.EtcdCluster{ObjectMeta: c.meta(name)}, hibernate))
+	c.awaitGone(pod)
+}
+
+func testBrokenWebhook(t *testing.T, c *cluster) {
+	webhook := c.breakWebhook("poddisruptionbudgets", &policyv1.PodDisruptionBudget{ObjectMeta: c.meta("probe")})
 	c.create(3)
 	c.await(etcdset.ActFailedReason, "failed calling webhook")
 	c.remove(webhook)

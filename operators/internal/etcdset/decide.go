@@ -33,6 +33,9 @@ type Plan struct {
 
 // Decide returns the objects of a cluster, and the next step of its life cycle.
 func Decide(w Workload) (p Plan) {
+	if w.isStopped() && w.Deployed.Spec != nil { // All members will start at once, so none could try a new template.
+		w.Spec.Template = nil
+	}
 	objects := Set{Meta: w.Spec.Meta, Selector: w.Spec.Selector, Deployed: w.Deployed.Spec}
 	service := objects.Service(true, w.Spec.Ports...)
 	p.Apply, p.Bootstrapped = []metav1.Object{service}, w.Initialized()

@@ -83,7 +83,7 @@ func (w Workload) resumeProblem() Problem {
 		h.Rejects(*t) && h.Rejected.RetryToken == w.Spec.RetryToken {
 		return Problem{}
 	}
-	return Problem{ProgressingReason, "the new settings wait until the members of the recreated StatefulSet are ready" + w.unreadyPods()}
+	return Problem{ProgressingReason, "the new settings wait until all members have started" + w.unreadyPods()}
 }
 
 func (w Workload) admissionProblem(hash string) Problem {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // HistoryAnnotation on a StatefulSet holds its History. The headless Service has a copy, which outlives the StatefulSet.
@@ -89,12 +91,17 @@ func (w Workload) chooseTemplate(desired *corev1.PodTemplateSpec) (*corev1.PodTe
 	return desired, History{Good: h.Good}
 }
 
-// isResuming reports whether the members of a recreated StatefulSet are still starting. Until then a new template would
-// reach several at once. It counts the StatefulSet's own pods, because those of the deleted one stay ready for a moment.
-// The wait ends early if a member fails, since the new template may be the remedy.
+// isResuming reports whether the members are still starting after a hibernation, or in a recreated StatefulSet. Until
+// then a new template would reach several at once. It counts the StatefulSet's own pods, because those of a deleted one
+// stay ready for a moment. The wait ends early if a member fails, or a waking one's pod is refused, since the new
+// template may be the remedy.
 func (w Workload) isResuming() bool {
 	fails := func(p Pod) bool { return p.Hash == w.Deployed.Hash && !p.Terminating && (p.Failing || p.OOMKilled) }
-	return w.Now.Before(w.Deployed.History.Recreated.Add(startTimeout)) && w.Deployed.ReadyReplicas < w.scale() &&
+	since := w.Deployed.History.Recreated
+	if woke := w.Cluster.Status.WakeTime; woke != nil && w.Deployed.Spec != nil && w.Refusal == "" {
+		since = timeutil.Later(since, woke.Time)
+	}
+	return w.Now.Before(since.Add(startTimeout)) && w.Deployed.ReadyReplicas < w.scale() &&
 		!slices.ContainsFunc(w.Pods, fails)
 }
 

@@ -8,6 +8,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
@@ -178,5 +179,27 @@ func TestTerminatingPodsDoNotMakeTheWorkloadReady(t *testing.T) {
 	o.Pods[0].Terminating, o.Pods[1].Ready, o.Pods[2].Ready = true, false, false
 	if c := Decide(o, config).Condition; c.Reason != ProgressingReason {
 		t.Errorf("got %s: %s", c.Reason, c.Message)
+	}
+}
+
+func TestChangeDuringAHibernationWaitsUntilTheMembersHaveWoken(t *testing.T) {
+	o := running("v3.6.8")
+	good, pods := deployedHash(o), o.Pods
+	o.Cluster.Status.Hibernated, o.Pods = true, nil
+	deploy(&o)
+	setFlag(&o, "auto-compaction-mode", "never")
+	deploy(&o)
+	if deployedHash(o) != good {
+		t.Fatal("the stopped StatefulSet took the new template")
+	}
+	o.Cluster.Status.Hibernated, o.Cluster.Status.WakeTime = false, &metav1.Time{Time: now}
+	deploy(&o)
+	if deployedHash(o) != good || *o.StatefulSet.Spec.Replicas != 3 {
+		t.Fatalf("%d members wake with template %q, want 3 with %q", *o.StatefulSet.Spec.Replicas, deployedHash(o), good)
+	}
+	o.Pods, o.StatefulSet.Status.ReadyReplicas = pods, 3
+	deploy(&o)
+	if deployedHash(o) == good {
+		t.Error("the change is held although all members are ready")
 	}
 }
