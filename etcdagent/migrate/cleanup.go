@@ -145,8 +145,7 @@ func deleteUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, re
 	return deleted, err
 }
 
-// defragment compacts the source and defragments its members, the leader last. All members must be healthy, because
-// each one stops serving while it is defragmented.
+// defragment compacts the source and defragments its members, the leader last.
 func defragment(ctx context.Context, c *replica.Member, e agentapi.Etcd) error {
 	var followers, leaders []*replica.Member
 	for _, endpoint := range e.Endpoints {
@@ -170,7 +169,18 @@ func defragment(ctx context.Context, c *replica.Member, e agentapi.Etcd) error {
 	if err := compactFully(ctx, c); err != nil {
 		return err
 	}
-	for _, member := range append(followers, leaders...) {
+	return defragmentEach(ctx, append(followers, leaders...))
+}
+
+// defragmentEach checks all members before each one's turn, because a member stops serving while it is defragmented,
+// and another may have been restarted meanwhile.
+func defragmentEach(ctx context.Context, members []*replica.Member) error {
+	for _, member := range members {
+		for _, other := range members {
+			if _, err := other.HealthyStatus(ctx); err != nil {
+				return err
+			}
+		}
 		if _, err := member.Maintenance.Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
 			return member.Explain("defragmenting", err)
 		}

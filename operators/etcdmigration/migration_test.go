@@ -28,6 +28,7 @@ func TestMigrations(t *testing.T) {
 	// The cold migration waits for its source to be quiet while the others run.
 	source, target := f.importCluster("still"), f.manageCluster("seeded")
 	put(t, source.Client(), "/a", "/b", "/a")
+	f.checkDryRunKeepsTheTarget(target)
 	cold := f.migrate("cold", "{source: {name: still}, target: {name: seeded}, mode: Cold, soak: 0s}")
 
 	old, next := f.importCluster("old"), f.importCluster("next")
@@ -82,6 +83,16 @@ func (f *fixture) await(m *v1alpha1.EtcdMigration, phase, text string) {
 		return fmt.Errorf("%s is in phase %s with %s and %+v, want %s with %q", m.Name, m.Status.Phase, ready, m.Status.Progress, phase, text)
 	})
 	conditionstest.Check(f.t, m)
+}
+
+func (f *fixture) checkDryRunKeepsTheTarget(target *etcdtest.Cluster) {
+	m := f.migrate("dry-seed", "{source: {name: still}, target: {name: seeded}, mode: Cold, dryRun: true}")
+	f.await(m, v1alpha1.MigrationSucceeded, "DryRunSucceeded")
+	got, err := target.Client().Get(f.t.Context(), "/a")
+	must(f.t, err)
+	if got.Header.Revision != 1 {
+		f.t.Errorf("the dry run has changed the target: %v", got)
+	}
 }
 
 func (f *fixture) checkRefusals() {

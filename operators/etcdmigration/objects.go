@@ -35,10 +35,13 @@ func (s *state) meta(name string, role plan.Role) metav1.ObjectMeta {
 // newRestore returns the EtcdRestore that loads the target. It may replace only the cluster that preflight found empty.
 func newRestore(s *state) *v1alpha1.EtcdRestore {
 	m := s.Migration
-	return &v1alpha1.EtcdRestore{ObjectMeta: agentrun.OwnedMeta(m, plan.Kind, restoreName(m), nil), Spec: v1alpha1.EtcdRestoreSpec{
-		ClusterRef: m.Spec.Target, ReplaceClusterID: m.Status.TargetClusterID, MemoryLimit: m.Spec.MemoryLimit,
-		Agent: &v1alpha1.RestoreFromAgent{PodName: plan.PodName(m, plan.MigrateRole), SecretName: secretName(m)},
-	}}
+	spec := v1alpha1.EtcdRestoreSpec{ClusterRef: m.Spec.Target, ReplaceClusterID: m.Status.TargetClusterID, MemoryLimit: m.Spec.MemoryLimit}
+	if m.Spec.DryRun { // No agent serves a database then.
+		spec.DryRun, spec.Empty = true, true
+	} else {
+		spec.Agent = &v1alpha1.RestoreFromAgent{PodName: plan.PodName(m, plan.MigrateRole), SecretName: secretName(m)}
+	}
+	return &v1alpha1.EtcdRestore{ObjectMeta: agentrun.OwnedMeta(m, plan.Kind, restoreName(m), nil), Spec: spec}
 }
 
 func (r *Reconciler) createPod(ctx context.Context, s *state, role plan.Role) error {

@@ -82,6 +82,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *state, name string, 
 		return err
 	}
 	*t, err = etcdaccess.Resolve(ctx, r.Direct, c.Object)
+	c.VolumeBytes = t.Storage.Size.Value()
 	return noteUnresolved(c, err)
 }
 

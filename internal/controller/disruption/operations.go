@@ -31,6 +31,7 @@ const (
 	Eviction       Operation = "Eviction"       // the step of Drain that evicts the member
 	EvictionSingle Operation = "EvictionSingle" // the same step of DrainSingle
 	Cutover        Operation = "Cutover"        // the step of a migration that pauses the clients
+	Cleanup        Operation = "Cleanup"        // the step of a split that deletes the old copy, and defragments each member
 
 	// Stopped is the part of a hibernation in which the members do not run. It has no rule, because nothing starts it.
 	Stopped Operation = "Stopped"
@@ -74,6 +75,7 @@ var Table = []Rule{
 	{Eviction, []Operation{Restore, Stopped, Rollout}},
 	{EvictionSingle, []Operation{Restore, Stopped}},
 	{Cutover, []Operation{Rollout}},
+	{Cleanup, []Operation{Membership, Defragmentation, Rollout}},
 }
 
 // Running describes the operations that are under way, each as a noun phrase. A caller can add to it, but cannot take

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -132,6 +133,9 @@ func (d *decision) cleanUp() phase.Outcome {
 		return phase.Succeed(MigratedReason, fmt.Sprintf("EtcdCluster %s has the %s; %d keys were deleted from %s, which "+
 			"has %d bytes after defragmentation", d.spec.Target.Name, resource, task.Result.Keys, d.spec.Source.Name,
 			task.Result.SizeBytes))
+	}
+	if wait := disruption.Of(d.Tenant, d.Source.Object).Wait(disruption.Cleanup); wait != "" && !task.Exists {
+		return phase.Wait(OperationInProgressReason, "the cleanup is "+wait)
 	}
 	return cmp.Or(d.runPod(CleanupRole),
 		d.wait("deleting the %s from EtcdCluster %s, and defragmenting it", resource, d.spec.Source.Name))

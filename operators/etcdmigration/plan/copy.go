@@ -65,12 +65,20 @@ func (d *decision) checkReplicas() phase.Outcome {
 }
 
 func (d *decision) copyForward() phase.Outcome {
-	return phase.First(d.fenceColdCopy, d.runAgent, d.seed, d.awaitCopy, func() phase.Outcome {
-		if d.Backups.Missing {
-			d.do(CopyBackups)
-		}
-		return phase.Proceed()
-	})
+	return phase.First(d.fenceColdCopy, d.runAgent, d.seed, d.awaitCopy, d.finishCopy)
+}
+
+// finishCopy gives the target the source's backups. A Cold copy keeps its fence for the cutover, so it waits for the
+// target here. Any other waits before it raises one.
+func (d *decision) finishCopy() phase.Outcome {
+	switch {
+	case d.Backups.Missing:
+		d.do(CopyBackups)
+		return d.wait("creating the target's EtcdBackups")
+	case d.status.Fence != nil:
+		return d.awaitDestination()
+	}
+	return phase.Proceed()
 }
 
 // fenceColdCopy has the gateway pause writes (the fence) before a Cold copy. If that fails, the copy runs unpaused.
@@ -81,7 +89,7 @@ func (d *decision) fenceColdCopy() phase.Outcome {
 	case d.status.Fence != nil:
 		return phase.First(d.checkFence, d.awaitDrained)
 	case d.status.Attempts == 0:
-		return phase.First(d.checkClusters, d.checkGateway, d.raiseFence)
+		return phase.First(d.checkClusters, d.awaitRollouts, d.checkGateway, d.raiseFence)
 	}
 	return d.removeFence()
 }

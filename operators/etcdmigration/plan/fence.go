@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -86,12 +87,18 @@ func (d *decision) awaitDestination() phase.Outcome {
 	case apimeta.IsStatusConditionFalse(c.Status.Conditions, v1alpha1.MembersHealthyCondition):
 		return d.waitOrStall(ClusterUnavailableReason, "waiting for all members of EtcdCluster %s to be healthy", c.Name)
 	case Reversed(d.Migration):
-		return phase.Proceed()
+		return d.awaitRollouts()
 	}
-	if other := disruption.Of(d.Tenant, d.Source.Object, c).Blocker(disruption.Cutover); other != "" {
+	return cmp.Or(d.awaitRollouts(), agentpod.Block(d.Backups.Pending))
+}
+
+// awaitRollouts keeps restarts of members out of the pause. A rollback, whose destination is the source, does not wait
+// for the target: a stuck rollout there may be the reason to leave it.
+func (d *decision) awaitRollouts() phase.Outcome {
+	if other := disruption.Of(d.Tenant, d.Source.Object, d.destination().Object).Blocker(disruption.Cutover); other != "" {
 		return phase.Wait(OperationInProgressReason, "the cutover waits for "+other+" to end")
 	}
-	return agentpod.Block(d.Backups.Pending)
+	return phase.Proceed()
 }
 
 func (d *decision) awaitLag() phase.Outcome {

@@ -12,23 +12,47 @@ import (
 )
 
 func TestMigrationFollowsTheGate(t *testing.T) {
-	for op, step := range map[disruption.Operation]struct {
-		phase string
-		verb  plan.Verb
+	for name, step := range map[string]struct {
+		op       disruption.Operation
+		phase    string
+		verb     plan.Verb
+		cold     bool
+		rollback bool
+		skipped  []disruption.Operation
 	}{
-		disruption.Migration: {v1alpha1.MigrationPreflight, plan.Claim},
-		disruption.Cutover:   {v1alpha1.MigrationCopying, plan.SetFence},
+		"start":     {op: disruption.Migration, phase: v1alpha1.MigrationPreflight, verb: plan.Claim},
+		"cutover":   {op: disruption.Cutover, phase: v1alpha1.MigrationCopying, verb: plan.SetFence},
+		"cold copy": {op: disruption.Cutover, phase: v1alpha1.MigrationPreparing, verb: plan.SetFence, cold: true},
+		"rollback": {
+			op: disruption.Cutover, phase: v1alpha1.MigrationSoaking, verb: plan.SetFence, rollback: true,
+			skipped: []disruption.Operation{disruption.Stopped}, // Clients never move to a cluster that does not serve.
+		},
+		"cleanup": {op: disruption.Cleanup, phase: v1alpha1.MigrationCleaningUp, verb: plan.CreatePod},
 	} {
-		gatetest.Check(t, op, func(begin gatetest.Begin) bool {
-			w := newWorld(t)
-			w.asSplit()
-			w.reach(step.phase)
-			begin(w.o.Tenant, w.o.Source.Object)
-			for range 30 {
-				w.step(false)
-				w.pass(time.Second)
-			}
-			return slices.Contains(w.actions, step.verb)
+		t.Run(name, func(t *testing.T) {
+			gatetest.Check(t, step.op, func(begin gatetest.Begin) bool {
+				w := newWorld(t)
+				w.asSplit()
+				if step.cold {
+					kinds["cold"](w)
+				}
+				w.reach(step.phase)
+				w.actions, w.o.Migration.Spec.Rollback = nil, step.rollback
+				begin(w.o.Tenant, w.o.Source.Object)
+				for range 30 {
+					w.step(false)
+					w.pass(time.Second)
+				}
+				return slices.Contains(w.actions, step.verb)
+			}, step.skipped...)
 		})
 	}
+}
+
+func TestStuckRolloutOfTheTargetDoesNotBlockARollback(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationSoaking)
+	w.o.Target.Object.Status.RollingOut, w.o.Migration.Spec.Rollback = true, true
+	w.finish()
+	w.expect("RolledBack", "old has the data again")
 }

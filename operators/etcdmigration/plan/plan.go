@@ -30,6 +30,7 @@ const (
 	ClusterMovedReason        = "ClusterMoved"
 	ClusterReadOnlyReason     = "ClusterReadOnly"
 	ClusterUnavailableReason  = "ClusterUnavailable"
+	DoesNotFitReason          = "DoesNotFit"
 	DryRunSucceededReason     = "DryRunSucceeded"
 	FenceAbandonedReason      = "FenceAbandoned"
 	FenceLostReason           = "FenceLost"
@@ -80,6 +81,8 @@ type Cluster struct {
 	Conflict string
 	// RoutedFrom are the other EtcdClusters whose gateways route keys to this one. They are read only in preflight.
 	RoutedFrom []v1alpha1.EtcdCluster
+	// VolumeBytes is the size of each member's volume, or 0 for an imported cluster.
+	VolumeBytes int64
 }
 
 // Gateway is the stored routing, and what the replicas have responded to it.

@@ -91,6 +91,38 @@ func TestColdMigrationFencesBeforeItCopies(t *testing.T) {
 	}
 }
 
+func TestColdMigrationMovesNoClientToAnUnreadyTarget(t *testing.T) {
+	for message, given := range map[string]func(*world){
+		"the rollout of EtcdCluster new": func(w *world) { w.o.Target.Object.Status.RollingOut = true },
+		"new is being deleted":           func(w *world) { w.o.Target.Object.DeletionTimestamp = &metav1.Time{} },
+		"all members": func(w *world) {
+			status := &w.o.Target.Object.Status
+			status.Conditions = append(status.Conditions, metav1.Condition{Type: v1alpha1.MembersHealthyCondition, Status: metav1.ConditionFalse})
+		},
+		"no bucket": func(w *world) {
+			w.o.Backups.Missing, w.copyProblem = true, agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}
+		},
+	} {
+		t.Run(message, func(t *testing.T) {
+			w := newWorld(t)
+			kinds["cold"](w)
+			w.runUntil(func() bool { return w.fence.ID != "" })
+			given(w)
+			for range 100 {
+				w.step(false)
+				w.pass(10 * time.Second)
+			}
+			w.expect("Fencing", message)
+			if w.home != "old" || w.fence.ID != "" {
+				t.Errorf("after spec.maxPause, the clients use %s with the fence %+v", w.home, w.fence)
+			}
+			w.o.Target.Object, w.o.Backups.Pending = cluster("new", w.o.Target.Object.Spec), agentpod.Problem{}
+			w.finish()
+			w.expect("Succeeded", "new has the data")
+		})
+	}
+}
+
 func TestPreflightRefusesWithoutAChange(t *testing.T) {
 	routed := func(from, to string) v1alpha1.EtcdCluster {
 		ec := cluster(from, v1alpha1.EtcdClusterSpec{})
@@ -115,6 +147,7 @@ func TestPreflightRefusesWithoutAChange(t *testing.T) {
 			w.asSplitAfterMigration()
 			w.o.Source.Object.Spec = v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{}}
 		}},
+		{"DoesNotFit", "3072 MiB", func(w *world) { w.o.Target.VolumeBytes = 2 << 30 }},
 		{"TargetNotEmpty", "has keys", func(w *world) {
 			w.asSplit()
 			w.runUntil(func() bool { return w.o.Pods[plan.PreflightRole].Finished })
@@ -158,6 +191,13 @@ func TestDryRunClaimsNothing(t *testing.T) {
 	if slices.Contains(w.actions, plan.Claim) || len(w.backends) > 1 {
 		t.Errorf("got the actions %v", w.actions)
 	}
+}
+
+func TestDryRunTriesTheSeed(t *testing.T) {
+	w := newWorld(t)
+	w.o.Migration.Spec.DryRun, w.seedRefusal = true, "exceeded quota"
+	w.finish()
+	w.expect("Failed Stalled/SeedFailed", "exceeded quota")
 }
 
 func TestALaterMigrationUsesTheGatewayOfTheFirst(t *testing.T) {
@@ -247,7 +287,7 @@ func TestASwitchIsRecordedBeforeAnyRollbackOrDeletion(t *testing.T) {
 
 func TestTheCutoverWaitsForTheTargetsBackup(t *testing.T) {
 	w := newWorld(t)
-	w.o.Backups = plan.Backups{Missing: true, Pending: agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}}
+	w.o.Backups.Missing, w.copyProblem = true, agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}
 	w.stall()
 	if w.expect("Fencing Stalled/BackupPending", "no bucket"); !w.o.Backups.Copied || w.o.Migration.Status.Attempts > 0 {
 		t.Fatalf("got the actions %v", w.actions)

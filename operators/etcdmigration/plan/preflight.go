@@ -15,7 +15,7 @@ import (
 // preflight fails a migration that is invalid or unsafe. It writes no data to either cluster.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkResource, d.checkExclusive, d.checkClusters, d.checkSplit, d.chooseGateway, d.checkTarget,
-		d.awaitConflicts, d.claim, d.checkServing, d.runPreflight)
+		d.awaitConflicts, d.claim, d.checkServing, d.runPreflight, d.finishDryRun)
 }
 
 func refuse(reason, format string, args ...any) phase.Outcome {
@@ -194,10 +194,28 @@ func (d *decision) runPreflight() phase.Outcome {
 		return cmp.Or(d.runPod(PreflightRole), d.wait("checking both clusters"))
 	}
 	d.status.Keys, d.status.SizeBytes = task.Result.Keys, task.Result.SizeBytes
-	if d.spec.DryRun {
-		return phase.Succeed(DryRunSucceededReason, d.dryRunReport())
+	if volume := d.Target.VolumeBytes; volume > 0 && d.status.SizeBytes >= volume {
+		return refuse(DoesNotFitReason, "the data takes %d MiB, and each volume of EtcdCluster %s has %d MiB; use a target "+
+			"with larger volumes", d.status.SizeBytes>>20, d.spec.Target.Name, volume>>20)
 	}
 	return phase.Proceed()
+}
+
+// finishDryRun ends a dry run, after a dry run of the EtcdRestore that would seed the target.
+func (d *decision) finishDryRun() phase.Outcome {
+	switch r := d.Restore; {
+	case !d.spec.DryRun:
+		return phase.Proceed()
+	case !Seeds(d.Migration, d.Target.Object), r != nil && r.Status.Phase == v1alpha1.RestoreSucceeded:
+		return phase.Succeed(DryRunSucceededReason, d.dryRunReport())
+	case r == nil:
+		d.do(CreateRestore)
+	default:
+		if stalled := apimeta.FindStatusCondition(r.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
+			return refuse(SeedFailedReason, "the target could not be seeded: %s", stalled.Message)
+		}
+	}
+	return d.wait("checking that the target can be seeded")
 }
 
 func (d *decision) dryRunReport() string {

@@ -47,6 +47,9 @@ type world struct {
 	stored       map[string]int
 	seals        map[plan.Role]plan.Seal
 	seeded       bool
+	// seedRefusal fails each EtcdRestore, and copyProblem keeps the target's EtcdBackup from becoming Ready.
+	seedRefusal string
+	copyProblem agentpod.Problem
 
 	actions []plan.Verb
 	phases  []string
@@ -208,7 +211,7 @@ func (w *world) act(a plan.Action) {
 		plan.DeletePod:       func() { delete(o.Pods, a.Role) },
 		plan.CreateRestore:   func() { o.Restore = &v1alpha1.EtcdRestore{} },
 		plan.DeleteRestore:   func() { o.Restore = nil },
-		plan.CopyBackups:     func() { o.Backups = plan.Backups{Copied: true, Pending: o.Backups.Pending} },
+		plan.CopyBackups:     func() { o.Backups = plan.Backups{Copied: true, Pending: w.copyProblem} },
 		plan.DeleteBackups:   func() { o.Backups.Copied = false },
 		plan.EnableGateway:   func() { o.Source.Object.Spec.Gateway = &v1alpha1.EtcdGateway{} },
 		plan.AddBackend:      func() { w.backends[to] = true },
@@ -242,11 +245,14 @@ func (w *world) runOthers() {
 			continue
 		}
 		if task.Running = role == plan.MigrateRole || role == plan.RollbackRole; !task.Running {
-			task.Finished, task.Result = true, &plan.Result{Keys: 7}
+			task.Finished, task.Result = true, &plan.Result{Keys: 7, SizeBytes: 3 << 30}
 		}
 		w.o.Pods[role] = task
 	}
-	if r := w.o.Restore; r != nil {
+	if r := w.o.Restore; r != nil && w.seedRefusal != "" {
+		r.Status.Phase = v1alpha1.RestoreFailed
+		r.Status.Conditions = []metav1.Condition{{Type: v1alpha1.StalledCondition, Message: w.seedRefusal}}
+	} else if r != nil {
 		r.Status.Phase, w.seeded = v1alpha1.RestoreSucceeded, true
 	}
 	if w.o.Tenant != nil && !w.detached() {
