@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/stormrig"
 	"github.com/metapilot/metapilot/e2e/load"
-	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 )
 
 const (
@@ -25,17 +25,20 @@ type stormResult struct {
 
 // stormRows runs each storm against tenants of the default size, which no ClusterScaler enlarges.
 func stormRows(ctx context.Context) ([]bench.Row, error) {
-	c, err := cluster.OpenOwn()
+	rig, err := stormrig.Open(ctx, "bench-overload")
 	if err != nil {
 		return []bench.Row{{Metric: "storms_with_oom_kill", Unit: "storms", Aim: "<= 0", How: "not measured: " + err.Error()}}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Minute)
 	defer cancel()
-	idle, protected, err := runStorms(ctx, &stormTenant{cluster: c, name: "protected"}, ", apiGateway: {}")
+	if err := rig.Reset(ctx); err != nil {
+		return nil, err
+	}
+	idle, protected, err := runStorms(ctx, &stormTenant{rig: rig, name: "protected"}, "apiGateway: {}")
 	if err != nil {
 		return nil, err
 	}
-	bareIdle, bare, err := runStorms(ctx, &stormTenant{cluster: c, name: "unprotected"}, "")
+	bareIdle, bare, err := runStorms(ctx, &stormTenant{rig: rig, name: "unprotected"})
 	if err != nil {
 		return nil, err
 	}
@@ -63,9 +66,9 @@ func sumKills(results []stormResult) (kills, storms float64) {
 }
 
 // runStorms returns the bystander's idle p99, and a result for each pattern.
-func runStorms(ctx context.Context, t *stormTenant, spec string) (idle float64, results []stormResult, err error) {
+func runStorms(ctx context.Context, t *stormTenant, fields ...string) (idle float64, results []stormResult, err error) {
 	defer t.delete(context.WithoutCancel(ctx))
-	if err := t.create(ctx, spec); err != nil {
+	if err := t.create(ctx, fields...); err != nil {
 		return 0, nil, err
 	}
 	idle = t.bystanderP99(ctx)

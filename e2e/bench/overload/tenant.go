@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,67 +13,29 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/e2e/bench/internal/stormrig"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
-
-const oomNamespace = "bench-overload"
 
 // stormTenant is a tenant with 50 MB of events and 10 MB of ConfigMaps.
 type stormTenant struct {
-	cluster            *cluster.Cluster
+	rig                *stormrig.Rig
 	name, podNamespace string
 	admin              caller
 	users              []*rest.Config
 	killed             map[string]bool // by container ID
 }
 
-func (t *stormTenant) kubectl(ctx context.Context, args ...string) (string, error) {
-	return t.cluster.RunKubectl(ctx, append([]string{"--namespace", oomNamespace}, args...)...)
-}
-
-func (t *stormTenant) start(ctx context.Context, spec string) (*rest.Config, error) {
-	node, err := t.kubectl(ctx, "get", "nodes", "-o", `jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}`)
-	if err != nil {
-		return nil, err
-	}
-	if err := t.cluster.Apply(ctx, oomNamespace, fmt.Sprintf(`
-apiVersion: v1
-kind: Namespace
-metadata: {name: %s}
----
-apiVersion: metapilot.io/v1alpha1
-kind: TenantCluster
-metadata: {name: %s}
-spec: {version: %s, expose: {type: NodePort, hostname: %q}%s}
-`, oomNamespace, t.name, component.DefaultVersion, node, spec)); err != nil {
-		return nil, err
-	}
-	if _, err := t.kubectl(ctx, "wait", "--for=condition=Ready", "tenantcluster", t.name, "--timeout=3m"); err != nil {
-		return nil, err
-	}
-	encoded, readErr := t.kubectl(ctx, "get", "secret", t.name+"-kubeconfig", "-o", "jsonpath={.data.value}")
-	kubeconfig, err := base64.StdEncoding.DecodeString(encoded)
-	if err := errors.Join(readErr, err); err != nil {
-		return nil, err
-	}
-	return clientcmd.RESTConfigFromKubeConfig(kubeconfig)
-}
-
-func (t *stormTenant) create(ctx context.Context, spec string) error {
-	config, err := t.start(ctx, spec)
+func (t *stormTenant) create(ctx context.Context, fields ...string) error {
+	config, namespace, err := t.rig.CreateTenant(ctx, t.name, "", fields...)
 	if err != nil {
 		return err
 	}
-	t.admin.config, t.killed = config, map[string]bool{}
+	t.admin.config, t.podNamespace, t.killed = config, namespace, map[string]bool{}
 	t.admin.client, err = rest.HTTPClientFor(config)
-	if err != nil {
-		return err
-	}
-	t.podNamespace, err = t.kubectl(ctx, "get", "tenantcluster", t.name, "-o", "jsonpath={.status.namespace}")
 	if err != nil {
 		return err
 	}
@@ -108,7 +68,7 @@ func (t *stormTenant) createUsers(ctx context.Context) error {
 }
 
 func (t *stormTenant) delete(ctx context.Context) {
-	if _, err := t.kubectl(ctx, "delete", "tenantcluster", t.name, "--ignore-not-found"); err != nil {
+	if err := t.rig.Remove(ctx, "tenantcluster", t.name); err != nil {
 		fmt.Println(err)
 	}
 }
@@ -121,7 +81,7 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		pods, err := t.killedPods(ctx)
 		if err == nil && len(pods) > 0 {
-			_, err = t.kubectl(ctx, append([]string{"--namespace", t.podNamespace, "delete", "pod", "--grace-period=1"}, pods...)...)
+			_, err = t.rig.Kubectl(ctx, append([]string{"--namespace", t.podNamespace, "delete", "pod", "--grace-period=1"}, pods...)...)
 		}
 		if err == nil {
 			bounded, cancel := context.WithTimeout(ctx, bystanderTimeout)
@@ -135,11 +95,8 @@ func (t *stormTenant) settle(ctx context.Context) (kills int, err error) {
 
 // killedPods counts the OOM kills in the pods' statuses, and returns the pods that have one.
 func (t *stormTenant) killedPods(ctx context.Context) (names []string, _ error) {
-	out, err := t.kubectl(ctx, "--namespace", t.podNamespace, "get", "pods", "-o", "json")
 	var pods corev1.PodList
-	if err == nil {
-		err = json.Unmarshal([]byte(out), &pods)
-	}
+	err := t.rig.List(ctx, &pods, client.InNamespace(t.podNamespace))
 	for _, pod := range pods.Items {
 		for _, s := range pod.Status.ContainerStatuses {
 			for _, end := range []*corev1.ContainerStateTerminated{s.State.Terminated, s.LastTerminationState.Terminated} {

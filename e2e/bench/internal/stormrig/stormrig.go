@@ -90,13 +90,15 @@ func (r *Rig) Kubeconfig(ctx context.Context, name, key string) (*rest.Config, e
 	return clientcmd.RESTConfigFromKubeConfig(secret.Data[key])
 }
 
-// CreateTenant creates a tenant of the default size, with a ClusterScaler unless scalerSpec is empty. When the tenant
-// is Ready, it returns its admin's configuration and the namespace of its pods.
-func (r *Rig) CreateTenant(ctx context.Context, name, scalerSpec string) (*rest.Config, string, error) {
+// CreateTenant creates a tenant of the default size, with a ClusterScaler unless scalerSpec is empty. Fields such as
+// "apiGateway: {}" are added to its spec. When the tenant is Ready, it returns its admin's configuration and the
+// namespace of its pods.
+func (r *Rig) CreateTenant(ctx context.Context, name, scalerSpec string, fields ...string) (*rest.Config, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	const object = "---\napiVersion: metapilot.io/v1alpha1\nkind: %s\nmetadata: {name: %s}\nspec: %s\n"
-	spec := fmt.Sprintf("{version: %s, expose: {type: NodePort, hostname: %q}}", component.DefaultVersion, r.NodeAddress)
+	spec := fmt.Sprintf("{version: %s, expose: {type: NodePort, hostname: %q}, %s}",
+		component.DefaultVersion, r.NodeAddress, strings.Join(fields, ", "))
 	manifests := fmt.Sprintf(object, "TenantCluster", name, spec)
 	if scalerSpec != "" {
 		manifests += fmt.Sprintf(object, "ClusterScaler", name, scalerSpec)
