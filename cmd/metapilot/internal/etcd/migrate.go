@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -127,7 +128,7 @@ func (m *migrateOptions) start(cmd *cobra.Command, o *cli.Options, from, to stri
 
 func migrationResult(m *v1alpha1.EtcdMigration) cli.Result {
 	return cli.Result{Data: cli.WithKind(m), Text: func(out *render.Text) {
-		s, size, cutover := m.Status, "", m.Status.Cutover
+		s, size := m.Status, ""
 		if s.Keys > 0 {
 			size = fmt.Sprintf("%d keys, %s", s.Keys, check.FormatBytes(s.SizeBytes))
 		}
@@ -135,10 +136,7 @@ func migrationResult(m *v1alpha1.EtcdMigration) cli.Result {
 			cli.Field("EtcdMigration", m.Namespace+"/"+m.Name), cli.Field("Phase", s.Phase),
 			cli.Field("Result", readyMessage(s.Conditions)), cli.Field("Data", size),
 		}
-		if s.RollbackCutover != nil {
-			cutover = s.RollbackCutover
-		}
-		if cutover != nil {
+		if cutover := cmp.Or(s.RollbackCutover, s.Cutover); cutover != nil {
 			pause := ""
 			if cutover.Pause != nil {
 				pause = cutover.Pause.Duration.String()

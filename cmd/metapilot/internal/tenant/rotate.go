@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -104,10 +105,8 @@ func confirmRotation(tc *v1alpha1.TenantCluster, name v1alpha1.Credential, force
 	case name == v1alpha1.CredentialServiceAccount && !force:
 		return fmt.Errorf("the rotation of %s needs no confirmation (%s); add --force to remove the old key now", name, s.Message)
 	}
-	request := v1alpha1.RotationRequest{Name: name, ID: s.ID, Confirm: s.ID}
-	if queued := tc.RotationRequest(name).ID; queued != "" {
-		request.ID = queued
-	}
+	queuedID := tc.RotationRequest(name).ID
+	request := v1alpha1.RotationRequest{Name: name, ID: cmp.Or(queuedID, s.ID), Confirm: s.ID}
 	if force {
 		request.Confirm, request.Force = "", s.ID
 	}

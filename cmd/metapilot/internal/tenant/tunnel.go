@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
 	"github.com/metapilot/metapilot/internal/credentials/userconfig"
+	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -69,9 +70,7 @@ func (t *tunnel) dialReadyPod(ctx context.Context) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing the API servers of tenant %s: %w", t.tenant.Name, err)
 	}
-	ready := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool {
-		return p.DeletionTimestamp != nil || !summarizePod(&p, resources{}).ready
-	})
+	ready := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return !nodeplan.IsReady(&p) })
 	failure := errNoAPIServer
 	for i := range ready {
 		conn, err := t.portForward(ctx, ready[i].Name+"."+t.serviceAddress())
