@@ -86,8 +86,7 @@ func (g *gitSequence) run(in []byte, args ...string) string {
 	cmd := exec.CommandContext(g.ctx, "git", append([]string{"-C", g.folder}, args...)...)
 	cmd.Env, cmd.Stdin = append(os.Environ(), g.env...), bytes.NewReader(in)
 	out, err := cmd.Output()
-	var failed *exec.ExitError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = errors.New(string(bytes.TrimSpace(failed.Stderr)))
 	}
 	if err != nil {

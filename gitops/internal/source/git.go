@@ -99,8 +99,7 @@ func (t *Subtree) changedSince(ctx context.Context, commit string) (names []stri
 // Git runs a command in a folder, and returns its output.
 func Git(ctx context.Context, folder string, args ...string) ([]byte, error) {
 	out, err := exec.CommandContext(ctx, "git", append([]string{"-C", folder}, args...)...).Output()
-	var failed *exec.ExitError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		return nil, fmt.Errorf("git %s in %s: %s", args[0], folder, bytes.TrimSpace(failed.Stderr))
 	}
 	if err != nil {
