@@ -2,6 +2,7 @@ package sidecar
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -25,20 +26,15 @@ func (l leavingTargets) recordRemovals(keys map[targetID]wire.Key, previous, nex
 			l[id] = leavingTarget{status, now}
 		}
 	}
-	for id, t := range l {
-		if next.Targets[t.status.Key] != nil {
-			delete(l, id)
-		}
-	}
+	maps.DeleteFunc(l, func(_ targetID, t leavingTarget) bool { return next.Targets[t.status.Key] != nil })
 }
 
 // prune forgets the targets that are missing from a poll which started after their removal.
 func (l leavingTargets) prune(active map[targetID]activeTarget, polledAt time.Time) {
-	for id, t := range l {
-		if _, found := active[id]; !found && t.removedAt.Before(polledAt) {
-			delete(l, id)
-		}
-	}
+	maps.DeleteFunc(l, func(id targetID, t leavingTarget) bool {
+		_, found := active[id]
+		return !found && t.removedAt.Before(polledAt)
+	})
 }
 
 // appendTo adds the leaving targets to statuses, and sorts the result by key.

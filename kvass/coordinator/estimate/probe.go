@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/prometheus/model/textparse"
 	"github.com/prometheus/prometheus/scrape"
 
+	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/kvass/assign"
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 )
@@ -56,10 +57,8 @@ func (p *prober) start(t *discovery.Target, done func(Load, bool)) {
 	go func() {
 		unlock := p.lockHost(t)
 		defer unlock()
-		select {
-		case <-p.ctx.Done():
+		if sleep.For(p.ctx, rand.N(jitter)) != nil {
 			return
-		case <-time.After(rand.N(jitter)):
 		}
 		p.slots <- struct{}{}
 		defer func() { <-p.slots }()
