@@ -141,11 +141,9 @@ func writeTable(out io.Writer, rows []Row) {
 
 // rivals returns the names of all competitors.
 func rivals(rows []Row) []string {
-	all := map[string]bool{}
+	all := map[string]*float64{}
 	for _, r := range rows {
-		for name := range r.Rivals {
-			all[name] = true
-		}
+		maps.Copy(all, r.Rivals)
 	}
 	return slices.Sorted(maps.Keys(all))
 }

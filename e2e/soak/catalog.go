@@ -91,9 +91,6 @@ var catalog = map[Kind]rule{
 // Kinds returns all kinds, sorted.
 func Kinds() []Kind { return slices.Sorted(maps.Keys(catalog)) }
 
-// Variants returns the variants of a kind.
-func (k Kind) Variants() []string { return slices.Clone(catalog[k].variants) }
-
 // conflict returns why an operation cannot be added to a round, given the past rounds, or nil if it can.
 func conflict(past Sequence, round Round, o Operation) error {
 	own := catalog[o.Kind]

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -36,12 +38,8 @@ func zoneName(i int) string { return fmt.Sprint("zone-", i%zones) }
 func parallel(ctx context.Context, count int, do func(int) error) error {
 	failures := make([]error, count)
 	workqueue.ParallelizeUntil(ctx, 8, count, func(i int) { failures[i] = do(i) })
-	for _, err := range failures {
-		if err != nil {
-			return err
-		}
-	}
-	return ctx.Err()
+	firstFailure := cmp.Or(failures...)
+	return cmp.Or(firstFailure, ctx.Err())
 }
 
 // populate creates the nodes and workloads. It binds ten random pods to each node itself, because their initial
@@ -81,12 +79,8 @@ func (p *simulatedCluster) awaitBudgets(ctx context.Context) error {
 	return p.await(ctx, func(ctx context.Context) (bool, error) {
 		var budgets policyv1.PodDisruptionBudgetList
 		err := p.List(ctx, &budgets)
-		for _, b := range budgets.Items {
-			if b.Status.DisruptionsAllowed != 1 {
-				return false, err
-			}
-		}
-		return true, err
+		unsettled := func(b policyv1.PodDisruptionBudget) bool { return b.Status.DisruptionsAllowed != 1 }
+		return !slices.ContainsFunc(budgets.Items, unsettled), err
 	})
 }
 
