@@ -92,19 +92,7 @@ func (c *controlPlane) caller(url, user, group string) (caller, error) {
 }
 
 func (c caller) open(ctx context.Context, path string) (io.ReadCloser, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.config.Host+path, http.NoBody)
-	if err != nil {
-		return nil, err
-	}
-	response, err := c.client.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		response.Body.Close()
-		return nil, fmt.Errorf("%s returned %s", path, response.Status)
-	}
-	return response.Body, nil
+	return process.Open(ctx, c.client, c.config.Host+path)
 }
 
 // get returns the latency of a request in milliseconds.

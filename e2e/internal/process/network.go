@@ -28,6 +28,16 @@ func FreeAddress() string {
 
 // Get returns the body of a response, whose status must be 200.
 func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
+	body, err := Open(ctx, c, url)
+	if err != nil {
+		return nil, err
+	}
+	defer body.Close()
+	return io.ReadAll(body)
+}
+
+// Open is like Get, but streams the body.
+func Open(ctx context.Context, c *http.Client, url string) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
@@ -36,9 +46,9 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
+		response.Body.Close()
 		return nil, fmt.Errorf("GET %s: %s", url, response.Status)
 	}
-	return io.ReadAll(response.Body)
+	return response.Body, nil
 }

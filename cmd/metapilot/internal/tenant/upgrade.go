@@ -1,11 +1,9 @@
 package tenant
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -65,15 +63,6 @@ manifest in Git sets that field, change it there.`,
 		}
 		return cli.Result{Data: cli.WithKind(object), Text: func(out *render.Text) { out.Linef("%s %s %s.", done, subject, key.Name) }}, nil
 	})
-}
-
-func getTenantForUpgrade(ctx context.Context, c client.Client, namespace, name string) (*v1alpha1.TenantCluster, error) {
-	tc := &v1alpha1.TenantCluster{}
-	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, tc)
-	if apierrors.IsNotFound(err) {
-		return nil, cli.TenantNotFound(namespace, name)
-	}
-	return tc, err
 }
 
 // writeChecks lists failed checks, if there are any.

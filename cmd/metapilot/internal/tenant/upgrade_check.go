@@ -42,7 +42,7 @@ no access to the tenant. The exit code is 2 if a check would block the upgrade.`
 	cmd.Flags().StringVar(&version, "to", "", "Kubernetes version to check. Defaults to the tenant's spec.version.")
 	cli.DurationVar(cmd.Flags(), &waiting.Timeout, "timeout", 6*time.Minute, "How long to wait for the result; 0s means forever.")
 	return o.RunWithClient(cmd, func(cmd *cobra.Command, c client.Client, key client.ObjectKey) (cli.Result, error) {
-		tc, err := getTenantForUpgrade(cmd.Context(), c, key.Namespace, key.Name)
+		tc, err := cli.GetTenant(cmd.Context(), c, key)
 		if err != nil {
 			return cli.Result{}, err
 		}
@@ -74,7 +74,7 @@ func requestUpgradeCheck(
 	ctx, cancel := waiting.Context(cmd)
 	defer cancel()
 	err := wait.PollUntilContextCancel(ctx, 500*time.Millisecond, true, func(ctx context.Context) (bool, error) {
-		current, err := getTenantForUpgrade(ctx, c, tc.Namespace, tc.Name)
+		current, err := cli.GetTenant(ctx, c, client.ObjectKeyFromObject(tc))
 		if err != nil {
 			return false, err
 		}

@@ -41,7 +41,7 @@ func upgradeStatusCommand(o *cli.Options) *cobra.Command {
 		if namespace == "" {
 			return cli.Result{}, fmt.Errorf("cannot look up tenant %s in all namespaces; use --namespace", args[0])
 		}
-		tc, err := getTenantForUpgrade(cmd.Context(), c, namespace, args[0])
+		tc, err := cli.GetTenant(cmd.Context(), c, client.ObjectKey{Namespace: namespace, Name: args[0]})
 		if err != nil {
 			return cli.Result{}, err
 		}
