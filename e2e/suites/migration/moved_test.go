@@ -21,6 +21,7 @@ func TestTenantFollowsTheEtcdThatServesIt(t *testing.T) {
 	b.etcd("migrate", b.Name, "next", "--soak=0s")
 	b.awaitField("tenantcluster/busy", "{.status.etcd.servedBy}", "next")
 	b.secretSurvivesRotationAndRestore()
+	b.etcd("restore", "next", "--credentials-only", "--yes") // It ends once the tenant has taken the bundle.
 	b.targetIsScaledAndTriesNewFlags()
 
 	b.patch("tenantcluster/busy", `{"hibernate": true}`)
