@@ -75,10 +75,12 @@ func (d *decision) finishCopy() phase.Outcome {
 	case d.Backups.Missing:
 		d.do(CopyBackups)
 		return d.wait("creating the target's EtcdBackups")
-	case d.status.Fence != nil:
-		return d.awaitDestination()
+	case d.status.Fence == nil:
+		return phase.Proceed()
+	case d.Backups.Pending.Reason != "" && !d.Backups.Pending.Transient: // Writes must not wait for a user.
+		return d.abandon("the target's EtcdBackup is stalled")
 	}
-	return phase.Proceed()
+	return d.awaitDestination()
 }
 
 // fenceColdCopy has the gateway pause writes (the fence) before a Cold copy. If that fails, the copy runs unpaused.

@@ -123,6 +123,16 @@ func TestColdMigrationMovesNoClientToAnUnreadyTarget(t *testing.T) {
 	}
 }
 
+func TestColdMigrationResumesWritesWhenTheTargetsBackupStalls(t *testing.T) {
+	w := newWorld(t)
+	kinds["cold"](w)
+	w.o.Backups.Missing, w.copyProblem = true, agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}
+	w.stall()
+	if w.fence.ID != "" || w.home != "old" {
+		t.Errorf("the clients use %s with the fence %+v: %s", w.home, w.fence, w.state())
+	}
+}
+
 func TestPreflightRefusesWithoutAChange(t *testing.T) {
 	routed := func(from, to string) v1alpha1.EtcdCluster {
 		ec := cluster(from, v1alpha1.EtcdClusterSpec{})
