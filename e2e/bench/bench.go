@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"text/tabwriter"
@@ -22,6 +23,18 @@ import (
 
 // Main runs a benchmark with a context that ends on SIGINT or SIGTERM, and exits if it fails.
 func Main(name string, run func(context.Context) error) { process.Main("bench-"+name, run) }
+
+// ParseSizes reads the comma-separated value of a -sizes flag.
+func ParseSizes(text string, least, most int) (sizes []int, _ error) {
+	for field := range strings.SplitSeq(text, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(field))
+		if err != nil || n < least || n > most {
+			return nil, fmt.Errorf("invalid -sizes: %q is not a number from %d to %d", field, least, most)
+		}
+		sizes = append(sizes, n)
+	}
+	return sizes, nil
+}
 
 // CPUTime returns the CPU time of this process, which other load on the machine does not inflate.
 func CPUTime() time.Duration {

@@ -3,6 +3,7 @@ package bench_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,6 +46,17 @@ func TestMedian(t *testing.T) {
 	for want, values := range map[float64][]float64{2: {3, 1, 2}, 2.5: {4, 1, 2, 3}, 7: {7}} {
 		if got := bench.Median(values); got != want {
 			t.Errorf("median of %v is %v, want %v", values, got, want)
+		}
+	}
+}
+
+func TestParseSizes(t *testing.T) {
+	if got, err := bench.ParseSizes("10, 3", 3, 10); err != nil || !slices.Equal(got, []int{10, 3}) {
+		t.Errorf("got %v, %v", got, err)
+	}
+	for _, text := range []string{"", "2", "11", "3,", "5k"} {
+		if got, err := bench.ParseSizes(text, 3, 10); err == nil {
+			t.Errorf("%q was read as %v", text, got)
 		}
 	}
 }

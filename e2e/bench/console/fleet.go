@@ -34,12 +34,7 @@ func load(ctx context.Context, p *controlplane.Plane, tenants int) error {
 	if err := fixture.Create(ctx, p.Client, "tenant.yaml", first); err != nil {
 		return err
 	}
-	etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{p.Env.ControlPlane.Etcd.URL.String()}})
-	if err != nil {
-		return err
-	}
-	defer etcd.Close()
-	stored, err := etcd.Get(ctx, "/registry/metapilot.io/", clientv3.WithPrefix())
+	stored, err := p.Etcd.Get(ctx, "/registry/metapilot.io/", clientv3.WithPrefix())
 	if err != nil {
 		return err
 	}
@@ -52,7 +47,7 @@ func load(ctx context.Context, p *controlplane.Plane, tenants int) error {
 			for _, kv := range stored.Kvs {
 				puts = append(puts, clientv3.OpPut(rename(kv.Key), rename(kv.Value)))
 			}
-			_, err := etcd.Txn(ctx).Then(puts...).Commit()
+			_, err := p.Etcd.Txn(ctx).Then(puts...).Commit()
 			return err
 		})
 	}

@@ -34,12 +34,12 @@ type trial struct {
 }
 
 func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
-	dir, err := os.MkdirTemp("", "bench-etcd-")
+	group, err := process.NewGroup()
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	w, err := newWorkspace(ctx, dir)
+	defer group.Close()
+	w, err := newWorkspace(ctx, group)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
 }
 
 func (t *trial) run(ctx context.Context) (err error) {
-	dataDir := filepath.Join(t.dir, "source")
+	dataDir := t.Path("source")
 	defer os.RemoveAll(dataDir)
 	t.source, err = t.startEtcd(ctx, dataDir)
 	if err != nil {

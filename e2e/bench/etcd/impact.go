@@ -10,7 +10,6 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -33,7 +32,7 @@ const (
 
 // measureImpact returns what a backup costs: the latency of etcd's writes, and requests to the bucket.
 func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error) {
-	dataDir := filepath.Join(t.dir, "source")
+	dataDir := t.Path("source")
 	defer os.RemoveAll(dataDir)
 	t.source, err = t.startEtcd(ctx, dataDir)
 	if err != nil {

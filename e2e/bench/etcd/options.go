@@ -4,8 +4,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
@@ -23,8 +21,7 @@ type options struct {
 	out       string
 }
 
-func parseFlags() (options, error) {
-	var o options
+func parseFlags() (o options, err error) {
 	sizes := flag.String("sizes", "100,1024", "amounts of data in MiB")
 	seconds := flag.Int("seconds", 5, "duration of each period of writes")
 	flag.IntVar(&o.latencySize, "latency-size", 2048, "amount of data in MiB for the latency of writes")
@@ -32,18 +29,12 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.backupDir, "backup-dir", "", "folder for the bucket and the agent's scratch space; by default on etcd's disk")
 	flag.StringVar(&o.out, "out", "../bench", "folder for etcd.json")
 	flag.Parse()
-	for text := range strings.SplitSeq(*sizes, ",") {
-		size, err := strconv.Atoi(strings.TrimSpace(text))
-		if err != nil || size < 1 {
-			return o, fmt.Errorf("-sizes: %q is not a positive number", text)
-		}
-		o.sizes = append(o.sizes, size)
-	}
 	o.phase = time.Duration(*seconds) * time.Second
 	if o.phase <= 0 || o.rounds < 1 {
 		return o, errors.New("-seconds and -rounds must be positive")
 	}
-	return o, nil
+	o.sizes, err = bench.ParseSizes(*sizes, 1, quotaMiB)
+	return o, err
 }
 
 // checkNoDataLoss fails the benchmark if a restore or a member replacement lost data. Other targets are only reported.

@@ -19,62 +19,51 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
-const waitTimeout = 10 * time.Minute
+const (
+	waitTimeout = 10 * time.Minute
+	quotaMiB    = 8192
+)
 
 // workspace has the binaries and credentials that all sizes share.
 type workspace struct {
-	dir, etcd, agent string
-	backupDir        string
-	tlsDir, keyFile  string
-	ca               []byte
-	pair             pki.Pair
+	process.Group
+	etcd, agent        string
+	backupDir, keyFile string
+	ca                 []byte
+	pair               pki.Pair
 }
 
-func newWorkspace(ctx context.Context, dir string) (*workspace, error) {
-	w := &workspace{dir: dir, agent: filepath.Join(dir, "etcd-agent"), tlsDir: dir, keyFile: filepath.Join(dir, "age.key")}
+func newWorkspace(ctx context.Context, g process.Group) (*workspace, error) {
+	w := &workspace{Group: g, agent: g.Path("etcd-agent"), keyFile: g.Path("age.key")}
 	checkout, err := component.Checkout()
 	if err != nil {
 		return nil, err
 	}
 	w.etcd = filepath.Join(checkout, "bin", "assets", "etcd")
-	if err := process.Build(ctx, dir, "etcd-agent"); err != nil {
+	if err := process.Build(ctx, g.Dir, "etcd-agent"); err != nil {
 		return nil, err
 	}
 	return w, w.writeCredentials()
 }
 
 func (w *workspace) writeCredentials() error {
-	ca, err := pki.NewAuthority("bench", time.Now(), 24*time.Hour)
-	if err != nil {
-		return err
-	}
-	request := pki.Request{CommonName: "bench", Hosts: []string{agentapi.ServerName}, Client: true, Validity: 12 * time.Hour}
-	w.pair, err = ca.Issue(request, time.Now())
-	if err != nil {
-		return err
-	}
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		return err
 	}
-	w.ca = ca.Cert
-	return errors.Join(
-		os.WriteFile(filepath.Join(w.tlsDir, agentapi.CAFile), ca.Cert, 0o600),
-		os.WriteFile(filepath.Join(w.tlsDir, agentapi.CertFile), w.pair.Cert, 0o600),
-		os.WriteFile(filepath.Join(w.tlsDir, agentapi.KeyFile), w.pair.Key, 0o600),
-		os.WriteFile(w.keyFile, []byte(key.String()), 0o600),
-	)
+	w.ca, w.pair, err = w.WriteTLS(agentapi.ServerName)
+	return errors.Join(err, os.WriteFile(w.keyFile, []byte(key.String()), 0o600))
 }
 
 // newServer returns the options of an agent's API, and its client.
 func (w *workspace) newServer() (agentapi.Server, *agentapi.Client, error) {
 	address := process.FreeAddress()
 	client, err := agentapi.NewClient("https://"+address, w.ca, w.pair.Cert, w.pair.Key)
-	return agentapi.Server{Listen: address, TLSDir: w.tlsDir}, client, err
+	return agentapi.Server{Listen: address, TLSDir: w.Dir}, client, err
 }
 
 func (w *workspace) start(binary string, args ...string) (*process.Process, error) {
-	return process.Start(exec.Command(binary, args...), filepath.Join(w.dir, fmt.Sprint("log-", time.Now().UnixNano())))
+	return process.Start(exec.Command(binary, args...), w.Path(fmt.Sprint("log-", time.Now().UnixNano())))
 }
 
 // awaitProcess polls until done, while the process runs.
@@ -104,7 +93,7 @@ func (w *workspace) startEtcd(ctx context.Context, dataDir string) (*member, err
 	address := process.FreeAddress()
 	m := &member{url: "http://" + address}
 	var err error
-	m.Process, err = w.start(w.etcd, "--data-dir="+dataDir, "--quota-backend-bytes=8589934592", "--log-level=warn",
+	m.Process, err = w.start(w.etcd, "--data-dir="+dataDir, fmt.Sprint("--quota-backend-bytes=", quotaMiB<<20), "--log-level=warn",
 		"--listen-client-urls="+m.url, "--advertise-client-urls="+m.url, "--listen-peer-urls=http://127.0.0.1:0")
 	if err != nil {
 		return nil, err

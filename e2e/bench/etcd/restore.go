@@ -39,7 +39,7 @@ func (t *trial) measureRestores(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	exported := filepath.Join(t.dir, "exported.db")
+	exported := t.Path("exported.db")
 	defer os.Remove(exported)
 	result, err := backup.Export(ctx, restore.Request{}, exported)
 	if err != nil {
@@ -60,7 +60,7 @@ func (t *trial) measureRestores(ctx context.Context) error {
 
 // restoreBothWays times a restore with etcdutl and one with the agent, and checks the agent's result against a hash.
 func (t *trial) restoreBothWays(ctx context.Context, exported, want string) error {
-	dir := filepath.Join(t.dir, "restored")
+	dir := t.Path("restored")
 	defer os.RemoveAll(dir)
 	self, err := os.Executable()
 	if err = errors.Join(err, os.Mkdir(dir, 0o700)); err != nil {
@@ -108,7 +108,7 @@ func (t *trial) prepareAndSeed(ctx context.Context, scratchDir, dataDir string) 
 		return err
 	}
 	seconds, err := timeCommand(ctx, t.agent, agentapi.SeedOptions{
-		From: agentapi.FromPrepare, PrepareURL: "https://" + server.Listen, TLSDir: t.tlsDir,
+		From: agentapi.FromPrepare, PrepareURL: "https://" + server.Listen, TLSDir: t.Dir,
 		RestoreID: "bench", DataDir: dataDir, Name: "default", PeerURL: peerURL,
 	}.Args()...)
 	t.seedSeconds, t.restoreSeconds = append(t.seedSeconds, seconds), append(t.restoreSeconds, time.Since(start).Seconds())

@@ -79,7 +79,7 @@ var creationTimestamp = regexp.MustCompile(`"creationTimestamp":"[^"]*"`)
 
 // storedObjects returns the first tenant's objects, backdated because new tenants are reconciled more often.
 func (p *metaCluster) storedObjects(ctx context.Context) (all []storedObject, err error) {
-	found, err := p.etcd.Get(ctx, "/registry/", clientv3.WithPrefix())
+	found, err := p.Etcd.Get(ctx, "/registry/", clientv3.WithPrefix())
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (p *metaCluster) writeCopies(ctx context.Context, tenants int, storedObject
 			for _, s := range storedObjects {
 				puts = append(puts, clientv3.OpPut(s.copyFor(i, uids, newUIDs)))
 			}
-			_, err := p.etcd.Txn(ctx).Then(puts...).Commit()
+			_, err := p.Etcd.Txn(ctx).Then(puts...).Commit()
 			return err
 		})
 	}

@@ -2,18 +2,14 @@ package main
 
 import (
 	"compress/gzip"
-	"context"
-	"crypto/tls"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/client-go/util/cert"
 )
 
 // metricsAPI imitates metrics-server: no pagination, gzip, labels, and new samples every 15 s.
@@ -21,43 +17,11 @@ type metricsAPI struct{ tenants int }
 
 const resolution = 15 * time.Second
 
-// serveMetrics serves the metrics API until the context ends, and registers its APIService.
-func (p *metaCluster) serveMetrics(ctx context.Context, tenants int) error {
-	certificate, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
-	if err != nil {
-		return err
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return err
-	}
-	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}})
-	if err != nil {
-		return err
-	}
-	serve(ctx, listener, &metricsAPI{tenants})
-	return p.RegisterMetricsAPI(ctx, listener.Addr().(*net.TCPAddr).Port)
-}
-
-const discoveryDocument = `{"kind":"APIResourceList","apiVersion":"v1","groupVersion":"metrics.k8s.io/v1beta1","resources":[
-{"name":"pods","singularName":"","namespaced":true,"kind":"PodMetrics","verbs":["get","list"]}]}`
-
-func (m *metricsAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Content-Type", "application/json")
-	switch r.URL.Path {
-	case "/apis/metrics.k8s.io/v1beta1":
-		_, _ = io.WriteString(w, discoveryDocument)
-	case "/apis/metrics.k8s.io/v1beta1/pods":
-		m.listPods(w, strings.Contains(r.Header.Get("Accept-Encoding"), "gzip"))
-	default:
-		http.NotFound(w, r)
-	}
-}
-
 // listPods ignores write errors, because the client may have gone.
-func (m *metricsAPI) listPods(w http.ResponseWriter, compress bool) {
+func (m metricsAPI) listPods(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
 	into := io.Writer(w)
-	if compress {
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		w.Header().Set("Content-Encoding", "gzip")
 		zip, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 		if err != nil {

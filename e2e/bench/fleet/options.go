@@ -3,9 +3,9 @@ package main
 import (
 	"flag"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 // options are the flags.
@@ -32,15 +32,9 @@ func parse() (o options, err error) {
 	flag.StringVar(&o.out, "out", "../bench", "folder for fleet.json and fleet.svg")
 	flag.StringVar(&o.keep, "keep", "", "folder for the scaler's log and for profiles of its memory and CPU")
 	flag.Parse()
-	for field := range strings.SplitSeq(*sizes, ",") {
-		n, err := strconv.Atoi(strings.TrimSpace(field))
-		if err != nil || n < 1 || n > maxTenants {
-			return o, fmt.Errorf("-sizes %q: write numbers of tenants from 1 to %d, such as 100,1000", *sizes, maxTenants)
-		}
-		o.sizes = append(o.sizes, n)
-	}
 	if o.kills < 1 || o.rest < time.Minute {
 		return o, fmt.Errorf("-kills %d -rest %s: give at least 1 and a minute", o.kills, o.rest)
 	}
-	return o, nil
+	o.sizes, err = bench.ParseSizes(*sizes, 1, maxTenants)
+	return o, err
 }

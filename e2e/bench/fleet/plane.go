@@ -7,8 +7,6 @@ import (
 	"os"
 	"strings"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
-
 	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
 	"github.com/metapilot/metapilot/e2e/charts"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
@@ -20,7 +18,6 @@ const user = "system:serviceaccount:metapilot-system:cluster-scaler"
 // metaCluster is the real etcd and kube-apiserver against which the cluster-scaler runs.
 type metaCluster struct {
 	*controlplane.Plane
-	etcd  *clientv3.Client
 	audit string // path of the audit log
 }
 
@@ -28,7 +25,7 @@ type metaCluster struct {
 const auditPolicy = `{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
 {"level": "Metadata", "users": ["` + user + `"]}, {"level": "None"}]}`
 
-func (p *metaCluster) start() (err error) {
+func (p *metaCluster) start() error {
 	p.audit = p.Path("audit.log")
 	p.Env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
 	p.Env.ControlPlane.GetAPIServer().Configure().
@@ -36,18 +33,7 @@ func (p *metaCluster) start() (err error) {
 		Set("watch-cache", "false"). // It would take over 16 GiB for 10,000 tenants, and only one client watches.
 		Set("service-account-lookup", "false").Append("disable-admission-plugins", "PodSecurity")
 	// The API server inherits GOGC. By default, garbage collection is 40% of its work during the first lists.
-	if err := errors.Join(p.Write("audit-policy.json", auditPolicy), os.Setenv("GOGC", "400"), p.Start()); err != nil {
-		return err
-	}
-	p.etcd, err = clientv3.New(clientv3.Config{Endpoints: []string{p.Env.ControlPlane.Etcd.URL.String()}})
-	return err
-}
-
-func (p *metaCluster) stop() (err error) {
-	if p.etcd != nil {
-		err = p.etcd.Close()
-	}
-	return errors.Join(err, p.Stop())
+	return errors.Join(p.Write("audit-policy.json", auditPolicy), os.Setenv("GOGC", "400"), p.Start())
 }
 
 // install creates the scaler's RBAC from the chart.

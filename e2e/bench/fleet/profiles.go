@@ -40,7 +40,7 @@ func (p *metaCluster) writeProfiles(ctx context.Context, tenants int, period tim
 const maxFailedWrites = 10
 
 func (p *metaCluster) writeProfile(ctx context.Context, key string) error {
-	found, err := p.etcd.Get(ctx, key)
+	found, err := p.Etcd.Get(ctx, key)
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", key, err)
 	}
@@ -48,7 +48,7 @@ func (p *metaCluster) writeProfile(ctx context.Context, key string) error {
 		return fmt.Errorf("there is no %s", key)
 	}
 	value := lastSample.ReplaceAll(found.Kvs[0].Value, fmt.Appendf(nil, `"lastSample":"%s"`, time.Now().UTC().Format(time.RFC3339)))
-	if _, err := p.etcd.Put(ctx, key, string(value)); err != nil {
+	if _, err := p.Etcd.Put(ctx, key, string(value)); err != nil {
 		return fmt.Errorf("writing %s: %w", key, err)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
+	"github.com/metapilot/metapilot/e2e/internal/process"
 	"github.com/metapilot/metapilot/internal/sleep"
 )
 
@@ -58,7 +59,7 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f s
 			fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: cleaning up: %v\n", tenants, err)
 		}
 	}
-	defer func() { warn(p.stop()) }()
+	defer func() { warn(p.Stop()) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if err := p.start(); err != nil {
@@ -71,7 +72,7 @@ func measureOne(ctx context.Context, o options, binary string, tenants int) (f s
 	if err := errors.Join(p.install(ctx), p.load(ctx, tenants, o.records, addresses)); err != nil {
 		return f, err
 	}
-	if err := p.serveMetrics(ctx, tenants); err != nil {
+	if err := p.ServeMetricsAPI(ctx, metricsAPI{tenants}.listPods); err != nil {
 		return f, err
 	}
 	r := &run{metaCluster: p, opts: o, tenants: tenants, result: sizeResult{tenants: tenants}}
@@ -228,7 +229,7 @@ func (r *run) measureIdle(ctx context.Context) error {
 	fmt.Printf("%d tenants: idle at %.0f MiB (peak %.0f), %.3f cores, %.0f scrapes, requests per second: %v\n",
 		r.tenants, r.result.rss, now.PeakMiB, r.result.cores, r.result.scrapes, r.result.idleRequests)
 	if r.opts.keep != "" {
-		return r.scaler.savePprof(ctx, r.opts.keep, fmt.Sprintf("rest-%d", r.tenants))
+		return process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/rest-%d", r.opts.keep, r.tenants))
 	}
 	return nil
 }
@@ -237,7 +238,7 @@ func (r *run) measureKills(ctx context.Context) (err error) {
 	sweep := time.Duration(bench.Median(r.result.sweeps) * float64(time.Second))
 	if r.opts.keep != "" {
 		go func() {
-			if err := r.scaler.savePprof(ctx, r.opts.keep, fmt.Sprintf("kills-%d", r.tenants)); err != nil {
+			if err := process.SaveProfiles(ctx, r.scaler.pprof, fmt.Sprintf("%s/kills-%d", r.opts.keep, r.tenants)); err != nil {
 				fmt.Fprintf(os.Stderr, "bench-fleet: %d tenants: profiling during the kills: %v\n", r.tenants, err)
 			}
 		}()

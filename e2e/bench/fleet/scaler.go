@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -86,19 +85,4 @@ func (s *scaler) reconciles(ctx context.Context) (ended, waiting float64, err er
 	ended, err = sumOf(raw, "controller_runtime_reconcile_total", scalerController)
 	waiting, depthErr := sumOf(raw, "workqueue_depth", scalerController)
 	return ended, waiting, errors.Join(err, depthErr)
-}
-
-// savePprof saves heap and CPU profiles.
-func (s *scaler) savePprof(ctx context.Context, folder, name string) error {
-	for _, one := range []string{"heap", "allocs", "profile?seconds=30"} {
-		raw, err := process.Get(ctx, http.DefaultClient, "http://"+s.pprof+"/debug/pprof/"+one)
-		if err != nil {
-			return err
-		}
-		kind, _, _ := strings.Cut(one, "?")
-		if err := os.WriteFile(filepath.Join(folder, name+"-"+kind+".pprof"), raw, 0o644); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 const (
@@ -44,18 +44,8 @@ func parseOptions() (o options, err error) {
 	if o.rest < time.Second {
 		return o, fmt.Errorf("invalid -rest %s: must be at least 1s", o.rest)
 	}
-	o.sizes, err = parseSizes(*sizes)
+	o.sizes, err = bench.ParseSizes(*sizes, minTenants, maxTenants)
+	slices.Sort(o.sizes)
+	o.sizes = slices.Compact(o.sizes)
 	return o, err
-}
-
-func parseSizes(text string) (sizes []int, _ error) {
-	for field := range strings.SplitSeq(text, ",") {
-		n, err := strconv.Atoi(strings.TrimSpace(field))
-		if err != nil || n < minTenants || n > maxTenants {
-			return nil, fmt.Errorf("invalid -sizes %q: use numbers from %d to %d, such as 200,2000", text, minTenants, maxTenants)
-		}
-		sizes = append(sizes, n)
-	}
-	slices.Sort(sizes)
-	return slices.Compact(sizes), nil
 }

@@ -112,16 +112,7 @@ func parseSample(text []byte, at time.Time) (sample, error) {
 }
 
 func (p *program) writeProfiles(ctx context.Context, folder string, tenants int) error {
-	for kind, path := range map[string]string{"cpu": "profile?seconds=30", "heap": "heap", "goroutine": "goroutine"} {
-		profile, err := process.Get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/debug/pprof/%s", p.host, pprofPort, path))
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(folder, fmt.Sprintf("%s-%d-%s.pprof", p.name, tenants, kind)), profile, 0o644); err != nil {
-			return err
-		}
-	}
-	return nil
+	return process.SaveProfiles(ctx, fmt.Sprint(p.host, ":", pprofPort), fmt.Sprintf("%s/%s-%d", folder, p.name, tenants))
 }
 
 // machineCPUSeconds returns how long the machine's cores have been busy, in total.

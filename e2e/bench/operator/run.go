@@ -146,7 +146,7 @@ func (r *benchRun) startSimulation(ctx context.Context) error {
 	}
 	go func() { r.fail(m.Start(ctx)) }()
 	r.cache.WaitForCacheSync(ctx)
-	return r.metaCluster.RegisterMetricsAPI(ctx, metricsAPIPort)
+	return r.metaCluster.ServeMetricsAPI(ctx, r.sim.servePodMetrics)
 }
 
 func (r *benchRun) startKwok(context.Context) error {

@@ -23,7 +23,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
-const apiServerPort, kubeletPort, metricsAPIPort = 6443, 10250, 4443
+const apiServerPort, kubeletPort = 6443, 10250
 
 // simulator serves the endpoints of all tenants' API servers, etcd members and backup agents, of the kubelets and of
 // metrics-server. The address and port that a client has connected to determine which of them it imitates.
@@ -76,7 +76,6 @@ func (s *simulator) start() error {
 		s.serve(etcdnames.MetricsPort, nil, staticHandler(s.etcdMetrics)),
 		s.serve(agentapi.Port, s.tenantTLS(s.agentIdentity), http.HandlerFunc(s.serveAgentStatus)),
 		s.serve(kubeletPort, nodeTLS, http.HandlerFunc(s.serveCAdvisor)),
-		s.serve(metricsAPIPort, nodeTLS, s.metricsAPIHandler()),
 	)
 }
 
@@ -92,7 +91,7 @@ func (s *simulator) serve(port int, config *tls.Config, handler http.Handler) er
 	if err != nil {
 		return err
 	}
-	if port != kubeletPort && port != metricsAPIPort {
+	if port != kubeletPort {
 		listener = tenantListener{listener, s.tenants}
 	}
 	// No timeouts: closing a connection would tell the client that an unreachable tenant is gone.

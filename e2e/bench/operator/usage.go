@@ -81,18 +81,6 @@ func (s *simulator) serveCAdvisor(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *simulator) metricsAPIHandler() http.Handler {
-	groupVersion, mux := metricsv1beta1.SchemeGroupVersion.String(), http.NewServeMux()
-	mux.HandleFunc("GET /apis/"+groupVersion, func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, metav1.APIResourceList{
-			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "APIResourceList"}, GroupVersion: groupVersion,
-			APIResources: []metav1.APIResource{{Name: "pods", Namespaced: true, Kind: "PodMetrics", Verbs: []string{"list"}}},
-		})
-	})
-	mux.HandleFunc("GET /apis/"+groupVersion+"/pods", s.servePodMetrics)
-	return mux
-}
-
 func (s *simulator) servePodMetrics(w http.ResponseWriter, r *http.Request) {
 	var pods []*corev1.Pod
 	selector, err := labels.Parse(r.URL.Query().Get("labelSelector"))

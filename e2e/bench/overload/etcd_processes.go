@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"github.com/metapilot/metapilot/e2e/internal/process"
-	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 )
 
@@ -74,25 +72,14 @@ func (b *etcdBench) start(ctx context.Context, assets, gatewayBinary string) (er
 	return b.writeEvents(ctx)
 }
 
-// writeFiles writes the gateway's rules, and one certificate for all servers and clients. The certificate has no common
-// name, because etcd grpc-proxy rejects one that does.
+// writeFiles writes the gateway's rules, and one certificate for all servers and clients.
 func (b *etcdBench) writeFiles() error {
-	ca, err := pki.NewAuthority("bench", time.Now(), 24*time.Hour)
+	ca, pair, err := b.WriteTLS("127.0.0.1")
 	if err != nil {
 		return err
 	}
-	request := pki.Request{Organizations: []string{"bench"}, Hosts: []string{"127.0.0.1"}, Client: true, Validity: time.Hour}
-	pair, err := ca.Issue(request, time.Now())
-	if err != nil {
-		return err
-	}
-	b.trust, err = etcdaccess.Credentials{CA: ca.Cert, Cert: pair.Cert, Key: pair.Key}.TLSConfig()
-	for name, data := range map[string][]byte{
-		"ca.crt": ca.Cert, "tls.crt": pair.Cert, "tls.key": pair.Key, "rules.yaml": []byte("presets: [Events]"),
-	} {
-		err = errors.Join(err, os.WriteFile(b.Path(name), data, 0o600))
-	}
-	return err
+	b.trust, err = etcdaccess.Credentials{CA: ca, Cert: pair.Cert, Key: pair.Key}.TLSConfig()
+	return errors.Join(err, b.Write("rules.yaml", "presets: [Events]"))
 }
 
 // serve starts a server, and returns its client once it serves.

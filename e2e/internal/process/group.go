@@ -1,9 +1,13 @@
 package process
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/credentials/pki"
 )
 
 // Group runs named processes in a temporary directory, which also holds their logs.
@@ -52,4 +56,17 @@ func (g *Group) Kill() {
 func (g *Group) Close() error {
 	g.Kill()
 	return os.RemoveAll(g.Dir)
+}
+
+// WriteTLS writes ca.crt, tls.crt and tls.key, for both the servers of a host and their clients. The certificate has no
+// common name, because etcd grpc-proxy rejects one that does.
+func (g *Group) WriteTLS(host string) (ca []byte, _ pki.Pair, _ error) {
+	authority, err := pki.NewAuthority("bench", time.Now(), 24*time.Hour)
+	if err != nil {
+		return nil, pki.Pair{}, err
+	}
+	request := pki.Request{Organizations: []string{"bench"}, Hosts: []string{host}, Client: true, Validity: 12 * time.Hour}
+	pair, err := authority.Issue(request, time.Now())
+	return authority.Cert, pair, errors.Join(err,
+		g.Write("ca.crt", string(authority.Cert)), g.Write("tls.crt", string(pair.Cert)), g.Write("tls.key", string(pair.Key)))
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"sync"
 )
 
@@ -51,4 +52,18 @@ func Open(ctx context.Context, c *http.Client, url string) (io.ReadCloser, error
 		return nil, fmt.Errorf("GET %s: %s", url, response.Status)
 	}
 	return response.Body, nil
+}
+
+// SaveProfiles writes the profiles of a pprof endpoint to <prefix>-<kind>.pprof. The CPU profile takes 30 seconds.
+func SaveProfiles(ctx context.Context, address, prefix string) error {
+	for _, kind := range []string{"heap", "allocs", "goroutine", "profile"} {
+		profile, err := Get(ctx, http.DefaultClient, "http://"+address+"/debug/pprof/"+kind)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(prefix+"-"+kind+".pprof", profile, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
 }

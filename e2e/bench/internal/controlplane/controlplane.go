@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -33,6 +34,7 @@ type Plane struct {
 	client.Client
 	process.Group
 	Env      *envtest.Environment
+	Etcd     *clientv3.Client
 	Checkout string
 }
 
@@ -71,12 +73,16 @@ func (p *Plane) Start() error {
 	if err != nil {
 		return err
 	}
-	return p.Write("kubeconfig", string(p.Env.KubeConfig))
+	p.Etcd, err = clientv3.NewFromURL(p.Env.ControlPlane.Etcd.URL.String())
+	return errors.Join(err, p.Write("kubeconfig", string(p.Env.KubeConfig)))
 }
 
 // Stop ends the group's processes first, because their watches would delay the API server's exit.
 func (p *Plane) Stop() error {
 	p.Kill()
+	if p.Etcd != nil {
+		p.Etcd.Close()
+	}
 	return errors.Join(p.Env.Stop(), p.Close())
 }
 
@@ -127,26 +133,4 @@ func (p *Plane) CreateManifests(ctx context.Context, manifests string, skippedKi
 		}
 	}
 	return nil
-}
-
-const metricsAPIManifests = `apiVersion: v1
-kind: Service
-metadata: {namespace: %[1]s, name: metrics}
-spec: {type: ExternalName, externalName: localhost, ports: [{port: %[2]d}]}
----
-apiVersion: apiregistration.k8s.io/v1
-kind: APIService
-metadata: {name: v1beta1.metrics.k8s.io}
-spec:
-  group: metrics.k8s.io
-  version: v1beta1
-  groupPriorityMinimum: 100
-  versionPriority: 100
-  insecureSkipTLSVerify: true
-  service: {namespace: %[1]s, name: metrics, port: %[2]d}
-`
-
-// RegisterMetricsAPI makes the API server forward metrics.k8s.io to a TLS server on a port of localhost.
-func (p *Plane) RegisterMetricsAPI(ctx context.Context, port int) error {
-	return p.CreateManifests(ctx, fmt.Sprintf(metricsAPIManifests, v1alpha1.SystemNamespace, port))
 }
