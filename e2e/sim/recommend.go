@@ -142,7 +142,15 @@ func (f *fleet) checkFlapping(c *component, p *model.Plan) string {
 // mayRiseAgain reports whether a resource is meant to follow the load, or rises for a peer or for a new peak.
 func (f *fleet) mayRiseAgain(c *component, p *model.Plan, r model.Resource) bool {
 	return r == model.CPU && c.followsUsage() || c.usesRecommendedCPU(r) ||
-		r == model.Memory && f.justifiedByPeer(c, p.To.Amount(r)) || r == model.MemoryRequest && f.peakIsNew(c)
+		r == model.Memory && f.justifiedByPeer(c, p.To.Amount(r)) || r == model.MemoryRequest && f.peakIsNew(c) ||
+		r == model.Memory && c.policy.Follow && p.Source == "profile" && c.truth.limitLoweredBeforePeak()
+}
+
+// limitLoweredBeforePeak reports whether the last OOM kill came in the day before the limit was lowered. The daily peak
+// was then still unknown, and the headroom for LIST requests must grow with it.
+func (g *groundTruth) limitLoweredBeforePeak() bool {
+	n, lowered := len(g.kills), g.lowered[model.Memory]
+	return n > 0 && g.kills[n-1].At.Before(lowered) && lowered.Sub(g.kills[n-1].At) < 24*time.Hour
 }
 
 // peakIsNew reports whether OOM kills hid the component's peak until less than three days ago. Until it has recurred,
