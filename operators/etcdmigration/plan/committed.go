@@ -135,7 +135,7 @@ func (d *decision) cleanUp() phase.Outcome {
 			task.Result.SizeBytes))
 	}
 	if wait := disruption.Of(d.Tenant, d.Source.Object).Wait(disruption.Cleanup); wait != "" && !task.Exists {
-		return phase.Wait(OperationInProgressReason, "the cleanup is "+wait)
+		return d.waitOrStall(OperationInProgressReason, "the cleanup is %s", wait)
 	}
 	return cmp.Or(d.runPod(CleanupRole),
 		d.wait("deleting the %s from EtcdCluster %s, and defragmenting it", resource, d.spec.Source.Name))

@@ -6,6 +6,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -64,8 +65,15 @@ func (d *decision) checkReplicas() phase.Outcome {
 	return phase.Proceed()
 }
 
+// copyForward ends the pause of a Cold copy that stalls, because writes must not wait for a user. One missed
+// poll makes the agent unreachable, so that is left to spec.maxPause.
 func (d *decision) copyForward() phase.Outcome {
-	return phase.First(d.fenceColdCopy, d.runAgent, d.seed, d.awaitCopy, d.finishCopy)
+	outcome := phase.First(d.fenceColdCopy, d.runAgent, d.seed, d.awaitCopy, d.finishCopy)
+	stalled := apimeta.FindStatusCondition(outcome.Conditions(), v1alpha1.StalledCondition)
+	if stalled != nil && stalled.Reason != agentpod.AgentUnreachableReason && d.status.Fence != nil {
+		return d.abandon("the copy has stalled (%s)", stalled.Message)
+	}
+	return outcome
 }
 
 // finishCopy gives the target the source's backups. A Cold copy keeps its fence for the cutover, so it waits for the
@@ -77,8 +85,6 @@ func (d *decision) finishCopy() phase.Outcome {
 		return d.wait("creating the target's EtcdBackups")
 	case d.status.Fence == nil:
 		return phase.Proceed()
-	case d.Backups.Pending.Reason != "" && !d.Backups.Pending.Transient: // Writes must not wait for a user.
-		return d.abandon("the target's EtcdBackup is stalled")
 	}
 	return d.awaitDestination()
 }
@@ -104,7 +110,7 @@ func (d *decision) seed() phase.Outcome {
 		d.do(CreateRestore)
 		return d.wait("seeding the target")
 	case r == nil || r.Status.Phase == v1alpha1.RestoreSucceeded:
-		return phase.Proceed()
+		return checkUsable(d.Target.Object)
 	}
 	if stalled := apimeta.FindStatusCondition(r.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		return phase.Stall(SeedFailedReason, "EtcdRestore "+r.Name+" cannot seed the target: "+stalled.Message+

@@ -184,7 +184,9 @@ func (d *decision) wait(format string, args ...any) phase.Outcome {
 	return phase.Wait(d.status.Phase, fmt.Sprintf(format, args...))
 }
 
-// waitOrStall waits for something that usually ends by itself, and stalls if that takes too long.
+// waitOrStall waits for something that usually ends by itself, and stalls if that takes too long. The pause of a
+// Cold copy has its own deadline.
 func (d *decision) waitOrStall(reason, format string, args ...any) phase.Outcome {
-	return agentpod.Block(agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...), Transient: d.phaseAge() < settleTime})
+	transient := d.phaseAge() < settleTime || d.inPhase(v1alpha1.MigrationCopying) && d.status.Fence != nil
+	return agentpod.Block(agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...), Transient: transient})
 }

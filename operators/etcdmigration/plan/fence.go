@@ -96,7 +96,7 @@ func (d *decision) awaitDestination() phase.Outcome {
 // for the target: a stuck rollout there may be the reason to leave it.
 func (d *decision) awaitRollouts() phase.Outcome {
 	if other := disruption.Of(d.Tenant, d.Source.Object, d.destination().Object).Blocker(disruption.Cutover); other != "" {
-		return phase.Wait(OperationInProgressReason, "the cutover waits for "+other+" to end")
+		return d.waitOrStall(OperationInProgressReason, "the cutover waits for %s to end", other)
 	}
 	return phase.Proceed()
 }

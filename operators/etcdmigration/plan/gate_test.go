@@ -56,3 +56,22 @@ func TestStuckRolloutOfTheTargetDoesNotBlockARollback(t *testing.T) {
 	w.finish()
 	w.expect("RolledBack", "old has the data again")
 }
+
+func TestStuckRolloutStallsAMigrationUntilItEnds(t *testing.T) {
+	for _, phase := range []string{v1alpha1.MigrationCopying, v1alpha1.MigrationSoaking, v1alpha1.MigrationCleaningUp} {
+		t.Run(phase, func(t *testing.T) {
+			w := newWorld(t)
+			w.asSplit()
+			w.reach(phase)
+			w.o.Source.Object.Status.RollingOut, w.o.Migration.Spec.Rollback = true, phase == v1alpha1.MigrationSoaking
+			for range 100 {
+				w.step(false)
+				w.pass(10 * time.Second)
+			}
+			w.expect("", "Stalled/OperationInProgress")
+			w.o.Source.Object.Status.RollingOut = false
+			w.finish()
+			w.expect("", " has the ")
+		})
+	}
+}

@@ -112,7 +112,7 @@ func TestColdMigrationMovesNoClientToAnUnreadyTarget(t *testing.T) {
 				w.step(false)
 				w.pass(10 * time.Second)
 			}
-			w.expect("Fencing", message)
+			w.expect("", message)
 			if w.home != "old" || w.fence.ID != "" {
 				t.Errorf("after spec.maxPause, the clients use %s with the fence %+v", w.home, w.fence)
 			}
@@ -123,13 +123,56 @@ func TestColdMigrationMovesNoClientToAnUnreadyTarget(t *testing.T) {
 	}
 }
 
-func TestColdMigrationResumesWritesWhenTheTargetsBackupStalls(t *testing.T) {
-	w := newWorld(t)
-	kinds["cold"](w)
-	w.o.Backups.Missing, w.copyProblem = true, agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}
-	w.stall()
-	if w.fence.ID != "" || w.home != "old" {
-		t.Errorf("the clients use %s with the fence %+v: %s", w.home, w.fence, w.state())
+func TestColdMigrationResumesWritesWhenItStalls(t *testing.T) {
+	for message, given := range map[string]func(*world){
+		"no bucket": func(w *world) {
+			w.o.Backups.Missing, w.copyProblem = true, agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}
+		},
+		"being deleted":  func(w *world) { w.o.Target.Object.DeletionTimestamp = &metav1.Time{} },
+		"exceeded quota": func(w *world) { w.seedRefusal = "exceeded quota" },
+		"new is stalled": func(w *world) {
+			w.o.Target.Object.Status.Conditions = []metav1.Condition{{Type: v1alpha1.StalledCondition, Status: metav1.ConditionTrue}}
+		},
+	} {
+		t.Run(message, func(t *testing.T) {
+			w := newWorld(t)
+			kinds["cold"](w)
+			w.runUntil(func() bool { return w.fence.ID != "" })
+			given(w)
+			for range 60 {
+				w.step(false)
+				w.pass(time.Second)
+			}
+			if w.fence.ID != "" || w.home != "old" {
+				t.Fatalf("the clients use %s with the fence %+v: %s", w.home, w.fence, w.state())
+			}
+			if got := w.o.Migration.Status.LastAbandoned.Message; !strings.Contains(got, message) {
+				t.Errorf("the fence was given up because %s", got)
+			}
+		})
+	}
+}
+
+func TestLongColdCopyKeepsItsPauseThroughOrdinaryWaits(t *testing.T) {
+	for name, given := range map[string]func(*plan.Observed){
+		"missed poll":    func(o *plan.Observed) { o.Agent = nil },
+		"target rollout": func(o *plan.Observed) { o.Target.Object.Status.RollingOut = true },
+		"transient error": func(o *plan.Observed) {
+			o.Agent.Refusal = agentpod.Problem{Reason: "EtcdUnreachable", Transient: true}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			kinds["cold"](w)
+			w.runUntil(func() bool { return w.seeded })
+			o := w.observe()
+			o.Now = o.Now.Add(30 * time.Minute)
+			o.Migration.Status.Fence.Deadline.Time = o.Now.Add(time.Hour)
+			given(&o)
+			if p := plan.Decide(o); p.Status.Fence == nil || p.Status.Phase != v1alpha1.MigrationCopying {
+				t.Errorf("got the phase %s with %+v", p.Status.Phase, p.Conditions)
+			}
+		})
 	}
 }
 
@@ -310,16 +353,16 @@ func TestTheCutoverWaitsForTheTargetsBackup(t *testing.T) {
 }
 
 func TestNoClientMovesToATargetThatIsBeingDeleted(t *testing.T) {
-	w := newWorld(t)
-	w.reach(v1alpha1.MigrationCopying)
-	w.o.Target.Object.DeletionTimestamp = &metav1.Time{}
-	w.reach(v1alpha1.MigrationFencing)
-	w.pass(time.Hour)
-	w.stall()
-	w.expect("Fencing Stalled/ClusterUnavailable", "new is being deleted")
-	w.o.Migration.Spec.Rollback = true
-	if w.finish(); w.backends["new"] || w.home != "old" {
-		t.Errorf("got the actions %v", w.actions)
+	for _, phase := range []string{v1alpha1.MigrationCopying, v1alpha1.MigrationFencing} {
+		w := newWorld(t)
+		w.reach(phase)
+		w.o.Target.Object.DeletionTimestamp = &metav1.Time{}
+		w.stall()
+		w.expect(phase+" Stalled/ClusterUnavailable", "new is being deleted")
+		w.o.Migration.Spec.Rollback = true
+		if w.finish(); w.backends["new"] || w.home != "old" {
+			t.Errorf("%s: got the actions %v", phase, w.actions)
+		}
 	}
 }
 

@@ -166,9 +166,20 @@ func (d *decision) checkServing() phase.Outcome {
 	return cmp.Or(d.awaitServing(d.Source.Object), d.awaitServing(d.Target.Object))
 }
 
+// checkUsable stalls for a cluster that will not serve until a user has acted.
+func checkUsable(c *v1alpha1.EtcdCluster) phase.Outcome {
+	switch stalled := apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.StalledCondition); {
+	case c.DeletionTimestamp != nil:
+		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is being deleted; roll this EtcdMigration back")
+	case stalled != nil && !apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ReadyCondition):
+		return phase.Stall(ClusterUnavailableReason, "EtcdCluster "+c.Name+" is stalled: "+stalled.Message)
+	}
+	return phase.Proceed()
+}
+
 func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {
-	if c.DeletionTimestamp != nil {
-		return d.waitOrStall(ClusterUnavailableReason, "EtcdCluster %s is being deleted; roll this EtcdMigration back", c.Name)
+	if outcome := checkUsable(c); outcome != phase.Proceed() {
+		return outcome
 	}
 	ready := cmp.Or(apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.ReadyCondition),
 		&metav1.Condition{Message: "it has no status yet"})
