@@ -78,7 +78,7 @@ func mustRecreate(pod *corev1.Pod, container string, kill *Kill, differs bool) s
 		return "it is in CrashLoopBackOff with its old size"
 	case kill != nil && killedDuringResize(pod, container, kill):
 		return "it was OOM-killed again during the resize, so its cgroup may never get the new limit"
-	case stoppedDuringResize(pod, container):
+	case stoppedDuringResize(pod, container), startedDuringResize(pod, container):
 		return "it restarted during the resize, so its cgroup may never get the new limit"
 	}
 	return ""
@@ -119,11 +119,14 @@ func killBelow(pod *corev1.Pod, container string, want corev1.ResourceRequiremen
 	return nil
 }
 
+// clockTolerance allows for container times in whole seconds, taken from the node's clock.
+const clockTolerance = 2 * time.Second
+
 // killedDuringResize reports whether a new kill happened after the memory limit was changed, but before that settled.
 func killedDuringResize(pod *corev1.Pod, container string, kill *Kill) bool {
 	last := lastResize(pod, container)
 	return last != nil && !last.Settled && last.From != last.To &&
-		kill.Container != last.LastExitID && kill.At.After(last.At.Add(-2*time.Second))
+		kill.Container != last.LastExitID && kill.At.After(last.At.Add(-clockTolerance))
 }
 
 // stoppedDuringResize reports whether the kubelet observed the resize while the container was not running
@@ -132,6 +135,21 @@ func stoppedDuringResize(pod *corev1.Pod, container string) bool {
 	last, status := lastResize(pod, container), Status(pod, container)
 	return last != nil && !last.Settled && last.Generation > 0 && pod.Status.ObservedGeneration >= last.Generation &&
 		pendingReason(pod) == "" && status != nil && status.State.Running == nil
+}
+
+// startedDuringResize reports whether the running container may have started with its larger memory limit, after an exit
+// that was unknown at the resize. A busy kubelet reports exits late, and skips the status that stoppedDuringResize needs.
+func startedDuringResize(pod *corev1.Pod, container string) bool {
+	last, status := lastResize(pod, container), Status(pod, container)
+	if last == nil || last.Settled || last.From == 0 || status == nil || actualLimit(pod, container) <= last.From {
+		return false
+	}
+	running, previous := status.State.Running, status.LastTerminationState.Terminated
+	if running == nil || previous == nil || previous.ContainerID == last.LastExitID {
+		return false
+	}
+	delay := running.StartedAt.Sub(last.At)
+	return delay > -clockTolerance && delay < time.Minute // A later restart is unrelated to the resize.
 }
 
 // resizeStep returns the step for a container whose spec differs from the wanted size.

@@ -91,6 +91,30 @@ func TestNextStepOfAPod(t *testing.T) {
 			running(resized(noon, large), state(killed("a", noon), none)),
 			large, Recreate, "it was OOM-killed again during the resize, so its cgroup may never get the new limit",
 		},
+		"a busy node reports an earlier kill late, and the next container started after the resize": {
+			running(resized(noon.Add(6*time.Second), large), state(startedAt(noon.Add(9*time.Second)), killed("a", noon)), runsWith(large)),
+			large, Recreate, "it restarted during the resize, so its cgroup may never get the new limit",
+		},
+		"it exited without the reason OOMKilled, and the next container started in the second of the resize": {
+			running(resized(noon.Add(900*time.Millisecond), large), state(startedAt(noon), ended("Error", "a", noon)), runsWith(large)),
+			large, Recreate, "it restarted during the resize, so its cgroup may never get the new limit",
+		},
+		"an earlier kill is reported late, but the next container ran before the resize": {
+			running(resized(noon.Add(6*time.Second), large), state(startedAt(noon), killed("a", noon)), runsWith(large)), large, Settle, "",
+		},
+		"it was resized while the kubelet restarted it with the old size": {
+			running(state(killed("a", noon), none), resized(noon, large), state(startedAt(noon.Add(time.Second)), killed("a", noon)), runsWith(large)),
+			large, Settle, "",
+		},
+		"it restarted long after a resize that was deferred, or that nobody settled": {
+			running(resized(noon, large), state(startedAt(noon.Add(time.Hour)), ended("Error", "a", noon.Add(time.Hour))), runsWith(large)), large, Settle, "",
+		},
+		"it restarted while it got its first limit": {
+			running(has(size("50m", "96Mi", "", "")), resized(noon, small), state(startedAt(noon), ended("Error", "a", noon)), runsWith(small)), small, Settle, "",
+		},
+		"it restarted while its limit was lowered": {
+			running(has(large), resized(noon, small), state(startedAt(noon), ended("Error", "a", noon)), runsWith(small)), small, Settle, "",
+		},
 		"a running container has got the resize": {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large), runsWith(large)), large, Settle, "",
 		},

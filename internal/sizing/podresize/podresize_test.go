@@ -179,6 +179,7 @@ func TestNoteGoesOnFromTheOneBefore(t *testing.T) {
 	}{
 		"that has settled":                      {running(resized(noon, larger), hasSettled), 768 * mi},
 		"that has not settled":                  {running(resized(noon, larger)), 512 * mi},
+		"that the cache does not show yet":      {running(runsWith(size("50m", "96Mi", "", "512Mi")), has(larger)), 512 * mi},
 		"of an older version":                   {running(noted(`{"at":"2026-11-23T12:00:00Z","from":1,"settled":true}`)), 512 * mi},
 		"after which there was one without any": {running(resized(noon, larger), hasSettled, has(size("50m", "96Mi", "", "1Gi"))), 768 * mi},
 	} {

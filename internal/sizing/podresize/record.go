@@ -65,7 +65,7 @@ func (r resizeRecord) String() string {
 
 // newResizeRecord describes a resize to a memory limit. From is the last limit that is known to have been in effect.
 func newResizeRecord(pod *corev1.Pod, container string, to int64, now time.Time) resizeRecord {
-	r := resizeRecord{At: now.UTC(), From: specLimit(pod, container), To: to}
+	r := resizeRecord{At: now.UTC(), From: actualLimit(pod, container), To: to}
 	switch last := lastResize(pod, container); {
 	case last == nil:
 	case !last.Settled:

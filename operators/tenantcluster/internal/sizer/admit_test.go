@@ -47,7 +47,7 @@ func TestSizerWithAdmission(t *testing.T) {
 	for name, test := range map[string]func(*sizerFixture){
 		"beyond-quota": sizeBeyondQuotaIsNotStored, "within-quota": podIsReplacedWithinQuota, "pod-gone": refusedStoredSizeIsGivenUp,
 		"beyond-node": sizeBeyondTheNodeIsNotStored, "cpu-default": defaultCPULimitIsKept, "overridden": overriddenSizeIsReported,
-		"stuck": stuckMemberIsReplaced, "in-template": templateGetsOnlyAdmittedSizes,
+		"stuck": stuckMemberIsReplaced, "restarted": readyMemberKeepsItsGracePeriod, "in-template": templateGetsOnlyAdmittedSizes,
 	} {
 		t.Run(name, func(t *testing.T) { test(newSizerFixture(t, c, name)) })
 	}
@@ -238,6 +238,22 @@ func stuckMemberIsReplaced(f *sizerFixture) {
 	f.reconcile()
 	if grace := f.pod().DeletionGracePeriodSeconds; grace == nil || *grace != 1 {
 		f.Errorf("the stuck pod has the grace period %v", grace)
+	}
+}
+
+func readyMemberKeepsItsGracePeriod(f *sizerFixture) {
+	f.start()
+	f.decide("200Mi", "768Mi")
+	f.reconcile()
+	f.reconcile()
+	f.awaitNewPodsGet("768Mi")
+	running := &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(f.clock.Now())}
+	pod := f.report(corev1.ContainerState{Running: running}, corev1.ConditionTrue)
+	pod.Status.ContainerStatuses[0].LastTerminationState.Terminated = &corev1.ContainerStateTerminated{ContainerID: "late", ExitCode: 137}
+	f.must(f.c.Status().Update(f.Context(), pod))
+	f.reconcileUntil("the member that restarted during its resize is replaced", func() bool { return f.pod().DeletionTimestamp != nil })
+	if got, want := *f.pod().DeletionGracePeriodSeconds, *pod.Spec.TerminationGracePeriodSeconds; got != want {
+		f.Errorf("got a grace period of %d s, want %d s", got, want)
 	}
 }
 

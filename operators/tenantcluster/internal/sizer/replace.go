@@ -44,8 +44,12 @@ func (s *Sizer) replace(
 		if wait && isRunning(pod, c.container) {
 			continue
 		}
+		var options []client.DeleteOption
+		if !podspec.IsReady(pod) {
+			options = append(options, crashLoopGracePeriod)
+		}
 		problem = errors.Join(problem, s.restart(ctx, c, pod, func() error {
-			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, crashLoopGracePeriod)
+			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, options...)
 			if deleted {
 				ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
 			}
