@@ -33,13 +33,20 @@ func (s *Scenario) checkRBAC(ctx context.Context) {
 		}
 		for i := range pods.Items {
 			for _, found := range forbiddenPattern.FindAllStringSubmatch(s.podLogs(ctx, &pods.Items[i]), -1) {
-				if !checked[found[0]] && !s.allowedSoon(ctx, found) {
+				if !checked[found[0]] && !s.deniedElsewhere(found) && !s.allowedSoon(ctx, found) {
 					s.Errorf("%s %s", pods.Items[i].Name, found[0])
 				}
 				checked[found[0]] = true
 			}
 		}
 	}
+}
+
+// deniedElsewhere reports whether the cluster-scaler was denied in another scenario's namespace. When that scenario
+// ends, its RoleBinding may be deleted before its ClusterScaler.
+func (s *Scenario) deniedElsewhere(match []string) bool {
+	user, namespace := match[2], match[6]
+	return strings.HasSuffix(user, ":cluster-scaler") && strings.HasPrefix(namespace, "e2e-") && namespace != s.Namespace
 }
 
 // podLogs returns the available logs of all containers since the scenario began.

@@ -27,3 +27,22 @@ func TestRefusalsAreAskedAboutAsTheyWere(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheScalersDenialsInOtherScenariosAreIgnored(t *testing.T) {
+	s := &Scenario{Namespace: "e2e-own"}
+	for _, tc := range []struct {
+		account, namespace string
+		ignored            bool
+	}{
+		{"cluster-scaler", "e2e-other", true},
+		{"cluster-scaler", "e2e-own", false},
+		{"cluster-scaler", "tc-one", false},
+		{"master-operator", "e2e-other", false},
+	} {
+		line := `deployments.apps "app" is forbidden: User "system:serviceaccount:metapilot-system:` + tc.account +
+			`" cannot patch resource "deployments" in API group "apps" in the namespace "` + tc.namespace + `"`
+		if got := s.deniedElsewhere(forbiddenPattern.FindStringSubmatch(line)); got != tc.ignored {
+			t.Errorf("ignored = %t for %s", got, line)
+		}
+	}
+}
