@@ -59,7 +59,7 @@ type EtcdMigrationMode string
 const (
 	// MigrationHot copies while clients write, and pauses them only for the last changes. It needs the source's gateway.
 	MigrationHot EtcdMigrationMode = "Hot"
-	// MigrationCold pauses writes for the whole copy. If the source has no gateway, stop its clients first.
+	// MigrationCold pauses writes until the copy ends, stalls or exceeds maxPause. Without a gateway, stop the clients first.
 	MigrationCold EtcdMigrationMode = "Cold"
 	// MigrationV2ToV3 copies the source's v2 store into the target's v3 store. Stop its clients first.
 	MigrationV2ToV3 EtcdMigrationMode = "V2ToV3"

@@ -91,9 +91,11 @@ func (d *decision) finishCopy() phase.Outcome {
 
 // fenceColdCopy has the gateway pause writes (the fence) before a Cold copy. If that fails, the copy runs unpaused.
 func (d *decision) fenceColdCopy() phase.Outcome {
-	switch {
+	switch clusters := d.checkClusters(); {
 	case d.spec.Mode != v1alpha1.MigrationCold || !d.hasGateway():
 		return phase.Proceed()
+	case d.status.Fence != nil && clusters != phase.Proceed():
+		return d.abandon("%s", clusters.Conditions()[0].Message)
 	case d.status.Fence != nil:
 		return phase.First(d.checkFence, d.awaitDrained)
 	case d.status.Attempts == 0:

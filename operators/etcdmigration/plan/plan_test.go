@@ -129,6 +129,8 @@ func TestColdMigrationResumesWritesWhenItStalls(t *testing.T) {
 			w.o.Backups.Missing, w.copyProblem = true, agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}
 		},
 		"being deleted":  func(w *world) { w.o.Target.Object.DeletionTimestamp = &metav1.Time{} },
+		"cannot be used": func(w *world) { w.o.Target.Problem = "its Secret is missing" },
+		"does not exist": func(w *world) { w.o.Target.Object = nil },
 		"exceeded quota": func(w *world) { w.seedRefusal = "exceeded quota" },
 		"new is stalled": func(w *world) {
 			w.o.Target.Object.Status.Conditions = []metav1.Condition{{Type: v1alpha1.StalledCondition, Status: metav1.ConditionTrue}}
