@@ -132,7 +132,7 @@ func (f *fleet) checkFlapping(c *component, p *model.Plan) string {
 		if !f.config.Seasons || p.To.Amount(r) <= p.From.Amount(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
 			continue
 		}
-		if !f.mayRiseAgain(c, p, r) && !rolledBackForCPU(p, r) {
+		if !f.mayRiseAgain(c, p, r) && !rolledBackForOther(p, r) {
 			return "within a day after a scale-down of " + string(r)
 		}
 	}
@@ -160,11 +160,15 @@ func (f *fleet) peakIsNew(c *component) bool {
 	return n > 0 && f.now.Sub(c.truth.kills[n-1].At) < 3*24*time.Hour
 }
 
-// rolledBackForCPU reports whether memory is rolled back (Back) only because CPU usage rose after the scale-down. That
-// is intended: the scaler cannot tell a daily peak from garbage collection under a smaller limit.
-func rolledBackForCPU(p *model.Plan, r model.Resource) bool {
-	return r != model.CPU && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
-		return proposal.Back && proposal.Resource == r && proposal.Source == string(model.CPU) && proposal.Value >= p.To.Amount(r)
+// rolledBackForOther reports whether a resource is rolled back (Back) for a symptom of the other one: memory for CPU
+// usage, or CPU for an OOM kill. That is intended, because garbage collection trades one for the other.
+func rolledBackForOther(p *model.Plan, r model.Resource) bool {
+	symptom := string(model.CPU)
+	if r == model.CPU {
+		symptom = "oom"
+	}
+	return slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
+		return proposal.Back && proposal.Resource == r && proposal.Source == symptom && proposal.Value >= p.To.Amount(r)
 	})
 }
 

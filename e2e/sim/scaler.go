@@ -50,6 +50,9 @@ func (f *fleet) recordAndApply(c *component, o *model.Observed, p *model.Plan) (
 		return false
 	}
 	f.noteRescue(c, o, p)
+	if p.Decision == model.Revert { // Only the last recorded revert blocks a retry, even if a crash interrupts it.
+		c.truth.refused = model.Size{}
+	}
 	if f.crashes() {
 		return true
 	}
