@@ -23,18 +23,24 @@ func LineOf(node *yamlv3.Node, path string) int {
 	if node == nil {
 		return 0
 	}
-	if node.Kind == yamlv3.DocumentNode && len(node.Content) > 0 {
-		node = node.Content[0]
+	_, line, _ := Descend(node, SplitPath(path)...)
+	return line
+}
+
+// Descend follows a path as far as it exists. It returns the last node, its line and the number of elements followed.
+func Descend(n *yamlv3.Node, path ...string) (at *yamlv3.Node, line, found int) {
+	if n.Kind == yamlv3.DocumentNode && len(n.Content) > 0 {
+		n = n.Content[0]
 	}
-	line := node.Line
-	for _, step := range SplitPath(path) {
-		key, value := childOf(node, step, 0)
-		if value == nil {
+	line = n.Line
+	for _, step := range path {
+		key, value := childOf(n, step, 0)
+		if key == nil {
 			break
 		}
-		node, line = value, key.Line
+		n, line, found = value, key.Line, found+1
 	}
-	return line
+	return n, line, found
 }
 
 var pathStep = regexp.MustCompile(`\[[^\]]*\]|[^.\[]+`)

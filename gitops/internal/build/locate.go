@@ -66,7 +66,7 @@ func Locate(s *source.Files, o *Object, field string) string {
 	where := o.File
 	if o.Root != nil {
 		where = fmt.Sprintf("%s:%d", o.File, manifest.LineOf(o.Root, field))
-		if n, _, found := Descend(o.Root, steps...); found == len(steps) && (value == "" || n.Value == value) {
+		if n, _, found := manifest.Descend(o.Root, steps...); found == len(steps) && (value == "" || n.Value == value) {
 			return where
 		}
 	}
@@ -137,7 +137,7 @@ func searchLayers(layers []Layer, find func(*yamlv3.Node) int) string {
 
 // search returns the line of the last match of a path at any depth. Unless value is empty, it must match too.
 func search(n *yamlv3.Node, steps []string, value string) (line int) {
-	if at, l, found := Descend(n, steps...); found == len(steps) && (at.Value == value || value == "") {
+	if at, l, found := manifest.Descend(n, steps...); found == len(steps) && (at.Value == value || value == "") {
 		line = l
 	}
 	for _, inner := range n.Content {

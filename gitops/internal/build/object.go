@@ -27,43 +27,8 @@ func (p Place) At(path ...string) (where string, found int) {
 	if p.Root == nil {
 		return p.File, 0
 	}
-	_, line, found := Descend(p.Root, path...)
+	_, line, found := manifest.Descend(p.Root, path...)
 	return fmt.Sprintf("%s:%d", p.File, p.LineOffset+line), found
-}
-
-// Descend follows a path as far as it exists. It returns the last node, its line and the number of elements followed.
-func Descend(n *yamlv3.Node, path ...string) (at *yamlv3.Node, line, found int) {
-	if n.Kind == yamlv3.DocumentNode && len(n.Content) > 0 {
-		n = n.Content[0]
-	}
-	line = n.Line
-	for _, step := range path {
-		key, value := child(n, step)
-		if key == nil {
-			break
-		}
-		n, line, found = value, key.Line, found+1
-	}
-	return n, line, found
-}
-
-// child returns an entry of a mapping or sequence, or nil.
-func child(n *yamlv3.Node, step string) (key, value *yamlv3.Node) {
-	if n.Kind == yamlv3.AliasNode {
-		n = n.Alias
-	}
-	if n.Kind == yamlv3.SequenceNode {
-		if i, err := strconv.Atoi(step); err == nil && i >= 0 && i < len(n.Content) {
-			return n.Content[i], n.Content[i]
-		}
-		return nil, nil
-	}
-	for i := 0; n.Kind == yamlv3.MappingNode && i+1 < len(n.Content); i += 2 {
-		if n.Content[i].Value == step {
-			return n.Content[i], n.Content[i+1]
-		}
-	}
-	return nil, nil
 }
 
 // Object is a Kubernetes object with its origin.

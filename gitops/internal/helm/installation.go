@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/internal/manifest"
 )
 
 // Installation is a chart with the values of one release.
@@ -219,7 +220,7 @@ func parseOutput(m releaseutil.Manifest) ([]build.Object, error) {
 func (in *Installation) homes() (homes []build.Home) {
 	for _, l := range slices.Backward(in.Layers) {
 		if l.Values["tenants"] != nil && l.Root != nil && l.LineOffset == 0 {
-			if n, _, _ := build.Descend(l.Root); len(n.Content) > 0 {
+			if n, _, _ := manifest.Descend(l.Root); len(n.Content) > 0 {
 				homes = append(homes, build.Home{Values: l.File, Line: n.Content[0].Line})
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 
 	"github.com/metapilot/metapilot/gitops/internal/build"
+	"github.com/metapilot/metapilot/internal/manifest"
 )
 
 // FileLayer reads a values file.
@@ -24,7 +25,7 @@ func FileLayer(r *build.Repository, name string) (build.Layer, error) {
 func InlineLayer(o *build.Object, values map[string]any, path ...string) build.Layer {
 	l := build.Layer{Place: o.Place, Values: values}
 	if l.Root != nil {
-		l.Root, _, _ = build.Descend(l.Root, path...)
+		l.Root, _, _ = manifest.Descend(l.Root, path...)
 	}
 	return l
 }
@@ -33,7 +34,7 @@ func InlineLayer(o *build.Object, values map[string]any, path ...string) build.L
 func EmbeddedPlace(o *build.Object, path ...string) build.Place {
 	p := build.Place{File: o.File}
 	if o.Root != nil {
-		n, line, _ := build.Descend(o.Root, path...)
+		n, line, _ := manifest.Descend(o.Root, path...)
 		p.LineOffset = line - 1
 		if n.Style&(yamlv3.LiteralStyle|yamlv3.FoldedStyle) != 0 {
 			p.LineOffset = n.Line
