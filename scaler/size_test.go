@@ -89,7 +89,10 @@ func learnsFromTheFleet(t *testing.T, s *slowWorld) {
 				return ""
 			}
 		}
-		s.looks(t, tc.apiServer, 1)
+		// looks raises alarms for all observed tenants, which would starve the low-priority first reconcile of this one.
+		if s.meter.looked(tc.apiServer) > 0 {
+			s.looks(t, tc.apiServer, 1)
+		}
 		return "no record rests on the fleet: " + words(s.records(t, "unknown"))
 	})
 }
