@@ -106,7 +106,7 @@ func TestNextStepOfAPod(t *testing.T) {
 			running(state(killed("a", noon), none), resized(noon, large), state(startedAt(noon.Add(time.Second)), killed("a", noon)), runsWith(large)),
 			large, Settle, "",
 		},
-		"it restarted long after a resize that was deferred, or that nobody settled": {
+		"it restarted long after a resize that was deferred, or never recorded as applied": {
 			running(resized(noon, large), state(startedAt(noon.Add(time.Hour)), ended("Error", "a", noon.Add(time.Hour))), runsWith(large)), large, Settle, "",
 		},
 		"it restarted while it got its first limit": {
