@@ -584,8 +584,8 @@ func (w *world) kill(t *testing.T, pod *corev1.Pod) {
 func (w *world) killLater(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	w.get(t, pod)
-	must(t, podresize.MarkSettled(t.Context(), w, pod, pod.Spec.Containers[0].Name))
-	<-time.After(time.Second) // exit times are whole seconds
+	must(t, podresize.MarkSettled(t.Context(), w, pod, pod.Spec.Containers[0].Name, time.Now()))
+	<-time.After(3 * time.Second) // An earlier kill would count at the old limit.
 	w.kill(t, pod)
 }
 

@@ -106,11 +106,15 @@ func runsWith(r corev1.ResourceRequirements) change {
 	return func(p *corev1.Pod) { Status(p, "etcd").Resources = &r }
 }
 
-// hasSettled is what Remembered notes.
-func hasSettled(p *corev1.Pod) {
-	n := lastResize(p, "etcd")
-	n.settle(Status(p, "etcd"))
-	p.Annotations[Annotation+".etcd"] = n.String()
+// hasSettled records that the container had its new size at once.
+func hasSettled(p *corev1.Pod) { settledAt(lastResize(p, "etcd").At)(p) }
+
+func settledAt(at time.Time) change {
+	return func(p *corev1.Pod) {
+		n := lastResize(p, "etcd")
+		n.Settled, n.SettledAt = true, at
+		p.Annotations[Annotation+".etcd"] = n.String()
+	}
 }
 
 // wasRefused is what Resize notes when the API server says that the node can never have the size.

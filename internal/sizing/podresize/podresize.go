@@ -53,7 +53,7 @@ func Kills(pod *corev1.Pod, container string) (kills []Kill) {
 
 // LimitAt returns the memory limit that a container had when it terminated.
 //
-// A resize counts only once a running container was seen with it. Nothing else is evidence: for a container that does
+// A resize counts only after a running container was seen with it. Nothing else is evidence: for a container that does
 // not run, the kubelet reports the allocated resources and ends the resize (convertToAPIContainerStatuses,
 // computePodResizeAction), a busy node reports an exit seconds late, and a container that starts during a resize may
 // run in a pod cgroup with the old limit. In doubt, the lower of the two limits is returned.
@@ -66,7 +66,7 @@ func LimitAt(pod *corev1.Pod, container string, end *corev1.ContainerStateTermin
 		return last.LastExitLimit
 	case end.FinishedAt.Time.Before(last.At.Truncate(time.Second)):
 		return last.From
-	case !last.appliesTo(end):
+	case !last.inEffectAt(end.FinishedAt.Time):
 		return lowerLimit(last.From, last.To)
 	case last.To != specLimit(pod, container):
 		return actualLimit(pod, container) // it was resized a moment ago, or by somebody else

@@ -38,12 +38,26 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			[]Kill{{"a", noon.Add(5 * time.Second), 512 * mi}},
 		},
 		"during a resize that only its successor has got": {
-			running(resized(noon, larger), runsWith(larger), state(startedAt(noon.Add(6*time.Second)), killed("a", noon.Add(5*time.Second))), hasSettled),
+			running(resized(noon, larger), runsWith(larger), state(startedAt(noon.Add(6*time.Second)), killed("a", noon.Add(5*time.Second))),
+				settledAt(noon.Add(7*time.Second))),
 			[]Kill{{"a", noon.Add(5 * time.Second), 512 * mi}},
 		},
-		"in the second in which it was started, after it was seen with the new limit": {
-			running(resized(noon, larger), state(startedAt(noon), none), hasID("a"), hasSettled, state(killed("a", noon), none)),
-			[]Kill{{"a", noon, 768 * mi}},
+		"already dead when it was reported as running with the new limit": {
+			running(resized(noon, larger), runsWith(larger), hasID("a"), settledAt(noon.Add(6*time.Second)), state(killed("a", noon.Add(4*time.Second)), none)),
+			[]Kill{{"a", noon.Add(4 * time.Second), 512 * mi}},
+		},
+		"already dead then, and resized again before its exit was reported": {
+			running(resized(noon, larger), hasSettled, resized(noon.Add(time.Second), withLimit("2Gi")), state(killed("a", noon), none)),
+			[]Kill{{"a", noon, 512 * mi}},
+		},
+		"possibly dead then, given the precision of the node's clock": {
+			running(resized(noon, larger), hasSettled, state(killed("a", noon.Add(clockTolerance)), none)),
+			[]Kill{{"a", noon.Add(clockTolerance), 512 * mi}},
+		},
+		"before and after the container that an earlier release saw with the new limit": {
+			running(has(larger), state(killed("b", noon.Add(time.Minute)), killed("a", noon.Add(5*time.Second))),
+				noted(`{"at":"2026-11-23T12:00:00Z","from":536870912,"to":805306368,"settled":true,"running":"b","started":"2026-11-23T12:00:06Z"}`)),
+			[]Kill{{"a", noon.Add(5 * time.Second), 512 * mi}, {"b", noon.Add(time.Minute), 768 * mi}},
 		},
 		"while its limit is lowered": {
 			running(resized(noon, size("50m", "96Mi", "", "256Mi")), state(killed("a", noon.Add(time.Second)), none)),
@@ -73,7 +87,7 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), larger), hasSettled), []Kill{{"a", noon, 512 * mi}},
 		},
 		"soon after the resize that a running container has got": {
-			running(resized(noon, larger), hasSettled, state(started(), killed("a", noon.Add(time.Second)))), []Kill{{"a", noon.Add(time.Second), 768 * mi}},
+			running(resized(noon, larger), hasSettled, state(started(), killed("a", noon.Add(3*time.Second)))), []Kill{{"a", noon.Add(3 * time.Second), 768 * mi}},
 		},
 		"before a resize that is not noted yet": {running(runsWith(size("50m", "96Mi", "", "512Mi")), has(larger), state(started(), killed("a", noon))), []Kill{{"a", noon, 512 * mi}}},
 		"soon after it was started, long after the resize that it was started for": {

@@ -107,7 +107,7 @@ func Advance(
 			p.RequeueAfter = RetryRefusedAfter
 		}
 	case Settle:
-		err = MarkSettled(ctx, c, pod, container)
+		err = MarkSettled(ctx, c, pod, container, now)
 	case Done:
 		err = dropRefusal(ctx, c, pod, container, &p, now)
 	case Held, Recreate:

@@ -17,22 +17,14 @@ type resizeRecord struct {
 	LastExitLimit int64     `json:"endedAt,omitempty"` // its memory limit
 	Settled       bool      `json:"settled,omitempty"` // a running container was reported with the new size
 
-	// Running and Started are the ID and the start time of that container. Records of earlier releases lack them.
-	Running string    `json:"running,omitempty"`
-	Started time.Time `json:"started,omitzero"`
+	// SettledAt is when that report was seen. Earlier releases stored the container's start time here, or nothing.
+	SettledAt time.Time `json:"started,omitzero"`
 }
 
-// appliesTo reports whether a container that has ended is the one that was seen with the new size, or a later one.
-func (r *resizeRecord) appliesTo(end *corev1.ContainerStateTerminated) bool {
-	return r.Settled && (end.ContainerID == r.Running || end.FinishedAt.After(r.Started))
-}
-
-// settle records that the running container has the new size.
-func (r *resizeRecord) settle(status *corev1.ContainerStatus) {
-	r.Settled = true
-	if status != nil && status.State.Running != nil {
-		r.Running, r.Started = status.ContainerID, status.State.Running.StartedAt.UTC()
-	}
+// inEffectAt reports whether a container that ran until t had the new size. One that was reported as running may have
+// been dead already: containerd accepts a resize for an exited process, and reports the exit afterwards.
+func (r *resizeRecord) inEffectAt(t time.Time) bool {
+	return r.Settled && t.After(r.SettledAt.Add(clockTolerance))
 }
 
 // lastResize returns the container's record, or nil if it is missing or invalid. Earlier releases wrote one record for
@@ -68,7 +60,7 @@ func newResizeRecord(pod *corev1.Pod, container string, to int64, now time.Time)
 	r := resizeRecord{At: now.UTC(), From: actualLimit(pod, container), To: to}
 	switch last := lastResize(pod, container); {
 	case last == nil:
-	case !last.Settled:
+	case !last.inEffectAt(now):
 		r.From = last.From
 	case last.To > 0:
 		r.From = last.To

@@ -78,12 +78,12 @@ func writeResizeRecord(ctx context.Context, c client.Client, pod *corev1.Pod, ke
 }
 
 // MarkSettled records that a running container has the new size, so that later kills count against the new limit.
-func MarkSettled(ctx context.Context, c client.Client, pod *corev1.Pod, container string) error {
+func MarkSettled(ctx context.Context, c client.Client, pod *corev1.Pod, container string, now time.Time) error {
 	last := lastResize(pod, container)
 	if last == nil {
 		return nil
 	}
-	last.settle(Status(pod, container))
+	last.Settled, last.SettledAt = true, now.UTC()
 	return annotate(ctx, c, pod, annotationOf(pod, container), last.String())
 }
 

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -168,10 +169,10 @@ func TestSizeThatTheNodeCanNeverHaveIsRemembered(t *testing.T) {
 
 func TestResizeThatAContainerHasGotIsNoted(t *testing.T) {
 	pod, a := running(resized(noon, size("50m", "96Mi", "", "768Mi"))), &api{}
-	if err := MarkSettled(t.Context(), a, pod, "etcd"); err != nil {
+	if err := MarkSettled(t.Context(), a, pod, "etcd", noon.Add(time.Second)); err != nil {
 		t.Fatal(err)
 	}
-	want := `{"metadata":{"annotations":{"metapilot.io/resized.etcd":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"settled\":true,\"started\":\"2026-11-23T11:00:00Z\"}"},"uid":"u-1"}}`
+	want := `{"metadata":{"annotations":{"metapilot.io/resized.etcd":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"settled\":true,\"started\":\"2026-11-23T12:00:01Z\"}"},"uid":"u-1"}}`
 	if len(a.sent) != 1 || !sameJSON(t, a.sent[0].body, want) {
 		t.Errorf("what was sent is\n%+v, want\n%s", a.sent, want)
 	}
