@@ -585,7 +585,7 @@ func (w *world) killLater(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	w.get(t, pod)
 	must(t, podresize.MarkSettled(t.Context(), w, pod, pod.Spec.Containers[0].Name, time.Now()))
-	<-time.After(3 * time.Second) // An earlier kill would count at the old limit.
+	<-time.After(4 * time.Second) // An early kill counts at the old limit, and the scaler may mark the pod again meanwhile.
 	w.kill(t, pod)
 }
 

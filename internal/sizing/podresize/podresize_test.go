@@ -50,14 +50,18 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			running(resized(noon, larger), hasSettled, resized(noon.Add(time.Second), withLimit("2Gi")), state(killed("a", noon), none)),
 			[]Kill{{"a", noon, 512 * mi}},
 		},
-		"possibly dead then, given the precision of the node's clock": {
-			running(resized(noon, larger), hasSettled, state(killed("a", noon.Add(clockTolerance)), none)),
-			[]Kill{{"a", noon.Add(clockTolerance), 512 * mi}},
+		"still exiting then": {
+			running(resized(noon, larger), hasSettled, state(killed("a", noon.Add(time.Second)), none)),
+			[]Kill{{"a", noon.Add(time.Second), 512 * mi}},
 		},
 		"before and after the container that an earlier release saw with the new limit": {
 			running(has(larger), state(killed("b", noon.Add(time.Minute)), killed("a", noon.Add(5*time.Second))),
 				noted(`{"at":"2026-11-23T12:00:00Z","from":536870912,"to":805306368,"settled":true,"running":"b","started":"2026-11-23T12:00:06Z"}`)),
 			[]Kill{{"a", noon.Add(5 * time.Second), 512 * mi}, {"b", noon.Add(time.Minute), 768 * mi}},
+		},
+		"while a lower limit is rolled back": {
+			running(resized(noon, withLimit("256Mi")), resized(noon.Add(time.Second), withLimit("512Mi")), state(killed("a", noon.Add(time.Second)), none)),
+			[]Kill{{"a", noon.Add(time.Second), 256 * mi}},
 		},
 		"while its limit is lowered": {
 			running(resized(noon, size("50m", "96Mi", "", "256Mi")), state(killed("a", noon.Add(time.Second)), none)),
@@ -87,7 +91,7 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), larger), hasSettled), []Kill{{"a", noon, 512 * mi}},
 		},
 		"soon after the resize that a running container has got": {
-			running(resized(noon, larger), hasSettled, state(started(), killed("a", noon.Add(3*time.Second)))), []Kill{{"a", noon.Add(3 * time.Second), 768 * mi}},
+			running(resized(noon, larger), hasSettled, state(started(), killed("a", noon.Add(2*time.Second)))), []Kill{{"a", noon.Add(2 * time.Second), 768 * mi}},
 		},
 		"before a resize that is not noted yet": {running(runsWith(size("50m", "96Mi", "", "512Mi")), has(larger), state(started(), killed("a", noon))), []Kill{{"a", noon, 512 * mi}}},
 		"soon after it was started, long after the resize that it was started for": {

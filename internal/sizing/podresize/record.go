@@ -24,7 +24,7 @@ type resizeRecord struct {
 // inEffectAt reports whether a container that ran until t had the new size. One that was reported as running may have
 // been dead already: containerd accepts a resize for an exited process, and reports the exit afterwards.
 func (r *resizeRecord) inEffectAt(t time.Time) bool {
-	return r.Settled && t.After(r.SettledAt.Add(clockTolerance))
+	return r.Settled && t.After(r.SettledAt.Add(time.Second)) // A killed process needs time to exit.
 }
 
 // lastResize returns the container's record, or nil if it is missing or invalid. Earlier releases wrote one record for
@@ -61,7 +61,7 @@ func newResizeRecord(pod *corev1.Pod, container string, to int64, now time.Time)
 	switch last := lastResize(pod, container); {
 	case last == nil:
 	case !last.inEffectAt(now):
-		r.From = last.From
+		r.From = lowerLimit(last.From, last.To)
 	case last.To > 0:
 		r.From = last.To
 	}
