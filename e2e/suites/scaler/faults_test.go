@@ -32,8 +32,9 @@ func TestStormIsSurvived(t *testing.T) {
 	tc.MustRemember("before")
 	tc.mustBeAsDecided()
 	for _, p := range tc.Pods(t.Context(), "etcd") {
-		if n := p.Status.ContainerStatuses[0].RestartCount; int(n) > len(tc.carriedOut(t.Context(), "etcd")) {
-			t.Errorf("%s was restarted %d times: more often than it was resized", p.Name, n)
+		// A kill that coincides with a resize causes no scale-up of its own.
+		if n, resizes := p.Status.ContainerStatuses[0].RestartCount, len(tc.carriedOut(t.Context(), "etcd")); int(n) > resizes+1 {
+			t.Errorf("%s restarted %d times for %d resizes", p.Name, n, resizes)
 		}
 	}
 	tc.mustExplain("etcd", "OOM kill", "etcd-0 at 512Mi", "% of", "Scale-down:")
