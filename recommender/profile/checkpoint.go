@@ -19,11 +19,12 @@ import (
 
 // checkpointState tracks a profile's WorkloadProfileCheckpoint.
 type checkpointState struct {
-	resourceVersion string    // empty if the object does not exist
+	resourceVersion string    // empty if the next save must create the object
 	samples         int64     // number of samples in the stored object
 	saved           time.Time // zero if never saved
-	retries         int       // failed saves while its tenant leaves the shard
+	retries         int       // failed attempts at the final save before a shard handover
 	fault           fault     // the last read or write error
+	damage          string    // names the backup of a damaged checkpoint; reported until the process restarts
 	checked         time.Time // when forgetIfDeleted last read the object
 	readOnly        bool      // the object must not be overwritten
 }
@@ -78,31 +79,34 @@ func (r *Recommender) decodeCheckpoint(ctx context.Context, c *v1alpha1.Workload
 		h.lastSample = timeutil.Later(h.lastSample, time.Unix(max(container.Usage(model.CPU).End(), container.Usage(model.Memory).End()), 0))
 	}
 	if decodeErr != nil {
-		h.checkpoint.markDamaged(decodeErr, r.backUpCheckpoint(ctx, c))
+		r.preserveUnreadable(ctx, &h.checkpoint, c, decodeErr)
 	}
 	return h
 }
 
-// markDamaged records a decoding error, and decides whether the checkpoint may be overwritten.
-func (c *checkpointState) markDamaged(decodeErr error, backupName string) {
+// preserveUnreadable keeps a checkpoint that cannot be decoded from being overwritten until it has a backup. One in a
+// newer format is never overwritten.
+func (r *Recommender) preserveUnreadable(
+	ctx context.Context, c *checkpointState, stored *v1alpha1.WorkloadProfileCheckpoint, decodeErr error,
+) {
+	c.samples = 0
+	backupName, err := r.backUpCheckpoint(ctx, stored)
 	switch {
 	case errors.Is(decodeErr, model.ErrNewer):
 		c.readOnly = true
 		c.fault = fault{"NewerCheckpoint", fmt.Sprintf(
 			"%v; run that version, or delete the WorkloadProfileCheckpoint to reset the history", decodeErr)}
-	case backupName == "":
-		c.readOnly = true
-		c.fault = fault{"DamagedCheckpoint", fmt.Sprintf("%v; the checkpoint could not be backed up and will not be "+
-			"overwritten; delete the WorkloadProfileCheckpoint to resume saving", decodeErr)}
+	case err != nil:
+		c.resourceVersion = "" // The next save conflicts, which retries the backup.
+		c.fault = fault{"NotSaved", fmt.Sprintf("%v; failed to back up the checkpoint: %v", decodeErr, err)}
 	default:
-		c.samples = 0
-		c.fault = fault{"DamagedCheckpoint", fmt.Sprintf(
-			"%v; the checkpoint was backed up as %s, and that container's history was reset", decodeErr, backupName)}
+		c.damage = fmt.Sprintf("%v; the checkpoint was backed up as %s, and that container's stored history is not used",
+			decodeErr, backupName)
 	}
 }
 
-// backUpCheckpoint copies a checkpoint and returns the name of the copy, or "" on failure.
-func (r *Recommender) backUpCheckpoint(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) string {
+// backUpCheckpoint copies a checkpoint and returns the name of the copy.
+func (r *Recommender) backUpCheckpoint(ctx context.Context, c *v1alpha1.WorkloadProfileCheckpoint) (string, error) {
 	copied := &v1alpha1.WorkloadProfileCheckpoint{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: fmt.Sprintf("%s.damaged-%s", c.Name, c.ResourceVersion), Namespace: c.Namespace, Labels: c.Labels,
@@ -110,10 +114,7 @@ func (r *Recommender) backUpCheckpoint(ctx context.Context, c *v1alpha1.Workload
 		},
 		Spec: c.Spec,
 	}
-	if err := r.Client.Create(ctx, copied, client.FieldOwner(Owner)); err != nil && !apierrors.IsAlreadyExists(err) {
-		return ""
-	}
-	return copied.Name
+	return copied.Name, client.IgnoreAlreadyExists(r.Client.Create(ctx, copied, client.FieldOwner(Owner)))
 }
 
 // save writes the checkpoint, unless the stored one has more samples. Errors are recorded in h.checkpoint.fault.
@@ -135,11 +136,9 @@ func (r *Recommender) save(ctx context.Context, p *v1alpha1.WorkloadProfile, h *
 	switch {
 	case err == nil:
 		c.resourceVersion, c.samples, c.saved, h.unsavedKills = o.ResourceVersion, o.Spec.Samples, now, 0
-		if c.fault.reason != "DamagedCheckpoint" { // That fault is reported until the process restarts.
-			c.fault = fault{}
-		}
+		c.fault = fault{}
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err), apierrors.IsNotFound(err):
-		c.fault = r.resolveConflict(ctx, p, h, err)
+		r.resolveConflict(ctx, p, h, err)
 	default:
 		c.fault = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
 	}
@@ -174,26 +173,26 @@ func (r *Recommender) writeCheckpoint(ctx context.Context, o *v1alpha1.WorkloadP
 }
 
 // resolveConflict reads the stored checkpoint after a conflicting write, so that the next save can succeed.
-func (r *Recommender) resolveConflict(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history, writeErr error) fault {
+func (r *Recommender) resolveConflict(ctx context.Context, p *v1alpha1.WorkloadProfile, h *history, writeErr error) {
 	c := &h.checkpoint
 	var stored v1alpha1.WorkloadProfileCheckpoint
 	err := r.Live.Get(ctx, client.ObjectKeyFromObject(p), &stored)
 	switch {
 	case apierrors.IsNotFound(err): // The next save creates it again.
 		c.resourceVersion, c.samples = "", 0
-		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", writeErr)}
+		c.fault = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", writeErr)}
 	case err != nil:
-		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
+		c.fault = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
 	case profileOf(&stored) != p.UID:
-		return fault{"ForeignCheckpoint", fmt.Sprintf(
+		c.fault = fault{"ForeignCheckpoint", fmt.Sprintf(
 			"WorkloadProfileCheckpoint %s is not owned by this profile; delete or rename it", p.Name)}
+	default:
+		c.resourceVersion, c.samples = stored.ResourceVersion, stored.Spec.Samples
+		c.fault = fault{"NotSaved", "the checkpoint was modified by another client"}
+		if err := h.mergeFloors(&stored); err != nil {
+			r.preserveUnreadable(ctx, c, &stored, err)
+		}
 	}
-	if err := h.mergeFloors(&stored); errors.Is(err, model.ErrNewer) {
-		c.markDamaged(err, "")
-		return c.fault
-	}
-	c.resourceVersion, c.samples = stored.ResourceVersion, stored.Spec.Samples
-	return fault{"NotSaved", "the checkpoint was modified by another client"}
 }
 
 // mergeFloors adopts the OOM floors that another leader has saved. It returns the decoding errors.

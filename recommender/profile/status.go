@@ -134,10 +134,10 @@ func (r *Recommender) sourceFaultMessage() string {
 
 func checkpointCondition(c checkpointState) metav1.Condition {
 	switch {
-	case c.fault.reason == "DamagedCheckpoint" && !c.readOnly:
-		return conditions.Is(v1alpha1.CheckpointSavedCondition, c.fault.reason, c.fault.message)
 	case c.fault.reason != "":
 		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, c.fault.reason, c.fault.message)
+	case c.damage != "":
+		return conditions.Is(v1alpha1.CheckpointSavedCondition, "DamagedCheckpoint", c.damage)
 	case c.saved.IsZero():
 		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, "NotYet", "no checkpoint has been saved yet")
 	}

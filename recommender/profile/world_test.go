@@ -310,6 +310,8 @@ func TestProfiles(t *testing.T) {
 		"AMoveBetweenShardsKeepsTheHistory":  testMoveBetweenShards,
 		"ARestartChangesNothing":             testRestart,
 		"ADamagedCheckpointIsPutAside":       testDamaged,
+		"DamageWhileRunningIsBackedUp":       testDamagedWhileRunning,
+		"AFailedBackupIsRetried":             testFailedBackup,
 		"AForeignCheckpointIsLeft":           testForeign,
 		"LessHistoryDoesNotReplaceMore":      testLess,
 		"TwoProfilesForOneWorkload":          testRivals,
