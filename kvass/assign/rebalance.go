@@ -29,7 +29,8 @@ func (d *planner) moveMisplaced() {
 		} else if d.shards[d.plan.On[item.target]].isolated {
 			reason = Isolated
 		}
-		if !d.tryMove(int(item.target), reason) {
+		fitsElsewhere := d.tryMove(int(item.target), reason)
+		if !fitsElsewhere {
 			d.overflow = append(d.overflow, item)
 			s := &d.shards[d.plan.On[item.target]]
 			s.temporary = s.temporary.plus(d.fleet.Targets[item.target].Load)
@@ -97,7 +98,8 @@ func (d *planner) relieveOverloaded() {
 // shedLoad brings shard n down to goal or, failing that, below Policy.High. Targets that fit nowhere cause a scale-up.
 func (d *planner) shedLoad(n int, goal float64) {
 	for _, item := range d.excessTargets(n, goal) {
-		if d.tryMove(int(item.target), ShardFull) && d.plan.On[item.target] == n {
+		fitsElsewhere := d.tryMove(int(item.target), ShardFull)
+		if fitsElsewhere && d.plan.On[item.target] == n {
 			return // The target fits elsewhere, but may not move yet.
 		}
 	}
@@ -112,7 +114,8 @@ func (d *planner) shedLoad(n int, goal float64) {
 		if at+1 < len(movable) && movable[at+1].weight >= excess {
 			continue // A smaller target is enough.
 		}
-		if d.tryMove(int(item.target), ShardFull) && (s.steadyUtilization() <= d.High || d.plan.On[item.target] == n) {
+		fitsElsewhere := d.tryMove(int(item.target), ShardFull)
+		if fitsElsewhere && (s.steadyUtilization() <= d.High || d.plan.On[item.target] == n) {
 			return
 		}
 	}

@@ -71,7 +71,8 @@ func (s *Settings) Learn(c *model.Container) {
 		s.calibrate(c, elapsed)
 	}
 	if c.Usage(model.Memory).Samples() > 0 {
-		if advanceSlot(c, model.Memory) > 0 {
+		elapsedSlots := advanceSlot(c, model.Memory)
+		if elapsedSlots > 0 {
 			backtest(c, model.Memory)
 		}
 		c.Learned[model.Memory].Held = float32(Auto(c, model.Memory).Target)

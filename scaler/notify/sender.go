@@ -157,7 +157,8 @@ func (s *Sender) handleResult(d *delivery, a attempt) {
 			s.log.Info("CloudEvents receiver rejected an event; it will not be retried", "id", d.id, "answer", a.message)
 		})
 	}
-	if s.queue.remove(d) {
+	removed := s.queue.remove(d)
+	if removed {
 		eventsTotal.WithLabelValues(a.result).Inc()
 	}
 	d.retryAt = time.Time{}

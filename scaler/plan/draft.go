@@ -22,7 +22,7 @@ type draft struct {
 	base         model.Size // the size after the earlier drafts
 	manual       bool       // it applies or reverts a manual override (spec.overrides)
 	urgent       bool       // an emergency scale-up, a rollback, an override or a forced revert
-	maxStep      int64      // the largest allowed change, in percent of the current amount
+	maxStep      int64      // in percent of the current amount: the largest new amount of an increase, or the largest decrease
 	reason       string
 	source       string
 	signal       time.Time // when the triggering event happened

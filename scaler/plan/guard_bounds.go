@@ -29,7 +29,7 @@ func guardBounds(d *draft) model.Verdict {
 // clampToBounds limits the draft to bounds.min and bounds.max, and blocks it if no change is left. It never reverses a
 // change. The maximum wins over the minimum, but applies only to scale-ups: a larger size shrinks in normal steps.
 func (d *draft) clampToBounds() model.Verdict {
-	from, wanted, which := d.obs.Size.Amount(d.resource), d.value, ""
+	from, wanted, bound := d.obs.Size.Amount(d.resource), d.value, ""
 	low, high := d.policy.Min.Of(d.resource), d.policy.Max.Of(d.resource)
 	if high > 0 {
 		low = min(low, high)
@@ -38,10 +38,10 @@ func (d *draft) clampToBounds() model.Verdict {
 		low = max(low, builtInMinimum.Of(d.resource))
 	}
 	if d.value < low {
-		d.value, which = low, "min"
+		d.value, bound = low, "min"
 	}
 	if d.decision == model.Up && high > 0 && d.value > high {
-		d.value, which = high, "max"
+		d.value, bound = high, "max"
 	}
 	if d.decision == model.Up {
 		d.value = max(d.value, from)
@@ -51,8 +51,8 @@ func (d *draft) clampToBounds() model.Verdict {
 	if d.value == wanted {
 		return passed
 	}
-	rule := fmt.Sprintf("bounds.%s.%s", which, d.resource)
-	if which == "min" && d.policy.Min.Of(d.resource) < low {
+	rule := fmt.Sprintf("bounds.%s.%s", bound, d.resource)
+	if bound == "min" && d.policy.Min.Of(d.resource) < low {
 		rule = "the built-in minimum"
 	}
 	return model.Verdict{Held: d.value == from, Says: fmt.Sprintf("the proposed %s is %s, but %s keeps it at %s",
@@ -65,7 +65,7 @@ func guardStep(d *draft) model.Verdict {
 		return passed
 	}
 	from, wanted := d.obs.Size.Amount(d.resource), d.value
-	if from == 0 { // a first request
+	if from == 0 { // No request is set yet, so there is no step to limit.
 		return passed
 	}
 	switch d.decision {

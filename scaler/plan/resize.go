@@ -76,7 +76,7 @@ func isIncrease(o *model.Observed, proposal *model.Proposal, r model.Resource) b
 	return proposal.Resource == r && !proposal.Floor && !proposal.Temporary && proposal.Value > o.Size.Amount(r)
 }
 
-// maxStepFor returns the largest increase that the policy allows for a proposal, in percent of the current amount.
+// maxStepFor returns the largest new amount that the policy allows for a proposal, in percent of the current amount.
 func maxStepFor(o *model.Observed, p *model.Policy, proposal *model.Proposal) int64 {
 	switch have := o.Size.Amount(proposal.Resource); {
 	case proposal.Back:

@@ -40,7 +40,7 @@ type outcome struct {
 	replicaScaled int // components with replica autoscaling
 	partial       int // ClusterScalers whose usage came from a partial response
 	differences   []report.ComponentDifference
-	unknown       []string
+	unknown       []string // components without usage data, each with the reason
 	notes
 	downs map[time.Time]int // scale-downs under the new policy
 }
@@ -112,16 +112,16 @@ func (s *Simulation) simulateScaler(
 	o.addScaler(old, next, oldLayers, newLayers, h.From)
 	for i := range scaler.Components {
 		component := &scaler.Components[i]
-		if component.Unknown != "" {
-			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", component.Name, scaler.Namespace, scaler.Name, component.Unknown))
+		if reason := component.Unknown; reason != "" {
+			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", component.Name, scaler.Namespace, scaler.Name, reason))
 			continue
 		}
 		oldRules, newRules := rulesOf(oldLayers, component.Name), rulesOf(newLayers, component.Name)
 		diff := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name}
-		a, b := s.compare(h, component, oldRules, newRules)
+		oldRun, newRun := s.compare(h, component, oldRules, newRules)
 		o.components++
-		o.old.Add(&a.totals)
-		o.new.Add(&b.totals)
+		o.old.Add(&oldRun.totals)
+		o.new.Add(&newRun.totals)
 		if replicas := oldRules.policy.Replicas; replicas != (model.Count{}) && replicas == newRules.policy.Replicas {
 			o.replicaScaled++
 		}
@@ -129,10 +129,10 @@ func (s *Simulation) simulateScaler(
 			o.reconfigured++
 			o.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)
 		}
-		for _, at := range b.downs {
+		for _, at := range newRun.downs {
 			o.downs[at]++
 		}
-		diff.Old, diff.New = a.toReport(), b.toReport()
+		diff.Old, diff.New = oldRun.toReport(), newRun.toReport()
 		if diff.Old.Differs(&diff.New) {
 			diff.Describe()
 			o.differences = append(o.differences, diff)
@@ -158,39 +158,45 @@ func (o *outcome) add(other *outcome) {
 
 // summarize fills in the report from the sum of all outcomes.
 func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) error {
+	maxMessages := max(s.Top, 1)
 	unmatched := c.unmatchedWarnings(sum.applied)
 	switch {
 	case len(unmatched) > 0 && len(unmatched) == len(c.Policies)+len(c.Scalers):
 		return fmt.Errorf("the new policy applies to nothing in the snapshot: %s",
-			strings.Join(unmatched[:min(len(unmatched), max(s.Top, 1))], "; "))
+			strings.Join(unmatched[:min(len(unmatched), maxMessages)], "; "))
 	case sum.components == 0 && len(sum.unknown) > 0:
 		return fmt.Errorf("no usage data for any component (%d in total); for example, %s", len(sum.unknown), sum.unknown[0])
 	case sum.components == 0:
 		return errors.New("the snapshot contains no components")
 	}
-	// Wrong lists the problems of the new policies, and Unplayed the changes that are not simulated.
-	d.Wrong, d.Unplayed = sum.newProblems.list(&sum.oldProblems, max(s.Top, 1)), sum.caveats.list(&messageSet{}, max(s.Top, 1))
-	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences) // Ruled: new settings
+	d.Wrong = sum.newProblems.list(&sum.oldProblems, maxMessages) // problems that only the new policies have
+	d.Unplayed = sum.caveats.list(&messageSet{}, maxMessages)     // changed settings that are not simulated
+	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences)
 	d.Old, d.New = report.SideOf(&sum.old), report.SideOf(&sum.new)
 	slices.SortFunc(sum.differences, func(a, b report.ComponentDifference) int { return report.Riskier(&a, &b) })
 	top := min(max(s.Top, 0), len(sum.differences))
 	d.Riskiest, d.More = sum.differences[:top:top], len(sum.differences)-top
-	if n := len(sum.unknown); n > 0 {
-		d.Unknown = append(d.Unknown, fmt.Sprintf("%s without usage data excluded from the totals; for example, %s",
-			render.Count(n, "component"), sum.unknown[0]))
-	}
-	if unseen := sum.old.Unseen; unseen > 0 {
-		d.Unknown = append(d.Unknown, fmt.Sprintf("usage data is missing for %.1f%% of the time", 100*unseen.Hours()/sum.old.Time.Hours()))
-	}
-	if sum.replicaScaled > 0 {
-		d.Unknown = append(d.Unknown, "replica autoscaling is not simulated; the current replica count was used for "+
-			render.Count(sum.replicaScaled, "component"))
-	}
-	if sum.partial > 0 {
-		d.Unknown = append(d.Unknown, snapshot.PartialWarning(sum.partial))
-	}
 	var unused messageSet
 	unused.add(unmatched...)
-	d.Unknown = append(d.Unknown, unused.list(&messageSet{}, max(s.Top, 1))...)
+	d.Unknown = append(sum.accuracyWarnings(), unused.list(&messageSet{}, maxMessages)...)
 	return nil
+}
+
+// accuracyWarnings lists the missing data and the simplifications that affect the totals.
+func (o *outcome) accuracyWarnings() (warnings []string) {
+	if n := len(o.unknown); n > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s without usage data excluded from the totals; for example, %s",
+			render.Count(n, "component"), o.unknown[0]))
+	}
+	if missing := o.old.Unseen; missing > 0 {
+		warnings = append(warnings, fmt.Sprintf("usage data is missing for %.1f%% of the time", 100*missing.Hours()/o.old.Time.Hours()))
+	}
+	if o.replicaScaled > 0 {
+		warnings = append(warnings, "replica autoscaling is not simulated; the current replica count was used for "+
+			render.Count(o.replicaScaled, "component"))
+	}
+	if o.partial > 0 {
+		warnings = append(warnings, snapshot.PartialWarning(o.partial))
+	}
+	return warnings
 }

@@ -151,7 +151,8 @@ func (d *Discovery) setJobs(jobs []*config.ScrapeConfig) (managed map[string]*co
 		if j == nil {
 			j = &job{}
 		}
-		if j.setConfig(time.Now(), c) {
+		changed := j.setConfig(time.Now(), c)
+		if changed {
 			d.connect(j)
 		}
 		if j.managed {
@@ -312,7 +313,8 @@ func (d *Discovery) publish() {
 		s.Targets = append(s.Targets, j.targets...)
 	}
 	s.Targets = sortUnique(s.Targets)
-	if s.equal(d.set.Swap(s)) {
+	previous := d.set.Swap(s)
+	if s.equal(previous) {
 		return
 	}
 	select {

@@ -200,7 +200,8 @@ func (r *Reviewer) review(
 	if err != nil {
 		return err
 	}
-	if r.record(b, !review.Status.Allowed, time.Now()) {
+	changed := r.record(b, !review.Status.Allowed, time.Now())
+	if changed {
 		for _, cs := range r.index.ForWorkloads(b.namespace) {
 			queue.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(cs)})
 		}

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// retention is how long evidence is kept. A kill keeps its classification in the ClusterScaler's status afterwards.
+// retention is how long evictions and events are kept. The cause of an OOM kill stays in the ClusterScaler's status.
 const retention = 30 * time.Minute
 
 // SystemOOMs lists and watches the events by which kubelets report the kernel's global OOM killer. Events about nodes
@@ -42,7 +42,7 @@ func events(config *rest.Config, namespace, kind, reason string) (toolscache.Lis
 	return toolscache.NewListWatchFromClient(c.RESTClient(), "events", namespace, selector), nil
 }
 
-// Start watches pods, nodes and events until ctx ends. It never calls wake, because pod changes trigger a reconcile.
+// Start watches pods, nodes and events until ctx ends. It needs no callback, because pod changes trigger a reconcile.
 func (s *Source) Start(ctx context.Context, _ func()) error {
 	handler := toolscache.ResourceEventHandlerFuncs{AddFunc: s.observe, UpdateFunc: func(_, o any) { s.observe(o) }}
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Node{}} {
@@ -99,8 +99,8 @@ func (s *Source) observePod(pod *corev1.Pod) {
 		s.evictions[pod.Namespace][pod.UID] = e
 	}
 	for _, status := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
-		for _, end := range terminations(pod, status.Name) {
-			s.observeExit(containerKey{pod.UID, status.Name}, end)
+		for _, termination := range terminations(pod, status.Name) {
+			s.observeExit(containerKey{pod.UID, status.Name}, termination)
 		}
 	}
 }
