@@ -89,7 +89,7 @@ func savings(r *request) (any, error) {
 		return nil, err
 	}
 	options := report.Options{From: from, To: r.now, By: []string{cmp.Or(r.query.Get("by"), "owner")}, Top: maxGroups}
-	if err := report.CheckBy(options.By[0]); err != nil {
+	if err := report.ValidateGrouping(options.By[0]); err != nil {
 		return nil, badRequest("%v", err)
 	}
 	state, group := cmp.Or(r.query.Get("state"), "pending"), r.query.Get("group")

@@ -108,7 +108,7 @@ func formatSize(s, other model.Size) string {
 			if r == model.Memory && s.Limits.Memory > 0 {
 				name = "memory limit"
 			}
-			parts = append(parts, name+" "+model.Short(r, amount))
+			parts = append(parts, name+" "+model.FormatAmount(r, amount))
 		}
 	}
 	return strings.Join(parts, ", ")

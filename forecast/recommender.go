@@ -48,7 +48,7 @@ func resample(h *snapshot.Header, c *model.Container, r model.Resource) []int32 
 		}
 		// A 3-hour peak says nothing about the part of its slot before the first sample.
 		if peak < 0 && start >= usage.First() {
-			peak = c.PeakAt(r, model.Long, start)
+			peak = c.PeakAt(r, model.LongSlot, start)
 		}
 		steps[i] = -1
 		if peak >= 0 {
@@ -85,7 +85,7 @@ func (Recommender) Advise(
 		if (i+1)%(h.AdviceSeconds/h.StepSeconds) != 0 {
 			continue
 		}
-		advice := estimator.Advise(history, algorithm, spec, container, now, published)
+		advice := estimator.Recommend(history, algorithm, spec, container, now, published)
 		for r := range model.Resources {
 			published[r].Target = advice[r].Target
 			appendAdvice(&series[r], r, &advice[r], history.Summary(r, now))
@@ -100,7 +100,7 @@ func addSample(c *model.Container, now time.Time, r model.Resource, used int32) 
 	}
 }
 
-func appendAdvice(series *snapshot.AdviceSeries, r model.Resource, advice *estimator.Limited, summary model.Summary) {
+func appendAdvice(series *snapshot.AdviceSeries, r model.Resource, advice *estimator.BoundedRecommendation, summary model.Summary) {
 	series.Target = append(series.Target, toSnapshotUnit(r, advice.Target))
 	series.Upper = append(series.Upper, toSnapshotUnit(r, advice.Upper))
 	series.Uncapped = append(series.Uncapped, toSnapshotUnit(r, advice.Uncapped))

@@ -177,7 +177,7 @@ func stateAfter(d *decision) model.Observed {
 		state.Replicas = n
 	}
 	state.Remember(d.plan.Decided(state.Now))
-	state.DateChanges()
+	state.RestoreChangeTimes()
 	return state
 }
 

@@ -116,7 +116,7 @@ func (r *Reconciler) decideBoosts(
 func (r *Reconciler) replanWithQuotas(
 	ctx context.Context, d *decision, observations []observe.Observation, sizes []model.Size, i int,
 ) error {
-	if d.plan.Decision == model.Stay && d.input.Live() >= d.input.Replicas {
+	if d.plan.Decision == model.NoChange && d.input.Live() >= d.input.Replicas {
 		return nil
 	}
 	constraints, err := r.observer.Admission(ctx, observations, sizes, i)
@@ -172,14 +172,14 @@ func preview(d *decision) *v1alpha1.Rehearsal {
 	p := &d.plan
 	if d.policy.Up == model.Off || d.policy.Down == model.Off {
 		input, policy := d.input, d.policy
-		input.Turn = model.Turn{Open: true} // a component in mode Off is not in the scale-down queue
+		input.Turn = model.QueueState{Open: true} // a component in mode Off is not in the scale-down queue
 		policy.Up, policy.Down = offToDryRun(policy.Up), offToDryRun(policy.Down)
 		p = new(plan.Decide(&input, &policy))
 	}
 	switch {
 	case p.Decision == model.Hold && p.Wants != p.From:
 		return &v1alpha1.Rehearsal{Decision: v1alpha1.DecisionHold, To: convert.SizeToAPI(p.Wants), Guard: p.Held.Guard}
-	case p.Decision == model.Hold, p.Decision == model.Stay, d.plan.Acts():
+	case p.Decision == model.Hold, p.Decision == model.NoChange, d.plan.Acts():
 		return nil
 	}
 	return &v1alpha1.Rehearsal{Decision: v1alpha1.Decision(p.Decision), To: convert.SizeToAPI(p.To)}

@@ -180,7 +180,7 @@ func tellsOfTheStatus(t *testing.T, w *tellingWorld) {
 		return ""
 	})
 	w.meter.shows("flooded", model.Probe{At: time.Now(), Since: time.Now()})
-	over := w.centre.awaits(t, notify.ProbeOver, "default/flooded", 1)
+	over := w.centre.awaits(t, notify.ProbeRecovered, "default/flooded", 1)
 	if !over.Data.Outage.Since.Time.Equal(failing.Time) || over.Data.Outage.Since.Unix() != began.Unix() || failing.Data.Says != "the tenant's API probe is failing: list: HTTP 500" {
 		t.Errorf("it began as %+v and ended as %+v", failing.Data, over.Data)
 	}

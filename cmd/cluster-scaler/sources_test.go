@@ -179,7 +179,7 @@ func observed(c source.Component) *model.Observed {
 	o := &model.Observed{
 		Now: time.Now(), Component: api, Replicas: 2, Size: size, Grown: time.Now(), Foreign: "somebody", Stuck: "stuck",
 		Kills: []model.Kill{{Pod: "api-1", Container: "before", At: time.Now().Add(-time.Hour), Limit: 256 << 20}},
-		Last:  model.Decided{Decision: model.Up, To: size}, Nodes: []model.Node{{Name: "n1"}}, Moves: []time.Time{time.Now()},
+		Last:  model.PastDecision{Decision: model.Up, To: size}, Nodes: []model.Node{{Name: "n1"}}, Moves: []time.Time{time.Now()},
 	}
 	for _, pod := range c.Pods {
 		o.Pods = append(o.Pods, model.Pod{Name: pod.Name, Node: "n1", Size: size, Actual: size, Running: true, Throttled: -1})

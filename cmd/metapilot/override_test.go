@@ -43,7 +43,7 @@ func testOverride(t *testing.T, c client.Client, kubeconfig string) {
 	}
 	tc := &v1alpha1.TenantCluster{}
 	must(t, c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "demo"}, tc))
-	if limit, other := actuator.Resources(tc, "etcd").Limits.Memory, actuator.Foreign(tc, "etcd"); limit.String() != "2Gi" || other != "" {
+	if limit, other := actuator.Resources(tc, "etcd").Limits.Memory, actuator.OtherManager(tc, "etcd"); limit.String() != "2Gi" || other != "" {
 		t.Errorf("after --direct the limit is %s, and the scaler yields to %q", limit, other)
 	}
 }

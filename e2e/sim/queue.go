@@ -11,9 +11,9 @@ import (
 // queue is the scaler's fleet-wide scale-down queue.
 type queue struct {
 	policy     downs.Policy
-	past       downs.Past            // recorded scale-downs (Downs) and their rollbacks (Regrets)
-	admissions map[string]model.Turn // each component's permission to scale down; recomputed in every step
-	applied    []downs.Event         // scale-downs that were really applied, whereas past is based on the records
+	past       downs.History               // recorded scale-downs (Downs) and their rollbacks (Regrets)
+	admissions map[string]model.QueueState // each component's permission to scale down; recomputed in every step
+	applied    []downs.Event               // scale-downs that were really applied, whereas past is based on the records
 
 	raisedRequests []time.Time // times of recorded memory request increases
 }
@@ -25,7 +25,7 @@ func newQueue() queue {
 	p.Fleet.Downs, p.PerGroup.Downs = downs.Budget{Count: 4, Within: time.Hour}, downs.Budget{Count: 3, Within: 2 * time.Hour}
 	p.Fleet.Regrets, p.PerGroup.Regrets = downs.Budget{Count: 3, Within: 6 * time.Hour}, downs.Budget{Count: 2, Within: 6 * time.Hour}
 	p.Fleet.Requests = downs.Budget{Count: 4, Within: 10 * time.Minute}
-	return queue{policy: p, admissions: map[string]model.Turn{}}
+	return queue{policy: p, admissions: map[string]model.QueueState{}}
 }
 
 // planQueue decides which queued scale-downs may proceed.

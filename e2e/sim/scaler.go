@@ -91,14 +91,14 @@ func (f *fleet) crashes() bool { return f.oneIn(30) }
 
 // recordKey deduplicates repeated decisions, like a record's name in scaler/record.
 type recordKey struct {
-	model.Decided
+	model.PastDecision
 	lastScaleUp, lastScaleDown, oomKill time.Time
 }
 
 // writeRecord creates the decision's ScalingRecord unless it exists. A repeated decision gets a new one at most every
 // five minutes if it follows the daily load, and every hour if it is blocked (Hold) or a dry run.
 func (c *component) writeRecord(f *fleet, o *model.Observed, p *model.Plan) {
-	key := recordKey{Decided: p.Decided(time.Time{}), lastScaleUp: o.Grown, lastScaleDown: o.Shrunk}
+	key := recordKey{PastDecision: p.Decided(time.Time{}), lastScaleUp: o.Grown, lastScaleDown: o.Shrunk}
 	key.Source, key.Reason = "", "" // not part of a record's name
 	if p.Decision == model.Follow {
 		key.At = f.now.Truncate(5 * time.Minute)
@@ -154,7 +154,7 @@ func (f *fleet) observe(c *component) *model.Observed {
 	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.kind, c.quorum, c.size, c.kills(), c.replicas
 	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.admissions[c.name]
 	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestIncreaseBlocker()
-	o.DateChanges() // Recovers the time of the last resize, in case a crash kept it out of the status.
+	o.RestoreChangeTimes() // Recovers the time of the last resize, in case a crash kept it out of the status.
 	o.Restarted = c.restartedAt
 	o.Restarting = f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, c.outdated)
 	o.Moves, o.Pods, o.Nodes = f.restartTimes[max(0, len(f.restartTimes)-100):], pods, nodes

@@ -34,7 +34,7 @@ func RunServers(config Config) *Report {
 	s := &replicaSim{fleet: f, apiServer: &component{name: "kube-apiserver", policy: plan.Defaults()}, cpuPerSeat: []int64{10, 100}[f.random.IntN(2)]}
 	s.seats = newSeasonalLoad(f.random, f.end, 2+10*f.random.Float64())
 	p := &s.apiServer.policy
-	p.Down, p.Replicas, p.Max.CPU = model.Auto, model.Count{Min: 1 + f.random.Int64N(2), Max: 9}, 1000
+	p.Down, p.Replicas, p.Max.CPU = model.Auto, model.ReplicaRange{Min: 1 + f.random.Int64N(2), Max: 9}, 1000
 	s.apiServer.size = model.Size{Requests: model.Amounts{CPU: 500, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}}
 	s.apiServer.size.Replicas = 1 + f.random.Int64N(4)
 	s.apiServer.status.Windows.Says = "there is none" // no maintenance window
@@ -96,7 +96,7 @@ func (s *replicaSim) verifyLastChange() {
 	if int64(len(s.apiServer.pods)) != s.apiServer.size.Replicas {
 		return
 	}
-	for _, d := range [...]*model.Decided{&o.Added, &o.Carried, &o.Lowered} { // last addition, change and scale-down
+	for _, d := range [...]*model.PastDecision{&o.Added, &o.Carried, &o.Lowered} { // last addition, change and scale-down
 		if !d.At.IsZero() && d.Had.IsZero() {
 			d.Had = s.now // All pods have the decided size from now on.
 		}
@@ -127,7 +127,7 @@ func (s *replicaSim) decide() {
 	if p.To.Replicas > p.From.Replicas {
 		s.queuedAtScaleUp, s.apiServer.status.Added.Unserved = s.queued, int64(s.queued*1000)
 	}
-	s.apiServer.status.DateChanges() // Sets the time of the last scale-up or scale-down.
+	s.apiServer.status.RestoreChangeTimes() // Sets the time of the last scale-up or scale-down.
 }
 
 // observeReplicas builds the input of a decision. The fleet's queue never delays a scale-down here (Turn.Open).

@@ -13,4 +13,13 @@ const Answers = Responding
 const Patience = UnreachableTimeout
 
 // Deprecated: use Handover.
-func Hand(plan *Plan, h *Holdings, mode StorageMode) Orders { return Handover(plan, h, mode) }
+func Hand(plan *Plan, h *ReplicaIndex, mode StorageMode) Orders { return Handover(plan, h, mode) }
+
+// Deprecated: use ReplicaTarget.
+type Held = ReplicaTarget
+
+// Deprecated: use ReplicaIndex.
+type Holdings = ReplicaIndex
+
+// Deprecated: use ScaleDownTimer.
+type Spare = ScaleDownTimer

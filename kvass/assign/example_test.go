@@ -20,7 +20,7 @@ func Example() {
 		},
 	}
 	before := now.Add(-time.Hour)
-	holds := []assign.Held{{Key: 1, Since: before, Scraped: now, Up: true}, {Key: 2, Since: before, Scraped: now, Up: true}}
+	holds := []assign.ReplicaTarget{{Key: 1, Since: before, Scraped: now, Up: true}, {Key: 2, Since: before, Scraped: now, Up: true}}
 	reports := [][]assign.Report{{{Heard: now, Answers: true, Holds: holds}}, {{Heard: now, Answers: true}}}
 	policy := assign.Defaults()
 

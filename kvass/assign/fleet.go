@@ -17,7 +17,7 @@ type Fleet struct {
 	Now     time.Time
 	Shards  []Shard
 	Targets []Target
-	Spare   Spare // the scale-down timer from the previous plan, if any
+	Spare   ScaleDownTimer // the scale-down timer from the previous plan, if any
 }
 
 // Shard is one Prometheus, or several replicas with the same targets. Its index in Fleet.Shards is its ordinal.

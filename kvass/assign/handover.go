@@ -19,7 +19,7 @@ type Orders [][][]int
 //
 //	Dedup   the old shard stops once the new one has scraped the target, one replica at a time
 //	Single  the new shard starts once the old one has stopped or is lost
-func Handover(plan *Plan, h *Holdings, mode StorageMode) Orders {
+func Handover(plan *Plan, h *ReplicaIndex, mode StorageMode) Orders {
 	orders := make(Orders, len(h.reports))
 	for shard, replicas := range h.reports {
 		orders[shard] = make([][]int, len(replicas))
@@ -40,7 +40,7 @@ func Handover(plan *Plan, h *Holdings, mode StorageMode) Orders {
 }
 
 // keepInPlace leaves an unassigned target on the replicas that have it, because an unready server may still scrape.
-func (h *Holdings) keepInPlace(orders Orders, i int) {
+func (h *ReplicaIndex) keepInPlace(orders Orders, i int) {
 	for holder := range h.holders(i) {
 		orders[holder.shard][holder.replica] = append(orders[holder.shard][holder.replica], i)
 	}
@@ -49,7 +49,7 @@ func (h *Holdings) keepInPlace(orders Orders, i int) {
 // handOver adds target i to the scrape lists of its planned shard, and of the replicas of other shards that
 // cannot stop yet. With Dedup, replica n of the new shard starts once the replicas before it have scraped the target,
 // and replica n of the old shard stops once its counterpart has.
-func (h *Holdings) handOver(orders Orders, i, planned int, oldHolders []*holding, mode StorageMode) {
+func (h *ReplicaIndex) handOver(orders Orders, i, planned int, oldHolders []*holding, mode StorageMode) {
 	ready, anyConfirmed := h.progress(i, planned)
 	for replica := range orders[planned] {
 		if len(oldHolders) == 0 || h.held(i, planned, replica) != nil || mode == Dedup && replica <= ready {
@@ -67,7 +67,7 @@ func (h *Holdings) handOver(orders Orders, i, planned int, oldHolders []*holding
 }
 
 // otherHolders appends the replicas of other shards that still scrape a target.
-func (h *Holdings) otherHolders(i, planned int, all []*holding) []*holding {
+func (h *ReplicaIndex) otherHolders(i, planned int, all []*holding) []*holding {
 	for holder := range h.holders(i) {
 		if holder.shard != planned && !h.inactive(holder) {
 			all = append(all, holder)
@@ -78,7 +78,7 @@ func (h *Holdings) otherHolders(i, planned int, all []*holding) []*holding {
 
 // progress reports how far target i has moved to its planned shard. ready counts the leading replicas there that have
 // scraped the target or are unreachable. anyConfirmed is true if at least one has scraped it.
-func (h *Holdings) progress(i, planned int) (ready int, anyConfirmed bool) {
+func (h *ReplicaIndex) progress(i, planned int) (ready int, anyConfirmed bool) {
 	previous := h.previousHolder(i, planned)
 	if previous == nil {
 		return 0, false
@@ -98,10 +98,10 @@ func (h *Holdings) progress(i, planned int) (ready int, anyConfirmed bool) {
 }
 
 // held returns a replica's report on a target, or nil if it does not have the target.
-func (h *Holdings) held(i, shard, replica int) *Held {
+func (h *ReplicaIndex) held(i, shard, replica int) *ReplicaTarget {
 	for holder := range h.holders(i) {
 		if holder.shard == shard && holder.replica == replica {
-			return holder.Held
+			return holder.ReplicaTarget
 		}
 	}
 	return nil

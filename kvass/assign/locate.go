@@ -25,13 +25,13 @@ type Report struct {
 	// Heard is the time of the last response, or zero for a starting replica. A restarted coordinator uses its own
 	// start time for existing replicas, and must not plan until each has responded or is lost.
 	Heard   time.Time
-	Answers bool   // the replica is reachable and ready
-	Waits   bool   // it has restarted, and scrapes nothing until it gets an order
-	Holds   []Held // its reported targets and those ordered since, sorted by Key
+	Answers bool            // the replica is reachable and ready
+	Waits   bool            // it has restarted, and scrapes nothing until it gets an order
+	Holds   []ReplicaTarget // its reported targets and those ordered since, sorted by Key
 }
 
-// Held is a target that is assigned to a replica.
-type Held struct {
+// ReplicaTarget is a target that is assigned to a replica.
+type ReplicaTarget struct {
 	Key     uint64
 	Since   time.Time // time of the assignment, by the replica's clock
 	Scraped time.Time // time of the last scrape, if any
@@ -39,20 +39,22 @@ type Held struct {
 }
 
 // Join adds newly ordered targets to those that a replica reported. It may be scraping them even without a response.
-func Join(holds, ordered []Held) []Held {
+func Join(holds, ordered []ReplicaTarget) []ReplicaTarget {
 	if len(ordered) == 0 {
 		return holds
 	}
 	all := slices.Concat(holds, ordered)
-	slices.SortStableFunc(all, func(a, b Held) int { return cmp.Compare(a.Key, b.Key) })
-	return slices.CompactFunc(all, func(a, b Held) bool { return a.Key == b.Key })
+	slices.SortStableFunc(all, func(a, b ReplicaTarget) int { return cmp.Compare(a.Key, b.Key) })
+	return slices.CompactFunc(all, func(a, b ReplicaTarget) bool { return a.Key == b.Key })
 }
 
 // confirmed reports whether the replica has scraped the target. With mustBeUp, the scrape must have succeeded.
-func (h *Held) confirmed(mustBeUp bool) bool { return h.Scraped.After(h.Since) && (h.Up || !mustBeUp) }
+func (h *ReplicaTarget) confirmed(mustBeUp bool) bool {
+	return h.Scraped.After(h.Since) && (h.Up || !mustBeUp)
+}
 
-// Holdings indexes the replicas that have each target, as one linked list per target.
-type Holdings struct {
+// ReplicaIndex indexes the replicas that have each target, as one linked list per target.
+type ReplicaIndex struct {
 	reports [][]Report
 	states  [][]State // by shard and replica
 	first   []int32   // by target: index in all, or None
@@ -61,13 +63,13 @@ type Holdings struct {
 
 // holding records that one replica has one target. That replica is called a holder of the target.
 type holding struct {
-	*Held
+	*ReplicaTarget
 	shard, replica int
 	next           int32 // the target's next holding, or None
 }
 
 // holders yields the replicas that have target i.
-func (h *Holdings) holders(i int) iter.Seq[*holding] {
+func (h *ReplicaIndex) holders(i int) iter.Seq[*holding] {
 	return func(yield func(*holding) bool) {
 		for n := h.first[i]; n != None && yield(&h.all[n]); {
 			n = h.all[n].next
@@ -77,8 +79,8 @@ func (h *Holdings) holders(i int) iter.Seq[*holding] {
 
 // Locate updates the fleet's shard states and target locations from the reports, which are indexed by shard and
 // replica. A new coordinator thus continues the moves of the previous one. The notes describe failed moves.
-func Locate(f *Fleet, reports [][]Report) (*Holdings, []Note) {
-	h := newHoldings(f, reports)
+func Locate(f *Fleet, reports [][]Report) (*ReplicaIndex, []Note) {
+	h := newReplicaIndex(f, reports)
 	for n := range f.Shards {
 		f.Shards[n].State = h.state(n)
 		// A shard that still has targets is not safe to remove (Saved), even if its data is uploaded.
@@ -96,8 +98,8 @@ func Locate(f *Fleet, reports [][]Report) (*Holdings, []Note) {
 	return h, notes
 }
 
-func newHoldings(f *Fleet, reports [][]Report) *Holdings {
-	h := &Holdings{reports: reports, states: make([][]State, len(reports)), first: make([]int32, len(f.Targets))}
+func newReplicaIndex(f *Fleet, reports [][]Report) *ReplicaIndex {
+	h := &ReplicaIndex{reports: reports, states: make([][]State, len(reports)), first: make([]int32, len(f.Targets))}
 	for i := range h.first {
 		h.first[i] = None
 	}
@@ -112,13 +114,13 @@ func newHoldings(f *Fleet, reports [][]Report) *Holdings {
 }
 
 // addReplica indexes a replica's targets that still exist, and returns their shortest scrape interval.
-func (h *Holdings) addReplica(f *Fleet, shard, replica int) (minInterval time.Duration) {
+func (h *ReplicaIndex) addReplica(f *Fleet, shard, replica int) (minInterval time.Duration) {
 	holds, target := h.reports[shard][replica].Holds, 0
 	for n := range holds {
 		i, ok := slices.BinarySearchFunc(f.Targets[target:], holds[n].Key, func(t Target, key uint64) int { return cmp.Compare(t.Key, key) })
 		target += i
 		if ok {
-			h.all = append(h.all, holding{Held: &holds[n], shard: shard, replica: replica, next: h.first[target]})
+			h.all = append(h.all, holding{ReplicaTarget: &holds[n], shard: shard, replica: replica, next: h.first[target]})
 			h.first[target] = int32(len(h.all) - 1)
 			if interval := f.Targets[target].Interval; minInterval == 0 || interval < minInterval {
 				minInterval = interval
@@ -141,7 +143,7 @@ func stateOf(now time.Time, r *Report, minInterval time.Duration) State {
 }
 
 // state returns the state of a shard's healthiest replica.
-func (h *Holdings) state(shard int) State {
+func (h *ReplicaIndex) state(shard int) State {
 	best := Starting
 	for _, s := range h.states[shard] {
 		best = min(best, s) // States are ordered from best to worst.
@@ -150,13 +152,13 @@ func (h *Holdings) state(shard int) State {
 }
 
 // inactive reports whether the holder scrapes nothing, because it is lost or waits for an order.
-func (h *Holdings) inactive(holder *holding) bool {
+func (h *ReplicaIndex) inactive(holder *holding) bool {
 	return h.states[holder.shard][holder.replica] == Lost || h.reports[holder.shard][holder.replica].Waits
 }
 
 // locateTarget sets target i's shard to the one that received it last. If that move has failed, it reverts the move and
 // returns the failed shard. Otherwise it returns None.
-func (h *Holdings) locateTarget(f *Fleet, i int) (failed int) {
+func (h *ReplicaIndex) locateTarget(f *Fleet, i int) (failed int) {
 	t, newest := &f.Targets[i], h.newestHolder(i)
 	if f.moveInProgress(t, newest) {
 		return None
@@ -189,7 +191,7 @@ func (f *Fleet) moveInProgress(t *Target, last *holding) bool {
 }
 
 // newestHolder returns the replica that got target i last, or nil.
-func (h *Holdings) newestHolder(i int) (last *holding) {
+func (h *ReplicaIndex) newestHolder(i int) (last *holding) {
 	for holder := range h.holders(i) {
 		if last == nil || h.isNewer(holder, last) {
 			last = holder
@@ -199,7 +201,7 @@ func (h *Holdings) newestHolder(i int) (last *holding) {
 }
 
 // previousHolder returns a replica of another shard that still scrapes target i, preferably with success.
-func (h *Holdings) previousHolder(i, except int) (previous *holding) {
+func (h *ReplicaIndex) previousHolder(i, except int) (previous *holding) {
 	for holder := range h.holders(i) {
 		if holder.shard != except && !h.inactive(holder) && (previous == nil || holder.Up && !previous.Up) {
 			previous = holder
@@ -209,7 +211,7 @@ func (h *Holdings) previousHolder(i, except int) (previous *holding) {
 }
 
 // moveFailed reports whether the new shard has not scraped target i in time, and the old shard (From) can take it back.
-func (h *Holdings) moveFailed(f *Fleet, i int) bool {
+func (h *ReplicaIndex) moveFailed(f *Fleet, i int) bool {
 	t := &f.Targets[i]
 	if t.From == t.On || f.state(t.From) != Responding || f.Now.Sub(t.Moved) < fileSDDelay+3*t.Interval {
 		return false
@@ -223,7 +225,7 @@ func (h *Holdings) moveFailed(f *Fleet, i int) bool {
 }
 
 // isNewer reports whether a got the target after b. An active holder always wins over an inactive one.
-func (h *Holdings) isNewer(a, b *holding) bool {
+func (h *ReplicaIndex) isNewer(a, b *holding) bool {
 	if aInactive, bInactive := h.inactive(a), h.inactive(b); aInactive != bInactive {
 		return bInactive
 	}

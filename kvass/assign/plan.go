@@ -24,15 +24,15 @@ func Defaults() Policy {
 
 // Plan is the result of Decide.
 type Plan struct {
-	On     []int  // the shard of each target, or None if no reachable shard has capacity
-	Moves  []Move // targets that change their shard
-	Shards int    // desired number of shards; new ones have no targets yet
-	Spare  Spare  // to be passed to the next Decide in Fleet.Spare
-	Notes  []Note // warnings for the user
+	On     []int          // the shard of each target, or None if no reachable shard has capacity
+	Moves  []Move         // targets that change their shard
+	Shards int            // desired number of shards; new ones have no targets yet
+	Spare  ScaleDownTimer // to be passed to the next Decide in Fleet.Spare
+	Notes  []Note         // warnings for the user
 }
 
-// Spare is the scale-down timer: since when a smaller number of shards would suffice. It is zero if all are needed.
-type Spare struct {
+// ScaleDownTimer is the scale-down timer: since when a smaller number of shards would suffice. It is zero if all are needed.
+type ScaleDownTimer struct {
 	Shards int
 	Since  time.Time
 }

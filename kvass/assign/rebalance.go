@@ -124,7 +124,7 @@ func (d *planner) shedLoad(n int, goal float64) {
 
 // rebalance evens out the load, unless a scale-up, scale-down or outage is in progress.
 func (d *planner) rebalance() {
-	scaleDownPending := d.plan.Spare != (Spare{})
+	scaleDownPending := d.plan.Spare != (ScaleDownTimer{})
 	if scaleDownPending || len(d.overflow) > 0 || !d.noShardWorseThan(Responding) {
 		return
 	}

@@ -46,7 +46,7 @@ func (d *planner) reserveLastShard() {
 }
 
 // scaleDownTimer updates the scale-down timer. A briefly unreachable shard does not reset it.
-func (d *planner) scaleDownTimer(candidate int) Spare {
+func (d *planner) scaleDownTimer(candidate int) ScaleDownTimer {
 	last := len(d.shards) - 1
 	timerRuns := d.fleet.Spare.Shards == last && !d.fleet.Spare.Since.IsZero()
 	brieflyUnreachable := !d.noShardWorseThan(Responding) && d.noShardWorseThan(Suspected)
@@ -54,9 +54,9 @@ func (d *planner) scaleDownTimer(candidate int) Spare {
 	case timerRuns && (candidate != None || brieflyUnreachable):
 		return d.fleet.Spare
 	case candidate != None:
-		return Spare{Shards: last, Since: d.fleet.Now}
+		return ScaleDownTimer{Shards: last, Since: d.fleet.Now}
 	}
-	return Spare{}
+	return ScaleDownTimer{}
 }
 
 // shardToDrain returns the shard to empty for a scale-down, or None if all are needed. Only the last shard can be

@@ -126,8 +126,8 @@ func targets(t *testing.T, w *world, d *datadriven.TestData) string {
 		w.targets[i] = one
 		if d.HasArg("on") {
 			for _, r := range w.shards[whole(t, d, text(d, "on"))].replicas {
-				r.holds = append(r.holds, Held{Key: one.Key, Since: w.now.Add(-time.Hour), Scraped: w.now, Up: true})
-				slices.SortFunc(r.holds, func(a, b Held) int { return cmp.Compare(a.Key, b.Key) })
+				r.holds = append(r.holds, ReplicaTarget{Key: one.Key, Since: w.now.Add(-time.Hour), Scraped: w.now, Up: true})
+				slices.SortFunc(r.holds, func(a, b ReplicaTarget) int { return cmp.Compare(a.Key, b.Key) })
 			}
 		}
 	}

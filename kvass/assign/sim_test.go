@@ -196,7 +196,7 @@ func (s *sim) look() {
 
 // excuse targets that nobody may scrape now: their shard has died or missed that it gets them, none has room yet, or another one that may have them still has died, or has
 // to end first.
-func (s *sim) excuse(f *Fleet, plan *Plan, h *Holdings, missed []bool) {
+func (s *sim) excuse(f *Fleet, plan *Plan, h *ReplicaIndex, missed []bool) {
 	for i, on := range plan.On {
 		if on == None || f.Shards[on].State != Responding || missed[on] && (h.held(i, on, 0) == nil || s.shards[on].replicas[0].idle) {
 			s.seen[f.Targets[i].Key] = s.now

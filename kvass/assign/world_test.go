@@ -41,22 +41,22 @@ type departed struct {
 }
 
 type replica struct {
-	holds  []Held
-	said   []Held    // what the coordinator has heard of that
-	off    bool      // it does not run
-	cut    bool      // it runs, and nobody can reach it
-	mute   bool      // its sidecar exited after applying an order, before it could confirm it
-	busy   bool      // it responds, but has not applied its order yet
-	idle   bool      // it has just started, and asks what it has to scrape before it goes on with what it had
-	starts time.Time // when it answers for the first time
-	heard  time.Time // by the coordinator
+	holds  []ReplicaTarget
+	said   []ReplicaTarget // what the coordinator has heard of that
+	off    bool            // it does not run
+	cut    bool            // it runs, and nobody can reach it
+	mute   bool            // its sidecar exited after applying an order, before it could confirm it
+	busy   bool            // it responds, but has not applied its order yet
+	idle   bool            // it has just started, and asks what it has to scrape before it goes on with what it had
+	starts time.Time       // when it answers for the first time
+	heard  time.Time       // by the coordinator
 }
 
 // memory of a coordinator, which a new one does not have.
 type memory struct {
 	began time.Time
 	on    map[uint64]Target // where the last plan has them
-	spare Spare
+	spare ScaleDownTimer
 }
 
 func newWorld() *world {
@@ -175,7 +175,7 @@ func (w *world) remember(f *Fleet, plan *Plan) {
 
 // order a replica to hold these targets, by place in the fleet.
 func (w *world) order(m *machine, r *replica, f *Fleet, targets []int) {
-	next := make([]Held, 0, len(targets))
+	next := make([]ReplicaTarget, 0, len(targets))
 	rest := r.holds
 	for _, i := range targets {
 		key := f.Targets[i].Key
@@ -186,7 +186,7 @@ func (w *world) order(m *machine, r *replica, f *Fleet, targets []int) {
 		if len(rest) > 0 && rest[0].Key == key {
 			next, rest = append(next, rest[0]), rest[1:]
 		} else {
-			next = append(next, Held{Key: key, Since: w.now})
+			next = append(next, ReplicaTarget{Key: key, Since: w.now})
 		}
 	}
 	for _, h := range rest {

@@ -18,3 +18,9 @@ func Shares(job string) bool { return SharesTargetFile(job) }
 
 // Deprecated: use WritesLabel.
 func Names(job *config.ScrapeConfig, label string) bool { return WritesLabel(job, label) }
+
+// Deprecated: use NoJobLabel.
+const Jobless = NoJobLabel
+
+// Deprecated: use ScrapeFilePattern.
+const Others = ScrapeFilePattern

@@ -16,8 +16,8 @@ import (
 // JobLabel names the job of a target in a shared file. Prometheus drops it after discovery.
 const JobLabel = "__meta_kvass_job"
 
-// Jobless marks a target whose job label was removed by relabeling, so that the shard removes it again.
-const Jobless = "__meta_kvass_jobless"
+// NoJobLabel marks a target whose job label was removed by relabeling, so that the shard removes it again.
+const NoJobLabel = "__meta_kvass_jobless"
 
 // shardRelabelRules returns the rules that replace a job's relabel_configs, which the coordinator has already applied.
 func shardRelabelRules(job *config.ScrapeConfig) (all []string) {
@@ -25,7 +25,7 @@ func shardRelabelRules(job *config.ScrapeConfig) (all []string) {
 		all = append(all, fmt.Sprintf("{source_labels: [%s], regex: %s, action: keep}", JobLabel, strconv.Quote(regexp.QuoteMeta(job.JobName))))
 	}
 	if slices.ContainsFunc(job.RelabelConfigs, mayDropJobLabel) {
-		all = append(all, fmt.Sprintf(`{source_labels: [%s], regex: ".+", target_label: job, replacement: ""}`, Jobless))
+		all = append(all, fmt.Sprintf(`{source_labels: [%s], regex: ".+", target_label: job, replacement: ""}`, NoJobLabel))
 	}
 	// Prometheus 2 overwrites discovered __param_ labels with the job's params, but not relabeled ones.
 	for _, name := range slices.Sorted(maps.Keys(job.Params)) {

@@ -17,8 +17,8 @@ import (
 
 // Main is the name of the rewritten main file. Others is a glob pattern for the rewritten included files.
 const (
-	Main   = "prometheus.yml"
-	Others = "scrape-*.yml"
+	Main              = "prometheus.yml"
+	ScrapeFilePattern = "scrape-*.yml"
 )
 
 // partName returns the rewritten name of an included file. It depends only on that file's relative path.

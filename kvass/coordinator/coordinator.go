@@ -78,7 +78,7 @@ type Coordinator struct {
 	httpSDShards    map[string]*httpSDShard // by shard name
 	churns          map[string]*churnWindow // by shard name
 	crashes         crashTracker
-	scaleDownTimer  assign.Spare
+	scaleDownTimer  assign.ScaleDownTimer
 	moves           []Move
 	requestedShards int  // 0 unless scaling is in progress
 	ready           bool // a plan was made

@@ -14,8 +14,8 @@ const httpSDDelay = 75 * time.Second
 
 // httpSDShard models a shard without a sidecar. It reports nothing, so each change is assumed done after httpSDDelay.
 type httpSDShard struct {
-	held      []assign.Held        // the targets that it is assumed to scrape, sorted by key
-	removedAt map[uint64]time.Time // by target key
+	held      []assign.ReplicaTarget // the targets that it is assumed to scrape, sorted by key
+	removedAt map[uint64]time.Time   // by target key
 }
 
 func (c *Coordinator) httpSDShard(name string) *httpSDShard {
@@ -46,9 +46,9 @@ func (s *httpSDShard) state() *wire.State {
 
 // setTargets replaces the shard's targets. Removed ones count as held for another httpSDDelay.
 func (s *httpSDShard) setTargets(now time.Time, keys []wire.Key) {
-	held := make([]assign.Held, 0, len(keys))
+	held := make([]assign.ReplicaTarget, 0, len(keys))
 	for _, key := range keys {
-		target := assign.Held{Key: uint64(key), Since: now.Add(httpSDDelay)}
+		target := assign.ReplicaTarget{Key: uint64(key), Since: now.Add(httpSDDelay)}
 		if i, ok := s.find(target.Key); ok {
 			target = s.held[i]
 		}
@@ -66,10 +66,10 @@ func (s *httpSDShard) setTargets(now time.Time, keys []wire.Key) {
 			delete(s.removedAt, target.Key)
 		}
 	}
-	slices.SortFunc(held, func(a, b assign.Held) int { return cmp.Compare(a.Key, b.Key) })
+	slices.SortFunc(held, func(a, b assign.ReplicaTarget) int { return cmp.Compare(a.Key, b.Key) })
 	s.held = held
 }
 
 func (s *httpSDShard) find(key uint64) (int, bool) {
-	return slices.BinarySearchFunc(s.held, key, func(h assign.Held, key uint64) int { return cmp.Compare(h.Key, key) })
+	return slices.BinarySearchFunc(s.held, key, func(h assign.ReplicaTarget, key uint64) int { return cmp.Compare(h.Key, key) })
 }

@@ -31,7 +31,7 @@ func TestMoveToAShardWithoutASidecar(t *testing.T) {
 	start, p := time.Unix(1e9, 0), &httpSDShard{removedAt: map[uint64]time.Time{}}
 	p.setTargets(start, []wire.Key{7})
 	for now := start; now.Before(start.Add(2 * httpSDDelay)); now = now.Add(5 * time.Second) {
-		old := assign.Report{Heard: now, Answers: true, Holds: []assign.Held{{Key: 7, Since: start.Add(-time.Hour), Scraped: now, Up: true}}}
+		old := assign.Report{Heard: now, Answers: true, Holds: []assign.ReplicaTarget{{Key: 7, Since: start.Add(-time.Hour), Scraped: now, Up: true}}}
 		f := &assign.Fleet{Now: now, Shards: make([]assign.Shard, 2), Targets: []assign.Target{{Key: 7, Interval: 5 * time.Second, On: 1, Moved: start}}}
 		if _, notes := assign.Locate(f, [][]assign.Report{{old}, {p.report(now)}}); len(notes) > 0 {
 			t.Fatalf("after %s: %s", now.Sub(start), notes[0].Says)

@@ -117,8 +117,8 @@ func (obs *observation) recordLeaving(leaving []wire.Status) {
 
 // observeTargets passes a replica's target sizes to the estimator, and returns its targets under their current keys.
 // obs.holders counts shards, so only the first replica of a shard adds to it.
-func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, shard int, firstReplica bool) []assign.Held {
-	var rekeyed []assign.Held
+func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, shard int, firstReplica bool) []assign.ReplicaTarget {
+	var rekeyed []assign.ReplicaTarget
 	for at, s := range obs.statuses(replica) {
 		t := &obs.set.Targets[at]
 		if replica.ready() {
@@ -149,7 +149,7 @@ func (c *Coordinator) trackOnAgent(now time.Time, t *discovery.Target, s *wire.S
 }
 
 // trackWithoutSidecar probes the targets of a shard that reports nothing.
-func (c *Coordinator) trackWithoutSidecar(obs *observation, holds []assign.Held) {
+func (c *Coordinator) trackWithoutSidecar(obs *observation, holds []assign.ReplicaTarget) {
 	for _, held := range holds {
 		if t := obs.set.Find(wire.Key(held.Key)); t != nil && held.Up {
 			c.Estimator.Track(obs.now, t, 0)

@@ -42,8 +42,8 @@ type replicaState struct {
 	noResponse     bool        // the last request got no response, not even a rejection
 	reached        bool        // the last request succeeded
 	problem        string
-	held           []assign.Held // reported targets, plus those of an unacknowledged order
-	leaving        []wire.Status // removed targets that the server still scrapes
+	held           []assign.ReplicaTarget // reported targets, plus those of an unacknowledged order
+	leaving        []wire.Status          // removed targets that the server still scrapes
 	orderInFlight  bool
 	baseMismatches int // consecutive orders rejected with wire.OtherBase
 }
@@ -103,25 +103,25 @@ func (s *replicaState) recordUnauthorized(now time.Time) {
 	}
 }
 
-func heldTargets(state *wire.State) []assign.Held {
-	all := make([]assign.Held, len(state.Targets))
+func heldTargets(state *wire.State) []assign.ReplicaTarget {
+	all := make([]assign.ReplicaTarget, len(state.Targets))
 	for i := range state.Targets {
 		all[i] = heldTarget(state.Targets[i].Key, &state.Targets[i])
 	}
 	return all
 }
 
-func heldTarget(key wire.Key, s *wire.Status) assign.Held {
-	return assign.Held{Key: uint64(key), Since: s.Since, Scraped: s.Scraped, Up: s.Health == wire.Up}
+func heldTarget(key wire.Key, s *wire.Status) assign.ReplicaTarget {
+	return assign.ReplicaTarget{Key: uint64(key), Since: s.Since, Scraped: s.Scraped, Up: s.Health == wire.Up}
 }
 
 // recordOrder counts an order's new targets as held at once. Removed targets stay held until the replica confirms.
 func (p *peer) recordOrder(o *wire.Order) {
 	p.lock.Lock()
 	defer p.lock.Unlock()
-	added := make([]assign.Held, len(o.Add))
+	added := make([]assign.ReplicaTarget, len(o.Add))
 	for i := range o.Add {
-		added[i] = assign.Held{Key: uint64(o.Add[i].Key), Since: time.Now()}
+		added[i] = assign.ReplicaTarget{Key: uint64(o.Add[i].Key), Since: time.Now()}
 	}
 	p.current.held, p.current.orderInFlight = assign.Join(p.current.held, added), true
 }

@@ -216,7 +216,7 @@ func (s *Sidecar) writeParts(files []config.Part) error {
 
 // removeObsolete deletes the files of earlier configurations. Call it only after the server has loaded the new one.
 func (s *Sidecar) removeObsolete() {
-	paths, err := filepath.Glob(filepath.Join(s.Folder, config.Others))
+	paths, err := filepath.Glob(filepath.Join(s.Folder, config.ScrapeFilePattern))
 	for _, path := range paths {
 		if !slices.Contains(s.parts, path) {
 			err = errors.Join(err, os.Remove(path))

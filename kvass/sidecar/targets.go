@@ -48,7 +48,7 @@ func renderTargetFiles(
 				labels[config.JobLabel] = t.Job
 			}
 			if t.Labels[model.JobLabel] == "" {
-				labels[config.Jobless] = "true"
+				labels[config.NoJobLabel] = "true"
 			}
 			copyParams(labels)
 			g = &group{Labels: labels}

@@ -13,7 +13,7 @@ const (
 	// go down in several steps as usage declines.
 	minSavingShare = 0.85
 
-	slotsPerPeriod = int(model.Long / model.Slot)
+	slotsPerPeriod = int(model.LongSlot / model.Slot)
 )
 
 // dailyLow returns a lower recommendation for the quiet hours that begin now, predicted from the previous days. It

@@ -18,8 +18,8 @@ type Published struct {
 	Doubt  string  // if not empty, the reason why the target must not decrease
 }
 
-// Limited is a recommendation after Limit. Why lists the adjustments that were made.
-type Limited struct {
+// BoundedRecommendation is a recommendation after Limit. Why lists the adjustments that were made.
+type BoundedRecommendation struct {
 	Recommendation
 	Uncapped float64 // the target without Bounds.Max
 	Usual    float64 // the target without the OOM floor; 0 if unknown
@@ -38,17 +38,17 @@ const (
 )
 
 // Limit applies the OOM floor, blocks decreases that the history does not justify, and then clamps and rounds.
-func Limit(c *model.Container, r model.Resource, now time.Time, previous Published, b Bounds, rec Recommendation) Limited {
+func Limit(c *model.Container, r model.Resource, now time.Time, previous Published, b Bounds, rec Recommendation) BoundedRecommendation {
 	return MemoryPolicy{}.limit(c, r, now, previous, b, rec)
 }
 
 func (p MemoryPolicy) limit(
 	c *model.Container, r model.Resource, now time.Time, previous Published, b Bounds, rec Recommendation,
-) Limited {
+) BoundedRecommendation {
 	if r == model.CPU {
 		rec, previous = withStartup(c, b, rec, previous)
 	}
-	l := Limited{Recommendation: rec, Usual: b.clamp(r, rec.Target)}
+	l := BoundedRecommendation{Recommendation: rec, Usual: b.clamp(r, rec.Target)}
 	if rec.Target == 0 {
 		l.Usual = 0
 	}
@@ -85,7 +85,7 @@ func withStartup(c *model.Container, b Bounds, rec Recommendation, previous Publ
 }
 
 // blockUnjustifiedDecrease keeps the published target if the history does not justify a decrease.
-func (l *Limited) blockUnjustifiedDecrease(c *model.Container, r model.Resource, now time.Time, previous Published) {
+func (l *BoundedRecommendation) blockUnjustifiedDecrease(c *model.Container, r model.Resource, now time.Time, previous Published) {
 	if l.Target >= previous.Target {
 		return
 	}
@@ -95,7 +95,7 @@ func (l *Limited) blockUnjustifiedDecrease(c *model.Container, r model.Resource,
 	}
 }
 
-func (l *Limited) raise(target float64, reason string) {
+func (l *BoundedRecommendation) raise(target float64, reason string) {
 	l.Target, l.Lower, l.Upper = target, max(l.Lower, target*0.9), max(l.Upper, target*1.2)
 	l.Why = append(l.Why, reason)
 }
@@ -104,7 +104,7 @@ func (l *Limited) raise(target float64, reason string) {
 type Proportion struct{ Min, Max float64 }
 
 // Keep enforces the proportion by raising CPU or memory within its bounds. It never lowers either.
-func (p Proportion) Keep(cpu, memory *Limited, cpuBounds, memoryBounds Bounds) {
+func (p Proportion) Keep(cpu, memory *BoundedRecommendation, cpuBounds, memoryBounds Bounds) {
 	if cpu.Target == 0 || memory.Target == 0 {
 		return
 	}
@@ -117,7 +117,7 @@ func (p Proportion) Keep(cpu, memory *Limited, cpuBounds, memoryBounds Bounds) {
 	}
 }
 
-func (l *Limited) raiseWithinBounds(r model.Resource, target float64, b Bounds, reason string) {
+func (l *BoundedRecommendation) raiseWithinBounds(r model.Resource, target float64, b Bounds, reason string) {
 	l.raise(target, reason)
 	l.Usual = 0
 	l.Uncapped = max(l.Uncapped, roundUp(r, target))

@@ -91,7 +91,7 @@ func TestProportionRaisesAndNeverLowers(t *testing.T) {
 		"not even a thousandth": {1, 4 * gi, Proportion{0, 8 * gi}, Bounds{}, 500, 4 * gi},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cpu, memory := Limited{Recommendation: withBounds(tc.cpu, "test")}, Limited{Recommendation: withBounds(tc.memory, "test")}
+			cpu, memory := BoundedRecommendation{Recommendation: withBounds(tc.cpu, "test")}, BoundedRecommendation{Recommendation: withBounds(tc.memory, "test")}
 			tc.p.Keep(&cpu, &memory, Bounds{}, tc.bounds)
 			if cpu.Target != tc.wantCPU || memory.Target != tc.wantMemory {
 				t.Errorf("%v and %v, want %v and %v", cpu.Target, memory.Target, tc.wantCPU, tc.wantMemory)

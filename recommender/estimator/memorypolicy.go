@@ -35,7 +35,7 @@ func (p MemoryPolicy) recommend(c *model.Container, a Algorithm) Recommendation 
 	peak := u.Peak(periods(model.Slot))
 	if p.Window > model.Day*model.Slot {
 		var buffer [model.Week]float64
-		peak = max(peak, highest(u.Weekly(periods(model.Long), buffer[:0])))
+		peak = max(peak, highest(u.Weekly(periods(model.LongSlot), buffer[:0])))
 	}
 	target := max(peak*peakMargin[model.Memory], projectedMemory(u, model.Memory))
 	return withBounds(target, "based on the peak of the memory aggregation window")

@@ -82,7 +82,7 @@ func (s *story) publish() {
 	}
 }
 
-func (s *story) limited(r model.Resource) Limited {
+func (s *story) limited(r model.Resource) BoundedRecommendation {
 	return Limit(s.c, r, s.now, Published{Target: s.published[r]}, s.bounds[r], Auto(s.c, r))
 }
 

@@ -5,3 +5,6 @@ func (c *Container) Lasting() float64 { return c.SustainedCPU() }
 
 // Deprecated: use MergeFloor.
 func (c *Container) Heed(other Floor) { c.MergeFloor(other) }
+
+// Deprecated: use LongSlot.
+const Long = LongSlot

@@ -58,7 +58,7 @@ func (c *Container) Wake(at time.Time) {
 		if u := &c.usage[r]; u.samples > 0 {
 			u.slept.afterEnd += s.to - s.from
 			u.recentRing.postpone(u.recent[:], s.slots(Slot))
-			u.weekRing.postpone(u.week[:], s.slots(Long))
+			u.weekRing.postpone(u.week[:], s.slots(LongSlot))
 			c.Learned[r].Slot += uint8(s.slots(Slot))
 		}
 	}
@@ -117,7 +117,7 @@ func (c *Container) WokeWithin(d time.Duration) bool {
 func (c *Container) PeakAt(r Resource, length time.Duration, at int64) float64 {
 	u := &c.usage[r]
 	peaks, codes := u.recentRing, u.recent[:]
-	if length == Long {
+	if length == LongSlot {
 		peaks, codes = u.weekRing, u.week[:]
 	}
 	if len(c.sleeps) == maxSleeps && at < int64(c.sleeps[0].from) {

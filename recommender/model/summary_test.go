@@ -85,7 +85,7 @@ func TestSleepKeepsLastingMemoryAndTheTimesOfPeaks(t *testing.T) {
 	if got := c.HalfHourPeaks(Memory); !slices.EqualFunc(got, want, func(a, b float64) bool { return math.Abs(a/b-1) <= 0.02 }) {
 		t.Errorf("got half-hourly peaks %.0f, want %.0f", got, want)
 	}
-	if got := c.PeakAt(Memory, Long, monday.Unix()); got < 900 {
+	if got := c.PeakAt(Memory, LongSlot, monday.Unix()); got < 900 {
 		t.Errorf("the first 3-hour peak is %.0f, want 900", got)
 	}
 }

@@ -13,8 +13,8 @@ const (
 	Slot = 5 * time.Minute
 	// Day is the number of slots in a day.
 	Day = 288
-	// Long is the resolution of the last week's peaks. It distinguishes night from day, and a week fits in 56 bytes.
-	Long = 3 * time.Hour
+	// LongSlot is the resolution of the last week's peaks. It distinguishes night from day, and a week fits in 56 bytes.
+	LongSlot = 3 * time.Hour
 	// Week is the number of Long periods in a week.
 	Week = 56
 )
@@ -75,7 +75,7 @@ func (u *Usage) addPeak(at int64, amount float64) {
 	if slot := slotOf(at, Slot); slot+Day > u.recentRing.newest {
 		u.recentRing.add(u.recent[:], slot, amount)
 	}
-	if slot := slotOf(at, Long); slot+Week > u.weekRing.newest {
+	if slot := slotOf(at, LongSlot); slot+Week > u.weekRing.newest {
 		u.weekRing.add(u.week[:], slot, amount)
 	}
 }
@@ -169,7 +169,7 @@ func (u *Usage) Trend(n int) float64 {
 // rewind drops the history after now.
 func (u *Usage) rewind(now int64) {
 	u.recentRing.rewind(u.recent[:], slotOf(now, Slot))
-	u.weekRing.rewind(u.week[:], slotOf(now, Long))
+	u.weekRing.rewind(u.week[:], slotOf(now, LongSlot))
 	u.end, u.first = min(u.end, uint32(now)), min(u.first, uint32(now))
 	u.slept = sleepTime{beforeEnd: min(u.slept.beforeEnd, u.end-u.first)}
 }

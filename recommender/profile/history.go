@@ -102,7 +102,7 @@ func (h *history) pruneContainers(t target) {
 }
 
 // removedContainerTTL is twice the retention of peaks, and 14 half-lives of the histograms.
-const removedContainerTTL = 2 * model.Week * model.Long
+const removedContainerTTL = 2 * model.Week * model.LongSlot
 
 // recordKills records the given kills and those in the pods' statuses. It returns the container name of each new one.
 func (h *history) recordKills(

@@ -17,7 +17,7 @@ import (
 // containerRecommendation is the recommendation for one container.
 type containerRecommendation struct {
 	container  string
-	byResource [model.Resources]estimator.Limited
+	byResource [model.Resources]estimator.BoundedRecommendation
 }
 
 // containerTargets holds recommended amounts by container name.
@@ -33,7 +33,7 @@ func (h *history) recommend(now time.Time, p *v1alpha1.WorkloadProfile, c algori
 		for r := range model.Resources {
 			previous[r] = estimator.Published{Target: h.published[name][r], Doubt: c.unknownAlgorithm}
 		}
-		all = append(all, containerRecommendation{name, estimator.Advise(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
+		all = append(all, containerRecommendation{name, estimator.Recommend(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
 	}
 	return all
 }
@@ -113,7 +113,7 @@ func toQuantity(r model.Resource, n float64) *resource.Quantity {
 	return resource.NewQuantity(int64(math.Ceil(n)), resource.BinarySI)
 }
 
-func reasonFor(l estimator.Limited) string {
+func reasonFor(l estimator.BoundedRecommendation) string {
 	return strings.Join(append([]string{l.Reason}, l.Why...), "; ")
 }
 

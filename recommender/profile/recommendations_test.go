@@ -18,10 +18,10 @@ import (
 const mi = 1 << 20
 
 func targeted(cpu, memory float64) containerRecommendation {
-	limited := func(target float64) estimator.Limited {
-		return estimator.Limited{Recommendation: estimator.Recommendation{Target: target, Lower: target * 0.9, Upper: target * 1.2}, Uncapped: target}
+	limited := func(target float64) estimator.BoundedRecommendation {
+		return estimator.BoundedRecommendation{Recommendation: estimator.Recommendation{Target: target, Lower: target * 0.9, Upper: target * 1.2}, Uncapped: target}
 	}
-	return containerRecommendation{container: "app", byResource: [model.Resources]estimator.Limited{limited(cpu), limited(memory)}}
+	return containerRecommendation{container: "app", byResource: [model.Resources]estimator.BoundedRecommendation{limited(cpu), limited(memory)}}
 }
 
 func list(cpu, memory string) corev1.ResourceList {

@@ -163,7 +163,7 @@ func vpaRecommendation(v *vpav1.VerticalPodAutoscaler, recs []containerRecommend
 }
 
 func setVPAResource(
-	entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.Limited,
+	entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.BoundedRecommendation,
 ) {
 	name := corev1.ResourceName(r.String())
 	if l.Target == 0 || policy.ControlledResources != nil && !slices.Contains(*policy.ControlledResources, name) {

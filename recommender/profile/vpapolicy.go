@@ -21,7 +21,7 @@ const (
 )
 
 // memoryPeakRetention is for how long the history keeps memory peaks, and so the longest aggregation window: one week.
-const memoryPeakRetention = model.Week * model.Long
+const memoryPeakRetention = model.Week * model.LongSlot
 
 // recommendForVPA returns the profile's recommendations. It recomputes those of containers for which the VPA's resource
 // policy sets an OOM bump or a memory aggregation window.
@@ -40,7 +40,7 @@ func (h *history) recommendForVPA(
 			model.CPU:    {Target: h.published[name][model.CPU], Doubt: choice.unknownAlgorithm},
 			model.Memory: {Target: publishedMemory(vpa, name), Doubt: choice.unknownAlgorithm},
 		}
-		recs[i].byResource = policy.Advise(h.containers[name], choice.algorithm, &profile.Spec, name, now, previous)
+		recs[i].byResource = policy.Recommend(h.containers[name], choice.algorithm, &profile.Spec, name, now, previous)
 	}
 	return recs
 }

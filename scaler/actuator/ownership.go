@@ -71,8 +71,8 @@ func dropItems(set map[string]any) {
 	}
 }
 
-// Foreign returns another field manager that owns part of the component's sizing, or "".
-func Foreign(tc metav1.Object, component string) string {
+// OtherManager returns another field manager that owns part of the component's sizing, or "".
+func OtherManager(tc metav1.Object, component string) string {
 	for _, entry := range tc.GetManagedFields() {
 		if entry.Manager != Owner && entry.Subresource == "" && ownsSizing(entry, component) {
 			return entry.Manager

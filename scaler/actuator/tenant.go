@@ -101,7 +101,7 @@ func (a Tenant) write(ctx context.Context, tc *unstructured.Unstructured, compon
 	if change.RestartedAt != nil { // A sidecar restarts with its pods.
 		component = auxiliary.WorkloadOf(component)
 	}
-	if other := Foreign(tc, component); other != "" {
+	if other := OtherManager(tc, component); other != "" {
 		return 0, &ForeignError{other}
 	}
 	own := ownedSizing(tc)

@@ -67,7 +67,7 @@ func TestWhoElseWritesTheSizing(t *testing.T) {
 		"a component that a tenant never has": {managed(wrote("flux", sizesEtcd)), "web", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Foreign(tc.of, tc.component); got != tc.want {
+			if got := OtherManager(tc.of, tc.component); got != tc.want {
 				t.Errorf("the writer of %s's sizing is said to be %q, want %q", tc.component, got, tc.want)
 			}
 		})

@@ -27,7 +27,7 @@ func cpuBound(d *detector) model.Cause {
 		}
 		if busy {
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s uses %d%% to %d%% of its request of %s",
-				pod.Name, used.low, used.high, model.Short(model.CPU, pod.Actual.Requests.CPU)))
+				pod.Name, used.low, used.high, model.FormatAmount(model.CPU, pod.Actual.Requests.CPU)))
 		}
 		if throttled {
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of CFS periods", pod.Name, pod.Throttled))
@@ -42,7 +42,7 @@ func (d *detector) needsBoost(pod *model.Pod, used cpuRange) bool {
 	switch {
 	case d.policy.CPU.Enabled && !trigger.Enabled: // the node has idle CPU
 		return false
-	case estimator.Follows(d.obs, d.policy): // the CPU request tracks the daily load (follow.enabled)
+	case estimator.CPUFollowsLoad(d.obs, d.policy): // the CPU request tracks the daily load (follow.enabled)
 		return d.aboveCPUThreshold(used)
 	}
 	return used.known && d.exceeds(float64(used.low), float64(trigger.Above))

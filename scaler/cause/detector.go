@@ -69,7 +69,7 @@ const throttledPercent = 25
 // aboveCPUThreshold reports whether usage is high enough to trigger a scale-up. It applies no hysteresis if the CPU
 // request tracks the daily load (follow.enabled), because the request is then raised at once.
 func (d *detector) aboveCPUThreshold(used cpuRange) bool {
-	if estimator.Follows(d.obs, d.policy) {
+	if estimator.CPUFollowsLoad(d.obs, d.policy) {
 		return used.known && used.low > d.cpuThreshold()
 	}
 	return used.known && d.exceeds(float64(used.low), float64(d.cpuThreshold()))

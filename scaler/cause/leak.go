@@ -61,7 +61,7 @@ func (d *detector) linearGrowth(peaks []model.Sample, confidence int64) model.Ca
 		Helps: "check a heap profile and the object counts, or restart the component periodically; " +
 			"more memory only delays the OOM kill",
 		Evidence: []string{fmt.Sprintf("grew from %s to %s in %s (linear fit, R-squared %.2f)",
-			model.Short(model.Memory, first.Memory), model.Short(model.Memory, last.Memory),
+			model.FormatAmount(model.Memory, first.Memory), model.FormatAmount(model.Memory, last.Memory),
 			model.ShortDuration(last.At.Sub(first.At)), fit)},
 	}
 }

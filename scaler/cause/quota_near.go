@@ -30,7 +30,7 @@ func quotaNear(d *detector) model.Cause {
 		}
 		c.Confidence = highConfidence + 5
 		c.Evidence = append(c.Evidence, fmt.Sprintf("%s: database size %s, quota %s%s",
-			pod.Name, model.Short(model.Memory, e.Size), model.Short(model.Memory, e.Quota), inUse(e)))
+			pod.Name, model.FormatAmount(model.Memory, e.Size), model.FormatAmount(model.Memory, e.Quota), inUse(e)))
 	}
 	return c
 }
@@ -39,5 +39,5 @@ func inUse(e *model.Etcd) string {
 	if e.Used <= 0 {
 		return ""
 	}
-	return ", in use " + model.Short(model.Memory, e.Used)
+	return ", in use " + model.FormatAmount(model.Memory, e.Used)
 }

@@ -52,7 +52,7 @@ func seatsFull(d *detector) model.Cause {
 // wouldGetMoreCPU reports whether the scaler would give the pod more CPU. A pod that uses up its request on a node with
 // idle CPU gets none. Blaming CPU in that case would lead to neither a boost nor another replica.
 func (d *detector) wouldGetMoreCPU(pod *model.Pod) bool {
-	if pod.Throttled >= throttledPercent || !d.policy.CPU.Enabled || estimator.Follows(d.obs, d.policy) {
+	if pod.Throttled >= throttledPercent || !d.policy.CPU.Enabled || estimator.CPUFollowsLoad(d.obs, d.policy) {
 		return d.mayLackCPU(pod)
 	}
 	trigger, _ := boost.Trigger(d.obs, d.policy, pod)

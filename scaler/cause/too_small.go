@@ -36,7 +36,7 @@ func initialSizeTooSmall(d *detector) model.Cause {
 		kill, age := &o.Kills[0], o.Kills[0].At.Sub(createdAt).Round(time.Second)
 		c.Memory = model.Helps // More memory would help.
 		c.Evidence = append(c.Evidence, fmt.Sprintf("%s was killed at %s, %s after creation",
-			kill.Pod, model.Short(model.Memory, kill.Limit), model.ShortDuration(age)))
+			kill.Pod, model.FormatAmount(model.Memory, kill.Limit), model.ShortDuration(age)))
 	}
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; throttledAtStartup(o, pod) {

@@ -1,6 +1,10 @@
 package estimator
 
-import "github.com/metapilot/metapilot/scaler/model"
+import (
+	"time"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
 
 // This file keeps the names that earlier releases exported.
 
@@ -43,3 +47,17 @@ func Line(usage []model.Sample) (slope, fit float64) { return LinearFit(usage) }
 func NextServers(o *model.Observed, p *model.Policy, causes []model.Cause, next *model.IdlePeriods) {
 	TrackReplicas(o, p, causes, next)
 }
+
+// Deprecated: use ScaleUpThresholds.
+func Bears(o *model.Observed, p *model.Policy) model.Amounts { return ScaleUpThresholds(o, p) }
+
+// Deprecated: use ListHeadroom.
+func ListRoom(o *model.Observed, p *model.Policy) model.Proposal { return ListHeadroom(o, p) }
+
+// Deprecated: use RollbackWindow.
+func Watched(o *model.Observed, p *model.Policy) (until time.Time, watched bool) {
+	return RollbackWindow(o, p)
+}
+
+// Deprecated: use CPUFollowsLoad.
+func Follows(o *model.Observed, p *model.Policy) bool { return CPUFollowsLoad(o, p) }

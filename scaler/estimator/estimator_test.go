@@ -84,7 +84,7 @@ func TestContractOfEstimators(t *testing.T) {
 func TestTolerableUsageProposesNothing(t *testing.T) {
 	for _, have := range []int64{64 * mi, 100*mi + 1, 512*mi + 57} {
 		o := observed(have)
-		bears := Bears(o, policy())
+		bears := ScaleUpThresholds(o, policy())
 		for _, r := range []struct {
 			of     func(*model.Observed, *model.Policy) model.Proposal
 			most   int64
@@ -109,7 +109,7 @@ func TestTolerableUsageProposesNothing(t *testing.T) {
 	}
 	off := policy()
 	off.CPU.Enabled = false
-	if b := Bears(observed(512*mi), off); b.CPU != math.MaxInt64 || b.Memory == math.MaxInt64 {
+	if b := ScaleUpThresholds(observed(512*mi), off); b.CPU != math.MaxInt64 || b.Memory == math.MaxInt64 {
 		t.Errorf("with CPU switched off it bears %+v", b)
 	}
 }

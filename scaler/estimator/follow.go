@@ -8,9 +8,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Follows reports whether the CPU request tracks the daily load, as the policy's follow section configures. The request
+// CPUFollowsLoad reports whether the CPU request tracks the daily load, as the policy's follow section configures. The request
 // must be quick and cheap to raise again, which requires usage metrics, in-place resizes and no CPU limit.
-func Follows(o *model.Observed, p *model.Policy) bool {
+func CPUFollowsLoad(o *model.Observed, p *model.Policy) bool {
 	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !packed(o, p, model.CPU)
 }
 
@@ -20,7 +20,7 @@ const followTarget = 90
 // CPUSource returns the usage threshold for a CPU scale-up, and its target utilization. A request that follows the load
 // is meant to be fully used, so the threshold is 100%, with no waiting period.
 func CPUSource(o *model.Observed, p *model.Policy) (source model.Utilization, target int64) {
-	if Follows(o, p) {
+	if CPUFollowsLoad(o, p) {
 		return model.Utilization{Enabled: true, Above: 100}, followTarget
 	}
 	return boost.UsageTrigger(o, p), p.CPUTarget

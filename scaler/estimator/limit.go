@@ -17,7 +17,7 @@ func initialLimitFloor(o *model.Observed, _ *model.Policy) model.Proposal {
 		return abstain(model.Memory, "the container has no memory limit")
 	case initial > 0:
 		floor.Value = min(initial, limit)
-		floor.Says = "the limit is not lowered below its initial " + model.Short(model.Memory, initial)
+		floor.Says = "the limit is not lowered below its initial " + model.FormatAmount(model.Memory, initial)
 	case limit <= o.Size.Requests.Memory:
 		return abstain(model.Memory, "the request equals the limit, so it can only be lowered together with it")
 	default:
@@ -63,10 +63,10 @@ func limitFromPeer(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 }
 
-// ListRoom keeps memory headroom for large LIST requests, which an API server and etcd buffer until they are sent. A
+// ListHeadroom keeps memory headroom for large LIST requests, which an API server and etcd buffer until they are sent. A
 // burst of lists multiplies usage within seconds, so no limit is lowered below a multiple of the recommendation or of
 // the week's peak. With follow.enabled, the limit is also raised to that multiple of the recommendation.
-func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
+func ListHeadroom(o *model.Observed, p *model.Policy) model.Proposal {
 	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory
 	switch {
 	case !p.Profile:
@@ -81,14 +81,14 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 	withHeadroom := target * p.ListRoom / 100
 	message := fmt.Sprintf("headroom for LIST requests: %d%% of the %s that WorkloadProfile %s recommends",
-		p.ListRoom, model.Short(model.Memory, target), o.Profile.Name)
+		p.ListRoom, model.FormatAmount(model.Memory, target), o.Profile.Name)
 	if p.Follow && limit*100 < withHeadroom*sufficientHeadroomPercent {
 		return model.Proposal{Resource: model.Memory, Value: withHeadroom, Says: message, Source: "profile", Signal: o.Profile.LastSample}
 	}
 	if peak := o.Profile.Memory.Peak; peak > target { // the recommendation drops over a weekend, but the load returns
 		withHeadroom = peak * p.ListRoom / 100
 		message = fmt.Sprintf("headroom for LIST requests: %d%% of the week's peak of %s (WorkloadProfile %s)",
-			p.ListRoom, model.Short(model.Memory, peak), o.Profile.Name)
+			p.ListRoom, model.FormatAmount(model.Memory, peak), o.Profile.Name)
 	}
 	return model.Proposal{Resource: model.Memory, Value: min(withHeadroom, limit), Floor: true, Says: message, Source: "profile"}
 }

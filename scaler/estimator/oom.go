@@ -43,7 +43,7 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 		Resource: model.Memory, Value: base / 100 * factor, Proven: base, Urgent: true,
 		Source: sourceOf(&last), Signal: last.At, Pod: last.Pod,
 		Says: fmt.Sprintf("%s %s (escalation step %d): scaling to %d%% of %s",
-			last.Pod, last.Describe(), level, factor, model.Short(model.Memory, base)),
+			last.Pod, last.Describe(), level, factor, model.FormatAmount(model.Memory, base)),
 	}
 }
 
@@ -60,7 +60,7 @@ func oomWithoutLimit(o *model.Observed, p *model.Policy) model.Proposal {
 		return model.Proposal{
 			Resource: model.Memory, Value: base / 100 * p.Factors[0], Proven: base, Urgent: true,
 			Source: model.OOMSource, Signal: k.At, Pod: k.Pod,
-			Says: fmt.Sprintf("%s %s: raising the request to %d%% of %s", k.Pod, k.Describe(), p.Factors[0], model.Short(model.Memory, base)),
+			Says: fmt.Sprintf("%s %s: raising the request to %d%% of %s", k.Pod, k.Describe(), p.Factors[0], model.FormatAmount(model.Memory, base)),
 		}
 	}
 	return abstain(model.Memory, "the container has no memory limit, and no recent OOM kill at its current request")

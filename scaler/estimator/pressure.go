@@ -30,7 +30,7 @@ func MemoryPressure(o *model.Observed, p *model.Policy) model.Proposal {
 			return model.Proposal{
 				Resource: model.Memory, Value: limit / 100 * p.Pressure.Factor, Proven: limit, Urgent: true,
 				Source: model.PressureSource, Signal: at, Pod: pod.Name,
-				Says: fmt.Sprintf("%s: scaling to %d%% of %s", symptom, p.Pressure.Factor, model.Short(model.Memory, limit)),
+				Says: fmt.Sprintf("%s: scaling to %d%% of %s", symptom, p.Pressure.Factor, model.FormatAmount(model.Memory, limit)),
 			}
 		}
 	}
@@ -60,7 +60,7 @@ func Pressure(o *model.Observed, p *model.Policy, pod *model.Pod) (symptom strin
 		return "", time.Time{}
 	}
 	return fmt.Sprintf("%s uses %s of its %s limit and %s",
-		pod.Name, model.Short(model.Memory, used), model.Short(model.Memory, limit), symptom), at
+		pod.Name, model.FormatAmount(model.Memory, used), model.FormatAmount(model.Memory, limit), symptom), at
 }
 
 // workingSet returns the pod's memory usage from the kubelet or from the metrics API, whichever sample is newer.

@@ -67,13 +67,13 @@ func profileScaleUp(o *model.Observed, p *model.Policy, r model.Resource, value 
 		finding = "recommends, for the usage that recurs or lasts,"
 	case packed(o, p, r): // The pods run on densely packed nodes, where a CPU request need not cover peaks.
 		source, finding = model.SourcePacking, "recommends, for a packed node,"
-	case Followed(o, p, r): // The request tracks the daily load (follow.enabled).
+	case RequestFollowsLoad(o, p, r): // The request tracks the daily load (follow.enabled).
 		finding = "expects the next hours to need"
 	}
 	return model.Proposal{
 		Resource: r, Value: value, Proven: peak(o.Pods, r), Source: source, Signal: o.Profile.LastSample,
 		Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
-			o.Profile.Name, finding, model.Short(r, recommendedIncrease(o, p, r)), model.Short(r, o.Size.Amount(r))),
+			o.Profile.Name, finding, model.FormatAmount(r, recommendedIncrease(o, p, r)), model.FormatAmount(r, o.Size.Amount(r))),
 	}
 }
 
@@ -108,20 +108,20 @@ func profileScaleDown(o *model.Observed, p *model.Policy, r model.Resource) mode
 	if value >= current {
 		return abstain(r, "the current size is needed")
 	}
-	finding := "at most " + model.Short(r, idle.Highest) + " has been needed"
+	finding := "at most " + model.FormatAmount(r, idle.Highest) + " has been needed"
 	if packed(o, p, r) {
 		finding += " on a packed node"
 	}
 	return model.Proposal{
 		Resource: r, Value: value, Proven: idle.Highest, Less: true, Source: "profile",
 		Says: fmt.Sprintf("WorkloadProfile %s shows that %s since %s (%d%% of %s)",
-			o.Profile.Name, finding, since, idle.Highest*100/current, model.Short(r, current)),
+			o.Profile.Name, finding, since, idle.Highest*100/current, model.FormatAmount(r, current)),
 	}
 }
 
 // windowField names the policy field that sets the stabilization window of a resource.
 func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
-	if Followed(o, p, r) {
+	if RequestFollowsLoad(o, p, r) {
 		return "follow.window"
 	}
 	return "scaleDown.window"
@@ -135,7 +135,7 @@ func ScaleDownTarget(o *model.Observed, p *model.Policy, r model.Resource, idle 
 		return max(idle.Highest, aboveRequest, smallestStableSize(o, p, r, p.Memory, p.MemoryTarget))
 	case packed(o, p, r):
 		return idle.Highest // the highest recommendation of the idle period
-	case r == model.MemoryRequest, Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
+	case r == model.MemoryRequest, CPUFollowsLoad(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(idle.Highest, peak(o.Pods, r)) // These requests may be used in full, so no headroom is added.
 	}
 	return max(idle.Highest, smallestStableSize(o, p, r, boost.UsageTrigger(o, p), p.CPUTarget))

@@ -153,7 +153,7 @@ func lowered(changes ...func(*model.Observed)) *model.Observed {
 	o := observed(384*mi, series(60, func(int64) int64 { return 150 * mi }))
 	before := observed(512 * mi).Size
 	at := now.Add(-30 * time.Minute)
-	o.Lowered = model.Decided{Decision: model.Down, From: before, To: o.Size, At: at, Had: at.Add(time.Second)}
+	o.Lowered = model.PastDecision{Decision: model.Down, From: before, To: o.Size, At: at, Had: at.Add(time.Second)}
 	o.Pods[0].Ready, o.Pods[0].Placed = true, true
 	for _, c := range changes {
 		c(o)

@@ -32,7 +32,7 @@ var All = []Estimator{
 	{"memory-profile", MemoryProfile},
 	{"cpu-size", CPUBySize},
 	{"memory-size", MemoryBySize},
-	{"list-room", ListRoom},
+	{"list-room", ListHeadroom},
 	{"memory-request", MemoryRequest},
 	{"memory-initial", initialLimitFloor},
 	{"memory-peer", limitFromPeer},

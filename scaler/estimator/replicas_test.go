@@ -33,7 +33,7 @@ func remembering(mib int64) *model.Observed {
 
 func TestHowManyServersAreEnough(t *testing.T) {
 	p := policy()
-	p.Replicas = model.Count{Min: 1, Max: 5}
+	p.Replicas = model.ReplicaRange{Min: 1, Max: 5}
 	for name, tc := range map[string]struct {
 		of   *model.Observed
 		want int64 // nothing if all are needed
@@ -63,7 +63,7 @@ func TestReplicaRemovalIsRolledBackForMemoryToo(t *testing.T) {
 	o, p := three(100, 1, 100), policy()
 	before := o.Size
 	before.Replicas = 4
-	o.Lowered = model.Decided{Decision: model.Down, From: before, To: o.Size, At: now.Add(-2 * time.Minute), Had: now.Add(-2 * time.Minute)}
+	o.Lowered = model.PastDecision{Decision: model.Down, From: before, To: o.Size, At: now.Add(-2 * time.Minute), Had: now.Add(-2 * time.Minute)}
 	if all := Rollback(o, p, &model.IdlePeriods{}); len(all) != 0 {
 		t.Errorf("without a sign it proposes %+v", all)
 	}
@@ -79,7 +79,7 @@ func TestReplicaRemovalIsRolledBackForMemoryToo(t *testing.T) {
 // What others have taken of a node is not there for a server that calls for 1583m of CPU and has 1000m.
 func TestServerOnAFullNodeIsHelpedByAnotherOne(t *testing.T) {
 	p := policy()
-	p.Replicas = model.Count{Min: 1, Max: 5}
+	p.Replicas = model.ReplicaRange{Min: 1, Max: 5}
 	for name, tc := range map[string]struct {
 		nodes      string // of the three servers
 		free, most int64

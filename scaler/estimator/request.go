@@ -37,9 +37,9 @@ func packedCPU(rec *model.Recommendation) int64 {
 // roundCPU rounds up as package plan does.
 func roundCPU(millicores int64) int64 { return ceilDiv(millicores, cpuUnit) * cpuUnit }
 
-// LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes. It returns zero if
+// MinRequests returns the requests that a component would get with mode.down Auto on packed nodes. It returns zero if
 // the profile has too little history.
-func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
+func MinRequests(o *model.Observed, p *model.Policy) model.Amounts {
 	if !p.Profile || o.Profile.HistoryProblem(model.CPU, o.Now, p.History) != "" ||
 		o.Profile.HistoryProblem(model.Memory, o.Now, p.History) != "" {
 		return model.Amounts{}

@@ -16,7 +16,7 @@ var scalable = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest,
 // Rollback proposes the previous size if a component shows a symptom during the observation period after its last
 // scale-down, which is o.Lowered throughout this file. Back exempts the proposals from the maximum step.
 func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (all []model.Proposal) {
-	if _, watched := Watched(o, p); !watched {
+	if _, watched := RollbackWindow(o, p); !watched {
 		return nil
 	}
 	s := findSymptom(o, p, periods)
@@ -36,9 +36,9 @@ func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (a
 	return all
 }
 
-// Watched reports whether the last scale-down is in its observation period, and until when. until is zero while the
+// RollbackWindow reports whether the last scale-down is in its observation period, and until when. until is zero while the
 // pods do not have the smaller size yet.
-func Watched(o *model.Observed, p *model.Policy) (until time.Time, watched bool) {
+func RollbackWindow(o *model.Observed, p *model.Policy) (until time.Time, watched bool) {
 	down := &o.Lowered
 	since := down.EffectiveAt()
 	switch {
@@ -70,7 +70,7 @@ func findSymptom(o *model.Observed, p *model.Policy, periods *model.IdlePeriods)
 		memory = highUsage(o, p, model.Memory, p.Memory)
 	}
 	// CPU usage also counts after a memory scale-down, which makes the garbage collector work harder.
-	if !Follows(o, p) && !absorbsRemoval(o, p) {
+	if !CPUFollowsLoad(o, p) && !absorbsRemoval(o, p) {
 		cpu = highUsage(o, p, model.CPU, p.CPU)
 	}
 	if reduced(model.CPU) {
@@ -112,7 +112,7 @@ func highUsage(o *model.Observed, p *model.Policy, r model.Resource, trigger mod
 	if pod.Usage[len(pod.Usage)-1].At.Sub(need.since) < trigger.For && need.projected == 0 {
 		return symptom{}
 	}
-	return symptom{fmt.Sprintf("%s %s with a size of %s%s", pod.Name, need.describe(r), model.Short(r, current), need.evidence),
+	return symptom{fmt.Sprintf("%s %s with a size of %s%s", pod.Name, need.describe(r), model.FormatAmount(r, current), need.evidence),
 		string(r), pod.Name, need.since}
 }
 

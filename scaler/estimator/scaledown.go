@@ -26,7 +26,7 @@ func ScaleDownRuleFor(o *model.Observed, p *model.Policy, r model.Resource) Scal
 	rule := ScaleDownRule{Below: p.Below, Window: p.DownWindow, Step: p.DownStep}
 	rule.Needs, rule.Worth = rec.UpperEstimate(), recommendedSize(o, p, r)
 	switch {
-	case Followed(o, p, r):
+	case RequestFollowsLoad(o, p, r):
 		rule.Below, rule.Window, rule.Step, rule.Needs = p.FollowBelow, p.FollowWindow, 100, rule.Worth
 	case p.Below == 0 && requestOnly(o, r): // Below is zero unless the user has set scaleDown.belowPercent.
 		rule.Below, rule.Needs = 100-p.Tolerance, rule.Worth
@@ -51,7 +51,7 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 	switch {
 	case packed(o, p, r):
 		return packedCPU(rec)
-	case r == model.CPU && Follows(o, p):
+	case r == model.CPU && CPUFollowsLoad(o, p):
 		return forecastCPU(rec)
 	case r == model.CPU && o.Size.Limits.CPU == 0:
 		return roundCPU(max(rec.Target, rec.Uncapped))
@@ -75,14 +75,14 @@ func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
-// Followed reports whether a request tracks the daily load: the policy's follow section lowers it instead of scaleDown.
-func Followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
+// RequestFollowsLoad reports whether a request tracks the daily load: the policy's follow section lowers it instead of scaleDown.
+func RequestFollowsLoad(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return r == model.CPU && CPUFollowsLoad(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
 }
 
 // spikesAllowed reports whether CPU usage may exceed the request at times without preventing a scale-down.
 func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p) || packed(o, p, r)
+	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !CPUFollowsLoad(o, p) || packed(o, p, r)
 }
 
 // recommendedIncrease returns the amount that the profile would raise a resource to, ignoring the tolerance.
@@ -90,7 +90,7 @@ func recommendedIncrease(o *model.Observed, p *model.Policy, r model.Resource) i
 	if r == model.MemoryRequest {
 		return neededMemory(o)
 	}
-	if packed(o, p, r) || Followed(o, p, r) {
+	if packed(o, p, r) || RequestFollowsLoad(o, p, r) {
 		return recommendedSize(o, p, r)
 	}
 	return o.Profile.Of(r).Target
@@ -98,5 +98,5 @@ func recommendedIncrease(o *model.Observed, p *model.Policy, r model.Resource) i
 
 // ProfileRaises reports whether the profile calls for a worthwhile increase of a resource.
 func ProfileRaises(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return p.Profile && scaleUpTarget(o, p, r) > 0 || r == model.Memory && p.Follow && ListRoom(o, p).Value > o.Size.Amount(r)
+	return p.Profile && scaleUpTarget(o, p, r) > 0 || r == model.Memory && p.Follow && ListHeadroom(o, p).Value > o.Size.Amount(r)
 }

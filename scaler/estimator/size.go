@@ -35,7 +35,7 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has enough history to replace the size table")
 	}
 	message := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
-		o.Scale.Describe(), model.Short(r, floor), o.BySize.Row)
+		o.Scale.Describe(), model.FormatAmount(r, floor), o.BySize.Row)
 	if !lacksUsageHistory(o, p, r) {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: message, Source: "size"}
 	}
@@ -43,7 +43,7 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	if e := o.BySize.Fleet.Of(r); e.Amount > floor && e.Error <= maxModelError {
 		value = e.Amount
 		message = fmt.Sprintf("a cluster with %s needs %s, estimated from %d tenants (p90 error %d%%)",
-			o.Scale.Describe(), model.Short(r, value), e.Tenants, e.Error)
+			o.Scale.Describe(), model.FormatAmount(r, value), e.Tenants, e.Error)
 	}
 	if value <= current {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: message, Source: "size"}

@@ -35,7 +35,7 @@ func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 		Resource: model.CPU, Value: have * (100 + max(percent, minIncreasePercent)) / 100,
 		Source: "throttling", Signal: since, Pod: pod.Name,
 		Says: fmt.Sprintf("%s has been throttled at its CPU limit of %s for %d%% of the time since %s",
-			pod.Name, model.Short(model.CPU, o.Size.Limits.CPU), percent, since.UTC().Format(time.TimeOnly)),
+			pod.Name, model.FormatAmount(model.CPU, o.Size.Limits.CPU), percent, since.UTC().Format(time.TimeOnly)),
 	}
 }
 

@@ -16,7 +16,7 @@ func CPU(o *model.Observed, p *model.Policy) model.Proposal {
 	trigger, target := CPUSource(o, p)
 	proposal := byUtilization(o, p, model.CPU, trigger, target)
 	userConfigured := o.Size.Limits.CPU > 0 || p.CPU.Above > 0
-	proposal.Temporary = !Follows(o, p) && (boost.Possible(o) || !userConfigured)
+	proposal.Temporary = !CPUFollowsLoad(o, p) && (boost.Possible(o) || !userConfigured)
 	return proposal
 }
 
@@ -25,7 +25,7 @@ func triggerOf(o *model.Observed, p *model.Policy, r model.Resource, pod *model.
 	switch {
 	case r != model.CPU:
 		return p.Memory, ""
-	case Follows(o, p):
+	case CPUFollowsLoad(o, p):
 		trigger, _ := CPUSource(o, p)
 		return trigger, ""
 	}
@@ -38,8 +38,8 @@ func Memory(o *model.Observed, p *model.Policy) model.Proposal {
 	return byUtilization(o, p, model.Memory, p.Memory, p.MemoryTarget)
 }
 
-// Bears returns the thresholds, in millicores and bytes, above which a pod's usage triggers a scale-up.
-func Bears(o *model.Observed, p *model.Policy) model.Amounts {
+// ScaleUpThresholds returns the thresholds, in millicores and bytes, above which a pod's usage triggers a scale-up.
+func ScaleUpThresholds(o *model.Observed, p *model.Policy) model.Amounts {
 	threshold := func(r model.Resource, u model.Utilization) int64 {
 		if current := o.Size.Amount(r); p.Estimate && u.Enabled && current > 0 {
 			return current * u.Above / 100
@@ -75,7 +75,7 @@ func byUtilization(
 	return model.Proposal{
 		Resource: r, Value: need.used * 100 / target, Proven: need.now, Source: string(r), Signal: need.since, Pod: pod.Name,
 		Says: fmt.Sprintf("%s %s, %d%% of %s%s: scaling to %d%% utilization", pod.Name, need.describe(r), need.used*100/current,
-			model.Short(r, current), need.evidence, target),
+			model.FormatAmount(r, current), need.evidence, target),
 	}
 }
 
@@ -90,11 +90,11 @@ type demand struct {
 
 func (d demand) describe(r model.Resource) string {
 	if d.projected > 0 {
-		return fmt.Sprintf("uses %s and is projected to use %s in %s", model.Short(r, d.now), model.Short(r, d.used),
+		return fmt.Sprintf("uses %s and is projected to use %s in %s", model.FormatAmount(r, d.now), model.FormatAmount(r, d.used),
 			model.ShortDuration(d.projected))
 	}
 	return fmt.Sprintf("uses %s (above the threshold since %s)",
-		model.Short(r, d.used), d.since.UTC().Format(time.TimeOnly))
+		model.FormatAmount(r, d.used), d.since.UTC().Format(time.TimeOnly))
 }
 
 // busiestPod returns the pod with the largest demand. The mean would be too low, because clients spread unevenly.

@@ -140,7 +140,7 @@ func (e *Explanation) formatBoosts(c *v1alpha1.ScaledComponent) string {
 	var parts []string
 	for _, b := range c.Boosts {
 		text := fmt.Sprintf("temporary CPU request %s for pod %s%s: %s",
-			model.Short(model.CPU, b.CPU.MilliValue()), b.Pod, formatUntil(&b.EndTime), b.Reason)
+			model.FormatAmount(model.CPU, b.CPU.MilliValue()), b.Pod, formatUntil(&b.EndTime), b.Reason)
 		if b.DryRun {
 			text = "dry run: " + text
 		}
@@ -287,7 +287,7 @@ func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
 	var parts []string
 	add := func(name string, resource model.Resource, r *v1alpha1.IdleResource) {
 		if r != nil && e.Now.Sub(r.Since.Time) >= minOversized {
-			needed := model.Short(resource, convert.QuantityFromAPI(resource, &r.Highest))
+			needed := model.FormatAmount(resource, convert.QuantityFromAPI(resource, &r.Highest))
 			parts = append(parts, fmt.Sprintf("%s: at most %s needed in the last %s", name, needed, FormatAge(r.Since.Time, e.Now)))
 		}
 	}
@@ -303,7 +303,7 @@ func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
 func (e *Explanation) killField(k *v1alpha1.OOMKill) render.Field {
 	age := FormatAge(k.Time.Time, e.Now)
 	if k.Cause == "" && k.Limit > 0 && !k.Unlabeled {
-		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s (its memory limit)", age, k.Pod, model.Short(model.Memory, k.Limit)))
+		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s (its memory limit)", age, k.Pod, model.FormatAmount(model.Memory, k.Limit)))
 	}
 	kill := convert.KillFromAPI(*k)
 	return field("Out of memory", fmt.Sprintf("%s ago, %s %s", age, k.Pod, kill.Describe()))

@@ -70,7 +70,7 @@ func amountsOf(size v1alpha1.Size) []amount {
 	}
 }
 
-func (a amount) String() string { return a.name + " " + model.Short(a.resource, a.value) }
+func (a amount) String() string { return a.name + " " + model.FormatAmount(a.resource, a.value) }
 
 // FormatSize describes a size in one line.
 func FormatSize(s v1alpha1.Size) string {
@@ -88,7 +88,7 @@ func SizeChanges(before, after v1alpha1.Size) (changes []string) {
 	from := amountsOf(before)
 	for i, to := range amountsOf(after) {
 		if to != from[i] {
-			changes = append(changes, fmt.Sprintf("%s -> %s", from[i], model.Short(to.resource, to.value)))
+			changes = append(changes, fmt.Sprintf("%s -> %s", from[i], model.FormatAmount(to.resource, to.value)))
 		}
 	}
 	return changes

@@ -95,7 +95,7 @@ func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.O
 		setting, from, to = "request", max(kill.Used, kill.RequestAtKill), size.Requests.Memory
 	}
 	reason := fmt.Sprintf("killed at %s; the memory %s is %s now",
-		model.Short(model.Memory, from), setting, model.Short(model.Memory, to))
+		model.FormatAmount(model.Memory, from), setting, model.FormatAmount(model.Memory, to))
 	switch {
 	case to <= from:
 		return &Headline{Severity: Warning, Summary: what, Reason: reason, Remedy: "raise it with metapilot override"}

@@ -14,8 +14,8 @@ type Event struct {
 	Group string
 }
 
-// Past holds the events that budgets count, in any order.
-type Past struct {
+// History holds the events that budgets count, in any order.
+type History struct {
 	Downs   []Event // applied scale-downs
 	Dry     []Event // dry-run scale-downs
 	Regrets []Event // rollbacks

@@ -88,11 +88,11 @@ func checkStops(t *testing.T, seed uint64) {
 	s := Plan(w.now, &w.policy, &w.past, w.candidates)
 	for i := range s.Places {
 		p := &s.Places[i]
-		held := slices.ContainsFunc(s.Stops, func(s Stop) bool { return s.Fleet || s.Group == p.Group })
+		held := slices.ContainsFunc(s.Stops, func(s Suspension) bool { return s.Fleet || s.Group == p.Group })
 		if held != p.Stopped || p.Stopped && p.Turn.Open {
 			t.Errorf("%s of %s: %+v with %+v", p.Name, p.Group, p.Turn, s.Stops)
 		}
-		if !p.Stopped && !p.Turn.Open && slices.IndexFunc(calm.Places, func(c Place) bool { return c.Key == p.Key && c.Turn.Open }) >= 0 {
+		if !p.Stopped && !p.Turn.Open && slices.IndexFunc(calm.Places, func(c QueuePosition) bool { return c.Key == p.Key && c.Turn.Open }) >= 0 {
 			t.Errorf("%s of %s could go if nothing of others were stopped: %+v", p.Name, p.Group, p.Turn)
 		}
 	}

@@ -22,7 +22,7 @@ var start = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 type world struct {
 	now        time.Time
 	policy     Policy
-	past       Past
+	past       History
 	candidates []Candidate
 }
 

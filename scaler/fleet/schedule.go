@@ -11,25 +11,25 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Place is a candidate's position in the queue.
-type Place struct {
+// QueuePosition is a candidate's position in the queue.
+type QueuePosition struct {
 	Candidate
-	Turn    model.Turn // whether it is admitted (Open), or else why it waits (Says) and until when
-	At      time.Time  // earliest admission, not rounded like Turn.Until; zero if unknown
-	Number  int        // position, starting at 1
-	Of      int        // length of the queue
-	Stopped bool       // scale-down is suspended for its group or for the fleet
+	Turn    model.QueueState // whether it is admitted (Open), or else why it waits (Says) and until when
+	At      time.Time        // earliest admission, not rounded like Turn.Until; zero if unknown
+	Number  int              // position, starting at 1
+	Of      int              // length of the queue
+	Stopped bool             // scale-down is suspended for its group or for the fleet
 }
 
 // Schedule is the state of the scale-down queue.
 type Schedule struct {
-	Places []Place   // in queue order
-	Stops  []Stop    // of the fleet first, then of groups by name
-	Next   time.Time // when it has to be recomputed even if no input changes; zero for never
+	Places []QueuePosition // in queue order
+	Stops  []Suspension    // of the fleet first, then of groups by name
+	Next   time.Time       // when it has to be recomputed even if no input changes; zero for never
 }
 
-// Stop is a suspension of scale-downs after too many rollbacks, for the whole fleet or for one group.
-type Stop struct {
+// Suspension is a suspension of scale-downs after too many rollbacks, for the whole fleet or for one group.
+type Suspension struct {
 	Fleet bool
 	Group string
 	Says  string    // the reason
@@ -37,8 +37,8 @@ type Stop struct {
 	Until time.Time
 }
 
-// About names the scope of the suspension, for messages.
-func (s *Stop) About() string { return scopeName(s.Group, s.Fleet) }
+// Scope names the scope of the suspension, for messages.
+func (s *Suspension) Scope() string { return scopeName(s.Group, s.Fleet) }
 
 func scopeName(group string, wholeFleet bool) string {
 	switch {
@@ -52,7 +52,7 @@ func scopeName(group string, wholeFleet bool) string {
 
 // Plan computes the queue. Dry runs wait as if they were real, so that they predict what Auto would do, but they never
 // delay a real scale-down.
-func Plan(now time.Time, p *Policy, past *Past, candidates []Candidate) Schedule {
+func Plan(now time.Time, p *Policy, past *History, candidates []Candidate) Schedule {
 	s := Schedule{Stops: suspensions(now, p, past.Regrets)} // Regrets are rollbacks.
 	all := make([]*Candidate, len(candidates))
 	for i := range candidates {
@@ -75,7 +75,7 @@ func Plan(now time.Time, p *Policy, past *Past, candidates []Candidate) Schedule
 }
 
 // nextChange returns the next admission or end of a suspension, or zero.
-func nextChange(now time.Time, places []Place, stops []Stop) (at time.Time) {
+func nextChange(now time.Time, places []QueuePosition, stops []Suspension) (at time.Time) {
 	sooner := func(t time.Time) {
 		if t.After(now) && (at.IsZero() || t.Before(at)) {
 			at = t
@@ -92,25 +92,25 @@ func nextChange(now time.Time, places []Place, stops []Stop) (at time.Time) {
 
 // suspensions finds where rollbacks exceed their budget. A group contributes at most its own budget to the fleet's
 // count, so that one bad group does not suspend all others.
-func suspensions(now time.Time, p *Policy, rollbacks []Event) []Stop {
-	var found []Stop
+func suspensions(now time.Time, p *Policy, rollbacks []Event) []Suspension {
+	var found []Suspension
 	var fleet []time.Time
 	groups := timesByGroup(rollbacks)
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		times := groups[group]
 		budget, grouped := p.Of(group)
 		if grouped {
-			found = append(found, budget.Regrets.suspendIfExceeded(times, now, Stop{Group: group})...)
+			found = append(found, budget.Regrets.suspendIfExceeded(times, now, Suspension{Group: group})...)
 			times = times[len(times)-min(len(times), max(budget.Regrets.Count, 1)):]
 		}
 		fleet = append(fleet, times...)
 	}
 	slices.SortFunc(fleet, time.Time.Compare)
-	return append(p.Fleet.Regrets.suspendIfExceeded(fleet, now, Stop{Fleet: true}), found...)
+	return append(p.Fleet.Regrets.suspendIfExceeded(fleet, now, Suspension{Fleet: true}), found...)
 }
 
 // suspendIfExceeded returns s with its reason and period filled in if the rollbacks exceed the budget, and else nil.
-func (b Budget) suspendIfExceeded(times []time.Time, now time.Time, s Stop) []Stop {
+func (b Budget) suspendIfExceeded(times []time.Time, now time.Time, s Suspension) []Suspension {
 	recent := b.recent(times, now)
 	over := len(recent) - b.Count
 	if over <= 0 {
@@ -118,9 +118,9 @@ func (b Budget) suspendIfExceeded(times []time.Time, now time.Time, s Stop) []St
 	}
 	s.Since, s.Until = recent[b.Count], recent[over-1].Add(b.Within)
 	s.Says = fmt.Sprintf("scale-down is suspended for %s: %d %s in the last %s, over the budget of %d (%s)",
-		s.About(), len(recent), render.Plural(len(recent), "rollback", "rollbacks"), model.ShortDuration(b.Within), b.Count,
+		s.Scope(), len(recent), render.Plural(len(recent), "rollback", "rollbacks"), model.ShortDuration(b.Within), b.Count,
 		budgetField("regrets", s.Fleet))
-	return []Stop{s}
+	return []Suspension{s}
 }
 
 // budgetField names the ScalingPolicy field that sets a budget of the fleet or of a group.
@@ -135,13 +135,13 @@ func budgetField(budget string, fleet bool) string {
 type queue struct {
 	now    time.Time
 	policy *Policy
-	stops  []Stop
+	stops  []Suspension
 	past   map[string][]time.Time
 	fleet  *limiter
 	groups map[string]*limiter
 }
 
-func newQueue(now time.Time, p *Policy, downs []Event, stops []Stop) *queue {
+func newQueue(now time.Time, p *Policy, downs []Event, stops []Suspension) *queue {
 	q := &queue{now: now, policy: p, stops: stops, past: timesByGroup(downs), groups: map[string]*limiter{}}
 	all := slices.Concat(slices.Collect(maps.Values(q.past))...)
 	slices.SortFunc(all, time.Time.Compare)
@@ -162,10 +162,10 @@ func (q *queue) limitersFor(group string) []*limiter {
 }
 
 // admit admits as many candidates as the budgets allow, in order, and estimates when the others follow.
-func (q *queue) admit(ordered []*Candidate) []Place {
-	places := make([]Place, len(ordered))
+func (q *queue) admit(ordered []*Candidate) []QueuePosition {
+	places := make([]QueuePosition, len(ordered))
 	for i, c := range ordered {
-		places[i] = Place{Candidate: *c, Number: i + 1, Of: len(ordered)}
+		places[i] = QueuePosition{Candidate: *c, Number: i + 1, Of: len(ordered)}
 		places[i].Turn, places[i].Stopped = q.tryAdmit(c)
 	}
 	for i := range places {
@@ -182,31 +182,31 @@ func (q *queue) admit(ordered []*Candidate) []Place {
 }
 
 // tryAdmit admits a candidate or returns why it is blocked. The zero Turn means that it only waits for a budget.
-func (q *queue) tryAdmit(c *Candidate) (turn model.Turn, stopped bool) {
+func (q *queue) tryAdmit(c *Candidate) (turn model.QueueState, stopped bool) {
 	if c.DryRun && c.Told { // A dry run that is already recorded uses no more budget.
-		return model.Turn{Open: true}, false
+		return model.QueueState{Open: true}, false
 	}
 	for i := range q.stops {
 		if s := &q.stops[i]; s.Fleet || s.Group == c.Group && q.policy.GroupBy != "" {
-			return model.Turn{Says: s.Says, Until: s.Until}, true
+			return model.QueueState{Says: s.Says, Until: s.Until}, true
 		}
 	}
 	if again := c.Missed.Add(requeueDelay); !c.Missed.IsZero() && q.now.Before(again) {
-		return model.Turn{Says: "requeued because the scale-down was not applied when it reached the front of the queue",
+		return model.QueueState{Says: "requeued because the scale-down was not applied when it reached the front of the queue",
 			Until: again}, false
 	}
 	limiters := q.limitersFor(c.Group)
 	if slices.ContainsFunc(limiters, func(l *limiter) bool { return l.exhausted(q.now) != nil }) {
-		return model.Turn{}, false
+		return model.QueueState{}, false
 	}
 	for _, l := range limiters {
 		l.used = append(l.used, q.now)
 	}
-	return model.Turn{Open: true}, false
+	return model.QueueState{Open: true}, false
 }
 
 // enqueue returns the turn of a waiting candidate, with its earliest admission and the budget that delays it.
-func (q *queue) enqueue(p *Place) (turn model.Turn) {
+func (q *queue) enqueue(p *QueuePosition) (turn model.QueueState) {
 	never := false
 	for _, l := range q.limitersFor(p.Group) {
 		wholeFleet := l == q.fleet

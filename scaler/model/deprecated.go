@@ -46,7 +46,28 @@ func (r *Recommendation) Worth() int64 { return r.SafeSize() }
 func (r *Recommendation) Needs() int64 { return r.UpperEstimate() }
 
 // Deprecated: use Reduced.
-func (d *Decided) Took(r Resource, size Size) bool { return d.Reduced(r, size) }
+func (d *PastDecision) Took(r Resource, size Size) bool { return d.Reduced(r, size) }
 
 // Deprecated: use Describe.
 func (s *Scale) Says() string { return s.Describe() }
+
+// Deprecated: use FormatAmount.
+func Short(r Resource, amount int64) string { return FormatAmount(r, amount) }
+
+// Deprecated: use NoChange.
+const Stay = NoChange
+
+// Deprecated: use ReplicaRange.
+type Count = ReplicaRange
+
+// Deprecated: use OutageRecoveryPeriod.
+const CalmFor = OutageRecoveryPeriod
+
+// Deprecated: use QueueState.
+type Turn = QueueState
+
+// Deprecated: use PastDecision.
+type Decided = PastDecision
+
+// Deprecated: use RestoreChangeTimes.
+func (o *Observed) DateChanges() { o.RestoreChangeTimes() }

@@ -19,8 +19,8 @@ func ShortDuration(d time.Duration) string {
 	return text
 }
 
-// Short formats an amount for messages, such as 250m or 512Mi.
-func Short(r Resource, amount int64) string {
+// FormatAmount formats an amount for messages, such as 250m or 512Mi.
+func FormatAmount(r Resource, amount int64) string {
 	switch {
 	case r == Replicas:
 		return strconv.FormatInt(amount, 10)

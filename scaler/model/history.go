@@ -7,8 +7,8 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// Decided is a past decision, as its ScalingRecord describes it.
-type Decided struct {
+// PastDecision is a past decision, as its ScalingRecord describes it.
+type PastDecision struct {
 	Decision Decision
 	DryRun   bool
 	To       Size
@@ -28,14 +28,14 @@ type Decided struct {
 }
 
 // EffectiveAt returns when all pods had the decided size, or zero.
-func (d *Decided) EffectiveAt() time.Time { return d.Had }
+func (d *PastDecision) EffectiveAt() time.Time { return d.Had }
 
 // LastChange returns the last applied change of the size. It is never nil.
-func (o *Observed) LastChange() *Decided { return &o.Carried }
+func (o *Observed) LastChange() *PastDecision { return &o.Carried }
 
 // Remember adds a decision to the history, which keeps the last one of each kind: Carried is the last applied change,
 // Lowered the last applied scale-down, and Regretted the time of the last rollback. Call it in chronological order.
-func (o *Observed) Remember(d Decided) {
+func (o *Observed) Remember(d PastDecision) {
 	d.From, d.To = d.From.ComparableTo(o.Size), d.To.ComparableTo(o.Size)
 	if d.Decision == Down {
 		o.LastDown = d
@@ -58,12 +58,12 @@ func (o *Observed) Remember(d Decided) {
 		o.rememberUp(d)
 	case Follow:
 		o.Carried = d
-	case Restart, Stay, Hold:
+	case Restart, NoChange, Hold:
 	}
 }
 
 // rememberUp stores a scale-up, and notes whether it answered a lack of memory or added a replica.
-func (o *Observed) rememberUp(d Decided) {
+func (o *Observed) rememberUp(d PastDecision) {
 	if d.Source == PressureSource { // Keep the times of the last MaxPressureRescues such scale-ups.
 		kept := o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]
 		o.PressureRescues = append(slices.Clip(kept), d.At)
@@ -78,7 +78,7 @@ func (o *Observed) rememberUp(d Decided) {
 }
 
 // rememberRevert stores a revert, and notes a size that admission refused or a replica that did not help.
-func (o *Observed) rememberRevert(d Decided) {
+func (o *Observed) rememberRevert(d PastDecision) {
 	o.Reverted, o.Carried = d, d
 	if d.Source == SourceAdmission {
 		// Keep every refusal, or two refused resources would be retried in turn without a pause.
@@ -88,17 +88,17 @@ func (o *Observed) rememberRevert(d Decided) {
 		if o.Added.Checked && !o.Added.Good {
 			o.Useless = d.At // The removed replica had failed its outcome check.
 		}
-		o.Added = Decided{}
+		o.Added = PastDecision{}
 	}
 }
 
 // AddsPod reports whether the decision added a replica.
-func (d Decided) AddsPod() bool {
+func (d PastDecision) AddsPod() bool {
 	return !d.DryRun && d.Decision == Up && d.To.Replicas > d.From.Replicas
 }
 
 // Undoes reports whether d is a rollback of the scale-down down, for at least one resource.
-func (d *Decided) Undoes(down *Decided) bool {
+func (d *PastDecision) Undoes(down *PastDecision) bool {
 	if d.Source == SourcePageCache { // only the limit is restored, and not because it was too low
 		return false
 	}
@@ -116,13 +116,13 @@ func (d *Decided) Undoes(down *Decided) bool {
 }
 
 // Reduced reports whether d scaled a resource down to the amount that size still has.
-func (d *Decided) Reduced(r Resource, size Size) bool {
+func (d *PastDecision) Reduced(r Resource, size Size) bool {
 	return d.Decision == Down && d.To.Amount(r) < d.From.Amount(r) && d.To.Amount(r) == size.Amount(r)
 }
 
-// DateChanges advances the time of the last scale-up (Grown), or scale-down or revert (Shrunk), to that of the last
+// RestoreChangeTimes advances the time of the last scale-up (Grown), or scale-down or revert (Shrunk), to that of the last
 // change. Both times come from the status, which the scaler may not have written before it stopped.
-func (o *Observed) DateChanges() {
+func (o *Observed) RestoreChangeTimes() {
 	if o.Carried.To != o.Size {
 		return
 	}
@@ -131,7 +131,7 @@ func (o *Observed) DateChanges() {
 		o.Grown = timeutil.Later(o.Grown, at)
 	case Down, Revert:
 		o.Shrunk = timeutil.Later(o.Shrunk, at)
-	case Stay, Follow, Restart, Hold:
+	case NoChange, Follow, Restart, Hold:
 	}
 }
 
@@ -140,7 +140,7 @@ const RecordInterval = time.Hour
 
 // mergedWith raises a blocked or dry-run scale-up to the amounts of its recent predecessor. Otherwise alternating
 // proposals, such as more CPU and more memory, would get a new ScalingRecord at every reconcile.
-func (d Decided) mergedWith(previous *Decided) Decided {
+func (d PastDecision) mergedWith(previous *PastDecision) PastDecision {
 	unapplied := d.Decision == Hold || d.Decision == Up && d.DryRun
 	sameKind := d.Decision == previous.Decision && d.DryRun == previous.DryRun && d.Guard == previous.Guard
 	if unapplied && sameKind && d.From == previous.From && d.At.Sub(previous.At) < RecordInterval {

@@ -36,21 +36,21 @@ type Observed struct {
 	Boosts []Boost
 
 	// Earlier decisions and their times; see Remember.
-	Last            Decided     // last recorded decision other than a scale-down
-	LastDown        Decided     // last recorded scale-down, including dry runs
-	Carried         Decided     // last applied change of the size
-	Lowered         Decided     // last applied scale-down
-	Added           Decided     // last added replica
-	Reverted        Decided     // last revert
-	Grown           time.Time   // last scale-up
-	Shrunk          time.Time   // last scale-down or revert
-	Useless         time.Time   // last removal of an added replica that did not help
-	Regretted       time.Time   // last rollback of a scale-down
-	Rescued         time.Time   // last increase of the memory limit after an OOM kill or for memory pressure
-	PressureRescues []time.Time // the last MaxPressureRescues scale-ups for memory pressure, oldest first
-	StormRecorded   time.Time   // last list storm that the tenant's API gateway reported
-	Restarted       time.Time   // last request for a rolling restart
-	Restarting      bool        // that restart is in progress
+	Last            PastDecision // last recorded decision other than a scale-down
+	LastDown        PastDecision // last recorded scale-down, including dry runs
+	Carried         PastDecision // last applied change of the size
+	Lowered         PastDecision // last applied scale-down
+	Added           PastDecision // last added replica
+	Reverted        PastDecision // last revert
+	Grown           time.Time    // last scale-up
+	Shrunk          time.Time    // last scale-down or revert
+	Useless         time.Time    // last removal of an added replica that did not help
+	Regretted       time.Time    // last rollback of a scale-down
+	Rescued         time.Time    // last increase of the memory limit after an OOM kill or for memory pressure
+	PressureRescues []time.Time  // the last MaxPressureRescues scale-ups for memory pressure, oldest first
+	StormRecorded   time.Time    // last list storm that the tenant's API gateway reported
+	Restarted       time.Time    // last request for a rolling restart
+	Restarting      bool         // that restart is in progress
 
 	// Constraints on changing the size.
 	Foreign   string    // another field manager that writes the size, or ""
@@ -69,7 +69,7 @@ type Observed struct {
 	Group        string      // the target's budget group
 	Moves        []time.Time // disruptions in the whole fleet, oldest first
 	GroupMoves   []time.Time // disruptions in the group, oldest first
-	Turn         Turn
+	Turn         QueueState
 	Owed         string // why the fleet's budget delays a replica that only Policy.Replicas.Min requires, or ""
 	RequestsWait string // why the budget delays a larger request, or ""
 

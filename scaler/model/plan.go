@@ -31,14 +31,14 @@ type Plan struct {
 }
 
 // Acts reports whether the plan changes anything.
-func (p *Plan) Acts() bool { return !p.DryRun && p.Decision != Stay && p.Decision != Hold }
+func (p *Plan) Acts() bool { return !p.DryRun && p.Decision != NoChange && p.Decision != Hold }
 
 // Record reports whether the plan needs a ScalingRecord.
 func (p *Plan) Record() bool { return p.News || p.Acts() }
 
 // Decided returns the plan as an entry of the history.
-func (p *Plan) Decided(at time.Time) Decided {
-	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source}
+func (p *Plan) Decided(at time.Time) PastDecision {
+	d := PastDecision{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source}
 	if p.Decision == Revert {
 		d.Reason = p.Reason
 	}
@@ -53,13 +53,13 @@ type Decision string
 
 // Decisions.
 const (
-	Stay    Decision = "" // no change is needed
-	Up      Decision = "Up"
-	Down    Decision = "Down"
-	Follow  Decision = "Follow"  // lower a request in place, to what the next hours need
-	Revert  Decision = "Revert"  // undo a size that pods cannot get, or a replica that did not help
-	Restart Decision = "Restart" // roll the pods, so that GOMEMLIMIT matches their limit
-	Hold    Decision = "Hold"    // a change is needed, but a guard blocks it
+	NoChange Decision = "" // no change is needed
+	Up       Decision = "Up"
+	Down     Decision = "Down"
+	Follow   Decision = "Follow"  // lower a request in place, to what the next hours need
+	Revert   Decision = "Revert"  // undo a size that pods cannot get, or a replica that did not help
+	Restart  Decision = "Restart" // roll the pods, so that GOMEMLIMIT matches their limit
+	Hold     Decision = "Hold"    // a change is needed, but a guard blocks it
 )
 
 // Proposal is an estimator's result for one resource. If Value is zero, the estimator abstains and Says has the reason.

@@ -47,7 +47,7 @@ type Policy struct {
 	UpCooldown, DownCooldown, BoostCooldown time.Duration
 
 	Min, Max              Amounts // bounds
-	Replicas              Count
+	Replicas              ReplicaRange
 	Tolerance             int64         // tolerancePercent
 	EarlyCheck, LateCheck time.Duration // outcome.early, outcome.late
 	QuietBeforeDebts      time.Duration // restarts.quietFor
@@ -64,8 +64,8 @@ func (p *Policy) IsPaused(now time.Time) bool {
 	return p.Paused != "" && (p.PausedUntil.IsZero() || now.Before(p.PausedUntil))
 }
 
-// Count is the range of an autoscaled replica count. The zero value disables replica autoscaling.
-type Count struct{ Min, Max int64 }
+// ReplicaRange is the range of an autoscaled replica count. The zero value disables replica autoscaling.
+type ReplicaRange struct{ Min, Max int64 }
 
 // Utilization is a threshold that triggers a scale-up.
 type Utilization struct {

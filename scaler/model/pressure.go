@@ -22,7 +22,7 @@ func (k *Kill) AtLimit() bool { return k.Cause == "" || k.Cause == ExitAtLimit }
 // Describe says what happened, to follow the pod's name in a sentence.
 func (k *Kill) Describe() string {
 	const unexplained = " (exit code 137 that no probe, eviction or deletion explains)"
-	limit, used := Short(Memory, k.Limit), Short(Memory, k.Used)
+	limit, used := FormatAmount(Memory, k.Limit), FormatAmount(Memory, k.Used)
 	switch {
 	case k.Cause == ExitAtLimit:
 		return "was terminated while using " + used + " of its " + limit + " limit"

@@ -41,10 +41,10 @@ type Fleet struct {
 
 // Thresholds of a fleet-wide outage, in failing tenants. Start and end differ so that the state does not flap.
 const (
-	outageStartPercent = 10
-	outageEndPercent   = 8
-	minOutageTenants   = 2
-	CalmFor            = 5 * time.Minute // how long failures must stay low before the outage ends
+	outageStartPercent   = 10
+	outageEndPercent     = 8
+	minOutageTenants     = 2
+	OutageRecoveryPeriod = 5 * time.Minute // how long failures must stay low before the outage ends
 )
 
 // Next returns the state that follows f, given the current probe counts.
@@ -57,7 +57,7 @@ func (f Fleet) Next(now time.Time, tenants, failing, unknown int) Fleet {
 		}
 	case f.Outage && (failing < minOutageTenants || failing*100 < tenants*outageEndPercent) && !next.mostlyUnknown():
 		next.Calm = cmp.Or(f.Calm, now)
-		if now.Sub(next.Calm) >= CalmFor {
+		if now.Sub(next.Calm) >= OutageRecoveryPeriod {
 			next.Outage, next.Began, next.Calm = false, "", time.Time{}
 		}
 	}
@@ -74,7 +74,7 @@ func (f *Fleet) Stopped() string {
 	case f.Outage:
 		return fmt.Sprintf("API probes are failing across the fleet (%s); scale-down resumes once fewer than %d%% of "+
 			"tenants have been failing for %s",
-			f.Began, outageEndPercent, ShortDuration(CalmFor))
+			f.Began, outageEndPercent, ShortDuration(OutageRecoveryPeriod))
 	case f.mostlyUnknown():
 		return "more than half of all tenants have no API probe result"
 	}
@@ -86,5 +86,5 @@ func (f *Fleet) Resumes() time.Time {
 	if !f.Outage || f.Calm.IsZero() {
 		return time.Time{}
 	}
-	return f.Calm.Add(CalmFor)
+	return f.Calm.Add(OutageRecoveryPeriod)
 }

@@ -20,7 +20,7 @@ type Scale struct {
 func (s *Scale) Describe() string {
 	text := fmt.Sprintf("%d nodes, %d pods, %d objects", s.Nodes, s.Pods, s.Objects)
 	if s.Bytes > 0 {
-		text += ", " + Short(Memory, s.Bytes) + " in etcd"
+		text += ", " + FormatAmount(Memory, s.Bytes) + " in etcd"
 	}
 	return fmt.Sprintf("%s, %d requests/s", text, s.Requests)
 }

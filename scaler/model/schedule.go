@@ -23,8 +23,8 @@ func (w Wait) Longer(other Wait) Wait {
 	return w
 }
 
-// Turn is a component's state in the fleet's scale-down queue. The zero value is unknown, and blocks the scale-down.
-type Turn struct {
+// QueueState is a component's state in the fleet's scale-down queue. The zero value is unknown, and blocks the scale-down.
+type QueueState struct {
 	Open   bool      // the scale-down may be applied now
 	DryRun bool      // it was admitted as a dry run, without waiting for the budget of real scale-downs
 	Says   string    // why it has to wait

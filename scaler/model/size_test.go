@@ -122,9 +122,9 @@ func TestSteeredAmount(t *testing.T) {
 
 func TestAmountsInWords(t *testing.T) {
 	for want, got := range map[string]string{
-		"0m": Short(CPU, 0), "250m": Short(CPU, 250), "12000m": Short(CPU, 12000),
-		"0Mi": Short(Memory, 0), "512Mi": Short(Memory, 512*mi), "10239Mi": Short(Memory, 10<<30-1), "10.0Gi": Short(Memory, 10<<30),
-		"8589934592.0Gi": Short(Memory, math.MaxInt64),
+		"0m": FormatAmount(CPU, 0), "250m": FormatAmount(CPU, 250), "12000m": FormatAmount(CPU, 12000),
+		"0Mi": FormatAmount(Memory, 0), "512Mi": FormatAmount(Memory, 512*mi), "10239Mi": FormatAmount(Memory, 10<<30-1), "10.0Gi": FormatAmount(Memory, 10<<30),
+		"8589934592.0Gi": FormatAmount(Memory, math.MaxInt64),
 	} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)

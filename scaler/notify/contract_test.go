@@ -58,18 +58,18 @@ status: {probe: {state: Answers, since: "2026-12-01T03:07:30Z", outage: {since: 
 )
 
 var examples = map[Type]func(*testing.T) []Event{
-	Done:         recorded(up + "status: {phase: Applied" + applied + "}"),
-	Held:         recorded(hold),
-	Failed:       recorded(up + `status: {phase: Failed, message: "the change was not applied"}`),
-	Escalated:    recorded(up + "status: {phase: Escalated" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:04:00Z", oomKills: 1, says: "1 OOM kill at this size"}]}`),
-	Degraded:     recorded(up + "status: {phase: Degraded" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:15:02Z", says: "no OOM kill at this size; etcd-1 is not ready"}]}`),
-	Regretted:    recorded(down),
-	CauseSeen:    stands(flood),
-	ProbeFailing: stands(failing),
-	ProbeOver:    stands(answers),
-	FleetStopped: heard("FleetStopped", "API probes are failing across the fleet"),
-	FleetGoesOn:  heard("FleetGoesOn", "scale-down has resumed: 3 of 100 tenants fail their API probe"),
-	DownsStopped: heard("DownsStopped", "scale-down is suspended for group prod: 1 rollback in the last 6h, over the budget of 0, until 2026-12-01 08:00"),
+	Done:              recorded(up + "status: {phase: Applied" + applied + "}"),
+	Held:              recorded(hold),
+	Failed:            recorded(up + `status: {phase: Failed, message: "the change was not applied"}`),
+	Escalated:         recorded(up + "status: {phase: Escalated" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:04:00Z", oomKills: 1, says: "1 OOM kill at this size"}]}`),
+	Degraded:          recorded(up + "status: {phase: Degraded" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:15:02Z", says: "no OOM kill at this size; etcd-1 is not ready"}]}`),
+	RolledBack:        recorded(down),
+	CauseSeen:         stands(flood),
+	ProbeFailing:      stands(failing),
+	ProbeRecovered:    stands(answers),
+	FleetStopped:      heard("FleetStopped", "API probes are failing across the fleet"),
+	FleetResumed:      heard("FleetGoesOn", "scale-down has resumed: 3 of 100 tenants fail their API probe"),
+	ScaleDownsStopped: heard("DownsStopped", "scale-down is suspended for group prod: 1 rollback in the last 6h, over the budget of 0, until 2026-12-01 08:00"),
 }
 
 func recorded(text string) func(*testing.T) []Event {

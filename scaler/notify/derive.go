@@ -52,7 +52,7 @@ func recordEvents(r *v1alpha1.ScalingRecord) (all []Event) {
 func badOutcomeType(d v1alpha1.Decision, o *v1alpha1.Outcome) (Type, string) {
 	switch {
 	case o.Check == "watch":
-		return Regretted, "regretted"
+		return RolledBack, "regretted"
 	case d == v1alpha1.DecisionUp && o.OOMKills > 0:
 		return Escalated, "escalated"
 	}
@@ -112,13 +112,13 @@ func outageEvents(data Data, p *v1alpha1.ProbeStatus) []Event {
 	all := []Event{{ID: id + "failing", Type: ProbeFailing, Subject: subject, Time: p.Outage.Since.Time, Data: data}}
 	if until := p.Outage.Until; until != nil {
 		data.Severity, data.Says, data.Outage = Info, "the tenant's API probe has recovered", p.Outage
-		all = append(all, Event{ID: id + "over", Type: ProbeOver, Subject: subject, Time: until.Time, Data: data})
+		all = append(all, Event{ID: id + "over", Type: ProbeRecovered, Subject: subject, Time: until.Time, Data: data})
 	}
 	return all
 }
 
 // fleetEventTypes maps the reasons of fleet-wide Kubernetes Events to event types.
-var fleetEventTypes = map[string]Type{"FleetStopped": FleetStopped, "FleetGoesOn": FleetGoesOn, "DownsStopped": DownsStopped}
+var fleetEventTypes = map[string]Type{"FleetStopped": FleetStopped, "FleetGoesOn": FleetResumed, "DownsStopped": ScaleDownsStopped}
 
 // fleetSubject is the subject of fleet-wide events.
 const fleetSubject = "fleet"
@@ -129,7 +129,7 @@ func fleetEvent(reason, note string, now time.Time) (Event, bool) {
 		ID: strings.TrimPrefix(string(t), "io.metapilot.") + "/" + now.UTC().Format(time.RFC3339Nano), Type: t, Subject: fleetSubject, Time: now,
 		Data: Data{Severity: Warning, Says: note},
 	}
-	if t == FleetGoesOn {
+	if t == FleetResumed {
 		e.Data.Severity = Info
 	}
 	return e, known

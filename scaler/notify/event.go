@@ -25,18 +25,18 @@ type Type string
 
 // Event types. Regretted is a rollback, ProbeOver a recovery, and FleetGoesOn the end of a fleet-wide stop.
 const (
-	Done         Type = "io.metapilot.decision.done"
-	Held         Type = "io.metapilot.decision.held"
-	Failed       Type = "io.metapilot.decision.failed"
-	Escalated    Type = "io.metapilot.decision.escalated"
-	Degraded     Type = "io.metapilot.decision.degraded"
-	Regretted    Type = "io.metapilot.decision.regretted"
-	CauseSeen    Type = "io.metapilot.cause.seen"
-	ProbeFailing Type = "io.metapilot.probe.failing"
-	ProbeOver    Type = "io.metapilot.probe.over"
-	FleetStopped Type = "io.metapilot.fleet.stopped"
-	FleetGoesOn  Type = "io.metapilot.fleet.goes-on"
-	DownsStopped Type = "io.metapilot.fleet.downs-stopped"
+	Done              Type = "io.metapilot.decision.done"
+	Held              Type = "io.metapilot.decision.held"
+	Failed            Type = "io.metapilot.decision.failed"
+	Escalated         Type = "io.metapilot.decision.escalated"
+	Degraded          Type = "io.metapilot.decision.degraded"
+	RolledBack        Type = "io.metapilot.decision.regretted"
+	CauseSeen         Type = "io.metapilot.cause.seen"
+	ProbeFailing      Type = "io.metapilot.probe.failing"
+	ProbeRecovered    Type = "io.metapilot.probe.over"
+	FleetStopped      Type = "io.metapilot.fleet.stopped"
+	FleetResumed      Type = "io.metapilot.fleet.goes-on"
+	ScaleDownsStopped Type = "io.metapilot.fleet.downs-stopped"
 )
 
 // Severity is how urgent an event is.

@@ -140,7 +140,7 @@ func (a admissionCheck) explain(c *model.Constraint, size model.Size) string {
 			return fmt.Sprint(amount)
 		case model.MaxRequest, model.MaxLimit, model.MinRequest: // amounts of a resource, formatted below
 		}
-		return model.Short(c.Resource, amount)
+		return model.FormatAmount(c.Resource, amount)
 	}
 	text := fmt.Sprintf("%s sets %s to %s, but the new size would come to %s",
 		c.Source, c.Field, show(c.Amount), show(need))

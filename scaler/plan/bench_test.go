@@ -27,7 +27,7 @@ func busy() (*model.Observed, *model.Policy) {
 }
 
 func BenchmarkDecide(b *testing.B) {
-	b.Run("at rest", func(b *testing.B) { benchmark(b, 0, model.Stay) })
+	b.Run("at rest", func(b *testing.B) { benchmark(b, 0, model.NoChange) })
 	b.Run("after an OOM kill", func(b *testing.B) { benchmark(b, 16, model.Up) })
 }
 

@@ -14,7 +14,7 @@ import (
 // boostGuards are the guards that apply to a boost, which is a temporary CPU request for one running pod. A boost is
 // short and replaces no pod, so it skips the other guards.
 var boostGuards = map[string]bool{
-	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, Bounds: true, admission: true,
+	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, BoundsGuard: true, admission: true,
 }
 
 // boostLease is how far a needed boost is extended at a time, so that it expires by itself if the scaler stops.
@@ -106,7 +106,7 @@ func endStoredBoost(o *model.Observed) *draft {
 		return nil
 	}
 	return &draft{
-		decision: model.Follow, resource: model.CPU, value: from, source: boost.SourceRelease, returnsCPU: true, boost: true,
+		decision: model.Follow, resource: model.CPU, value: from, source: boost.SourceRelease, lowersRaisedCPU: true, boost: true,
 		reason: "the size included a CPU boost, which belongs to running pods only",
 	}
 }

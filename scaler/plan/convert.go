@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// InAPI converts a size to its API form.
-func InAPI(s model.Size) v1alpha1.Size { return convert.SizeToAPI(s) }
+// SizeToAPI converts a size to its API form.
+func SizeToAPI(s model.Size) v1alpha1.Size { return convert.SizeToAPI(s) }
 
 // SizeOf converts a size from its API form.
 func SizeOf(s v1alpha1.Size) model.Size { return convert.SizeFromAPI(s) }

@@ -17,7 +17,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	idle := nextIdlePeriods(o, p, causes)
 	all := propose(o, p, &idle)
 	b := builder{obs: o, policy: p, plan: model.Plan{
-		From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: idle, Proposals: all, Causes: causes,
+		From: o.Size, To: o.Size, Wants: o.Size, Debt: RestartReason(o, p), Idle: idle, Proposals: all, Causes: causes,
 	}}
 	scaleDowns := map[model.Decision][]*draft{}
 	for _, r := range containerResources {
@@ -41,7 +41,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 		for _, d := range stage {
 			b.add(d)
 		}
-		if b.plan.Decision != model.Stay || b.plan.ReturnsCPU { // a later dry run must not displace a queued CPU return
+		if b.plan.Decision != model.NoChange || b.plan.ReturnsCPU { // a later dry run must not displace a queued CPU return
 			break
 		}
 	}
@@ -92,7 +92,7 @@ func (b *builder) add(d *draft) {
 			wants = step // report only the next step of a scale-down
 		}
 	}
-	if last.Guard == tolerance { // the size is close enough, so nothing is blocked
+	if last.Guard == toleranceGuard { // the size is close enough, so nothing is blocked
 		return
 	}
 	if last.Held { // A guard blocks the draft.
@@ -132,7 +132,7 @@ func (b *builder) finish() {
 		p.Source, p.Signal = b.accepted.source, b.accepted.signal
 	}
 	switch {
-	case p.Decision != model.Stay: // A draft was accepted, and has set the decision and the reason.
+	case p.Decision != model.NoChange: // A draft was accepted, and has set the decision and the reason.
 	case p.Held != nil:
 		p.Decision, p.Reason = model.Hold, p.Held.Says
 	default:

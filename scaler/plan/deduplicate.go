@@ -28,7 +28,7 @@ func isNew(o *model.Observed, plan *model.Plan) bool {
 		last.DryRun = plan.DryRun // Switching between DryRun and Auto does not make the plan new.
 	case model.Follow: // a lower request that tracks the daily load
 		interval = DownRecordInterval
-	case model.Up, model.Restart, model.Revert, model.Stay: // use the values above
+	case model.Up, model.Restart, model.Revert, model.NoChange: // use the values above
 	}
 	if onlyRequestGrows(plan.From, to) { // as common as dry-run scale-downs, so recorded as rarely
 		interval = DownRecordInterval

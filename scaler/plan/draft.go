@@ -27,9 +27,9 @@ type draft struct {
 	source       string
 	signal       time.Time // when the triggering event happened
 
-	request    int64 // the memory request that comes with a larger limit
-	returnsCPU bool  // it lowers a CPU request that the scaler had raised above the declared one
-	boost      bool  // it begins or ends a CPU boost, and passes only the boostGuards
+	request         int64 // the memory request that comes with a larger limit
+	lowersRaisedCPU bool  // it lowers a CPU request that the scaler had raised above the declared one
+	boost           bool  // it begins or ends a CPU boost, and passes only the boostGuards
 }
 
 // immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. That holds
@@ -58,7 +58,7 @@ func (d *draft) applyTo(size model.Size) model.Size {
 		return d.revertTo
 	case model.Restart:
 		return size
-	case model.Up, model.Down, model.Follow, model.Stay, model.Hold: // handled below
+	case model.Up, model.Down, model.Follow, model.NoChange, model.Hold: // handled below
 	}
 	next := size.With(d.resource, d.value, max(d.request, size.Requests.Memory))
 	if d.maxRequest > 0 && d.resource == model.Memory {
@@ -76,7 +76,7 @@ func (d *draft) mode() model.Mode {
 	switch {
 	case d.manual:
 		return model.Auto
-	case !d.isScaleDown() || d.returnsCPU || d.policy.Up == model.Off || d.policy.Down == model.Auto:
+	case !d.isScaleDown() || d.lowersRaisedCPU || d.policy.Up == model.Off || d.policy.Down == model.Auto:
 		return d.policy.Up
 	case d.policy.Down == model.Off || d.policy.Up == model.Auto:
 		return d.policy.Down

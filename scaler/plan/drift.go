@@ -29,7 +29,7 @@ func proposeLimitBeforeReset(o *model.Observed, proposals []model.Proposal) []mo
 	p, otherManager := proposals[i], o.Foreign
 	p.Estimator, p.Value, p.Proven = "regrow", before.Limits.Memory, before.Requests.Memory
 	p.Back = true // exempts the proposal from the maximum step, and makes Proven the new request
-	p.Says += "; restoring " + model.Short(model.Memory, p.Value) + ", the limit before " + otherManager + " reset it"
+	p.Says += "; restoring " + model.FormatAmount(model.Memory, p.Value) + ", the limit before " + otherManager + " reset it"
 	return []model.Proposal{p}
 }
 

@@ -15,12 +15,12 @@ func (b *builder) noteScaleDown(d *draft, last *model.Verdict) {
 		b.downMessages = map[model.Resource]string{}
 	}
 	next := d.applyTo(b.obs.Size)
-	if next == b.obs.Size || last.Guard == tolerance {
+	if next == b.obs.Size || last.Guard == toleranceGuard {
 		b.downMessages[d.resource] = last.Says
 		return
 	}
-	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.obs.Size.Amount(d.resource)),
-		model.Short(d.resource, next.Amount(d.resource)), SavingOf(b.obs, b.obs.Size, next))
+	step := fmt.Sprintf("%s -> %s saves %s", model.FormatAmount(d.resource, d.obs.Size.Amount(d.resource)),
+		model.FormatAmount(d.resource, next.Amount(d.resource)), SavingOf(b.obs, b.obs.Size, next))
 	if last.Held {
 		b.downMessages[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, last.Guard, last.Says)
 		return
@@ -119,7 +119,7 @@ func gib(bytes int64) float64 { return float64(bytes) / (1 << 30) }
 
 // Explain describes a plan in one line.
 func Explain(p *model.Plan) string {
-	if p.Decision == model.Stay || p.Decision == model.Restart {
+	if p.Decision == model.NoChange || p.Decision == model.Restart {
 		return p.Reason
 	}
 	next := p.To
@@ -130,7 +130,7 @@ func Explain(p *model.Plan) string {
 	for _, r := range resources {
 		withLimit := r == model.MemoryRequest && p.Decision != model.Down && p.From.Limits.Memory != next.Limits.Memory
 		if from, to := p.From.Amount(r), next.Amount(r); from != to && !withLimit {
-			b.WriteString(amountName(r, p.From) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
+			b.WriteString(amountName(r, p.From) + " " + model.FormatAmount(r, from) + " -> " + model.FormatAmount(r, to) + ": ")
 		}
 	}
 	return b.String() + p.Reason

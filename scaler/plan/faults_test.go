@@ -83,7 +83,7 @@ func TestStepThatIsTooLargeForTheNodeIsTrimmedToIt(t *testing.T) {
 // reverted is a component whose growth was taken back, with the kill that had called for it.
 func reverted(o *model.Observed, from model.Size) {
 	killed(o, 0, o.Size.Limits.Memory)
-	o.Remember(model.Decided{Decision: model.Revert, From: from, To: o.Size, At: o.Now})
+	o.Remember(model.PastDecision{Decision: model.Revert, From: from, To: o.Size, At: o.Now})
 }
 
 func TestRevertIsNotForgottenWithItsOwnHold(t *testing.T) {
@@ -120,7 +120,7 @@ func TestInfeasibleLimitIsNotTriedAgain(t *testing.T) {
 func TestDryRunOfRevertRemembersNothing(t *testing.T) {
 	o, p := member()
 	killed(o, 0, o.Size.Limits.Memory)
-	o.Remember(model.Decided{Decision: model.Revert, DryRun: true, From: o.Size.With(model.Memory, 768<<20, 512<<20), To: o.Size, At: o.Now})
+	o.Remember(model.PastDecision{Decision: model.Revert, DryRun: true, From: o.Size.With(model.Memory, 768<<20, 512<<20), To: o.Size, At: o.Now})
 	if plan := Decide(o, p); plan.Decision != model.Up {
 		t.Errorf("%s: %s", plan.Decision, plan.Reason)
 	}
@@ -159,7 +159,7 @@ func TestRevertThatWasOnlyWrittenDownIsCarriedOut(t *testing.T) {
 	o.Size = o.Size.With(model.Memory, 768<<20, 512<<20)
 	settle(o)
 	o.Pods[2].Actual, o.Pods[2].Pending, o.Pods[2].Says = kept, "Infeasible", "not supported"
-	o.Remember(model.Decided{Decision: model.Up, From: kept, To: o.Size, At: start.Add(-time.Minute)})
+	o.Remember(model.PastDecision{Decision: model.Up, From: kept, To: o.Size, At: start.Add(-time.Minute)})
 	plan := Decide(o, p)
 	if plan.Decision != model.Revert {
 		t.Fatalf("%s: %s", plan.Decision, plan.Reason)
@@ -361,7 +361,7 @@ func TestContainerWithoutAmountsIsNotGivenAnyByAProfile(t *testing.T) {
 	o, p := large()
 	o.Size = model.Size{}
 	settle(o)
-	if plan := Decide(o, p); plan.Decision != model.Stay || plan.Smaller == "" {
+	if plan := Decide(o, p); plan.Decision != model.NoChange || plan.Smaller == "" {
 		t.Errorf("%s to %s: %s", plan.Decision, words(plan.To), plan.Smaller)
 	}
 }
@@ -425,7 +425,7 @@ func homeless(grown time.Duration) (*model.Observed, *model.Policy) {
 	before := o.Size
 	o.Size = o.Size.With(model.Memory, 768<<20, 512<<20)
 	settle(o)
-	o.Remember(model.Decided{Decision: model.Up, From: before, To: o.Size, At: o.Now.Add(-grown), Stored: true})
+	o.Remember(model.PastDecision{Decision: model.Up, From: before, To: o.Size, At: o.Now.Add(-grown), Stored: true})
 	pod := &o.Pods[2]
 	pod.Node, pod.Placed, pod.Running, pod.Ready, pod.Pending, pod.Says = "", false, false, false, "Unschedulable", "0/2 nodes"
 	return o, p
@@ -491,7 +491,7 @@ func TestDeferredSizeIsRevertedOnlyWherePodsStay(t *testing.T) {
 	settle(o)
 	o.Pods[1].Actual, o.Pods[1].Pending, o.Pods[1].Says = before, "Deferred", "no room"
 	uses(&o.Pods[0], 10, 500<<20, 500<<20)
-	o.Remember(model.Decided{Decision: model.Up, From: before, To: o.Size, At: o.Now.Add(-time.Minute)})
+	o.Remember(model.PastDecision{Decision: model.Up, From: before, To: o.Size, At: o.Now.Add(-time.Minute)})
 	if plan := Decide(o, p); plan.Decision != model.Revert || plan.To != before {
 		t.Errorf("in place: %s to %s: %s", plan.Decision, words(plan.To), plan.Reason)
 	}

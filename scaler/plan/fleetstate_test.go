@@ -19,7 +19,7 @@ func TestNeedsFleetState(t *testing.T) {
 		plan model.Plan
 		want bool
 	}{
-		"no change":            {model.Plan{Decision: model.Stay}, false},
+		"no change":            {model.Plan{Decision: model.NoChange}, false},
 		"scale-down":           {model.Plan{Decision: model.Down}, false},
 		"blocked scale-down":   {proposed(model.Memory, 150), false},
 		"scale-up":             {model.Plan{Decision: model.Up, To: size}, true},

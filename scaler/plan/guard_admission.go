@@ -91,10 +91,10 @@ func (d *draft) fitConstraints(check admissionCheck) model.Verdict {
 	}
 	if value == wanted {
 		return model.Verdict{Says: fmt.Sprintf("request adjusted to %s: %s",
-			model.Short(model.Memory, d.applyTo(d.base).Requests.Memory), why)}
+			model.FormatAmount(model.Memory, d.applyTo(d.base).Requests.Memory), why)}
 	}
 	return model.Verdict{Says: fmt.Sprintf("%s capped from %s to %s: %s",
-		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, value), why)}
+		d.resource, model.FormatAmount(d.resource, wanted), model.FormatAmount(d.resource, value), why)}
 }
 
 // fitRequest moves the memory request into the admitted range, where it is independent of the limit.
@@ -130,7 +130,7 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); { // as a webhook rewrote it
 		case d.decision == model.Up && from < granted && granted < r.To.Amount(d.resource):
 			d.value = min(d.value, granted)
-			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
+			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.FormatAmount(d.resource, d.value), r.Message)
 		case d.decision == model.Up && d.resource == model.Memory && !d.requestIsLimit() && r.To.Requests.Memory > r.From.Requests.Memory:
 			d.maxRequest, v.Says = d.base.Requests.Memory, "only the limit is raised, not the request: "+r.Message
 		default:
@@ -183,6 +183,6 @@ func (b *builder) noteBlockedEmergency(d *draft, last *model.Verdict) {
 
 // capacityRemedy tells the user, by guard name, how to unblock an emergency scale-up.
 var capacityRemedy = map[string]string{
-	Bounds:          "raise bounds.max.memory or reduce the load",
+	BoundsGuard:     "raise bounds.max.memory or reduce the load",
 	"node-capacity": "free memory on the node or move the pod to a larger node",
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Bounds is the name of the guard that enforces bounds.min, bounds.max and replicas.max.
-const Bounds = "bounds"
+// BoundsGuard is the name of the guard that enforces bounds.min, bounds.max and replicas.max.
+const BoundsGuard = "bounds"
 
 // builtInMinimum is the smallest CPU request, and the smallest memory limit that is above a valid request.
 var builtInMinimum = model.Amounts{CPU: model.MinAmounts.CPU, Memory: model.MinAmounts.Memory + memoryUnit}
@@ -56,7 +56,7 @@ func (d *draft) clampToBounds() model.Verdict {
 		rule = "the built-in minimum"
 	}
 	return model.Verdict{Held: d.value == from, Says: fmt.Sprintf("the proposed %s is %s, but %s keeps it at %s",
-		d.resource, model.Short(d.resource, wanted), rule, model.Short(d.resource, d.value))}
+		d.resource, model.FormatAmount(d.resource, wanted), rule, model.FormatAmount(d.resource, d.value))}
 }
 
 // guardStep limits the size of one change. The rest follows after its effect has been observed.
@@ -74,22 +74,22 @@ func guardStep(d *draft) model.Verdict {
 	case model.Down, model.Follow:
 		// A step is at least one unit of rounding, or a small request could never fall.
 		d.value = max(d.value, roundUp(d.resource, from-max(from*d.maxStep/100, unitOf(d.resource))))
-	case model.Restart, model.Revert, model.Stay, model.Hold: // These have no maximum step.
+	case model.Restart, model.Revert, model.NoChange, model.Hold: // These have no maximum step.
 	}
 	if d.value == wanted {
 		return passed
 	}
 	return model.Verdict{Says: fmt.Sprintf("%s change limited from %s to %s by the maximum step of %d%%",
-		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, d.value), d.maxStep)}
+		d.resource, model.FormatAmount(d.resource, wanted), model.FormatAmount(d.resource, d.value), d.maxStep)}
 }
 
-const tolerance = "tolerance"
+const toleranceGuard = "tolerance"
 
 // guardTolerance drops a change that is too small to be worth applying, unless it is urgent.
 func guardTolerance(d *draft) model.Verdict {
 	from := d.obs.Size.Amount(d.resource)
 	exempt := d.urgent || d.raisesRequest() || // the estimator has already applied the tolerance
-		d.returnsCPU && d.value == roundUp(model.CPU, d.obs.Initial.Requests.CPU)
+		d.lowersRaisedCPU && d.value == roundUp(model.CPU, d.obs.Initial.Requests.CPU)
 	largeEnough := d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.policy.Tolerance
 	if exempt || largeEnough || d.decision == model.Restart {
 		return passed

@@ -144,7 +144,7 @@ func guardWatch(d *draft) model.Verdict {
 	if !d.isScaleDown() {
 		return passed
 	}
-	until, watched := estimator.Watched(d.obs, d.policy)
+	until, watched := estimator.RollbackWindow(d.obs, d.policy)
 	last := d.obs.Shrunk // The status has this time even if the ScalingRecord is pruned or not in the cache yet.
 	if end := last.Add(d.policy.Watch); !watched && !last.IsZero() && d.obs.Now.Before(end) {
 		until, watched = end, true

@@ -68,7 +68,7 @@ func (b *builder) noteQueued(d *draft, last *model.Verdict) {
 	if b.plan.Lower == (model.Size{}) {
 		b.plan.Lower = b.obs.Size
 	}
-	b.plan.Lower, b.plan.ReturnsCPU = d.applyTo(b.plan.Lower), d.returnsCPU
+	b.plan.Lower, b.plan.ReturnsCPU = d.applyTo(b.plan.Lower), d.lowersRaisedCPU
 }
 
 // guardFleetHealth blocks all scale-downs while many tenants fail their probes, because usage is then misleading.

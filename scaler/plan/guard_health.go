@@ -26,7 +26,7 @@ func guardHealth(d *draft) model.Verdict {
 	}
 	d.maxRequest = d.obs.Size.Requests.Memory
 	return model.Verdict{Says: fmt.Sprintf("%s: only the limit is raised, and the request stays at %s",
-		why, model.Short(model.Memory, d.maxRequest))}
+		why, model.FormatAmount(model.Memory, d.maxRequest))}
 }
 
 // unhealthyReason describes a missing or unready pod, or returns "".

@@ -30,7 +30,7 @@ func guardNodeCapacity(d *draft) model.Verdict {
 		}
 	}
 	if largest := largestAllocatable(d.obs.Nodes, d.resource); !placed && len(d.obs.Nodes) > 0 && d.value > largest {
-		return block(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.Short(d.resource, d.value), d.resource))
+		return block(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.FormatAmount(d.resource, d.value), d.resource))
 	}
 	return v
 }
@@ -78,7 +78,7 @@ func (d *draft) recentlyReverted() (message string, until time.Time) {
 	} {
 		if was := amount(tried.From); amount(next) >= was && was > amount(tried.To) {
 			return fmt.Sprintf("a resize to %s of %s was reverted at %s because the kubelet or the scheduler rejected it",
-				model.Short(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(retryInfeasibleAfter)
+				model.FormatAmount(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(retryInfeasibleAfter)
 		}
 	}
 	return "", time.Time{}
@@ -92,11 +92,11 @@ func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
 	if allocatable := roundDown(d.resource, bounding.Allocatable.Of(d.resource)); d.value > allocatable {
 		if allocatable <= from {
 			*v = block(fmt.Sprintf("%s of %s exceeds the allocatable capacity of node %s (%s)",
-				model.Short(d.resource, d.value), d.resource, bounding.Name, model.Short(d.resource, allocatable)))
+				model.FormatAmount(d.resource, d.value), d.resource, bounding.Name, model.FormatAmount(d.resource, allocatable)))
 			return
 		}
 		v.Says = joinMessages(v.Says, fmt.Sprintf("capped from %s to the allocatable capacity of node %s",
-			model.Short(d.resource, d.value), bounding.Name))
+			model.FormatAmount(d.resource, d.value), bounding.Name))
 		d.value = allocatable
 	}
 	have, want := pod.Size.Requests.Of(d.resource), d.applyTo(d.obs.Size).Requests.Of(d.resource)
@@ -106,14 +106,14 @@ func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
 	case d.resource == model.Memory && !d.requestIsLimit():
 		d.capRequest(max(d.obs.Size.Requests.Memory, roundDown(d.resource, available)))
 		v.Says = joinMessages(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
-			"of node %s", model.Short(d.resource, d.maxRequest), node.Name))
+			"of node %s", model.FormatAmount(d.resource, d.maxRequest), node.Name))
 	case d.stillUseful(roundDown(d.resource, available)):
 		d.value = min(d.value, roundDown(d.resource, available))
 		v.Says = joinMessages(v.Says, fmt.Sprintf("capped from %s to the free capacity of node %s",
-			model.Short(d.resource, want), node.Name))
+			model.FormatAmount(d.resource, want), node.Name))
 	default:
 		*v = block(fmt.Sprintf("node %s has too little free capacity for a request of %s %s for pod %s",
-			node.Name, model.Short(d.resource, want), d.resource, pod.Name))
+			node.Name, model.FormatAmount(d.resource, want), d.resource, pod.Name))
 	}
 }
 

@@ -33,7 +33,7 @@ func guardPause(d *draft) model.Verdict {
 func guardFreeze(d *draft) model.Verdict {
 	f, wait := &d.obs.Freeze, d.obs.Freeze.Choices // Choices is the freeze of routine changes.
 	memory := d.resource == model.Memory || d.resource == model.MemoryRequest
-	inPlace := memory && !d.obs.Replaced || d.resource == model.CPU && estimator.Follows(d.obs, d.policy)
+	inPlace := memory && !d.obs.Replaced || d.resource == model.CPU && estimator.CPUFollowsLoad(d.obs, d.policy)
 	if d.immediate() || d.decision == model.Up && inPlace {
 		wait = f.Rescues // the freeze that also covers emergencies
 	}

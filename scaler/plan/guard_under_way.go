@@ -26,7 +26,7 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 		case !d.requestIsLimit():
 			d.maxRequest = d.obs.Size.Requests.Memory
 			v.Says = fmt.Sprintf("only the limit is raised, and the request stays at %s because %s is unschedulable",
-				model.Short(model.Memory, d.maxRequest), pod.Name)
+				model.FormatAmount(model.Memory, d.maxRequest), pod.Name)
 		}
 	}
 	return v

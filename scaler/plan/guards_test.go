@@ -37,8 +37,8 @@ func checkFirstHoldWins(t *testing.T, o *model.Observed, p *model.Policy, in []c
 		plan := Decide(o, p)
 		held := &plan.Verdicts[len(plan.Verdicts)-1]
 		reported := plan.Decision == model.Hold && plan.Held == held && plan.Reason == held.Says
-		if c.guard == tolerance {
-			reported = plan.Decision == model.Stay && plan.Held == nil
+		if c.guard == toleranceGuard {
+			reported = plan.Decision == model.NoChange && plan.Held == nil
 		}
 		if !reported || held.Guard != c.guard || held.Says == "" {
 			t.Fatalf("with all reasons of the guards from %s on: %s by %+v: %s", c.guard, plan.Decision, held, plan.Reason)
@@ -146,8 +146,8 @@ func TestFirstHoldOfShrinkingWins(t *testing.T) {
 	o, p := large()
 	o.Replaced, o.Stuck, o.Metrics, o.Grown, o.Replicas = true, "it is being removed", "no answer", start, 4
 	o.Pods[1].Ready, o.Pods[2].Pending, o.Pods[2].Says = false, "Deferred", "no room"
-	o.Lowered = model.Decided{Decision: model.Down, From: o.Size.With(model.Memory, 1<<30, 0), To: o.Size, At: start, Had: start}
-	o.Windows, o.Moves, o.Turn = model.Maintenance{}, []time.Time{start, start, start, start, start}, model.Turn{}
+	o.Lowered = model.PastDecision{Decision: model.Down, From: o.Size.With(model.Memory, 1<<30, 0), To: o.Size, At: start, Had: start}
+	o.Windows, o.Moves, o.Turn = model.Maintenance{}, []time.Time{start, start, start, start, start}, model.QueueState{}
 	o.Probe, o.Fleet = model.Probe{Asked: true, Failing: true, Says: "no answer"}, model.Fleet{Asked: true, Tenants: 10, Unknown: 6}
 	o.Freeze = model.Freeze{Choices: model.Wait{Says: "Black Friday"}, Doubt: "a typo"}
 	p.Down, p.Up, p.Paused, p.Tolerance, p.Min.Memory = model.Off, model.Off, "maintenance", 1000, 512<<20

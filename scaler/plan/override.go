@@ -25,7 +25,7 @@ func overrideFloors(o *model.Observed) (all []model.Proposal) {
 			all = append(all, model.Proposal{
 				Estimator: "override", Resource: r, Value: floor, Floor: true, Source: model.SourceOverride,
 				Says: fmt.Sprintf("a manual override (spec.overrides) sets a minimum of %s: %s",
-					model.Short(r, floor), o.Override.Reason),
+					model.FormatAmount(r, floor), o.Override.Reason),
 			})
 		}
 	}

@@ -29,7 +29,7 @@ func TestAFreezeHoldsChoicesAlone(t *testing.T) {
 			choices++
 		}
 		o.Freeze.Rescues.Says = "frozen"
-		if strict := Decide(o, p); strict.Decision != model.Stay && strict.Decision != model.Hold {
+		if strict := Decide(o, p); strict.Decision != model.NoChange && strict.Decision != model.Hold {
 			t.Fatalf("seed %d: %s in a strict freeze: %s", seed, strict.Decision, strict.Reason)
 		}
 	}
@@ -40,7 +40,7 @@ func TestAFreezeHoldsChoicesAlone(t *testing.T) {
 
 // growsAllTheSame: memory in place disturbs nobody, and CPU that follows was lowered for the night.
 func growsAllTheSame(r model.Resource, o *model.Observed, p *model.Policy) bool {
-	return r == model.Memory && !o.Replaced || r == model.CPU && estimator.Follows(o, p)
+	return r == model.Memory && !o.Replaced || r == model.CPU && estimator.CPUFollowsLoad(o, p)
 }
 
 // checkRescue verifies that in a freeze only rescues and in-place increases happen, as large as without one. It

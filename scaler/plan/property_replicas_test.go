@@ -24,13 +24,13 @@ func (d dice) count(o *model.Observed, p *model.Policy) {
 	if d.one(3) {
 		o.Idle.Needed = start.Add(-d.span(300 * time.Hour))
 	}
-	for _, last := range [...]*model.Decided{&o.Carried, &o.Lowered, &o.LastDown, &o.Last, &o.Reverted} { // as what a scaler remembers is compared
+	for _, last := range [...]*model.PastDecision{&o.Carried, &o.Lowered, &o.LastDown, &o.Last, &o.Reverted} { // as what a scaler remembers is compared
 		last.From, last.To = last.From.ComparableTo(o.Size), last.To.ComparableTo(o.Size)
 	}
 	if d.one(6) {
 		before := o.Size
 		before.Replicas++
-		o.Remember(model.Decided{Decision: model.Down, From: before, To: o.Size, At: start.Add(-d.span(2 * time.Hour)), Stored: true})
+		o.Remember(model.PastDecision{Decision: model.Down, From: before, To: o.Size, At: start.Add(-d.span(2 * time.Hour)), Stored: true})
 	}
 }
 
@@ -40,7 +40,7 @@ func (d dice) tooMany(o *model.Observed) {
 		o.Pods = append(o.Pods, o.Pods[0])
 	}
 	d.oversize(o)
-	o.Lowered, o.LastDown, o.Carried, o.Shrunk, o.Regretted, o.Kills = model.Decided{}, model.Decided{}, model.Decided{}, time.Time{}, time.Time{}, nil
+	o.Lowered, o.LastDown, o.Carried, o.Shrunk, o.Regretted, o.Kills = model.PastDecision{}, model.PastDecision{}, model.PastDecision{}, time.Time{}, time.Time{}, nil
 	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
 		*o.Profile.Of(r) = model.Recommendation{Target: o.Size.Amount(r) * (40 + d.Int64N(30)) / 100, Since: start.Add(-23*time.Hour - d.span(72*time.Hour))}
 	}

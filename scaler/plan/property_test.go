@@ -92,7 +92,7 @@ func (d dice) profile(o *model.Observed, p *model.Policy) {
 
 // oversize makes a component that may shrink, but for a blemish now and then.
 func (d dice) oversize(o *model.Observed) {
-	o.Kills, o.Grown, o.Metrics, o.Reverted = nil, time.Time{}, "", model.Decided{}
+	o.Kills, o.Grown, o.Metrics, o.Reverted = nil, time.Time{}, "", model.PastDecision{}
 	o.Windows.Open = d.one(2)
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -108,7 +108,7 @@ func (d dice) oversize(o *model.Observed) {
 	}
 	o.Idle.MemoryRequest = o.Idle.Memory
 	if before := o.Size.With(model.Memory, o.Size.Amount(model.Memory)*4/3, 0); d.one(3) {
-		down := model.Decided{Decision: model.Down, From: before, To: o.Size, At: start.Add(-d.span(3 * time.Hour)), Stored: true}
+		down := model.PastDecision{Decision: model.Down, From: before, To: o.Size, At: start.Add(-d.span(3 * time.Hour)), Stored: true}
 		down.Had = down.At.Add(time.Minute)
 		o.Remember(down)
 		if d.one(4) {
@@ -210,9 +210,9 @@ func (d dice) past(o *model.Observed, older model.Size) {
 	}
 	switch d.IntN(4) {
 	case 0:
-		o.Remember(model.Decided{Decision: model.Up, From: older, To: o.Size, At: start.Add(-d.span(time.Hour))})
+		o.Remember(model.PastDecision{Decision: model.Up, From: older, To: o.Size, At: start.Add(-d.span(time.Hour))})
 	case 1:
-		o.Remember(model.Decided{Decision: model.Hold, Guard: "bounds", To: o.Size, At: start.Add(-d.span(time.Hour))})
+		o.Remember(model.PastDecision{Decision: model.Hold, Guard: "bounds", To: o.Size, At: start.Add(-d.span(time.Hour))})
 	}
 	for at := start.Add(-d.span(20 * time.Minute)); at.Before(start); at = at.Add(time.Minute + d.span(5*time.Minute)) {
 		o.Moves = append(o.Moves, at)
@@ -297,7 +297,7 @@ func checkBounds(t *testing.T, p *model.Policy, plan *model.Plan) {
 	for _, r := range []model.Resource{model.CPU, model.Memory} {
 		from, to := plan.From.Amount(r), plan.To.Amount(r)
 		if most := p.Max.Of(r); to != from && most > 0 && to > max(most, from) {
-			t.Errorf("%s grows to %s, above the bound of %s", r, model.Short(r, to), model.Short(r, most))
+			t.Errorf("%s grows to %s, above the bound of %s", r, model.FormatAmount(r, to), model.FormatAmount(r, most))
 		}
 	}
 }
@@ -444,7 +444,7 @@ func checkDryRun(t *testing.T, seed uint64) {
 
 // What people forbid is not done.
 func checkForbidden(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
-	acts := plan.Decision != model.Stay && plan.Decision != model.Hold && !plan.DryRun
+	acts := plan.Decision != model.NoChange && plan.Decision != model.Hold && !plan.DryRun
 	paused := p.Paused != "" && (p.PausedUntil.IsZero() || o.Now.Before(p.PausedUntil))
 	if acts && (p.Up != model.Auto || paused) {
 		t.Errorf("%s, although the mode is %s and paused is %t", plan.Decision, p.Up, paused)
@@ -508,5 +508,5 @@ func less(next, reverted *model.Plan) bool {
 }
 
 func acts(p *model.Plan) bool {
-	return p.Decision != model.Stay && p.Decision != model.Hold && !p.DryRun
+	return p.Decision != model.NoChange && p.Decision != model.Hold && !p.DryRun
 }

@@ -20,7 +20,7 @@ func tooManyServers() (*model.Observed, *model.Policy) {
 	since := start.Add(-72 * time.Hour)
 	o.Profile = model.Profile{Name: "x", LastSample: start, CPU: model.Recommendation{Target: 110, Since: since}, Memory: model.Recommendation{Target: 450 << 20, Since: since}}
 	o.Idle.Replicas = model.Idle{Since: start.Add(-13 * time.Hour), Seen: start.Add(-time.Minute), Highest: 2}
-	p.Down, p.Replicas, p.Below = model.Auto, model.Count{Min: 1, Max: 5}, 40
+	p.Down, p.Replicas, p.Below = model.Auto, model.ReplicaRange{Min: 1, Max: 5}, 40
 	return o, &p
 }
 
@@ -38,7 +38,7 @@ func TestServerGoesOnlyWhenAllIsKnownAndNothingElseShrinks(t *testing.T) {
 		}, false, "missing-data", false},
 		"each of them became smaller an hour ago": {func(o *model.Observed, p *model.Policy) { o.Shrunk = start.Add(-p.Watch - time.Minute) }, false, "", false},
 		"each of them waits to be smaller": {func(o *model.Observed, _ *model.Policy) {
-			o.Profile.CPU.Target, o.Turn = 60, model.Turn{Says: "two others come first"}
+			o.Profile.CPU.Target, o.Turn = 60, model.QueueState{Says: "two others come first"}
 			o.Idle.CPU = model.Idle{Since: start.Add(-13 * time.Hour), Seen: start.Add(-time.Minute), Highest: 60}
 		}, false, "fleet-downs", true},
 	} {
@@ -96,7 +96,7 @@ func TestSizeIsRevertedAndReplicasStay(t *testing.T) {
 	for i := range o.Pods {
 		o.Pods[i].Size, o.Pods[i].Pending, o.Pods[i].Says = o.Size.Pod(), "Infeasible", "no room"
 	}
-	o.Remember(model.Decided{Decision: model.Up, From: before, To: o.Size, At: start})
+	o.Remember(model.PastDecision{Decision: model.Up, From: before, To: o.Size, At: start})
 	if got := Decide(o, p); got.Decision != model.Revert || got.To != before {
 		t.Errorf("%s to %s: %s", verb(&got), words(got.To), Explain(&got))
 	}
@@ -132,8 +132,8 @@ func TestOnlyTheAddedReplicaIsRemovedWhenUnschedulable(t *testing.T) {
 			o, p := tooManyServers()
 			two, smaller := o.Size, o.Size.With(model.Memory, 768<<20, 0)
 			two.Replicas = 2
-			o.Remember(model.Decided{Decision: model.Up, From: two, To: o.Size, At: start.Add(-30 * time.Minute)})
-			o.Remember(model.Decided{Decision: model.Up, From: smaller, To: o.Size, At: start.Add(-20 * time.Minute)})
+			o.Remember(model.PastDecision{Decision: model.Up, From: two, To: o.Size, At: start.Add(-30 * time.Minute)})
+			o.Remember(model.PastDecision{Decision: model.Up, From: smaller, To: o.Size, At: start.Add(-20 * time.Minute)})
 			o.Pods[2].Placed, o.Pods[2].Running, o.Pods[2].Ready, o.Pods[2].Pending = false, false, false, "Unschedulable"
 			tc.change(o)
 			if got := Decide(o, p); (got.Decision == model.Revert && got.To.Replicas == 2) != tc.goes || acts(&got) != tc.goes {

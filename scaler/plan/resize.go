@@ -63,10 +63,10 @@ func returnAddedCPU(o *model.Observed, p *model.Policy, proposals []model.Propos
 	}
 	d := scaleDown(o, p, model.CPU, append(slices.Clip(proposals), model.Proposal{
 		Resource: model.CPU, Value: declared, Floor: true,
-		Says: "mode.down is DryRun, so the request stays at or above the declared " + model.Short(model.CPU, declared),
+		Says: "mode.down is DryRun, so the request stays at or above the declared " + model.FormatAmount(model.CPU, declared),
 	}))
 	if d != nil {
-		d.returnsCPU = true
+		d.lowersRaisedCPU = true
 	}
 	return d
 }
@@ -108,7 +108,7 @@ func scaleDown(o *model.Observed, p *model.Policy, r model.Resource, proposals [
 		decision: model.Down, resource: r, value: cautious.Value, reason: cautious.Says, source: cautious.Source,
 		maxStep: estimator.ScaleDownRuleFor(o, p, r).Step,
 	}
-	if estimator.Followed(o, p, r) {
+	if estimator.RequestFollowsLoad(o, p, r) {
 		d.decision = model.Follow
 	}
 	d.applyFloors(o.Size.Amount(r), proposals)

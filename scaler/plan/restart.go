@@ -16,12 +16,12 @@ func restart(why string) *draft {
 	return &draft{decision: model.Restart, reason: why}
 }
 
-// Debt returns why the component's pods need a restart to use their memory limit (an outdated GOMEMLIMIT), or "".
-func Debt(o *model.Observed, p *model.Policy) string {
+// RestartReason returns why the component's pods need a restart to use their memory limit (an outdated GOMEMLIMIT), or "".
+func RestartReason(o *model.Observed, p *model.Policy) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && needsHigherGoMemLimit(o, p, pod) {
-			return pod.Name + " still runs with GOMEMLIMIT " + model.Short(model.Memory, pod.GoMemLimit) +
+			return pod.Name + " still runs with GOMEMLIMIT " + model.FormatAmount(model.Memory, pod.GoMemLimit) +
 				" from its old memory limit; a restart updates it"
 		}
 	}

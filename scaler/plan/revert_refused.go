@@ -54,7 +54,7 @@ func causedByLastChange(o *model.Observed, pod *model.Pod) bool {
 		return pod.Refused
 	case model.Revert: // a retry with only the limit raised; the pod's condition may predate it
 		return pod.Actual.Limits.Memory < o.Size.Limits.Memory && (pod.Refused || pod.Size == o.Size.Pod())
-	case model.Down, model.Restart, model.Stay, model.Hold: // not reverted here
+	case model.Down, model.Restart, model.NoChange, model.Hold: // not reverted here
 	}
 	return false
 }

@@ -223,7 +223,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	"owed": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.o.Owed = d.Input; return "" },
 	// turn [open] [dry-run] [unknown] [next=2h], and why it has to wait: the component's place in the fleet's scale-down queue.
 	"turn": func(t *testing.T, w *world, d *datadriven.TestData) string {
-		w.o.Turn = model.Turn{Open: d.HasArg("open"), DryRun: d.HasArg("dry-run"), Says: d.Input}
+		w.o.Turn = model.QueueState{Open: d.HasArg("open"), DryRun: d.HasArg("dry-run"), Says: d.Input}
 		if next := value(d, "next"); next != "" {
 			w.o.Turn.Until = w.o.Now.Add(duration(t, d, next))
 		}
@@ -237,7 +237,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	"packed": func(_ *testing.T, w *world, _ *datadriven.TestData) string { w.o.Packed = true; return "" },
 	// least: the requests with scale-down and packing.
 	"least": func(_ *testing.T, w *world, _ *datadriven.TestData) string {
-		return words(model.Size{Requests: estimator.LeastRequests(w.look(), new(w.policy()))})
+		return words(model.Size{Requests: estimator.MinRequests(w.look(), new(w.policy()))})
 	},
 	// hibernate DURATION: the component has no pods for so long.
 	"hibernate": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -252,7 +252,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	// stored-boost from=200m: release 0.2 has recorded the present size as a boost.
 	"stored-boost": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		from := amount(t, d, model.CPU, value(d, "from"))
-		w.o.Remember(model.Decided{
+		w.o.Remember(model.PastDecision{
 			Decision: model.Up, From: w.o.Size.With(model.CPU, from, 0), To: w.o.Size, At: w.o.Now, BoostedFrom: from,
 		})
 		return ""
@@ -558,7 +558,7 @@ func describe(p *model.Plan) string {
 			fmt.Fprintf(&out, "held by %s until %s, recheck %s\n", v.Guard, v.Until.Format(time.TimeOnly), p.Recheck)
 		}
 	}
-	if p.Decision != model.Stay && !p.Record() {
+	if p.Decision != model.NoChange && !p.Record() {
 		out.WriteString("no news\n")
 	}
 	return out.String()
@@ -577,7 +577,7 @@ func describeBoosts(o *model.Observed) string {
 
 func verb(p *model.Plan) string {
 	switch {
-	case p.Decision == model.Stay:
+	case p.Decision == model.NoChange:
 		return "Stay"
 	case p.DryRun:
 		return string(p.Decision) + " (dry run)"
@@ -599,7 +599,7 @@ func explain(p *model.Plan) string {
 			continue
 		}
 		fmt.Fprintf(&out, "%s proposes %s (proven %s, urgent %t, source %s, signal %s): %s\n", one.Estimator,
-			model.Short(one.Resource, one.Value), model.Short(one.Resource, one.Proven), one.Urgent, one.Source, one.Signal.Format(time.TimeOnly), one.Says)
+			model.FormatAmount(one.Resource, one.Value), model.FormatAmount(one.Resource, one.Proven), one.Urgent, one.Source, one.Signal.Format(time.TimeOnly), one.Says)
 	}
 	for i := range p.Causes {
 		fmt.Fprintf(&out, "%d%% %s: %s\n", p.Causes[i].Confidence, p.Causes[i].Type, p.Causes[i].Says)
@@ -638,7 +638,7 @@ func words(s model.Size) string {
 
 func both(r model.Resource, request, limit int64) string {
 	if limit == 0 {
-		return model.Short(r, request)
+		return model.FormatAmount(r, request)
 	}
-	return model.Short(r, request) + "/" + model.Short(r, limit)
+	return model.FormatAmount(r, request) + "/" + model.FormatAmount(r, limit)
 }

@@ -182,7 +182,7 @@ func carryOut(o *model.Observed, p *model.Plan) {
 		for i := range o.Pods {
 			o.Pods[i].GoMemLimit = units.GoMemLimit(o.Pods[i].Size.Limits.Memory)
 		}
-	case model.Stay, model.Hold:
+	case model.NoChange, model.Hold:
 	}
 }
 

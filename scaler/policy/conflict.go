@@ -34,7 +34,7 @@ func (e *Effective) boundsConflict(r model.Resource) []Conflict {
 	if high := e.Max.Of(r); high == 0 || e.Min.Of(r) <= high {
 		return nil
 	}
-	return e.conflict("%s is above %s, which takes precedence; set the minimum to at most "+model.Short(r, e.Max.Of(r))+
+	return e.conflict("%s is above %s, which takes precedence; set the minimum to at most "+model.FormatAmount(r, e.Max.Of(r))+
 		", or raise the maximum", minField, maxField)
 }
 

@@ -15,3 +15,6 @@ func (l *Layers) Singled() []string { return l.NamedComponents() }
 
 // Deprecated: use ExplicitValues.
 func (e *Effective) Said() []Value { return e.ExplicitValues() }
+
+// Deprecated: use Selects.
+func Reaches(p *v1alpha1.ScalingPolicy, cs *v1alpha1.ClusterScaler) bool { return Selects(p, cs) }

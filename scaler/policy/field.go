@@ -127,9 +127,9 @@ func (f field) apply() {
 		*to = memoryBound(f.from.(*resource.Quantity).Value())
 	case *downWindow:
 		to.DownWindow, to.CPUWindow = f.from.(*metav1.Duration).Duration, 0
-	case *model.Count:
+	case *model.ReplicaRange:
 		replicas := f.from.(*v1alpha1.ReplicasPolicy)
-		*to = model.Count{Min: int64(replicas.Min), Max: int64(replicas.Max)}
+		*to = model.ReplicaRange{Min: int64(replicas.Min), Max: int64(replicas.Max)}
 	case *[]int64:
 		*to = nil
 		for _, percent := range f.from.([]v1alpha1.Percent) {
@@ -155,15 +155,15 @@ func (f field) format() string {
 	case *time.Duration:
 		return Short(*to)
 	case *cpuBound:
-		return orIfZero(model.Short(model.CPU, int64(*to)), "none")
+		return orIfZero(model.FormatAmount(model.CPU, int64(*to)), "none")
 	case *memoryBound:
-		return orIfZero(model.Short(model.Memory, int64(*to)), "none")
+		return orIfZero(model.FormatAmount(model.Memory, int64(*to)), "none")
 	case *downWindow:
 		if to.CPUWindow == 0 || to.Below > 0 {
 			return Short(to.DownWindow)
 		}
 		return Short(to.DownWindow) + " (CPU: " + Short(to.CPUWindow) + ")"
-	case *model.Count:
+	case *model.ReplicaRange:
 		return orIfZero(fmt.Sprintf("%d to %d", to.Min, to.Max), "not autoscaled")
 	case *[]int64:
 		return strings.Trim(strings.ReplaceAll(fmt.Sprint(*to), " ", ", "), "[]")

@@ -21,7 +21,7 @@ type Layers struct {
 func For(defaults model.Policy, cs *v1alpha1.ClusterScaler, all []v1alpha1.ScalingPolicy) *Layers {
 	l := &Layers{defaults: defaults, cs: cs}
 	for i := range all {
-		if Reaches(&all[i], cs) {
+		if Selects(&all[i], cs) {
 			l.policies = append(l.policies, &all[i])
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// Reaches reports whether a ScalingPolicy applies to a ClusterScaler.
-func Reaches(p *v1alpha1.ScalingPolicy, cs *v1alpha1.ClusterScaler) bool {
+// Selects reports whether a ScalingPolicy applies to a ClusterScaler.
+func Selects(p *v1alpha1.ScalingPolicy, cs *v1alpha1.ClusterScaler) bool {
 	return (p.Namespace == v1alpha1.SystemNamespace || p.Namespace == cs.Namespace) && selects(p.Spec.Selector, cs.Labels)
 }
 

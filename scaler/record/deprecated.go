@@ -28,3 +28,12 @@ func Missing(o *model.Observed) string { return PendingReason(o) }
 func Follow(r *v1alpha1.ScalingRecord, o *model.Observed, p *model.Policy) (v1alpha1.ScalingRecordStatus, time.Duration) {
 	return NextStatus(r, o, p)
 }
+
+// Deprecated: use OutlivesNewer.
+func Lingers(r *v1alpha1.ScalingRecord, age time.Duration) bool { return OutlivesNewer(r, age) }
+
+// Deprecated: use NotApplied.
+const Nothing = NotApplied
+
+// Deprecated: use ScaleDown.
+const StepDown = ScaleDown

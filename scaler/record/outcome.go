@@ -184,7 +184,7 @@ func (t *tracker) raisedAgain() string {
 	}
 	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
 		if current := t.obs.Size.Amount(r); t.from.Amount(r) < t.to.Amount(r) && t.to.Amount(r) < current {
-			return fmt.Sprintf("%s was raised again, to %s, before this change was checked", r, model.Short(r, current))
+			return fmt.Sprintf("%s was raised again, to %s, before this change was checked", r, model.FormatAmount(r, current))
 		}
 	}
 	return ""

@@ -14,7 +14,7 @@ func TestScaleUpIsVerifiedOnlyIfTheSymptomEnded(t *testing.T) {
 	cpu := func(h *past) {
 		from := h.o.Size
 		from.Requests.CPU = 10
-		h.record.Spec.Source, h.record.Spec.From = "cpu", plan.InAPI(from)
+		h.record.Spec.Source, h.record.Spec.From = "cpu", plan.SizeToAPI(from)
 	}
 	uses := func(milliCPU, mib int64) func(*past) {
 		return func(h *past) {

@@ -125,7 +125,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	for _, k := range o.Kills {
 		at := metav1.NewTime(k.At)
 		e := v1alpha1.Evidence{Source: model.OOMSource, Pod: k.Pod, At: &at}
-		e.Says = "OOM-killed at a memory limit of " + model.Short(model.Memory, k.Limit)
+		e.Says = "OOM-killed at a memory limit of " + model.FormatAmount(model.Memory, k.Limit)
 		if k.Cause != "" {
 			e.Source, e.Says = model.PressureSource, k.Describe()
 		}
@@ -137,7 +137,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 			last := pod.Usage[n-1]
 			at := metav1.NewTime(last.At)
 			all = append(all, v1alpha1.Evidence{Source: "utilization", Pod: pod.Name, At: &at, Says: fmt.Sprintf(
-				"uses %s of CPU and %s of memory (%d samples)", model.Short(model.CPU, last.CPU), model.Short(model.Memory, last.Memory), n),
+				"uses %s of CPU and %s of memory (%d samples)", model.FormatAmount(model.CPU, last.CPU), model.FormatAmount(model.Memory, last.Memory), n),
 				Uses: convert.AmountsToAPI(model.Amounts{CPU: last.CPU, Memory: last.Memory})})
 		}
 	}
@@ -165,10 +165,10 @@ func profileEvidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence)
 		}
 		message := fmt.Sprintf("%s %s recommends %s of %s (range %s to %s, %s without bounds), with history since "+
 			"%s (%d%% missing)", profile.Name, profile.Algorithm,
-			model.Short(r, rec.Target), r, model.Short(r, rec.Lower), model.Short(r, rec.Upper),
-			model.Short(r, rec.Uncapped), formatMinute(rec.Since), rec.Gaps)
+			model.FormatAmount(r, rec.Target), r, model.FormatAmount(r, rec.Lower), model.FormatAmount(r, rec.Upper),
+			model.FormatAmount(r, rec.Uncapped), formatMinute(rec.Since), rec.Gaps)
 		if !idle.Since.IsZero() {
-			message += fmt.Sprintf("; at most %s since %s", model.Short(r, idle.Highest), formatMinute(idle.Since))
+			message += fmt.Sprintf("; at most %s since %s", model.FormatAmount(r, idle.Highest), formatMinute(idle.Since))
 		}
 		if rec.Says != "" {
 			message += ": " + rec.Says

@@ -74,15 +74,15 @@ func countCategories(all []*v1alpha1.ScalingRecord) map[string]int {
 	return categories
 }
 
-// Lingers reports whether a record of the given age may be kept while newer ones of its category are pruned.
-func Lingers(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+// OutlivesNewer reports whether a record of the given age may be kept while newer ones of its category are pruned.
+func OutlivesNewer(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return neededByDecisions(r, age) || isRecentRescue(r, age)
 }
 
 // neededByDecisions reports whether budgets or cooldowns are still computed from the record.
 func neededByDecisions(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	downOrRevert := r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Decision == v1alpha1.DecisionRevert
-	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != Nothing && downOrRevert
+	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != NotApplied && downOrRevert
 }
 
 // isRecentRescue reports whether a record is an emergency scale-up of the last day, and so exempt from Retention.Share.
@@ -136,9 +136,9 @@ type Category uint8
 
 // Categories of records.
 const (
-	Nothing    Category = iota // not applied: a dry run, or a blocked or failed change
+	NotApplied Category = iota // not applied: a dry run, or a blocked or failed change
 	Resize                     // any change of the size but a scale-down
-	StepDown                   // a scale-down
+	ScaleDown                  // a scale-down
 	Restart                    // applied without changing the size: a restart or a gateway rule
 	Categories                 // the number of categories
 )
@@ -147,11 +147,11 @@ const (
 func CategoryOf(r *v1alpha1.ScalingRecord) Category {
 	switch {
 	case r.Spec.DryRun, r.Spec.Decision == v1alpha1.DecisionHold, r.Status.Phase == v1alpha1.PhaseFailed:
-		return Nothing
+		return NotApplied
 	case r.Spec.Decision == v1alpha1.DecisionRestart, r.Spec.Decision == v1alpha1.DecisionProtect:
 		return Restart
 	case r.Spec.Decision == v1alpha1.DecisionDown:
-		return StepDown
+		return ScaleDown
 	}
 	return Resize
 }

@@ -155,7 +155,7 @@ func (t *tracker) unlessRolledBack(next func()) {
 // isRolledBack reports whether the last change undid this scale-down within its observation period.
 func (t *tracker) isRolledBack() bool {
 	lastChange := t.obs.LastChange()
-	this := model.Decided{Decision: model.Decision(t.spec.Decision), From: t.from, To: t.to}
+	this := model.PastDecision{Decision: model.Decision(t.spec.Decision), From: t.from, To: t.to}
 	if !lastChange.Undoes(&this) || lastChange.To != t.obs.Size || lastChange.At.Before(t.spec.DecidedAt.Time) {
 		return false
 	}
@@ -252,7 +252,7 @@ func pendingResize(pod *model.Pod) string {
 func describeDifference(have, want model.Size) string {
 	for _, r := range [...]model.Resource{model.Memory, model.CPU, model.MemoryRequest} {
 		if a, b := have.Amount(r), want.Amount(r); a != b && (r != model.MemoryRequest || a > 0 && b > 0) {
-			return fmt.Sprintf("%s of %s, not %s", model.Short(r, a), r, model.Short(r, b))
+			return fmt.Sprintf("%s of %s, not %s", model.FormatAmount(r, a), r, model.FormatAmount(r, b))
 		}
 	}
 	return "its previous size"

@@ -56,7 +56,7 @@ func (h *past) kill(after time.Duration, limit int64) {
 
 func TestRecordReportsItsProgress(t *testing.T) {
 	restart := func(h *past) {
-		h.record.Spec.Decision, h.record.Spec.To = v1alpha1.DecisionRestart, plan.InAPI(h.o.Size)
+		h.record.Spec.Decision, h.record.Spec.To = v1alpha1.DecisionRestart, plan.SizeToAPI(h.o.Size)
 	}
 	for name, tc := range map[string]struct {
 		of      *past
@@ -80,7 +80,7 @@ func TestRecordReportsItsProgress(t *testing.T) {
 		},
 		"its scaler died before it had stored the size, and the next one decided the same": {
 			decided("", func(h *past) {
-				h.o.Carried = model.Decided{Decision: model.Up, From: memory(96, 512), To: h.o.Size, At: noon.Add(12 * time.Second)}
+				h.o.Carried = model.PastDecision{Decision: model.Up, From: memory(96, 512), To: h.o.Size, At: noon.Add(12 * time.Second)}
 			}), v1alpha1.PhaseFailed, "the size was not written; a later decision repeated this one",
 		},
 		"another size came before any container had it": {
@@ -231,9 +231,9 @@ func TestOutcomeCountsKills(t *testing.T) {
 // lowered is a scale-down that has taken effect, and what came after.
 func lowered(back model.Decision, after time.Duration, to model.Size) *past {
 	return effective(after, func(h *past) {
-		h.record.Spec.Decision, h.record.Spec.From, h.record.Spec.To = v1alpha1.DecisionDown, plan.InAPI(memory(512, 768)), plan.InAPI(memory(384, 576))
+		h.record.Spec.Decision, h.record.Spec.From, h.record.Spec.To = v1alpha1.DecisionDown, plan.SizeToAPI(memory(512, 768)), plan.SizeToAPI(memory(384, 576))
 		h.o.Size = to
-		h.o.Carried = model.Decided{Decision: back, From: memory(384, 576), To: to, At: h.o.Now}
+		h.o.Carried = model.PastDecision{Decision: back, From: memory(384, 576), To: to, At: h.o.Now}
 	})
 }
 
@@ -309,7 +309,7 @@ func TestKillDoesNotCountAgainstACPUScaleUp(t *testing.T) {
 	got, _ := effective(time.Minute, func(h *past) {
 		from, to := memory(512, 768), memory(512, 768)
 		to.Requests.CPU = 200
-		h.record.Spec.From, h.record.Spec.To, h.o.Size = plan.InAPI(from), plan.InAPI(to), to
+		h.record.Spec.From, h.record.Spec.To, h.o.Size = plan.SizeToAPI(from), plan.SizeToAPI(to), to
 		h.kill(30*time.Second, 768)
 	}).follow()
 	if got.Phase != v1alpha1.PhaseEffective {

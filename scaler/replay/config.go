@@ -27,8 +27,8 @@ type Config struct {
 	Profile Recommender                       // nil if there is no WorkloadProfile, which prevents scale-downs
 	Windows func(now time.Time) model.Maintenance
 	Freeze  func(now time.Time) model.Freeze
-	Turn    func(now time.Time) model.Turn     // the fleet's scale-down queue; nil never blocks
-	Tell    func(now time.Time, p *model.Plan) // called for each decision that would get a ScalingRecord
+	Turn    func(now time.Time) model.QueueState // the fleet's scale-down queue; nil never blocks
+	Tell    func(now time.Time, p *model.Plan)   // called for each decision that would get a ScalingRecord
 	// Thorough disables the fast path, so that every reconcile calls plan.Decide. It is slower, with the same results.
 	Thorough bool
 }

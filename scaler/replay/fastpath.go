@@ -40,7 +40,7 @@ func (r *Run) isSteady() bool {
 	if o.Metrics != "" || !r.crash.restartAt.IsZero() || r.needsScaleUp() {
 		return false
 	}
-	if _, watched := estimator.Watched(o, p); watched || plan.Debt(o, p) != "" {
+	if _, watched := estimator.RollbackWindow(o, p); watched || plan.RestartReason(o, p) != "" {
 		return false // The last scale-down may still be rolled back, or the pods need a restart.
 	}
 	for i := range cheapEstimators {
@@ -77,7 +77,7 @@ type decisionKey struct {
 	headroom    int64     // lower bound of the memory limit, for LIST requests
 	windows     model.Maintenance
 	freeze      model.Freeze
-	turn        model.Turn // the state in the fleet's scale-down queue
+	turn        model.QueueState // the state in the fleet's scale-down queue
 }
 
 // scaleDown is the proposed reduction of one resource.
@@ -97,7 +97,7 @@ func (r *Run) fillKey(key *decisionKey) {
 	key.steady, key.policy, key.size, key.killCount = true, r.configured, o.Size, r.killCount
 	key.cpu, key.memory, key.request = r.scaleDownOf(model.CPU), r.scaleDownOf(model.Memory), r.scaleDownOf(model.MemoryRequest)
 	if key.memory.to != 0 {
-		key.headroom = estimator.ListRoom(o, p).Value
+		key.headroom = estimator.ListHeadroom(o, p).Value
 	}
 	if !key.isNoop() {
 		r.observeSchedules()
@@ -137,7 +137,7 @@ var roundingMargin = model.Amounts{CPU: 20, Memory: 2 << 20}
 func (r *Run) reuseDecision(key *decisionKey) {
 	r.observed.Idle = r.nextIdle
 	if key.isNoop() {
-		r.recheck, r.blockedBy, r.dryRun, r.queuedSize, r.expiry = 0, "", model.Stay, model.Size{}, time.Time{}
+		r.recheck, r.blockedBy, r.dryRun, r.queuedSize, r.expiry = 0, "", model.NoChange, model.Size{}, time.Time{}
 		return
 	}
 	if !r.blockedUntil.IsZero() {

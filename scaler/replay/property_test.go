@@ -51,7 +51,9 @@ func randomLife(seed uint64) (Component, Config, time.Duration, []Demand) {
 		}
 	}
 	if one(4) {
-		config.Turn = func(now time.Time) model.Turn { return model.Turn{Open: now.Hour()%2 == 0, Says: "others are safer"} }
+		config.Turn = func(now time.Time) model.QueueState {
+			return model.QueueState{Open: now.Hour()%2 == 0, Says: "others are safer"}
+		}
 	}
 	return c, config, []time.Duration{time.Minute, 5 * time.Minute, 5 * time.Minute, 30 * time.Minute}[d.IntN(4)], randomNeeds(d)
 }

@@ -180,7 +180,7 @@ func (r *Run) refreshTimestamps() {
 // recordDecision adds a plan to the history and the totals, in place of writing a ScalingRecord.
 func (r *Run) recordDecision(p *model.Plan) {
 	r.recheck = p.Recheck
-	r.queuedSize, r.dryRun = p.Lower, model.Stay
+	r.queuedSize, r.dryRun = p.Lower, model.NoChange
 	r.recordBlock(p.Held)
 	if p.DryRun {
 		r.dryRun = p.Decision
@@ -192,7 +192,7 @@ func (r *Run) recordDecision(p *model.Plan) {
 	d.Stored = true
 	if p.DryRun {
 		r.totals.Would++ // counts dry runs
-	} else if _, watched := estimator.Watched(&r.observed, &r.policy); watched && d.Undoes(&r.observed.Lowered) {
+	} else if _, watched := estimator.RollbackWindow(&r.observed, &r.policy); watched && d.Undoes(&r.observed.Lowered) {
 		r.totals.Regrets++ // The decision rolls back the last scale-down (Lowered).
 	}
 	r.observed.Remember(d)
@@ -234,7 +234,7 @@ func (r *Run) apply(p *model.Plan) {
 		r.restartPods()
 	case model.Follow: // a lower request that tracks the daily load
 		r.totals.Down++
-	case model.Stay, model.Hold: // nothing to apply
+	case model.NoChange, model.Hold: // nothing to apply
 	}
 	r.resize(p.To)
 	if p.Decision == model.Down {

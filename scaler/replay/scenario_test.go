@@ -70,8 +70,8 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	// turn after=72h, and why it has to wait until then.
 	"turn": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		until := start.Add(duration(t, d, "after"))
-		w.config.Turn = func(now time.Time) model.Turn {
-			return model.Turn{Open: !now.Before(until), Says: d.Input, Until: until}
+		w.config.Turn = func(now time.Time) model.QueueState {
+			return model.QueueState{Open: !now.Before(until), Says: d.Input, Until: until}
 		}
 		return ""
 	},
@@ -135,7 +135,7 @@ func travel(t *testing.T, w *world, d *datadriven.TestData) string {
 		s := w.run.Advance(step, Demand{Unknown: unknown, CPU: cpu[0] + (cpu[1]-cpu[0])*k/n, Memory: memory[0] + (memory[1]-memory[0])*k/n})
 		if s.Kills+s.Up+s.Down+s.Restarts > 0 {
 			fmt.Fprintf(&w.told, "%s kills %d, up %d, down %d, restarts %d, regrets %d: memory %s, cpu %s\n", since(s.At), s.Kills, s.Up, s.Down, s.Restarts, s.Regrets,
-				model.Short(model.Memory, s.Size.Amount(model.Memory)), model.Short(model.CPU, s.Size.Amount(model.CPU)))
+				model.FormatAmount(model.Memory, s.Size.Amount(model.Memory)), model.FormatAmount(model.CPU, s.Size.Amount(model.CPU)))
 		}
 		if s.Held != held {
 			fmt.Fprintf(&w.told, "%s held by %q\n", since(s.At), s.Held)

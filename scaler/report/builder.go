@@ -23,7 +23,7 @@ import (
 type Options struct {
 	Namespace string // namespace of the ClusterScalers; empty for all
 	From, To  time.Time
-	By        []string // groupings; see CheckBy
+	By        []string // groupings; see ValidateGrouping
 	Top       int      // maximum length of each list
 }
 

@@ -25,8 +25,8 @@ type Difference struct {
 	Components int       `json:"components"` // those with usage data
 	Ruled      int       `json:"ruled"`      // components whose settings change
 	Differing  int       `json:"differing"`  // components whose outcome changes
-	Old        Side      `json:"old"`
-	New        Side      `json:"new"`
+	Old        Totals    `json:"old"`
+	New        Totals    `json:"new"`
 	// Riskiest lists the differing components by risk. More counts those that are omitted.
 	Riskiest []ComponentDifference `json:"riskiest"`
 	More     int                   `json:"more"`
@@ -35,8 +35,8 @@ type Difference struct {
 	Unknown  []string `json:"unknown,omitempty"`
 }
 
-// Side has the totals of a simulation under one policy, the old or the new. Regrets counts rollbacks.
-type Side struct {
+// Totals has the totals of a simulation under one policy, the old or the new. Regrets counts rollbacks.
+type Totals struct {
 	CoreHours          float64         `json:"coreHours"` // requested, over all replicas
 	GiBHours           float64         `json:"gibHours"`
 	Kills              int             `json:"oomKills"`
@@ -56,9 +56,9 @@ type Hold struct {
 	Seconds int64 `json:"seconds"`
 }
 
-// SideOf converts the totals of a replay.
-func SideOf(t *replay.Totals) Side {
-	s := Side{
+// TotalsOf converts the totals of a replay.
+func TotalsOf(t *replay.Totals) Totals {
+	s := Totals{
 		CoreHours: t.Requests.CoreHours(), GiBHours: t.Requests.GiBHours(), Kills: t.Kills,
 		ShortMemorySeconds: int64(t.Short.Memory.Seconds()), ShortCPUSeconds: int64(t.Short.CPU.Seconds()),
 		Up: t.Up, Down: t.Down, Restarts: t.Restarts, Regrets: t.Regrets, DryRuns: t.Would, Holds: map[string]Hold{},
@@ -71,7 +71,7 @@ func SideOf(t *replay.Totals) Side {
 
 // Outcome is the result for one component under one policy. Says describes it.
 type Outcome struct {
-	Side
+	Side                  // the Totals
 	From   v1alpha1.Size  `json:"from"`
 	To     v1alpha1.Size  `json:"to"`
 	Lowest model.Amounts  `json:"-"` // the smallest size during the replay
@@ -134,12 +134,12 @@ func (c *Outcome) description() string {
 		if text != "" {
 			text += ", "
 		}
-		text += string(r) + " " + model.Short(r, from)
+		text += string(r) + " " + model.FormatAmount(r, from)
 		if from != to {
-			text += " -> " + model.Short(r, to)
+			text += " -> " + model.FormatAmount(r, to)
 		}
 		if least := c.Lowest.Of(r); r != model.MemoryRequest && least < min(from, to) {
-			text += " (lowest " + model.Short(r, least) + ")"
+			text += " (lowest " + model.FormatAmount(r, least) + ")"
 		}
 	}
 	if c.Kills > 0 {
@@ -150,13 +150,13 @@ func (c *Outcome) description() string {
 
 // Riskier sorts by added OOM kills, downtime, rollbacks, CPU shortage and restarts, then by the change in requests.
 func Riskier(a, b *ComponentDifference) int {
-	increase := func(d *ComponentDifference, metric func(*Side) int64) int64 {
+	increase := func(d *ComponentDifference, metric func(*Totals) int64) int64 {
 		return max(metric(&d.New.Side)-metric(&d.Old.Side), 0)
 	}
-	for _, metric := range [...]func(*Side) int64{
-		func(s *Side) int64 { return int64(s.Kills) }, func(s *Side) int64 { return s.ShortMemorySeconds },
-		func(s *Side) int64 { return int64(s.Regrets) },
-		func(s *Side) int64 { return s.ShortCPUSeconds }, func(s *Side) int64 { return int64(s.Restarts) },
+	for _, metric := range [...]func(*Totals) int64{
+		func(s *Totals) int64 { return int64(s.Kills) }, func(s *Totals) int64 { return s.ShortMemorySeconds },
+		func(s *Totals) int64 { return int64(s.Regrets) },
+		func(s *Totals) int64 { return s.ShortCPUSeconds }, func(s *Totals) int64 { return int64(s.Restarts) },
 	} {
 		if order := cmp.Compare(increase(b, metric), increase(a, metric)); order != 0 {
 			return order

@@ -48,19 +48,19 @@ func (d *Difference) totalsTable() render.Table {
 	}
 	for _, metric := range [...]struct {
 		name   string
-		value  func(*Side) float64
+		value  func(*Totals) float64
 		format func(float64) string
 	}{
-		{"core-hours requested", func(s *Side) float64 { return s.CoreHours }, decimal},
-		{"GiB-hours requested", func(s *Side) float64 { return s.GiBHours }, decimal},
-		{"OOM kills", func(s *Side) float64 { return float64(s.Kills) }, integer},
-		{"minutes down after OOM kills", func(s *Side) float64 { return float64(s.ShortMemorySeconds) / 60 }, decimal},
-		{"hours above the CPU request", func(s *Side) float64 { return float64(s.ShortCPUSeconds) / 3600 }, decimal},
-		{"scale-ups", func(s *Side) float64 { return float64(s.Up) }, integer},
-		{"scale-downs", func(s *Side) float64 { return float64(s.Down) }, integer},
-		{"rollbacks", func(s *Side) float64 { return float64(s.Regrets) }, integer},
-		{"restarts", func(s *Side) float64 { return float64(s.Restarts) }, integer},
-		{"dry-run decisions", func(s *Side) float64 { return float64(s.DryRuns) }, integer},
+		{"core-hours requested", func(s *Totals) float64 { return s.CoreHours }, decimal},
+		{"GiB-hours requested", func(s *Totals) float64 { return s.GiBHours }, decimal},
+		{"OOM kills", func(s *Totals) float64 { return float64(s.Kills) }, integer},
+		{"minutes down after OOM kills", func(s *Totals) float64 { return float64(s.ShortMemorySeconds) / 60 }, decimal},
+		{"hours above the CPU request", func(s *Totals) float64 { return float64(s.ShortCPUSeconds) / 3600 }, decimal},
+		{"scale-ups", func(s *Totals) float64 { return float64(s.Up) }, integer},
+		{"scale-downs", func(s *Totals) float64 { return float64(s.Down) }, integer},
+		{"rollbacks", func(s *Totals) float64 { return float64(s.Regrets) }, integer},
+		{"restarts", func(s *Totals) float64 { return float64(s.Restarts) }, integer},
+		{"dry-run decisions", func(s *Totals) float64 { return float64(s.DryRuns) }, integer},
 	} {
 		before, after := metric.value(&d.Old), metric.value(&d.New)
 		difference := metric.format(after - before)

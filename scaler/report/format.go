@@ -17,7 +17,7 @@ func formatPending(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
 	var parts []string
 	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas} {
 		if a, b := from.Amount(r), to.Amount(r); a != b {
-			parts = append(parts, fmt.Sprintf("%s %s -> %s", r, model.Short(r, a), model.Short(r, b)))
+			parts = append(parts, fmt.Sprintf("%s %s -> %s", r, model.FormatAmount(r, a), model.FormatAmount(r, b)))
 		}
 	}
 	text := c.Name + ": " + strings.Join(parts, ", ")

@@ -12,8 +12,8 @@ type grouping func(*component) string
 // byLabel is the prefix of a grouping by label.
 const byLabel = "label="
 
-// CheckBy validates a grouping: namespace, owner, component or label=<key>.
-func CheckBy(by string) error {
+// ValidateGrouping validates a grouping: namespace, owner, component or label=<key>.
+func ValidateGrouping(by string) error {
 	_, err := parseBy(by)
 	return err
 }

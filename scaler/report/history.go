@@ -69,7 +69,7 @@ func (h *History) appliedResizes() (all []*v1alpha1.ScalingRecord) {
 		switch r.Status.Phase {
 		case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld:
 		default:
-			if category := record.CategoryOf(r); category == record.Resize || category == record.StepDown {
+			if category := record.CategoryOf(r); category == record.Resize || category == record.ScaleDown {
 				all = append(all, r)
 			}
 		}

@@ -22,7 +22,7 @@ import (
 var pageFile = flag.String("page", "", "where the page of a made-up fleet is written, to be looked at")
 
 func sized(cpu, memory, limit int64) v1alpha1.Size {
-	return plan.InAPI(model.Size{Requests: model.Amounts{CPU: cpu, Memory: memory << 20}, Limits: model.Amounts{Memory: limit << 20}})
+	return plan.SizeToAPI(model.Size{Requests: model.Amounts{CPU: cpu, Memory: memory << 20}, Limits: model.Amounts{Memory: limit << 20}})
 }
 
 func ago(d time.Duration) metav1.MicroTime { return metav1.NewMicroTime(now.Add(-d)) }

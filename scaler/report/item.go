@@ -31,7 +31,7 @@ func (b *Builder) reportSaving(comp *component, c change, item Item) {
 		return
 	}
 	item.Namespace, item.Tenant, item.Scaler = comp.tenant.namespace, comp.tenant.name, comp.tenant.scaler
-	item.Component, item.Saved = comp.name, plan.InAPI(c.saved)
+	item.Component, item.Saved = comp.name, plan.SizeToAPI(c.saved)
 	for _, l := range comp.lines[1:] { // The first line is the fleet's total.
 		item.Groups = append(item.Groups, truncate(l.name))
 	}

@@ -31,7 +31,7 @@ func (l *line) count(comp *component) {
 
 func (l *line) toAPI() v1alpha1.ReportLine {
 	return v1alpha1.ReportLine{
-		Name: truncate(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.InAPI(l.requested),
+		Name: truncate(l.name), Tenants: int32(len(l.seen)), Components: int32(l.components), Requested: plan.SizeToAPI(l.requested),
 		Done: l.applied.toAPI(), Would: l.pending.toAPI(), Held: l.blocked.toAPI(),
 		Regrets: int32(l.rollbacks), Escalated: int32(l.escalated), Degraded: int32(l.degraded),
 		Failed: int32(l.failed), OOMKills: int32(l.kills), DryRunRescues: int32(l.dryRunRescues),
@@ -101,7 +101,7 @@ func (c *change) addReplicaChange(from, to model.Size) {
 func (c *change) toAPI() v1alpha1.ReportChange {
 	return v1alpha1.ReportChange{
 		Changes: int32(c.up + c.down + c.restarts), Up: int32(c.up), Down: int32(c.down), Restarts: int32(c.restarts),
-		Added: plan.InAPI(c.added), Saved: plan.InAPI(c.saved),
+		Added: plan.SizeToAPI(c.added), Saved: plan.SizeToAPI(c.saved),
 	}
 }
 

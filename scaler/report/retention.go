@@ -24,8 +24,8 @@ type retained struct {
 
 func (kept *retained) add(r *v1alpha1.ScalingRecord, o *Options) {
 	kept.exists = true
-	if r.Spec.DecidedAt.Time.Before(o.From) { // A record that may outlive newer ones (Lingers) proves nothing.
-		kept.complete = kept.complete || !record.Lingers(r, o.To.Sub(r.Spec.DecidedAt.Time))
+	if r.Spec.DecidedAt.Time.Before(o.From) { // A record that may outlive newer ones proves nothing.
+		kept.complete = kept.complete || !record.OutlivesNewer(r, o.To.Sub(r.Spec.DecidedAt.Time))
 	} else {
 		kept.records++
 	}
@@ -46,8 +46,8 @@ func (b *Builder) countPruned() (applied, unapplied int) {
 				return remaining.records > 0 && !remaining.complete &&
 					(span > limits.MaxAge || int(remaining.records) >= limits.Limit(categories, span))
 			}
-			applied += oneIf(pruned(record.Resize) || pruned(record.StepDown) || pruned(record.Restart))
-			unapplied += oneIf(pruned(record.Nothing)) // the category of dry runs, and of blocked and failed changes
+			applied += oneIf(pruned(record.Resize) || pruned(record.ScaleDown) || pruned(record.Restart))
+			unapplied += oneIf(pruned(record.NotApplied)) // the category of dry runs, and of blocked and failed changes
 		}
 	}
 	return applied, unapplied

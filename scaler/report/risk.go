@@ -141,7 +141,7 @@ func (b *Builder) topTenants(score func(*tenant) float64) (found v1alpha1.Report
 func (t *tenant) toAPI() v1alpha1.ReportTenant {
 	result := v1alpha1.ReportTenant{
 		Namespace: t.namespace, Name: t.name, Scaler: t.scaler, Risk: t.risk(), Risks: t.topReasons(),
-		Added: plan.InAPI(t.pending.added), Saved: plan.InAPI(t.pending.saved),
+		Added: plan.SizeToAPI(t.pending.added), Saved: plan.SizeToAPI(t.pending.saved),
 	}
 	for _, s := range slices.Sorted(slices.Values(t.steps))[:min(len(t.steps), 6)] {
 		result.Steps = append(result.Steps, truncate(s))

@@ -50,7 +50,7 @@ func (s *Simulation) Bounds(ctx context.Context, r *snapshot.Reader, revision *R
 func (result *replayResult) blockingBounds(scaler *snapshot.Scaler, component string, config *rules) (all []Bound) {
 	for i := range result.finalPlan.Verdicts {
 		v := &result.finalPlan.Verdicts[i]
-		if !v.Held || v.Guard != plan.Bounds || v.Resource == model.Replicas {
+		if !v.Held || v.Guard != plan.BoundsGuard || v.Resource == model.Replicas {
 			continue
 		}
 		b := Bound{

@@ -81,7 +81,7 @@ func fleetOf(all []v1alpha1.ScalingPolicy) (result v1alpha1.FleetPolicy, from st
 	for i := range all {
 		pointers[i] = &all[i]
 	}
-	if p := fleet.Chosen(pointers); p != nil {
+	if p := fleet.SelectPolicy(pointers); p != nil {
 		return *p.Spec.Fleet, policy.Name(p)
 	}
 	return result, policy.Defaults

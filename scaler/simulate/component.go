@@ -71,11 +71,11 @@ type replayResult struct {
 
 func (result *replayResult) toReport() report.Outcome {
 	converted := report.Outcome{
-		Side: report.SideOf(&result.totals), From: plan.InAPI(result.from), To: plan.InAPI(result.to),
+		Side: report.TotalsOf(&result.totals), From: plan.SizeToAPI(result.from), To: plan.SizeToAPI(result.to),
 		Lowest: result.lowest, Killed: result.firstKill,
 	}
 	if held := result.finalPlan.Held; held != nil {
-		converted.Held = &report.BlockedChange{Guard: held.Guard, Says: held.Says, Wants: plan.InAPI(result.finalPlan.Wants)}
+		converted.Held = &report.BlockedChange{Guard: held.Guard, Says: held.Says, Wants: plan.SizeToAPI(result.finalPlan.Wants)}
 	}
 	return converted
 }

@@ -90,7 +90,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 			if b.Wants == 0 {
 				return
 			}
-			fmt.Fprintf(&out, "%s/%s %s: bounds.%s.%s is %s (%s), wanted is %s\n", b.Namespace, b.Scaler, b.Component, b.Which, b.Resource, model.Short(b.Resource, b.Has), b.From, model.Short(b.Resource, b.Wants))
+			fmt.Fprintf(&out, "%s/%s %s: bounds.%s.%s is %s (%s), wanted is %s\n", b.Namespace, b.Scaler, b.Component, b.Which, b.Resource, model.FormatAmount(b.Resource, b.Has), b.From, model.FormatAmount(b.Resource, b.Wants))
 		}))
 		return out.String()
 	},

@@ -40,9 +40,9 @@ type outcome struct {
 	replicaScaled int // components with replica autoscaling
 	partial       int // ClusterScalers whose usage came from a partial response
 	differences   []report.ComponentDifference
-	unknown       []string // components without usage data, each with the reason
+	missingUsage  []string // components without usage data, each with the reason
 	notes
-	downs map[time.Time]int // scale-downs under the new policy
+	scaleDowns map[time.Time]int // scale-downs under the new policy
 }
 
 // Run replays a snapshot with and without a change. The result is deterministic.
@@ -54,7 +54,7 @@ func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*r
 	before := policiesIn(r.Policies)
 	after := c.apply(before)
 	scalers := byName(c.Scalers)
-	sum := outcome{applied: map[objectKey]bool{}, downs: map[time.Time]int{}}
+	sum := outcome{applied: map[objectKey]bool{}, scaleDowns: map[time.Time]int{}}
 	sum.addPolicies(before, after, r.From)
 	var err error
 	d.Scalers, err = forEachScaler(ctx, s, r, func(scaler *snapshot.Scaler) outcome {
@@ -63,7 +63,7 @@ func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*r
 	if err != nil {
 		return nil, err
 	}
-	sum.caveats.add(fleetCaveats(before, after, sum.downs)...)
+	sum.caveats.add(fleetCaveats(before, after, sum.scaleDowns)...)
 	return d, s.summarize(d, c, &sum)
 }
 
@@ -101,7 +101,7 @@ func forEachScaler[T any](ctx context.Context, s *Simulation, r *snapshot.Reader
 func (s *Simulation) simulateScaler(
 	h *snapshot.Header, scaler *snapshot.Scaler, scalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy,
 ) outcome {
-	o := outcome{downs: map[time.Time]int{}}
+	o := outcome{scaleDowns: map[time.Time]int{}}
 	if scaler.Partial {
 		o.partial = 1
 	}
@@ -113,7 +113,7 @@ func (s *Simulation) simulateScaler(
 	for i := range scaler.Components {
 		component := &scaler.Components[i]
 		if reason := component.Unknown; reason != "" {
-			o.unknown = append(o.unknown, fmt.Sprintf("%s of %s/%s: %s", component.Name, scaler.Namespace, scaler.Name, reason))
+			o.missingUsage = append(o.missingUsage, fmt.Sprintf("%s of %s/%s: %s", component.Name, scaler.Namespace, scaler.Name, reason))
 			continue
 		}
 		oldRules, newRules := rulesOf(oldLayers, component.Name), rulesOf(newLayers, component.Name)
@@ -122,7 +122,7 @@ func (s *Simulation) simulateScaler(
 		o.components++
 		o.old.Add(&oldRun.totals)
 		o.new.Add(&newRun.totals)
-		if replicas := oldRules.policy.Replicas; replicas != (model.Count{}) && replicas == newRules.policy.Replicas {
+		if replicas := oldRules.policy.Replicas; replicas != (model.ReplicaRange{}) && replicas == newRules.policy.Replicas {
 			o.replicaScaled++
 		}
 		if !oldRules.equal(&newRules) {
@@ -130,7 +130,7 @@ func (s *Simulation) simulateScaler(
 			o.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)
 		}
 		for _, at := range newRun.downs {
-			o.downs[at]++
+			o.scaleDowns[at]++
 		}
 		diff.Old, diff.New = oldRun.toReport(), newRun.toReport()
 		if diff.Old.Differs(&diff.New) {
@@ -150,10 +150,10 @@ func (o *outcome) add(other *outcome) {
 	o.replicaScaled += other.replicaScaled
 	o.partial += other.partial
 	o.merge(&other.notes)
-	for at, n := range other.downs {
-		o.downs[at] += n
+	for at, n := range other.scaleDowns {
+		o.scaleDowns[at] += n
 	}
-	o.differences, o.unknown = append(o.differences, other.differences...), append(o.unknown, other.unknown...)
+	o.differences, o.missingUsage = append(o.differences, other.differences...), append(o.missingUsage, other.missingUsage...)
 }
 
 // summarize fills in the report from the sum of all outcomes.
@@ -164,15 +164,15 @@ func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) er
 	case len(unmatched) > 0 && len(unmatched) == len(c.Policies)+len(c.Scalers):
 		return fmt.Errorf("the new policy applies to nothing in the snapshot: %s",
 			strings.Join(unmatched[:min(len(unmatched), maxMessages)], "; "))
-	case sum.components == 0 && len(sum.unknown) > 0:
-		return fmt.Errorf("no usage data for any component (%d in total); for example, %s", len(sum.unknown), sum.unknown[0])
+	case sum.components == 0 && len(sum.missingUsage) > 0:
+		return fmt.Errorf("no usage data for any component (%d in total); for example, %s", len(sum.missingUsage), sum.missingUsage[0])
 	case sum.components == 0:
 		return errors.New("the snapshot contains no components")
 	}
 	d.Wrong = sum.newProblems.list(&sum.oldProblems, maxMessages) // problems that only the new policies have
 	d.Unplayed = sum.caveats.list(&messageSet{}, maxMessages)     // changed settings that are not simulated
 	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences)
-	d.Old, d.New = report.SideOf(&sum.old), report.SideOf(&sum.new)
+	d.Old, d.New = report.TotalsOf(&sum.old), report.TotalsOf(&sum.new)
 	slices.SortFunc(sum.differences, func(a, b report.ComponentDifference) int { return report.Riskier(&a, &b) })
 	top := min(max(s.Top, 0), len(sum.differences))
 	d.Riskiest, d.More = sum.differences[:top:top], len(sum.differences)-top
@@ -184,9 +184,9 @@ func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) er
 
 // accuracyWarnings lists the missing data and the simplifications that affect the totals.
 func (o *outcome) accuracyWarnings() (warnings []string) {
-	if n := len(o.unknown); n > 0 {
+	if n := len(o.missingUsage); n > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s without usage data excluded from the totals; for example, %s",
-			render.Count(n, "component"), o.unknown[0]))
+			render.Count(n, "component"), o.missingUsage[0]))
 	}
 	if missing := o.old.Unseen; missing > 0 {
 		warnings = append(warnings, fmt.Sprintf("usage data is missing for %.1f%% of the time", 100*missing.Hours()/o.old.Time.Hours()))

@@ -200,7 +200,7 @@ func exceededLimit(m *MaxScale, s *model.Scale) string {
 func describeLimit(dimension string, limit int64) string {
 	switch dimension {
 	case "bytes":
-		return model.Short(model.Memory, limit) + " in etcd"
+		return model.FormatAmount(model.Memory, limit) + " in etcd"
 	case "requests":
 		return fmt.Sprintf("%d requests/s", limit)
 	}

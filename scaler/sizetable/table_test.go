@@ -42,7 +42,7 @@ func floor(t *testing.T, table *Table, d *datadriven.TestData) string {
 	}
 	s.Bytes <<= 20
 	least, row := table.Floor(d.CmdArgs[0].Key, &s)
-	return fmt.Sprintf("%s %s: %s", model.Short(model.CPU, least.CPU), model.Short(model.Memory, least.Memory), row)
+	return fmt.Sprintf("%s %s: %s", model.FormatAmount(model.CPU, least.CPU), model.FormatAmount(model.Memory, least.Memory), row)
 }
 
 // Users read the default first: each row names its source, and the smallest tenant's floor is below its initial preset.

@@ -44,11 +44,11 @@ func findWorkload(sets []*set, name string) *workload {
 
 func formatChange(r model.Resource, from, to model.Amounts) string {
 	if from.Of(r) == to.Of(r) {
-		return model.Short(r, to.Of(r))
+		return model.FormatAmount(r, to.Of(r))
 	}
-	return model.Short(r, from.Of(r)) + " -> " + model.Short(r, to.Of(r))
+	return model.FormatAmount(r, from.Of(r)) + " -> " + model.FormatAmount(r, to.Of(r))
 }
 
 func formatAmounts(cpu, memory int64) string {
-	return model.Short(model.CPU, cpu) + " " + model.Short(model.Memory, memory)
+	return model.FormatAmount(model.CPU, cpu) + " " + model.FormatAmount(model.Memory, memory)
 }

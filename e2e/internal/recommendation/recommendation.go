@@ -12,7 +12,7 @@ import (
 )
 
 // Of returns what the cluster-scaler reads of one resource, except for the recent peaks.
-func Of(c *history.Container, r history.Resource, advice *estimator.Limited, now time.Time) model.Recommendation {
+func Of(c *history.Container, r history.Resource, advice *estimator.BoundedRecommendation, now time.Time) model.Recommendation {
 	summary := c.Summary(r, now)
 	return model.Recommendation{
 		Target:   roundUp(r, advice.Target),

@@ -134,7 +134,7 @@ func (t *Tracker) deletePolicy(p *v1alpha1.ScalingPolicy) {
 
 func (t *Tracker) selectPolicy() {
 	t.policy, t.dirty = t.defaults, true
-	t.activePolicy = fleet.Chosen(slices.Collect(maps.Values(t.policies)))
+	t.activePolicy = fleet.SelectPolicy(slices.Collect(maps.Values(t.policies)))
 	if t.activePolicy != nil {
 		t.policy = t.defaults.With(t.activePolicy.Spec.Fleet)
 	}

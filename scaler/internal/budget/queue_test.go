@@ -184,7 +184,7 @@ func TestRepeatedDryRunTakesOnePlace(t *testing.T) {
 // rolledBack returns the record of a scale-down that was rolled back an hour after it was decided.
 func rolledBack(decidedAt time.Time) *v1alpha1.ScalingRecord {
 	c := oversized("a", decidedAt)
-	c.decideWith(State{turn: model.Turn{Open: true}, fleetBudget: perHour(5)})
+	c.decideWith(State{turn: model.QueueState{Open: true}, fleetBudget: perHour(5)})
 	r := c.record(v1alpha1.PhaseRegretted)
 	r.Status.Outcomes = []v1alpha1.Outcome{{Check: "watch", At: metav1.NewTime(decidedAt.Add(time.Hour))}}
 	return r

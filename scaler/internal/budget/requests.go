@@ -12,7 +12,7 @@ import (
 )
 
 // raisesRequest reports whether a decision raises a memory request without its limit, or a CPU request on a packed node.
-func raisesRequest(d *model.Decided) bool {
+func raisesRequest(d *model.PastDecision) bool {
 	memory := d.From.Limits.Memory == d.To.Limits.Memory && d.From.Requests.Memory < d.To.Requests.Memory
 	return d.Decision == model.Up && !d.DryRun && (memory || d.Source == model.SourcePacking)
 }

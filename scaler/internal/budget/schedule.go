@@ -25,7 +25,7 @@ const (
 // reschedule recomputes the queue if it is out of date, and returns the newly admitted components and the new
 // suspensions. It computes without the lock, so that no emergency scale-up waits for it, and discards the result if a
 // reservation was made meanwhile.
-func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions []fleet.Stop) {
+func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions []fleet.Suspension) {
 	t.mu.Lock()
 	t.expire(now)
 	if t.scheduled && !t.dirty && (t.schedule.Next.IsZero() || now.Before(t.schedule.Next)) {
@@ -88,7 +88,7 @@ func (t *Tracker) expire(now time.Time) {
 }
 
 // past returns the events that the scale-down budgets count. The caller holds the lock.
-func (t *Tracker) past(now time.Time) (past fleet.Past) {
+func (t *Tracker) past(now time.Time) (past fleet.History) {
 	eventAt := func(at time.Time, key fleet.Key) fleet.Event { return fleet.Event{At: at, Group: t.groupOf(key)} }
 	for _, e := range t.scaleDowns {
 		past.Downs = append(past.Downs, eventAt(e.at, e.key))
@@ -141,8 +141,8 @@ func (t *Tracker) copyCandidates(now time.Time, reservations []entry, sizeHint i
 }
 
 // turnsOf returns every candidate's queue state, and the queue positions that may scale down now.
-func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, open []*fleet.Place) {
-	turns = make(map[fleet.Key]model.Turn, len(s.Places))
+func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.QueueState, open []*fleet.QueuePosition) {
+	turns = make(map[fleet.Key]model.QueueState, len(s.Places))
 	for i := range s.Places {
 		place := &s.Places[i]
 		place.Turn.DryRun = place.DryRun
@@ -155,7 +155,7 @@ func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, open []*fleet.P
 }
 
 // admit starts admissionTimeout for each open position, and returns the newly open ones. The caller holds the lock.
-func (t *Tracker) admit(now time.Time, open []*fleet.Place) (admitted []fleet.Key) {
+func (t *Tracker) admit(now time.Time, open []*fleet.QueuePosition) (admitted []fleet.Key) {
 	admittedAt := map[fleet.Key]time.Time{}
 	for _, place := range open {
 		if !place.Told { // Told marks a dry run that has already been recorded.
@@ -170,12 +170,12 @@ func (t *Tracker) admit(now time.Time, open []*fleet.Place) (admitted []fleet.Ke
 }
 
 // newSuspensions returns the suspensions that the current schedule lacks. The caller holds the lock.
-func (t *Tracker) newSuspensions(stops []fleet.Stop, now time.Time) (added []fleet.Stop) {
+func (t *Tracker) newSuspensions(stops []fleet.Suspension, now time.Time) (added []fleet.Suspension) {
 	for _, stop := range stops {
 		if !t.scheduled && now.Sub(stop.Since) > time.Minute {
 			continue // the previous leader has reported it
 		}
-		same := func(other fleet.Stop) bool { return other.Fleet == stop.Fleet && other.Group == stop.Group }
+		same := func(other fleet.Suspension) bool { return other.Fleet == stop.Fleet && other.Group == stop.Group }
 		if !slices.ContainsFunc(t.schedule.Stops, same) {
 			added = append(added, stop)
 		}

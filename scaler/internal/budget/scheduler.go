@@ -113,9 +113,9 @@ func (s *Scheduler) Start(ctx context.Context) error {
 }
 
 // publish emits an event for each new suspension, and enqueues the ClusterScalers whose scale-downs were admitted.
-func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensions []fleet.Stop) {
+func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensions []fleet.Suspension) {
 	for _, stop := range suspensions {
-		ctrl.Log.WithName("fleet").Info("Scale-down suspended", "scope", stop.About(), "until", stop.Until, "reason", stop.Says)
+		ctrl.Log.WithName("fleet").Info("Scale-down suspended", "scope", stop.Scope(), "until", stop.Until, "reason", stop.Says)
 		s.recorder.Eventf(s.tracker.eventSubject(stop), nil, corev1.EventTypeWarning, "DownsStopped", "Scale",
 			"%s, until %s", stop.Says, stop.Until.UTC().Format("2006-01-02 15:04 MST"))
 	}
@@ -137,7 +137,7 @@ func (t *Tracker) dropPlaces() {
 
 // eventSubject returns the object for the event about a suspension: the ScalingPolicy that sets the budget, or else the
 // ClusterScaler with the latest rollback.
-func (t *Tracker) eventSubject(stop fleet.Stop) client.Object {
+func (t *Tracker) eventSubject(stop fleet.Suspension) client.Object {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.activePolicy != nil {

@@ -29,7 +29,7 @@ func RequestFor(scaler types.NamespacedName, o *model.Observed, p *model.Policy)
 
 // State is the part of the budgets and of the scale-down queue that affects one decision.
 type State struct {
-	turn                     model.Turn // the component's state in the scale-down queue
+	turn                     model.QueueState // the component's state in the scale-down queue
 	group                    string
 	replicaBlocked           string // why an added API server must wait, or ""
 	requestsBlocked          string // why a larger request must wait, or ""; set only by FullState

@@ -84,7 +84,7 @@ func TestEmergencyScaleUpUsesNoDisruptionBudget(t *testing.T) {
 // belowMinReplicas returns a component with one replica whose policy requires two.
 func belowMinReplicas(scaler string, now time.Time) *component {
 	c := oversized(scaler, now)
-	c.observed.Size.Replicas, c.policy.Replicas, c.policy.Down = 1, model.Count{Min: 2, Max: 3}, model.Off
+	c.observed.Size.Replicas, c.policy.Replicas, c.policy.Down = 1, model.ReplicaRange{Min: 2, Max: 3}, model.Off
 	return c
 }
 

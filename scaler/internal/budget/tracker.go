@@ -38,12 +38,12 @@ type Tracker struct {
 	lastExpiry     time.Time
 
 	schedule         fleet.Schedule
-	turns            map[fleet.Key]model.Turn // each candidate's state in the schedule
-	admittedAt       map[fleet.Key]time.Time  // when the queue admitted a scale-down that has not happened yet
-	missedAt         map[fleet.Key]time.Time  // when an admitted scale-down failed or timed out
-	scheduled        bool                     // the first schedule has been computed
-	dirty            bool                     // the schedule is out of date
-	reservationCount int                      // detects a reservation made while a schedule was computed
+	turns            map[fleet.Key]model.QueueState // each candidate's state in the schedule
+	admittedAt       map[fleet.Key]time.Time        // when the queue admitted a scale-down that has not happened yet
+	missedAt         map[fleet.Key]time.Time        // when an admitted scale-down failed or timed out
+	scheduled        bool                           // the first schedule has been computed
+	dirty            bool                           // the schedule is out of date
+	reservationCount int                            // detects a reservation made while a schedule was computed
 
 	silent bool // set by the Scheduler if another shard exports the queue's metrics and events
 }
@@ -104,7 +104,7 @@ func NewTracker(defaults fleet.Policy) *Tracker {
 		addedReplicas:  map[types.NamespacedName]entry{},
 		raisedRequests: map[types.NamespacedName]entry{},
 		dryRuns:        map[fleet.Key]dryRun{},
-		turns:          map[fleet.Key]model.Turn{},
+		turns:          map[fleet.Key]model.QueueState{},
 		admittedAt:     map[fleet.Key]time.Time{},
 		missedAt:       map[fleet.Key]time.Time{},
 		dirty:          true,

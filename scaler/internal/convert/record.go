@@ -34,10 +34,10 @@ func VerdictsToAPI(verdicts []model.Verdict) (out []v1alpha1.GuardVerdict) {
 }
 
 // DecisionFromRecord converts a ScalingRecord to the history entry that later decisions read.
-func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
+func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.PastDecision {
 	spec := &r.Spec
 	sizeWasWritten := r.Status.Phase != "" && r.Status.Phase != v1alpha1.PhaseDecided
-	d := model.Decided{
+	d := model.PastDecision{
 		Decision: model.Decision(spec.Decision),
 		DryRun:   spec.DryRun,
 		From:     SizeFromAPI(spec.From),
@@ -69,7 +69,7 @@ func BlockingGuard(spec *v1alpha1.ScalingRecordSpec) string {
 }
 
 // addOutcome copies what happened after the decision was applied.
-func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {
+func addOutcome(d *model.PastDecision, status *v1alpha1.ScalingRecordStatus) {
 	if status.EffectiveAt != nil {
 		d.Had = status.EffectiveAt.Time // when all pods first ran with the new size
 	}

@@ -91,7 +91,7 @@ func (m *Mapper) ForNamespace(ctx context.Context, o client.Object) []reconcile.
 
 // ForCompetitor maps a ClusterScaler to the others with the same target, one of which may now become active.
 func (m *Mapper) ForCompetitor(_ context.Context, o client.Object) []reconcile.Request {
-	return requestsFor(m.index.Competitors(o.(*v1alpha1.ClusterScaler)))
+	return requestsFor(m.index.WithSameTarget(o.(*v1alpha1.ClusterScaler)))
 }
 
 // Pods returns the event handler for pods.
@@ -123,7 +123,7 @@ func (h oomKillsFirst) Create(ctx context.Context, e event.CreateEvent, queue re
 func (m *Mapper) Policies() handler.EventHandler {
 	addSelected := func(queue requestQueue, policies ...client.Object) {
 		selected := slices.DeleteFunc(m.index.All(), func(cs *v1alpha1.ClusterScaler) bool {
-			selects := func(p client.Object) bool { return policy.Reaches(p.(*v1alpha1.ScalingPolicy), cs) }
+			selects := func(p client.Object) bool { return policy.Selects(p.(*v1alpha1.ScalingPolicy), cs) }
 			return !slices.ContainsFunc(policies, selects)
 		})
 		addInBatches(queue, requestsFor(selected))

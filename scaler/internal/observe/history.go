@@ -53,7 +53,7 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		last.To.Requests.CPU = min(last.To.Requests.CPU, cmp.Or(last.BoostedFrom, last.To.Requests.CPU))
 		o.Initial.Requests.CPU = obs.declaredCPU()
 	}
-	o.DateChanges()
+	o.RestoreChangeTimes()
 	if o.LastChange().To == o.Size || obs.Component.DryRunReason != "" {
 		return
 	}

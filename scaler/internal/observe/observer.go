@@ -170,8 +170,8 @@ func (obs *Observation) addSources(sources []source.Source, tenant types.Namespa
 	for _, s := range sources {
 		s.Look(source.Component{
 			Name: c.Name, Tenant: tenant, Home: c.Namespace, Container: c.Container, Pods: c.Pods, Selector: c.Selector,
-			Bears:            estimator.Bears(o, &obs.Policy), // the usage above which a scale-up is triggered
-			Follows:          cpuTrigger.Above >= 100,         // using the whole CPU request is normal
+			Bears:            estimator.ScaleUpThresholds(o, &obs.Policy), // the usage above which a scale-up is triggered
+			Follows:          cpuTrigger.Above >= 100,                     // using the whole CPU request is normal
 			NearLimitPercent: obs.Policy.Pressure.Threshold(),
 		}, o)
 	}

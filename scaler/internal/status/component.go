@@ -31,7 +31,7 @@ const (
 // build returns the component's entry in status.components.
 func (c *Component) build() v1alpha1.ScaledComponent {
 	obs, state, p := c.Observation, c.State, c.Plan
-	least, oldLeast := convert.AmountsToAPI(estimator.LeastRequests(state, &obs.Policy)), obs.Previous.LeastRequests
+	least, oldLeast := convert.AmountsToAPI(estimator.MinRequests(state, &obs.Policy)), obs.Previous.LeastRequests
 	s := v1alpha1.ScaledComponent{
 		Name:          obs.Component.Name,
 		TargetUID:     obs.Component.UID,

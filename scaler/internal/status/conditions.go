@@ -195,5 +195,5 @@ func capacityShortage(c *Component) string {
 }
 
 func formatRequests(s model.Size) string {
-	return model.Short(model.CPU, s.Requests.CPU) + " CPU and " + model.Short(model.Memory, s.Requests.Memory) + " memory"
+	return model.FormatAmount(model.CPU, s.Requests.CPU) + " CPU and " + model.FormatAmount(model.Memory, s.Requests.Memory) + " memory"
 }

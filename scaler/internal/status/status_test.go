@@ -192,11 +192,11 @@ func healthyInput() *Input {
 	size := model.Size{Requests: model.Amounts{CPU: 100}}
 	t := &target.Target{Components: []target.Component{{Name: "etcd"}}, Layers: policy.For(plan.Defaults(), cs, nil)}
 	state := &model.Observed{
-		Now: noon, Component: "etcd", Size: size, Carried: model.Decided{Decision: model.Up, To: size},
+		Now: noon, Component: "etcd", Size: size, Carried: model.PastDecision{Decision: model.Up, To: size},
 		Pods: []model.Pod{{Name: "etcd-0", Size: size, Actual: size, Running: true}},
 	}
 	observation := &observe.Observation{Component: &t.Components[0]}
-	c := Component{Observation: observation, Plan: &model.Plan{Decision: model.Stay}, State: state}
+	c := Component{Observation: observation, Plan: &model.Plan{Decision: model.NoChange}, State: state}
 	return &Input{Scaler: cs, Target: t, Components: []Component{c}, Now: noon}
 }
 

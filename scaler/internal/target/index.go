@@ -38,8 +38,8 @@ func (x Index) ForWorkloads(namespace string) []*v1alpha1.ClusterScaler {
 	return x.ForTenant(types.NamespacedName{Namespace: namespace, Name: anyWorkload})
 }
 
-// Competitors returns the other ClusterScalers that manage something that cs also manages.
-func (x Index) Competitors(cs *v1alpha1.ClusterScaler) []*v1alpha1.ClusterScaler {
+// WithSameTarget returns the other ClusterScalers that manage something that cs also manages.
+func (x Index) WithSameTarget(cs *v1alpha1.ClusterScaler) []*v1alpha1.ClusterScaler {
 	competitors := slices.DeleteFunc(x.lookup(targetKey(cs)), func(other *v1alpha1.ClusterScaler) bool {
 		return other.Name == cs.Name || sharedTarget(cs, other) == ""
 	})

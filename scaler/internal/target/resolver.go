@@ -59,7 +59,7 @@ func (r *Resolver) Resolve(ctx context.Context, cs *v1alpha1.ClusterScaler) (*Ta
 }
 
 func (r *Resolver) find(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
-	for _, other := range r.index.Competitors(cs) {
+	for _, other := range r.index.WithSameTarget(cs) {
 		if other.DeletionTimestamp.IsZero() && Older(other, cs) { // both would react to the same OOM kill
 			message := fmt.Sprintf("ClusterScaler %s already manages %s; delete one of the two ClusterScalers or "+
 				"remove the target from one",
@@ -78,7 +78,7 @@ func (r *Resolver) find(ctx context.Context, cs *v1alpha1.ClusterScaler, now tim
 func orphanFault(cs *v1alpha1.ClusterScaler, policies []v1alpha1.ScalingPolicy) Fault {
 	creator := cs.Annotations[v1alpha1.DiscoveredByAnnotation]
 	applies := func(p v1alpha1.ScalingPolicy) bool {
-		return p.Namespace+"/"+p.Name == creator && policy.Reaches(&p, cs)
+		return p.Namespace+"/"+p.Name == creator && policy.Selects(&p, cs)
 	}
 	if creator == "" || slices.ContainsFunc(policies, applies) {
 		return Fault{}

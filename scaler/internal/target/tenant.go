@@ -106,7 +106,7 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 			Replicas:       int(reported.Replicas),
 			Pods:           livePods(pods.Items, selector),
 			Selector:       selector,
-			ForeignManager: actuator.Foreign(tc, name),
+			ForeignManager: actuator.OtherManager(tc, name),
 			RestartedAt:    actuator.RestartedAt(tc, name),
 		}
 		if err := r.followMigration(ctx, &c, tc); err != nil {

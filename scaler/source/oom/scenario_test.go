@@ -29,7 +29,7 @@ func TestScenarios(t *testing.T) {
 			Source{}.Look(source.Component{Container: "etcd", Pods: pods}, o)
 			var all strings.Builder
 			for _, k := range o.Kills {
-				fmt.Fprintf(&all, "%s: %s at %s, with %s\n", k.Pod, k.Container, k.At.UTC().Format(time.TimeOnly), model.Short(model.Memory, k.Limit))
+				fmt.Fprintf(&all, "%s: %s at %s, with %s\n", k.Pod, k.Container, k.At.UTC().Format(time.TimeOnly), model.FormatAmount(model.Memory, k.Limit))
 			}
 			return cmp.Or(all.String(), "no kills")
 		})

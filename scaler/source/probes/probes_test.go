@@ -70,7 +70,7 @@ func withDispatcher(t *testing.T, n int, latency time.Duration, test func(*testi
 	})
 }
 
-func scaledDown(s *Source, i int, d model.Decided) {
+func scaledDown(s *Source, i int, d model.PastDecision) {
 	s.Look(source.Component{Tenant: key(i)}, &model.Observed{Now: time.Now(), Lowered: d})
 }
 
@@ -115,9 +115,9 @@ func TestRateLimitsALargeFleet(t *testing.T) {
 func TestScaledDownTenantIsProbedFirst(t *testing.T) {
 	withDispatcher(t, 1000, 0, func(t *testing.T, s *Source, run runFor) {
 		run(100 * time.Second)
-		scaledDown(s, 7, model.Decided{At: time.Now().Add(-time.Second)})
-		scaledDown(s, 8, model.Decided{At: time.Now().Add(-scaleDownWatch)})
-		scaledDown(s, 9, model.Decided{At: time.Now().Add(-time.Hour), Had: time.Now()})
+		scaledDown(s, 7, model.PastDecision{At: time.Now().Add(-time.Second)})
+		scaledDown(s, 8, model.PastDecision{At: time.Now().Add(-scaleDownWatch)})
+		scaledDown(s, 9, model.PastDecision{At: time.Now().Add(-time.Hour), Had: time.Now()})
 		counts := run(100 * time.Second)
 		if recent, old, late := counts[key(7)], counts[key(8)], counts[key(9)]; recent < 5 || recent > 9 || old > 2 || late < 5 {
 			t.Errorf("probes after a recent scale-down: %d; an old one: %d; one applied late: %d", recent, old, late)
@@ -133,7 +133,7 @@ func TestScaleDownAdvancesTheNextProbeUnlessOneIsRunning(t *testing.T) {
 	for latency, want := range map[time.Duration]int{0: 1, time.Hour: 0} {
 		withDispatcher(t, 1, latency, func(t *testing.T, s *Source, run runFor) {
 			run(time.Second)
-			scaledDown(s, 0, model.Decided{At: time.Now()})
+			scaledDown(s, 0, model.PastDecision{At: time.Now()})
 			if got := run(16 * time.Second)[key(0)]; got != want {
 				t.Errorf("with a latency of %s: %d probes in half a period, want %d", latency, got, want)
 			}

@@ -277,7 +277,7 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 	if _, err := tenant.Apply(ctx, tenant.Read(ctx, key), o.Name, change); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "Written to the TenantCluster, without a ScalingRecord or a quota check: %s\n", explain.FormatSize(plan.InAPI(size)))
+	fmt.Fprintf(out, "Written to the TenantCluster, without a ScalingRecord or a quota check: %s\n", explain.FormatSize(plan.SizeToAPI(size)))
 	return nil
 }
 

@@ -71,7 +71,7 @@ func (ro *reportOptions) check(flags *pflag.FlagSet) error {
 		return errors.New("--prometheus-url requires --output html, because only charts use it")
 	}
 	for _, by := range ro.groupBy {
-		if err := report.CheckBy(by); err != nil {
+		if err := report.ValidateGrouping(by); err != nil {
 			return fmt.Errorf("invalid --group-by: %w", err)
 		}
 	}

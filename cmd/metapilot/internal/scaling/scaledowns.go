@@ -128,7 +128,7 @@ func writeQueue(out *render.Text, f *scaler.Fleet, filter *queueFilter, now time
 	out.Table("", &table)
 }
 
-func (f *queueFilter) excludes(p fleet.Place) bool {
+func (f *queueFilter) excludes(p fleet.QueuePosition) bool {
 	return f.namespace != "" && p.Namespace != f.namespace || f.byGroup && p.Group != f.group ||
 		!f.selected.has(p.Namespace, p.Name)
 }

@@ -9,21 +9,21 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// Advise returns the CPU and memory recommendation for the named container, indexed by model.Resource. It runs the
+// Recommend returns the CPU and memory recommendation for the named container, indexed by model.Resource. It runs the
 // algorithm, applies Limit with the bounds in spec, and then enforces memoryPerCore. previous is the last published
 // recommendation. The controller and forecasts both call it, so that they cannot disagree.
-func Advise(
+func Recommend(
 	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
 	previous [model.Resources]Published,
-) (advice [model.Resources]Limited) {
-	return MemoryPolicy{}.Advise(c, a, spec, name, now, previous)
+) (advice [model.Resources]BoundedRecommendation) {
+	return MemoryPolicy{}.Recommend(c, a, spec, name, now, previous)
 }
 
-// Advise is like the package's Advise function, but applies the MemoryPolicy to memory.
-func (p MemoryPolicy) Advise(
+// Recommend is like the package's Recommend function, but applies the MemoryPolicy to memory.
+func (p MemoryPolicy) Recommend(
 	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
 	previous [model.Resources]Published,
-) (advice [model.Resources]Limited) {
+) (advice [model.Resources]BoundedRecommendation) {
 	rule := containerRule(spec, name)
 	bounds := [model.Resources]Bounds{
 		model.CPU:    {Min: millicores(rule.Min.CPU), Max: millicores(rule.Max.CPU)},
