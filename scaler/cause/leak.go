@@ -22,7 +22,7 @@ const (
 	peakInterval           = 30 * time.Minute
 )
 
-// leak detects memory usage that has grown linearly for hours without being released.
+// leak detects memory usage that has grown linearly for hours. Says is the finding, and Helps the remedy.
 func leak(d *detector) model.Cause {
 	since := d.obs.Profile.Memory.Since
 	if d.obs.Profile.Problem(d.obs.Now) != "" || since.IsZero() || d.obs.Now.Sub(since) < leakHistory {

@@ -81,14 +81,14 @@ func (d *detector) flows() (all []model.Flow, total float64, overloaded bool) {
 		}
 		for _, f := range r.APIServer.Flows {
 			total += f.Work
-			at := slices.IndexFunc(all, func(o model.Flow) bool { return o.Schema == f.Schema && o.Level == f.Level })
-			if at < 0 {
+			index := slices.IndexFunc(all, func(o model.Flow) bool { return o.Schema == f.Schema && o.Level == f.Level })
+			if index < 0 {
 				all = append(all, f)
 				continue
 			}
-			all[at].Requests += f.Requests
-			all[at].Work += f.Work
-			all[at].Rejected += f.Rejected
+			all[index].Requests += f.Requests
+			all[index].Work += f.Work
+			all[index].Rejected += f.Rejected
 		}
 	})
 	return all, total, overloaded

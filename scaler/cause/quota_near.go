@@ -13,7 +13,7 @@ const (
 	fragmentedBelow = 50
 )
 
-// quotaNear detects an etcd database that is about to reach its quota.
+// quotaNear detects an etcd database that is about to reach its quota. Says is the finding, and Helps the remedy.
 func quotaNear(d *detector) model.Cause {
 	c := model.Cause{
 		Memory: model.CannotHelp, Says: "the etcd database is close to its quota, at which etcd rejects writes",

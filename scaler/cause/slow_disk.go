@@ -17,15 +17,15 @@ const (
 
 var dedicatedEtcds = []string{"etcd-events", "etcd-leases", "etcd-pods"}
 
-// slowDisk detects high disk latency in etcd, or an API server that is slowed down by it.
+// slowDisk detects high disk latency in etcd, or an API server that it slows down. Says is the finding, Helps the fix.
 func slowDisk(d *detector) model.Cause {
 	c := model.Cause{
 		Says:  "etcd disk latency is high",
 		Helps: "give etcd a faster or dedicated disk",
 	}
 	// Beside has the tenant's other components. A client of etcd is judged by all etcds' disks, an etcd by its own.
-	if main := d.obs.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, d.obs.Component) {
-		etcd := slices.Clip(main)
+	if mainEtcd := d.obs.Beside["etcd"]; mainEtcd != nil && !slices.Contains(dedicatedEtcds, d.obs.Component) {
+		etcd := slices.Clip(mainEtcd)
 		for _, name := range dedicatedEtcds {
 			etcd = append(etcd, d.obs.Beside[name]...)
 		}
@@ -93,13 +93,13 @@ func (d *detector) diagnoseAPIServer(etcd []model.Pod, c model.Cause) model.Caus
 	for i := range etcd {
 		d.checkDisk(&etcd[i], &c)
 	}
-	waits := false
+	slowRequests := false
 	d.eachAPIServer(func(pod *model.Pod, r *model.Reading) {
 		if d.isSlow(r, &r.APIServer.Storage, slowStorage) {
-			waits, c.Evidence = true, append(c.Evidence, describeStorageLatency(pod, &r.APIServer.Storage))
+			slowRequests, c.Evidence = true, append(c.Evidence, describeStorageLatency(pod, &r.APIServer.Storage))
 		}
 	})
-	if c.Confidence == 0 || !waits {
+	if c.Confidence == 0 || !slowRequests {
 		return none
 	}
 	c.Confidence -= 10 // slow requests can have other causes

@@ -20,7 +20,7 @@ const (
 	minHungTime  = minCalls * slowMean
 )
 
-// slowWebhook detects an admission webhook that delays requests.
+// slowWebhook detects an admission webhook that delays requests. Says is the finding, and Helps the remedy.
 func slowWebhook(d *detector) model.Cause {
 	var c model.Cause
 	var slow []string
@@ -29,19 +29,19 @@ func slowWebhook(d *detector) model.Cause {
 		waiting, seats := 0.0, 0.0
 		for i := range r.APIServer.Webhooks {
 			w := &r.APIServer.Webhooks[i]
-			byMean, byTail, blocking := d.slowness(countOf(r, max(w.Calls, w.Latency.Count)), w.Latency.Mean, w.Latency.P99)
+			byMean, byP99, hanging := d.slowness(countOf(r, max(w.Calls, w.Latency.Count)), w.Latency.Mean, w.Latency.P99)
 			switch {
 			case byMean:
 				c.Confidence = max(c.Confidence, mediumConfidence+5)
-			case blocking:
+			case hanging:
 				c.Confidence = max(c.Confidence, mediumConfidence)
-			case byTail:
+			case byP99:
 				c.Confidence = max(c.Confidence, lowConfidence+5)
 			default:
 				continue
 			}
 			slow, waiting = append(slow, truncate(w.Name)), waiting+w.Calls*w.Latency.Mean.Seconds()
-			frequent = frequent || !blocking
+			frequent = frequent || !hanging
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s calls %s %.1f times/s: mean %s, p99 %s, %.1f/s failed or denied",
 				pod.Name, truncate(w.Name), w.Calls, ms(w.Latency.Mean), ms(w.Latency.P99), w.Rejected))
 		}
@@ -66,8 +66,8 @@ func slowWebhook(d *detector) model.Cause {
 	return c
 }
 
-// slowness reports in which ways a number of webhook calls was slow.
-func (d *detector) slowness(calls float64, mean, p99 time.Duration) (byMean, byTail, blocking bool) {
+// slowness reports whether a webhook is slow by its mean latency, by its p99, or because its few calls hang.
+func (d *detector) slowness(calls float64, mean, p99 time.Duration) (byMean, byP99, hanging bool) {
 	return calls >= minCalls && d.exceeds(mean.Seconds(), slowMean.Seconds()),
 		calls >= minP99Samples && d.exceeds(p99.Seconds(), slowCall.Seconds()),
 		calls >= minHungCalls && calls < minCalls && d.exceeds(calls*mean.Seconds(), minHungTime.Seconds())

@@ -8,13 +8,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// CPUFollowsLoad reports whether the CPU request tracks the daily load, as the policy's follow section configures. The request
-// must be quick and cheap to raise again, which requires usage metrics, in-place resizes and no CPU limit.
+// CPUFollowsLoad reports whether the CPU request tracks the daily load (follow.enabled). The request must be
+// quick and cheap to raise again, which requires usage metrics, in-place resizes and no CPU limit.
 func CPUFollowsLoad(o *model.Observed, p *model.Policy) bool {
 	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !packed(o, p, model.CPU)
 }
 
-// followTarget is the target utilization of a scale-up under follow, in percent.
+// followTarget is the target utilization in percent when a request that tracks the load is raised.
 const followTarget = 90
 
 // CPUSource returns the usage threshold for a CPU scale-up, and its target utilization. A request that follows the load

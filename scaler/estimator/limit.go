@@ -63,8 +63,8 @@ func limitFromPeer(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 }
 
-// ListHeadroom keeps memory headroom for large LIST requests, which an API server and etcd buffer until they are sent. A
-// burst of lists multiplies usage within seconds, so no limit is lowered below a multiple of the recommendation or of
+// ListHeadroom keeps memory headroom for large LIST requests, which an API server and etcd buffer until they are sent.
+// A burst of lists multiplies usage within seconds, so no limit is lowered below a multiple of the recommendation or of
 // the week's peak. With follow.enabled, the limit is also raised to that multiple of the recommendation.
 func ListHeadroom(o *model.Observed, p *model.Policy) model.Proposal {
 	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory

@@ -28,16 +28,16 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 	if limit == 0 {
 		return abstain(model.Memory, "the container has no memory limit to raise")
 	}
-	at := lastKillAt(kills, limit)
-	if at < 0 {
+	index := lastKillAt(kills, limit)
+	if index < 0 {
 		return abstain(model.Memory, "no OOM kill at the current limit")
 	}
-	last := kills[at]
+	last := kills[index]
 	if o.Now.Sub(last.At) > p.RepeatWithin {
 		return abstain(model.Memory, "the last OOM kill is older than estimators.oom.repeatWithin")
 	}
 	base := max(last.Limit, peak(o.Pods, model.Memory)) // the memory that is proven to be needed
-	level := escalations(kills[:at+1], p.RepeatWithin)
+	level := escalations(kills[:index+1], p.RepeatWithin)
 	factor := p.Factors[min(level, len(p.Factors))-1]
 	return model.Proposal{
 		Resource: model.Memory, Value: base / 100 * factor, Proven: base, Urgent: true,

@@ -92,23 +92,23 @@ func largestCPUDemand(o *model.Observed, others []model.Proposal) (demand *model
 
 // replicaForCPU adds a server only if the existing ones cannot grow, and the load is spread over them.
 func replicaForCPU(o *model.Observed, p *model.Policy, demand *model.Proposal, others []model.Proposal) model.Proposal {
-	capped, byNode := cpuCapped(o, p, demand, proposedCPU(others))
+	whyCapped, byNode := cpuCapped(o, p, demand, proposedCPU(others))
 	switch {
 	// Nothing caps the CPU, or a temporary boost already keeps the measured usage (Proven) within the threshold.
-	case capped == "", demand.Temporary && len(o.Boosts) > 0 && demand.Proven*100 <= boostedRequest(o)*boost.UsageTrigger(o, p).Above:
+	case whyCapped == "", demand.Temporary && len(o.Boosts) > 0 && demand.Proven*100 <= boostedRequest(o)*boost.UsageTrigger(o, p).Above:
 		return abstain(model.Replicas, "the existing API servers can still get the CPU that they need")
 	case byNode && peak(o.Pods, model.CPU) < minCPUForReplica && (o.Size.Limits.CPU == 0 || o.Size.Limits.CPU > minCPUForReplica):
 		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but its usage is too low to justify another replica",
-			capped))
+			whyCapped))
 	case demand.Source == string(model.CPU) && o.Now.Sub(demand.Signal) < p.CPU.For:
 		return abstain(model.Replicas, fmt.Sprintf("%s and has needed more for less than %s (sources.cpu.for)",
-			capped, model.ShortDuration(p.CPU.For)))
+			whyCapped, model.ShortDuration(p.CPU.For)))
 	}
 	if share := totalUtilization(o); share < p.CPUTarget {
 		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but all replicas together use only %d%% of their "+
-			"CPU requests; set goaway-chance in spec.apiServer.extraArgs to rebalance client connections", capped, share))
+			"CPU requests; set goaway-chance in spec.apiServer.extraArgs to rebalance client connections", whyCapped, share))
 	}
-	return addReplica(o, demand.Source, demand.Signal, capped+" and needs more: "+demand.Says)
+	return addReplica(o, demand.Source, demand.Signal, whyCapped+" and needs more: "+demand.Says)
 }
 
 // proposedCPU returns the largest CPU proposal, which is the one that package plan would apply.
@@ -168,16 +168,16 @@ func boostedRequest(o *model.Observed) int64 {
 
 // totalUtilization returns the CPU usage of all servers in percent of their requests.
 func totalUtilization(o *model.Observed) int64 {
-	var used, current int64
+	var used, requested int64
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; !pod.Terminating {
-			current += boostedRequest(o)
+			requested += boostedRequest(o)
 			if n := len(pod.Usage); n > 0 {
 				used += pod.Usage[n-1].CPU
 			}
 		}
 	}
-	return used * 100 / max(current, 1)
+	return used * 100 / max(requested, 1)
 }
 
 // TrackReplicas sets three times in next: since when APF seats are exhausted (Crowded), when all replicas were last

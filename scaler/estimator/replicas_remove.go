@@ -60,11 +60,11 @@ func whyAllNeeded(o *model.Observed, p *model.Policy) string {
 // ReplicaDidNotHelp reports whether the API server that was last added for APF seats should be removed: it failed its
 // outcome check, as many requests are still unserved, and the other servers can take over its load.
 func ReplicaDidNotHelp(o *model.Observed, p *model.Policy, causes []model.Cause) bool {
-	last, others := &o.Added, o.Size.Replicas-1 // Added is the last decision that added a replica.
-	if !last.Checked || last.Good || last.To.Replicas != o.Size.Replicas || others < max(p.Replicas.Min, int64(o.Asked), 1) {
+	added, remaining := &o.Added, o.Size.Replicas-1 // added.Checked and added.Good are its outcome check.
+	if !added.Checked || added.Good || added.To.Replicas != o.Size.Replicas || remaining < max(p.Replicas.Min, int64(o.Asked), 1) {
 		return false
 	}
-	return o.StillUnserved(last.Unserved) && memoryFits(o, p, others) && (bottleneckElsewhere(causes) || executingFits(o, others))
+	return o.StillUnserved(added.Unserved) && memoryFits(o, p, remaining) && (bottleneckElsewhere(causes) || executingFits(o, remaining))
 }
 
 // sufficientReplicas returns the fewest servers that cover the recent and the recommended CPU, memory and APF seats.

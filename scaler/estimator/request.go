@@ -46,17 +46,17 @@ func MinRequests(o *model.Observed, p *model.Policy) model.Amounts {
 	}
 	onPackedNodes := *o
 	onPackedNodes.Packed = o.Packed || !o.PodsOnly // Assume packing, unless another operator owns the pods.
-	least := func(r model.Resource) int64 {
-		if rule := ScaleDownRuleFor(&onPackedNodes, p, r); rule.Needs*100 < o.Size.Amount(r)*rule.Below {
+	minRequest := func(r model.Resource) int64 {
+		if rule := ScaleDownRuleFor(&onPackedNodes, p, r); rule.Needs*100 < o.Size.Amount(r)*rule.Below { // oversized
 			return rule.Worth // the recommended size
 		}
 		return o.Size.Requests.Of(r)
 	}
-	memory := least(model.MemoryRequest)
+	memory := minRequest(model.MemoryRequest)
 	if o.Size.Limits.Memory == 0 {
-		memory = max(least(model.Memory), p.Min.Memory, o.Override.Of(model.Memory))
+		memory = max(minRequest(model.Memory), p.Min.Memory, o.Override.Of(model.Memory))
 	}
-	return model.Amounts{CPU: max(least(model.CPU), p.Min.CPU, o.Override.Of(model.CPU)), Memory: memory}
+	return model.Amounts{CPU: max(minRequest(model.CPU), p.Min.CPU, o.Override.Of(model.CPU)), Memory: memory}
 }
 
 // cpuUnit is the granularity of CPU requests, in millicores.

@@ -16,7 +16,7 @@ var scalable = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest,
 // Rollback proposes the previous size if a component shows a symptom during the observation period after its last
 // scale-down, which is o.Lowered throughout this file. Back exempts the proposals from the maximum step.
 func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (all []model.Proposal) {
-	if _, watched := RollbackWindow(o, p); !watched {
+	if _, inWindow := RollbackWindow(o, p); !inWindow {
 		return nil
 	}
 	s := findSymptom(o, p, periods)
@@ -36,9 +36,9 @@ func Rollback(o *model.Observed, p *model.Policy, periods *model.IdlePeriods) (a
 	return all
 }
 
-// RollbackWindow reports whether the last scale-down is in its observation period, and until when. until is zero while the
-// pods do not have the smaller size yet.
-func RollbackWindow(o *model.Observed, p *model.Policy) (until time.Time, watched bool) {
+// RollbackWindow reports whether the last scale-down can still be rolled back, and until when. The time is zero while
+// the pods do not have the smaller size yet.
+func RollbackWindow(o *model.Observed, p *model.Policy) (until time.Time, inWindow bool) {
 	down := &o.Lowered
 	since := down.EffectiveAt()
 	switch {
@@ -149,8 +149,8 @@ func unreadyPod(o *model.Observed) symptom {
 // failingProbe detects a lasting probe failure that began right after the scale-down.
 func failingProbe(o *model.Observed, p *model.Policy) symptom {
 	probe, appliedAt := &o.Probe, timeutil.Later(o.Lowered.At, o.Lowered.EffectiveAt())
-	begun := p.Probe && probe.Failing && !probe.Since.Before(o.Lowered.At) && probe.Since.Sub(appliedAt) <= failureGrace
-	if !begun || probe.At.Sub(probe.Since) < failureGrace {
+	beganAfterChange := p.Probe && probe.Failing && !probe.Since.Before(o.Lowered.At) && probe.Since.Sub(appliedAt) <= failureGrace
+	if !beganAfterChange || probe.At.Sub(probe.Since) < failureGrace {
 		return symptom{}
 	}
 	return symptom{"the tenant's API probe has been failing since " + probe.Since.UTC().Format(time.TimeOnly) +

@@ -75,7 +75,7 @@ func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
-// RequestFollowsLoad reports whether a request tracks the daily load: the policy's follow section lowers it instead of scaleDown.
+// RequestFollowsLoad reports whether a request tracks the daily load, so that follow.* applies instead of scaleDown.*.
 func RequestFollowsLoad(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && CPUFollowsLoad(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
 }

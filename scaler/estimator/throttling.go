@@ -15,13 +15,13 @@ const minIncreasePercent = 25
 // Throttling raises the CPU request of a throttled container by the share of time that it is throttled; the limit
 // grows with the request. It abstains for a container without a CPU limit.
 func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
-	have := o.Size.Requests.CPU
+	request := o.Size.Requests.CPU
 	switch {
 	case !p.Throttling.Enabled:
 		return abstain(model.CPU, disabled("sources.throttling"))
 	case o.Size.Limits.CPU == 0:
 		return abstain(model.CPU, "the container has no CPU limit, so it cannot be throttled")
-	case have == 0:
+	case request == 0:
 		return abstain(model.CPU, "the container has no CPU request to scale its limit with")
 	}
 	pod, percent, since := mostThrottled(o, p)
@@ -32,7 +32,7 @@ func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.CPU, "no pod is throttled above sources.throttling.abovePercent for long enough")
 	}
 	return model.Proposal{
-		Resource: model.CPU, Value: have * (100 + max(percent, minIncreasePercent)) / 100,
+		Resource: model.CPU, Value: request * (100 + max(percent, minIncreasePercent)) / 100,
 		Source: "throttling", Signal: since, Pod: pod.Name,
 		Says: fmt.Sprintf("%s has been throttled at its CPU limit of %s for %d%% of the time since %s",
 			pod.Name, model.FormatAmount(model.CPU, o.Size.Limits.CPU), percent, since.UTC().Format(time.TimeOnly)),

@@ -36,7 +36,7 @@ const (
 	folds = 10
 )
 
-// Of trains a model. It returns false if there are too few samples.
+// Of trains a model on the given tenants. It returns false if there are too few samples.
 func Of(tenants []Tenant) (Model, bool) {
 	tenants = slices.DeleteFunc(slices.Clone(tenants), func(t Tenant) bool { return t.Need <= 0 })
 	if len(tenants) < Least {

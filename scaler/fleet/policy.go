@@ -59,8 +59,8 @@ func (p Policy) With(spec *v1alpha1.FleetPolicy) Policy {
 	return p
 }
 
-// SelectPolicy returns the ScalingPolicy whose spec.fleet applies, or nil. It must be in Metapilot's namespace and have no
-// selector. The highest priority wins, and then the first name.
+// SelectPolicy returns the ScalingPolicy whose spec.fleet applies, or nil. It must be in Metapilot's namespace and
+// have no selector. The highest priority wins, and then the first name.
 func SelectPolicy(all []*v1alpha1.ScalingPolicy) (chosen *v1alpha1.ScalingPolicy) {
 	for _, p := range all {
 		if p.Spec.Fleet == nil || p.Namespace != v1alpha1.SystemNamespace || p.Spec.Selector != nil {

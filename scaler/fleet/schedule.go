@@ -24,20 +24,20 @@ type QueuePosition struct {
 // Schedule is the state of the scale-down queue.
 type Schedule struct {
 	Places []QueuePosition // in queue order
-	Stops  []Suspension    // of the fleet first, then of groups by name
+	Stops  []Suspension    // active suspensions: the fleet's first, then those of groups by name
 	Next   time.Time       // when it has to be recomputed even if no input changes; zero for never
 }
 
-// Suspension is a suspension of scale-downs after too many rollbacks, for the whole fleet or for one group.
+// Suspension stops scale-downs after too many rollbacks, for the whole fleet or for one group.
 type Suspension struct {
-	Fleet bool
+	Fleet bool // it applies to the whole fleet, not to one group
 	Group string
 	Says  string    // the reason
 	Since time.Time // time of the rollback that exceeded the budget
 	Until time.Time
 }
 
-// Scope names the scope of the suspension, for messages.
+// Scope names the fleet or the group that is suspended, for messages.
 func (s *Suspension) Scope() string { return scopeName(s.Group, s.Fleet) }
 
 func scopeName(group string, wholeFleet bool) string {
@@ -52,40 +52,40 @@ func scopeName(group string, wholeFleet bool) string {
 
 // Plan computes the queue. Dry runs wait as if they were real, so that they predict what Auto would do, but they never
 // delay a real scale-down.
-func Plan(now time.Time, p *Policy, past *History, candidates []Candidate) Schedule {
-	s := Schedule{Stops: suspensions(now, p, past.Regrets)} // Regrets are rollbacks.
+func Plan(now time.Time, p *Policy, history *History, candidates []Candidate) Schedule {
+	s := Schedule{Stops: suspensions(now, p, history.Regrets)} // Regrets are rollbacks.
 	all := make([]*Candidate, len(candidates))
 	for i := range candidates {
 		all[i] = &candidates[i]
 	}
 	slices.SortFunc(all, queueOrder(now))
 	applied := slices.DeleteFunc(slices.Clone(all), func(c *Candidate) bool { return c.DryRun })
-	places := newQueue(now, p, past.Downs, s.Stops).admit(applied)
+	positions := newQueue(now, p, history.Downs, s.Stops).admit(applied)
 	if len(applied) < len(all) {
-		withDryRuns := newQueue(now, p, slices.Concat(past.Downs, past.Dry), s.Stops).admit(all)
+		withDryRuns := newQueue(now, p, slices.Concat(history.Downs, history.Dry), s.Stops).admit(all)
 		for i := range withDryRuns {
 			if !withDryRuns[i].DryRun {
-				withDryRuns[i], places = places[0], places[1:] // Use its place in the queue without dry runs.
+				withDryRuns[i], positions = positions[0], positions[1:] // Use its position in the queue without dry runs.
 			}
 		}
-		places = withDryRuns
+		positions = withDryRuns
 	}
-	s.Places, s.Next = places, nextChange(now, places, s.Stops)
+	s.Places, s.Next = positions, nextChange(now, positions, s.Stops)
 	return s
 }
 
 // nextChange returns the next admission or end of a suspension, or zero.
-func nextChange(now time.Time, places []QueuePosition, stops []Suspension) (at time.Time) {
-	sooner := func(t time.Time) {
+func nextChange(now time.Time, positions []QueuePosition, suspended []Suspension) (at time.Time) {
+	keepEarliest := func(t time.Time) {
 		if t.After(now) && (at.IsZero() || t.Before(at)) {
 			at = t
 		}
 	}
-	for i := range places {
-		sooner(places[i].At)
+	for i := range positions {
+		keepEarliest(positions[i].At)
 	}
-	for i := range stops {
-		sooner(stops[i].Until)
+	for i := range suspended {
+		keepEarliest(suspended[i].Until)
 	}
 	return at
 }
@@ -133,17 +133,17 @@ func budgetField(budget string, fleet bool) string {
 
 // queue admits candidates within the budgets of the fleet and of their groups.
 type queue struct {
-	now    time.Time
-	policy *Policy
-	stops  []Suspension
-	past   map[string][]time.Time
-	fleet  *limiter
-	groups map[string]*limiter
+	now       time.Time
+	policy    *Policy
+	suspended []Suspension
+	history   map[string][]time.Time
+	fleet     *limiter
+	groups    map[string]*limiter
 }
 
-func newQueue(now time.Time, p *Policy, downs []Event, stops []Suspension) *queue {
-	q := &queue{now: now, policy: p, stops: stops, past: timesByGroup(downs), groups: map[string]*limiter{}}
-	all := slices.Concat(slices.Collect(maps.Values(q.past))...)
+func newQueue(now time.Time, p *Policy, scaleDowns []Event, suspended []Suspension) *queue {
+	q := &queue{now: now, policy: p, suspended: suspended, history: timesByGroup(scaleDowns), groups: map[string]*limiter{}}
+	all := slices.Concat(slices.Collect(maps.Values(q.history))...)
 	slices.SortFunc(all, time.Time.Compare)
 	q.fleet = newLimiter(p.Fleet.Downs, all, now)
 	return q
@@ -156,44 +156,44 @@ func (q *queue) limitersFor(group string) []*limiter {
 		return []*limiter{q.fleet}
 	}
 	if q.groups[group] == nil {
-		q.groups[group] = newLimiter(budget.Downs, q.past[group], q.now)
+		q.groups[group] = newLimiter(budget.Downs, q.history[group], q.now)
 	}
 	return []*limiter{q.fleet, q.groups[group]}
 }
 
 // admit admits as many candidates as the budgets allow, in order, and estimates when the others follow.
 func (q *queue) admit(ordered []*Candidate) []QueuePosition {
-	places := make([]QueuePosition, len(ordered))
+	positions := make([]QueuePosition, len(ordered))
 	for i, c := range ordered {
-		places[i] = QueuePosition{Candidate: *c, Number: i + 1, Of: len(ordered)}
-		places[i].Turn, places[i].Stopped = q.tryAdmit(c)
+		positions[i] = QueuePosition{Candidate: *c, Number: i + 1, Of: len(ordered)}
+		positions[i].Turn, positions[i].Stopped = q.tryAdmit(c)
 	}
-	for i := range places {
-		p := &places[i]
+	for i := range positions {
+		p := &positions[i]
 		if !p.Turn.Open && p.Turn.Says == "" { // neither admitted nor blocked, so it waits for a budget
 			p.Turn = q.enqueue(p)
 			if i > 0 && p.Number <= exactPositions {
-				p.Turn.Says += ", after " + places[i-1].String()
+				p.Turn.Says += ", after " + positions[i-1].String()
 			}
 		}
 		p.At, p.Turn.Until = p.Turn.Until, roundTime(q.now, p.Turn.Until)
 	}
-	return places
+	return positions
 }
 
-// tryAdmit admits a candidate or returns why it is blocked. The zero Turn means that it only waits for a budget.
-func (q *queue) tryAdmit(c *Candidate) (turn model.QueueState, stopped bool) {
-	if c.DryRun && c.Told { // A dry run that is already recorded uses no more budget.
+// tryAdmit admits a candidate or returns why it is blocked. The zero state means that it only waits for a budget.
+func (q *queue) tryAdmit(c *Candidate) (state model.QueueState, stopped bool) {
+	if c.DryRun && c.Told { // A dry run that is already recorded (Told) uses no more budget.
 		return model.QueueState{Open: true}, false
 	}
-	for i := range q.stops {
-		if s := &q.stops[i]; s.Fleet || s.Group == c.Group && q.policy.GroupBy != "" {
+	for i := range q.suspended {
+		if s := &q.suspended[i]; s.Fleet || s.Group == c.Group && q.policy.GroupBy != "" {
 			return model.QueueState{Says: s.Says, Until: s.Until}, true
 		}
 	}
-	if again := c.Missed.Add(requeueDelay); !c.Missed.IsZero() && q.now.Before(again) {
+	if retryAt := c.Missed.Add(requeueDelay); !c.Missed.IsZero() && q.now.Before(retryAt) {
 		return model.QueueState{Says: "requeued because the scale-down was not applied when it reached the front of the queue",
-			Until: again}, false
+			Until: retryAt}, false
 	}
 	limiters := q.limitersFor(c.Group)
 	if slices.ContainsFunc(limiters, func(l *limiter) bool { return l.exhausted(q.now) != nil }) {
@@ -205,28 +205,28 @@ func (q *queue) tryAdmit(c *Candidate) (turn model.QueueState, stopped bool) {
 	return model.QueueState{Open: true}, false
 }
 
-// enqueue returns the turn of a waiting candidate, with its earliest admission and the budget that delays it.
-func (q *queue) enqueue(p *QueuePosition) (turn model.QueueState) {
+// enqueue returns the state of a waiting candidate, with its earliest admission and the budget that delays it.
+func (q *queue) enqueue(p *QueuePosition) (state model.QueueState) {
 	never := false
 	for _, l := range q.limitersFor(p.Group) {
 		wholeFleet := l == q.fleet
-		if b := l.exhausted(q.now); b != nil && turn.Says == "" {
-			turn.Says = fmt.Sprintf("%s may have %d %s per %s%s",
+		if b := l.exhausted(q.now); b != nil && state.Says == "" {
+			state.Says = fmt.Sprintf("%s may have %d %s per %s%s",
 				scopeName(p.Group, wholeFleet), b.Count, render.Plural(b.Count, "scale-down", "scale-downs"),
 				model.ShortDuration(b.Within), l.origin(b, budgetField("downs", wholeFleet)))
 		}
 		at := l.enqueue(q.now)
-		never, turn.Until = never || at.IsZero(), timeutil.Later(turn.Until, at)
+		never, state.Until = never || at.IsZero(), timeutil.Later(state.Until, at)
 	}
 	if never {
-		turn.Until = time.Time{}
+		state.Until = time.Time{}
 	}
 	roughly := ""
 	if p.Of > exactPositions {
 		roughly = "about "
 	}
-	turn.Says += fmt.Sprintf("; %s%s of %d in the scale-down queue", roughly, ordinal(roundPosition(p.Number)), roundPosition(p.Of))
-	return turn
+	state.Says += fmt.Sprintf("; %s%s of %d in the scale-down queue", roughly, ordinal(roundPosition(p.Number)), roundPosition(p.Of))
+	return state
 }
 
 // exactPositions is the number of queue positions that are reported exactly.
@@ -259,15 +259,15 @@ func roundPosition(n int) int {
 }
 
 func ordinal(n int) string {
-	end := "th"
+	suffix := "th"
 	switch {
 	case n%100 >= 11 && n%100 <= 13: // 11th, 12th and 13th
 	case n%10 == 1:
-		end = "st"
+		suffix = "st"
 	case n%10 == 2:
-		end = "nd"
+		suffix = "nd"
 	case n%10 == 3:
-		end = "rd"
+		suffix = "rd"
 	}
-	return fmt.Sprint(n, end)
+	return fmt.Sprint(n, suffix)
 }

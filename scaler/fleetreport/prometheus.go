@@ -195,12 +195,12 @@ func componentIndex(all []report.History, pod, container string) int {
 	best := -1
 	for i := range all {
 		h := &all[i]
-		suffix, named := strings.CutPrefix(pod, cmp.Or(h.Workload, h.Component)+"-")
-		if !named && h.Workload == "" && h.Container == h.Component { // A sidecar's pods are named after kube-apiserver.
-			suffix, named = strings.CutPrefix(pod, auxiliary.WorkloadOf(h.Component)+"-")
+		suffix, hasPrefix := strings.CutPrefix(pod, cmp.Or(h.Workload, h.Component)+"-")
+		if !hasPrefix && h.Workload == "" && h.Container == h.Component { // A sidecar's pods are named after kube-apiserver.
+			suffix, hasPrefix = strings.CutPrefix(pod, auxiliary.WorkloadOf(h.Component)+"-")
 		}
-		fits := named && podSuffix.MatchString(suffix) && (h.Container == "" || h.Container == container)
-		if fits && (best < 0 || len(h.Component) > len(all[best].Component)) {
+		matches := hasPrefix && podSuffix.MatchString(suffix) && (h.Container == "" || h.Container == container)
+		if matches && (best < 0 || len(h.Component) > len(all[best].Component)) {
 			best = i
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
-// PastDecision is a past decision, as its ScalingRecord describes it.
+// PastDecision is one entry of a component's history, as its ScalingRecord describes it.
 type PastDecision struct {
 	Decision Decision
 	DryRun   bool
@@ -15,13 +15,13 @@ type PastDecision struct {
 	From     Size
 	Guard    string // the guard that blocked it
 	Source   string // the source that triggered it
-	Reason   string // of a revert
+	Reason   string // why it was made; set only for a revert
 	At       time.Time
 	Stored   bool      // the size was written to the target object
 	Had      time.Time // when all pods were running with the size; zero until then
 	Checked  bool      // its outcome has been checked
 	Good     bool      // that check passed
-	Unserved int64     // Observed.Unserved before a replica was added for lack of APF seats
+	Unserved int64     // queued and rejected requests before it added a replica; see Observed.Unserved
 	Regret   time.Time // when it was rolled back, or zero
 
 	BoostedFrom int64 // To's CPU request without its boost; only in records of release 0.2
@@ -62,7 +62,7 @@ func (o *Observed) Remember(d PastDecision) {
 	}
 }
 
-// rememberUp stores a scale-up, and notes whether it answered a lack of memory or added a replica.
+// rememberUp stores a scale-up, and notes whether it was a memory emergency (a rescue) or added a replica.
 func (o *Observed) rememberUp(d PastDecision) {
 	if d.Source == PressureSource { // Keep the times of the last MaxPressureRescues such scale-ups.
 		kept := o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]
@@ -86,7 +86,7 @@ func (o *Observed) rememberRevert(d PastDecision) {
 	}
 	if d.To.Replicas < d.From.Replicas {
 		if o.Added.Checked && !o.Added.Good {
-			o.Useless = d.At // The removed replica had failed its outcome check.
+			o.Useless = d.At // Remember when a replica that failed its outcome check was removed.
 		}
 		o.Added = PastDecision{}
 	}
@@ -97,7 +97,7 @@ func (d PastDecision) AddsPod() bool {
 	return !d.DryRun && d.Decision == Up && d.To.Replicas > d.From.Replicas
 }
 
-// Undoes reports whether d is a rollback of the scale-down down, for at least one resource.
+// Undoes reports whether d rolls back the given scale-down, for at least one resource.
 func (d *PastDecision) Undoes(down *PastDecision) bool {
 	if d.Source == SourcePageCache { // only the limit is restored, and not because it was too low
 		return false
@@ -120,8 +120,8 @@ func (d *PastDecision) Reduced(r Resource, size Size) bool {
 	return d.Decision == Down && d.To.Amount(r) < d.From.Amount(r) && d.To.Amount(r) == size.Amount(r)
 }
 
-// RestoreChangeTimes advances the time of the last scale-up (Grown), or scale-down or revert (Shrunk), to that of the last
-// change. Both times come from the status, which the scaler may not have written before it stopped.
+// RestoreChangeTimes updates the time of the last scale-up (Grown) or decrease (Shrunk) from the last applied change
+// (Carried). Both times come from the status, which the scaler may not have written before it stopped.
 func (o *Observed) RestoreChangeTimes() {
 	if o.Carried.To != o.Size {
 		return

@@ -22,12 +22,12 @@ type Observed struct {
 	// Measurements.
 	Pods    []Pod
 	Beside  map[string][]Pod // pods of the target's other components, by component
-	Kills   []Kill           // recent ones, oldest first
+	Kills   []Kill           // recent OOM kills and evictions, oldest first
 	Metrics string           // why usage metrics are unavailable, or ""
 	Profile Profile
 	Probe   Probe
-	Scale   Scale
-	BySize  BySize
+	Scale   Scale  // how large the tenant's cluster is
+	BySize  BySize // what the component typically needs in such a cluster
 	Peer    Peer
 
 	// State from the previous reconcile.
@@ -54,7 +54,7 @@ type Observed struct {
 
 	// Constraints on changing the size.
 	Foreign   string    // another field manager that writes the size, or ""
-	Yields    time.Time // until when Foreign's size is kept; zero means for as long as Foreign owns the field
+	Yields    time.Time // until when that manager's size is kept; zero means for as long as it owns the field
 	Stuck     string    // why the target cannot be changed, or ""
 	Drift     Drift
 	Override  Override
@@ -67,11 +67,11 @@ type Observed struct {
 	// The fleet and its budgets.
 	Fleet        Fleet
 	Group        string      // the target's budget group
-	Moves        []time.Time // disruptions in the whole fleet, oldest first
-	GroupMoves   []time.Time // disruptions in the group, oldest first
-	Turn         QueueState
-	Owed         string // why the fleet's budget delays a replica that only Policy.Replicas.Min requires, or ""
-	RequestsWait string // why the budget delays a larger request, or ""
+	Moves        []time.Time // changes that replaced pods in the whole fleet, oldest first
+	GroupMoves   []time.Time // changes that replaced pods in the group, oldest first
+	Turn         QueueState  // the component's state in the fleet's scale-down queue
+	Owed         string      // why the fleet's budget delays a replica that only Policy.Replicas.Min requires, or ""
+	RequestsWait string      // why the budget delays a larger request, or ""
 
 	// Deprecated: these are neither set nor read.
 	Boosted, Released time.Time
@@ -80,11 +80,11 @@ type Observed struct {
 }
 
 // Peer is the component that shares a component's LIST load: for an API server the etcd that has grown most, and for
-// the main etcd the API server. It is zero unless the peer got an emergency memory scale-up, at the time Rescued.
+// the main etcd the API server. It is zero unless the peer got an emergency memory scale-up.
 type Peer struct {
 	Name         string
-	Rescued      time.Time
-	LimitPercent int64 // its memory limit in percent of its initial one
+	Rescued      time.Time // when it got that scale-up
+	LimitPercent int64     // its memory limit in percent of its initial one
 }
 
 // Live returns the number of pods that are not terminating.
@@ -115,13 +115,13 @@ type Pod struct {
 	Ready       bool
 	Turned      time.Time // last transition of the Ready condition
 	Terminating bool
-	Placed      bool     // it has been scheduled
-	Pending     string   // why it lacks its size: Deferred, Infeasible, InProgress or Unschedulable; or ""
-	Says        string   // the kubelet's or the scheduler's message for Pending
-	Refused     bool     // Pending is Infeasible because admission refuses the decided size
-	GoMemLimit  int64    // GOMEMLIMIT in bytes; zero if unset
-	Usage       []Sample // oldest first
-	Reading     Reading
+	Placed      bool       // it has been scheduled
+	Pending     string     // why it lacks its size: Deferred, Infeasible, InProgress or Unschedulable; or ""
+	Says        string     // the kubelet's or the scheduler's message for Pending
+	Refused     bool       // Pending is Infeasible because admission refuses the decided size
+	GoMemLimit  int64      // GOMEMLIMIT in bytes; zero if unset
+	Usage       []Sample   // oldest first
+	Reading     Reading    // scraped from its /metrics endpoint
 	Throttled   int64      // percent of CFS periods in which it was throttled; negative if unknown
 	Throttling  []Throttle // oldest first
 

@@ -7,7 +7,7 @@ type Plan struct {
 	Decision  Decision
 	DryRun    bool
 	From, To  Size
-	Wants     Size     // To plus the changes that guards have blocked
+	Wants     Size     // the size that would result if no guard blocked anything
 	Held      *Verdict // the first verdict that blocked a change, or nil
 	Reason    string
 	Stalled   string      // why admission blocks an emergency scale-up or an override, or ""
@@ -30,7 +30,7 @@ type Plan struct {
 	BoostedFrom int64
 }
 
-// Acts reports whether the plan changes anything.
+// Acts reports whether the plan is to be applied: it has a change that is neither a dry run nor blocked.
 func (p *Plan) Acts() bool { return !p.DryRun && p.Decision != NoChange && p.Decision != Hold }
 
 // Record reports whether the plan needs a ScalingRecord.
@@ -66,14 +66,14 @@ const (
 type Proposal struct {
 	Estimator string
 	Resource  Resource
-	Value     int64 // see Size.Amount
-	Proven    int64 // the amount that was observed to be needed
-	Urgent    bool  // an emergency or a rollback, which skips tolerance and cooldowns
-	Back      bool  // it restores an earlier size, so the maximum step does not apply
-	Less      bool  // Value is a scale-down target
-	Floor     bool  // Value is a lower bound for scale-downs
-	Temporary bool  // Value is for a CPU boost, and does not change the size
-	Says      string
+	Value     int64     // see Size.Amount
+	Proven    int64     // the amount that was observed to be needed
+	Urgent    bool      // an emergency or a rollback, which skips tolerance and cooldowns
+	Back      bool      // it restores an earlier size, so the maximum step does not apply
+	Less      bool      // Value is a scale-down target
+	Floor     bool      // Value is a lower bound for scale-downs
+	Temporary bool      // Value is for a CPU boost, and does not change the size
+	Says      string    // the explanation for users
 	Source    string    // the source of the evidence
 	Signal    time.Time // the time of the evidence
 	Pod       string    // the pod that the evidence is about
@@ -82,9 +82,9 @@ type Proposal struct {
 // Verdict is the result of one guard.
 type Verdict struct {
 	Guard    string
-	Resource Resource // empty for a restart or a revert
-	Held     bool     // the change is blocked
-	Says     string
+	Resource Resource  // empty for a restart or a revert
+	Held     bool      // the change is blocked
+	Says     string    // why the guard blocked or reduced the change, for users
 	Until    time.Time // when the block ends; zero if unknown
 }
 

@@ -37,12 +37,12 @@ type Policy struct {
 	CPUWindow  time.Duration // shorter default window for a CPU request that changes in place; may be zero
 	History    time.Duration // scaleDown.history
 	DownStep   int64         // scaleDown.maxStepPercent
-	Watch      time.Duration // scaleDown.watch
+	Watch      time.Duration // scaleDown.watch: how long a scale-down can be rolled back
 
-	Follow       bool          // follow.enabled
+	Follow       bool          // follow.enabled: requests track the daily load
 	FollowBelow  int64         // follow.belowPercent
 	FollowWindow time.Duration // follow.window
-	ListRoom     int64         // follow.listRoomPercent
+	ListRoom     int64         // follow.listRoomPercent: memory headroom for LIST requests
 
 	UpCooldown, DownCooldown, BoostCooldown time.Duration
 
@@ -50,7 +50,7 @@ type Policy struct {
 	Replicas              ReplicaRange
 	Tolerance             int64         // tolerancePercent
 	EarlyCheck, LateCheck time.Duration // outcome.early, outcome.late
-	QuietBeforeDebts      time.Duration // restarts.quietFor
+	QuietBeforeDebts      time.Duration // restarts.quietFor: the cooldown before a restart
 	Causes                bool          // causes.enabled
 	ListStorms            Mode          // listStorms.mode
 	RuleDuration          time.Duration // listStorms.ruleDuration

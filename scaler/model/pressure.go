@@ -19,7 +19,7 @@ const (
 // AtLimit reports whether the kill shows that the container's memory limit was too low.
 func (k *Kill) AtLimit() bool { return k.Cause == "" || k.Cause == ExitAtLimit }
 
-// Describe says what happened, to follow the pod's name in a sentence.
+// Describe returns a phrase to put after the pod's name, such as "was OOM-killed at 512Mi".
 func (k *Kill) Describe() string {
 	const unexplained = " (exit code 137 that no probe, eviction or deletion explains)"
 	limit, used := FormatAmount(Memory, k.Limit), FormatAmount(Memory, k.Used)

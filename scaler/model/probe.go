@@ -13,7 +13,7 @@ type Probe struct {
 	New     bool   // the tenant has not been probed since startup
 	Failing bool
 	Slow    bool      // the probe succeeded, but with high latency
-	Says    string    // what fails
+	Says    string    // describes the failure, for users
 	At      time.Time // time of the last conclusive probe
 	Since   time.Time // time of the first probe with this result
 }

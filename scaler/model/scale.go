@@ -28,10 +28,10 @@ func (s *Scale) Describe() string {
 // BySize is what a component typically needs in a cluster of this scale. It never causes a scale-down, because tenants
 // of equal scale can differ tenfold.
 type BySize struct {
-	Unknown string  // why it is not known; empty if it is
-	Floor   Amounts // minimum from the size table
-	Row     string  // the table row that applies
-	Fleet   Estimates
+	Unknown string    // why it is not known; empty if it is
+	Floor   Amounts   // minimum from the size table
+	Row     string    // the table row that applies
+	Fleet   Estimates // learned from the other tenants
 }
 
 // Estimates are the predictions of the models that were trained on this fleet.

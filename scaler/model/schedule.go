@@ -5,13 +5,13 @@ import "time"
 // Freeze holds the change freezes (spec.freezes of ScalingPolicies) that are in effect. The zero value means none.
 type Freeze struct {
 	Choices Wait   // blocks routine scale-ups, restarts and scale-downs
-	Rescues Wait   // blocks emergency scale-ups, rollbacks, and in-place scale-ups of memory and of CPU under follow
+	Rescues Wait   // blocks emergency scale-ups, rollbacks, and in-place increases of memory or of load-following CPU
 	Doubt   string // why a freeze cannot be evaluated; this blocks restarts and scale-downs
 }
 
 // Wait is a reason to delay a change. The zero value delays nothing.
 type Wait struct {
-	Says  string
+	Says  string    // the reason, for users; empty if there is no wait
 	Until time.Time // zero means indefinitely
 }
 
@@ -23,7 +23,7 @@ func (w Wait) Longer(other Wait) Wait {
 	return w
 }
 
-// QueueState is a component's state in the fleet's scale-down queue. The zero value is unknown, and blocks the scale-down.
+// QueueState is a component's state in the fleet's scale-down queue. The zero value (unknown) blocks the scale-down.
 type QueueState struct {
 	Open   bool      // the scale-down may be applied now
 	DryRun bool      // it was admitted as a dry run, without waiting for the budget of real scale-downs
@@ -33,7 +33,7 @@ type QueueState struct {
 
 // Maintenance is the state of the maintenance windows.
 type Maintenance struct {
-	Open bool
+	Open bool      // a window is open now
 	Next time.Time // start of the next window; zero if there is none
-	Says string    // set if the windows are missing or invalid
+	Says string    // a message for users if the windows are missing or invalid, or ""
 }

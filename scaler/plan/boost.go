@@ -14,13 +14,13 @@ import (
 // boostGuards are the guards that apply to a boost, which is a temporary CPU request for one running pod. A boost is
 // short and replaces no pod, so it skips the other guards.
 var boostGuards = map[string]bool{
-	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, BoundsGuard: true, admission: true,
+	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, BoundsGuard: true, admissionGuard: true,
 }
 
 // boostLease is how far a needed boost is extended at a time, so that it expires by itself if the scaler stops.
 const boostLease = 4 * time.Minute
 
-// NeedsBoosts reports whether a pod has or needs a boost. Only then does Boosts need Pod.BoostRoom and the quotas.
+// NeedsBoosts reports whether a pod has or needs a boost. If so, the caller must load Pod.BoostRoom and the quotas.
 func NeedsBoosts(o *model.Observed, p *model.Policy) bool {
 	needed := len(o.Boosts) > 0
 	for i := range o.Pods {
@@ -101,12 +101,12 @@ func largestAllowed(drafts []*draft, causes []model.Cause) (largest *draft) {
 // endStoredBoost drafts the return to the regular CPU request, if release 0.2 stored a boost as the tenant's size.
 func endStoredBoost(o *model.Observed) *draft {
 	last, request := o.LastChange(), o.Size.Requests.CPU
-	from := max(last.BoostedFrom, o.Override.Of(model.CPU))
-	if last.BoostedFrom == 0 || from >= request || last.To.Requests.CPU != request {
+	regular := max(last.BoostedFrom, o.Override.Of(model.CPU))
+	if last.BoostedFrom == 0 || regular >= request || last.To.Requests.CPU != request {
 		return nil
 	}
 	return &draft{
-		decision: model.Follow, resource: model.CPU, value: from, source: boost.SourceRelease, lowersRaisedCPU: true, boost: true,
+		decision: model.Follow, resource: model.CPU, value: regular, source: boost.SourceRelease, lowersRaisedCPU: true, boost: true,
 		reason: "the size included a CPU boost, which belongs to running pods only",
 	}
 }

@@ -15,33 +15,33 @@ import (
 func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	causes := cause.Find(o, p)
 	idle := nextIdlePeriods(o, p, causes)
-	all := propose(o, p, &idle)
+	proposals := propose(o, p, &idle)
 	b := builder{obs: o, policy: p, plan: model.Plan{
-		From: o.Size, To: o.Size, Wants: o.Size, Debt: RestartReason(o, p), Idle: idle, Proposals: all, Causes: causes,
+		From: o.Size, To: o.Size, Wants: o.Size, Debt: RestartReason(o, p), Idle: idle, Proposals: proposals, Causes: causes,
 	}}
 	scaleDowns := map[model.Decision][]*draft{}
 	for _, r := range containerResources {
-		if d := scaleDown(o, p, r, all); d != nil {
+		if d := scaleDown(o, p, r, proposals); d != nil {
 			scaleDowns[d.decision] = append(scaleDowns[d.decision], d)
 		}
 	}
 	for _, stage := range [...][]*draft{
-		{revert(o, p, causes, all)},
+		{revert(o, p, causes, proposals)},
 		{restore(o)},
 		{override(o, model.Memory), override(o, model.CPU)},
-		{scaleUp(o, p, model.Memory, all), scaleUp(o, p, model.CPU, all),
-			scaleUp(o, p, model.MemoryRequest, all), scaleUp(o, p, model.Replicas, all)},
+		{scaleUp(o, p, model.Memory, proposals), scaleUp(o, p, model.CPU, proposals),
+			scaleUp(o, p, model.MemoryRequest, proposals), scaleUp(o, p, model.Replicas, proposals)},
 		{restart(b.plan.Debt)}, // Debt is the reason for a restart, if any.
 		{endStoredBoost(o)},
-		{returnAddedCPU(o, p, all)},
+		{returnAddedCPU(o, p, proposals)},
 		scaleDowns[model.Down],
-		{scaleDown(o, p, model.Replicas, all)},
+		{scaleDown(o, p, model.Replicas, proposals)},
 		scaleDowns[model.Follow], // requests that track the daily load
 	} {
 		for _, d := range stage {
 			b.add(d)
 		}
-		if b.plan.Decision != model.NoChange || b.plan.ReturnsCPU { // a later dry run must not displace a queued CPU return
+		if b.plan.Decision != model.NoChange || b.plan.ReturnsCPU { // Dry runs must not replace a queued CPU decrease.
 			break
 		}
 	}
@@ -51,14 +51,14 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 
 // nextIdlePeriods updates for how long each resource has been oversized.
 func nextIdlePeriods(o *model.Observed, p *model.Policy, causes []model.Cause) model.IdlePeriods {
-	var s model.IdlePeriods
+	var periods model.IdlePeriods
 	for _, r := range containerResources {
-		*s.Of(r) = estimator.NextIdle(o, p, r)
+		*periods.Of(r) = estimator.NextIdle(o, p, r)
 	}
 	if o.Size.Replicas > 0 {
-		estimator.TrackReplicas(o, p, causes, &s)
+		estimator.TrackReplicas(o, p, causes, &periods)
 	}
-	return s
+	return periods
 }
 
 // containerResources are the resources of one container; resources adds the replica count.
@@ -84,20 +84,20 @@ func (b *builder) add(d *draft) {
 	d.obs, d.policy, d.causes, d.base = b.obs, b.policy, b.plan.Causes, b.plan.To
 	wants := d.applyTo(b.plan.Wants) // Wants is the size that would result if no guard blocked anything.
 	b.plan.Verdicts = d.runGuards(b.plan.Verdicts)
-	last := &b.plan.Verdicts[len(b.plan.Verdicts)-1]
-	b.noteBlockedEmergency(d, last)
+	verdict := &b.plan.Verdicts[len(b.plan.Verdicts)-1]
+	b.noteBlockedEmergency(d, verdict)
 	if d.isScaleDown() {
-		b.noteScaleDown(d, last)
+		b.noteScaleDown(d, verdict)
 		if step := d.applyTo(b.plan.Wants); step != b.plan.Wants {
 			wants = step // report only the next step of a scale-down
 		}
 	}
-	if last.Guard == toleranceGuard { // the size is close enough, so nothing is blocked
+	if verdict.Guard == toleranceGuard { // the size is close enough, so nothing is blocked
 		return
 	}
-	if last.Held { // A guard blocks the draft.
+	if verdict.Held { // A guard blocks the draft.
 		if b.plan.Held == nil {
-			b.plan.Held, b.blocked = last, d
+			b.plan.Held, b.blocked = verdict, d
 		}
 		b.plan.Wants = wants
 		return
@@ -124,8 +124,8 @@ func (b *builder) superfluous(d *draft) bool {
 // finish fills in the fields that depend on all drafts.
 func (b *builder) finish() {
 	p := &b.plan
-	p.Smaller = b.scaleDownSummary()
-	if p.Held != nil {
+	p.Smaller = b.scaleDownSummary() // Smaller is the status message about scale-downs.
+	if p.Held != nil {               // Held is the first verdict that blocked a draft, and Says its message.
 		p.Recheck, p.Source, p.Signal = recheckAfter(b.obs.Now, p.Held.Until), b.blocked.source, b.blocked.signal
 	}
 	if b.accepted != nil {
@@ -146,7 +146,7 @@ func (b *builder) finish() {
 // waits for the fleet's budget.
 func (b *builder) blockIsRoutine() bool {
 	d := b.blocked
-	return d.isScaleDown() || (d.onlyForMinReplicas() || d.raisesRequest()) && b.plan.Held.Guard == fleetBudget
+	return d.isScaleDown() || (d.onlyForMinReplicas() || d.raisesRequest()) && b.plan.Held.Guard == fleetBudgetGuard
 }
 
 // propose collects the proposals of all estimators, of a rollback, and of manual overrides.

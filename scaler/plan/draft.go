@@ -22,7 +22,7 @@ type draft struct {
 	base         model.Size // the size after the earlier drafts
 	manual       bool       // it applies or reverts a manual override (spec.overrides)
 	urgent       bool       // an emergency scale-up, a rollback, an override or a forced revert
-	maxStep      int64      // in percent of the current amount: the largest new amount of an increase, or the largest decrease
+	maxStep      int64      // percent of the current amount: a scale-up may grow to it, a scale-down shrink by it
 	reason       string
 	source       string
 	signal       time.Time // when the triggering event happened
@@ -33,7 +33,7 @@ type draft struct {
 }
 
 // immediate reports whether the draft skips cooldowns and does not wait for healthy pods or earlier changes. That holds
-// for urgent drafts and for precautions. A precaution still leaves quota for rollouts, and never reports Stalled.
+// for urgent drafts and for precautions. A precaution still leaves quota for rollouts, and never sets Plan.Stalled.
 func (d *draft) immediate() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
 // isPrecaution reports whether a source scales up before a shortage has been observed in the component itself.

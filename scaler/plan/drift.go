@@ -37,8 +37,8 @@ func proposeLimitBeforeReset(o *model.Observed, proposals []model.Proposal) []mo
 // new memory emergency, an override and a restore wait only for a backoff, in case that writer keeps resetting it.
 func (d *draft) deferToOtherWriter() model.Verdict {
 	o, until := d.obs, d.obs.Yields // Yields is until when the other writer's size is kept.
-	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.LastChange().At)
-	if rescue || d.manual || d.source == model.SourceRestore {
+	emergency := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.LastChange().At)
+	if emergency || d.manual || d.source == model.SourceRestore {
 		until = o.Drift.Backoff
 		if !o.Now.Before(until) {
 			return passed

@@ -8,21 +8,21 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// noteScaleDown stores the message about a drafted scale-down, given its last verdict.
-func (b *builder) noteScaleDown(d *draft, last *model.Verdict) {
-	b.noteQueued(d, last)
+// noteScaleDown stores the message about a drafted scale-down, given the verdict of the last guard that ran.
+func (b *builder) noteScaleDown(d *draft, verdict *model.Verdict) {
+	b.noteQueued(d, verdict)
 	if b.downMessages == nil {
 		b.downMessages = map[model.Resource]string{}
 	}
 	next := d.applyTo(b.obs.Size)
-	if next == b.obs.Size || last.Guard == toleranceGuard {
-		b.downMessages[d.resource] = last.Says
+	if next == b.obs.Size || verdict.Guard == toleranceGuard {
+		b.downMessages[d.resource] = verdict.Says
 		return
 	}
 	step := fmt.Sprintf("%s -> %s saves %s", model.FormatAmount(d.resource, d.obs.Size.Amount(d.resource)),
 		model.FormatAmount(d.resource, next.Amount(d.resource)), SavingOf(b.obs, b.obs.Size, next))
-	if last.Held {
-		b.downMessages[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, last.Guard, last.Says)
+	if verdict.Held { // The guard blocks it, and Says is the reason.
+		b.downMessages[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, verdict.Guard, verdict.Says)
 		return
 	}
 	b.downMessages[d.resource] = step + ": " + d.reason

@@ -6,11 +6,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// admission names the guard that checks ResourceQuotas, LimitRanges, pod-level resources and past rejections.
-const admission = "admission"
+// admissionGuard names the guard that checks ResourceQuotas, LimitRanges, pod-level resources and past rejections.
+const admissionGuard = "admission"
 
-// guardAdmission reduces a change to what the API server will admit, and blocks it if nothing is left. It runs after
-// every other guard that reduces changes, so that the size it passes is the one that is written.
+// guardAdmission reduces a change to what the API server will admit, and blocks it (Held) if nothing is left. It runs
+// after every other guard that reduces changes, so that the size it passes is the one that is written.
 func guardAdmission(d *draft) model.Verdict {
 	if d.base == (model.Size{}) {
 		d.base = d.obs.Size
@@ -127,7 +127,7 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 		if !d.obs.Now.Before(r.Until) || !d.repeatsRefusal(r) {
 			continue
 		}
-		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); { // as a webhook rewrote it
+		switch granted, from := r.Granted.Amount(d.resource), d.base.Amount(d.resource); { // Granted is a webhook's rewrite.
 		case d.decision == model.Up && from < granted && granted < r.To.Amount(d.resource):
 			d.value = min(d.value, granted)
 			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.FormatAmount(d.resource, d.value), r.Message)
@@ -169,15 +169,15 @@ func (d *draft) sameDirection(amount, from, to int64) bool {
 
 // noteBlockedEmergency sets Plan.Stalled if admission blocks urgently needed memory or an override, and Plan.Blocked if
 // bounds.max or node capacity blocks urgently needed memory. Both need a person to act.
-func (b *builder) noteBlockedEmergency(d *draft, last *model.Verdict) {
+func (b *builder) noteBlockedEmergency(d *draft, verdict *model.Verdict) {
 	switch {
 	case b.plan.Stalled != "": // keep the first reason
 	case d.source == model.SourceAdmission:
 		b.plan.Stalled = d.reason
-	case last.Held && last.Guard == admission && (d.urgent || d.source == string(model.Memory)):
-		b.plan.Stalled = last.Says
-	case last.Held && d.urgent && d.resource == model.Memory && capacityRemedy[last.Guard] != "":
-		b.plan.Blocked = d.reason + "; the emergency scale-up is blocked: " + last.Says + "; " + capacityRemedy[last.Guard]
+	case verdict.Held && verdict.Guard == admissionGuard && (d.urgent || d.source == string(model.Memory)):
+		b.plan.Stalled = verdict.Says
+	case verdict.Held && d.urgent && d.resource == model.Memory && capacityRemedy[verdict.Guard] != "":
+		b.plan.Blocked = d.reason + "; the emergency scale-up is blocked: " + verdict.Says + "; " + capacityRemedy[verdict.Guard]
 	}
 }
 

@@ -13,14 +13,14 @@ func guardCause(d *draft) model.Verdict {
 	if d.immediate() || d.decision != model.Up || d.resource == model.Memory || d.raisesRequest() || d.belowMinReplicas() {
 		return passed
 	}
-	more := "more CPU"
+	increase := "more CPU"
 	if d.resource == model.Replicas {
-		more = "another API server"
+		increase = "another API server"
 	}
 	for i := range d.causes {
-		switch c := &d.causes[i]; c.Of(d.resource) {
+		switch c := &d.causes[i]; c.Of(d.resource) { // the expected effect of more of this resource
 		case model.CannotHelp:
-			return block(fmt.Sprintf("%s would not help (%s): %s. Remedy: %s", more, c.Type, c.Says, c.Helps))
+			return block(fmt.Sprintf("%s would not help (%s): %s. Remedy: %s", increase, c.Type, c.Says, c.Helps))
 		case model.Helps, model.Delays: // More of the resource would help, at least for a while.
 			if d.resource == model.CPU {
 				return passed

@@ -82,14 +82,14 @@ func (d *draft) replicaCooldown() model.Verdict {
 	if v := d.backoffAfterRemoval(); v.Held {
 		return v
 	}
-	last := &d.obs.Added // the last decision that added a replica; Checked and Good are the result of its outcome check
-	end := last.At.Add(d.policy.LateCheck)
-	switch checkDue := last.EffectiveAt().Add(d.policy.EarlyCheck); {
-	case last.At.IsZero() || !d.obs.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
+	added := &d.obs.Added // the last decision that added a replica; Checked and Good are the result of its outcome check
+	end := added.At.Add(d.policy.LateCheck)
+	switch checkDue := added.EffectiveAt().Add(d.policy.EarlyCheck); {
+	case added.At.IsZero() || !d.obs.Now.Before(end) || added.Checked && (added.Good || d.source != estimator.Seats):
 		return passed
-	case last.Checked:
+	case added.Checked:
 		return model.Verdict{Held: true, Until: end, Says: "the API server added at " +
-			last.At.UTC().Format(time.DateTime) + " did not help, so no other is added until outcome.late has passed"}
+			added.At.UTC().Format(time.DateTime) + " did not help, so no other is added until outcome.late has passed"}
 	case d.obs.Now.Before(checkDue):
 		return model.Verdict{Held: true, Until: checkDue, Says: "waiting to see whether the last added API server helps " +
 			"(outcome.early)"}
@@ -144,12 +144,12 @@ func guardWatch(d *draft) model.Verdict {
 	if !d.isScaleDown() {
 		return passed
 	}
-	until, watched := estimator.RollbackWindow(d.obs, d.policy)
-	last := d.obs.Shrunk // The status has this time even if the ScalingRecord is pruned or not in the cache yet.
-	if end := last.Add(d.policy.Watch); !watched && !last.IsZero() && d.obs.Now.Before(end) {
-		until, watched = end, true
+	until, inWindow := estimator.RollbackWindow(d.obs, d.policy)
+	lastDecrease := d.obs.Shrunk // The status has this time even if the ScalingRecord is pruned or not in the cache yet.
+	if end := lastDecrease.Add(d.policy.Watch); !inWindow && !lastDecrease.IsZero() && d.obs.Now.Before(end) {
+		until, inWindow = end, true
 	}
-	if !watched {
+	if !inWindow {
 		return passed
 	}
 	return model.Verdict{Held: true, Until: until, Says: "the previous scale-down is still in its " +

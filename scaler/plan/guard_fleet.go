@@ -8,16 +8,16 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-const fleetBudget = "fleet-budget"
+const fleetBudgetGuard = "fleet-budget"
 
 // guardFleetBudget rate-limits non-urgent changes across the fleet and within each group: changes that replace pods,
 // routine request increases, and replicas that only replicas.min requires.
 func guardFleetBudget(d *draft) model.Verdict {
 	if !d.urgent && d.decision == model.Up && d.onlyForMinReplicas() && d.obs.Owed != "" {
-		return block(d.obs.Owed) // the budget for added replicas is used up
+		return block(d.obs.Owed) // Owed is the message that the budget for added replicas is used up.
 	}
 	if d.raisesRequest() && d.obs.RequestsWait != "" {
-		return block(d.obs.RequestsWait) // the budget for request increases is used up
+		return block(d.obs.RequestsWait) // the same for the budget of request increases
 	}
 	if d.urgent || !d.replacesPods() {
 		return passed
@@ -46,23 +46,23 @@ func budgetExhausted(scope, field string, b fleet.Budget, until time.Time) model
 		scope, b.Count, model.ShortDuration(b.Within), field)}
 }
 
-const fleetDowns = "fleet-downs"
+const fleetDownsGuard = "fleet-downs"
 
 // guardFleetDowns blocks a scale-down until it is the component's turn in the fleet's queue; see package fleet.
 func guardFleetDowns(d *draft) model.Verdict {
-	turn := &d.obs.Turn
+	queue := &d.obs.Turn // Open means admitted; otherwise Says is the reason for waiting.
 	switch {
-	case d.decision != model.Down || turn.Open && (!turn.DryRun || d.mode() == model.DryRun): // admitted for this mode
+	case d.decision != model.Down || queue.Open && (!queue.DryRun || d.mode() == model.DryRun): // admitted for this mode
 		return passed
-	case turn.Says == "":
+	case queue.Says == "":
 		return block("waiting for a position in the scale-down queue")
 	}
-	return model.Verdict{Held: true, Says: turn.Says, Until: turn.Until}
+	return model.Verdict{Held: true, Says: queue.Says, Until: queue.Until}
 }
 
 // noteQueued adds a scale-down that has passed all other guards to Plan.Lower, the size that the fleet's queue sees.
-func (b *builder) noteQueued(d *draft, last *model.Verdict) {
-	if last.Guard != fleetDowns || d.decision != model.Down {
+func (b *builder) noteQueued(d *draft, verdict *model.Verdict) {
+	if verdict.Guard != fleetDownsGuard || d.decision != model.Down {
 		return
 	}
 	if b.plan.Lower == (model.Size{}) {

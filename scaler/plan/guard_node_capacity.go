@@ -68,17 +68,17 @@ func (d *draft) stillUseful(amount int64) bool {
 
 // recentlyReverted returns a message and a retry time if the same or a smaller increase was reverted recently.
 func (d *draft) recentlyReverted() (message string, until time.Time) {
-	tried, next := &d.obs.Reverted, d.applyTo(d.obs.Size)
-	if tried.At.IsZero() || tried.Source == model.SourceAdmission || d.obs.Now.Sub(tried.At) >= retryInfeasibleAfter {
+	reverted, next := &d.obs.Reverted, d.applyTo(d.obs.Size)
+	if reverted.At.IsZero() || reverted.Source == model.SourceAdmission || d.obs.Now.Sub(reverted.At) >= retryInfeasibleAfter {
 		return "", time.Time{}
 	}
 	for _, amount := range [...]func(model.Size) int64{
 		func(s model.Size) int64 { return s.Requests.Of(d.resource) },
 		func(s model.Size) int64 { return s.Amount(d.resource) },
 	} {
-		if was := amount(tried.From); amount(next) >= was && was > amount(tried.To) {
+		if rejected := amount(reverted.From); amount(next) >= rejected && rejected > amount(reverted.To) {
 			return fmt.Sprintf("a resize to %s of %s was reverted at %s because the kubelet or the scheduler rejected it",
-				model.FormatAmount(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(retryInfeasibleAfter)
+				model.FormatAmount(d.resource, rejected), d.resource, reverted.At.UTC().Format("15:04")), reverted.At.Add(retryInfeasibleAfter)
 		}
 	}
 	return "", time.Time{}
@@ -118,7 +118,7 @@ func (d *draft) fitToNode(pod *model.Pod, node *model.Node, v *model.Verdict) {
 }
 
 // boundingNode returns the node whose allocatable capacity caps the amount. For a request that is the pod's own. For a
-// memory limit it is the component's largest, so that a pod on a small node does not block the rescue of the others.
+// memory limit it is the component's largest, so that a pod on a small node does not keep the others from growing.
 func (d *draft) boundingNode(own *model.Node) *model.Node {
 	if d.resource != model.Memory || d.requestIsLimit() {
 		return own

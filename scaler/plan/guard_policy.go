@@ -31,17 +31,17 @@ func guardPause(d *draft) model.Verdict {
 // the follow policy (whose request would stay at its night-time low) are blocked only by a freeze that also covers
 // emergencies. An invalid freeze blocks only scale-downs and restarts.
 func guardFreeze(d *draft) model.Verdict {
-	f, wait := &d.obs.Freeze, d.obs.Freeze.Choices // Choices is the freeze of routine changes.
+	freeze, wait := &d.obs.Freeze, d.obs.Freeze.Choices // Choices is the freeze of routine changes.
 	memory := d.resource == model.Memory || d.resource == model.MemoryRequest
 	inPlace := memory && !d.obs.Replaced || d.resource == model.CPU && estimator.CPUFollowsLoad(d.obs, d.policy)
 	if d.immediate() || d.decision == model.Up && inPlace {
-		wait = f.Rescues // the freeze that also covers emergencies
+		wait = freeze.Rescues // the freeze that also covers emergencies
 	}
 	switch {
-	case wait.Says != "":
+	case wait.Says != "": // A freeze is in effect, and Says is its message.
 		return model.Verdict{Held: true, Says: wait.Says, Until: wait.Until}
-	case f.Doubt != "" && (d.isScaleDown() || d.decision == model.Restart): // Doubt is why a freeze is invalid.
-		return block(f.Doubt)
+	case freeze.Doubt != "" && (d.isScaleDown() || d.decision == model.Restart): // Doubt is why a freeze is invalid.
+		return block(freeze.Doubt)
 	}
 	return passed
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-const underWay = "under-way"
+const underWayGuard = "under-way"
 
 // guardUnderWay waits until the previous resize or restart has reached all pods.
 func guardUnderWay(d *draft) (v model.Verdict) {
@@ -39,7 +39,7 @@ func (d *draft) canOvertakeCPUResize(pod *model.Pod) bool {
 		pod.Actual.Limits.Memory == d.obs.Size.Limits.Memory && pod.Actual.Requests.Memory == d.obs.Size.Requests.Memory
 }
 
-// pendingResize returns why a pod does not have the desired size yet, or "".
+// pendingResize returns why a pod does not have the desired size yet, or "". pod.Says is Kubernetes' own message.
 func pendingResize(pod *model.Pod, desired model.Size) string {
 	switch {
 	case !pod.Placed && pod.Pending != "":
@@ -56,7 +56,7 @@ func pendingResize(pod *model.Pod, desired model.Size) string {
 // for an unhealthy pod. If the request has to grow with the limit, an unschedulable pod would get the change reverted,
 // so that case qualifies only while a new replica is starting.
 func (d *draft) protectsRunningPods() bool {
-	runs := func(pod model.Pod) bool { return pod.Running && !pod.Terminating }
+	isRunning := func(pod model.Pod) bool { return pod.Running && !pod.Terminating }
 	return d.decision == model.Up && d.resource == model.Memory && !d.obs.Replaced &&
-		(!d.requestIsLimit() || replicaStarting(d.obs)) && slices.ContainsFunc(d.obs.Pods, runs)
+		(!d.requestIsLimit() || replicaStarting(d.obs)) && slices.ContainsFunc(d.obs.Pods, isRunning)
 }

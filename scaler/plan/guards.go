@@ -42,13 +42,13 @@ var guards = []guard{
 	{"step", unlessManual(guardStep)},
 	{BoundsGuard, unlessManual(guardBounds)},
 	{"health", guardHealth},
-	{underWay, guardUnderWay},
+	{underWayGuard, guardUnderWay},
 	{"watch", guardWatch},
 	{"maintenance", guardMaintenance},
-	{fleetBudget, guardFleetBudget},
+	{fleetBudgetGuard, guardFleetBudget},
 	{"node-capacity", guardNodeCapacity},
-	{admission, guardAdmission},
-	{fleetDowns, guardFleetDowns},
+	{admissionGuard, guardAdmission},
+	{fleetDownsGuard, guardFleetDowns},
 }
 
 // runGuards runs the guards until one blocks the draft, and appends their verdicts.
@@ -78,7 +78,7 @@ func block(message string) model.Verdict { return model.Verdict{Held: true, Says
 // targetClause separates evidence from target size in an estimator's message, as in ": scaling to 300% of 96Mi".
 const targetClause = ": scaling to "
 
-// runGuard runs one guard. If the guard reduces a scale-up, its message replaces the outdated target in d.reason.
+// runGuard runs one guard. If the guard reduces a scale-up, its message (Says) replaces the old target in d.reason.
 func (d *draft) runGuard(g guard) model.Verdict {
 	value, size := d.value, d.applyTo(d.base)
 	v := g.check(d)

@@ -38,8 +38,8 @@ func overridden(o *model.Observed) bool {
 	if o.LastChange().Source == model.SourceOverride && o.LastChange().To.Pod() == o.Size.Pod() {
 		return true
 	}
-	at := func(r model.Resource) bool { return o.Override.Of(r) > 0 && o.Override.Of(r) == o.Size.Amount(r) }
-	return at(model.Memory) || at(model.CPU)
+	equalsOverride := func(r model.Resource) bool { return o.Override.Of(r) > 0 && o.Override.Of(r) == o.Size.Amount(r) }
+	return equalsOverride(model.Memory) || equalsOverride(model.CPU)
 }
 
 // unlessManual wraps a guard that restricts only automatic changes, so that manual overrides pass it.

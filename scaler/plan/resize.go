@@ -89,23 +89,23 @@ func maxStepFor(o *model.Observed, p *model.Policy, proposal *model.Proposal) in
 	return p.MaxStep
 }
 
-// scaleDown drafts the most cautious proposed decrease. It returns nil if there is none, or if an increase is proposed.
+// scaleDown drafts the smallest proposed decrease. It returns nil if there is none, or if an increase is proposed.
 func scaleDown(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
-	var cautious *model.Proposal
+	var highest *model.Proposal
 	for i := range proposals {
 		switch proposal := &proposals[i]; {
 		case proposal.Resource != r: // skip other resources
 		case proposal.Value > o.Size.Amount(r):
 			return nil
-		case proposal.Less && (cautious == nil || proposal.Value > cautious.Value): // Less marks a scale-down target.
-			cautious = proposal
+		case proposal.Less && (highest == nil || proposal.Value > highest.Value): // Less marks a scale-down target.
+			highest = proposal
 		}
 	}
-	if cautious == nil || cautious.Value <= 0 {
+	if highest == nil || highest.Value <= 0 {
 		return nil
 	}
 	d := &draft{
-		decision: model.Down, resource: r, value: cautious.Value, reason: cautious.Says, source: cautious.Source,
+		decision: model.Down, resource: r, value: highest.Value, reason: highest.Says, source: highest.Source,
 		maxStep: estimator.ScaleDownRuleFor(o, p, r).Step,
 	}
 	if estimator.RequestFollowsLoad(o, p, r) {

@@ -16,7 +16,7 @@ func restart(why string) *draft {
 	return &draft{decision: model.Restart, reason: why}
 }
 
-// RestartReason returns why the component's pods need a restart to use their memory limit (an outdated GOMEMLIMIT), or "".
+// RestartReason returns a message if a pod needs a restart because its GOMEMLIMIT is outdated, and otherwise "".
 func RestartReason(o *model.Observed, p *model.Policy) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]

@@ -58,8 +58,8 @@ func revertInterrupted(o *model.Observed) bool {
 
 // replicaStarting reports whether a replica was added and has not been seen running yet.
 func replicaStarting(o *model.Observed) bool {
-	last := &o.Added
-	return last.AddsPod() && last.EffectiveAt().IsZero() && !last.Checked && last.To.Replicas == o.Size.Replicas
+	addition := &o.Added
+	return addition.AddsPod() && addition.EffectiveAt().IsZero() && !addition.Checked && addition.To.Replicas == o.Size.Replicas
 }
 
 // revertRequests restores the requests from before a recent scale-up.
@@ -110,7 +110,7 @@ func revertDeferred(o *model.Observed) *draft {
 // deferralBlocksMemory reports whether a deferred resize should be reverted: it delays a needed memory increase, or it
 // only raised the memory request. A deferred CPU increase alone is kept, because other pods already use that CPU.
 func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cause, proposals []model.Proposal) bool {
-	limitWaits := func(pod model.Pod) bool {
+	limitDeferred := func(pod model.Pod) bool {
 		return pod.Pending == "Deferred" && pod.Actual.Limits.Memory < o.Size.Limits.Memory
 	}
 	last := o.LastChange()
@@ -121,7 +121,7 @@ func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cau
 		return true
 	case o.Now.Sub(last.At) < deferralTimeout:
 		return false
-	case slices.ContainsFunc(o.Pods, limitWaits),
+	case slices.ContainsFunc(o.Pods, limitDeferred),
 		last.From.Limits == last.To.Limits && last.From.Requests.Memory < last.To.Requests.Memory:
 		return true
 	}
@@ -131,7 +131,7 @@ func deferralBlocksMemory(o *model.Observed, p *model.Policy, causes []model.Cau
 	}
 	d.obs, d.policy, d.causes = o, p, causes
 	verdicts := d.runGuards(nil)
-	return verdicts[len(verdicts)-1].Guard == underWay
+	return verdicts[len(verdicts)-1].Guard == underWayGuard // The pending resize is what blocks the increase.
 }
 
 // provisioningTimeout is how long a node autoscaler may take to add a node.
@@ -139,14 +139,14 @@ const provisioningTimeout = 5 * time.Minute
 
 // revertReplica removes an added replica that has stayed unschedulable.
 func revertReplica(o *model.Observed, pod *model.Pod) *draft {
-	last := &o.Added
-	if o.Now.Sub(last.At) < provisioningTimeout {
+	addition := &o.Added
+	if o.Now.Sub(addition.At) < provisioningTimeout {
 		return nil
 	}
 	size := o.Size
-	size.Replicas = last.From.Replicas
+	size.Replicas = addition.From.Replicas
 	return urgentRevert(size, fmt.Sprintf("%s, added at %s, is unschedulable: %s",
-		pod.Name, last.At.UTC().Format(time.TimeOnly), pod.Says))
+		pod.Name, addition.At.UTC().Format(time.TimeOnly), pod.Says))
 }
 
 // revertStuckScaleDown undoes a scale-down that the kubelet does not apply, usually because the memory is in use.

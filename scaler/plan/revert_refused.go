@@ -15,8 +15,8 @@ const rolloutGrace = time.Minute
 
 // rollingOut reports whether a plain workload's controller is replacing the pods, which makes a resize unnecessary.
 func rollingOut(o *model.Observed) bool {
-	sized := func(pod model.Pod) bool { return pod.Size == o.Size.Pod() && pod.Pending == "" && !pod.Terminating }
-	return o.Replaced && (o.Now.Sub(o.LastChange().At) < rolloutGrace || slices.ContainsFunc(o.Pods, sized))
+	hasNewSize := func(pod model.Pod) bool { return pod.Size == o.Size.Pod() && pod.Pending == "" && !pod.Terminating }
+	return o.Replaced && (o.Now.Sub(o.LastChange().At) < rolloutGrace || slices.ContainsFunc(o.Pods, hasNewSize))
 }
 
 // revertInfeasible undoes a size that the kubelet or admission rejects for a pod. If requests were changed along with a
@@ -33,8 +33,8 @@ func revertInfeasible(o *model.Observed) *draft {
 		if pod.Refused { // by admission, not by the kubelet
 			d.source, d.reason = model.SourceAdmission, "admission rejected the new size of "+pod.Name+": "+pod.Says
 		}
-		if alone, possible := withOnlyLimitRaised(o, pod); possible {
-			d.revertTo, d.reason = alone, d.reason+"; retrying with only the memory limit raised"
+		if limitOnly, possible := withOnlyLimitRaised(o, pod); possible {
+			d.revertTo, d.reason = limitOnly, d.reason+"; retrying with only the memory limit raised"
 		}
 		return d
 	}
@@ -89,8 +89,8 @@ func revertInadmissible(o *model.Observed) *draft {
 	}
 }
 
-// restoreLimit drafts the previous memory limit for a scale-down that the kubelet cannot apply. The kubelet compares the
-// new limit with the container's whole usage, including page cache, which does not shrink without memory pressure.
+// restoreLimit drafts the previous memory limit for a scale-down that the kubelet cannot apply. The kubelet compares
+// the new limit with the container's whole usage, including page cache, which does not shrink without memory pressure.
 // The lower requests stay, unless that would change the QoS class.
 func restoreLimit(o *model.Observed) *draft {
 	down := &o.Lowered // the last scale-down
@@ -104,14 +104,14 @@ func restoreLimit(o *model.Observed) *draft {
 	if i < 0 {
 		return nil
 	}
-	size, kept := o.Size, "and the lower request is kept"
+	size, requestNote := o.Size, "and the lower request is kept"
 	size.Limits.Memory = down.From.Limits.Memory
 	if guaranteed(o.Size) {
-		size.Requests.Memory, kept = size.Limits.Memory, "and so is the request, to keep the Guaranteed QoS class"
+		size.Requests.Memory, requestNote = size.Limits.Memory, "and so is the request, to keep the Guaranteed QoS class"
 	}
 	return &draft{
 		decision: model.Revert, revertTo: size, urgent: true, source: model.SourcePageCache,
 		reason: fmt.Sprintf("the kubelet cannot lower the memory limit of %s below its usage including page cache: "+
-			"the limit is restored, %s", o.Pods[i].Name, kept),
+			"the limit is restored, %s", o.Pods[i].Name, requestNote),
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // Conflict is a set of values that contradict each other.
 type Conflict struct {
-	Says string                    // names the values, their origins and the remedy
+	Says string                    // the message, with the values, their origins and the remedy
 	By   []*v1alpha1.ScalingPolicy // the ScalingPolicies among those origins
 }
 
@@ -50,18 +50,18 @@ func (e *Effective) oscillations(r model.Resource) (all []Conflict) {
 	if r == model.Memory { // a memory limit has a default scale-down threshold
 		belowPercent = estimator.ScaleDownRuleFor(&model.Observed{}, &e.Policy, r).Below
 	}
-	if grows := source.Enabled && e.Estimate; grows && target > source.Above {
+	if scalesUp := source.Enabled && e.Estimate; scalesUp && target > source.Above {
 		all = e.conflict(fmt.Sprintf("%%s is above %%s, so every scale-up would trigger another; "+
 			"set the target to at most %d", source.Above), targetField, aboveField)
-	} else if grows && e.Profile && target < belowPercent {
+	} else if scalesUp && e.Profile && target < belowPercent {
 		all = e.conflict(fmt.Sprintf("%%s is below %%s, so every scale-up would trigger a scale-down; "+
 			"set the target to at least %d", belowPercent), targetField, below)
 	}
 	// A scale-down raises the utilization, which must stay below the scale-up threshold.
-	if left := 100 - e.DownStep; source.Enabled && e.Profile && belowPercent*100 > source.Above*left {
+	if remaining := 100 - e.DownStep; source.Enabled && e.Profile && belowPercent*100 > source.Above*remaining {
 		all = append(all, e.conflict(fmt.Sprintf("%%s with a step of %%s leaves %d%%%% utilization, above %%s, "+
 			"so a scale-down would trigger a scale-up; set belowPercent to at most %d",
-			belowPercent*100/left, source.Above*left/100), below, downStep, aboveField)...)
+			belowPercent*100/remaining, source.Above*remaining/100), below, downStep, aboveField)...)
 	}
 	return all
 }

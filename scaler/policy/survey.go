@@ -17,7 +17,7 @@ type Finding struct {
 	Known     []string // the components that they do have, sorted; set only together with Unknown
 }
 
-// Survey checks ScalingPolicies against a fleet, and returns one Finding for each. Every tenant has the components.
+// Survey checks ScalingPolicies against a fleet, with one Finding for each. components lists those of every tenant.
 func Survey(
 	defaults model.Policy, policies []v1alpha1.ScalingPolicy, scalers []v1alpha1.ClusterScaler, components []string,
 ) []Finding {

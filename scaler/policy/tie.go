@@ -10,9 +10,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// A tie is two ScalingPolicies of the same rank (specificity and priority) that set a field to different values. Each
-// policy is compared only with the maxCompared of its rank that have the highest precedence. The winner is among them,
-// so every overridden value is reported, and the cost stays linear.
+// maxCompared keeps the search for ties linear. A tie is two ScalingPolicies of the same rank (specificity and
+// priority) that set a field to different values. Each policy is compared only with this many of its rank, those with
+// the highest precedence. The winner is among them, so every overridden value is still reported.
 const maxCompared = 4
 
 // indexedValue is the value that the layer at an index gives to a field.

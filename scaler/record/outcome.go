@@ -98,10 +98,10 @@ func (t *tracker) stillUnserved(check string) []string {
 	if check != earlyCheck || before == nil || !t.obs.StillUnserved(before.MilliValue()) {
 		return nil
 	}
-	now, _ := t.obs.Unserved()
+	current, _ := t.obs.Unserved()
 	return []string{fmt.Sprintf("the added API server did not help: %.1f requests per second are queued or rejected "+
 		"with 429, compared with %.1f before; set goaway-chance in spec.apiServer.extraArgs to rebalance "+
-		"client connections", float64(now)/1000, float64(before.MilliValue())/1000)}
+		"client connections", float64(current)/1000, float64(before.MilliValue())/1000)}
 }
 
 // symptoms lists the problems that remain after a scale-up, apart from OOM kills at its limit and unready pods. A
@@ -121,8 +121,8 @@ func (t *tracker) symptoms(check string) (all []string) {
 	}
 	all = append(all, t.otherKill()...)
 	if propose := estimatorBySource[t.spec.Source]; propose != nil && !t.addsPod() {
-		if still := propose(t.obs, t.policy); still.Value > 0 {
-			all = append(all, "the component still needs more: "+still.Says)
+		if proposal := propose(t.obs, t.policy); proposal.Value > 0 {
+			all = append(all, "the component still needs more: "+proposal.Says)
 		}
 	}
 	return all

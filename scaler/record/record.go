@@ -149,7 +149,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 		all = append(all, v1alpha1.Evidence{Source: "probe", Says: why})
 	}
 	if p.Decision == model.Restart {
-		all = append(all, v1alpha1.Evidence{Source: "restart-debt", Says: p.Debt})
+		all = append(all, v1alpha1.Evidence{Source: "restart-debt", Says: p.Debt}) // Debt is the restart's reason.
 	}
 	return all
 }

@@ -136,9 +136,9 @@ type Category uint8
 
 // Categories of records.
 const (
-	NotApplied Category = iota // not applied: a dry run, or a blocked or failed change
+	NotApplied Category = iota // a dry run, or a blocked or failed change
 	Resize                     // any change of the size but a scale-down
-	ScaleDown                  // a scale-down
+	ScaleDown                  // an applied scale-down
 	Restart                    // applied without changing the size: a restart or a gateway rule
 	Categories                 // the number of categories
 )

@@ -134,7 +134,7 @@ func (t *tracker) resizedSinceAdded() bool {
 	return t.spec.Decision == v1alpha1.DecisionUp && t.addsPod() && t.to.Replicas == t.obs.Size.Replicas && !t.isCurrent()
 }
 
-// unlessRolledBack sets the final phase Regretted, which means rolled back, if that applies, and otherwise calls next.
+// unlessRolledBack calls next, unless the change was rolled back. In that case it sets the final phase, Regretted.
 func (t *tracker) unlessRolledBack(next func()) {
 	if !t.isRolledBack() {
 		next()
@@ -155,8 +155,8 @@ func (t *tracker) unlessRolledBack(next func()) {
 // isRolledBack reports whether the last change undid this scale-down within its observation period.
 func (t *tracker) isRolledBack() bool {
 	lastChange := t.obs.LastChange()
-	this := model.PastDecision{Decision: model.Decision(t.spec.Decision), From: t.from, To: t.to}
-	if !lastChange.Undoes(&this) || lastChange.To != t.obs.Size || lastChange.At.Before(t.spec.DecidedAt.Time) {
+	decision := model.PastDecision{Decision: model.Decision(t.spec.Decision), From: t.from, To: t.to}
+	if !lastChange.Undoes(&decision) || lastChange.To != t.obs.Size || lastChange.At.Before(t.spec.DecidedAt.Time) {
 		return false
 	}
 	if t.status.EffectiveAt == nil {

@@ -40,7 +40,7 @@ func (r *Run) isSteady() bool {
 	if o.Metrics != "" || !r.crash.restartAt.IsZero() || r.needsScaleUp() {
 		return false
 	}
-	if _, watched := estimator.RollbackWindow(o, p); watched || plan.RestartReason(o, p) != "" {
+	if _, canRollBack := estimator.RollbackWindow(o, p); canRollBack || plan.RestartReason(o, p) != "" {
 		return false // The last scale-down may still be rolled back, or the pods need a restart.
 	}
 	for i := range cheapEstimators {

@@ -73,16 +73,16 @@ func (r *Run) accumulate(d time.Duration) {
 	t.Time += d
 	t.Requests.add(r.observed.Size.Requests, r.component.Replicas, d)
 	if r.blockedBy != "" {
-		h := t.Holds[r.blockedBy]
-		h.For += d
-		t.Holds[r.blockedBy] = h
+		blocked := t.Holds[r.blockedBy]
+		blocked.For += d
+		t.Holds[r.blockedBy] = blocked
 	}
 	switch {
 	case r.demand.Unknown:
 		t.Unseen += d // time without usage data
 	case !r.crash.restartAt.IsZero(): // The container is down after an OOM kill.
 		t.Short.Memory += d
-	case r.demand.CPU > r.observed.Size.Requests.CPU:
+	case r.demand.CPU > r.observed.Size.Requests.CPU: // Short is the time for which a resource was lacking.
 		t.Short.CPU += d
 	}
 }
@@ -114,7 +114,7 @@ func (r *Run) reconcile() {
 	p := plan.Decide(&r.observed, &r.policy)
 	r.observed.Idle = p.Idle
 	r.recordDecision(&p)
-	if p.Acts() {
+	if p.Acts() { // There is a change, and it is neither a dry run nor blocked.
 		r.apply(&p)
 	}
 	r.lastKey, r.expiry = key, r.expiryOf(&p)
@@ -192,27 +192,27 @@ func (r *Run) recordDecision(p *model.Plan) {
 	d.Stored = true
 	if p.DryRun {
 		r.totals.Would++ // counts dry runs
-	} else if _, watched := estimator.RollbackWindow(&r.observed, &r.policy); watched && d.Undoes(&r.observed.Lowered) {
+	} else if _, canRollBack := estimator.RollbackWindow(&r.observed, &r.policy); canRollBack && d.Undoes(&r.observed.Lowered) {
 		r.totals.Regrets++ // The decision rolls back the last scale-down (Lowered).
 	}
 	r.observed.Remember(d)
-	if r.config.Tell != nil {
+	if r.config.Tell != nil { // the caller's hook for recorded decisions
 		r.config.Tell(r.observed.Now, p)
 	}
 }
 
-func (r *Run) recordBlock(held *model.Verdict) {
+func (r *Run) recordBlock(verdict *model.Verdict) {
 	guard := ""
-	if held != nil {
-		guard = held.Guard
+	if verdict != nil {
+		guard = verdict.Guard
 	}
 	if guard != "" && guard != r.blockedBy {
 		if r.totals.Holds == nil {
 			r.totals.Holds = map[string]Hold{}
 		}
-		h := r.totals.Holds[guard]
-		h.Times++
-		r.totals.Holds[guard] = h
+		blocked := r.totals.Holds[guard]
+		blocked.Times++
+		r.totals.Holds[guard] = blocked
 	}
 	r.blockedBy = guard
 }

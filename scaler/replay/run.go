@@ -192,7 +192,7 @@ func (r *Run) kill() {
 	if extra := len(r.observed.Kills) - maxHistory; extra > 0 {
 		r.observed.Kills, r.reportedKills = append(r.observed.Kills[:0], r.observed.Kills[extra:]...), max(r.reportedKills-extra, 0)
 	}
-	pod.Running, pod.Ready, pod.Turned = false, false, now
+	pod.Running, pod.Ready, pod.Turned = false, false, now // Turned is the last transition of Ready.
 	r.usage, r.throttled = r.usage[:0], r.throttled[:0]
 	r.crash.backOff = min(2*r.crash.backOff, maxBackOff)
 	if r.crash.backOff == 0 || now.Sub(r.crash.startedAt) >= backOffReset {

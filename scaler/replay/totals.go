@@ -8,11 +8,11 @@ import (
 
 // Totals sums up one or more replays.
 type Totals struct {
-	Time     time.Duration // the replayed time
-	Unseen   time.Duration // the part of Time without usage data
-	Requests Sum           // requested resources over time, for all replicas
-	Kills    int
-	Short    Shortage
+	Time     time.Duration   // the replayed time
+	Unseen   time.Duration   // the part of Time without usage data
+	Requests Sum             // requested resources over time, for all replicas
+	Kills    int             // OOM kills
+	Short    Shortage        // time without enough CPU or memory
 	Up, Down int             // applied scale-ups and scale-downs
 	Restarts int             // rolling restarts
 	Regrets  int             // rollbacks of a scale-down
@@ -29,7 +29,7 @@ type Hold struct {
 	For   time.Duration
 }
 
-// Sum is requests multiplied by time, in millicore-seconds and KiB-seconds. Integers add up equally in any order.
+// Sum is requests multiplied by time, in millicore-seconds and KiB-seconds. Integers make sums order-independent.
 type Sum struct{ MilliSeconds, KiBSeconds int64 }
 
 // CoreHours returns the requested core-hours.

@@ -170,7 +170,7 @@ func (b *Builder) addComponent(t *tenant, c *v1alpha1.ScaledComponent) {
 
 // addPending counts a component's pending, dry-run or blocked change.
 func (b *Builder) addPending(comp *component, c *v1alpha1.ScaledComponent) {
-	pending := c.Would
+	pending := c.Would // Would is the change that is not applied yet; Held is set if a guard blocks it.
 	switch {
 	case pending == nil && c.Held != nil: // A blocked restart, or the status of an older cluster-scaler.
 		b.legacyStatuses += oneIf(plan.SizeOf(c.Held.Wants) != plan.SizeOf(c.Size))
@@ -232,7 +232,7 @@ func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 	case r.Status.Phase == v1alpha1.PhaseFailed:
 		comp.eachLine(func(l *line) { l.failed++ })
 	case s.Decision == v1alpha1.DecisionHold:
-		b.guardRow(cmp.Or(convert.BlockingGuard(s), "unknown")).WrittenDown++
+		b.guardRow(cmp.Or(convert.BlockingGuard(s), "unknown")).WrittenDown++ // counts records of blocked changes
 	case s.DryRun && model.IsRescue(s.Source):
 		comp.eachLine(func(l *line) { l.dryRunRescues++ })
 	case s.DryRun, r.Status.Phase == "", r.Status.Phase == v1alpha1.PhaseDecided: // Not applied.

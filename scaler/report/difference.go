@@ -32,10 +32,10 @@ type Difference struct {
 	More     int                   `json:"more"`
 	// Unplayed lists the changed settings that are not simulated.
 	Unplayed []string `json:"notReplayed,omitempty"`
-	Unknown  []string `json:"unknown,omitempty"`
+	Unknown  []string `json:"unknown,omitempty"` // warnings about missing data and unmatched objects
 }
 
-// Totals has the totals of a simulation under one policy, the old or the new. Regrets counts rollbacks.
+// Totals sums up a simulation under one policy, the old or the new.
 type Totals struct {
 	CoreHours          float64         `json:"coreHours"` // requested, over all replicas
 	GiBHours           float64         `json:"gibHours"`
@@ -45,9 +45,9 @@ type Totals struct {
 	Up                 int             `json:"up"`
 	Down               int             `json:"down"`
 	Restarts           int             `json:"restarts"`
-	Regrets            int             `json:"regrets"`
+	Regrets            int             `json:"regrets"` // rollbacks of a scale-down
 	DryRuns            int             `json:"dryRuns"`
-	Holds              map[string]Hold `json:"holds,omitempty"`
+	Holds              map[string]Hold `json:"holds,omitempty"` // blocked changes, by guard
 }
 
 // Hold is how often and how long one guard blocked a change.
@@ -69,15 +69,15 @@ func TotalsOf(t *replay.Totals) Totals {
 	return s
 }
 
-// Outcome is the result for one component under one policy. Says describes it.
+// Outcome is the result for one component under one policy.
 type Outcome struct {
-	Side                  // the Totals
+	Side                  // its totals; Side is an alias of Totals
 	From   v1alpha1.Size  `json:"from"`
 	To     v1alpha1.Size  `json:"to"`
-	Lowest model.Amounts  `json:"-"` // the smallest size during the replay
-	Killed time.Time      `json:"firstKill,omitzero"`
-	Held   *BlockedChange `json:"held,omitempty"` // the change that is blocked at the end
-	Says   string         `json:"says"`
+	Lowest model.Amounts  `json:"-"`                  // the smallest size during the replay
+	Killed time.Time      `json:"firstKill,omitzero"` // time of the first OOM kill
+	Held   *BlockedChange `json:"held,omitempty"`     // the change that is blocked at the end
+	Says   string         `json:"says"`               // a summary for users
 }
 
 // BlockedChange is a change that a guard blocks. Says is the guard's message.
@@ -138,8 +138,8 @@ func (c *Outcome) description() string {
 		if from != to {
 			text += " -> " + model.FormatAmount(r, to)
 		}
-		if least := c.Lowest.Of(r); r != model.MemoryRequest && least < min(from, to) {
-			text += " (lowest " + model.FormatAmount(r, least) + ")"
+		if lowest := c.Lowest.Of(r); r != model.MemoryRequest && lowest < min(from, to) {
+			text += " (lowest " + model.FormatAmount(r, lowest) + ")"
 		}
 	}
 	if c.Kills > 0 {

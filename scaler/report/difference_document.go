@@ -21,7 +21,7 @@ func (d *Difference) document() *render.Document {
 				signed(d.mean(d.New.CoreHours-d.Old.CoreHours)), signed(d.mean(d.New.GiBHours-d.Old.GiBHours)))},
 		},
 		Tables: []render.Table{d.totalsTable(), d.blockedTable(), d.componentTable()},
-		Notes:  slices.Concat(d.Unplayed, d.Unknown),
+		Notes:  slices.Concat(d.Unplayed, d.Unknown), // settings that are not simulated, and missing data
 	}
 	for _, problem := range d.Wrong {
 		doc.Alerts = append(doc.Alerts, render.Field{Name: "Policy problem", Value: problem})

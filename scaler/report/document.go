@@ -137,7 +137,7 @@ func appliedTable(s *v1alpha1.ReportSummary) render.Table {
 		},
 	}
 	for i := range s.Lines {
-		if l := &s.Lines[i]; l.Done.Changes+l.Regrets+l.Failed+l.OOMKills > 0 {
+		if l := &s.Lines[i]; l.Done.Changes+l.Regrets+l.Failed+l.OOMKills > 0 { // Regrets counts rollbacks.
 			t.Add(l.Name, render.Thousands(l.Tenants), render.Thousands(l.Components), formatCounts(&l.Done),
 				coresOf(l.Done.Added), gibOf(l.Done.Added), coresOf(l.Done.Saved), gibOf(l.Done.Saved),
 				countOrDash(l.Regrets), countOrDash(l.Failed), countOrDash(l.OOMKills))
@@ -157,7 +157,7 @@ func pendingTable(s *v1alpha1.ReportSummary) render.Table {
 		},
 	}
 	for i := range s.Lines {
-		if l := &s.Lines[i]; l.Would.Changes+l.Held.Changes > 0 {
+		if l := &s.Lines[i]; l.Would.Changes+l.Held.Changes > 0 { // Would is pending, and Held is blocked.
 			t.Add(l.Name, render.Thousands(l.Tenants), render.Thousands(l.Components), formatCounts(&l.Would),
 				coresOf(l.Would.Added), gibOf(l.Would.Added), coresOf(l.Would.Saved), gibOf(l.Would.Saved),
 				formatCounts(&l.Held), coresOf(l.Held.Saved), gibOf(l.Held.Saved))
@@ -201,8 +201,8 @@ func blockedTable(s *v1alpha1.FleetReportStatus) render.Table {
 			{Name: "Guard"}, numeric("Blocked now"), numeric("Scale-ups"), numeric("Records"), wrapped("Example"),
 		},
 	}
-	for _, h := range s.Holds {
-		t.Add(h.Guard, countOrDash(h.Now), countOrDash(h.Growth), countOrDash(h.WrittenDown), h.Example)
+	for _, row := range s.Holds { // Growth counts blocked scale-ups, and WrittenDown the records of blocked changes.
+		t.Add(row.Guard, countOrDash(row.Now), countOrDash(row.Growth), countOrDash(row.WrittenDown), row.Example)
 	}
 	return t
 }
@@ -216,9 +216,9 @@ func latencyTable(s *v1alpha1.FleetReportStatus) render.Table {
 		},
 	}
 	for _, r := range s.Reactions {
-		d, e := r.ToDecision, r.ToEffect
-		t.Add(r.Source, countOrDash(d.Count), seconds(d, d.P50), seconds(d, d.P99),
-			countOrDash(e.Count), seconds(e, e.P50), seconds(e, e.P99))
+		decision, effect := r.ToDecision, r.ToEffect
+		t.Add(r.Source, countOrDash(decision.Count), seconds(decision, decision.P50), seconds(decision, decision.P99),
+			countOrDash(effect.Count), seconds(effect, effect.P50), seconds(effect, effect.P99))
 	}
 	return t
 }

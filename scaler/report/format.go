@@ -12,8 +12,8 @@ import (
 )
 
 // formatPending describes a component's pending change.
-func formatPending(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
-	from, to := plan.SizeOf(c.Size), plan.SizeOf(w.To)
+func formatPending(c *v1alpha1.ScaledComponent, pending *v1alpha1.Rehearsal) string {
+	from, to := plan.SizeOf(c.Size), plan.SizeOf(pending.To)
 	var parts []string
 	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas} {
 		if a, b := from.Amount(r), to.Amount(r); a != b {
@@ -22,10 +22,10 @@ func formatPending(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
 	}
 	text := c.Name + ": " + strings.Join(parts, ", ")
 	switch {
-	case w.Guard != "":
-		return text + " (blocked by " + w.Guard + ")"
+	case pending.Guard != "":
+		return text + " (blocked by " + pending.Guard + ")"
 	case len(parts) == 0:
-		return c.Name + ": " + string(w.Decision)
+		return c.Name + ": " + string(pending.Decision)
 	}
 	return text
 }

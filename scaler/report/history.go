@@ -18,7 +18,7 @@ type History struct {
 	Namespace, Tenant, Scaler, Component string
 	Workload                             string     // the prefix of its pods' names; defaults to Component
 	Container                            string     // the scaled container, if known
-	Size                                 model.Size // now
+	Size                                 model.Size // the current size
 	Records                              []*v1alpha1.ScalingRecord
 	// Usage, Request and Limit are the measured maximum across pods. They are nil without measurements.
 	Usage, Request, Limit map[model.Resource][]Point
@@ -67,7 +67,7 @@ func (h *History) recordedUsage(r model.Resource) (all []Point) {
 func (h *History) appliedResizes() (all []*v1alpha1.ScalingRecord) {
 	for _, r := range h.sortedRecords() {
 		switch r.Status.Phase {
-		case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld:
+		case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld: // not applied
 		default:
 			if category := record.CategoryOf(r); category == record.Resize || category == record.ScaleDown {
 				all = append(all, r)
@@ -90,20 +90,20 @@ func tookEffect(r *v1alpha1.ScalingRecord) time.Time {
 // sizeSteps reconstructs one amount of the size from the records. Without any, it assumes the current size throughout,
 // and known is false.
 func (h *History) sizeSteps(amountOf func(model.Size) int64, from, to time.Time) (steps []Point, known bool) {
-	now := amountOf(h.Size)
+	final := amountOf(h.Size)
 	changes := h.appliedResizes()
 	if len(changes) == 0 {
-		return []Point{{from, now}, {to, now}}, false
+		return []Point{{from, final}, {to, final}}, false
 	}
 	steps = append(steps, Point{from, amountOf(plan.SizeOf(changes[0].Spec.From))})
 	for _, r := range changes {
 		at := tookEffect(r)
 		if at.After(to) {
-			now = steps[len(steps)-1].Value
+			final = steps[len(steps)-1].Value
 			break
 		}
 		at = timeutil.Later(at, from)
 		steps = append(steps, Point{at, amountOf(plan.SizeOf(r.Spec.To))})
 	}
-	return append(steps, Point{to, now}), true
+	return append(steps, Point{to, final}), true
 }

@@ -44,7 +44,7 @@ type tenantCard struct {
 
 // HTML writes a self-contained page, without scripts or external resources.
 func HTML(out io.Writer, r *v1alpha1.FleetReport, charts []Chart) error {
-	s := pageData{Document: fleetDocument(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
+	data := pageData{Document: fleetDocument(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
 	byScaler := map[objectKey][]Chart{}
 	for i, c := range charts {
 		c.ID = fmt.Sprintf("chart-%d", i)
@@ -52,25 +52,25 @@ func HTML(out io.Writer, r *v1alpha1.FleetReport, charts []Chart) error {
 		byScaler[key] = append(byScaler[key], c)
 	}
 	drawn := map[objectKey]bool{}
-	s.Lists = []tenantList{
+	data.Lists = []tenantList{
 		listOf("Tenants at highest risk", &r.Status.Riskiest, byScaler, drawn),
 		listOf("Largest potential savings", &r.Status.Saving, byScaler, drawn),
 	}
-	return page.Execute(out, s)
+	return page.Execute(out, data)
 }
 
 func figuresOf(s *v1alpha1.FleetReportStatus) []figure {
 	t := &s.Total
-	saved, added := plan.SizeOf(t.Would.Saved), plan.SizeOf(t.Would.Added)
-	growth := int32(0)
+	saved, added := plan.SizeOf(t.Would.Saved), plan.SizeOf(t.Would.Added) // Would sums the pending changes.
+	blockedScaleUps := int32(0)
 	for i := range s.Holds {
-		growth += s.Holds[i].Growth
+		blockedScaleUps += s.Holds[i].Growth
 	}
 	return []figure{
 		{render.Thousands(t.Tenants), "tenants", render.Thousands(t.Components) + " components"},
 		{cores(saved.Requests.CPU), "cores", "to be saved" + addedSuffix(cores(added.Requests.CPU))},
 		{gib(saved.Requests.Memory), "GiB", "to be saved" + addedSuffix(gib(added.Requests.Memory))},
-		{countOrDash(growth), "blocked", "scale-ups"},
+		{countOrDash(blockedScaleUps), "blocked", "scale-ups"},
 		{render.Thousands(t.Done.Changes), "applied", formatCounts(&t.Done)},
 		{render.Thousands(t.Regrets), "rollbacks", render.Count(t.OOMKills, "OOM kill")},
 	}
@@ -96,11 +96,11 @@ func listOf(title string, list *v1alpha1.ReportTenants, charts map[objectKey][]C
 		if coreEquivalent(plan.SizeOf(entry.Saved)) > 0 {
 			t.Lines = append(t.Lines, "saves "+formatSize(entry.Saved))
 		}
-		switch known := charts[key]; {
-		case len(known) > 0 && drawn[key]:
-			t.Seen = known[0].ID
+		switch own := charts[key]; {
+		case len(own) > 0 && drawn[key]:
+			t.Seen = own[0].ID
 		default:
-			t.Charts, drawn[key] = known, true
+			t.Charts, drawn[key] = own, true
 		}
 		l.Tenants = append(l.Tenants, t)
 	}

@@ -14,7 +14,7 @@ type Item struct {
 	Record *v1alpha1.ScalingRecord
 	// Status is set for a change that is pending, a dry run or blocked.
 	Status *v1alpha1.ScaledComponent
-	// Next describes the change of Status.
+	// Next is that unapplied change. It is set together with Status.
 	Next *v1alpha1.Rehearsal
 	// Saved is what the change frees over all pods. Worth converts it to cores, for ranking.
 	Saved v1alpha1.Size

@@ -80,7 +80,7 @@ func (c *change) setResize(from, to model.Size, pods int64) {
 	for i := range before {
 		isLimit := before[i] == &from.Limits.CPU || before[i] == &from.Limits.Memory
 		switch {
-		case *before[i] == 0 && isLimit || *after[i] == 0:
+		case *before[i] == 0 && isLimit || *after[i] == 0: // ignored
 		case *after[i] > *before[i]:
 			*added[i] = saturatingMul(*after[i]-*before[i], pods)
 		default:

@@ -47,7 +47,7 @@ func (b *Builder) countPruned() (applied, unapplied int) {
 					(span > limits.MaxAge || int(remaining.records) >= limits.Limit(categories, span))
 			}
 			applied += oneIf(pruned(record.Resize) || pruned(record.ScaleDown) || pruned(record.Restart))
-			unapplied += oneIf(pruned(record.NotApplied)) // the category of dry runs, and of blocked and failed changes
+			unapplied += oneIf(pruned(record.NotApplied)) // dry runs, and blocked or failed changes
 		}
 	}
 	return applied, unapplied
@@ -56,12 +56,12 @@ func (b *Builder) countPruned() (applied, unapplied int) {
 // retention returns the retention of a tenant's records. A report on one namespace does not know the fleet's size, and
 // assumes the smallest share.
 func (b *Builder) retention(t *tenant) record.Retention {
-	kept := record.Retention{Keep: int(cmp.Or(t.retention.Keep, defaultKeep)), MaxAge: defaultMaxAge}
+	limits := record.Retention{Keep: int(cmp.Or(t.retention.Keep, defaultKeep)), MaxAge: defaultMaxAge}
 	if b.options.Namespace == "" {
-		kept.Share = fleetRecordBudget / len(b.tenants)
+		limits.Share = fleetRecordBudget / len(b.tenants)
 	}
 	if t.retention.MaxAge != nil {
-		kept.MaxAge = t.retention.MaxAge.Duration
+		limits.MaxAge = t.retention.MaxAge.Duration
 	}
-	return kept
+	return limits
 }

@@ -24,14 +24,14 @@ type risk struct {
 // failures, then missing data.
 func (b *Builder) risksOfComponent(c *v1alpha1.ScaledComponent) (all []risk) {
 	add := func(points int, message string) { all = append(all, risk{points, truncate(c.Name + ": " + message)}) }
-	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) && !requestIsQueued(c) {
-		age := formatAge(b.options.To.Sub(h.Since.Time))
-		add(40, fmt.Sprintf("scale-up blocked by guard %s for %s: %s", h.Guard, age, h.Reason))
+	if blocked := c.Held; blocked != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(blocked.Wants)) && !requestIsQueued(c) {
+		age := formatAge(b.options.To.Sub(blocked.Since.Time))
+		add(40, fmt.Sprintf("scale-up blocked by guard %s for %s: %s", blocked.Guard, age, blocked.Reason))
 	}
-	if c.Waits != "" { // a resize is pending
+	if c.Waits != "" { // Waits is why a resize has not reached all pods.
 		add(30, c.Waits)
 	}
-	needsManualFix := func(cause v1alpha1.Cause) bool { return !cause.Mends }
+	needsManualFix := func(cause v1alpha1.Cause) bool { return !cause.Mends } // Mends: the scaler fixes it.
 	if i := slices.IndexFunc(c.Causes, needsManualFix); i >= 0 {
 		add(25, c.Causes[i].Type+": "+c.Causes[i].Says)
 	}

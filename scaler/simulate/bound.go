@@ -10,12 +10,12 @@ import (
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
-// Bound is one of bounds.min and bounds.max of a component's policy, with the change that it blocks after a replay.
+// Bound is a component's bounds.min or bounds.max for one resource, with the change that it blocks after a replay.
 type Bound struct {
 	Namespace, Scaler, Component string
 	Which                        string // min or max
 	Resource                     model.Resource
-	Has                          int64  // the bound; 0 if it is not set
+	Has                          int64  // the bound's value; 0 if it is not set
 	Wants                        int64  // the amount that it blocks; 0 if it blocks nothing
 	From                         string // the object that sets it
 }

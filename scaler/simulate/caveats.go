@@ -42,16 +42,16 @@ func pauseCaveats(from time.Time, before, after *policy.Layers) (result []string
 	return nil
 }
 
-// fleetCaveats describes the changes to fleet budgets. Downs counts the simulated scale-downs, and is nil unless all
-// components were replayed.
-func fleetCaveats(before, after []v1alpha1.ScalingPolicy, downs map[time.Time]int) (result []string) {
+// fleetCaveats describes the changes to fleet budgets. scaleDowns counts the simulated ones by time, and is nil unless
+// all components were replayed.
+func fleetCaveats(before, after []v1alpha1.ScalingPolicy, scaleDowns map[time.Time]int) (result []string) {
 	old, _ := fleetOf(before)
 	next, from := fleetOf(after)
 	oldSettings, newSettings := fleet.Defaults().With(&old), fleet.Defaults().With(&next)
 	usage := ""
-	if downs != nil {
+	if scaleDowns != nil {
 		usage = fmt.Sprintf("; the budget is %d scale-downs per %s, and the simulation made up to %d",
-			newSettings.Fleet.Downs.Count, policy.Short(newSettings.Fleet.Downs.Within), maxInWindow(downs, newSettings.Fleet.Downs.Within))
+			newSettings.Fleet.Downs.Count, policy.Short(newSettings.Fleet.Downs.Within), maxInWindow(scaleDowns, newSettings.Fleet.Downs.Within))
 	}
 	for _, budget := range [...]struct {
 		field   string

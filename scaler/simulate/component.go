@@ -61,12 +61,12 @@ func (r *rules) schedules(from time.Time) (freeze func(time.Time) model.Freeze, 
 
 // replayResult is the result of replaying one component under one set of rules.
 type replayResult struct {
-	from, to  model.Size
-	lowest    model.Amounts
-	firstKill time.Time
-	downs     []time.Time
-	finalPlan model.Plan // the plan at the end of the replay
-	totals    replay.Totals
+	from, to   model.Size
+	lowest     model.Amounts
+	firstKill  time.Time
+	scaleDowns []time.Time
+	finalPlan  model.Plan // the plan at the end of the replay
+	totals     replay.Totals
 }
 
 func (result *replayResult) toReport() report.Outcome {
@@ -74,8 +74,8 @@ func (result *replayResult) toReport() report.Outcome {
 		Side: report.TotalsOf(&result.totals), From: plan.SizeToAPI(result.from), To: plan.SizeToAPI(result.to),
 		Lowest: result.lowest, Killed: result.firstKill,
 	}
-	if held := result.finalPlan.Held; held != nil {
-		converted.Held = &report.BlockedChange{Guard: held.Guard, Says: held.Says, Wants: plan.SizeToAPI(result.finalPlan.Wants)}
+	if blocked := result.finalPlan.Held; blocked != nil {
+		converted.Held = &report.BlockedChange{Guard: blocked.Guard, Says: blocked.Says, Wants: plan.SizeToAPI(result.finalPlan.Wants)}
 	}
 	return converted
 }
@@ -134,7 +134,7 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 		Freeze: freeze, Windows: windows,
 		Tell: func(now time.Time, p *model.Plan) { // called for each decision that would be recorded
 			if p.Decision == model.Down && p.Acts() { // Follow decisions do not use the fleet's budget.
-				result.downs = append(result.downs, now)
+				result.scaleDowns = append(result.scaleDowns, now)
 			}
 		},
 	})

@@ -29,15 +29,15 @@ func (s *messageSet) add(messages ...string) {
 
 // list returns at most limit messages, starting with those that are not in before.
 func (s *messageSet) list(before *messageSet, limit int) []string {
-	var now, old []string
+	var introduced, existing []string
 	for _, message := range s.messages {
 		if before.known[message] {
-			old = append(old, message+" (also in the old policy)")
+			existing = append(existing, message+" (also in the old policy)")
 		} else {
-			now = append(now, message)
+			introduced = append(introduced, message)
 		}
 	}
-	all := append(now, old...)
+	all := append(introduced, existing...)
 	if more := len(all) - limit; more > 0 {
 		all = append(all[:limit:limit], fmt.Sprintf("and %d more", more))
 	}

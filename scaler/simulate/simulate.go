@@ -129,7 +129,7 @@ func (s *Simulation) simulateScaler(
 			o.reconfigured++
 			o.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)
 		}
-		for _, at := range newRun.downs {
+		for _, at := range newRun.scaleDowns {
 			o.scaleDowns[at]++
 		}
 		diff.Old, diff.New = oldRun.toReport(), newRun.toReport()
@@ -169,16 +169,16 @@ func (s *Simulation) summarize(d *report.Difference, c *Change, sum *outcome) er
 	case sum.components == 0:
 		return errors.New("the snapshot contains no components")
 	}
-	d.Wrong = sum.newProblems.list(&sum.oldProblems, maxMessages) // problems that only the new policies have
+	d.Wrong = sum.newProblems.list(&sum.oldProblems, maxMessages) // the new policies' problems, newly introduced ones first
 	d.Unplayed = sum.caveats.list(&messageSet{}, maxMessages)     // changed settings that are not simulated
 	d.Components, d.Ruled, d.Differing = sum.components, sum.reconfigured, len(sum.differences)
 	d.Old, d.New = report.TotalsOf(&sum.old), report.TotalsOf(&sum.new)
 	slices.SortFunc(sum.differences, func(a, b report.ComponentDifference) int { return report.Riskier(&a, &b) })
 	top := min(max(s.Top, 0), len(sum.differences))
 	d.Riskiest, d.More = sum.differences[:top:top], len(sum.differences)-top
-	var unused messageSet
-	unused.add(unmatched...)
-	d.Unknown = append(sum.accuracyWarnings(), unused.list(&messageSet{}, maxMessages)...)
+	var unmatchedSet messageSet
+	unmatchedSet.add(unmatched...)
+	d.Unknown = append(sum.accuracyWarnings(), unmatchedSet.list(&messageSet{}, maxMessages)...)
 	return nil
 }
 

@@ -28,7 +28,7 @@ type Recommender interface {
 	Advise(h *Header, container string, spec *v1alpha1.WorkloadProfileSpec, algorithm string, cpu, memory []int32) Advice
 }
 
-// Usage is a source of containers' usage history.
+// Usage is a source of containers' usage history. Used adds the usage of a period to the given histories.
 type Usage interface {
 	Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error
 }
@@ -110,13 +110,13 @@ func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup,
 
 // writePolicies writes the ScalingPolicies that may select the ClusterScalers.
 func (g *Gatherer) writePolicies(ctx context.Context, w *Writer) error {
-	from := []string{g.Namespace}
+	namespaces := []string{g.Namespace}
 	if g.Namespace != "" && g.Namespace != v1alpha1.SystemNamespace {
-		from = []string{v1alpha1.SystemNamespace, g.Namespace}
+		namespaces = []string{v1alpha1.SystemNamespace, g.Namespace}
 	}
 	var all []Policy
 	list := &v1alpha1.ScalingPolicyList{}
-	for _, namespace := range from {
+	for _, namespace := range namespaces {
 		if err := g.list(ctx, "ScalingPolicies", namespace, list, func() {
 			for i := range list.Items {
 				all = append(all, policyOf(&list.Items[i]))

@@ -15,7 +15,7 @@ import (
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
 	part := target.PartOf(cs, c.Name)
 	component := Component{
-		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told,
+		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, // Told: GOMEMLIMIT is set.
 		Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
 	}
 	kills := slices.Clone(c.Kills)
@@ -57,7 +57,7 @@ func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profil
 			return
 		}
 		var err error
-		c.CPU, c.Memory, err = g.Recommender.Remembered(h, state)
+		c.CPU, c.Memory, err = g.Recommender.Remembered(h, state) // decodes the usage in the checkpoint
 		if err != nil {
 			c.Unknown = "the checkpoint of its WorkloadProfile is unreadable"
 			return

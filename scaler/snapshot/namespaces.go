@@ -63,7 +63,7 @@ func (g *Gatherer) loadNamespaces(
 	return byNamespace, cmp.Or(errs...)
 }
 
-func (g *Gatherer) loadNamespace(ctx context.Context, h *Header, p *scalerNamespace, namespace string) error {
+func (g *Gatherer) loadNamespace(ctx context.Context, h *Header, ns *scalerNamespace, namespace string) error {
 	tenants, records := &v1alpha1.TenantClusterList{}, &v1alpha1.ScalingRecordList{}
 	if err := g.list(ctx, "TenantClusters", namespace, tenants, func() {
 		for i := range tenants.Items {
@@ -73,38 +73,38 @@ func (g *Gatherer) loadNamespace(ctx context.Context, h *Header, p *scalerNamesp
 			for _, size := range tc.Status.Sizes {
 				t.initial[size.Name] = *size.Initial.DeepCopy()
 			}
-			p.tenants[tc.Name] = t
+			ns.tenants[tc.Name] = t
 		}
 	}); err != nil {
 		return err
 	}
-	return g.list(ctx, "ScalingRecords", namespace, records, func() { p.addRecords(records.Items, h) })
+	return g.list(ctx, "ScalingRecords", namespace, records, func() { ns.addRecords(records.Items, h) })
 }
 
 // addRecords collects the applied resizes and the OOM kills.
-func (p *scalerNamespace) addRecords(all []v1alpha1.ScalingRecord, h *Header) {
+func (ns *scalerNamespace) addRecords(all []v1alpha1.ScalingRecord, h *Header) {
 	for i := range all {
 		r := &all[i]
 		if r.Spec.DecidedAt.Time.Before(h.From) {
 			continue
 		}
 		key := historyKey{r.Spec.Scaler, r.Spec.Component, r.Spec.TargetUID}
-		if p.histories[key] == nil {
-			p.histories[key] = &recordHistory{}
+		if ns.histories[key] == nil {
+			ns.histories[key] = &recordHistory{}
 		}
-		p.histories[key].add(r)
+		ns.histories[key].add(r)
 	}
 }
 
-func (p *recordHistory) add(r *v1alpha1.ScalingRecord) {
-	p.kills = append(p.kills, r.Spec.Kills...)
+func (h *recordHistory) add(r *v1alpha1.ScalingRecord) {
+	h.kills = append(h.kills, r.Spec.Kills...)
 	switch r.Status.Phase {
 	case "", v1alpha1.PhaseDecided, v1alpha1.PhaseFailed, v1alpha1.PhaseDryRun, v1alpha1.PhaseHeld:
 		return
 	default: // It was applied.
 	}
 	if plan.SizeOf(r.Spec.From) != plan.SizeOf(r.Spec.To) {
-		p.changes = append(p.changes, Change{At: r.Spec.DecidedAt.UTC(), Decision: r.Spec.Decision, From: *r.Spec.From.DeepCopy(), To: *r.Spec.To.DeepCopy()})
+		h.changes = append(h.changes, Change{At: r.Spec.DecidedAt.UTC(), Decision: r.Spec.Decision, From: *r.Spec.From.DeepCopy(), To: *r.Spec.To.DeepCopy()})
 	}
 }
 

@@ -105,7 +105,7 @@ func (r *Reader) Next() (*Scaler, error) {
 // checkSeries verifies the length of each series.
 func (r *Reader) checkSeries(s *Scaler) error {
 	steps := r.Steps()
-	advice := steps / (r.AdviceSeconds / r.StepSeconds)
+	intervals := steps / (r.AdviceSeconds / r.StepSeconds)
 	for i := range s.Components {
 		c := &s.Components[i]
 		if c.Unknown != "" {
@@ -117,10 +117,10 @@ func (r *Reader) checkSeries(s *Scaler) error {
 			want int
 		}{
 			{"cpu", len(c.CPU), steps}, {"memory", len(c.Memory), steps},
-			{"advice.cpu.target", len(c.Advice.CPU.Target), advice}, {"advice.cpu.upper", len(c.Advice.CPU.Upper), advice},
-			{"advice.cpu.peak", len(c.Advice.CPU.Peak), advice},
-			{"advice.memory.target", len(c.Advice.Memory.Target), advice}, {"advice.memory.upper", len(c.Advice.Memory.Upper), advice},
-			{"advice.memory.peak", len(c.Advice.Memory.Peak), advice},
+			{"advice.cpu.target", len(c.Advice.CPU.Target), intervals}, {"advice.cpu.upper", len(c.Advice.CPU.Upper), intervals},
+			{"advice.cpu.peak", len(c.Advice.CPU.Peak), intervals},
+			{"advice.memory.target", len(c.Advice.Memory.Target), intervals}, {"advice.memory.upper", len(c.Advice.Memory.Upper), intervals},
+			{"advice.memory.peak", len(c.Advice.Memory.Peak), intervals},
 		} {
 			if series.have != series.want {
 				return fmt.Errorf("corrupt snapshot: %s/%s: %s of %s has %d values, expected %d",

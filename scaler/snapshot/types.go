@@ -69,7 +69,7 @@ type Component struct {
 	GoMemLimit bool          `json:"goMemLimit,omitempty"` // GOMEMLIMIT is set when a pod starts
 	Replicas   int32         `json:"replicas"`
 	Size       v1alpha1.Size `json:"size"`             // when the snapshot was taken
-	Began      v1alpha1.Size `json:"began"`            // at the start of the period
+	Began      v1alpha1.Size `json:"began"`            // the size at the start of the period
 	Initial    v1alpha1.Size `json:"initial,omitzero"` // without autoscaling; defaults to Began
 	Kills      []Kill        `json:"kills,omitempty"`
 	Changes    []Change      `json:"changes,omitempty"`
