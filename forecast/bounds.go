@@ -62,7 +62,7 @@ type boundSearch struct {
 }
 
 // boundKey identifies one bound, such as the maximum memory of etcd, across the tenants of a cell.
-type boundKey struct{ cell, component, which, resource string }
+type boundKey struct{ cell, component, which, resource string } // which is min or max.
 
 func newBoundSearch(c *Config, revision *simulate.Revision, cells []gitops.Cell) *boundSearch {
 	s := &boundSearch{
@@ -115,7 +115,7 @@ func (s *boundSearch) replay(ctx context.Context, file *snapshotFile) error {
 	return err
 }
 
-// add records the value of one tenant's bound, and whether it blocks a desired size.
+// add records the value of one tenant's bound (Has), and the desired amount that it blocks (Wants), if any.
 func (s *boundSearch) add(b *simulate.Bound) {
 	cell, blocks := s.cells[b.Namespace], b.Wants != 0
 	if cell == "" {

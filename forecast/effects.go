@@ -70,7 +70,7 @@ func componentEffect(d *scalerreport.ComponentDifference, pods int, blocked stri
 	return e, true
 }
 
-// underProvisioned reports whether the new revision causes more OOM kills, rollbacks or CPU shortage.
+// underProvisioned reports whether the new revision causes more OOM kills, rollbacks (Regrets) or CPU shortage.
 func underProvisioned(d *scalerreport.ComponentDifference) bool {
 	return d.New.Kills > d.Old.Kills || d.New.Regrets > d.Old.Regrets ||
 		d.New.ShortCPUSeconds-d.Old.ShortCPUSeconds > toleratedCPUShortage
@@ -83,9 +83,9 @@ func newlyBlocked(d *scalerreport.ComponentDifference) string {
 		return ""
 	}
 	message := fmt.Sprintf("%s (guard %s)", blocked.Says, blocked.Guard)
-	wants, has := plan.SizeOf(blocked.Wants), plan.SizeOf(d.New.To)
-	desired := formatSize(wants, has)
-	if blocked.Wants != (v1alpha1.Size{}) && desired != formatSize(has, wants) {
+	desiredSize, actualSize := plan.SizeOf(blocked.Wants), plan.SizeOf(d.New.To)
+	desired := formatSize(desiredSize, actualSize)
+	if blocked.Wants != (v1alpha1.Size{}) && desired != formatSize(actualSize, desiredSize) {
 		return "desired " + desired + ": " + message
 	}
 	return message

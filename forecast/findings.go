@@ -8,9 +8,9 @@ import (
 	"github.com/metapilot/metapilot/internal/gitops/rendered"
 )
 
-// addFindings reports the parts of a change that could not be assessed. Such a part is an error if it may contain
-// Metapilot's objects: either FailsReview says so, or a snapshot of the live cluster has a tenant that no manifest
-// renders. unrendered names one such tenant for each namespace.
+// addFindings reports the parts of a change that could not be assessed. Such a part is an error (Report.Red) if it may
+// contain Metapilot's objects: either FailsReview is set, or a snapshot of the live cluster has a tenant that no
+// manifest renders. unrendered names one such tenant for each namespace.
 func addFindings(r *report.Report, findings []rendered.Finding, unrendered map[string]string) {
 	for _, f := range findings {
 		r.Effects = append(r.Effects, report.Effect{Kind: report.NotAssessed, Name: f.Subject, Says: f.Reason})

@@ -43,7 +43,7 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	if err != nil {
 		return err
 	}
-	all := &forecast{
+	shared := &forecast{
 		Config: c, report: r, owners: rendered.Compare(cellDetails(old), cellDetails(next)),
 		matches: snapshotMatches{}, tenants: tenantKeys(slices.Concat(old, next)), unrendered: map[string]string{},
 		nodeGroups: map[string][]v1alpha1.ReportNodeGroup{},
@@ -52,16 +52,16 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	r.Warnings = append(r.Warnings, moveWarnings(moves)...)
 	for _, group := range groupRegions(moves, old, next) {
 		f := &comparison{
-			forecast: all, files: filesFor(files, group),
+			forecast: shared, files: filesFor(files, group),
 			sizes: map[objectKey]map[string]componentSize{}, inSnapshot: map[objectKey]bool{},
 		}
 		if err := f.compare(ctx, group.cells(old), group.cells(next)); err != nil {
 			return err
 		}
 	}
-	all.addNodeGroups(files)
-	all.reportMismatches(files, slices.Concat(old, next))
-	addFindings(r, c.Review.Findings, all.unrendered)
+	shared.addNodeGroups(files)
+	shared.reportMismatches(files, slices.Concat(old, next))
+	addFindings(r, c.Review.Findings, shared.unrendered)
 	return nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// packedPercent is the utilization at which a node is assumed to be full.
-const packedPercent = 90
+// fullNodePercent is the utilization at which a node is assumed to be full.
+const fullNodePercent = 90
 
 // remediesByLimit has the advice for a node limit that becomes the bottleneck only after the change.
 var remediesByLimit = map[v1alpha1.NodeLimit]string{
@@ -20,13 +20,13 @@ var remediesByLimit = map[v1alpha1.NodeLimit]string{
 // addNodeGroups estimates the nodes that the effects free or need, for the groups that each snapshot describes.
 func (f *forecast) addNodeGroups(files []snapshotFile) {
 	for _, file := range files {
-		var adds report.Amounts
+		var addedRequests report.Amounts
 		for i := range f.report.Effects {
 			if e := &f.report.Effects[i]; file.covers(e.Region) {
-				adds = adds.Plus(e.Adds)
+				addedRequests = addedRequests.Plus(e.Adds)
 			}
 		}
-		if adds == (report.Amounts{}) {
+		if addedRequests == (report.Amounts{}) {
 			continue
 		}
 		groups := f.nodeGroups[file.name]
@@ -35,7 +35,7 @@ func (f *forecast) addNodeGroups(files []snapshotFile) {
 			if g.Packed {
 				f.report.Unknown = append(f.report.Unknown, "CPU sizes are forecast without packing, so lower ones free no node of NodeGroup "+g.Name)
 			}
-			if estimate, known := estimateNodes(g, shareOf(g, groups), adds); known {
+			if estimate, known := estimateNodes(g, shareOf(g, groups), addedRequests); known {
 				estimate.Snapshot = file.name
 				f.report.NodeGroups = append(f.report.NodeGroups, estimate)
 			}
@@ -66,17 +66,17 @@ func shareOf(g *v1alpha1.ReportNodeGroup, all []v1alpha1.ReportNodeGroup) float6
 }
 
 // estimateNodes returns the nodes that a group needs before and after it gets its share of the added requests.
-func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amounts) (estimate report.NodeGroup, known bool) {
+func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, added report.Amounts) (estimate report.NodeGroup, known bool) {
 	milliCPU, bytes := nodeSize(g)
 	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
 		return estimate, false
 	}
 	if g.Packed { // Existing CPU requests are already near the mean and cannot fall, but new tenants add theirs.
-		adds.MilliCPU = max(adds.MilliCPU, 0)
+		added.MilliCPU = max(added.MilliCPU, 0)
 	}
 	estimate = report.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}
 	estimate.Before, _ = neededNodes(g, 0, 0)
-	after, limit := neededNodes(g, share*float64(adds.MilliCPU)/milliCPU, share*float64(adds.Bytes)/bytes)
+	after, limit := neededNodes(g, share*float64(added.MilliCPU)/milliCPU, share*float64(added.Bytes)/bytes)
 	estimate.After, estimate.LimitedBy = after, string(limit)
 	estimate.MonthlyCostChange = (estimate.After - estimate.Before) * (g.MonthlyCost / int64(g.Nodes))
 	estimate.Remedy = remediesByLimit[limit]
@@ -89,18 +89,18 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amoun
 // neededNodes returns how many nodes a group needs, and the resource that determines this. cpu and memory are the
 // additional requests, in units of one node.
 func neededNodes(g *v1alpha1.ReportNodeGroup, cpu, memory float64) (int64, v1alpha1.NodeLimit) {
-	u, limit, most := g.NodeUsage, v1alpha1.NodeLimitCPU, 0.0
-	for _, one := range []struct {
+	u, limit, maxNodes := g.NodeUsage, v1alpha1.NodeLimitCPU, 0.0
+	for _, dimension := range []struct {
 		limit   v1alpha1.NodeLimit
 		percent int32
-		more    float64
+		added   float64
 	}{
 		{v1alpha1.NodeLimitCPU, u.CPUPercent, cpu}, {v1alpha1.NodeLimitMemory, u.MemoryPercent, memory},
 		{v1alpha1.NodeLimitPods, u.PodsPercent, 0}, {v1alpha1.NodeLimitVolumes, u.VolumesPercent, 0},
 	} {
-		if need := (float64(g.Nodes)*float64(one.percent) + 100*one.more) / packedPercent; need > most {
-			limit, most = one.limit, need
+		if need := (float64(g.Nodes)*float64(dimension.percent) + 100*dimension.added) / fullNodePercent; need > maxNodes {
+			limit, maxNodes = dimension.limit, need
 		}
 	}
-	return int64(math.Ceil(most)), limit
+	return int64(math.Ceil(maxNodes)), limit
 }

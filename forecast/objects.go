@@ -48,7 +48,7 @@ func applyRule(r rule, c change) outcome {
 	return r(c)
 }
 
-// addOutcome reports what happens to an object. A change to one of Metapilot's objects that is not assessed is an error.
+// addOutcome reports what happens to an object. An outcome that is not assessed is also an error (Report.Red).
 func (f *comparison) addOutcome(t *transition, what string, o outcome) {
 	if o.kind == report.NotAssessed {
 		f.report.Red = append(f.report.Red, fmt.Sprintf("not assessed: %s %s: %s: %s", t.kind, t.key, what, o.message))

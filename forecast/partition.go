@@ -13,7 +13,7 @@ import (
 // regionGroup is a set of regions that can be on the same meta cluster.
 type regionGroup []string
 
-// cells returns the cells of the group's regions, and the cells that all regions share.
+// cells returns the cells of the group's regions, and the shared ones. A cell is a region's objects in one namespace.
 func (g regionGroup) cells(all []gitops.Cell) []gitops.Cell {
 	return slices.DeleteFunc(slices.Clone(all), func(c gitops.Cell) bool { return c.Region != "" && !slices.Contains(g, c.Region) })
 }
@@ -112,17 +112,17 @@ func objectKeys(c *gitops.Cell) (keys []string) {
 // closestGroups returns the indexes of the groups that do not conflict with a region and whose region names share the
 // most words with its name. That puts prod/policies together with prod/tenants.
 func closestGroups(groups []regionGroup, region string, conflicts map[string]bool) (best []int) {
-	most := 0
+	mostShared := 0
 	for i, g := range groups {
 		if slices.ContainsFunc(g, func(other string) bool { return conflicts[other] }) {
 			continue
 		}
 		words := strings.Split(strings.Join(g, "-"), "-")
 		shared := len(slices.DeleteFunc(strings.Split(region, "-"), func(word string) bool { return !slices.Contains(words, word) }))
-		if shared > most {
-			most, best = shared, nil
+		if shared > mostShared {
+			mostShared, best = shared, nil
 		}
-		if shared == most {
+		if shared == mostShared {
 			best = append(best, i)
 		}
 	}

@@ -26,9 +26,9 @@ type Recommender struct{}
 
 var _ snapshot.Recommender = Recommender{}
 
-// Remembered extracts usage from a checkpoint, which has 5-minute peaks for a day and 3-hour peaks for a week.
-func (Recommender) Remembered(h *snapshot.Header, state []byte) (cpu, memory []int32, err error) {
-	c, err := model.Restore(state)
+// Remembered returns the usage stored in a checkpoint: 5-minute peaks for a day and 3-hour peaks for a week.
+func (Recommender) Remembered(h *snapshot.Header, checkpoint []byte) (cpu, memory []int32, err error) {
+	c, err := model.Restore(checkpoint)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -74,7 +74,7 @@ func (c *Config) checkAge(h *snapshot.Header) error {
 		h.To.UTC().Format("2006-01-02 15:04 UTC"), render.Count(int(age/(24*time.Hour)), "day"))
 }
 
-// replaySnapshots replays every snapshot under both revisions. An unusable snapshot is an error in the report.
+// replaySnapshots replays every snapshot under both revisions. An unusable snapshot is an error (Report.Red).
 func (f *comparison) replaySnapshots(ctx context.Context) error {
 	for _, file := range f.files {
 		replay := snapshotReplay{comparison: f, file: file, path: path.Join(f.Folder, file.name), noUsage: map[string]int{}}
@@ -227,7 +227,7 @@ func (p *snapshotReplay) addToReport(h *snapshot.Header, findings *simulate.Find
 	if p.partial > 0 {
 		r.Warnings = append(r.Warnings, p.path+": "+snapshot.PartialWarning(p.partial))
 	}
-	r.Unknown = append(r.Unknown, findings.Unplayed...)
+	r.Unknown = append(r.Unknown, findings.Unplayed...) // settings that the replay does not simulate
 	for reason, n := range p.noUsage {
 		r.Unknown = append(r.Unknown, fmt.Sprintf("no forecast for %s in %s: %s", render.Count(n, "component"), p.path, reason))
 	}

@@ -16,17 +16,17 @@ func (f *comparison) addTenantDeletion(t *transition) {
 	if old := f.before.tenants[t.key]; old != nil {
 		e = f.tenantEffect(t.key, old, report.Deleted, -1)
 	}
-	data, again := "its data is deleted", ", and it is created again without data"
+	dataNote, recreateNote := "its data is deleted", ", and it is created again without data"
 	switch policy, _ := specOf(t.old)["deletionPolicy"].(string); v1alpha1.DeletionPolicy(policy) {
 	case v1alpha1.DeletionPolicyRetain:
-		data, again, e.DataKept = "its data is kept (deletionPolicy: Retain)", ", and adopted when it is created again", true
+		dataNote, recreateNote, e.DataKept = "its data is kept (deletionPolicy: Retain)", ", and adopted when it is created again", true
 	case v1alpha1.DeletionPolicyBackupAndDelete:
-		data, e.DataKept = "its data is kept only in a final backup (deletionPolicy: BackupAndDelete)", true
+		dataNote, e.DataKept = "its data is kept only in a final backup (deletionPolicy: BackupAndDelete)", true
 	default:
 	}
-	e.Says = t.deletion + "; " + data
+	e.Says = t.deletion + "; " + dataNote
 	if t.next != nil && !isHook(t.next.GetAnnotations()) {
-		e.Says, e.Adds = e.Says+again, report.Amounts{}
+		e.Says, e.Adds = e.Says+recreateNote, report.Amounts{}
 	}
 	f.addEffect(t.key, e)
 }

@@ -38,8 +38,8 @@ func contended(pod *model.Pod) bool {
 	return pod.CPUWait >= 10 || pod.NodeCPU.Used*100 >= pod.NodeCPU.Allocatable*80
 }
 
-// needsCPU reports whether a pod's CPU usage justifies a boost. Unless the policy has a threshold or the pod a CPU
-// limit, that also requires contention on the node, or a pod that is unready or waits for CPU.
+// needsCPU reports whether a pod's CPU usage justifies a temporary increase (a boost). Without a threshold in the
+// policy or a CPU limit, that also requires contention on the node, or a pod that is unready or waits for CPU.
 func needsCPU(pod *model.Pod, size model.Size, p *model.Policy) bool {
 	switch {
 	case !usageJustifiesGrowth(pod.Usage, size.Requests.CPU, model.CPU, p):

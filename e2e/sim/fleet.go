@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	downs "github.com/metapilot/metapilot/scaler/fleet"
+	fleetqueue "github.com/metapilot/metapilot/scaler/fleet"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -23,13 +23,13 @@ type tenant struct {
 
 // component is a control plane component: its stored spec and status, its pods, and the scaler's view of them.
 type component struct {
-	name          string           // tenant/component
-	kind          string           // the component's name alone, such as etcd
-	peer          *component       // etcd for an API server, and the other way round
-	servesLists   bool             // true for etcd and the API server, which need memory headroom for large lists
-	group         string           // its group for the scale-down budgets
-	queued        *downs.Candidate // set while a scale-down waits in the fleet's queue
-	lastDownIndex int              // index of its last scale-down in queue.past.Downs
+	name          string                // tenant/component
+	kind          string                // the component's name alone, such as etcd
+	peer          *component            // etcd for an API server, and the other way round
+	servesLists   bool                  // true for etcd and the API server, which need memory headroom for large lists
+	group         string                // its group for the scale-down budgets
+	queued        *fleetqueue.Candidate // set while a scale-down waits in the fleet's queue
+	lastDownIndex int                   // index of its last scale-down in queue.history.Downs
 	quorum        bool
 	policy        model.Policy
 	initial       model.Size // the size that the user declared, before any decision of the scaler
@@ -86,12 +86,12 @@ func newFleet(config Config) *fleet {
 
 // addNodes creates nodes that fit any size, or small ones if config.Crowded is set.
 func (f *fleet) addNodes(config Config) {
-	each, count := model.Amounts{CPU: 64_000, Memory: 256 << 30}, max(config.Tenants, 3)
+	nodeSize, count := model.Amounts{CPU: 64_000, Memory: 256 << 30}, max(config.Tenants, 3)
 	if config.Crowded {
-		each, count = model.Amounts{CPU: 1_000, Memory: 6 << 30}, (config.Tenants+1)/2
+		nodeSize, count = model.Amounts{CPU: 1_000, Memory: 6 << 30}, (config.Tenants+1)/2
 	}
 	for i := range count {
-		n := &node{name: fmt.Sprintf("n%d", i), allocatable: each, capacity: each}
+		n := &node{name: fmt.Sprintf("n%d", i), allocatable: nodeSize, capacity: nodeSize}
 		n.neighbors, n.reportsUsage, n.reportsPressure = f.newNeighbors(), !f.oneIn(5), f.oneIn(2)
 		if config.Refusals && f.oneIn(3) { // The kubelet accepts less than the Node reports.
 			n.capacity.Memory = 1 << 30

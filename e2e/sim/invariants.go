@@ -91,7 +91,7 @@ func (f *fleet) checkPlan(c *component, o *model.Observed, p *model.Plan) {
 	case model.Up:
 		f.report.Ups++
 		violation = join(violation, f.checkScaleUp(c, o, p), f.checkFlapping(c, p))
-		f.noteGrowth(c, p)
+		f.recordScaleUp(c, p)
 	case model.Down:
 		f.report.Downs++
 		violation = join(violation, f.checkScaleDown(c, p), f.checkBudgets(c), c.checkFloors(p), f.checkDownMode(c, p))
@@ -128,7 +128,7 @@ func (f *fleet) checkRestart(c *component, o *model.Observed) string {
 	return ""
 }
 
-func (f *fleet) noteGrowth(c *component, p *model.Plan) {
+func (f *fleet) recordScaleUp(c *component, p *model.Plan) {
 	c.truth.lastScaleUp = f.now
 	if p.To.Limits.Memory > p.From.Limits.Memory {
 		c.truth.limitRaised = f.now
@@ -138,9 +138,9 @@ func (f *fleet) noteGrowth(c *component, p *model.Plan) {
 	}
 }
 
-// noteRescue remembers a rescue: a memory increase after an OOM kill or under pressure. It counts from when its record
+// recordOOMScaleUp records a memory increase after an OOM kill or under pressure. It counts from when its record
 // is written, because the peer sees the record even if the scaler crashes before it applies the size.
-func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
+func (f *fleet) recordOOMScaleUp(c *component, o *model.Observed, p *model.Plan) {
 	needed := c.wasKilledAtLimit(o.Size, f.now) || starvedOfMemory(o, &c.policy) || f.justifiesRollback(c, o) && !o.Lowered.At.IsZero()
 	if needed && p.Decision == model.Up && p.To.Limits.Memory > p.From.Limits.Memory {
 		c.truth.rescued = f.now
@@ -202,8 +202,8 @@ func (g *groundTruth) repeatsRefused(p *model.Plan, r model.Resource) bool {
 	return refused > g.revertedTo.Requests.Of(r) && requested > p.From.Requests.Of(r) && requested >= refused
 }
 
-// justifiedByPeer reports whether the peer was rescued recently, and its memory limit has grown by at least the factor
-// that the given limit would mean for this component.
+// justifiedByPeer reports whether the peer ran out of memory recently, and its memory limit has grown by at least the
+// factor that the given limit would mean for this component.
 func (f *fleet) justifiedByPeer(c *component, limit int64) bool {
 	if c.peer == nil || f.now.Sub(c.peer.truth.rescued) > c.policy.RepeatWithin+maxApplyDelay {
 		return false
@@ -224,7 +224,7 @@ func (f *fleet) hasEvidence(c *component, o *model.Observed, r model.Resource) b
 	if r == model.Memory && (c.wasKilledAtLimit(o.Size, f.now) || starvedOfMemory(o, &c.policy)) {
 		return true
 	}
-	limitForLists := o.Profile.Memory.Target * c.policy.ListRoom / 100
+	limitForLists := o.Profile.Memory.Target * c.policy.ListRoom / 100 // with headroom for LIST requests
 	if r == model.Memory && c.policy.Follow && c.servesLists && limitForLists > o.Size.Limits.Memory {
 		return true
 	}
@@ -268,7 +268,7 @@ func (f *fleet) checkReplacement(c *component, p *pod) {
 	f.report.Replaced++
 	c.truth.replaced = f.now
 	if p.running && p.goMemLimit == units.GoMemLimit(c.size.Limits.Memory) {
-		f.report.Needless++
+		f.report.Needless++ // The pod already had the right GOMEMLIMIT.
 	}
 	for _, other := range c.pods {
 		if c.quorum && p.running && other != p && !other.ready(f.now) {
@@ -298,7 +298,7 @@ func (f *fleet) checkCrashLoop(c *component, p *pod) {
 		return
 	}
 	duration := f.now.Sub(p.crashLoopSince)
-	f.report.LongestRow = max(f.report.LongestRow, duration)
+	f.report.LongestRow = max(f.report.LongestRow, duration) // the longest crash loop
 	if duration > f.recoveryDeadline() {
 		f.report.violation("%s %s: %s is being killed for %s, with %+v, stored is %+v", f.timestamp(), c.name, p.name, duration, p.actual, c.size)
 	}

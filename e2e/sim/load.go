@@ -6,40 +6,40 @@ import (
 	"time"
 )
 
-// load is a container's demand for one resource over time. It is constant from the time settle on.
+// load is a container's demand for one resource over time. It is constant after settleAt.
 type load struct {
-	base   float64
-	shape  shape
-	settle time.Time
+	base     float64
+	shape    shape
+	settleAt time.Time
 }
 
 // shape returns the load multiplier for a time and a container age.
 type shape func(at time.Time, age time.Duration) float64
 
 // newLoad returns a load with a random shape.
-func newLoad(r *rand.Rand, settle time.Time, base float64) load {
-	draw := []func(*rand.Rand, time.Duration) shape{constant, daily, steps, leak, storms}[r.IntN(5)]
-	return load{base: base, shape: draw(r, settle.Sub(startTime)), settle: settle}
+func newLoad(r *rand.Rand, settleAt time.Time, base float64) load {
+	newShape := []func(*rand.Rand, time.Duration) shape{constant, daily, steps, leak, bursts}[r.IntN(5)]
+	return load{base: base, shape: newShape(r, settleAt.Sub(startTime)), settleAt: settleAt}
 }
 
 // at returns the demand of the pod with the given replica index. It falls by 7% with each index.
-// After settle, the noise changes its sign every 15 seconds, so that it has no trend.
+// After settleAt, the noise changes its sign every 15 seconds, so that it has no trend.
 func (l *load) at(now, started time.Time, replica int, noise float64) float64 {
-	if now.After(l.settle) {
+	if now.After(l.settleAt) {
 		noise = 0.02
 		if now.Unix()/15%2 == 0 {
 			noise = -0.02
 		}
-		now = l.settle
+		now = l.settleAt
 	}
 	need := l.base * l.shape(now, max(now.Sub(started), 0))
 	return need * (1 - 0.07*float64(replica)) * (1 + noise)
 }
 
 // newSeasonalLoad returns a load that repeats daily or weekly.
-func newSeasonalLoad(r *rand.Rand, settle time.Time, base float64) load {
-	draw := []func(*rand.Rand) shape{everyDay, weekly, officeHours, nightly}[r.IntN(4)]
-	return load{base: base, shape: draw(r), settle: settle}
+func newSeasonalLoad(r *rand.Rand, settleAt time.Time, base float64) load {
+	newShape := []func(*rand.Rand) shape{everyDay, weekly, officeHours, nightly}[r.IntN(4)]
+	return load{base: base, shape: newShape(r), settleAt: settleAt}
 }
 
 func everyDay(r *rand.Rand) shape { return daily(r, 0) }
@@ -118,15 +118,15 @@ func leak(r *rand.Rand, _ time.Duration) shape {
 	return func(_ time.Time, age time.Duration) float64 { return min(1+perHour*age.Hours(), ceiling) }
 }
 
-// storms are sudden bursts of up to 7.5 times the base load.
-func storms(r *rand.Rand, span time.Duration) shape {
-	type storm struct {
+// bursts are sudden spikes of up to 7.5 times the base load.
+func bursts(r *rand.Rand, span time.Duration) shape {
+	type burst struct {
 		from, to time.Time
 		factor   float64
 	}
-	var all []storm
+	var all []burst
 	for at := startTime.Add(time.Hour); at.Before(startTime.Add(span)); at = at.Add(3*time.Hour + time.Duration(r.Int64N(int64(20*time.Hour)))) {
-		all = append(all, storm{at, at.Add(5*time.Minute + time.Duration(r.Int64N(int64(time.Hour)))), 1.5 + 6*r.Float64()})
+		all = append(all, burst{at, at.Add(5*time.Minute + time.Duration(r.Int64N(int64(time.Hour)))), 1.5 + 6*r.Float64()})
 	}
 	return func(at time.Time, _ time.Duration) float64 {
 		for _, s := range all {

@@ -26,11 +26,11 @@ func runMetricsAPI(f *fleet, t *tenant) {
 	}
 }
 
-// addSample appends a sample, and retains at least the newest kept samples. It never overwrites a sample, because
+// addSample appends a sample, and retains at least the newest n samples. It never overwrites a sample, because
 // cached pods share the slice.
-func (p *pod) addSample(s model.Sample, kept int) {
+func (p *pod) addSample(s model.Sample, n int) {
 	if len(p.usage) == cap(p.usage) {
-		p.usage = append(make([]model.Sample, 0, 4*kept), p.usage[max(0, len(p.usage)-kept):]...)
+		p.usage = append(make([]model.Sample, 0, 4*n), p.usage[max(0, len(p.usage)-n):]...)
 	}
 	p.usage = append(p.usage, s)
 }

@@ -39,9 +39,9 @@ func runOperator(f *fleet, t *tenant) {
 // mustRecreate reports whether an outdated pod is unscheduled or in backoff, and so cannot be resized in place.
 func (c *component) mustRecreate(p *pod) bool {
 	n := len(p.kills)
-	below := n > 0 && p.kills[n-1].Limit < c.size.Limits.Memory
+	killedAtOldLimit := n > 0 && p.kills[n-1].Limit < c.size.Limits.Memory
 	inBackOff := !p.running && p.failures > 1 // A pod shows CrashLoopBackOff until the kubelet has restarted it.
-	return p.node == nil && p.size != c.size || inBackOff && (p.size != c.size || below)
+	return p.node == nil && p.size != c.size || inBackOff && (p.size != c.size || killedAtOldLimit)
 }
 
 // rollQuorum replaces the outdated quorum member that internal/controller/disruption selects, if any.
@@ -65,20 +65,20 @@ func (f *fleet) rollQuorum(c *component) {
 // rollWithSurge replaces outdated pods one at a time. It deletes an old pod only once its replacement is ready.
 func (f *fleet) rollWithSurge(c *component) {
 	if i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.surge }); i >= 0 {
-		switch fresh, old := c.pods[i], slices.IndexFunc(c.pods, c.outdated); {
+		switch replacement, old := c.pods[i], slices.IndexFunc(c.pods, c.outdated); {
 		case old < 0: // The old pod was recreated meanwhile, so the Deployment has one pod too many.
 			c.deletePod(i)
-		case fresh.ready(f.now):
-			fresh.surge = false
+		case replacement.ready(f.now):
+			replacement.surge = false
 			f.checkReplacement(c, c.pods[old])
 			c.deletePod(old)
 		}
 		return
 	}
 	if i := slices.IndexFunc(c.pods, c.outdated); i >= 0 {
-		fresh := f.newPod(c, c.pods[i].number)
-		fresh.surge = true
-		c.pods = append(c.pods, fresh)
+		replacement := f.newPod(c, c.pods[i].number)
+		replacement.surge = true
+		c.pods = append(c.pods, replacement)
 	}
 }
 

@@ -154,7 +154,7 @@ func (g *groundTruth) limitLoweredBeforePeak() bool {
 }
 
 // peakIsNew reports whether OOM kills hid the component's peak until less than three days ago. Until it has recurred,
-// the scaler takes it for a storm, which must not hold the memory request up.
+// the scaler treats it as a one-off spike, which must not keep the memory request high.
 func (f *fleet) peakIsNew(c *component) bool {
 	n := len(c.truth.kills)
 	return n > 0 && f.now.Sub(c.truth.kills[n-1].At) < 3*24*time.Hour

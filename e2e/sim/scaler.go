@@ -49,7 +49,7 @@ func (f *fleet) recordAndApply(c *component, o *model.Observed, p *model.Plan) (
 	if p.Decision == model.Hold || p.DryRun {
 		return false
 	}
-	f.noteRescue(c, o, p)
+	f.recordOOMScaleUp(c, o, p)
 	if p.Decision == model.Revert { // Only the last recorded revert blocks a retry, even if a crash interrupts it.
 		c.truth.refused = model.Size{}
 	}
@@ -152,12 +152,12 @@ func (f *fleet) observe(c *component) *model.Observed {
 	pods, nodes := o.Pods[:0], o.Nodes[:0]
 	*o = c.status
 	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.kind, c.quorum, c.size, c.kills(), c.replicas
-	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.admissions[c.name]
+	o.Windows.Open, o.Turn = inMaintenanceWindow(f.now), f.queue.admissions[c.name] // Turn: its state in the queue
 	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestIncreaseBlocker()
 	o.RestoreChangeTimes() // Recovers the time of the last resize, in case a crash kept it out of the status.
 	o.Restarted = c.restartedAt
 	o.Restarting = f.now.Sub(c.restartedAt) < rolloutTimeout && slices.ContainsFunc(c.pods, c.outdated)
-	o.Moves, o.Pods, o.Nodes = f.restartTimes[max(0, len(f.restartTimes)-100):], pods, nodes
+	o.Moves, o.Pods, o.Nodes = f.restartTimes[max(0, len(f.restartTimes)-100):], pods, nodes // Moves: recent disruptions
 	hasSamples := false
 	for i := range c.cachedPods {
 		o.Pods = append(o.Pods, c.cachedPods[i].Pod)

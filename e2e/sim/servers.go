@@ -96,7 +96,7 @@ func (s *replicaSim) verifyLastChange() {
 	if int64(len(s.apiServer.pods)) != s.apiServer.size.Replicas {
 		return
 	}
-	for _, d := range [...]*model.PastDecision{&o.Added, &o.Carried, &o.Lowered} { // last addition, change and scale-down
+	for _, d := range [...]*model.PastDecision{&o.Added, &o.Carried, &o.Lowered} { // last added replica, change, scale-down
 		if !d.At.IsZero() && d.Had.IsZero() {
 			d.Had = s.now // All pods have the decided size from now on.
 		}
@@ -113,7 +113,7 @@ func (s *replicaSim) decide() {
 	o := s.observeReplicas()
 	p := plan.Decide(o, &s.apiServer.policy)
 	s.report.Decisions++
-	s.apiServer.status.Idle, s.apiServer.status.Causes = p.Idle, o.CausesNow(p.Causes)
+	s.apiServer.status.Idle, s.apiServer.status.Causes = p.Idle, o.CausesNow(p.Causes) // carried to the next decision
 	s.apiServer.status.Boosts = plan.Boosts(o, &s.apiServer.policy, p.Causes)
 	if !p.Record() { // Nothing new was decided.
 		return

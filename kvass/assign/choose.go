@@ -39,12 +39,12 @@ func (d *planner) fitOn(s *shard, l Load) (fit, float64) {
 	return doesNotFit, withStale
 }
 
-// chooseShard returns the least loaded of the shards that fit target i best, or None if all fit worse than worst.
-func (d *planner) chooseShard(i int, k kind, worst fit) int {
+// chooseShard returns the least loaded of the shards that fit target i best, or None if none fits acceptably.
+func (d *planner) chooseShard(i int, k kind, worstAllowed fit) int {
 	if k == dedicated {
 		return d.leastLoaded(i, k, doesNotFit) // An oversized target fits nowhere.
 	}
-	for level := fitsFully; level <= worst; level++ {
+	for level := fitsFully; level <= worstAllowed; level++ {
 		if to := d.leastLoaded(i, k, level); to != None {
 			return to
 		}
@@ -63,19 +63,19 @@ func (d *planner) leastLoaded(i int, k kind, worst fit) int {
 	if len(d.zones) > 0 {
 		zone = d.zones[d.fleet.Targets[i].Zone]
 	}
-	otherZone, sameZone := maxCandidates, maxCandidates
+	otherZoneLeft, sameZoneLeft := maxCandidates, maxCandidates
 	if zone == 0 {
-		sameZone = 0
+		sameZoneLeft = 0
 	}
 	for _, n := range d.order {
 		if d.shards[n].zone == zone {
-			if sameZone > 0 && c.consider(int(n), zoneBonus) {
-				sameZone--
+			if sameZoneLeft > 0 && c.consider(int(n), zoneBonus) {
+				sameZoneLeft--
 			}
-		} else if otherZone > 0 && c.consider(int(n), 0) {
-			otherZone--
+		} else if otherZoneLeft > 0 && c.consider(int(n), 0) {
+			otherZoneLeft--
 		}
-		if otherZone+sameZone == 0 {
+		if otherZoneLeft+sameZoneLeft == 0 {
 			break
 		}
 	}
@@ -94,9 +94,9 @@ type shardChoice struct {
 	d      *planner
 	target int
 	kind   kind
-	worst  fit
-	best   int
-	lowest float64
+	worst  fit     // the worst fit that is acceptable
+	best   int     // shard index, or None
+	lowest float64 // utilization of the best shard, minus its bonus
 }
 
 // consider compares shard n with the best one so far, and reports whether the target fits on it.

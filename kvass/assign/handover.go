@@ -66,7 +66,7 @@ func (h *ReplicaIndex) handOver(orders Orders, i, planned int, oldHolders []*hol
 	}
 }
 
-// otherHolders appends the replicas of other shards that still scrape a target.
+// otherHolders appends the holders of target i (the replicas that have it) that still scrape it on other shards.
 func (h *ReplicaIndex) otherHolders(i, planned int, all []*holding) []*holding {
 	for holder := range h.holders(i) {
 		if holder.shard != planned && !h.inactive(holder) {
@@ -85,8 +85,8 @@ func (h *ReplicaIndex) progress(i, planned int) (ready int, anyConfirmed bool) {
 	}
 	blocked := false
 	for replica := range h.reports[planned] {
-		held := h.held(i, planned, replica)
-		done := held != nil && held.confirmed(previous.Up) // If the target was up before, it must be up here too.
+		status := h.held(i, planned, replica)
+		done := status != nil && status.confirmed(previous.Up) // If the target was up before, it must be up here too.
 		anyConfirmed = anyConfirmed || done
 		reachable := h.reports[planned][replica].Answers
 		blocked = blocked || !done && reachable

@@ -26,7 +26,7 @@ type Report struct {
 	// start time for existing replicas, and must not plan until each has responded or is lost.
 	Heard   time.Time
 	Answers bool            // the replica is reachable and ready
-	Waits   bool            // it has restarted, and scrapes nothing until it gets an order
+	Waits   bool            // it has restarted, and scrapes nothing until the coordinator sends it an order
 	Holds   []ReplicaTarget // its reported targets and those ordered since, sorted by Key
 }
 
@@ -39,11 +39,11 @@ type ReplicaTarget struct {
 }
 
 // Join adds newly ordered targets to those that a replica reported. It may be scraping them even without a response.
-func Join(holds, ordered []ReplicaTarget) []ReplicaTarget {
+func Join(reported, ordered []ReplicaTarget) []ReplicaTarget {
 	if len(ordered) == 0 {
-		return holds
+		return reported
 	}
-	all := slices.Concat(holds, ordered)
+	all := slices.Concat(reported, ordered)
 	slices.SortStableFunc(all, func(a, b ReplicaTarget) int { return cmp.Compare(a.Key, b.Key) })
 	return slices.CompactFunc(all, func(a, b ReplicaTarget) bool { return a.Key == b.Key })
 }
@@ -115,12 +115,12 @@ func newReplicaIndex(f *Fleet, reports [][]Report) *ReplicaIndex {
 
 // addReplica indexes a replica's targets that still exist, and returns their shortest scrape interval.
 func (h *ReplicaIndex) addReplica(f *Fleet, shard, replica int) (minInterval time.Duration) {
-	holds, target := h.reports[shard][replica].Holds, 0
-	for n := range holds {
-		i, ok := slices.BinarySearchFunc(f.Targets[target:], holds[n].Key, func(t Target, key uint64) int { return cmp.Compare(t.Key, key) })
+	assigned, target := h.reports[shard][replica].Holds, 0
+	for n := range assigned {
+		i, ok := slices.BinarySearchFunc(f.Targets[target:], assigned[n].Key, func(t Target, key uint64) int { return cmp.Compare(t.Key, key) })
 		target += i
 		if ok {
-			h.all = append(h.all, holding{ReplicaTarget: &holds[n], shard: shard, replica: replica, next: h.first[target]})
+			h.all = append(h.all, holding{ReplicaTarget: &assigned[n], shard: shard, replica: replica, next: h.first[target]})
 			h.first[target] = int32(len(h.all) - 1)
 			if interval := f.Targets[target].Interval; minInterval == 0 || interval < minInterval {
 				minInterval = interval
@@ -185,19 +185,19 @@ func (h *ReplicaIndex) locateTarget(f *Fleet, i int) (failed int) {
 }
 
 // moveInProgress reports whether the planned shard (t.On) is still expected to receive the target.
-func (f *Fleet) moveInProgress(t *Target, last *holding) bool {
+func (f *Fleet) moveInProgress(t *Target, newest *holding) bool {
 	return f.state(t.On) == Responding &&
-		(last == nil || last.shard != t.On && t.Moved.After(last.Since) && f.Now.Sub(t.Moved) < handoverTimeout)
+		(newest == nil || newest.shard != t.On && t.Moved.After(newest.Since) && f.Now.Sub(t.Moved) < handoverTimeout)
 }
 
 // newestHolder returns the replica that got target i last, or nil.
-func (h *ReplicaIndex) newestHolder(i int) (last *holding) {
+func (h *ReplicaIndex) newestHolder(i int) (newest *holding) {
 	for holder := range h.holders(i) {
-		if last == nil || h.isNewer(holder, last) {
-			last = holder
+		if newest == nil || h.isNewer(holder, newest) {
+			newest = holder
 		}
 	}
-	return last
+	return newest
 }
 
 // previousHolder returns a replica of another shard that still scrapes target i, preferably with success.

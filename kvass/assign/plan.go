@@ -31,7 +31,7 @@ type Plan struct {
 	Notes  []Note         // warnings for the user
 }
 
-// ScaleDownTimer is the scale-down timer: since when a smaller number of shards would suffice. It is zero if all are needed.
+// ScaleDownTimer records since when a smaller number of shards would suffice. It is zero if all are needed.
 type ScaleDownTimer struct {
 	Shards int
 	Since  time.Time
@@ -61,11 +61,11 @@ const (
 	MaxShards  Reason = "MaxShards"  // more than Policy.Max shards are needed
 )
 
-// Note is a warning about a shard, a target or a tenant. Says is its message.
+// Note is a warning about a shard, a target or a tenant.
 type Note struct {
 	Why    Reason
 	Shard  int    // or None
 	Target int    // or None
 	Tenant string // or empty
-	Says   string
+	Says   string // the message for the user
 }

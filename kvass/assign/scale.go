@@ -10,7 +10,7 @@ import (
 func (d *planner) scaleDown() {
 	d.reserveLastShard()
 	candidate, last := d.shardToDrain(), len(d.shards)-1
-	d.plan.Spare = d.scaleDownTimer(candidate)
+	d.plan.Spare = d.scaleDownTimer(candidate) // Spare records since when a shard has been unneeded.
 	if candidate == None || d.fleet.Now.Sub(d.plan.Spare.Since) < d.Hold && len(d.shards) <= d.Max {
 		return
 	}
@@ -45,7 +45,7 @@ func (d *planner) reserveLastShard() {
 	}
 }
 
-// scaleDownTimer updates the scale-down timer. A briefly unreachable shard does not reset it.
+// scaleDownTimer returns the next value of the timer in Fleet.Spare. A briefly unreachable shard does not reset it.
 func (d *planner) scaleDownTimer(candidate int) ScaleDownTimer {
 	last := len(d.shards) - 1
 	timerRuns := d.fleet.Spare.Shards == last && !d.fleet.Spare.Since.IsZero()

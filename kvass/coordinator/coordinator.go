@@ -208,12 +208,12 @@ func (c *Coordinator) pass(ctx context.Context, now time.Time) {
 		return
 	}
 	c.ready = true
-	holdings, notes := assign.Locate(&obs.fleet, obs.reports)
+	replicaIndex, notes := assign.Locate(&obs.fleet, obs.reports)
 	obs.discountLost()
 	c.isolate(obs)
 	plan := assign.Decide(&obs.fleet, obs.policy)
 	plan.Notes = append(notes, plan.Notes...)
-	orders := assign.Handover(&plan, holdings, c.Options.View)
+	orders := assign.Handover(&plan, replicaIndex, c.Options.View)
 	if term := c.term.Load(); term != nil && c.checkLeadership(ctx, term, obs) {
 		c.sendOrders(ctx, term, obs, orders)
 		c.scale(ctx, obs, plan.Shards)

@@ -44,16 +44,16 @@ func (s *httpSDShard) state() *wire.State {
 	return state
 }
 
-// setTargets replaces the shard's targets. Removed ones count as held for another httpSDDelay.
+// setTargets replaces the shard's targets. Removed ones count as assigned for another httpSDDelay.
 func (s *httpSDShard) setTargets(now time.Time, keys []wire.Key) {
-	held := make([]assign.ReplicaTarget, 0, len(keys))
+	assigned := make([]assign.ReplicaTarget, 0, len(keys))
 	for _, key := range keys {
 		target := assign.ReplicaTarget{Key: uint64(key), Since: now.Add(httpSDDelay)}
 		if i, ok := s.find(target.Key); ok {
 			target = s.held[i]
 		}
 		delete(s.removedAt, target.Key)
-		held = append(held, target)
+		assigned = append(assigned, target)
 	}
 	for _, target := range s.held {
 		if _, ok := slices.BinarySearch(keys, wire.Key(target.Key)); ok {
@@ -61,13 +61,13 @@ func (s *httpSDShard) setTargets(now time.Time, keys []wire.Key) {
 		}
 		s.removedAt[target.Key] = cmp.Or(s.removedAt[target.Key], now)
 		if now.Sub(s.removedAt[target.Key]) < httpSDDelay {
-			held = append(held, target)
+			assigned = append(assigned, target)
 		} else {
 			delete(s.removedAt, target.Key)
 		}
 	}
-	slices.SortFunc(held, func(a, b assign.ReplicaTarget) int { return cmp.Compare(a.Key, b.Key) })
-	s.held = held
+	slices.SortFunc(assigned, func(a, b assign.ReplicaTarget) int { return cmp.Compare(a.Key, b.Key) })
+	s.held = assigned
 }
 
 func (s *httpSDShard) find(key uint64) (int, bool) {

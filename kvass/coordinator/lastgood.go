@@ -58,7 +58,7 @@ func (c *Coordinator) store() Store {
 	if c.LastGood != nil {
 		return c.LastGood
 	}
-	return fileStore(c.Kept)
+	return fileStore(c.Kept) // Kept is the path from --config.last-good-file.
 }
 
 // saveLastGood stores a configuration, without its included files if they do not fit.

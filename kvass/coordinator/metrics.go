@@ -76,10 +76,10 @@ func newMetrics(r prometheus.Registerer) *metrics {
 }
 
 // report updates the metrics from a view, and adds the time since the previous one to the counters.
-func (m *metrics) report(before, v *View, holders []uint8) {
+func (m *metrics) report(before, v *View, shardsPerTarget []uint8) {
 	stages := m.countTargets(v)
 	duplicates := 0.0
-	for _, n := range holders {
+	for _, n := range shardsPerTarget {
 		if n > 1 {
 			duplicates++
 		}
@@ -88,12 +88,12 @@ func (m *metrics) report(before, v *View, holders []uint8) {
 	if v.Leads {
 		m.isLeader.Set(1)
 	}
-	if !before.At.IsZero() && v.Leads && v.Waits == "" { // Shards keep scraping before the first plan.
-		passed := v.At.Sub(before.At).Seconds()
+	if !before.At.IsZero() && v.Leads && v.Waits == "" { // a leader with a plan; until then, shards keep their targets
+		elapsed := v.At.Sub(before.At).Seconds()
 		for stage, n := range stages {
-			m.seconds.WithLabelValues(string(stage)).Add(n * passed)
+			m.seconds.WithLabelValues(string(stage)).Add(n * elapsed)
 		}
-		m.duplicate.Add(duplicates * passed)
+		m.duplicate.Add(duplicates * elapsed)
 	}
 	for stage, n := range stages {
 		m.targets.WithLabelValues(string(stage)).Set(n)
@@ -175,7 +175,7 @@ func (m *metrics) reportUndiscovered(unsupported []string, jobs []discovery.Job)
 		current[undiscoveredJob{name, "Unsupported"}] = true
 	}
 	for i := range jobs {
-		if jobs[i].Silent > 0 {
+		if jobs[i].Silent > 0 { // Some of its providers have not responded yet.
 			current[undiscoveredJob{jobs[i].Name, "NoResponse"}] = true
 		}
 	}

@@ -99,7 +99,7 @@ func (c *Coordinator) observeShards(obs *observation) {
 			reports = []assign.Report{c.httpSDShard(shard.Name).report(obs.now)}
 			c.trackWithoutSidecar(obs, reports[0].Holds)
 		}
-		s.Saved = !hasTargets && c.safeToRemove(obs.now, obs.replicas[i])
+		s.Saved = !hasTargets && c.safeToRemove(obs.now, obs.replicas[i]) // Removing the shard would lose no data.
 		obs.fleet.Shards, obs.reports = append(obs.fleet.Shards, s), append(obs.reports, reports)
 	}
 }
@@ -128,7 +128,7 @@ func (c *Coordinator) observeTargets(obs *observation, replica *replicaState, sh
 			c.trackOnAgent(obs.now, t, s, &replica.state.Server)
 		}
 		if t.Key != s.Key { // Its job was edited.
-			rekeyed = append(rekeyed, heldTarget(t.Key, s))
+			rekeyed = append(rekeyed, replicaTarget(t.Key, s))
 		}
 		if firstReplica {
 			obs.holders[at]++
@@ -149,9 +149,9 @@ func (c *Coordinator) trackOnAgent(now time.Time, t *discovery.Target, s *wire.S
 }
 
 // trackWithoutSidecar probes the targets of a shard that reports nothing.
-func (c *Coordinator) trackWithoutSidecar(obs *observation, holds []assign.ReplicaTarget) {
-	for _, held := range holds {
-		if t := obs.set.Find(wire.Key(held.Key)); t != nil && held.Up {
+func (c *Coordinator) trackWithoutSidecar(obs *observation, assigned []assign.ReplicaTarget) {
+	for _, target := range assigned {
+		if t := obs.set.Find(wire.Key(target.Key)); t != nil && target.Up {
 			c.Estimator.Track(obs.now, t, 0)
 		}
 	}
@@ -238,7 +238,7 @@ func (c *Coordinator) buildFleetTargets(obs *observation) {
 	obs.fleet.Targets = make([]assign.Target, len(obs.set.Targets))
 	for i := range obs.set.Targets {
 		t := &obs.set.Targets[i]
-		p, ok := c.placements[t.Series]
+		p, ok := c.placements[t.Series] // Series is a key that survives edits of the job.
 		if !ok {
 			p.shard, p.previousShard = assign.None, assign.None
 		}

@@ -100,7 +100,7 @@ func (obs *observation) nextOrder(epoch int64, s *replicaState, want []int) *wir
 
 func changesNothing(o *wire.Order, state *wire.State) bool {
 	return len(o.Add)+len(o.Remove) == 0 && o.Epoch == state.Epoch && o.SampleLimit == state.SampleLimit &&
-		state.Generation > 0 && !state.Waits // A restarted shard that Waits needs an order, even an empty one.
+		state.Generation > 0 && !state.Waits // A restarted shard waits for an order, even an empty one.
 }
 
 // addTarget adds a target to an order, with the file of its job unless that is nil.
@@ -114,7 +114,7 @@ func addTarget(o *wire.Order, t wire.Target, file *jobfiles.File) {
 	o.Add = append(o.Add, t)
 }
 
-// mustSend reports whether a replica lacks a target, or has it with an outdated job file or wire.Target.Lasting.
+// mustSend reports whether a replica lacks a target, or has it with an outdated job file or stable key (Lasting).
 // current holds the replica's remaining targets, and must start at the target's key or a later one.
 func (obs *observation) mustSend(t *discovery.Target, file *jobfiles.File, current []wire.Status) bool {
 	if len(current) == 0 || current[0].Key != t.Key {

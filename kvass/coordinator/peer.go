@@ -23,7 +23,7 @@ const (
 	tokenRotationGrace = 5 * time.Minute
 )
 
-// peer is the sidecar of one replica.
+// peer is the sidecar of one replica. The coordinator polls its state and sends it orders, which assign targets.
 type peer struct {
 	client wire.Client
 	// requestLock serializes requests, so that an older response cannot overwrite a newer one.
@@ -42,7 +42,7 @@ type replicaState struct {
 	noResponse     bool        // the last request got no response, not even a rejection
 	reached        bool        // the last request succeeded
 	problem        string
-	held           []assign.ReplicaTarget // reported targets, plus those of an unacknowledged order
+	held           []assign.ReplicaTarget // assigned targets: those reported, plus those of an unacknowledged order
 	leaving        []wire.Status          // removed targets that the server still scrapes
 	orderInFlight  bool
 	baseMismatches int // consecutive orders rejected with wire.OtherBase
@@ -73,7 +73,7 @@ func (p *peer) recordResponse(state *wire.State, err error) {
 			p.current.recordUnauthorized(time.Now())
 		}
 		if wasOrder && !p.current.noResponse { // The order was rejected. Without a response, it may have been applied.
-			p.current.held = heldTargets(p.current.state)
+			p.current.held = replicaTargets(p.current.state)
 		}
 		return
 	}
@@ -84,7 +84,7 @@ func (p *peer) recordResponse(state *wire.State, err error) {
 		}
 		return s.Leaving
 	})
-	p.current.state, p.current.held = state, heldTargets(state)
+	p.current.state, p.current.held = state, replicaTargets(state)
 	if state.Server.Ready {
 		p.current.lastReady = time.Now()
 	}
@@ -103,19 +103,19 @@ func (s *replicaState) recordUnauthorized(now time.Time) {
 	}
 }
 
-func heldTargets(state *wire.State) []assign.ReplicaTarget {
+func replicaTargets(state *wire.State) []assign.ReplicaTarget {
 	all := make([]assign.ReplicaTarget, len(state.Targets))
 	for i := range state.Targets {
-		all[i] = heldTarget(state.Targets[i].Key, &state.Targets[i])
+		all[i] = replicaTarget(state.Targets[i].Key, &state.Targets[i])
 	}
 	return all
 }
 
-func heldTarget(key wire.Key, s *wire.Status) assign.ReplicaTarget {
+func replicaTarget(key wire.Key, s *wire.Status) assign.ReplicaTarget {
 	return assign.ReplicaTarget{Key: uint64(key), Since: s.Since, Scraped: s.Scraped, Up: s.Health == wire.Up}
 }
 
-// recordOrder counts an order's new targets as held at once. Removed targets stay held until the replica confirms.
+// recordOrder counts an order's new targets as assigned at once. Removed ones still count until the replica confirms.
 func (p *peer) recordOrder(o *wire.Order) {
 	p.lock.Lock()
 	defer p.lock.Unlock()

@@ -18,19 +18,19 @@ type View struct {
 	At time.Time
 	// Waits is the reason why there is no plan yet, or empty.
 	Waits string
-	Leads bool
-	Epoch int64
+	Leads bool  // this coordinator is the leader
+	Epoch int64 // the leader's fencing token; 0 on a standby
 	Set   *discovery.Set
 	Loads []estimate.Load // by index in Set.Targets
 	On    []int           // planned shard or assign.None, by index in Set.Targets
 	// Shards are the existing shards, and Wanted is their desired number.
 	Shards     []Shard
 	Wanted     int
-	Notes      []string
-	Incomplete bool   // Set lacks targets, because a job has an unsupported service discovery.
-	Blind      bool   // the former name of Incomplete
-	Moves      []Move // the latest, oldest first
-	Took       time.Duration
+	Notes      []string      // warnings for the user
+	Incomplete bool          // Set lacks targets, because a job has an unsupported service discovery.
+	Blind      bool          // the former name of Incomplete
+	Moves      []Move        // the latest, oldest first
+	Took       time.Duration // duration of the planning pass
 }
 
 // Shard combines the plan for a shard with its reported state.
@@ -39,10 +39,10 @@ type Shard struct {
 	Targets     int   // planned
 	Given       []int // indexes in Set.Targets that its first replica must scrape now
 	Load        assign.Load
-	Cap         assign.Load
-	StaleSeries float64 // of targets that have left
-	Debt        float64 // the former name of StaleSeries
-	Lost        bool
+	Cap         assign.Load // capacity
+	StaleSeries float64     // of targets that have left
+	Debt        float64     // the former name of StaleSeries
+	Lost        bool        // unreachable for so long that its targets are reassigned
 	Replicas    []Replica
 	assumed     Replica // stands in for Replicas if the shard has no sidecar
 }
@@ -58,12 +58,12 @@ func (s *Shard) Full() float64 {
 	return max(share(s.Load.Series+s.StaleSeries, s.Cap.Series), share(s.Load.Samples, s.Cap.Samples), share(s.Load.Bytes, s.Cap.Bytes))
 }
 
-// Replica is the last reported state of a replica. Heard is when it was last ready.
+// Replica is the last reported state of a replica.
 type Replica struct {
 	URL     string
 	State   *wire.State // nil if it has never responded
-	Heard   time.Time
-	Problem string // the last request error, or a problem that it reports
+	Heard   time.Time   // when it was last seen ready
+	Problem string      // the last request error, or a problem that it reports
 }
 
 // Status returns the replica's status of a target, or nil if it does not have the target.
@@ -84,7 +84,7 @@ type Move struct {
 	Key      wire.Key
 	Target   string // its URL
 	From, To string // names of shards
-	Why      string
+	Why      string // an assign.Reason
 }
 
 // Stage is the progress of a target's assignment.
@@ -95,7 +95,7 @@ const (
 	Uncovered Stage = "uncovered" // there is no shard for it
 	Planned   Stage = "planned"   // its shard has not accepted it yet
 	Ordered   Stage = "ordered"   // assigned to a shard, but not scraped yet
-	Confirmed Stage = "confirmed"
+	Confirmed Stage = "confirmed" // its shard has scraped it
 )
 
 // Place is the location and scrape status of a target.
@@ -107,13 +107,13 @@ type Place struct {
 
 // Place returns the location of Set.Targets[i].
 func (v *View) Place(i int) Place {
-	key, on := v.Set.Targets[i].Key, v.On[i]
+	key, plannedShard := v.Set.Targets[i].Key, v.On[i]
 	p := v.planned(i)
 	if p.Stage == Confirmed {
 		return p
 	}
 	for s := range v.Shards {
-		if other := v.Shards[s].status(key); s != on && other != nil && !v.Shards[s].Lost {
+		if other := v.Shards[s].status(key); s != plannedShard && other != nil && !v.Shards[s].Lost {
 			p.Status = other
 		}
 	}

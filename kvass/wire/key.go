@@ -35,15 +35,15 @@ func sorted(labels map[string]string) iter.Seq2[string, string] {
 
 // KeysOfSorted returns KeyOf and SeriesOf for labels that are sorted by name.
 func KeysOfSorted(job string, labels iter.Seq2[string, string]) (key, series Key) {
-	all := fnvOffset.add(job)
-	lasting := all
+	keyHash := fnvOffset.add(job)
+	seriesHash := keyHash
 	for name, value := range labels {
-		all = all.add(name).add(value)
+		keyHash = keyHash.add(name).add(value)
 		if name != "__scrape_interval__" && name != "__scrape_timeout__" {
-			lasting = lasting.add(name).add(value)
+			seriesHash = seriesHash.add(name).add(value)
 		}
 	}
-	return Key(all), Key(lasting)
+	return Key(keyHash), Key(seriesHash)
 }
 
 // fnv is 64-bit FNV-1a. Unlike hash/fnv, it hashes strings without copying them.

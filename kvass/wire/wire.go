@@ -136,7 +136,7 @@ type Reason string
 // Reasons.
 const (
 	OldEpoch     Reason = "OldEpoch"     // another coordinator leads; stop
-	OtherBase    Reason = "OtherBase"    // send a full assignment
+	OtherBase    Reason = "OtherBase"    // Order.Base is not the current generation; send a full assignment
 	Unauthorized Reason = "Unauthorized" // wrong token or certificate
 	Invalid      Reason = "Invalid"      // malformed order
 	Failed       Reason = "Failed"       // the shard could not save the order; retry

@@ -36,12 +36,12 @@ func Auto(c *model.Container, r model.Resource) Recommendation {
 	a := All[learned.Chosen]
 	rec := a.Recommend(c, r)
 	rec.Reason = a.Name + " scores best: " + rec.Reason
-	if grown := projectedMemory(u, r); grown > rec.Target { // The best algorithm for flat usage reacts too late to growth.
-		rec = withBounds(grown, "1h peak plus 3h of projected growth")
+	if projected := projectedMemory(u, r); projected > rec.Target { // The best algorithm for flat usage reacts too late to growth.
+		rec = withBounds(projected, "1h peak plus 3h of projected growth")
 	}
 	rec = atLeastCurrentUsage(c, r, rec.Target, rec.Reason)
-	if last := float64(learned.Held); rec.Target < last && rec.Target > last*decreaseThreshold[r] {
-		return withBounds(last, rec.Reason)
+	if previous := float64(learned.Held); rec.Target < previous && rec.Target > previous*decreaseThreshold[r] {
+		return withBounds(previous, rec.Reason)
 	}
 	return rec
 }

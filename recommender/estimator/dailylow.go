@@ -17,17 +17,17 @@ const (
 )
 
 // dailyLow returns a lower recommendation for the quiet hours that begin now, predicted from the previous days. It
-// returns 0 unless the saving compared with the normal recommendation is worth two resizes.
+// returns 0 unless the saving is worth two resizes, measured relative to the current recommendation (state.Held).
 func (k *calibration) dailyLow(normal float64) (target float64) {
 	if !k.knowsTimeOfDay() {
 		return 0
 	}
 	margin := k.margin * peakHeadroom
-	confirming := k.day[model.Day-lowConfirmSlots:]
-	if observedSlots(confirming) < lowConfirmSlots {
+	recentPeaks := k.day[model.Day-lowConfirmSlots:]
+	if observedSlots(recentPeaks) < lowConfirmSlots {
 		return 0
 	}
-	lowPeak, saving := highest(confirming), 0.0
+	lowPeak, saving := highest(recentPeaks), 0.0
 	slotsIntoPeriod := k.usage.Newest()%slotsPerPeriod + 1
 	// Extend the low slot by slot along yesterday's usage, and keep the length that saves most.
 	for ahead, yesterday := range k.day[:model.Day-lowConfirmSlots] {

@@ -15,7 +15,7 @@ type Algorithm struct {
 // Recommendation is a target in millicores or bytes, or 0 for none. A request from Lower to Upper needs no change.
 type Recommendation struct {
 	Target, Lower, Upper float64
-	Later                float64 // during a daily low, the target after it ends; otherwise 0
+	Later                float64 // during the quiet hours of the day, the target after they end; otherwise 0
 	Reason               string  // human-readable; also set if there is no target
 }
 
@@ -28,7 +28,7 @@ var All = [model.Candidates]Algorithm{
 	{"vpa", VPA},
 }
 
-// Named returns the algorithm with the given name, which may be "auto".
+// Named returns the algorithm with the given name, which may be "auto". An unknown name gives auto and false.
 func Named(name string) (Algorithm, bool) {
 	for _, a := range All {
 		if a.Name == name {

@@ -29,7 +29,7 @@ type BoundedRecommendation struct {
 const (
 	// minHistory is the history that a decrease requires.
 	minHistory = 24 * time.Hour
-	// staleAfter is the time without samples after which a daily low is no longer followed.
+	// staleAfter is the time without samples after which the lower target for quiet hours is given up.
 	staleAfter = 10 * time.Minute
 	// maxGapShare is the share of missing samples above which decreases are blocked.
 	maxGapShare = 0.2
@@ -53,7 +53,7 @@ func (p MemoryPolicy) limit(
 		l.Usual = 0
 	}
 	if l.Target < rec.Later && now.Unix()-c.Usage(r).End() > int64(staleAfter/time.Second) {
-		l.raise(rec.Later, "no samples for 10m, and the daily low may have ended")
+		l.raise(rec.Later, "no samples for 10m, and the daily low may have ended") // Later is the normal target.
 	}
 	if floor := p.floor(c.Floor()); r == model.Memory && l.Target < floor {
 		l.raise(floor, fmt.Sprintf("raised to the floor learned from %d OOM kill(s)", c.Floor().Kills))

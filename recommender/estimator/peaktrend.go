@@ -25,8 +25,8 @@ func PeakTrend(c *model.Container, r model.Resource) Recommendation {
 	var buffer [twoDayPeriods]float64
 	peak := max(u.Peak(model.Day), highest(u.Weekly(twoDayPeriods, buffer[:0])))
 	target, reason := peak*peakMargin[r], "based on the 2d peak"
-	if grown := projectedMemory(u, r); grown > target {
-		target, reason = grown, "1h peak plus 3h of projected growth"
+	if projected := projectedMemory(u, r); projected > target {
+		target, reason = projected, "1h peak plus 3h of projected growth"
 	}
 	return atLeastCurrentUsage(c, r, target, reason)
 }

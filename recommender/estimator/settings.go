@@ -13,8 +13,8 @@ import (
 // DefaultTargetExceedance is the target exceedance of profiles that state none.
 const DefaultTargetExceedance = "0.25%"
 
-// Settings control how auto recommends CPU. Start from DefaultSettings. The recommender benchmark selects TailFactor,
-// InitialMargin, Gain and LowSaving, and validates the selection by leave-one-series-out.
+// Settings control how the auto algorithm recommends CPU. Start from DefaultSettings. The recommender benchmark selects
+// TailFactor, InitialMargin, Gain and LowSaving, and validates the selection by leave-one-series-out.
 type Settings struct {
 	// TargetExceedance is the share of time in which CPU usage may be above the recommendation.
 	TargetExceedance float64
@@ -23,10 +23,10 @@ type Settings struct {
 	TailFactor float64
 	// InitialMargin multiplies the estimate while the exceedance is exactly on target.
 	InitialMargin float64
-	// Gain is the relative change of the margin for each day's budget that is overspent or saved.
+	// Gain is the relative change of the margin for each day's worth of allowed exceedance over or under the target.
 	Gain float64
-	// LowSaving is the minimum saving for which a daily low gets its own recommendation. One unit is the normal
-	// recommendation for one slot.
+	// LowSaving is the minimum saving for which the quiet hours of a day get a lower recommendation. One unit is the
+	// normal recommendation for one 5-minute slot.
 	LowSaving float64
 	// SkipBacktest skips scoring the other algorithms on CPU usage. Only a WorkloadProfile's status shows those scores.
 	SkipBacktest bool

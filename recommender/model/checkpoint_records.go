@@ -9,7 +9,7 @@ import (
 // With a new format, a rollback of the recommender would lose all history and OOM floors. Release 0.1.0 treats such a
 // record as a replica that is long gone, and drops it when it sees a new one.
 const (
-	// calibrationRecord stores the float bits of Usage.Excess in peak, and 1 in oomPeak during a daily low.
+	// calibrationRecord stores the float bits of Usage.Excess in peak, and 1 in oomPeak if DailyLow is set.
 	calibrationRecord = "/calibration"
 	// meanRecord stores the float bits of the CPU mean in peak, and those of its weight in oomPeak.
 	meanRecord = "/mean"
@@ -20,7 +20,7 @@ const (
 	startupRecord = "/startup"
 	// sleptRecord is followed by a resource name, and stores its sleepTime in peak, oomPeak and windowEnd.
 	sleptRecord = "/slept/"
-	// sleepRecord occurs once for each remembered sleep, with its start in peak and its end in oomPeak.
+	// sleepRecord occurs once for each recent period without pods, with its start in peak and its end in oomPeak.
 	sleepRecord = "/sleep"
 )
 

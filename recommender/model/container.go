@@ -126,7 +126,7 @@ func (c *Container) add(now time.Time, r Resource, s Sample) Fault {
 // record adds a validated sample to the peaks and the histogram.
 func (c *Container) record(p *replica, r Resource, s Sample) {
 	u := &c.usage[r]
-	before := u.recentRing.newest
+	previousSlot := u.recentRing.newest
 	u.addPeak(s.At.Unix(), s.Amount)
 	if r == CPU {
 		u.histogram.AddSample(float64(int64(s.Amount))/1000, cpuWeight, s.At)
@@ -136,7 +136,7 @@ func (c *Container) record(p *replica, r Resource, s Sample) {
 	}
 	p.latestMemory = exponent(s.Amount)
 	p.addDailyPeak(u.histogram, int64(s.Amount), s.At.Unix(), false)
-	c.floor.observeUsage(s.Amount, u.recentRing.newest > before)
+	c.floor.observeUsage(s.Amount, u.recentRing.newest > previousSlot)
 }
 
 // rewindAfterClockJump drops history that lies in the future. Otherwise new samples would be rejected as out of order.

@@ -70,14 +70,14 @@ func (c *Container) Wake(at time.Time) {
 
 // postponeHistograms reweights the histograms as if every sample had been taken the given number of seconds later.
 func (c *Container) postponeHistograms(seconds uint32) {
-	by := time.Duration(seconds) * time.Second
-	whole := by.Truncate(halfLife) // VPA requires the reference time to be a multiple of the half-life.
+	shift := time.Duration(seconds) * time.Second
+	referenceShift := shift.Truncate(halfLife) // VPA requires the reference time to be a multiple of the half-life.
 	for r := range Resources {
-		all, reference := splitIntoLayers(c.usage[r].histogram, r)
-		for i := range all {
-			all[i].unit *= math.Exp2(float64(by-whole) / float64(halfLife))
+		layers, reference := splitIntoLayers(c.usage[r].histogram, r)
+		for i := range layers {
+			layers[i].unit *= math.Exp2(float64(shift-referenceShift) / float64(halfLife))
 		}
-		if moved, err := joinLayers(all, reference.Add(whole), r); err == nil {
+		if moved, err := joinLayers(layers, reference.Add(referenceShift), r); err == nil {
 			c.usage[r].histogram = moved
 		}
 	}
@@ -113,7 +113,7 @@ func (c *Container) WokeWithin(d time.Duration) bool {
 	return len(c.sleeps) > 0 && int64(c.end()) < c.Woke().Add(d).Unix()
 }
 
-// PeakAt returns the peak of the slot that contains a Unix time, or -1 if it is unknown. The length is Slot or Long.
+// PeakAt returns the peak of the slot that contains a Unix time, or -1 if it is unknown. The length is Slot or LongSlot.
 func (c *Container) PeakAt(r Resource, length time.Duration, at int64) float64 {
 	u := &c.usage[r]
 	peaks, codes := u.recentRing, u.recent[:]
@@ -124,19 +124,19 @@ func (c *Container) PeakAt(r Resource, length time.Duration, at int64) float64 {
 		return -1
 	}
 	slot := slotOf(at, length)
-	moved, size := slot, uint32(len(codes))
+	shiftedSlot, size := slot, uint32(len(codes))
 	for _, s := range c.sleeps {
 		switch {
 		case slot <= slotOf(int64(s.from), length):
-			moved += s.slots(length)
+			shiftedSlot += s.slots(length)
 		case slot < slotOf(int64(s.to), length):
 			return -1
 		}
 	}
-	if moved > peaks.newest || moved+size <= peaks.newest {
+	if shiftedSlot > peaks.newest || shiftedSlot+size <= peaks.newest {
 		return -1
 	}
-	return peaks.amount(codes[moved%size])
+	return peaks.amount(codes[shiftedSlot%size])
 }
 
 // timeAsleep returns the time asleep since the first sample, including the current sleep.

@@ -14,7 +14,7 @@ type Summary struct {
 	GapsPercent  int32
 	Peak         float64 // of the week's 3-hour peaks: the highest of memory, the 95th percentile of CPU
 	Mean, StdDev float64 // of a replica's CPU usage over about a week
-	Usual        float64 // the memory usage that recurs or lasts
+	Usual        float64 // the highest memory usage that recurred, or was sustained for the last hour
 }
 
 const (
@@ -39,25 +39,25 @@ func (c *Container) Summary(r Resource, now time.Time) Summary {
 		s.Mean, s.StdDev = max(c.MeanCPU(), 1), math.Sqrt(float64(c.meanCPU.variance))
 		return s
 	}
-	s.Peak, s.Usual = peaks[len(peaks)-1], c.lastingMemory()
+	s.Peak, s.Usual = peaks[len(peaks)-1], c.sustainedMemory()
 	if len(peaks) >= recurringPeriods {
 		s.Usual = max(s.Usual, peaks[len(peaks)-recurringPeriods])
 	}
 	return s
 }
 
-// lastingMemory returns the lowest peak of the last hour that has samples. A new process uses little at first, so the
-// hour before a sleep also counts until an hour after it.
-func (c *Container) lastingMemory() float64 {
+// sustainedMemory returns the lowest peak of the last hour that has samples. A new process uses little at first, so the
+// last hour before a scale to zero also counts until the pods have been back for an hour.
+func (c *Container) sustainedMemory() float64 {
 	u := &c.usage[Memory]
 	var buffer [Day]float64
 	day := u.Recent(Day, buffer[:0])
-	lasting := lowestOfLastHour(day)
+	sustained := lowestOfLastHour(day)
 	if c.WokeWithin(time.Hour) {
 		sinceWake := u.Newest() + 1 - int(slotOf(c.Woke().Unix(), Slot))
-		lasting = max(lasting, lowestOfLastHour(day[:Day-min(Day, max(0, sinceWake))]))
+		sustained = max(sustained, lowestOfLastHour(day[:Day-min(Day, max(0, sinceWake))]))
 	}
-	return lasting
+	return sustained
 }
 
 // lowestOfLastHour returns the lowest of the last hour's worth of peaks, skipping gaps; 0 if there are fewer.
@@ -79,7 +79,7 @@ func withoutGaps(peaks []float64) []float64 {
 }
 
 // HalfHourPeaks returns the peaks of the 24 hours before the last sample, oldest first, from the first one that is
-// known. A half hour without samples, asleep or not, is -1.
+// known. A half hour without samples is -1, whether or not the workload had pods.
 func (c *Container) HalfHourPeaks(r Resource) (peaks []float64) {
 	u := &c.usage[r]
 	var buffer [Day]float64

@@ -15,7 +15,7 @@ const (
 	Day = 288
 	// LongSlot is the resolution of the last week's peaks. It distinguishes night from day, and a week fits in 56 bytes.
 	LongSlot = 3 * time.Hour
-	// Week is the number of Long periods in a week.
+	// Week is the number of LongSlot periods in a week.
 	Week = 56
 )
 
@@ -47,14 +47,14 @@ func exponential(last, first float64) util.HistogramOptions {
 // Usage is the history of one resource of a container.
 type Usage struct {
 	histogram            util.Histogram // as in VPA: CPU samples in cores, or daily memory peaks in bytes
-	recent               [Day]uint8     // peak codes; see ring
+	recent               [Day]uint8     // the last day's peaks, encoded in one byte each; see ring
 	week                 [Week]uint8
 	recentRing, weekRing ring
 	first, end           uint32 // times of the first and last sample, in Unix seconds
 	samples              uint32
-	slept                sleepTime
-	// Excess is the time in seconds that CPU usage was above Learned.Held. Package estimator subtracts the time that the
-	// target exceedance allows, so it can be negative. It is always 0 for memory.
+	slept                sleepTime // time in which the workload was scaled to zero
+	// Excess is the time in seconds that CPU usage was above the recommendation. Package estimator subtracts the time
+	// that the target exceedance allows, so it can be negative. It is always 0 for memory.
 	Excess float32
 }
 
@@ -103,7 +103,7 @@ func (u *Usage) First() int64 { return int64(u.first) }
 // End is the time of the last sample in unix seconds; 0 if there is none.
 func (u *Usage) End() int64 { return int64(u.end) }
 
-// Span is the time awake from the first sample to the last.
+// Span is the time from the first sample to the last, without the periods in which the workload had no pods.
 func (u *Usage) Span() time.Duration {
 	return time.Duration(max(0, u.End()-u.First()-int64(u.slept.beforeEnd))) * time.Second
 }
@@ -113,7 +113,7 @@ func (u *Usage) Recent(n int, into []float64) []float64 {
 	return u.recentRing.last(u.recent[:], n, into)
 }
 
-// Weekly appends the peaks of the newest n Long periods, oldest first; -1 is a gap.
+// Weekly appends the peaks of the newest n 3-hour periods, oldest first; -1 is a gap.
 func (u *Usage) Weekly(n int, into []float64) []float64 { return u.weekRing.last(u.week[:], n, into) }
 
 // Newest returns the slot of the last sample, counted from the Unix epoch.
@@ -130,8 +130,8 @@ func (u *Usage) Peak(n int) (highest float64) {
 	return max(0, u.recentRing.amount(code))
 }
 
-// Gaps returns the share of slots without samples in the last 24 hours awake, or since the first sample if that is later.
-// The current slot counts only if it has a sample.
+// Gaps returns the share of slots without samples in the last 24 hours that had pods, or since the first sample if
+// that is later. The current slot counts only if it has a sample.
 func (u *Usage) Gaps(now time.Time) float64 {
 	if u.samples == 0 {
 		return 1

@@ -43,7 +43,7 @@ type Component struct {
 	Home      string               // namespace of its pods
 	Container string               // name of the container in those pods
 	Pods      []*corev1.Pod
-	Bears     model.Amounts // usage above this threshold makes Alarm.Pressing list the pod
+	Bears     model.Amounts // scale-up thresholds; an Alarm reports the pods whose usage is higher
 	Follows   bool          // its CPU request tracks usage, so using all of it is normal
 
 	Selector         labels.Selector // selects its pods, including terminated ones; nil selects none

@@ -32,7 +32,7 @@ type Set struct {
 
 // Successor returns the index of the target that replaced a shard's target after an edit of its job, or -1.
 func (s *Set) Successor(status *wire.Status) int {
-	if status.Lasting != 0 {
+	if status.Lasting != 0 { // the key that survives edits; older sidecars do not report it
 		return s.bySeries.find(status.Lasting, s.Targets, func(t *Target) wire.Key { return t.Series })
 	}
 	return s.byLegacyKey.find(status.Series, s.Targets, func(t *Target) wire.Key { return t.legacyKey })
@@ -60,7 +60,7 @@ func (p *lazyIndex) find(key wire.Key, targets []Target, keyOf func(*Target) wir
 	return -1
 }
 
-// Pending reports whether any provider has yet to respond.
+// Pending reports whether any provider has yet to respond. Job.Silent counts such providers.
 func (s *Set) Pending() bool {
 	return slices.ContainsFunc(s.Jobs, func(j Job) bool { return j.Silent > 0 })
 }

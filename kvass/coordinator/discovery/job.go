@@ -42,9 +42,9 @@ type job struct {
 	pendingProviders int
 	// edited is when the job was last changed, or zero once discovery has settled. Until then, removals are immediate.
 	edited       time.Time
-	released     bool // the user chose not to wait for pending providers
-	delayedSince time.Time
-	retained     int
+	released     bool      // the user chose not to wait for pending providers
+	delayedSince time.Time // start of the removal delay, or zero
+	retained     int       // vanished targets that are still scraped
 	overLimit    int
 
 	managed   bool      // by Prometheus's discovery manager
@@ -89,7 +89,7 @@ func countProviders(c *config.ScrapeConfig) int {
 
 // update relabels the groups that the providers report now.
 func (j *job) update(r *relabeler, groups []*targetgroup.Group) {
-	read := make(map[*targetgroup.Group]group, len(groups))
+	relabeled := make(map[*targetgroup.Group]group, len(groups))
 	var before map[string]*targetgroup.Group
 	j.discovered, j.pendingProviders = nil, countProviders(j.config)
 	for _, g := range groups {
@@ -104,13 +104,13 @@ func (j *job) update(r *relabeler, groups []*targetgroup.Group) {
 			}
 			known = j.reuseOrRelabel(r, before[g.Source], g)
 		}
-		read[g] = known
+		relabeled[g] = known
 		j.discovered = append(j.discovered, known.targets...)
 	}
 	if j.pendingProviders <= 0 || j.released {
 		j.pendingProviders = 0
 	}
-	j.groups, j.discovered = read, sortUnique(j.discovered)
+	j.groups, j.discovered = relabeled, sortUnique(j.discovered)
 }
 
 // expireEdit re-enables the removal delay shortly after an edit. Until then, the manager may send older results.
@@ -227,8 +227,8 @@ type RemovalDelay struct {
 	For   time.Duration // length of the delay
 }
 
-func (h RemovalDelay) applies(removed, before int) bool {
-	return removed > h.Few && float64(removed) > h.Share*float64(before)
+func (d RemovalDelay) applies(removed, before int) bool {
+	return removed > d.Few && float64(removed) > d.Share*float64(before)
 }
 
 // Problems returns the warnings of all jobs.

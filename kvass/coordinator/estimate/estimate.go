@@ -24,11 +24,11 @@ type Source string
 // Sources.
 const (
 	Waiting Source = "waiting" // no estimate yet; a probe is running
-	Shard   Source = "shard"
-	Class   Source = "class"
-	Probe   Source = "probe"
-	Job     Source = "job"
-	Default Source = "default"
+	Shard   Source = "shard"   // reported by the shard that scrapes the target
+	Class   Source = "class"   // the mean of similar targets
+	Probe   Source = "probe"   // measured by a probe
+	Job     Source = "job"     // the 90th percentile of the job's targets
+	Default Source = "default" // Options.Default
 )
 
 // Options configure an Estimator.

@@ -1,7 +1,7 @@
 // Package web serves the coordinator's status page and API.
 //
 //	/                    status page
-//	/api/v1/targets      all targets in Prometheus's own form, with shard, series and stage
+//	/api/v1/targets      all targets in Prometheus's own form, with shard, series and state
 //	/sd/<shard>/<job>    HTTP SD for shards without a sidecar
 //	/v1/explain?target=  where a target is scraped, and why
 //	/v1/release?job=     POST: end the removal delay of a job's vanished targets
@@ -65,7 +65,7 @@ func (s *server) ready(w http.ResponseWriter, _ *http.Request) {
 // httpSD serves a shard's targets of one job. On an error, Prometheus keeps its current targets.
 func (s *server) httpSD(w http.ResponseWriter, r *http.Request) {
 	v := s.View()
-	if v.Waits != "" || !v.Leads {
+	if v.Waits != "" || !v.Leads { // There is no plan yet, or this is a standby.
 		http.Error(w, cmp.Or(v.Waits, "this coordinator is a standby; query the leader"), http.StatusServiceUnavailable)
 		return
 	}
@@ -86,7 +86,7 @@ type group struct {
 
 func groups(v *coordinator.View, s *coordinator.Shard, job string) []group {
 	all := []group{}
-	for _, i := range s.Given {
+	for _, i := range s.Given { // the targets that the shard must scrape now
 		if t := &v.Set.Targets[i]; t.Job.JobName == job {
 			labels := t.Labels.Map()
 			all = append(all, group{[]string{labels["__address__"]}, labels})
@@ -126,7 +126,7 @@ type Move = coordinator.Move
 
 // Explanations is the response of /v1/explain.
 type Explanations struct {
-	Waits   string        `json:"waits,omitempty"`
+	Waits   string        `json:"waits,omitempty"` // why there is no plan yet, or empty
 	Targets []Explanation `json:"targets"`
 }
 

@@ -29,10 +29,10 @@ const (
 	NotConfigured Result = "unequipped" // the address or the credentials are missing
 )
 
-// Fault is a scrape error with its Result. Says is the message.
+// Fault is a scrape error with its Result.
 type Fault struct {
 	Result Result
-	Says   string
+	Says   string // the error message
 }
 
 func (f *Fault) Error() string { return f.Says }

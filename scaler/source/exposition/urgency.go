@@ -24,7 +24,7 @@ func IsUrgent(c *source.Component, o *model.Observed) bool {
 	return false
 }
 
-// hadRecentIncident reports a recent OOM kill, scale-up or blocked decision.
+// hadRecentIncident reports a recent OOM kill, scale-up (Grown), or decision that a guard blocked.
 func hadRecentIncident(o *model.Observed) bool {
 	recent := func(at time.Time) bool { return o.Now.Sub(at) < incidentWindow }
 	n := len(o.Kills)

@@ -52,14 +52,14 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for i, pod := range c.Pods {
-		for _, end := range terminations(pod, c.Container) {
-			s.classify(&c, o, pod, end, lastSample(&o.Pods[i], end))
+		for _, exit := range terminations(pod, c.Container) {
+			s.classify(&c, o, pod, exit, lastSample(&o.Pods[i], exit))
 		}
 	}
 	if c.NearLimitPercent == 0 {
 		return
 	}
-	for _, e := range s.evictions[c.Home] {
+	for _, e := range s.evictions[c.Home] { // Home is the namespace of the pods.
 		if k, ok := e.asKill(&c); ok && indexOfKill(o.Kills, k.Container) < 0 {
 			o.Kills = append(o.Kills, k)
 		}
@@ -77,7 +77,7 @@ func (s *Source) classify(c *source.Component, o *model.Observed, pod *corev1.Po
 		case model.NearLimit(used, limit, c.NearLimitPercent):
 			k.Cause, k.Used = model.ExitAtLimit, used
 		case s.unexplainedKill(pod, c.Container, terminated, o.Now):
-			k.Unlabeled = true
+			k.Unlabeled = true // probably an OOM kill that the runtime did not report as one
 		default:
 			return
 		}
@@ -105,9 +105,9 @@ func terminations(pod *corev1.Pod, container string) (all []*corev1.ContainerSta
 	if status == nil {
 		return nil
 	}
-	for _, end := range [...]*corev1.ContainerStateTerminated{status.LastTerminationState.Terminated, status.State.Terminated} {
-		if end != nil && end.ContainerID != "" {
-			all = append(all, end)
+	for _, exit := range [...]*corev1.ContainerStateTerminated{status.LastTerminationState.Terminated, status.State.Terminated} {
+		if exit != nil && exit.ContainerID != "" {
+			all = append(all, exit)
 		}
 	}
 	return all
@@ -122,10 +122,10 @@ func isShuttingDown(pod *corev1.Pod) bool {
 const maxSampleAge = 2 * time.Minute
 
 // lastSample returns the container's last working set before the termination, or zero if there is no recent sample.
-func lastSample(pod *model.Pod, end *corev1.ContainerStateTerminated) int64 {
+func lastSample(pod *model.Pod, exit *corev1.ContainerStateTerminated) int64 {
 	for _, sample := range slices.Backward(slices.Concat(pod.EarlierUsage, pod.Usage)) {
-		during := sample.At.After(end.StartedAt.Time) && !sample.At.After(end.FinishedAt.Time)
-		if during && end.FinishedAt.Sub(sample.At) <= maxSampleAge {
+		during := sample.At.After(exit.StartedAt.Time) && !sample.At.After(exit.FinishedAt.Time)
+		if during && exit.FinishedAt.Sub(sample.At) <= maxSampleAge {
 			return sample.Memory
 		}
 	}

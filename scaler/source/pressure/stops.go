@@ -49,24 +49,24 @@ func (s *Source) watchStops(ctx context.Context, h toolscache.ResourceEventHandl
 func (s *Source) observeStop(e *corev1.Event) {
 	_, name, _ := strings.Cut(strings.TrimSuffix(e.InvolvedObject.FieldPath, "}"), "{") // spec.containers{etcd}
 	key := containerKey{e.InvolvedObject.UID, name}
-	known := s.stops[key]
-	known.lastEvent, known.count = timeutil.Later(known.lastEvent, e.LastTimestamp.Time), max(known.count, e.Count)
-	s.stops[key] = known
+	record := s.stops[key]
+	record.lastEvent, record.count = timeutil.Later(record.lastEvent, e.LastTimestamp.Time), max(record.count, e.Count)
+	s.stops[key] = record
 }
 
-func (s *Source) observeExit(key containerKey, end *corev1.ContainerStateTerminated) {
-	if known, found := s.stops[key]; found {
-		known.lastExit = end.FinishedAt.Time
-		s.stops[key] = known
+func (s *Source) observeExit(key containerKey, exit *corev1.ContainerStateTerminated) {
+	if record, found := s.stops[key]; found {
+		record.lastExit = exit.FinishedAt.Time
+		s.stops[key] = record
 	}
 }
 
 // unexplainedKill reports whether a container got a SIGKILL that its kubelet did not send. With the systemd cgroup driver
 // an OOM kill can look like that, because systemd may remove the cgroup before the runtime has read its counters.
-func (s *Source) unexplainedKill(pod *corev1.Pod, container string, end *corev1.ContainerStateTerminated, now time.Time) bool {
-	if !s.stopsSynced || end.ExitCode != exitSIGKILL || end.Reason != "Error" || now.Sub(end.FinishedAt.Time) > retention {
+func (s *Source) unexplainedKill(pod *corev1.Pod, container string, exit *corev1.ContainerStateTerminated, now time.Time) bool {
+	if !s.stopsSynced || exit.ExitCode != exitSIGKILL || exit.Reason != "Error" || now.Sub(exit.FinishedAt.Time) > retention {
 		return false
 	}
-	known, stopped := s.stops[containerKey{pod.UID, container}]
-	return !stopped || known.lastEvent.Before(end.StartedAt.Time) && known.count < repeatedStops
+	record, stopped := s.stops[containerKey{pod.UID, container}]
+	return !stopped || record.lastEvent.Before(exit.StartedAt.Time) && record.count < repeatedStops
 }

@@ -73,7 +73,7 @@ type Source struct {
 	mu        sync.Mutex
 	known     map[types.NamespacedName]*tenant
 	fleet     model.Fleet
-	announced model.Fleet // like fleet, but starts in an outage, so that one from a previous leader gets its end reported
+	announced model.Fleet // like fleet, but starts in an outage, so that the end of a previous leader's outage is reported
 }
 
 var (
@@ -173,7 +173,7 @@ func (s *Source) probeResult(ctx context.Context, t *tenant, requests []probeReq
 	return r
 }
 
-var notProbed = model.Probe{Asked: true, Unknown: "not probed yet", New: true}
+var notProbed = model.Probe{Asked: true, Unknown: "not probed yet", New: true} // Asked means that probes are enabled.
 
 // Look adds the probe results of the component's tenant and of the fleet.
 func (s *Source) Look(c source.Component, o *model.Observed) {
@@ -197,7 +197,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	o.Probe, t.changed = t.currentResult(o.Now, s.config.maxResultAge(len(s.known))), false
 }
 
-// Pressing returns the tenants that have started failing or have recovered since their last Look.
+// Pressing returns the tenants that have started failing or have recovered since they were last reconciled.
 func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -53,15 +53,15 @@ const credentialsTTL = time.Hour
 func (s *Source) discover(ctx context.Context) {
 	all := map[types.NamespacedName]identity{}
 	err := s.tenants(ctx, func(tc *v1alpha1.TenantCluster) {
-		at := tc.Spec.ControlPlaneEndpoint
-		if at == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() || !tc.Awake() {
+		endpoint := tc.Spec.ControlPlaneEndpoint
+		if endpoint == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() || !tc.Awake() {
 			return
 		}
 		if tc.Spec.Expose.SkipProbe { // The meta cluster cannot reach the endpoint by design.
-			at = &v1alpha1.Endpoint{Host: "kube-apiserver." + tc.Status.Namespace + ".svc", Port: 6443}
+			endpoint = &v1alpha1.Endpoint{Host: "kube-apiserver." + tc.Status.Namespace + ".svc", Port: 6443}
 		}
 		key := client.ObjectKeyFromObject(tc)
-		all[key] = identity{key, tc.UID, at.HostPort(), tc.Status.Namespace}
+		all[key] = identity{key, tc.UID, endpoint.HostPort(), tc.Status.Namespace}
 	})
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Reading TenantClusters from the cache failed")
@@ -102,7 +102,7 @@ func (t *tenant) nextRequests(now time.Time) []probeRequest {
 	return allRequests
 }
 
-// record stores a result. The message stays the same while the same request fails, so that the status does not churn.
+// record stores a result. Its message (Says) is kept while the same request fails, so that the status does not churn.
 func (t *tenant) record(at time.Time, r result) {
 	p, failing := &t.probe, r.failed != ""
 	switch {

@@ -35,7 +35,7 @@ const Name = "programs"
 
 // program describes how to scrape one kind of component.
 type program struct {
-	wanted exposition.Wanted
+	wanted exposition.Wanted // the metric families to read
 	port   int
 	secure bool // uses HTTPS with the tenant's metrics certificate
 }
@@ -149,8 +149,8 @@ func (s *Source) scrapeTarget(ctx context.Context, t target) (int64, error) {
 func (s *Source) nameOf(t target) feed.Target {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r := s.scraped[t.pod]; r != nil {
-		return feed.Target{Namespace: t.namespace, Pod: r.podName}
+	if metrics := s.scraped[t.pod]; metrics != nil {
+		return feed.Target{Namespace: t.namespace, Pod: metrics.podName}
 	}
 	return feed.Target{}
 }
@@ -158,15 +158,15 @@ func (s *Source) nameOf(t target) feed.Target {
 func (s *Source) record(t target, scrape *exposition.Scrape, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.scraped[t.pod]
-	if r == nil {
+	metrics := s.scraped[t.pod]
+	if metrics == nil {
 		return // The pod was pruned.
 	}
 	if err != nil {
-		r.lastError = err.Error()
+		metrics.lastError = err.Error()
 		return
 	}
-	r.add(t.component, s.programs[t.component].wanted, scrape)
+	metrics.add(t.component, s.programs[t.component].wanted, scrape)
 }
 
 // add updates the readings with a newer scrape.
@@ -217,7 +217,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 			o.Pods[i].Reading.Unknown = "metrics are only scraped from kube-apiserver and etcd"
 		case !o.Pods[i].Running || pod.Status.PodIP == "":
 			o.Pods[i].Reading.Unknown = "the container is not running"
-		default:
+		default: // Home is the namespace of the pods.
 			o.Pods[i].Reading = s.observePod(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, pod, &c, o)
 		}
 	}
@@ -226,15 +226,15 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 func (s *Source) observePod(t target, pod *corev1.Pod, c *source.Component, o *model.Observed) model.Reading {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.scraped[t.pod]
-	if r == nil {
-		r = &podMetrics{podName: pod.Name}
-		s.scraped[t.pod] = r
+	metrics := s.scraped[t.pod]
+	if metrics == nil {
+		metrics = &podMetrics{podName: pod.Name}
+		s.scraped[t.pod] = metrics
 	}
-	r.lastUsed = o.Now
+	metrics.lastUsed = o.Now
 	name, startedAt := feed.Target{Namespace: t.namespace, Pod: pod.Name}, source.Started(pod, c.Container)
-	reading := preferredMetrics(r, s.queried[name], startedAt, o.Now).readingAt(o.Now)
-	// Removing an extra API server requires continuous seat metrics.
+	reading := preferredMetrics(metrics, s.queried[name], startedAt, o.Now).readingAt(o.Now)
+	// Removing an API server that the scaler has added (Extra) requires continuous metrics of its concurrency.
 	urgent := exposition.IsUrgent(c, o) || o.Extra || isSaturated(reading.APIServer)
 	if !s.feedOf(t.component).Want(name, startedAt, urgent) {
 		s.scheduler.Want(string(t.pod), t, urgent)

@@ -104,21 +104,21 @@ func (s *Source) spec(component string, wanted exposition.Wanted, required ...st
 // keepQueried stores the rates between two snapshots from Prometheus. It returns false if they yield no rates.
 func (s *Source) keepQueried(component string, t feed.Target, snapshots []feed.Snapshot) bool {
 	wanted := s.programs[component].wanted
-	var r podMetrics
+	var metrics podMetrics
 	for _, snapshot := range snapshots {
 		scrape, err := wanted.FromSnapshot(snapshot)
 		if err != nil {
 			return false
 		}
-		r.add(component, wanted, scrape)
+		metrics.add(component, wanted, scrape)
 	}
-	if r.rates.Unknown != "" {
+	if metrics.rates.Unknown != "" {
 		return false
 	}
-	r.baseline, r.lastUsed = nil, s.clock.Now() // Each query returns both snapshots, so no baseline is needed.
+	metrics.baseline, metrics.lastUsed = nil, s.clock.Now() // Each query returns both snapshots, so no baseline is needed.
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.queried[t] = &r
+	s.queried[t] = &metrics
 	return true
 }
 

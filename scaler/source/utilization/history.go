@@ -17,7 +17,7 @@ type history struct {
 	next uint8               // index of the next write
 	size uint8
 
-	alarmCPU    uint32 // usage above either threshold is reported by Source.Pressing
+	alarmCPU    uint32 // usage above either threshold triggers a reconcile
 	alarmMemory int64
 }
 

@@ -124,7 +124,7 @@ func (s *Source) prune(since time.Time) {
 	maps.DeleteFunc(s.histories, func(_ key, h *history) bool { return int64(h.last()) < since.Unix() })
 }
 
-// Look adds the usage samples of the running containers, or the reason why there are none.
+// Look adds the usage samples of the running containers, or the reason why there are none (o.Metrics).
 func (s *Source) Look(c source.Component, o *model.Observed) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,7 +133,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		o.Pods[i].NodeCPU.Used = s.nodeCPU(pod.Spec.NodeName, o.Now)
 		h := s.histories[key{pod.Namespace, pod.Name, c.Container}]
 		if h != nil {
-			h.setAlarm(c.Bears)
+			h.setAlarm(c.Bears) // the usage above which the component may need a scale-up
 		}
 		usage := h.since(source.Started(pod, c.Container))
 		if status := podresize.Status(pod, c.Container); status != nil && status.LastTerminationState.Terminated != nil {
@@ -152,7 +152,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	}
 }
 
-// Pressing returns the pods whose newest sample exceeds Component.Bears.
+// Pressing returns the pods whose newest sample exceeds the scale-up thresholds of their component.
 func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

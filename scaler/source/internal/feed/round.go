@@ -19,11 +19,11 @@ const (
 	// queryOffset keeps queries behind scrapes that are still running. Their samples get the time at which the scrape
 	// began, and could otherwise appear between two selectors of one query.
 	queryOffset = 5 * time.Second
-	// urgentShare divides the batch size for the urgent query, which has more families and should return quickly.
-	urgentShare = 5
+	// urgentBatchDivisor shrinks the batch of the urgent query, which reads more metrics and should return quickly.
+	urgentBatchDivisor = 5
 )
 
-// Run calls Round once per polling period until the context ends. It calls wake when Pressing has new pods.
+// Run calls Round once per polling period until the context ends. It calls wake when pods are under pressure.
 func (f *Feed) Run(ctx context.Context, wake func()) {
 	ticker := f.clock.NewTicker(f.polling.Period)
 	defer ticker.Stop()
@@ -130,7 +130,7 @@ func (f *Feed) due(began time.Time, urgentOnly bool) []string {
 	})
 	limit := f.polling.BatchSize
 	if urgentOnly {
-		limit = max(limit/urgentShare, 1)
+		limit = max(limit/urgentBatchDivisor, 1)
 	}
 	return namespaces[:min(len(namespaces), limit)]
 }
@@ -152,15 +152,15 @@ func (f *Feed) read(ctx context.Context, namespaces []string, urgent bool, wake 
 	if err != nil {
 		result = nil // The targets still count as queried, so that one failing batch cannot block the others.
 	}
-	found, now, pressing := group(result), f.clock.Now(), false
+	found, now, needsReconcile := group(result), f.clock.Now(), false
 	for t, started := range targets {
 		var scrapedAt time.Time
 		if snapshots := f.spec.usable(found[t], started, now); len(snapshots) > 0 && f.spec.Keep(t, snapshots) {
 			scrapedAt = snapshots[len(snapshots)-1].At
 		}
-		pressing = f.record(t, scrapedAt, now) || pressing
+		needsReconcile = f.record(t, scrapedAt, now) || needsReconcile
 	}
-	if pressing {
+	if needsReconcile {
 		wake()
 	}
 	return err
@@ -185,10 +185,10 @@ func (f *Feed) record(t Target, scrapedAt, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s := f.targets[t]
-	pressing := s.alarmed && scrapedAt.After(s.scrapedAt)
-	if pressing {
+	needsReconcile := s.alarmed && scrapedAt.After(s.scrapedAt)
+	if needsReconcile {
 		f.underPressure[types.NamespacedName{Namespace: t.Namespace, Name: t.Pod}] = struct{}{}
 	}
 	s.queriedAt, s.scrapedAt = now, scrapedAt
-	return pressing
+	return needsReconcile
 }
