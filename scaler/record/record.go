@@ -128,6 +128,8 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 		e.Says = "OOM-killed at a memory limit of " + model.FormatAmount(model.Memory, k.Limit)
 		if k.Cause != "" {
 			e.Source, e.Says = model.PressureSource, k.Describe()
+		} else if k.Limit == 0 {
+			e.Says = "OOM-killed without a memory limit"
 		}
 		all = append(all, e)
 	}

@@ -105,6 +105,14 @@ func TestRecordReportsUnknownUsage(t *testing.T) {
 	}
 }
 
+func TestKillWithoutALimitNamesNone(t *testing.T) {
+	o, p := killed()
+	o.Kills[0].Limit = 0
+	if got := New(scaler(), o, p).Spec.Evidence[0].Says; got != "OOM-killed without a memory limit" {
+		t.Errorf("the evidence is %q", got)
+	}
+}
+
 func TestRestartRecordReportsItsBenefit(t *testing.T) {
 	o, p := killed()
 	p.Decision, p.Debt, p.To, p.Reason = model.Restart, "it collects garbage too early", p.From, "it collects garbage too early"

@@ -82,7 +82,8 @@ func OutlivesNewer(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 // neededByDecisions reports whether budgets or cooldowns are still computed from the record.
 func neededByDecisions(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	downOrRevert := r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Decision == v1alpha1.DecisionRevert
-	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != NotApplied && downOrRevert
+	move := r.Spec.Disruptive && !model.IsRescue(r.Spec.Source) // The window of fleet.moves can be a day.
+	return age < time.Hour && r.Spec.Disruptive || age < day && CategoryOf(r) != NotApplied && (downOrRevert || move)
 }
 
 // isRecentRescue reports whether a record is an emergency scale-up of the last day, and so exempt from Retention.Share.
