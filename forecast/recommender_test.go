@@ -121,6 +121,24 @@ func TestForecastHonoursMemoryPerCore(t *testing.T) {
 	}
 }
 
+func TestForecastLowersCPUFurtherOnPackedNodes(t *testing.T) {
+	h := weekHeader()
+	c := steadyComponent(h)
+	for i := range c.CPU {
+		if i%10 != 0 {
+			c.CPU[i] = 100
+		}
+	}
+	c.Advice = Recommender{}.Advise(h, c.Name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
+	finalCPU := func(packed bool) int64 {
+		c.Packed = packed
+		return 2000 + forecastScaleDown(t, &snapshot.Scaler{Components: []snapshot.Component{c}}).Adds().MilliCPU
+	}
+	if unpacked, packed := finalCPU(false), finalCPU(true); unpacked < 1000 || packed >= 1000 {
+		t.Errorf("with peaks of 1000m, the request ends at %dm on packed nodes and at %dm on others", packed, unpacked)
+	}
+}
+
 func TestForecastWarnsOfPartialUsage(t *testing.T) {
 	r := forecastScaleDown(t, &snapshot.Scaler{Partial: true, Components: []snapshot.Component{steadyComponent(weekHeader())}})
 	if want := "snapshots/eu-1.snapshot: " + snapshot.PartialWarning(1); !slices.Contains(r.Warnings, want) {

@@ -127,8 +127,8 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 	first := max(slices.IndexFunc(demand, func(n replay.Demand) bool { return !n.Unknown }), 0)
 	skipped := time.Duration(first) * h.Step()
 	run := replay.New(replay.Component{
-		Name: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, GoMemLimit: c.GoMemLimit, Replicas: int(c.Replicas), Size: plan.SizeOf(c.Began),
-		Initial: plan.SizeOf(c.Initial),
+		Name: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, GoMemLimit: c.GoMemLimit, Packed: c.Packed,
+		Replicas: int(c.Replicas), Size: plan.SizeOf(c.Began), Initial: plan.SizeOf(c.Initial),
 	}, replay.Config{
 		From: h.From.Add(skipped), Policy: replay.Always(config.policy), Profile: &recordedProfile{header: h, skipped: skipped, advice: &c.Advice, newFloor: s.Lessons},
 		Freeze: freeze, Windows: windows,

@@ -16,7 +16,7 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 	part := target.PartOf(cs, c.Name)
 	component := Component{
 		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, // Told: GOMEMLIMIT is set.
-		Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
+		Packed: c.Packed, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
 	}
 	kills := slices.Clone(c.Kills)
 	if records != nil {

@@ -67,6 +67,7 @@ type Component struct {
 	Quorum     bool          `json:"quorum,omitempty"`
 	Replaced   bool          `json:"replaced,omitempty"`   // a resize replaces its pods
 	GoMemLimit bool          `json:"goMemLimit,omitempty"` // GOMEMLIMIT is set when a pod starts
+	Packed     bool          `json:"packed,omitempty"`     // its pods ran on packed nodes when the snapshot was taken
 	Replicas   int32         `json:"replicas"`
 	Size       v1alpha1.Size `json:"size"`             // when the snapshot was taken
 	Began      v1alpha1.Size `json:"began"`            // the size at the start of the period
