@@ -40,10 +40,7 @@ func (r *run) startScaler(binary string) (*scaler, error) {
 		fmt.Sprintf("GOMEMLIMIT=%d", units.GoMemLimit(maxRSSMiB*mib)), // In a pod, it is derived from the cgroup.
 	}
 	s.Process, err = process.Start(cmd, filepath.Join(cmp.Or(r.opts.keep, r.Dir), fmt.Sprintf("cluster-scaler-%d.log", r.tenants)))
-	if err != nil {
-		return nil, err
-	}
-	return s, nil
+	return s, err
 }
 
 const mib = 1 << 20

@@ -23,6 +23,7 @@ import (
 
 // tenantSeries counts how many of a real control plane's series each metric set keeps.
 func tenantSeries(assets string) (_ []bench.Row, err error) {
+	// Not controlplane.Plane: it installs Metapilot's CRDs, which add series that a tenant does not have.
 	env := &envtest.Environment{BinaryAssetsDirectory: assets, ControlPlaneStartTimeout: 3 * time.Minute, UseExistingCluster: new(false)}
 	if _, err := env.Start(); err != nil {
 		return nil, err

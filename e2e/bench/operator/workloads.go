@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"maps"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -148,7 +147,7 @@ func (w workloads) syncPods(
 	if int(ready) < len(desired) {
 		return ready, nil
 	}
-	for pod := range maps.Values(surplus) {
+	for _, pod := range surplus {
 		if err := w.Delete(ctx, pod); err != nil {
 			return 0, err
 		}

@@ -22,6 +22,7 @@ import (
 type programs struct{ etcd, apiServer, gateway string }
 
 // controlPlane is etcd, kube-apiserver and an API gateway on loopback.
+// It does not use controlplane.Plane, whose CRDs and envtest flags would change the API server that is measured.
 type controlPlane struct {
 	process.Group
 	ca                           *pki.Authority

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -15,10 +14,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/internal/stormrig"
 	"github.com/metapilot/metapilot/e2e/bench/rival"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
@@ -200,12 +199,5 @@ func (k *kamajiBench) run(ctx context.Context, commands ...string) error {
 }
 
 func (k *kamajiBench) script(ctx context.Context, verb string) error {
-	cmd := exec.CommandContext(ctx, "bash", filepath.Join(k.checkout, "e2e", "bench", "tenant", "kamaji.sh"),
-		verb, k.o.peer, k.Cluster.Kubeconfig(), k.work, "node-1", k.NodeAddress, component.DefaultVersion)
-	cmd.Env = append(os.Environ(), "PATH="+k.Cluster.Tools+":"+os.Getenv("PATH"))
-	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("kamaji.sh %s: %w", verb, err)
-	}
-	return nil
+	return stormrig.RunKamajiScript(ctx, k.Cluster, k.checkout, verb, k.o.peer, k.work, "node-1", k.NodeAddress)
 }

@@ -3,13 +3,9 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/e2e/metacluster/network"
+	"github.com/metapilot/metapilot/e2e/bench/internal/stormrig"
 )
 
 // compareKamaji compares the idle cost with that of a Kamaji tenant, which runs on the node that the earlier release
@@ -29,7 +25,9 @@ func (b *benchmark) compareKamaji(ctx context.Context) (err error) {
 	}
 	defer os.RemoveAll(work)
 	script := func(verb string) func(context.Context) error {
-		return func(ctx context.Context) error { return b.runKamajiScript(ctx, verb, work, kamaji.node) }
+		return func(ctx context.Context) error {
+			return stormrig.RunKamajiScript(ctx, b.c, b.checkout, verb, b.peer, work, kamaji.node.Name, kamaji.node.Address.String())
+		}
 	}
 	defer func() { err = errors.Join(err, script("down")(context.WithoutCancel(ctx))) }()
 	for _, step := range []func(context.Context) error{script("up"), b.measureEmpty, script("tenant")} {
@@ -45,15 +43,4 @@ func (b *benchmark) compareKamaji(ctx context.Context) (err error) {
 		b.add(costRows("peer_idle_", ours, kamaji.name, theirs)...)
 	}
 	return err
-}
-
-func (b *benchmark) runKamajiScript(ctx context.Context, verb, work string, node network.Node) error {
-	cmd := exec.CommandContext(ctx, "bash", filepath.Join(b.checkout, "e2e", "bench", "tenant", "kamaji.sh"),
-		verb, b.peer, b.c.Kubeconfig(), work, node.Name, node.Address.String(), component.DefaultVersion)
-	cmd.Env = append(os.Environ(), "PATH="+b.c.Tools+":"+os.Getenv("PATH"))
-	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("kamaji.sh %s: %w", verb, err)
-	}
-	return nil
 }

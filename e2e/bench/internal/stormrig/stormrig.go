@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -43,7 +45,6 @@ func Open(ctx context.Context, namespace string) (*Rig, error) {
 	if err := errors.Join(err, clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err != nil {
 		return nil, err
 	}
-	config.QPS = -1
 	r := &Rig{Cluster: c, Namespace: namespace}
 	r.Client, err = client.New(config, client.Options{Scheme: scheme})
 	if err != nil {
@@ -115,4 +116,16 @@ func (r *Rig) CreateTenant(ctx context.Context, name, scalerSpec string, fields 
 	}
 	config, err := r.Kubeconfig(ctx, name+"-kubeconfig", "value")
 	return config, tc.Status.Namespace, err
+}
+
+// RunKamajiScript runs a verb of bench/tenant/kamaji.sh, whose header describes the arguments.
+func RunKamajiScript(ctx context.Context, c *cluster.Cluster, checkout, verb, peer, work, node, address string) error {
+	cmd := exec.CommandContext(ctx, "bash", filepath.Join(checkout, "e2e", "bench", "tenant", "kamaji.sh"),
+		verb, peer, c.Kubeconfig(), work, node, address, component.DefaultVersion)
+	cmd.Env = append(os.Environ(), "PATH="+c.Tools+":"+os.Getenv("PATH"))
+	cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("kamaji.sh %s: %w", verb, err)
+	}
+	return nil
 }
