@@ -11,10 +11,8 @@ import (
 //go:embed dist
 var dist embed.FS
 
-func assets() http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		http.ServeFileFS(w, r, dist, path.Join("dist", path.Base(r.URL.Path)))
-	})
+func assets(w http.ResponseWriter, r *http.Request) {
+	http.ServeFileFS(w, r, dist, path.Join("dist", path.Base(r.URL.Path)))
 }
 
 // index serves the UI's page for every path outside /api and /assets, because the UI does its own routing.

@@ -76,7 +76,7 @@ func (c *Console) routes() http.Handler {
 	} {
 		mux.Handle("GET /api/"+path, c.api(handle))
 	}
-	mux.Handle("GET /assets/", assets())
+	mux.HandleFunc("GET /assets/", assets)
 	mux.HandleFunc("GET /", index)
 	return mux
 }

@@ -153,19 +153,15 @@ func (r *request) warn(format string, args ...any) {
 
 // eachRegion calls visit for each region. It fails only if all calls fail; other failures become warnings.
 func (r *request) eachRegion(visit func(*region) error) error {
-	var first error
-	failed := 0
+	var failures []error
 	for _, region := range r.regions {
 		if err := visit(region); err != nil {
 			r.warn("Region %s is not included: %v", region.Name, err)
-			failed++
-			if first == nil {
-				first = err
-			}
+			failures = append(failures, err)
 		}
 	}
-	if failed == len(r.regions) {
-		return first
+	if len(failures) == len(r.regions) {
+		return failures[0]
 	}
 	return nil
 }

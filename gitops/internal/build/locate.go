@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -70,10 +71,7 @@ func Locate(s *source.Files, o *Object, field string) string {
 			return where
 		}
 	}
-	if patch := locatePatch(s, o, steps, value); patch != "" {
-		return patch
-	}
-	return where
+	return cmp.Or(locatePatch(s, o, steps, value), where)
 }
 
 // locatePatch returns the FILE:LINE of the patch that sets a field. It prefers the last file that names the object, and

@@ -34,8 +34,7 @@ func DecodeRelease(o build.Object) (*helmv2.HelmRelease, error) {
 	}
 	strict, err := json.UnmarshalStrict(raw, hr)
 	if err != nil {
-		where, _ := o.At()
-		return nil, fmt.Errorf("%s: HelmRelease %s: %w", where, o.GetName(), err)
+		return nil, o.ErrorAt("", "HelmRelease %s: %w", o.GetName(), err)
 	}
 	for _, wrong := range strict {
 		if found := build.UnknownField.FindStringSubmatch(wrong.Error()); found != nil {

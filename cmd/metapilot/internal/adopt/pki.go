@@ -3,7 +3,6 @@ package adopt
 import (
 	"crypto"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -109,7 +108,7 @@ func checkSigningKey(publicPEM, privatePEM []byte) error {
 func trusts(bundle string, ca []byte) bool {
 	all, _ := cert.ParseCertsPEM([]byte(bundle)) // An invalid bundle trusts nothing.
 	wanted, err := cert.ParseCertsPEM(ca)
-	return err == nil && slices.ContainsFunc(all, func(c *x509.Certificate) bool { return c.Equal(wanted[0]) })
+	return err == nil && slices.ContainsFunc(all, wanted[0].Equal)
 }
 
 // servingNames returns the names in the API servers' certificate; none if the file is missing or invalid.

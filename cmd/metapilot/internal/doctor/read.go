@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -49,7 +48,7 @@ func (c *cluster) getJSON(ctx context.Context, path string, into any) error {
 // serves reports whether the API at the path, such as /api/v1, has the resource.
 func (c *cluster) serves(ctx context.Context, path, resource string) (bool, error) {
 	var served metav1.APIResourceList
-	if err := c.getJSON(ctx, path, &served); err != nil && !apierrors.IsNotFound(err) {
+	if err := c.getJSON(ctx, path, &served); client.IgnoreNotFound(err) != nil {
 		return false, err
 	}
 	return slices.ContainsFunc(served.APIResources, func(r metav1.APIResource) bool { return r.Name == resource }), nil

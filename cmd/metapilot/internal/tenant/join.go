@@ -3,9 +3,7 @@ package tenant
 import (
 	"context"
 	"fmt"
-	"net"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 
@@ -92,8 +90,7 @@ func prepareJoin(ctx context.Context, o *cli.Options, name string, ttl time.Dura
 	if err != nil {
 		return joinInfo{}, err
 	}
-	at := tc.Spec.ControlPlaneEndpoint
-	endpoint := net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port)))
+	endpoint := tc.Spec.ControlPlaneEndpoint.HostPort()
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	token, err := jointoken.Create(ctx, kubeconfig, endpoint, time.Now().Add(ttl))

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -90,7 +88,7 @@ func (u *userOptions) kubeconfig(cmd *cobra.Command, o *cli.Options, c client.Cl
 	if at == nil {
 		return nil, fmt.Errorf("tenant %s has no endpoint yet", tc.Name)
 	}
-	server := &rest.Config{Host: "https://" + net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), TLSClientConfig: trust}
+	server := &rest.Config{Host: "https://" + at.HostPort(), TLSClientConfig: trust}
 	if u.oidc {
 		return u.oidcKubeconfig(cmd.Context(), c, &tc, server)
 	}

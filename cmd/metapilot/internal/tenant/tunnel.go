@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -83,8 +82,7 @@ func (t *tunnel) dialReadyPod(ctx context.Context) (net.Conn, error) {
 }
 
 func (t *tunnel) serviceAddress() string {
-	service := plan.ServiceEndpoint(t.tenant)
-	return net.JoinHostPort(service.Host, strconv.Itoa(int(service.Port)))
+	return plan.ServiceEndpoint(t.tenant).HostPort()
 }
 
 // route sends a configuration's connections through the tunnel. HTTPS_PROXY applies only to the meta cluster.
