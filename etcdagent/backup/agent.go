@@ -8,6 +8,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -169,9 +170,7 @@ func (a *Agent) Status() Status {
 	if history := status.History; history != nil && len(history.Chains) > 0 {
 		status.OldestRevision = history.Chains[0].Revision
 	}
-	if status.Refusal == nil {
-		status.Refusal = a.snapshotRefusal
-	}
+	status.Refusal = cmp.Or(status.Refusal, a.snapshotRefusal)
 	return status
 }
 

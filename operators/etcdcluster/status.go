@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -58,9 +57,7 @@ func (s *session) withStatus(p plan.Plan) *v1alpha1.EtcdCluster {
 	} else {
 		ec.Status.ObservedGeneration = ec.Generation
 	}
-	if request, ok := fluxmeta.ReconcileAnnotationValue(ec.Annotations); ok {
-		ec.Status.LastHandledReconcileAt = request
-	}
+	status.MarkRequestHandled(ec, &ec.Status.LastHandledReconcileAt)
 	return ec
 }
 

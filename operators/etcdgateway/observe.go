@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -96,7 +96,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 func (g *gateway) listPods(ctx context.Context, reader client.Reader) error {
 	var pods corev1.PodList
 	err := reader.List(ctx, &pods, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector()))
-	g.pods = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return podresize.Finished(&p) })
+	g.pods = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return nodefit.IsFinished(&p) })
 	return err
 }
 
@@ -135,5 +135,5 @@ func anyAPIServer(ctx context.Context, r client.Reader, namespace string, matche
 	}
 	var pods corev1.PodList
 	err = r.List(ctx, &pods, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha1.ComponentLabel: key.Name})
-	return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !podresize.Finished(&p) && matches(p.Spec) }), err
+	return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !nodefit.IsFinished(&p) && matches(p.Spec) }), err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -97,7 +98,7 @@ func (g *gateway) replica(pod *corev1.Pod, ack Acknowledgement) plan.Replica {
 	r := plan.Replica{
 		Name: pod.Name, Created: pod.CreationTimestamp.Time, Running: isRunning(pod),
 		Terminating: pod.DeletionTimestamp != nil, ConfigVersion: ack.Status.Version, HasCredentials: g.credentials == nil,
-		Ready: podspec.IsReady(pod),
+		Ready: nodefit.IsPodReady(pod),
 	}
 	if c := g.credentials; c != nil {
 		r.HasCredentials = ack.Status.Credentials ==

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -82,9 +81,7 @@ func isReady(ei *v1alpha1.EtcdInspection) bool {
 func (r *Reconciler) report(ctx context.Context, before, ei *v1alpha1.EtcdInspection, outcome ...metav1.Condition) error {
 	conditions.Set(ei, r.Clock.Now(), outcome...)
 	ei.Status.ObservedGeneration = ei.Generation
-	if request, ok := fluxmeta.ReconcileAnnotationValue(ei.Annotations); ok {
-		ei.Status.LastHandledReconcileAt = request
-	}
+	status.MarkRequestHandled(ei, &ei.Status.LastHandledReconcileAt)
 	measure(ei)
 	written, err := status.Write(ctx, r.Client, before, ei)
 	if written {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"time"
 
-	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -110,9 +109,7 @@ func (r *Reconciler) report(ctx context.Context, s *state, p plan.Plan) error {
 	before, after := s.Migration, s.Migration.DeepCopy()
 	after.Status = *p.Status.DeepCopy()
 	after.Status.ObservedGeneration = after.Generation
-	if request, ok := fluxmeta.ReconcileAnnotationValue(after.Annotations); ok {
-		after.Status.LastHandledReconcileAt = request
-	}
+	status.MarkRequestHandled(after, &after.Status.LastHandledReconcileAt)
 	if len(p.Conditions) == 0 {
 		p.Conditions = before.Status.Conditions
 	}

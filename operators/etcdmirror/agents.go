@@ -15,7 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -27,7 +27,7 @@ func (r *Reconciler) observeAgents(ctx context.Context, s *state) error {
 	if err := r.Cache.List(ctx, &pods, client.InNamespace(s.Mirror.Namespace), client.MatchingLabels(labels(s.Mirror))); err != nil {
 		return fmt.Errorf("listing agent pods: %w", err)
 	}
-	s.pods = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return podresize.Finished(&p) })
+	s.pods = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return nodefit.IsFinished(&p) })
 	slices.SortFunc(s.pods, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
 	s.Agents = make([]plan.Agent, len(s.pods))
 	var polls sync.WaitGroup

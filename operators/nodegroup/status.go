@@ -8,6 +8,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
@@ -18,8 +19,7 @@ const reasonUpdateFailed = "UpdateFailed"
 func (r *Reconciler) report(ctx context.Context, before *v1alpha1.NodeGroup, next v1alpha1.NodeGroupStatus, actErr error) error {
 	desired := next.Conditions
 	if actErr != nil && !apimeta.IsStatusConditionTrue(desired, v1alpha1.StalledCondition) {
-		desired = append(desired, conditions.Is(v1alpha1.ReconcilingCondition, reasonUpdateFailed, actErr.Error()),
-			conditions.IsNot(v1alpha1.ReadyCondition, reasonUpdateFailed, actErr.Error()))
+		desired = append(desired, phase.Wait(reasonUpdateFailed, actErr.Error()).Conditions()...)
 	}
 	after := before.DeepCopy()
 	after.Status = next

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/conditions"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -39,9 +39,7 @@ func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, p p
 		tc.Status.ObservedGeneration = settledGeneration(tc, stored.ObservedGeneration)
 		conditions.KeepReadyGeneration(tc, tc.Status.ObservedGeneration)
 	}
-	if request, ok := fluxmeta.ReconcileAnnotationValue(tc.Annotations); ok {
-		tc.Status.LastHandledReconcileAt = request
-	}
+	status.MarkRequestHandled(tc, &tc.Status.LastHandledReconcileAt)
 	return r.patchStatus(ctx, before, tc)
 }
 
@@ -78,10 +76,7 @@ func isRefusal(err error) bool { return err != nil && refusalText.MatchString(er
 // refusalConditions report an admission denial. They override the plan's conditions, which were computed earlier.
 func refusalConditions(refusal error) []metav1.Condition {
 	message := agentpod.Truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
-	return []metav1.Condition{
-		conditions.Is(v1alpha1.StalledCondition, v1alpha1.ObjectRefusedReason, message),
-		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.ObjectRefusedReason, message),
-	}
+	return phase.Stall(v1alpha1.ObjectRefusedReason, message).Conditions()
 }
 
 // reportProgress writes the status of a tenant that has no plan, because it is about to be created or deleted.
@@ -89,8 +84,7 @@ func (r *Reconciler) reportProgress(
 	ctx context.Context, before, tc *v1alpha1.TenantCluster, reason, message string, more ...metav1.Condition,
 ) error {
 	tc.Status.ObservedGeneration = tc.Generation
-	conditions.Set(tc, r.Clock.Now(), append(more,
-		conditions.IsNot(v1alpha1.ReadyCondition, reason, message), conditions.Is(v1alpha1.ReconcilingCondition, reason, message))...)
+	conditions.Set(tc, r.Clock.Now(), append(more, phase.Wait(reason, message).Conditions()...)...)
 	return r.patchStatus(ctx, before, tc)
 }
 

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
@@ -60,7 +61,7 @@ func (r *Reconciler) observeAPIServers(ctx context.Context, o *plan.Observed) er
 		client.MatchingLabels{v1alpha1.ComponentLabel: tenantplan.APIServer}, client.UnsafeDisableDeepCopy)
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
+		if nodefit.IsFinished(pod) {
 			continue
 		}
 		o.APIServers.Total++

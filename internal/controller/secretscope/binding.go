@@ -1,6 +1,7 @@
 package secretscope
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -84,10 +85,7 @@ func (b binder) awaitAccess(ctx context.Context, namespace string) error {
 		last = b.direct.List(ctx, &corev1.SecretList{}, client.InNamespace(namespace), client.Limit(1))
 		return !apierrors.IsForbidden(last), nil
 	})
-	if last != nil {
-		return last
-	}
-	return err
+	return cmp.Or(last, err)
 }
 
 func (b binder) revoke(ctx context.Context, binding *rbacv1.RoleBinding) error {

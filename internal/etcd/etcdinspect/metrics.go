@@ -3,6 +3,7 @@ package etcdinspect
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -34,9 +35,7 @@ func (c *collection) scrape(ctx context.Context, m *member) {
 		return
 	}
 	m.Metrics, m.SlowWatchers = metrics, metrics.Values[check.SlowWatchersMetric]
-	if m.Quota == 0 {
-		m.Quota = int64(metrics.Values[check.QuotaMetric])
-	}
+	m.Quota = cmp.Or(m.Quota, int64(metrics.Values[check.QuotaMetric]))
 }
 
 func (c *collection) scrapeAgain(ctx context.Context, m *member) {

@@ -66,6 +66,13 @@ func IsFinished(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
+// IsPodReady reports whether a pod has the condition Ready, even if it is terminating.
+func IsPodReady(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+}
+
 // IsExpendable reports whether a pod has a negative priority, so that any ordinary pod preempts it.
 func IsExpendable(pod *corev1.Pod) bool { return schedulinghelper.PodPriority(pod) < 0 }
 

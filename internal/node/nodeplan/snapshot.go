@@ -188,9 +188,7 @@ func (p *Planner) ComponentPods(namespace, component string) (pods []*corev1.Pod
 
 // IsReady reports whether a pod is ready and not terminating.
 func IsReady(pod *corev1.Pod) bool {
-	return pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
+	return pod.DeletionTimestamp == nil && nodefit.IsPodReady(pod)
 }
 
 // volumesOf returns the bound volumes that a pod's replacement will use too.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // Annotation records a pod's last resize as JSON. It is written after the resize: written first, it would trigger a
@@ -141,7 +143,7 @@ func ResizesOthers(pod *corev1.Pod, container string) bool {
 
 // Finished reports whether the pod has ended for good, for example by eviction. It serves nothing and holds no quota.
 func Finished(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+	return nodefit.IsFinished(pod)
 }
 
 // Status returns the status of a container, or nil if the kubelet has not reported it.

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
@@ -77,7 +78,7 @@ func StateOf(pod *corev1.Pod, now time.Time) State {
 	}
 	s := State{
 		Exists: true, Terminating: pod.DeletionTimestamp != nil, Node: pod.Spec.NodeName, Since: pod.CreationTimestamp.Time,
-		Finished: pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed,
+		Finished: nodefit.IsFinished(pod),
 	}
 	s.Overdue = s.Terminating && now.Sub(pod.DeletionTimestamp.Time) >= overdueAfter
 	status := agentStatus(pod)

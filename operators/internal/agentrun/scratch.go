@@ -19,15 +19,18 @@ const (
 	compressionRatio = 4
 )
 
+// LargestDatabase returns the size in bytes of the largest member's database, or 0 if cluster is nil.
+func LargestDatabase(cluster *v1alpha1.EtcdCluster) (size int64) {
+	for _, m := range cmp.Or(cluster, &v1alpha1.EtcdCluster{}).Status.Members {
+		size = max(size, m.DBSizeBytes)
+	}
+	return size
+}
+
 // ScratchNeed estimates the scratch space for a cluster, or for its backup while the cluster has no data. Either may be
 // nil. The result is a power of two, so that a growing database rarely changes a pod template.
 func ScratchNeed(cluster *v1alpha1.EtcdCluster, backup *v1alpha1.EtcdBackup) int64 {
-	var database int64
-	if cluster != nil {
-		for _, member := range cluster.Status.Members {
-			database = max(database, member.DBSizeBytes)
-		}
-	}
+	database := LargestDatabase(cluster)
 	if database == 0 && backup != nil && backup.Status.LastSnapshot != nil {
 		database = compressionRatio * backup.Status.LastSnapshot.SizeBytes
 	}

@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // digestAnnotation holds a hash of the last applied object, so that removing a desired field also triggers an apply.
@@ -125,7 +127,7 @@ func (a Applier) convert(wanted client.Object) (*unstructured.Unstructured, erro
 	prune(content)
 	u := &unstructured.Unstructured{Object: content}
 	u.SetGroupVersionKind(gvk)
-	u.SetAnnotations(labels.Merge(u.GetAnnotations(), labels.Set{digestAnnotation: digest(u.Object)}))
+	u.SetAnnotations(labels.Merge(u.GetAnnotations(), labels.Set{digestAnnotation: etcdset.Digest(u.Object)}))
 	return u, nil
 }
 

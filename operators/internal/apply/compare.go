@@ -1,9 +1,6 @@
 package apply
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -93,10 +90,4 @@ func prune(m map[string]any) {
 			}
 		}
 	}
-}
-
-func digest(content map[string]any) string {
-	raw, _ := json.Marshal(content) // Unstructured content always encodes, with maps in the order of their keys.
-	sum := sha256.Sum256(raw)
-	return hex.EncodeToString(sum[:8])
 }

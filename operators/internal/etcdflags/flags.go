@@ -132,10 +132,10 @@ func addTLS(flags map[string]string, prefix, dir string) {
 	flags[prefix+"key-file"] = path.Join(dir, "tls.key")
 }
 
-// Minor returns the minor version of "v3.6.8" or "3.6.8", or 0 if it is not known.
-func Minor(release string) uint {
+// Minor returns the minor version of an etcd or Kubernetes release, such as "3.6.8" or "v1.36.3", or 0 if it has none.
+func Minor(release string) int {
 	if v, err := version.ParseGeneric(release); err == nil {
-		return v.Minor()
+		return int(v.Minor())
 	}
 	return 0
 }

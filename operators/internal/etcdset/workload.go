@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 const (
@@ -88,9 +89,7 @@ type Claims struct {
 // Add counts one claim.
 func (c *Claims) Add(ordinal int32, created time.Time) {
 	c.Count, c.Span = c.Count+1, max(c.Span, ordinal+1)
-	if created.After(c.Newest) {
-		c.Newest = created
-	}
+	c.Newest = timeutil.Later(c.Newest, created)
 }
 
 func (w Workload) count(match func(Pod) bool) (n int32) {

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
 // AdmitPreflight gives a preflight pod a size that admission accepts, or returns the refusal. The pod's own size suits a
@@ -21,7 +21,7 @@ func AdmitPreflight(ctx context.Context, c client.Client, pod *corev1.Pod, membe
 		switch err := c.Create(ctx, pod.DeepCopy(), client.DryRunAll); {
 		case client.IgnoreAlreadyExists(err) == nil:
 			return "", nil
-		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
+		case agentrun.IsRefused(err):
 			refusal = cmp.Or(refusal, agentpod.Truncate(err.Error()))
 		default:
 			return "", fmt.Errorf("dry run of pod %s: %w", client.ObjectKeyFromObject(pod), err)

@@ -3,6 +3,7 @@
 package podspec
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -64,9 +65,7 @@ func Preferences(peers map[string]string, topologyKeys ...string) (terms []corev
 // Avoid makes a pod prefer other nodes or zones than its peers. Unlike a soft spread constraint, this also works on
 // nodes without a zone label, where the scheduler ignores all such constraints of a pod that has one for zones.
 func Avoid(pod *corev1.PodSpec, peers map[string]string, topologyKeys ...string) {
-	if pod.Affinity == nil {
-		pod.Affinity = &corev1.Affinity{}
-	}
+	pod.Affinity = cmp.Or(pod.Affinity, &corev1.Affinity{})
 	pod.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{
 		PreferredDuringSchedulingIgnoredDuringExecution: Preferences(peers, topologyKeys...),
 	}
@@ -95,11 +94,6 @@ func FindContainer(all []corev1.Container, name string) *corev1.Container {
 		return &all[i]
 	}
 	return nil
-}
-
-// IsReady reports whether a pod has the condition Ready, even if it is terminating.
-func IsReady(pod *corev1.Pod) bool {
-	return FindCondition(pod, corev1.PodReady, corev1.ConditionTrue) != nil
 }
 
 // FindCondition returns a pod's condition of a type if that has the given status, and otherwise nil.

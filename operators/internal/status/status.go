@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -78,6 +79,13 @@ func Announce(recorder events.EventRecorder, before, after conditions.Object, co
 	}
 	recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%s", EventNote(c.Message))
 	return true
+}
+
+// MarkRequestHandled copies an object's reconcile request annotation, if it has one, to lastHandled.
+func MarkRequestHandled(object client.Object, lastHandled *string) {
+	if request, ok := fluxmeta.ReconcileAnnotationValue(object.GetAnnotations()); ok {
+		*lastHandled = request
+	}
 }
 
 // EventNote shortens a message to the API server's limit for the note of an event.

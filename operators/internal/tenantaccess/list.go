@@ -1,6 +1,7 @@
 package tenantaccess
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,9 +23,7 @@ type List interface {
 func Page[L List](
 	ctx context.Context, list func(context.Context, metav1.ListOptions) (L, error), options *metav1.ListOptions,
 ) (L, error) {
-	if options.Limit == 0 {
-		options.Limit = defaultPageSize
-	}
+	options.Limit = cmp.Or(options.Limit, defaultPageSize)
 	for {
 		page, err := list(ctx, *options)
 		if !errors.Is(err, errResponseTooLarge) || options.Limit == 1 {

@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/common/model"
 	"golang.org/x/sync/errgroup"
 	"k8s.io/client-go/kubernetes"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 )
 
 const (
@@ -99,7 +101,7 @@ func label(m *dto.Metric, name string) string {
 func (c counters) removedBy(target int) (removed []string) {
 	for _, m := range c[deprecatedMetric] {
 		release := label(m, "removed_release")
-		if minor := minorOf(release); strings.HasPrefix(release, "1.") && minor <= target && m.GetUntyped().GetValue() > 0 {
+		if minor := etcdflags.Minor(release); strings.HasPrefix(release, "1.") && minor <= target && m.GetUntyped().GetValue() > 0 {
 			removed = append(removed, fmt.Sprintf("%s %s was requested and is removed in %s",
 				path.Join(label(m, "group"), label(m, "version")), label(m, "resource"), release))
 		}

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 
-	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/format/units"
+	"github.com/metapilot/metapilot/operators/internal/etcdflags"
 )
 
 // namesInMessage keeps messages short in a large tenant.
@@ -31,7 +31,7 @@ func Run(ctx context.Context, servers []kubernetes.Interface, from, to string) (
 		}
 	}
 	scraped, metricsErr := scrapeAll(ctx, servers)
-	if target := minorOf(to); target != minorOf(from) {
+	if target := etcdflags.Minor(to); target != etcdflags.Minor(from) {
 		skewed, err := skewedNodes(ctx, servers[0], target)
 		report(v1alpha1.CheckNodeSkew, skewed, err, fmt.Sprintf(
 			"%s supports kubelets from 1.%d to 1.%d, so upgrade or remove these nodes", to, target-maxKubeletSkew, target))
@@ -53,13 +53,4 @@ func NotRun(err error) []v1alpha1.UpgradeBlocker {
 
 func cannotCheck(name v1alpha1.UpgradeCheck, err error) v1alpha1.UpgradeBlocker {
 	return v1alpha1.UpgradeBlocker{Name: name, Message: fmt.Sprintf("cannot check: %.300s", err)}
-}
-
-// minorOf returns the minor number of a version, or 0 if the text is not a version.
-func minorOf(text string) int {
-	v, err := version.ParseGeneric(text)
-	if err != nil {
-		return 0
-	}
-	return int(v.Minor())
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 )
 
 // The defaults of the CRD.
@@ -74,9 +75,7 @@ func (g *canaryGate) add(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) {
 	if u := t.Status.Upgrade; u != nil && u.Phase == v1alpha1.UpgradeCompleted && u.PhaseStartedAt.After(since) {
 		since = u.PhaseStartedAt.Time
 	}
-	if end := since.Add(soakOf(p)); end.After(g.soakedAt) {
-		g.soakedAt = end
-	}
+	g.soakedAt = timeutil.Later(g.soakedAt, since.Add(soakOf(p)))
 }
 
 func canaryObstacle(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) obstacle {

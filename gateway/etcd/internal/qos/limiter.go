@@ -2,6 +2,7 @@
 package qos
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"reflect"
@@ -102,9 +103,7 @@ func newRule(spec v1alpha1.EtcdQoSRule, c *class) *rule {
 	for _, op := range spec.Operations {
 		r.kinds |= kinds[op]
 	}
-	if r.kinds == 0 {
-		r.kinds = wire.Range | wire.Put | wire.DeleteRange | wire.Txn
-	}
+	r.kinds = cmp.Or(r.kinds, wire.Range|wire.Put|wire.DeleteRange|wire.Txn)
 	for _, prefix := range spec.Prefixes {
 		r.prefixes = append(r.prefixes, wire.PrefixSpan(prefix))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/related"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/workload"
@@ -44,7 +45,7 @@ func etcdGatewayUse(url string, template corev1.PodSpec, pods []corev1.Pod) plan
 	for i := range pods {
 		switch pod := &pods[i]; {
 		// Only API server pods that have not finished are counted.
-		case pod.Labels[v1alpha1.ComponentLabel] != plan.APIServer, pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
+		case pod.Labels[v1alpha1.ComponentLabel] != plan.APIServer, nodefit.IsFinished(pod):
 		case uses(pod.Spec):
 			seen.Pods = append(seen.Pods, pod.Name)
 		default:

@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/prober"
 	"github.com/metapilot/metapilot/internal/controller/shard"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenantapi"
@@ -126,7 +126,7 @@ func (r *Reconciler) withAPIServers(
 	if err != nil {
 		return err
 	}
-	live := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return podresize.Finished(&p) })
+	live := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return nodefit.IsFinished(&p) })
 	return tenantapi.WithAPIServers(ctx, r.Client, tc, live, func(servers []kubernetes.Interface) error {
 		if len(servers) < len(live) {
 			return errors.New("an API server is not ready")

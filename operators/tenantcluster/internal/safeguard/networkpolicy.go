@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -68,7 +68,7 @@ func (c *check) isolatedMember(ctx context.Context) (*corev1.Pod, error) {
 	}
 	for i := range c.pods {
 		pod := &c.pods[i]
-		if tenant.IsEtcd(pod.Labels[v1alpha1.ComponentLabel]) && pod.Status.PodIP != "" && podspec.IsReady(pod) {
+		if tenant.IsEtcd(pod.Labels[v1alpha1.ComponentLabel]) && pod.Status.PodIP != "" && nodefit.IsPodReady(pod) {
 			return pod, nil
 		}
 	}

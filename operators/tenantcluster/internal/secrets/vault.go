@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
 	"github.com/metapilot/metapilot/internal/credentials/userconfig"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -212,10 +213,7 @@ func (v *Vault) authority(name string) (*pki.Authority, error) {
 
 // Data is the content of a Secret; nil if it is missing.
 func (v *Vault) Data(name string) map[string][]byte {
-	if s := v.secrets[name]; s != nil {
-		return s.Data
-	}
-	return nil
+	return agentrun.Stored(v.secrets[name])
 }
 
 // Keyring is the tenant's keyring; nil if it is missing or invalid.

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/apply"
@@ -65,7 +66,7 @@ func (c *sizedComponent) readPods(ctx context.Context, reader client.Reader) err
 	var list corev1.PodList
 	err := reader.List(ctx, &list,
 		client.InNamespace(c.workload.Namespace), client.MatchingLabels(c.selector), client.UnsafeDisableDeepCopy)
-	c.pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return podresize.Finished(&pod) })
+	c.pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return nodefit.IsFinished(&pod) })
 	return err
 }
 
@@ -175,10 +176,10 @@ func (s *Sizer) store(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev
 	if !maps.Equal(annotations, ns.Annotations) {
 		patch := client.MergeFromWithOptions(ns.DeepCopy(), client.MergeFromWithOptimisticLock{})
 		ns.Annotations = annotations
-		if err := s.Client.Patch(ctx, ns, patch, client.FieldOwner(fieldManager+"/sizer")); err != nil {
+		if err := s.Client.Patch(ctx, ns, patch, client.FieldOwner(agentrun.FieldManager+"/sizer")); err != nil {
 			return fmt.Errorf("storing sizes in namespace %s: %w", ns.Name, err)
 		}
 	}
-	_, err = apply.Applier{Client: s.Client, Owner: fieldManager}.Apply(ctx, sizes.ConfigMap(tc))
+	_, err = apply.Applier{Client: s.Client, Owner: agentrun.FieldManager}.Apply(ctx, sizes.ConfigMap(tc))
 	return err
 }

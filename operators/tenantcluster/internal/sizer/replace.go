@@ -14,9 +14,9 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/controller/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/member"
-	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -45,7 +45,7 @@ func (s *Sizer) replace(
 			continue
 		}
 		var options []client.DeleteOption
-		if !podspec.IsReady(pod) {
+		if !nodefit.IsPodReady(pod) {
 			options = append(options, crashLoopGracePeriod)
 		}
 		problem = errors.Join(problem, s.restart(ctx, c, pod, func() error {
@@ -66,7 +66,7 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 	}
 	var access member.Access
 	restart := member.Restart{Pod: pod, Urgent: true, Delete: remove}
-	if podspec.IsReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
+	if nodefit.IsPodReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
 		target, err := etcdaccess.Resolve(ctx, s.Client, c.etcdCluster)
 		if err == nil {
 			access, err = member.AccessTo(ctx, s.Client, target, nil)
@@ -125,7 +125,7 @@ func (c *sizedComponent) member(pod *corev1.Pod) disruption.Member {
 	progress := c.progress[pod.Name]
 	m := disruption.Member{
 		Name: pod.Name, Outdated: progress.Step == podresize.Recreate && !c.replacement().Covers(pod), Stuck: progress.Stuck,
-		Ready: podspec.IsReady(pod), Healthy: podspec.IsReady(pod),
+		Ready: nodefit.IsPodReady(pod), Healthy: nodefit.IsPodReady(pod),
 		Broken: !isRunning(pod, c.container), Ending: !pod.DeletionTimestamp.IsZero(),
 	}
 	if ec := c.etcdCluster; ec != nil {

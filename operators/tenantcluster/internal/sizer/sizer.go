@@ -34,8 +34,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-const fieldManager = "master-operator"
-
 // Sizer applies spec.sizing to running and future pods. It has its own queue, because the tenant controller probes each
 // tenant's API, which is slowest when the tenant needs memory.
 type Sizer struct {

@@ -2,7 +2,6 @@
 package telemetry
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -68,7 +68,7 @@ func Measure(tc *v1alpha1.TenantCluster, f plan.Function, etcd *v1alpha1.EtcdClu
 		canarySeconds.Observe(f.Took.Seconds())
 	}
 	probe := probed.For(tc)
-	probe.Add(tenantDatabase, float64(largest(etcd)))
+	probe.Add(tenantDatabase, float64(agentrun.LargestDatabase(etcd)))
 	probe.Publish()
 }
 
@@ -88,13 +88,6 @@ func measureFeatures(series *gauges.Batch, status *v1alpha1.TenantClusterStatus)
 	if slices.ContainsFunc(status.Rotations, func(r v1alpha1.RotationStatus) bool { return r.Phase != v1alpha1.RotationCompleted }) {
 		series.Add(tenantOperation, 1, "rotation")
 	}
-}
-
-func largest(etcd *v1alpha1.EtcdCluster) (size int64) {
-	for _, m := range cmp.Or(etcd, &v1alpha1.EtcdCluster{}).Status.Members {
-		size = max(size, m.DBSizeBytes)
-	}
-	return size
 }
 
 // Forget removes the metrics of a deleted tenant.

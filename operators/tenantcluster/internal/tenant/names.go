@@ -257,12 +257,9 @@ func Replicas(t *v1alpha1.TenantCluster, component string) int32 {
 
 // ExtraComponent returns the entry of spec.extraComponents for a component such as extra-NAME or sidecar-NAME.
 func ExtraComponent(t *v1alpha1.TenantCluster, component string) (v1alpha1.ExtraComponent, bool) {
-	for _, spec := range t.Spec.ExtraComponents {
-		if auxiliary.Extra(spec).Name == component {
-			return spec, true
-		}
-	}
-	return v1alpha1.ExtraComponent{}, false
+	return Find(t.Spec.ExtraComponents, func(spec v1alpha1.ExtraComponent) bool {
+		return auxiliary.Extra(spec).Name == component
+	})
 }
 
 // RestoreCommand is the quoted command that restores one of the tenant's EtcdClusters from its EtcdBackup.

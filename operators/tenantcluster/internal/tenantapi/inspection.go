@@ -1,6 +1,7 @@
 package tenantapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -165,10 +166,7 @@ func oidcIssuers(tc *v1alpha1.TenantCluster, sources map[string]plan.FileData) (
 	case auth.Config == nil:
 		return nil
 	}
-	ref := auth.Config.ConfigMap
-	if auth.Config.Secret != nil {
-		ref = auth.Config.Secret
-	}
+	ref := cmp.Or(auth.Config.Secret, auth.Config.ConfigMap)
 	source := sources[plan.FileObject{Secret: auth.Config.Secret != nil, Name: ref.Name}.String()]
 	var config struct {
 		JWT []struct{ Issuer struct{ URL string } }

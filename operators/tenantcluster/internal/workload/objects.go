@@ -16,6 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metacluster"
@@ -166,7 +167,7 @@ func (o *Objects) APIServers() (servers []*corev1.Pod) {
 // ActiveAPIServers returns the API server pods that are neither terminating nor finished.
 func (o *Objects) ActiveAPIServers() []*corev1.Pod {
 	return slices.DeleteFunc(o.APIServers(), func(p *corev1.Pod) bool {
-		return !p.DeletionTimestamp.IsZero() || ReadPod(p, plan.APIServer).Finished
+		return !p.DeletionTimestamp.IsZero() || nodefit.IsFinished(p)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
@@ -21,7 +22,7 @@ func ReadPod(p *corev1.Pod, component string) plan.Pod {
 	pod := plan.Pod{
 		Name: p.Name, Component: component, UID: string(p.UID), Hash: p.Annotations[plan.HashAnnotation],
 		Terminating: !p.DeletionTimestamp.IsZero(), Since: p.CreationTimestamp.Time,
-		Finished:    p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded,
+		Finished:    nodefit.IsFinished(p),
 		EtcdServers: plan.CountEtcdServers(p.Spec),
 		Guarded:     p.Annotations[drainapi.GuardAnnotation] != "", Surge: p.Annotations[drainapi.SurgeAnnotation] != "",
 		StartsEmpty: slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
