@@ -24,8 +24,8 @@ func (a *agent) connectSource(ctx context.Context) (*replica.Member, error) {
 	return c, nil
 }
 
-// checkWasSealed returns an error unless a migration has moved the keys with the prefix into the cluster and was
-// sealed, that is, completed for a cutover. Only a sealed migration has a Fence, the ID of that cutover.
+// checkWasSealed returns an error unless the cluster holds a finished copy of the keys with the prefix. A migration
+// marks its copy as finished ("seals" it) by storing the ID of its cutover attempt in state.Fence.
 func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error {
 	id, err := findMigration(ctx, c, func(s state, _ int64) bool { return s.Fence != "" && s.Prefix == prefix })
 	if err != nil || id != "" {
@@ -39,7 +39,8 @@ func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error
 func findMigration(ctx context.Context, c *replica.Member, matches func(state, int64) bool) (id string, err error) {
 	err = c.Scan(ctx, replica.Scope{Prefix: agentapi.MigrationKeyPrefix}, 0, func(kv *mvccpb.KeyValue) error {
 		var s state
-		if json.Unmarshal(kv.Value, &s) == nil && matches(s, kv.ModRevision) {
+		valid := json.Unmarshal(kv.Value, &s) == nil // Values that are not a migration's state are skipped.
+		if valid && matches(s, kv.ModRevision) {
 			id = string(kv.Key[len(agentapi.MigrationKeyPrefix):])
 		}
 		return nil

@@ -8,7 +8,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// releaseBytes is how much of a file is read before its pages leave the resident set.
+// releaseBytes limits the memory use of a scan. bbolt maps the file into memory, so pages that were read count toward
+// the RSS. A scan releases them each time it has read this much.
 const releaseBytes = 8 << 20
 
 // entry is one version of a key. Its number counts from 1, in the order of revisions.
@@ -17,11 +18,15 @@ type entry struct {
 	key, value []byte
 }
 
+// entries iterates over all stored versions of all keys, oldest first.
 func entries(tx *bolt.Tx) iter.Seq[entry] {
 	return func(yield func(entry) bool) {
 		cursor, read := tx.Bucket(keyBucket).Cursor(), 0
 		e := entry{number: 1}
-		for e.key, e.value = cursor.First(); e.key != nil && yield(e); e.key, e.value = cursor.Next() {
+		for e.key, e.value = cursor.First(); e.key != nil; e.key, e.value = cursor.Next() {
+			if !yield(e) {
+				return
+			}
 			read += len(e.value)
 			if read > releaseBytes {
 				releasePages(tx)
@@ -40,7 +45,8 @@ func (e entry) id() keyID {
 	return keyID(sum[:])
 }
 
-// liveEntries marks, by their numbers, the entries that are the latest version of a key: at a checkpoint, and at the end.
+// liveEntries records which entries are live, that is, the latest version of a key that is not deleted. Both slices are
+// indexed by entry.number: atCheckpoint is for the checkpoint's revision, and atEnd for the newest revision.
 type liveEntries struct{ atCheckpoint, atEnd []bool }
 
 func findLiveEntries(tx *bolt.Tx, checkpoint int64) liveEntries {

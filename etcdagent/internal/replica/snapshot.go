@@ -23,12 +23,12 @@ type Snapshot struct {
 
 // Snapshot writes the member's database to out, and verifies the checksum that etcd sends after it.
 func (m *Member) Snapshot(ctx context.Context, out io.Writer) (Snapshot, error) {
-	const doing = "taking a snapshot of"
+	const errorPrefix = "taking a snapshot of" // Explain appends the name and the cause.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	status, err := m.Maintenance.Status(ctx, &pb.StatusRequest{})
 	if err != nil {
-		return Snapshot{}, m.Explain(doing, err)
+		return Snapshot{}, m.Explain(errorPrefix, err)
 	}
 	// The snapshot of a corrupt member matches that member's own hash, so it would pass every check and displace the
 	// good chains. Any member's alarm counts, because etcd may blame the wrong one.
@@ -38,7 +38,7 @@ func (m *Member) Snapshot(ctx context.Context, out io.Writer) (Snapshot, error) 
 	}
 	stream, err := m.Maintenance.Snapshot(ctx, &pb.SnapshotRequest{})
 	if err != nil {
-		return Snapshot{}, m.Explain(doing, err)
+		return Snapshot{}, m.Explain(errorPrefix, err)
 	}
 	snapshot, sum := Snapshot{EtcdVersion: status.Version}, sha256.New()
 	var last []byte // Held back, because the last message is the checksum.
@@ -47,7 +47,7 @@ func (m *Member) Snapshot(ctx context.Context, out io.Writer) (Snapshot, error) 
 		if errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return Snapshot{}, m.Explain(doing, err)
+			return Snapshot{}, m.Explain(errorPrefix, err)
 		}
 		if snapshot.Time.IsZero() {
 			snapshot.Time = time.Now().UTC()

@@ -75,7 +75,8 @@ func (s *scheduler) Reconcile(ctx context.Context, request reconcile.Request) (r
 	return s.next.Reconcile(ctx, request)
 }
 
-// begin returns the object's state and its pending Step, if any. It returns nil during a probe, whose end requeues it.
+// begin returns the object's state and its pending Step, if any. While a probe of the object is running, it
+// returns nil and marks the object as changed, so that it is reconciled after the probe.
 func (s *scheduler) begin(request reconcile.Request) (*object, Step) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,7 +108,7 @@ func (s *scheduler) end(o *object) {
 		s.queue.Add(o.request)
 	case o.check != nil:
 		o.scheduleCheck(o.period - rand.N(o.period/2+1)) // Spread out objects that became idle together.
-	case !o.slow:
+	case !o.slow: // Nothing is pending. A slow object keeps its state, so that its next probe uses the slow queue.
 		delete(s.objects, o.request)
 	}
 }

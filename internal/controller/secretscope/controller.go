@@ -80,7 +80,7 @@ func bindingsOfTenant(_ context.Context, o client.Object) []reconcile.Request {
 func (r *revoker) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	binding := &rbacv1.RoleBinding{}
 	if err := r.bindings.Get(ctx, request.NamespacedName, binding); err != nil {
-		r.store.stop(request.Namespace)
+		r.store.stopWatch(request.Namespace)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	ns := &corev1.Namespace{} // A cached one could hide that it is being deleted.
@@ -96,7 +96,7 @@ func (r *revoker) Reconcile(ctx context.Context, request reconcile.Request) (rec
 	}
 	switch {
 	case !keep:
-		r.store.stop(ns.Name)
+		r.store.stopWatch(ns.Name)
 		return reconcile.Result{}, r.revoke(ctx, binding)
 	case !ns.DeletionTimestamp.IsZero():
 		return reconcile.Result{RequeueAfter: terminatingPeriod}, nil

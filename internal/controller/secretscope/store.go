@@ -40,12 +40,14 @@ func (s *store) secrets(ctx context.Context, namespace string) (toolscache.Store
 	w := s.watches[namespace]
 	s.mu.RUnlock()
 	if w == nil {
-		if err := s.binder.grant(ctx, namespace); errors.Is(err, errNoNamespace) {
+		err := s.binder.grant(ctx, namespace)
+		if errors.Is(err, errNoNamespace) {
 			return toolscache.NewStore(toolscache.MetaNamespaceKeyFunc), nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return nil, err
 		}
-		w = s.start(ctx, namespace)
+		w = s.startWatch(ctx, namespace)
 	}
 	ctx, cancel := context.WithTimeout(ctx, grantTimeout)
 	defer cancel()
@@ -57,7 +59,8 @@ func (s *store) secrets(ctx context.Context, namespace string) (toolscache.Store
 	}
 }
 
-func (s *store) start(ctx context.Context, namespace string) *namespaceWatch {
+// startWatch returns the watch of a namespace's Secrets, and starts it if there is none.
+func (s *store) startWatch(ctx context.Context, namespace string) *namespaceWatch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w := s.watches[namespace]; w != nil {
@@ -88,7 +91,8 @@ func trim(object any) (any, error) {
 	return object, nil
 }
 
-func (s *store) stop(namespace string) {
+// stopWatch ends the watch of a namespace, if there is one, and drops its cached Secrets.
+func (s *store) stopWatch(namespace string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w := s.watches[namespace]; w != nil {

@@ -30,7 +30,7 @@ func (d *decision) checkCluster() phase.Outcome {
 	case d.Cluster == nil && d.status.Previous != nil, d.status.Namespace != "" && d.status.Namespace != d.Names.Namespace:
 		return d.fail(ClusterUnavailableReason, "EtcdCluster %s was deleted during the restore", name)
 	case d.Cluster == nil:
-		return d.awaitOthers(ClusterUnavailableReason, fmt.Sprintf(
+		return d.waitOrStall(ClusterUnavailableReason, fmt.Sprintf(
 			"EtcdCluster %s does not exist; create it or its TenantCluster, with initialData: Restore", name))
 	case d.Cluster.Spec.Imported != nil && !d.spec.DryRun:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported, so Metapilot cannot replace its data; export "+

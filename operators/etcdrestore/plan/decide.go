@@ -146,8 +146,8 @@ func (d *decision) settling() bool {
 	return d.status.PhaseStartTime == nil || d.Now.Sub(d.status.PhaseStartTime.Time) < settleTime
 }
 
-// awaitOthers waits for another controller, and stalls if that takes too long.
-func (d *decision) awaitOthers(reason, message string) phase.Outcome {
+// waitOrStall waits for another controller, and stalls if that takes too long.
+func (d *decision) waitOrStall(reason, message string) phase.Outcome {
 	return agentpod.Block(agentpod.Problem{Reason: reason, Message: message, Transient: d.settling()})
 }
 

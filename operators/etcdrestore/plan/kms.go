@@ -11,7 +11,7 @@ type KMSCheck struct {
 	Task `json:",inline"`
 	// Needed is true if the cluster holds a tenant's objects, and the backup is encrypted with KMS.
 	Needed bool `json:"needed"`
-	// Invalid is why the plugins cannot run as the spec has them.
+	// Invalid is the error in the tenant's spec that keeps the plugins from running, such as a missing plugin or file.
 	Invalid agentpod.Problem `json:"invalid"`
 }
 
@@ -31,7 +31,9 @@ func (d *decision) checkKMS() phase.Outcome {
 			"plugins could show that they can decrypt it; start the restore, which checks that before it writes any data, or "+
 			"restore with credentialsOnly and repeat the dry run")
 	}
-	return phase.Proceed() // A rebuild installs the credentials, waits for the StatefulSet, and then gets here again.
+	// The tenant is being rebuilt and has no etcd StatefulSet yet. Later steps restore its credentials and wait for the
+	// StatefulSet. The plugins are checked in a reconcile after that, before any data is written.
+	return phase.Proceed()
 }
 
 func (d *decision) runKMSCheck() phase.Outcome {

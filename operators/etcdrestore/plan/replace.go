@@ -20,7 +20,7 @@ func (d *decision) stop() phase.Outcome {
 	return phase.First(d.checkRequest, d.checkPrepared, d.checkKMS, d.takeLock)
 }
 
-// checkPrepared keeps the cluster running while the verified data is not at hand.
+// checkPrepared waits until an agent serves the verified data, so that the members are not stopped before that.
 func (d *decision) checkPrepared() phase.Outcome {
 	if d.spec.Agent != nil {
 		return d.awaitAgent()
@@ -49,18 +49,19 @@ func (d *decision) takeLock() phase.Outcome {
 }
 
 // awaitStopped proceeds when no member can serve or write to the chosen volume. A pod on a node that is down never
-// terminates, and is passed over if it does not respond and has another volume.
+// terminates, so it is ignored, unless its etcd still responds or its volume is the one to restore into.
 func (d *decision) awaitStopped() phase.Outcome {
 	if !d.Workload.Stopped {
 		return d.awaitOwner(WorkloadMissingReason, "waiting for the members' StatefulSet to scale to zero")
 	}
 	for i, m := range d.Members {
 		name := d.Names.PodName(int32(i))
+		responds, hasChosenVolume := m.Revision > 0, name == d.status.Member
 		switch {
 		case !m.Pod.Exists: // This member has stopped.
 		case !m.Pod.Overdue:
 			return d.wait("waiting for pod %s to terminate", name)
-		case !m.NodeDown || m.Revision > 0 || name == d.status.Member:
+		case !m.NodeDown || responds || hasChosenVolume:
 			return d.stuck(name, m.Pod)
 		}
 	}
@@ -222,7 +223,7 @@ func (d *decision) awaitServing() phase.Outcome {
 	case d.deleted():
 		return phase.Succeed(RestoredReason, "the data was restored; the EtcdCluster reports when it serves")
 	case stalled != nil:
-		return d.awaitOthers(ClusterUnavailableReason, "the data was restored, but the cluster is stalled: "+stalled.Message)
+		return d.waitOrStall(ClusterUnavailableReason, "the data was restored, but the cluster is stalled: "+stalled.Message)
 	}
 	return d.awaitOwner(ClusterUnavailableReason, "waiting for the restored cluster to serve")
 }

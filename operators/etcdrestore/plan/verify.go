@@ -32,7 +32,7 @@ func (d *decision) verifySource() phase.Outcome {
 // awaitAgent proceeds while the agent of spec.agent serves a database. One that was restarted may serve a later one.
 func (d *decision) awaitAgent() phase.Outcome {
 	if d.Prepare.Result == nil {
-		return d.awaitOthers(agentpod.AgentUnreachableReason, "waiting for pod "+d.spec.Agent.PodName+" to serve a database")
+		return d.waitOrStall(agentpod.AgentUnreachableReason, "waiting for pod "+d.spec.Agent.PodName+" to serve a database")
 	}
 	d.status.Revision, d.status.Hash = d.Prepare.Result.Revision, d.Prepare.Result.Hash
 	return phase.Proceed()
@@ -194,7 +194,7 @@ func (d *decision) awaitOwner(reason, message string) phase.Outcome {
 	if d.OwnerProblem == "" {
 		return d.wait("%s", message)
 	}
-	return d.awaitOthers(reason, message+": "+d.OwnerProblem)
+	return d.waitOrStall(reason, message+": "+d.OwnerProblem)
 }
 
 func (d *decision) awaitWorkload() phase.Outcome {

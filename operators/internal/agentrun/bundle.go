@@ -29,7 +29,8 @@ type CA struct {
 	Key  []byte `json:"key"`
 }
 
-// ReadCABundle returns the encoded CAs of a standalone cluster, or nil if one of them is missing.
+// ReadCABundle returns a standalone cluster's CABundle as JSON. It returns nil and no error if a CA is missing or
+// invalid, so that the caller keeps the bundle that is already in the backup.
 func ReadCABundle(ctx context.Context, r client.Reader, cluster etcdnames.Cluster) ([]byte, error) {
 	bundle := CABundle{Format: caBundleFormat}
 	for name, ca := range map[string]*CA{cluster.ClientCASecret(): &bundle.Client, cluster.PeerCASecret(): &bundle.Peer} {

@@ -14,7 +14,8 @@ import (
 // SpecOrRequest passes an update that changes the spec, or that requests a reconcile by annotation.
 var SpecOrRequest = predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})
 
-// Changes passes an update only if it changes the inputs.
+// Changes returns a predicate that drops an update event if inputs returns equal values for the old and the new object.
+// inputs selects the fields that the controller depends on. Other events always pass.
 func Changes[T client.Object](inputs func(T) any) predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, isBefore := e.ObjectOld.(T)

@@ -86,9 +86,10 @@ func configuration(apiVersion, kind string, defaults map[string]any, user []byte
 func merge(base, overrides map[string]any) map[string]any {
 	merged := maps.Clone(base)
 	for key, value := range overrides {
-		below, baseIsObject := base[key].(map[string]any)
-		if above, isObject := value.(map[string]any); isObject && baseIsObject {
-			value = merge(below, above)
+		baseObject, baseIsObject := base[key].(map[string]any)
+		overrideObject, overrideIsObject := value.(map[string]any)
+		if baseIsObject && overrideIsObject {
+			value = merge(baseObject, overrideObject)
 		}
 		merged[key] = value
 	}
