@@ -209,7 +209,9 @@ func (r *Reconciler) reportNoSecretAccess(
 	}
 	before := tc.DeepCopy()
 	tc.Status.ObservedGeneration = tc.Generation
-	conditions.Set(tc, r.Clock.Now(), conditions.Is(v1alpha1.StalledCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))
+	conditions.Set(tc, r.Clock.Now(),
+		conditions.Is(v1alpha1.StalledCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()),
+		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))
 	telemetry.Measure(tc, plan.Function{}, nil)
 	result := reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}
 	return result, status.IgnoreConflict(r.patchStatus(ctx, before, tc))

@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -144,7 +143,10 @@ func (r *Reconciler) store(ctx context.Context, stored *corev1.ConfigMap, name v
 	if err != nil || stored.Data[string(name)] == string(raw) {
 		return err
 	}
-	stored.Data = labels.Merge(stored.Data, labels.Set{string(name): string(raw)})
+	if stored.Data == nil {
+		stored.Data = map[string]string{}
+	}
+	stored.Data[string(name)] = string(raw)
 	if stored.ResourceVersion == "" {
 		return r.Client.Create(ctx, stored, client.FieldOwner(fieldManager))
 	}
