@@ -37,6 +37,7 @@ import (
 	"github.com/metapilot/metapilot/internal/controller/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/controller/jsonwatch"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/internal/testing/twoshards"
 	"github.com/metapilot/metapilot/scaler"
@@ -414,12 +415,7 @@ func eventually(t *testing.T, why func() string) {
 	t.Fatal(last)
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // make creates an object of ours as a user does, with a spec in YAML.
 func (w *world) make(t *testing.T, kind, name, spec string) {

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 var record = flag.String("record", "", "write the baselines of this release; used by hack/compat-baseline")
@@ -280,9 +282,4 @@ func mustReport(t *testing.T, findings []string, want string) {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError

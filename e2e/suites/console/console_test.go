@@ -23,16 +23,12 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 func TestMain(m *testing.M) { scenario.Main(m) }
 
-func must(s *scenario.Scenario, err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // install runs the console in the scenario's namespace, and returns a client that reaches it by port forwarding.
 func install(s *scenario.Scenario) *http.Client {

@@ -22,6 +22,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 const prometheusConfig = `
@@ -36,12 +37,7 @@ scrape_configs:
   - {source_labels: [__address__], target_label: __metrics_path__, replacement: "/$1"}
   - {target_label: __address__, replacement: %q}`
 
-func must(s *scenario.Scenario, errs ...error) {
-	s.Helper()
-	if err := errors.Join(errs...); err != nil {
-		s.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // serveMetrics serves each controller's metrics under its name, through the pod proxy as metapilot doctor reads them.
 func serveMetrics(s *scenario.Scenario) (address string) {

@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 func TestColdMigration(t *testing.T) {
@@ -130,9 +131,4 @@ func mustHaveKeys(s *scenario.Scenario, etcd *clientv3.Client, want map[string]s
 	return revision
 }
 
-func must(s *scenario.Scenario, err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
+var must = require.NoError

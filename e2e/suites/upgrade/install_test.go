@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // operandValues names the Helm value for the image of each program that the master-operator runs.
@@ -58,12 +59,7 @@ type version struct {
 	images map[string]string
 }
 
-func must(s *scenario.Scenario, err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // currentVersion builds the checkout and loads its images.
 func currentVersion(s *scenario.Scenario) version {

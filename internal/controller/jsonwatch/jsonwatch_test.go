@@ -32,15 +32,11 @@ import (
 	"sigs.k8s.io/randfill"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func newScheme(t *testing.T) *runtime.Scheme {
 	t.Helper()

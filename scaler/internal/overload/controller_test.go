@@ -22,18 +22,14 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 	"github.com/metapilot/metapilot/internal/overload/listcost"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 // world has a real meta cluster API, and stands in for the tenant's pods.
 type world struct {
@@ -71,13 +67,13 @@ func (w *world) snapshot(ctx context.Context, _ *target.Target, now time.Time) (
 func (w *world) apply(manifest string) {
 	w.Helper()
 	var u unstructured.Unstructured
-	check(w.T, yaml.Unmarshal([]byte("{apiVersion: metapilot.io/v1alpha1, metadata: {name: a, namespace: default}, "+manifest+"}"), &u))
-	check(w.T, w.Apply(w.Context(), client.ApplyConfigurationFromUnstructured(&u), client.FieldOwner("git")))
+	must(w.T, yaml.Unmarshal([]byte("{apiVersion: metapilot.io/v1alpha1, metadata: {name: a, namespace: default}, "+manifest+"}"), &u))
+	must(w.T, w.Apply(w.Context(), client.ApplyConfigurationFromUnstructured(&u), client.FieldOwner("git")))
 }
 
 func (w *world) tenant() *v1alpha1.TenantCluster {
 	var tc v1alpha1.TenantCluster
-	check(w.T, w.Get(w.Context(), client.ObjectKey{Namespace: "default", Name: "a"}, &tc))
+	must(w.T, w.Get(w.Context(), client.ObjectKey{Namespace: "default", Name: "a"}, &tc))
 	return &tc
 }
 
@@ -107,10 +103,10 @@ func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
 			w.window.Add(w.clock.Now(), u)
 		}
 		_, err := w.controller.Reconcile(w.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(w.tenant())})
-		check(w.T, err)
+		must(w.T, err)
 	}
 	records, err := w.controller.history.List(w.Context(), &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Name: "a"}})
-	check(w.T, err)
+	must(w.T, err)
 	return records
 }
 
@@ -121,9 +117,9 @@ func newWorld(t *testing.T) *world {
 	}
 	env := testenv.Start(t, testenv.Options{CRDs: crds})
 	scheme := runtime.NewScheme()
-	check(t, v1alpha1.AddToScheme(scheme))
+	must(t, v1alpha1.AddToScheme(scheme))
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
-	check(t, err)
+	must(t, err)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		fmt.Fprintf(w, "%s %se-3\n%s %[2]se5\n%[4]s 1073741824\n", cpuSeconds, r.URL.RawQuery, sentBytes, residentBytes)
@@ -131,7 +127,7 @@ func newWorld(t *testing.T) *world {
 	t.Cleanup(server.Close)
 	w := &world{Client: c, T: t, clock: clocktesting.NewFakePassiveClock(time.Now()), metrics: server.URL}
 	index, err := target.NewIndex(toolscache.NewIndexer(toolscache.MetaNamespaceKeyFunc, toolscache.Indexers{}))
-	check(t, err)
+	must(t, err)
 	w.controller = New(w, w, &events.FakeRecorder{}, w.clock, target.NewResolver(c, index, target.NewWrites(w.clock), nil, w.clock, true),
 		history.NewStore(w, w.clock, 1000, func() int { return 1 }))
 	w.controller.tenants = w

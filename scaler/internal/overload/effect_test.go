@@ -22,7 +22,7 @@ func TestOnlyAFallOfTheLoadIsASuccess(t *testing.T) {
 		"{etcdBytesPerSecond: 0}":                           "Degraded: the effect is unknown",
 	} {
 		var s v1alpha1.ScalingRecordStatus
-		check(t, yaml.UnmarshalStrict([]byte(before+"\nafter: "+after), &s.Effect))
+		must(t, yaml.UnmarshalStrict([]byte(before+"\nafter: "+after), &s.Effect))
 		conclude(&s, s.Effect.After, time.Now(), true)
 		if got := string(s.Phase) + ": " + s.Message; !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %q, want %q", after, got, want)
@@ -35,5 +35,5 @@ func TestNoCredentialsAreReadFromAnUnverifiedNamespace(t *testing.T) {
 	tenant.Status.Namespace = "tc-neighbor"
 	withoutSecrets := &podReader{secrets: fake.NewFakeClient(), clients: utilcache.NewLRUExpireCache(1)}
 	_, err := withoutSecrets.snapshot(t.Context(), &target.Target{Tenant: tenant}, time.Now())
-	check(t, err)
+	must(t, err)
 }

@@ -28,13 +28,6 @@ import (
 	"github.com/metapilot/metapilot/internal/credentials/userconfig"
 )
 
-func noError(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func apiServerPod(name string, ready corev1.ConditionStatus) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: name, Labels: map[string]string{
@@ -53,7 +46,7 @@ func testTunnel(t *testing.T, servers map[string]*httptest.Server) *tunnel {
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: servers["first"].Certificate().Raw})
 	kubeconfig, err := userconfig.Admin{CA: ca}.Encode()
 	scheme := runtime.NewScheme()
-	noError(t, err, corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme))
+	must(t, err, corev1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme))
 	secret := &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "demo-kubeconfig"}, Data: map[string][]byte{"value": kubeconfig},
 	}
@@ -84,10 +77,10 @@ func TestConnectOutlastsTheAPIServer(t *testing.T) {
 	ctx, servers := t.Context(), namedServers("first", "not-ready", "second")
 	tunnel := testTunnel(t, servers)
 	var path string
-	noError(t, tunnel.withLocalPort(ctx, log.New(io.Discard, "", 0), func(kubeconfig string) error {
+	must(t, tunnel.withLocalPort(ctx, log.New(io.Discard, "", 0), func(kubeconfig string) error {
 		path = kubeconfig
 		config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
-		noError(t, err)
+		must(t, err)
 		api := kubernetes.NewForConfigOrDie(config).RESTClient()
 		expect := func(pod string) {
 			if got, err := api.Get().DoRaw(ctx); string(got) != pod {
@@ -97,7 +90,7 @@ func TestConnectOutlastsTheAPIServer(t *testing.T) {
 		expect("first")
 
 		servers["first"].Close()
-		noError(t, tunnel.meta.Delete(ctx, apiServerPod("first", "")), tunnel.meta.Create(ctx, apiServerPod("not-ready", corev1.ConditionFalse)))
+		must(t, tunnel.meta.Delete(ctx, apiServerPod("first", "")), tunnel.meta.Create(ctx, apiServerPod("not-ready", corev1.ConditionFalse)))
 		created := make(chan error, 1)
 		time.AfterFunc(100*time.Millisecond, func() { created <- tunnel.meta.Create(ctx, apiServerPod("second", corev1.ConditionTrue)) })
 		expect("second")

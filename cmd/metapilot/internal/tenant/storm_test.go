@@ -32,7 +32,7 @@ func newStormFixture(t *testing.T) *stormFixture {
 	tunnel := testTunnel(t, map[string]*httptest.Server{"first": httptest.NewTLSServer(f)})
 	f.storm = &storm{tunnel: tunnel, out: &f.output, objects: 3, waveDuration: 10 * time.Millisecond}
 	f.tenant.Annotations = map[string]string{allowStormAnnotation: "demo"}
-	noError(t, f.meta.Create(t.Context(), rescueRecord("earlier", v1alpha1.PhaseEffective)))
+	must(t, f.meta.Create(t.Context(), rescueRecord("earlier", v1alpha1.PhaseEffective)))
 	return f
 }
 
@@ -70,7 +70,7 @@ func TestStormRefusesBeforeAnyLoad(t *testing.T) {
 	} {
 		f := newStormFixture(t)
 		change(f)
-		noError(t, f.meta.Create(t.Context(), f.clusterScaler))
+		must(t, f.meta.Create(t.Context(), f.clusterScaler))
 		err := f.run(t.Context())
 		if requests := f.writes.Load() + f.lists.Load(); err == nil || !strings.Contains(err.Error(), want) || requests > 0 {
 			t.Errorf("got %v after %d requests, want %q after none", err, requests, want)
@@ -83,13 +83,13 @@ func TestStormEndsWithTheRescue(t *testing.T) {
 	created := make(chan error, 1)
 	f.waveDuration = time.Minute
 	f.onFirstList = func() { created <- f.meta.Create(t.Context(), rescueRecord("new", v1alpha1.PhaseEffective)) }
-	noError(t, f.meta.Create(t.Context(), f.clusterScaler), f.run(t.Context()))
-	noError(t, <-created)
+	must(t, f.meta.Create(t.Context(), f.clusterScaler), f.run(t.Context()))
+	must(t, <-created)
 	if out := f.output.String(); strings.Count(out, "etcd: new kill") != 1 || strings.Contains(out, "earlier") || f.writes.Load() != 3 {
 		t.Errorf("after %d writes, the output is:\n%s", f.writes.Load(), out)
 	}
 
-	noError(t, f.meta.Create(t.Context(), rescueRecord("second", v1alpha1.PhaseApplied)))
+	must(t, f.meta.Create(t.Context(), rescueRecord("second", v1alpha1.PhaseApplied)))
 	if recovered, err := f.recovered(t.Context()); recovered || err != nil {
 		t.Errorf("recovered is %t (%v) while a rescue has not reached its container", recovered, err)
 	}
@@ -97,7 +97,7 @@ func TestStormEndsWithTheRescue(t *testing.T) {
 
 func TestStormIsBoundedWithoutARescue(t *testing.T) {
 	f := newStormFixture(t)
-	noError(t, f.meta.Create(t.Context(), f.clusterScaler))
+	must(t, f.meta.Create(t.Context(), f.clusterScaler))
 	err := f.run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "no lack of memory") || !strings.HasSuffix(f.output.String(), "32 clients.\n") {
 		t.Errorf("got %v and:\n%s", err, f.output.String())

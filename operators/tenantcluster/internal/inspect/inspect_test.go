@@ -21,16 +21,12 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = require.NoError
 
 func await(t *testing.T, tenant Tenant, what string, holds func(finding.Inspection) bool) {
 	t.Helper()
