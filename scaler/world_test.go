@@ -401,18 +401,7 @@ func (w *world) looks(t *testing.T, pod *corev1.Pod, rounds int) {
 // eventually waits until the condition returns no message.
 func eventually(t *testing.T, why func() string) {
 	t.Helper()
-	last, delay := "", 5*time.Millisecond
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		if last = why(); last == "" {
-			return
-		}
-		select {
-		case <-t.Context().Done():
-		case <-time.After(delay):
-			delay = min(2*delay, 50*time.Millisecond)
-		}
-	}
-	t.Fatal(last)
+	require.Eventually(t, time.Minute, why)
 }
 
 var must = require.NoError

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -111,17 +112,7 @@ func startOperator(t *testing.T, config *rest.Config, more ...func(ctrl.Manager,
 // eventually waits until the condition says nothing any more.
 func eventually(t *testing.T, why func() string) {
 	t.Helper()
-	last := ""
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
-		if last = why(); last == "" {
-			return
-		}
-		select {
-		case <-t.Context().Done():
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
-	t.Fatal(last)
+	require.Eventually(t, 2*time.Minute, why)
 }
 
 // made is what a tenant of the shortest spec consists of.

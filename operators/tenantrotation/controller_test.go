@@ -34,6 +34,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/kmsplugin"
 	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -235,11 +236,7 @@ func widget() *unstructured.Unstructured {
 
 func (f *fixture) eventually(try func() error) {
 	f.t.Helper()
-	err := try()
-	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); err = try() {
-		time.Sleep(100 * time.Millisecond)
-	}
-	f.must(err)
+	require.Eventually(f.t, time.Minute, try)
 }
 
 func TestOnAPIServer(t *testing.T) {

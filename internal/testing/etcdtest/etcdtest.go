@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // Timeout is how long the package waits for etcd. It is generous, for busy machines.
@@ -129,19 +130,11 @@ func (c *Cluster) Client(endpoints ...string) *clientv3.Client {
 // Eventually polls until check returns nil, and fails the test after Timeout.
 func Eventually(t testing.TB, check func(context.Context) error) {
 	t.Helper()
-	deadline := time.Now().Add(Timeout)
-	for {
+	require.Eventually(t, Timeout, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-		err := check(ctx)
-		cancel()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out: %v", err)
-		}
-		<-time.After(25 * time.Millisecond)
-	}
+		defer cancel()
+		return check(ctx)
+	})
 }
 
 // Binary returns the path of a test asset, such as "etcd".

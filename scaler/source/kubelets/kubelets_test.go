@@ -28,6 +28,7 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -64,7 +65,7 @@ func TestKubeletsAreScrapedWithARestrictedToken(t *testing.T) {
 	s.scheduler.AtMostEvery(time.Second)
 	go func() { _ = s.Start(t.Context(), func() {}) }()
 
-	eventually(t, func() error {
+	require.Eventually(t, 2*time.Minute, func() error {
 		pod := look(s, 400)
 		if pod.Throttled != 25 || len(pod.Throttling) == 0 || pod.Throttling[0].Percent != 25 || pod.Throttling[0].Over < time.Second {
 			return fmt.Errorf("throttled is told as %d, and %v", pod.Throttled, pod.Throttling)
@@ -145,18 +146,6 @@ func look(s *Source, limit int64) model.Pod {
 	o.Pods[0].Actual.Limits.CPU = limit
 	s.Look(source.Component{Name: "kube-apiserver", Container: "kube-apiserver", Pods: []*corev1.Pod{pod}}, &o)
 	return o.Pods[0]
-}
-
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	var err error
-	for range 600 {
-		if err = try(); err == nil {
-			return
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	t.Fatal(err)
 }
 
 // fixed is a reader with one node, and none else.

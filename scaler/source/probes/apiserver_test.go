@@ -104,23 +104,12 @@ func (w *world) letIn(t *testing.T) {
 	} {
 		must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), o)))
 	}
-	eventually(t, func() string {
+	require.Eventually(t, 30*time.Second, func() string {
 		if a := w.asks(t, w.address); a != (result{}) {
 			return fmt.Sprintf("%+v", a)
 		}
 		return ""
 	})
-}
-
-func eventually(t *testing.T, why func() string) {
-	t.Helper()
-	last := ""
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		if last = why(); last == "" {
-			return
-		}
-	}
-	t.Fatal(last)
 }
 
 func (w *world) asks(t *testing.T, address string) result {
@@ -288,7 +277,7 @@ func leavesNothing(t *testing.T, w *world) {
 		runProbe(ctx, at, w.trust, allRequests)
 		cancel()
 	}
-	eventually(t, func() string {
+	require.Eventually(t, 30*time.Second, func() string {
 		if g, f := open(t); g > goroutines+2 || f > files+2 { // the proxy's own come and go
 			return fmt.Sprintf("%d goroutines and %d files, before %d and %d", g, f, goroutines, files)
 		}
@@ -342,7 +331,7 @@ func tells(t *testing.T, w *world) {
 		"keyless": `{Asked:true Unknown:reading Secret tc-keyless/cluster-scaler-probes: secrets "cluster-scaler-probes" not found Failing:false Says:}`,
 		"young":   "{Asked:true Unknown:not probed yet Failing:false Says:}",
 	} {
-		eventually(t, func() string {
+		require.Eventually(t, 30*time.Second, func() string {
 			o := model.Observed{Now: time.Now()}
 			s.Look(source.Component{Tenant: types.NamespacedName{Namespace: "default", Name: name}}, &o)
 			p := o.Probe
@@ -355,7 +344,7 @@ func tells(t *testing.T, w *world) {
 			return ""
 		})
 	}
-	eventually(t, func() string {
+	require.Eventually(t, 30*time.Second, func() string {
 		var o model.Observed
 		s.Look(source.Component{}, &o)
 		if f := o.Fleet; o.Probe != (model.Probe{}) || f.Tenants != 3 || f.Failing != 1 || f.Unknown != 1 || f.Stopped() != "" {

@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/credentials/pki"
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
@@ -216,14 +217,14 @@ func TestUnobservedTargetIsForgotten(t *testing.T) {
 	s.mu.Lock()
 	s.scraped["old"], s.scraped["new"] = &podMetrics{lastUsed: now}, &podMetrics{lastUsed: now.Add(5 * time.Minute)}
 	s.mu.Unlock()
-	eventually(t, func() error {
+	require.Eventually(t, 2*time.Minute, func() error {
 		if fake.Waiters() == waiters {
 			return errors.New("it does not wait")
 		}
 		return nil
 	})
 	fake.Step(retention + time.Second)
-	eventually(t, func() error {
+	require.Eventually(t, 2*time.Minute, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if s.scraped["old"] != nil || s.scraped["new"] == nil {
@@ -254,7 +255,7 @@ func TestScrapeIsKeptOnlyWhileUseful(t *testing.T) {
 	ended := make(chan struct{})
 	waiters := st.clock.Waiters()
 	go func() { st.pruneLoop(ctx); close(ended) }()
-	eventually(t, func() error {
+	require.Eventually(t, 2*time.Minute, func() error {
 		if st.clock.Waiters() <= waiters {
 			return errors.New("it does not wait")
 		}
@@ -264,7 +265,7 @@ func TestScrapeIsKeptOnlyWhileUseful(t *testing.T) {
 	for _, kept := range []bool{true, false} { // after 10 minutes, and after 20
 		st.look("kube-apiserver")
 		st.clock.Step(retention)
-		eventually(t, func() error {
+		require.Eventually(t, 2*time.Minute, func() error {
 			st.mu.Lock()
 			defer st.mu.Unlock()
 			if has := st.scraped["kube-apiserver"].baseline != nil; has != kept {

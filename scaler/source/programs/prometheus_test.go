@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -120,7 +121,7 @@ func realMetrics(t *testing.T, env *testenv.Env) (server, member []string) {
 	counted := regexp.MustCompile(`(?m)^apiserver_\w+_objects\{.*resource="namespaces"\} [1-9]`)
 	commits := regexp.MustCompile(commit + `_count \d+`)
 	for range 2 {
-		eventually(t, func() error {
+		require.Eventually(t, 2*time.Minute, func() error {
 			configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{GenerateName: "a"}}
 			_, createErr := clients.CoreV1().ConfigMaps("default").Create(t.Context(), configMap, metav1.CreateOptions{})
 			text, err := clients.RESTClient().Get().AbsPath("/metrics").DoRaw(t.Context())

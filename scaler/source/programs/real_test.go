@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
+	"github.com/metapilot/metapilot/internal/testing/require"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -46,7 +47,7 @@ func testRealComponents(t *testing.T, env *testenv.Env) {
 
 	apiserver := func() model.Reading { return look(s, "kube-apiserver", api.Hostname()).Reading }
 	member := func() model.Reading { return look(s, "etcd", store.Hostname()).Reading }
-	eventually(t, func() error {
+	require.Eventually(t, 2*time.Minute, func() error {
 		for range 5 {
 			if _, err := clients.CoreV1().ConfigMaps("default").List(t.Context(), metav1.ListOptions{}); err != nil {
 				return err
@@ -155,16 +156,4 @@ func number(t *testing.T, text string) int {
 		t.Fatal(err)
 	}
 	return n
-}
-
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	var err error
-	for range 600 {
-		if err = try(); err == nil {
-			return
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-	t.Fatal(err)
 }
