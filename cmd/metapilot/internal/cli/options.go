@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -110,9 +111,15 @@ func (o *Options) PortForward() (etcdaccess.Dialer, error) {
 	return etcdops.PortForward(config)
 }
 
-// EachPage lists objects of the named kind, and calls visit whenever the list holds another page.
-func EachPage(ctx context.Context, c client.Client, kind, namespace string, list client.ObjectList, visit func()) error {
-	err := fleetreport.Reader{Client: c, Page: PageSize}.Each(ctx, list, visit, client.InNamespace(namespace))
+// Each visits the objects of the named kind. It reads them into list a page at a time, so visit must copy what it keeps.
+func Each[T client.Object](ctx context.Context, c client.Client, kind, namespace string, list client.ObjectList, visit func(T)) error {
+	visitPage := func() {
+		items, _ := apimeta.ExtractList(list) // It fails only for a type without Items.
+		for _, item := range items {
+			visit(item.(T))
+		}
+	}
+	err := fleetreport.Reader{Client: c, Page: PageSize}.Each(ctx, list, visitPage, client.InNamespace(namespace))
 	if err != nil {
 		return fleetreport.ListError(kind, err)
 	}
@@ -134,8 +141,9 @@ func TenantNotFound(namespace, name string) error {
 
 // ListTenants lists the TenantClusters of a namespace, or of all if it is empty.
 func ListTenants(ctx context.Context, c client.Client, namespace string) (tenants []v1alpha1.TenantCluster, err error) {
-	var list v1alpha1.TenantClusterList
-	err = EachPage(ctx, c, "TenantClusters", namespace, &list, func() { tenants = append(tenants, list.DeepCopy().Items...) })
+	err = Each(ctx, c, "TenantClusters", namespace, &v1alpha1.TenantClusterList{}, func(item *v1alpha1.TenantCluster) {
+		tenants = append(tenants, *item.DeepCopy())
+	})
 	return tenants, err
 }
 

@@ -17,12 +17,9 @@ var ErrNoScaler = errors.New("no ClusterScaler")
 
 // FindScaler returns the ClusterScaler of the named tenant, or else the named ClusterScaler of plain workloads.
 func FindScaler(ctx context.Context, c client.Client, namespace, name string) (found *v1alpha1.ClusterScaler, err error) {
-	var list v1alpha1.ClusterScalerList
-	err = EachPage(ctx, c, "ClusterScalers", namespace, &list, func() {
-		for i := range list.Items {
-			if cs := &list.Items[i]; explain.TargetName(cs) == name && (found == nil || explain.TakesPrecedence(cs, found)) {
-				found = cs.DeepCopy()
-			}
+	err = Each(ctx, c, "ClusterScalers", namespace, &v1alpha1.ClusterScalerList{}, func(cs *v1alpha1.ClusterScaler) {
+		if explain.TargetName(cs) == name && (found == nil || explain.TakesPrecedence(cs, found)) {
+			found = cs.DeepCopy()
 		}
 	})
 	if err == nil && found == nil {
@@ -34,12 +31,9 @@ func FindScaler(ctx context.Context, c client.Client, namespace, name string) (f
 
 // ListRecords returns the records of the named ClusterScaler, or all if the name is empty, newest first.
 func ListRecords(ctx context.Context, c client.Client, namespace, scalerName string) (records []v1alpha1.ScalingRecord, err error) {
-	var list v1alpha1.ScalingRecordList
-	err = EachPage(ctx, c, "ScalingRecords", namespace, &list, func() {
-		for i := range list.Items {
-			if scalerName == "" || list.Items[i].Spec.Scaler == scalerName {
-				records = append(records, *list.Items[i].DeepCopy())
-			}
+	err = Each(ctx, c, "ScalingRecords", namespace, &v1alpha1.ScalingRecordList{}, func(r *v1alpha1.ScalingRecord) {
+		if scalerName == "" || r.Spec.Scaler == scalerName {
+			records = append(records, *r.DeepCopy())
 		}
 	})
 	slices.SortFunc(records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })

@@ -140,13 +140,10 @@ func listInspections(cmd *cobra.Command, o *cli.Options) (cli.Result, error) {
 	if err != nil {
 		return cli.Result{}, err
 	}
-	var list v1alpha1.EtcdInspectionList
 	var all []*v1alpha1.EtcdInspection
-	err = cli.EachPage(cmd.Context(), c, "EtcdInspections", namespace, &list, func() {
-		for i := range list.Items {
-			if ei := list.Items[i].DeepCopy(); o.Selects(ei.Labels) {
-				all = append(all, cli.WithKind(ei))
-			}
+	err = cli.Each(cmd.Context(), c, "EtcdInspections", namespace, &v1alpha1.EtcdInspectionList{}, func(ei *v1alpha1.EtcdInspection) {
+		if o.Selects(ei.Labels) {
+			all = append(all, cli.WithKind(ei.DeepCopy()))
 		}
 	})
 	slices.SortStableFunc(all, func(a, b *v1alpha1.EtcdInspection) int {

@@ -61,13 +61,10 @@ func listClusters(cmd *cobra.Command, o *cli.Options) (cli.Result, error) {
 		},
 		Empty: "No EtcdClusters found " + cli.InNamespace(namespace) + ".",
 	}
-	var list v1alpha1.EtcdClusterList
 	var clusters []*v1alpha1.EtcdCluster
-	err = cli.EachPage(cmd.Context(), c, "EtcdClusters", namespace, &list, func() {
-		for i := range list.Items {
-			if ec := list.Items[i].DeepCopy(); o.Selects(ec.Labels) {
-				clusters, table.Rows = append(clusters, cli.WithKind(ec)), append(table.Rows, clusterRow(ec, o.AllNamespaces))
-			}
+	err = cli.Each(cmd.Context(), c, "EtcdClusters", namespace, &v1alpha1.EtcdClusterList{}, func(ec *v1alpha1.EtcdCluster) {
+		if o.Selects(ec.Labels) {
+			clusters, table.Rows = append(clusters, cli.WithKind(ec.DeepCopy())), append(table.Rows, clusterRow(ec, o.AllNamespaces))
 		}
 	})
 	return cli.Result{Data: cli.NewList(clusters), Text: func(out *render.Text) { out.Table("", table) }}, err

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/gitops/remote"
 	"github.com/metapilot/metapilot/gitops"
-	"github.com/metapilot/metapilot/internal/gitops/remote"
 )
 
 // repositoryOptions are the flags of all commands about a provider's repository.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/gitops/remote"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/gitops/remote"
 )
 
 // revision is a rendered revision of the repository.

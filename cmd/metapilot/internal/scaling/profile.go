@@ -39,13 +39,10 @@ auto uses for memory is marked with *. Wide output adds percentiles and each alg
 
 func findProfile(ctx context.Context, c client.Client, namespace, workload string) (found *v1alpha1.WorkloadProfile, err error) {
 	var matches []string
-	var list v1alpha1.WorkloadProfileList
-	err = cli.EachPage(ctx, c, "WorkloadProfiles", namespace, &list, func() {
-		for i := range list.Items {
-			ref := list.Items[i].Spec.TargetRef
-			if qualified := strings.ToLower(ref.Kind) + "/" + ref.Name; workload == ref.Name || strings.EqualFold(workload, qualified) {
-				found, matches = list.Items[i].DeepCopy(), append(matches, qualified)
-			}
+	err = cli.Each(ctx, c, "WorkloadProfiles", namespace, &v1alpha1.WorkloadProfileList{}, func(p *v1alpha1.WorkloadProfile) {
+		ref := p.Spec.TargetRef
+		if qualified := strings.ToLower(ref.Kind) + "/" + ref.Name; workload == ref.Name || strings.EqualFold(workload, qualified) {
+			found, matches = p.DeepCopy(), append(matches, qualified)
 		}
 	})
 	switch {

@@ -71,21 +71,19 @@ EARLIEST is in UTC. Wide output adds the group, the saving and the risk factors.
 // readFleet reads the objects that determine the queue. The ScalingPolicy CRD is optional.
 func readFleet(ctx context.Context, c client.Client) (*scaler.Fleet, error) {
 	var f scaler.Fleet
-	var scalers v1alpha1.ClusterScalerList
-	err := cli.EachPage(ctx, c, "ClusterScalers", "", &scalers, func() { f.Scalers = append(f.Scalers, scalers.DeepCopy().Items...) })
+	err := cli.Each(ctx, c, "ClusterScalers", "", &v1alpha1.ClusterScalerList{}, func(item *v1alpha1.ClusterScaler) {
+		f.Scalers = append(f.Scalers, *item.DeepCopy())
+	})
 	if err != nil {
 		return nil, err
 	}
 	if f.Tenants, err = cli.ListTenants(ctx, c, ""); err != nil {
 		return nil, err
 	}
-	var records v1alpha1.ScalingRecordList
-	err = cli.EachPage(ctx, c, "ScalingRecords", "", &records, func() {
-		for i := range records.Items {
-			// Only scale-downs and disruptive changes count against budgets. The other records are too many to keep.
-			if r := &records.Items[i]; r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Disruptive {
-				f.Records = append(f.Records, *r.DeepCopy())
-			}
+	err = cli.Each(ctx, c, "ScalingRecords", "", &v1alpha1.ScalingRecordList{}, func(r *v1alpha1.ScalingRecord) {
+		// Only scale-downs and disruptive changes count against budgets. The other records are too many to keep.
+		if r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Disruptive {
+			f.Records = append(f.Records, *r.DeepCopy())
 		}
 	})
 	if err != nil {
@@ -97,8 +95,9 @@ func readFleet(ctx context.Context, c client.Client) (*scaler.Fleet, error) {
 
 // listPolicies returns no policies, and no error, if their CRD is not installed.
 func listPolicies(ctx context.Context, c client.Client, namespace string) (policies []v1alpha1.ScalingPolicy, err error) {
-	var list v1alpha1.ScalingPolicyList
-	err = cli.EachPage(ctx, c, "ScalingPolicies", namespace, &list, func() { policies = append(policies, list.DeepCopy().Items...) })
+	err = cli.Each(ctx, c, "ScalingPolicies", namespace, &v1alpha1.ScalingPolicyList{}, func(item *v1alpha1.ScalingPolicy) {
+		policies = append(policies, *item.DeepCopy())
+	})
 	if apimeta.IsNoMatchError(err) {
 		return nil, nil
 	}

@@ -36,13 +36,9 @@ func selectScalers(ctx context.Context, o *cli.Options, c client.Client, namespa
 		inherited[client.ObjectKeyFromObject(&tenants[i])] = tenants[i].Labels
 	}
 	selected := scalerSet{}
-	var list v1alpha1.ClusterScalerList
-	err = cli.EachPage(ctx, c, "ClusterScalers", namespace, &list, func() {
-		for i := range list.Items {
-			cs := &list.Items[i]
-			tenant := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
-			selected[client.ObjectKeyFromObject(cs)] = o.Selects(labels.Merge(inherited[tenant], cs.Labels))
-		}
+	err = cli.Each(ctx, c, "ClusterScalers", namespace, &v1alpha1.ClusterScalerList{}, func(cs *v1alpha1.ClusterScaler) {
+		tenant := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
+		selected[client.ObjectKeyFromObject(cs)] = o.Selects(labels.Merge(inherited[tenant], cs.Labels))
 	})
 	return selected, err
 }

@@ -149,17 +149,13 @@ func readHeadlines(ctx context.Context, o *cli.Options, c client.Client, namespa
 			v.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard) // Many users may not read that namespace.
 		}
 	}
-	var scalers v1alpha1.ClusterScalerList
-	v.readErr = cli.EachPage(ctx, c, "ClusterScalers", namespace, &scalers, func() {
-		for i := range scalers.Items {
-			cs := &scalers.Items[i]
-			if len(cs.Spec.Workloads) > 0 {
-				v.workloads = append(v.workloads, cs.DeepCopy())
-			}
-			key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
-			if other := v.scalers[key]; other == nil || explain.TakesPrecedence(cs, other) {
-				v.scalers[key] = cs.DeepCopy()
-			}
+	v.readErr = cli.Each(ctx, c, "ClusterScalers", namespace, &v1alpha1.ClusterScalerList{}, func(cs *v1alpha1.ClusterScaler) {
+		if len(cs.Spec.Workloads) > 0 {
+			v.workloads = append(v.workloads, cs.DeepCopy())
+		}
+		key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
+		if other := v.scalers[key]; other == nil || explain.TakesPrecedence(cs, other) {
+			v.scalers[key] = cs.DeepCopy()
 		}
 	})
 	if shard := shardlease.ShardOf(nil); len(v.workloads) > 0 {
@@ -173,13 +169,10 @@ func readHeadlines(ctx context.Context, o *cli.Options, c client.Client, namespa
 
 // readRules reads the ScalingRecords of API gateway rules, which are the only records that a headline depends on.
 func (v *headlines) readRules(ctx context.Context, c client.Client, namespace string) error {
-	var records v1alpha1.ScalingRecordList
-	return cli.EachPage(ctx, c, "ScalingRecords", namespace, &records, func() {
-		for i := range records.Items {
-			if r := &records.Items[i]; r.Spec.Rule != nil {
-				key := client.ObjectKey{Namespace: r.Namespace, Name: r.Spec.Scaler}
-				v.rules[key] = append(v.rules[key], *r.DeepCopy())
-			}
+	return cli.Each(ctx, c, "ScalingRecords", namespace, &v1alpha1.ScalingRecordList{}, func(r *v1alpha1.ScalingRecord) {
+		if r.Spec.Rule != nil {
+			key := client.ObjectKey{Namespace: r.Namespace, Name: r.Spec.Scaler}
+			v.rules[key] = append(v.rules[key], *r.DeepCopy())
 		}
 	})
 }

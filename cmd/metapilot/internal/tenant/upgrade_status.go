@@ -58,8 +58,9 @@ func fleetUpgrades(ctx context.Context, o *cli.Options, c client.Client, namespa
 		return !o.Selects(tc.Labels) || !tc.Status.Upgrade.Pending()
 	})
 	var policies []v1alpha1.UpgradePolicy
-	var page v1alpha1.UpgradePolicyList
-	err = cli.EachPage(ctx, c, "UpgradePolicies", namespace, &page, func() { policies = append(policies, page.DeepCopy().Items...) })
+	err = cli.Each(ctx, c, "UpgradePolicies", namespace, &v1alpha1.UpgradePolicyList{}, func(item *v1alpha1.UpgradePolicy) {
+		policies = append(policies, *item.DeepCopy())
+	})
 	if err != nil {
 		return cli.Result{}, err
 	}
