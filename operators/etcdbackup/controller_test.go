@@ -56,7 +56,7 @@ func newFixture(t *testing.T) *fixture {
 		Controller: config.Controller{SkipNameValidation: new(true)},
 	})
 	must(t, err)
-	cache, cacheErr := etcdcache.New(m)
+	cache, cacheErr := etcdcache.New(m, nil)
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, cacheErr, err)
 	f := &fixture{Client: c, t: t, clock: clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))}

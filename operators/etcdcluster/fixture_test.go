@@ -55,7 +55,7 @@ func startController(t *testing.T) fixture {
 		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: ptr.To(true)},
 	})
 	f.must(err)
-	cache, err := etcdcache.New(m)
+	cache, err := etcdcache.New(m, nil)
 	f.must(err)
 	r := &etcdcluster.Reconciler{
 		Client: m.GetClient(), Cache: cache, Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder("test"),

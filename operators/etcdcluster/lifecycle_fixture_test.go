@@ -56,7 +56,7 @@ func startOperator(t *testing.T) (fixture, *kubelettest.Kubelet) {
 		Cache: cache.Options{ByObject: tenantcluster.Cached()},
 	})
 	f.must(err)
-	objects, err := etcdcache.New(m)
+	objects, err := etcdcache.New(m, nil)
 	f.must(err)
 	f.client, err = client.New(env.Config, client.Options{Scheme: scheme})
 	f.must(err)

@@ -41,7 +41,7 @@ type Options struct {
 
 // SetupWithManager registers the controllers. The name is the source of their events.
 func SetupWithManager(m ctrl.Manager, name string, o Options) error {
-	cache, err := etcdcache.NewForShard(m, o.Shard)
+	cache, err := etcdcache.New(m, o.Shard)
 	if err != nil {
 		return err
 	}

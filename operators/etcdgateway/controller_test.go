@@ -59,7 +59,7 @@ func TestController(t *testing.T) {
 		Controller: config.Controller{SkipNameValidation: new(true)},
 	})
 	must(t, err)
-	cache, cacheErr := etcdcache.New(m)
+	cache, cacheErr := etcdcache.New(m, nil)
 	c, err := client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, cacheErr, err)
 	r := &Reconciler{

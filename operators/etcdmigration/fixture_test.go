@@ -102,7 +102,7 @@ func (f *fixture) startOperator() {
 		Controller: config.Controller{SkipNameValidation: new(true)},
 	})
 	must(f.t, err)
-	cache, err := etcdcache.New(m)
+	cache, err := etcdcache.New(m, nil)
 	must(f.t, err)
 	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder("test"), clock.RealClock{}
 	pods := agentrun.Config{Image: "image"}

@@ -57,7 +57,7 @@ func newEnvironment(t *testing.T) *environment {
 		Controller: config.Controller{SkipNameValidation: new(true)},
 	})
 	must(t, err)
-	cache, cacheErr := etcdcache.New(m)
+	cache, cacheErr := etcdcache.New(m, nil)
 	e.client, err = client.New(env.Config, client.Options{Scheme: scheme})
 	must(t, cacheErr, err, (&Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Cache: cache, Recorder: m.GetEventRecorder("test"),

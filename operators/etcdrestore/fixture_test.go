@@ -93,7 +93,7 @@ func build(t *testing.T, folder string) string {
 }
 
 func (f *fixture) setUpControllers(m ctrl.Manager) {
-	cache, err := etcdcache.New(m)
+	cache, err := etcdcache.New(m, nil)
 	must(f.t, err)
 	agents, recorder := etcdbackup.Config{Image: "etcd-agent"}, m.GetEventRecorder("test")
 	must(f.t, (&etcdbackup.Reconciler{

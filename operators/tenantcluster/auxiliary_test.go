@@ -27,7 +27,7 @@ import (
 )
 
 func withGatewaysAndBackups(m ctrl.Manager, sizer *tenantcluster.Sizer) (err error) {
-	if sizer.Agents, err = etcdcache.New(m); err != nil {
+	if sizer.Agents, err = etcdcache.New(m, nil); err != nil {
 		return err
 	}
 	c, direct, recorder, config := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder("test"), etcdbackup.Config{Image: "example.org/x"}

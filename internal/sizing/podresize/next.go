@@ -6,6 +6,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // Step is the next action that brings a pod to its size.
@@ -39,7 +41,7 @@ func Next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 // next is the step that a pod needs if admission allows it.
 func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (Step, string) {
 	c, status := Container(pod, container), Status(pod, container)
-	if c == nil || !pod.DeletionTimestamp.IsZero() || Finished(pod) {
+	if c == nil || !pod.DeletionTimestamp.IsZero() || nodefit.IsFinished(pod) {
 		return Done, ""
 	}
 	want = Complete(want, pod, container)

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-
-	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // Annotation records a pod's last resize as JSON. It is written after the resize: written first, it would trigger a
@@ -139,11 +137,6 @@ func ResizesOthers(pod *corev1.Pod, container string) bool {
 		return c != nil && status != nil && status.Resources != nil && !equalRequirements(*status.Resources, c.Resources)
 	}
 	return !isResizing(container) && slices.ContainsFunc(resizableContainers(pod), isResizing)
-}
-
-// Finished reports whether the pod has ended for good, for example by eviction. It serves nothing and holds no quota.
-func Finished(pod *corev1.Pod) bool {
-	return nodefit.IsFinished(pod)
 }
 
 // Status returns the status of a container, or nil if the kubelet has not reported it.

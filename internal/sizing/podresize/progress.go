@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/format/timeutil"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // stuckAfter is how long an unready pod waits for a larger memory limit. A kubelet normally needs about a second, but
@@ -68,7 +69,7 @@ func timeUntilStuck(
 ) (wait time.Duration, undersized bool) {
 	since, unready := unreadySince(pod)
 	status := Status(pod, container)
-	if !unready || Finished(pod) || status == nil || status.State.Running == nil {
+	if !unready || nodefit.IsFinished(pod) || status == nil || status.State.Running == nil {
 		return 0, false
 	}
 	if limit := actualLimit(pod, container); limit == 0 || limit >= want.Limits.Memory().Value() {

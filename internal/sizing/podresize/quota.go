@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	resourcehelper "k8s.io/component-helpers/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // demand describes a replacement of pods, to be checked against the ResourceQuotas of their namespace.
@@ -189,7 +191,7 @@ func livePods(ctx context.Context, c client.Client, pods []*corev1.Pod) ([]*core
 		if client.IgnoreNotFound(err) != nil {
 			return nil, fmt.Errorf("reading pod %s: %w", client.ObjectKeyFromObject(cached), err)
 		}
-		if pod.UID == cached.UID && !Finished(pod) {
+		if pod.UID == cached.UID && !nodefit.IsFinished(pod) {
 			live = append(live, pod)
 		}
 	}

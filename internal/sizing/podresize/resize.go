@@ -16,17 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Resize resizes a container in place, records that in Annotation, and returns the pod's new generation. Amounts that
+// resize resizes a container in place, records that in Annotation, and returns the pod's new generation. Amounts that
 // size leaves unset stay unchanged. If admission refuses or overrides the size, that is recorded on the pod (see
-// Refused) and is no error.
-func Resize(
-	ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements, now time.Time,
-) (int64, error) {
-	generation, _, err := resize(ctx, c, pod, container, size, now)
-	return generation, err
-}
-
-// resize also returns the refusal that it recorded, if any.
+// Refused) and returned as a refusal, not as an error.
 func resize(
 	ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements, now time.Time,
 ) (int64, *refusal, error) {

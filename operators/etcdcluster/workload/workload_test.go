@@ -69,7 +69,7 @@ func startSuite(t *testing.T) *suite {
 		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Controller: config.Controller{SkipNameValidation: new(true)},
 	})
 	must(t, err)
-	cache, err := etcdcache.New(m)
+	cache, err := etcdcache.New(m, nil)
 	must(t, err)
 	s := &suite{}
 	s.client, err = client.New(env.Config, client.Options{Scheme: scheme})

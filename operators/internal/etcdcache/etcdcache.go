@@ -30,10 +30,8 @@ type Cache struct {
 }
 
 // New creates the cache and adds it to the manager, which starts it before the controllers. Create one per manager.
-func New(m ctrl.Manager) (*Cache, error) { return NewForShard(m, nil) }
-
-// NewForShard is New without the objects of other shards' tenants.
-func NewForShard(m ctrl.Manager, s *shard.Shard) (*Cache, error) {
+// With a shard, it omits the objects of other shards' tenants.
+func New(m ctrl.Manager, s *shard.Shard) (*Cache, error) {
 	labeled, err := labels.Parse(v1alpha1.EtcdClusterLabel)
 	if err != nil {
 		return nil, err

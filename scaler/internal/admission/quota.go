@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	resourcehelper "k8s.io/component-helpers/resource"
 
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -96,7 +97,7 @@ func (n *Namespace) usedOutside(c *Component, quota *corev1.ResourceQuota, d dim
 func (d dimension) usage(pod *corev1.Pod) int64 {
 	options := resourcehelper.PodResourcesOptions{UseStatusResources: true}
 	switch {
-	case podresize.Finished(pod) && d.name != "count/pods":
+	case nodefit.IsFinished(pod) && d.name != "count/pods":
 		return 0
 	case d.kind == model.MaxPods:
 		return 1

@@ -59,7 +59,7 @@ func getNode(ctx context.Context, c client.Reader, name string) (*corev1.Node, e
 func podsOn(ctx context.Context, c client.Reader, node string) (pods []corev1.Pod, sum model.Amounts, err error) {
 	var list corev1.PodList
 	err = c.List(ctx, &list, cache.PodsOn(node), client.UnsafeDisableDeepCopy)
-	pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return podresize.Finished(&pod) })
+	pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return nodefit.IsFinished(&pod) })
 	for i := range pods {
 		requests := unboostedRequests(&pods[i])
 		sum.CPU += requests.CPU

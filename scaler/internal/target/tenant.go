@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
@@ -173,7 +174,7 @@ func overlay(base, top model.Size) model.Size {
 // livePods returns the pods that match a selector and have not terminated, sorted by name.
 func livePods(pods []corev1.Pod, selector labels.Selector) (live []*corev1.Pod) {
 	for i := range pods {
-		if pod := &pods[i]; selector.Matches(labels.Set(pod.Labels)) && !podresize.Finished(pod) {
+		if pod := &pods[i]; selector.Matches(labels.Set(pod.Labels)) && !nodefit.IsFinished(pod) {
 			live = append(live, pod)
 		}
 	}
