@@ -59,10 +59,7 @@ const maxCandidates = 8
 // leastLoaded returns the fitting shard that has the lowest utilization with target i, or None.
 func (d *planner) leastLoaded(i int, k kind, worst fit) int {
 	c := shardChoice{d: d, target: i, kind: k, worst: worst, best: None, lowest: math.Inf(1)}
-	zone := int32(0) // 0 if no shard is in the target's zone
-	if len(d.zones) > 0 {
-		zone = d.zones[d.fleet.Targets[i].Zone]
-	}
+	zone := d.zones[d.fleet.Targets[i].Zone] // 0 if no shard is in the target's zone
 	otherZoneLeft, sameZoneLeft := maxCandidates, maxCandidates
 	if zone == 0 {
 		sameZoneLeft = 0

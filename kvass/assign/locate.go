@@ -99,10 +99,7 @@ func Locate(f *Fleet, reports [][]Report) (*ReplicaIndex, []Note) {
 }
 
 func newReplicaIndex(f *Fleet, reports [][]Report) *ReplicaIndex {
-	h := &ReplicaIndex{reports: reports, states: make([][]State, len(reports)), first: make([]int32, len(f.Targets))}
-	for i := range h.first {
-		h.first[i] = None
-	}
+	h := &ReplicaIndex{reports: reports, states: make([][]State, len(reports)), first: slices.Repeat([]int32{None}, len(f.Targets))}
 	for shard := range reports {
 		h.states[shard] = make([]State, len(reports[shard]))
 		for replica := range reports[shard] {

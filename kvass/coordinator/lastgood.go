@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -55,10 +56,7 @@ func (s fileStore) Save(_ context.Context, data []byte) error {
 }
 
 func (c *Coordinator) store() Store {
-	if c.LastGood != nil {
-		return c.LastGood
-	}
-	return fileStore(c.Kept) // Kept is the path from --config.last-good-file.
+	return cmp.Or[Store](c.LastGood, fileStore(c.Kept)) // Kept is the path from --config.last-good-file.
 }
 
 // saveLastGood stores a configuration, without its included files if they do not fit.

@@ -245,12 +245,7 @@ func (c *Coordinator) buildFleetTargets(obs *observation) {
 		obs.fleet.Targets[i] = assign.Target{
 			Key: uint64(t.Key), Load: obs.loads[i].Load, Interval: t.Interval,
 			On: p.shard, Moved: p.movedAt, From: p.previousShard, Up: p.up, Back: p.moveFailedAt,
-		}
-		if c.Tenant != "" {
-			obs.fleet.Targets[i].Tenant = t.Labels.Get(c.Tenant)
-		}
-		if c.Zone != "" {
-			obs.fleet.Targets[i].Zone = t.Labels.Get(c.Zone)
+			Tenant: t.Labels.Get(c.Tenant), Zone: t.Labels.Get(c.Zone),
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	"github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/recommender/source"
@@ -62,9 +63,7 @@ func (h *history) add(now time.Time, sourceName string, r source.Reading) model.
 	if fault != model.None && fault != model.ClockJump {
 		return fault
 	}
-	if r.At.After(h.lastBySource[sourceName]) {
-		h.lastBySource[sourceName] = r.At
-	}
+	h.lastBySource[sourceName] = timeutil.Later(h.lastBySource[sourceName], r.At)
 	if r.At.After(h.lastSample) {
 		h.lastSample, h.backfillAttempts = r.At, 0
 	}

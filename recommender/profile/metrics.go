@@ -3,8 +3,6 @@ package profile
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
-
-	"github.com/metapilot/metapilot/recommender/model"
 )
 
 var (
@@ -33,8 +31,4 @@ var (
 
 func init() {
 	metrics.Registry.MustRegister(passSeconds, profileCount, samples, sourceFaults, kills, saves)
-}
-
-func countSample(sourceName string, fault model.Fault) {
-	samples.WithLabelValues(sourceName, fault.String()).Inc()
 }

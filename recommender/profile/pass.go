@@ -209,7 +209,7 @@ func (r *Recommender) addReadings(h *history, t target, used podReadings, counts
 				continue
 			}
 			fault := h.add(now, reading.Source, reading.Reading)
-			countSample(reading.Source, fault)
+			samples.WithLabelValues(reading.Source, fault.String()).Inc()
 		}
 	}
 }

@@ -3,9 +3,8 @@ package profile
 import (
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/metapilot/metapilot/internal/format/timeutil"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
 // awakeSince returns when the oldest of the target's unfinished pods started, and false if it has none. It checks pods
@@ -13,7 +12,7 @@ import (
 func (t target) awakeSince(now time.Time) (since time.Time, awake bool) {
 	since = now
 	for _, pod := range t.pods {
-		if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+		if podresize.Finished(pod) {
 			continue
 		}
 		awake = true

@@ -216,15 +216,14 @@ func vpaConditions(t target, rec *vpav1.RecommendedPodResources) []vpav1.Vertica
 func setCondition(s *vpav1.VerticalPodAutoscalerStatus, c vpav1.VerticalPodAutoscalerCondition, now time.Time) {
 	i := slices.IndexFunc(s.Conditions, func(entry vpav1.VerticalPodAutoscalerCondition) bool { return entry.Type == c.Type })
 	c.LastTransitionTime = metav1.NewTime(now.Truncate(time.Second))
-	switch {
-	case i < 0:
+	if i < 0 {
 		s.Conditions = append(s.Conditions, c)
-	case s.Conditions[i].Status == c.Status:
-		c.LastTransitionTime = s.Conditions[i].LastTransitionTime
-		s.Conditions[i] = c
-	default:
-		s.Conditions[i] = c
+		return
 	}
+	if s.Conditions[i].Status == c.Status {
+		c.LastTransitionTime = s.Conditions[i].LastTransitionTime
+	}
+	s.Conditions[i] = c
 }
 
 // writeVPACheckpoints saves the history in VPA's format, so that users can switch back to VPA's recommender.

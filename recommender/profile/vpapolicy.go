@@ -3,7 +3,6 @@ package profile
 import (
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	vpav1 "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1"
 	"k8s.io/utils/ptr"
 
@@ -70,8 +69,7 @@ func publishedMemory(v *vpav1.VerticalPodAutoscaler, container string) float64 {
 	}
 	for _, c := range v.Status.Recommendation.ContainerRecommendations {
 		if c.ContainerName == container {
-			target := c.Target[corev1.ResourceMemory]
-			return fromQuantity(model.Memory, &target)
+			return fromQuantity(model.Memory, c.Target.Memory())
 		}
 	}
 	return 0

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/node/nodeplan"
+	"github.com/metapilot/metapilot/internal/sizing/podresize"
 )
 
 const (
@@ -21,7 +24,7 @@ func (e *Explanation) eachPod(check func(*corev1.Pod) *Headline) func() *Headlin
 	return func() *Headline {
 		for i := range e.Pods {
 			pod := &e.Pods[i]
-			if pod.DeletionTimestamp != nil || pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded {
+			if pod.DeletionTimestamp != nil || podresize.Finished(pod) {
 				continue
 			}
 			if h := check(pod); h != nil {
@@ -33,14 +36,14 @@ func (e *Explanation) eachPod(check func(*corev1.Pod) *Headline) func() *Headlin
 }
 
 func (e *Explanation) podNotReady(pod *corev1.Pod) *Headline {
-	if isReady(pod) || e.podStarting(pod) != nil {
+	if nodeplan.IsReady(pod) || e.podStarting(pod) != nil {
 		return nil
 	}
 	return e.podHeadline("Not ready: pod "+pod.Name, pod)
 }
 
 func (e *Explanation) podStarting(pod *corev1.Pod) *Headline {
-	if isReady(pod) || e.Now.Sub(pod.CreationTimestamp.Time) >= podStartDelay || len(e.recentRestarts(pod)) > 0 {
+	if nodeplan.IsReady(pod) || e.Now.Sub(pod.CreationTimestamp.Time) >= podStartDelay || len(e.recentRestarts(pod)) > 0 {
 		return nil
 	}
 	return &Headline{Summary: "In progress: pod " + pod.Name + " is starting", Reason: formatReadiness(pod)}
@@ -69,12 +72,6 @@ func (e *Explanation) recentRestarts(pod *corev1.Pod) (restarts []string) {
 		}
 	}
 	return restarts
-}
-
-func isReady(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
 }
 
 func formatReadiness(pod *corev1.Pod) string {

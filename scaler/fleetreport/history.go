@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
+	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/record"
@@ -42,7 +42,7 @@ func (r Reader) Charts(ctx context.Context, result *v1alpha1.FleetReport, m Meas
 			if err != nil {
 				return nil, err
 			}
-			from := slices.MaxFunc([]time.Time{result.Spec.From.Time, created}, time.Time.Compare)
+			from := timeutil.Later(result.Spec.From.Time, created)
 			for j := range all {
 				charts = append(charts, report.ChartOf(&all[j], from, result.Spec.To.Time))
 			}

@@ -9,7 +9,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/robfig/cron/v3"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -188,7 +187,7 @@ func (w *Writer) prune(ctx context.Context) error {
 	slices.Sort(names)
 	for _, name := range names[:max(0, len(names)-w.Options.Keep)] {
 		old := &v1alpha1.FleetReport{ObjectMeta: metav1.ObjectMeta{Namespace: w.Lease.GetNamespace(), Name: name}}
-		if err := w.Client.Delete(ctx, old); !apierrors.IsNotFound(err) && err != nil {
+		if err := w.Client.Delete(ctx, old); client.IgnoreNotFound(err) != nil {
 			return fmt.Errorf("deleting the old report %s: %w", name, err)
 		}
 	}

@@ -42,8 +42,7 @@ func (s *Sender) post(ctx context.Context, d *delivery) attempt {
 
 // withoutURL returns the error's message without the URL, which may contain a secret.
 func withoutURL(err error) string {
-	var urlErr *url.Error
-	if errors.As(err, &urlErr) {
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
 		err = urlErr.Err
 	}
 	return err.Error()

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -63,15 +64,11 @@ func (s *server) targets(w http.ResponseWriter, r *http.Request) {
 func activeTarget(v *coordinator.View, i int) targetJSON {
 	t, place := &v.Set.Targets[i], v.Place(i)
 	a := targetJSON{
-		Discovered: t.Discovered().Map(), Labels: map[string]string{}, Pool: t.Job.JobName, URL: t.URL(), GlobalURL: t.URL(), Health: wire.Unknown,
+		Discovered: t.Discovered().Map(), Labels: t.Labels.Map(), Pool: t.Job.JobName, URL: t.URL(), GlobalURL: t.URL(), Health: wire.Unknown,
 		Interval: t.Labels.Get(model.ScrapeIntervalLabel), Timeout: t.Labels.Get(model.ScrapeTimeoutLabel),
 		Stage: place.Stage, Series: int64(v.Loads[i].Series),
 	}
-	for name, value := range t.Labels.Map() {
-		if !strings.HasPrefix(name, model.ReservedLabelPrefix) {
-			a.Labels[name] = value
-		}
-	}
+	maps.DeleteFunc(a.Labels, func(name, _ string) bool { return strings.HasPrefix(name, model.ReservedLabelPrefix) })
 	if place.Shard != nil {
 		a.Shard = place.Shard.Name
 	}

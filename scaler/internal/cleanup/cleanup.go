@@ -70,7 +70,7 @@ func componentsOf(cs client.Object) sets.Set[types.UID] {
 
 // reconciler wraps clean so that it runs only in the default shard, and not in a terminating namespace, whose
 // RoleBindings may be gone already.
-func (c *cleaner) reconciler(clean func(ctx context.Context, namespace string) error) reconcile.Func {
+func (c *cleaner) reconciler(clean func(context.Context, *corev1.Namespace) error) reconcile.Func {
 	return func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 		if !shard.From(ctx).IsDefault() {
 			return reconcile.Result{}, nil
@@ -79,24 +79,22 @@ func (c *cleaner) reconciler(clean func(ctx context.Context, namespace string) e
 		if err := c.client.Get(ctx, request.NamespacedName, &ns); err != nil || ns.DeletionTimestamp != nil {
 			return reconcile.Result{}, client.IgnoreNotFound(err)
 		}
-		return reconcile.Result{}, client.IgnoreNotFound(clean(ctx, request.Name))
+		return reconcile.Result{}, client.IgnoreNotFound(clean(ctx, &ns))
 	}
 }
 
 // removeSizes deletes the namespace's size annotations that no component uses, and maintains the label by which the
 // admission policy selects the namespace. Running pods keep their sizes.
-func (c *cleaner) removeSizes(ctx context.Context, namespace string) error {
-	var before corev1.Namespace
-	err := c.client.Get(ctx, client.ObjectKey{Name: namespace}, &before)
-	if err != nil || len(before.Annotations) == 0 { // The cache keeps only size annotations.
-		return err
+func (c *cleaner) removeSizes(ctx context.Context, ns *corev1.Namespace) error {
+	if len(ns.Annotations) == 0 { // The cache keeps only size annotations.
+		return nil
 	}
-	keep, err := c.targets.StoredKeys(ctx, &before)
+	keep, err := c.targets.StoredKeys(ctx, ns)
 	if err != nil {
 		return err
 	}
 	obsolete := map[string]any{}
-	for key := range before.Annotations {
+	for key := range ns.Annotations {
 		if podresize.IsStoredSize(key) && !keep.Has(key) {
 			obsolete[key] = nil
 		}
@@ -105,23 +103,23 @@ func (c *cleaner) removeSizes(ctx context.Context, namespace string) error {
 	if len(keep) > 0 {
 		label = new("true")
 	}
-	if len(obsolete) == 0 && (label == nil || before.Labels[podresize.WorkloadsLabel] == *label) {
+	if len(obsolete) == 0 && (label == nil || ns.Labels[podresize.WorkloadsLabel] == *label) {
 		return nil
 	}
 	// A patch computed from the trimmed object would remove all other annotations together with the last size.
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{
-		"resourceVersion": before.ResourceVersion, "annotations": obsolete, "labels": map[string]any{podresize.WorkloadsLabel: label},
+		"resourceVersion": ns.ResourceVersion, "annotations": obsolete, "labels": map[string]any{podresize.WorkloadsLabel: label},
 	}})
 	if err != nil {
 		return err
 	}
-	return c.client.Patch(ctx, &before, client.RawPatch(types.MergePatchType, patch))
+	return c.client.Patch(ctx, ns, client.RawPatch(types.MergePatchType, patch))
 }
 
 // endBoosts ends the CPU boosts in a namespace that no ClusterScaler lists in its status.
-func (c *cleaner) endBoosts(ctx context.Context, namespace string) error {
+func (c *cleaner) endBoosts(ctx context.Context, ns *corev1.Namespace) error {
 	var pods corev1.PodList
-	err := c.client.List(ctx, &pods, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	err := c.client.List(ctx, &pods, client.InNamespace(ns.Name), client.UnsafeDisableDeepCopy)
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		if pod.Labels[v1alpha1.FleetLabel] != "" || auxiliary.BackupOf(pod.Labels) != "" {

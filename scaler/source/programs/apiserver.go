@@ -158,9 +158,8 @@ func webhooksOf(r *exposition.Rates) []model.Webhook {
 	latencies := r.Latencies(webhooks, true)
 	var all []model.Webhook
 	for _, name := range slices.Sorted(maps.Keys(latencies)) {
-		if l := latencies[name]; l.Count > 0 {
-			all = append(all, model.Webhook{Name: name, Calls: l.Count, Latency: l, Rejected: rejected[name]})
-		}
+		l := latencies[name]
+		all = append(all, model.Webhook{Name: name, Calls: l.Count, Latency: l, Rejected: rejected[name]})
 	}
 	return all
 }
