@@ -68,19 +68,19 @@ func (s *Sidecar) reload(ctx context.Context) bool {
 func (s *Sidecar) syncGenerated() bool {
 	s.lock.Lock()
 	err := s.applySettings()
-	d := syncInput{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.snapshot.server.Ready}
+	input := syncInput{assignment: s.assignment, mainJobs: s.jobs, serverReady: s.snapshot.server.Ready}
 	s.lock.Unlock()
-	d.entries = s.index.Generated(s.settings.Patterns)
+	input.entries = s.index.Generated(s.settings.Patterns)
 	if !s.settings.GlobalSampleLimit {
-		d.sampleLimit = d.assignment.SampleLimit
+		input.sampleLimit = input.assignment.SampleLimit
 	}
-	changed, failed := s.generated.sync(d)
+	changed, syncErr := s.generated.sync(input)
 	jobs := s.generated.jobs()
 
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	problem := ""
-	if err := cmp.Or(err, failed); err != nil {
+	if err := cmp.Or(err, syncErr); err != nil {
 		problem = err.Error()
 	}
 	if problem != "" && problem != s.generatedProblem {

@@ -189,15 +189,15 @@ func (s *server) reload(ctx context.Context) error {
 	if err == nil && stateFromMetrics(before).Kind == "vmagent" {
 		return s.awaitVMAgentReload(ctx, before)
 	}
-	var code *statusError
-	if !errors.As(err, &code) {
+	var statusErr *statusError
+	if !errors.As(err, &statusErr) {
 		return err
 	}
-	switch code.code {
+	switch statusErr.code {
 	case http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotFound:
 		return errors.New("the reload endpoint is disabled; start Prometheus with --web.enable-lifecycle")
 	case http.StatusInternalServerError:
-		return fmt.Errorf("%w: %s", errRefused, config.Redact(code.text))
+		return fmt.Errorf("%w: %s", errRefused, config.Redact(statusErr.text))
 	}
 	return err
 }

@@ -49,15 +49,15 @@ func targetsFromStatus(s *v1alpha1.WorkloadProfileStatus) containerTargets {
 }
 
 func (h *history) recordPublished(recs []containerRecommendation) {
-	for _, a := range recs {
-		h.published[a.container] = [model.Resources]float64{a.byResource[model.CPU].Target, a.byResource[model.Memory].Target}
+	for _, rec := range recs {
+		h.published[rec.container] = [model.Resources]float64{rec.byResource[model.CPU].Target, rec.byResource[model.Memory].Target}
 	}
 }
 
 func (h *history) targetsChanged(recs []containerRecommendation) bool {
-	for _, a := range recs {
-		for r, l := range a.byResource {
-			if l.Target != h.published[a.container][r] {
+	for _, rec := range recs {
+		for r, bounded := range rec.byResource {
+			if bounded.Target != h.published[rec.container][r] {
 				return true
 			}
 		}
@@ -75,7 +75,7 @@ const (
 func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.Time, recs []containerRecommendation) bool {
 	for i := range s.Containers {
 		stored := &s.Containers[i]
-		if !slices.ContainsFunc(recs, func(a containerRecommendation) bool { return a.container == stored.Name }) {
+		if !slices.ContainsFunc(recs, func(rec containerRecommendation) bool { return rec.container == stored.Name }) {
 			continue
 		}
 		c := h.containers[stored.Name]
@@ -113,30 +113,30 @@ func toQuantity(r model.Resource, n float64) *resource.Quantity {
 	return resource.NewQuantity(int64(math.Ceil(n)), resource.BinarySI)
 }
 
-func reasonFor(l estimator.BoundedRecommendation) string {
-	return strings.Join(append([]string{l.Reason}, l.Why...), "; ")
+func reasonFor(bounded estimator.BoundedRecommendation) string {
+	return strings.Join(append([]string{bounded.Reason}, bounded.Why...), "; ")
 }
 
 // recommendedSize applies a recommendation to a container's resources. Limits keep their ratio and unset resources stay unset,
 // which preserves the QoS class. The OOM floor raises the request only if there is no higher limit.
-func recommendedSize(current corev1.ResourceRequirements, a containerRecommendation) (size v1alpha1.Size) {
+func recommendedSize(current corev1.ResourceRequirements, rec containerRecommendation) (size v1alpha1.Size) {
 	for r, name := range map[model.Resource]corev1.ResourceName{model.CPU: corev1.ResourceCPU, model.Memory: corev1.ResourceMemory} {
-		l := a.byResource[r]
+		bounded := rec.byResource[r]
 		request, requested := current.Requests[name]
 		limit, limited := current.Limits[name]
-		if l.Target == 0 || !requested && !limited {
+		if bounded.Target == 0 || !requested && !limited {
 			continue
 		}
-		limitRatio, base := 1.0, l.Target // The request defaults to the limit.
+		limitRatio, base := 1.0, bounded.Target // The request defaults to the limit.
 		if requested && limited && !request.IsZero() {
 			limitRatio = max(1, fromQuantity(r, &limit)/fromQuantity(r, &request))
 		}
-		if limitRatio > 1 && l.Usual > 0 {
-			base = min(l.Usual, l.Target)
+		if limitRatio > 1 && bounded.Usual > 0 {
+			base = min(bounded.Usual, bounded.Target)
 		}
 		setQuantity(&size.Requests, r, toQuantity(r, base))
 		if limited {
-			setQuantity(&size.Limits, r, toQuantity(r, max(l.Target, base*limitRatio)))
+			setQuantity(&size.Limits, r, toQuantity(r, max(bounded.Target, base*limitRatio)))
 		}
 	}
 	return size

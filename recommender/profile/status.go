@@ -93,8 +93,8 @@ func (r *Recommender) chooseAlgorithm(p *v1alpha1.WorkloadProfile, t target) alg
 	if name == "" {
 		return algorithmChoice{algorithm: fallback, targetExceedance: exceedance}
 	}
-	if a, ok := estimator.Named(name); ok {
-		return algorithmChoice{algorithm: a, targetExceedance: exceedance}
+	if algorithm, ok := estimator.Named(name); ok {
+		return algorithmChoice{algorithm: algorithm, targetExceedance: exceedance}
 	}
 	return algorithmChoice{fallback, exceedance, fmt.Sprintf("%s specifies unknown algorithm %q; use one of %s; "+
 		"until then, %s is used and recommendations are not decreased",
@@ -149,10 +149,10 @@ func readiness(t target, recs []containerRecommendation) metav1.Condition {
 		return conditions.IsNot(v1alpha1.ReadyCondition, t.fault.reason, t.fault.message)
 	}
 	var missing []string
-	for _, a := range recs {
-		for resource, l := range a.byResource {
-			if l.Target == 0 {
-				missing = append(missing, a.container+" "+model.Resource(resource).String())
+	for _, rec := range recs {
+		for resource, bounded := range rec.byResource {
+			if bounded.Target == 0 {
+				missing = append(missing, rec.container+" "+model.Resource(resource).String())
 			}
 		}
 	}

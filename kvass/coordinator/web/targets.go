@@ -44,10 +44,10 @@ type targetJSON struct {
 // targets serves /api/v1/targets. It supports the filters scrapePool, shard and state.
 func (s *server) targets(w http.ResponseWriter, r *http.Request) {
 	v := s.View()
-	a := targetsResponse{Status: "success"}
-	a.Data.Active, a.Data.Dropped, a.Data.Counts = []targetJSON{}, []struct{}{}, map[string]int{}
+	response := targetsResponse{Status: "success"}
+	response.Data.Active, response.Data.Dropped, response.Data.Counts = []targetJSON{}, []struct{}{}, map[string]int{}
 	for _, j := range v.Set.Jobs {
-		a.Data.Counts[j.Name] = j.Dropped
+		response.Data.Counts[j.Name] = j.Dropped
 	}
 	pool, shard := r.FormValue("scrapePool"), r.FormValue("shard")
 	for i := range v.Set.Targets {
@@ -55,10 +55,10 @@ func (s *server) targets(w http.ResponseWriter, r *http.Request) {
 			continue
 		}
 		if shard == "" || v.On[i] != assign.None && v.Shards[v.On[i]].Name == shard {
-			a.Data.Active = append(a.Data.Active, activeTarget(v, i))
+			response.Data.Active = append(response.Data.Active, activeTarget(v, i))
 		}
 	}
-	writeJSON(w, a)
+	writeJSON(w, response)
 }
 
 func activeTarget(v *coordinator.View, i int) targetJSON {
