@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/internal/format/timeutil"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // awakeSince returns when the oldest of the target's unfinished pods started, and false if it has none. It checks pods
@@ -12,7 +12,7 @@ import (
 func (t target) awakeSince(now time.Time) (since time.Time, awake bool) {
 	since = now
 	for _, pod := range t.pods {
-		if podresize.Finished(pod) {
+		if nodefit.IsFinished(pod) {
 			continue
 		}
 		awake = true

@@ -8,8 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/metapilot/metapilot/internal/node/nodeplan"
-	"github.com/metapilot/metapilot/internal/sizing/podresize"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 const (
@@ -24,7 +23,7 @@ func (e *Explanation) eachPod(check func(*corev1.Pod) *Headline) func() *Headlin
 	return func() *Headline {
 		for i := range e.Pods {
 			pod := &e.Pods[i]
-			if pod.DeletionTimestamp != nil || podresize.Finished(pod) {
+			if pod.DeletionTimestamp != nil || nodefit.IsFinished(pod) {
 				continue
 			}
 			if h := check(pod); h != nil {
@@ -36,14 +35,14 @@ func (e *Explanation) eachPod(check func(*corev1.Pod) *Headline) func() *Headlin
 }
 
 func (e *Explanation) podNotReady(pod *corev1.Pod) *Headline {
-	if nodeplan.IsReady(pod) || e.podStarting(pod) != nil {
+	if nodefit.IsPodReady(pod) || e.podStarting(pod) != nil {
 		return nil
 	}
 	return e.podHeadline("Not ready: pod "+pod.Name, pod)
 }
 
 func (e *Explanation) podStarting(pod *corev1.Pod) *Headline {
-	if nodeplan.IsReady(pod) || e.Now.Sub(pod.CreationTimestamp.Time) >= podStartDelay || len(e.recentRestarts(pod)) > 0 {
+	if nodefit.IsPodReady(pod) || e.Now.Sub(pod.CreationTimestamp.Time) >= podStartDelay || len(e.recentRestarts(pod)) > 0 {
 		return nil
 	}
 	return &Headline{Summary: "In progress: pod " + pod.Name + " is starting", Reason: formatReadiness(pod)}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/format/timeutil"
 	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/recommender/source"
@@ -96,7 +95,10 @@ func (s *Source) History(ctx context.Context, namespace string, from, to time.Ti
 		start = start.Add(step)
 	}
 	for ; !start.After(to); start = start.Add(maxQueryRange) {
-		end := timeutil.Earlier(start.Add(maxQueryRange-step), to.Truncate(step))
+		end := start.Add(maxQueryRange - step)
+		if end.After(to) {
+			end = to.Truncate(step)
+		}
 		for r := range model.Resources {
 			all.add(s.queryRange(ctx, r, namespace, start, end))
 		}

@@ -63,7 +63,7 @@ func (h *history) last() uint32 {
 	if h.size == 0 {
 		return 0
 	}
-	return h.at(int(h.size) - 1).at
+	return h.ring[(h.next+maxSamples-1)%maxSamples].at
 }
 
 // since returns a copy of the samples after start, oldest first. A nil history has none.
