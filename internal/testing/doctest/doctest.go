@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 var (
@@ -27,9 +29,7 @@ type Row struct {
 func docs(t testing.TB) fs.FS {
 	t.Helper()
 	dir, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "docs", "reference")); err == nil {
 			return os.DirFS(filepath.Join(dir, "docs"))
@@ -43,9 +43,7 @@ func docs(t testing.TB) fs.FS {
 func Section(t testing.TB, page, heading string) string {
 	t.Helper()
 	raw, err := fs.ReadFile(docs(t), page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	_, text, found := strings.Cut("\n"+string(raw), "\n"+heading+"\n")
 	if !found {
 		t.Fatalf("docs/%s has no heading %q", page, heading)
@@ -79,15 +77,11 @@ func Manifests(t testing.TB, kind string) []string {
 	t.Helper()
 	files := docs(t)
 	pages, err := fs.Glob(files, "*/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	var manifests []string
 	for _, page := range pages {
 		raw, err := fs.ReadFile(files, page)
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, err)
 		for _, block := range yamlBlock.FindAllStringSubmatch(string(raw), -1) {
 			for document := range strings.SplitSeq(block[1], "\n---\n") {
 				if strings.Contains("\n"+document, "\napiVersion: metapilot.io/v1alpha1\nkind: "+kind+"\n") {

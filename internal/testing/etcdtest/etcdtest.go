@@ -53,9 +53,8 @@ func New(t testing.TB, o Options) *Cluster {
 	c := &Cluster{t: t, options: o}
 	if o.TLS {
 		var err error
-		if c.CA, err = pki.NewAuthority("etcd", time.Now(), 24*time.Hour); err != nil {
-			t.Fatal(err)
-		}
+		c.CA, err = pki.NewAuthority("etcd", time.Now(), 24*time.Hour)
+		require.NoError(t, err)
 		c.serverDir, _ = IssueDir(t, c.CA, "127.0.0.1", "localhost")
 		c.CredentialsDir, c.ClientPair = IssueDir(t, c.CA)
 	}
@@ -120,9 +119,7 @@ func (c *Cluster) Client(endpoints ...string) *clientv3.Client {
 		endpoints = c.Endpoints()
 	}
 	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: c.TLSConfig(), Logger: zap.NewNop()})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	require.NoError(c.t, err)
 	c.t.Cleanup(func() { client.Close() })
 	return client
 }
@@ -144,9 +141,7 @@ func Binary(t testing.TB, name string) string {
 		return filepath.Join(dir, name)
 	}
 	start, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	for dir := start; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		path := filepath.Join(dir, "bin", "assets", name)
 		if _, err := os.Stat(path); err == nil {

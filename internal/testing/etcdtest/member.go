@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // Member is one etcd process. It keeps its ports and data directory over restarts.
@@ -56,16 +58,12 @@ func (m *Member) Start(flags ...string) {
 		t.Fatalf("%s is already running", m.Name)
 	}
 	log, err := os.OpenFile(m.logPath, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer log.Close()
 	cmd := exec.Command(cmp.Or(m.cluster.options.Binary, Etcd(t, Version(t))), append(m.flags(), flags...)...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, cmd.Start())
 	exited := make(chan struct{})
 	m.process, m.exited = cmd.Process, exited
 	go func() {
@@ -142,9 +140,7 @@ func (m *Member) end(signal syscall.Signal) {
 // Wipe kills the member and deletes its data.
 func (m *Member) Wipe() {
 	m.Kill()
-	if err := os.RemoveAll(m.DataDir); err != nil {
-		m.cluster.t.Fatal(err)
-	}
+	require.NoError(m.cluster.t, os.RemoveAll(m.DataDir))
 }
 
 // Log returns the output of all runs.
@@ -158,9 +154,7 @@ func (m *Member) Log() string {
 func Address(t testing.TB) string {
 	t.Helper()
 	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	t.Cleanup(func() { syscall.Close(socket) })
 	var port int
 	for range 100 { // Below the ephemeral range, from which envtest picks ports that it binds only later.
@@ -171,9 +165,7 @@ func Address(t testing.TB) string {
 		}
 	}
 	// The option is set after the bind, which could otherwise share a port that another test has reserved.
-	if err := errors.Join(err, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1))
 	return fmt.Sprint("127.0.0.1:", port)
 }
 

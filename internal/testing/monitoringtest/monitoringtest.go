@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/metapilot/metapilot/internal/testing/doctest"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // query is a PromQL expression with its legend or annotations.
@@ -79,12 +80,8 @@ func checkReference(t *testing.T, program string, known map[string][]string) {
 func read(t *testing.T, folder, file string, unmarshal func([]byte, any) error, into any) {
 	t.Helper()
 	raw, err := os.ReadFile(filepath.Join("../../charts/metapilot", folder, file))
-	if err == nil {
-		err = unmarshal(raw, into)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
+	require.NoError(t, unmarshal(raw, into))
 }
 
 func alerts(t *testing.T, program string) (all []query) {

@@ -13,6 +13,8 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // RenderChart renders the chart against the API server, as helm upgrade does, and returns its files.
@@ -40,18 +42,13 @@ func RenderChart(dir string, config *rest.Config, kubernetes, sizingPolicy strin
 func Install(t *testing.T, dir string, c client.Client, config *rest.Config) string {
 	t.Helper()
 	files, err := RenderChart(dir, config, "v1.36.3", "auto")
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	policy := files["metapilot/templates/sizing-policy.yaml"]
 	for document := range strings.SplitSeq(policy, "\n---\n") {
 		object := &unstructured.Unstructured{}
-		if err = yaml.Unmarshal([]byte(document), &object.Object); err == nil {
-			err = c.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("test"), client.ForceOwnership)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, yaml.Unmarshal([]byte(document), &object.Object))
+		err = c.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(object), client.FieldOwner("test"), client.ForceOwnership)
+		require.NoError(t, err)
 	}
 	return policy
 }

@@ -18,6 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
+
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // assetsVariable is envtest's variable for overriding the directory of the binaries.
@@ -48,9 +50,7 @@ func Start(t testing.TB, o Options) *Env {
 	t.Helper()
 	setLogger()
 	folder, err := assets()
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	env := &Env{Environment: envtest.Environment{
 		BinaryAssetsDirectory: folder, CRDDirectoryPaths: o.CRDs, ErrorIfCRDPathMissing: true,
 		ControlPlaneStartTimeout: timeout, ControlPlaneStopTimeout: timeout,
@@ -125,9 +125,7 @@ func (env *Env) startControllerManager(t testing.TB, folder string) {
 // kubeconfig writes the administrator's kubeconfig.
 func (env *Env) kubeconfig(t testing.TB) string {
 	path := filepath.Join(t.TempDir(), "kubeconfig")
-	if err := os.WriteFile(path, env.KubeConfig, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, os.WriteFile(path, env.KubeConfig, 0o600))
 	return path
 }
 

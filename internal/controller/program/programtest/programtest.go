@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/internal/controller/program"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 var rewrite = flag.Bool("rewrite", false, "update docs/reference/flags.md")
@@ -35,22 +36,14 @@ func CheckFlagReference(t *testing.T, flags *pflag.FlagSet) {
 	})
 
 	file, err := os.Open(page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	defer file.Close()
-	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX); err != nil { // Packages are tested in parallel.
-		t.Fatal(err)
-	}
+	require.NoError(t, syscall.Flock(int(file.Fd()), syscall.LOCK_EX)) // Packages are tested in parallel.
 	content, err := io.ReadAll(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	want := withSection(withSection(string(content), "All controllers", table(common)), flags.Name(), table(own))
 	if *rewrite {
-		if err := os.WriteFile(page, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		require.NoError(t, os.WriteFile(page, []byte(want), 0o644))
 	} else if diff := cmp.Diff(string(content), want); diff != "" {
 		t.Errorf("%s is out of date; run this test with -rewrite:\n%s", page, diff)
 	}
