@@ -142,7 +142,7 @@ func (s *boundSearch) add(b *simulate.Bound) {
 // skipMixedBounds drops bounds whose value differs between the tenants of a cell. A proposal applies to all of them,
 // so it would overwrite the differences.
 func (s *boundSearch) skipMixedBounds() {
-	for _, cell := range slices.Sorted(maps.Keys(s.blocking)) {
+	for _, cell := range sortedKeys(s.blocking) {
 		s.blocking[cell] = slices.DeleteFunc(s.blocking[cell], func(b proposal.Bound) bool {
 			mixed := len(s.values[boundKey{cell, b.Component, b.Which, b.Resource}]) > 1
 			if mixed {

@@ -2,7 +2,6 @@ package forecast
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
@@ -55,7 +54,7 @@ func regionNames(revisions ...[]gitops.Cell) []string {
 		names[c.Region] = true
 	}
 	delete(names, "")
-	return slices.Sorted(maps.Keys(names))
+	return sortedKeys(names)
 }
 
 // regionConflicts returns, for each region, the regions that cannot share its meta cluster: those that define one of

@@ -85,12 +85,12 @@ func (f *comparison) replaySnapshots(ctx context.Context) error {
 			f.report.Red = append(f.report.Red, fmt.Sprintf("%s: %v", replay.path, err))
 		}
 	}
-	f.reportMissingSnapshots(f.files)
+	f.reportMissingSnapshots()
 	return nil
 }
 
 // reportMissingSnapshots lists the ClusterScalers that the change affects but no snapshot contains.
-func (f *comparison) reportMissingSnapshots(files []snapshotFile) {
+func (f *comparison) reportMissingSnapshots() {
 	changed := namespacesWithPolicyChanges(f.before, f.after)
 	missing := map[string][]string{} // By region.
 	for i := range f.before.Scalers {
@@ -103,7 +103,7 @@ func (f *comparison) reportMissingSnapshots(files []snapshotFile) {
 	for region, names := range missing {
 		note := fmt.Sprintf("sizes in region %s are not forecast, because it has no snapshot; run metapilot snapshot -o %s",
 			region, path.Join(f.Folder, region+snapshotExtension))
-		if slices.ContainsFunc(files, func(s snapshotFile) bool { return s.covers(region) }) {
+		if slices.ContainsFunc(f.files, func(s snapshotFile) bool { return s.covers(region) }) {
 			note = fmt.Sprintf("sizes are not forecast for %s in region %s that no snapshot contains: %s",
 				render.Count(len(names), "ClusterScaler"), region, abbreviate(names))
 		}

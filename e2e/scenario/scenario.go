@@ -23,6 +23,8 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // needed to load images into nodes
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/internal/sleep"
 	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
@@ -151,10 +153,8 @@ func (s *Scenario) Eventually(what string, limit time.Duration, ready func(conte
 		if ctx.Err() == nil {
 			last = why
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, timeout.Scale(200*time.Millisecond)) != nil {
 			s.Fatalf("%s: not within %s; last seen: %s", what, limit, last)
-		case <-time.After(timeout.Scale(200 * time.Millisecond)):
 		}
 	}
 }
@@ -179,14 +179,7 @@ func (s *Scenario) RunningPod(name string) (pod *corev1.Pod) {
 }
 
 // Ready reports whether the pod's Ready condition is true.
-func Ready(pod *corev1.Pod) bool {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodReady {
-			return c.Status == corev1.ConditionTrue
-		}
-	}
-	return false
-}
+func Ready(pod *corev1.Pod) bool { return nodefit.IsPodReady(pod) }
 
 // Main runs a suite. Without a meta cluster it exits at once, with instructions.
 func Main(m *testing.M) {

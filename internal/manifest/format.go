@@ -109,11 +109,8 @@ func checkTimeZone(name string) error {
 }
 
 func checkWindowSchedule(text string) error {
-	schedule, err := cronspec.Parse(text)
-	if err != nil {
-		return err
-	}
-	return cronspec.CheckFires(schedule, text)
+	_, err := cronspec.ParseIn(text, "UTC")
+	return err
 }
 
 // checkBackupSchedule also accepts descriptors such as @daily.

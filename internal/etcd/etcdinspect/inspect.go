@@ -129,7 +129,7 @@ func (c *collection) collectFromMembers(ctx context.Context, d *check.Data, inpu
 	}
 	switch {
 	case inputs.Has(check.WritesInput):
-		d.Writes = c.sampleWrites(ctx, c.Window)
+		d.Writes = c.sampleWrites(ctx)
 	case inputs.Has(check.MetricsInput | check.HashesInput):
 		_ = sleep.For(ctx, c.Window)
 	}

@@ -104,12 +104,12 @@ func shorten(key string, limit int) string {
 }
 
 // sampleWrites watches all keys from now on. It does not replay history, which would load the member.
-func (c *collection) sampleWrites(ctx context.Context, window time.Duration) check.Writes {
+func (c *collection) sampleWrites(ctx context.Context) check.Writes {
 	m := c.source()
 	if m == nil {
 		return check.Writes{Error: errNoMember.Error()}
 	}
-	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), requestTimeout+window)
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), requestTimeout+c.Window)
 	defer cancel()
 	responses := m.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
 	rates := map[string]float64{}
@@ -124,10 +124,10 @@ func (c *collection) sampleWrites(ctx context.Context, window time.Duration) che
 					describe(cmp.Or(response.Err(), ctx.Err(), error(context.Canceled)))}
 			}
 			if end == nil {
-				end = time.After(window)
+				end = time.After(c.Window)
 			}
 			for _, event := range response.Events {
-				rates[resourceIn(rates, string(event.Kv.Key), c.keyPrefix)] += 1 / window.Seconds()
+				rates[resourceIn(rates, string(event.Kv.Key), c.keyPrefix)] += 1 / c.Window.Seconds()
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -38,12 +39,7 @@ func More[N Integer](omitted N) string {
 }
 
 // OrDash returns the text, or a dash if it is empty.
-func OrDash(text string) string {
-	if text == "" {
-		return "-"
-	}
-	return text
-}
+func OrDash(text string) string { return cmp.Or(text, "-") }
 
 // Sanitize replaces line breaks, control characters and other unprintable characters with spaces.
 func Sanitize(text string) string {
