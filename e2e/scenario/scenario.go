@@ -130,10 +130,10 @@ func (s *Scenario) Kubectl(args ...string) string {
 // TryKubectl is like Kubectl, but returns the error.
 func (s *Scenario) TryKubectl(ctx context.Context, args ...string) (string, error) {
 	cmd := s.Cluster.Kubectl(ctx, append([]string{"--namespace", s.Namespace}, args...)...)
-	var out, problem bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &problem
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("%w: %s", err, problem.String())
+		return out.String(), fmt.Errorf("%w: %s", err, stderr.String())
 	}
 	return out.String(), nil
 }

@@ -28,11 +28,11 @@ type object struct {
 
 // HTML writes a self-contained page, without scripts or external resources.
 func HTML(out io.Writer, r *Report, l Limits) error {
-	s := pageData{Document: r.document(l), Errors: r.Red, Risks: r.risks(), Warnings: r.Warnings}
+	data := pageData{Document: r.document(l), Errors: r.Red, Risks: r.risks(), Warnings: r.Warnings}
 	for i := range r.Manifests {
-		s.Objects = append(s.Objects, objectOf(&r.Manifests[i]))
+		data.Objects = append(data.Objects, objectOf(&r.Manifests[i]))
 	}
-	return page.Execute(out, s)
+	return page.Execute(out, data)
 }
 
 func objectOf(m *Manifest) object {

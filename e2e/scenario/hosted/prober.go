@@ -48,11 +48,11 @@ func (p *Prober) writeAndRead(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	patch := fmt.Appendf(nil, `{"data":{"tries":"%d"}}`, p.tries)
-	maps := p.tc.API.CoreV1().ConfigMaps("default")
-	if _, err := maps.Patch(ctx, "probe", types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+	configMaps := p.tc.API.CoreV1().ConfigMaps("default")
+	if _, err := configMaps.Patch(ctx, "probe", types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 		return err
 	}
-	_, err := maps.Get(ctx, "probe", metav1.GetOptions{})
+	_, err := configMaps.Get(ctx, "probe", metav1.GetOptions{})
 	return err
 }
 

@@ -18,8 +18,8 @@ func Metapilot(ctx context.Context, s *scenario.Scenario, args ...string) (strin
 	s.Helper()
 	checkout, err := component.Checkout()
 	require.NoError(s, err)
-	controller := filepath.Join(checkout, "bin", "metapilot")
-	out, err := exec.CommandContext(ctx, controller, append([]string{"--kubeconfig", s.Cluster.Kubeconfig(), "-n", s.Namespace}, args...)...).CombinedOutput()
+	binary := filepath.Join(checkout, "bin", "metapilot")
+	out, err := exec.CommandContext(ctx, binary, append([]string{"--kubeconfig", s.Cluster.Kubeconfig(), "-n", s.Namespace}, args...)...).CombinedOutput()
 	return string(out), err
 }
 

@@ -31,7 +31,7 @@ const (
 	reviewTTL       = time.Minute
 	reviewTimeout   = 10 * time.Second
 	reviewCacheSize = 1024
-	// Tokens that have never been allowed cause at most this many reviews, so that strangers cannot load the API server.
+	// The rate limit for reviews of tokens that were never allowed, so that they cannot overload the API server.
 	reviewsPerSecond, reviewBurst = 5, 20
 	// knownTokenTTL is how long an allowed token stays exempt from that limit.
 	knownTokenTTL = time.Hour

@@ -136,7 +136,7 @@ func fromTemplate(owner client.Object, controller string, template *corev1.PodTe
 func addClaims(pod *corev1.Pod, claims []corev1.PersistentVolumeClaim) {
 	for i := range claims {
 		name := claims[i].Name
-		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(result corev1.Volume) bool { return result.Name == name })
+		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })
 		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
 			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + pod.Name},
 		}})

@@ -36,9 +36,9 @@ func resize(
 	}
 	// If admission turned the resize into a no-op, writing a record would only trigger another attempt.
 	if generation == 0 || generation != pod.Generation {
-		n := newResizeRecord(pod, container, granted.Limits.Memory().Value(), now)
-		n.Generation = generation
-		err = writeResizeRecord(ctx, c, pod, annotationOf(pod, container), n)
+		record := newResizeRecord(pod, container, granted.Limits.Memory().Value(), now)
+		record.Generation = generation
+		err = writeResizeRecord(ctx, c, pod, annotationOf(pod, container), record)
 	}
 	r := overridden(specLimit(pod, container), size, granted, now)
 	return generation, r, errors.Join(err, recordRefusal(ctx, c, pod, container, r))
@@ -58,12 +58,12 @@ func overridden(limitBefore int64, size, granted corev1.ResourceRequirements, no
 }
 
 // writeResizeRecord retries and ignores cancellation, because the record cannot be reconstructed later.
-func writeResizeRecord(ctx context.Context, c client.Client, pod *corev1.Pod, key string, n resizeRecord) error {
+func writeResizeRecord(ctx context.Context, c client.Client, pod *corev1.Pod, key string, record resizeRecord) error {
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	var err error
 	waitErr := wait.ExponentialBackoffWithContext(bounded, retry.DefaultBackoff, func(ctx context.Context) (bool, error) {
-		err = annotate(ctx, c, pod, key, n.String())
+		err = annotate(ctx, c, pod, key, record.String())
 		return client.IgnoreNotFound(err) == nil, nil
 	})
 	return cmp.Or(err, waitErr) // retry.OnError would report a timeout as success

@@ -32,15 +32,15 @@ type Sum struct {
 // Add counts a component with this many pods.
 func (s *Sum) Add(c *v1alpha1.ScaledComponent, pods int64) {
 	s.components++
-	now, least := c.Size.Requests, c.LeastRequests
+	current, least := c.Size.Requests, c.LeastRequests
 	if least.CPU != nil || least.Memory != nil {
 		s.measured++
 	}
-	if now.CPU != nil && least.CPU != nil {
-		s.MilliCPU += pods * max(0, now.CPU.MilliValue()-least.CPU.MilliValue())
+	if current.CPU != nil && least.CPU != nil {
+		s.MilliCPU += pods * max(0, current.CPU.MilliValue()-least.CPU.MilliValue())
 	}
-	if now.Memory != nil && least.Memory != nil {
-		s.Memory += pods * max(0, now.Memory.Value()-least.Memory.Value())
+	if current.Memory != nil && least.Memory != nil {
+		s.Memory += pods * max(0, current.Memory.Value()-least.Memory.Value())
 	}
 }
 
