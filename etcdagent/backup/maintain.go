@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
@@ -35,7 +36,7 @@ func (s *session) maintain(ctx context.Context) error {
 			err = s.auditIfDue(ctx)
 		}
 		switch {
-		case isStorageUnreachable(err):
+		case blob.IsUnreachable(err):
 			s.reportFailure(err)
 			delay = maxRetryDelay
 		case err != nil:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+	"k8s.io/utils/ptr"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -17,12 +18,7 @@ type metrics struct {
 func newMetrics(cluster string, status func() Status) *metrics {
 	m := &metrics{registry: prometheus.NewRegistry()}
 	factory := promauto.With(prometheus.WrapRegistererWith(prometheus.Labels{"etcd_cluster": cluster}, m.registry))
-	snapshot := func() agentapi.Snapshot {
-		if last := status().LastSnapshot; last != nil {
-			return *last
-		}
-		return agentapi.Snapshot{}
-	}
+	snapshot := func() agentapi.Snapshot { return ptr.Deref(status().LastSnapshot, agentapi.Snapshot{}) }
 	factory.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "metapilot_etcd_agent_backed_up_until_timestamp_seconds",
 		Help: "Time before which every acknowledged write is stored, or 0.",

@@ -50,12 +50,11 @@ func (a *Agent) runSession(ctx context.Context) error {
 	if err := s.recordMove(ctx); err != nil {
 		return err
 	}
-	mark, err := s.connect(ctx)
-	if err != nil {
+	if err := s.connect(ctx); err != nil {
 		return err
 	}
 	defer s.member.Close()
-	resume, err := s.admit(ctx, catalog, mark)
+	resume, err := s.admit(ctx, catalog, s.member.Initial)
 	if err != nil {
 		return err
 	}
@@ -136,16 +135,16 @@ func (s *session) foreignRemedy() string {
 }
 
 // connect tries each member once. It starts with the one after the last used, which may have caused the last failure.
-func (s *session) connect(ctx context.Context) (mark replica.Mark, err error) {
+func (s *session) connect(ctx context.Context) (err error) {
 	etcd := replica.Cluster{Next: s.nextEndpoint}
 	etcd.Endpoints, etcd.CredentialsDir = s.options.Endpoints, s.options.EtcdCredentialsDir
 	s.member, err = etcd.Connect(ctx)
 	s.nextEndpoint = etcd.Next + 1
 	if err != nil {
-		return mark, err
+		return err
 	}
 	s.origin = format.Origin{Owner: s.options.Owner, Cluster: s.options.Cluster, ClusterID: s.member.Initial.ClusterID}
-	return s.member.Initial, nil
+	return nil
 }
 
 // state returns the head and the manifest of its snapshot.

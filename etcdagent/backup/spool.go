@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
-	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 const (
@@ -104,7 +104,7 @@ func (s *session) uploadSpool(ctx context.Context, q *spool) error {
 	defer s.spooling.Store(false)
 	for u := range q.uploads {
 		err := s.storeUpload(uploadCtx, u)
-		for delay := minRetryDelay; isStorageUnreachable(err) && ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
+		for delay := minRetryDelay; blob.IsUnreachable(err) && ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
 			s.spooling.Store(true)
 			s.reportFailure(err)
 			_ = replica.Sleep(ctx, delay) // One more attempt follows if the session has ended.
@@ -118,10 +118,6 @@ func (s *session) uploadSpool(ctx context.Context, q *spool) error {
 		q.pending.Add(-1)
 	}
 	return nil
-}
-
-func isStorageUnreachable(err error) bool {
-	return err != nil && agentapi.AsRefusal(err).Reason == agentapi.ReasonStorageUnreachable
 }
 
 // storeUpload stores the upload's delta, or only a new head (the record of the backup's state) if nothing but the time

@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const (
@@ -87,10 +88,8 @@ func (e *eventBudgets) acquire(ctx context.Context, a *requestInfo, size int64) 
 	delay := e.reserve(a.usage.User, a.rules.ListBudget, max(size, minEventCost))
 	if delay <= eventWait {
 		a.usage.WaitSeconds = delay.Seconds()
-		select {
-		case <-time.After(delay):
+		if sleep.For(ctx, delay) == nil {
 			return nil
-		case <-ctx.Done():
 		}
 	}
 	return &rejection{"budget", "too many events are being written; the API gateway limits them", time.Second}

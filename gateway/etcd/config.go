@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/sleep"
 )
 
 const reloadInterval = time.Second
@@ -102,10 +103,8 @@ func (g *gateway) readConfigFile() ([]byte, error) {
 func (g *gateway) followConfigFile() {
 	var previous, offered []byte
 	for first := true; g.ConfigFile != ""; {
-		select {
-		case <-g.draining.Done():
+		if sleep.For(g.draining, reloadInterval) != nil {
 			return
-		case <-time.After(reloadInterval):
 		}
 		data, err := g.readConfigFile()
 		if bytes.Equal(data, previous) && (first || !bytes.Equal(data, offered)) {

@@ -69,7 +69,7 @@ func (g *gateway) metricsHandler() http.Handler {
 		}
 		fmt.Fprintln(w, "ok")
 	})
-	mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, g.status()) })
+	mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, http.StatusOK, g.status()) })
 	return mux
 }
 
@@ -78,10 +78,11 @@ func (g *gateway) receivePush(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		g.announceFirstPush()
 	}
-	writeJSON(w, g.status())
+	writeJSON(w, http.StatusOK, g.status())
 }
 
-func writeJSON(w http.ResponseWriter, value any) {
+func writeJSON(w http.ResponseWriter, code int, value any) {
 	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(code)
 	_ = json.NewEncoder(w).Encode(value) // It fails only if the client has gone.
 }

@@ -72,13 +72,11 @@ func newJSONAPI() (_ *jsonAPI, err error) {
 	return j, err
 }
 
-func (j *jsonAPI) close() { j.conn.Close() }
-
 func isInProcess(conn net.Conn) bool { return conn.LocalAddr().Network() == "bufconn" }
 
 func (j *jsonAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength > maxJSONBytes {
-		refuse(w, http.StatusRequestEntityTooLarge,
+		writeJSON(w, http.StatusRequestEntityTooLarge,
 			map[string]any{"code": codes.ResourceExhausted, "message": "etcd gateway: the request is larger than 16 MiB"})
 		return
 	}
@@ -138,17 +136,11 @@ func (g *gateway) forwardGet(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	response, err := g.router.Table().Home().Get(ctx, r.URL.RequestURI())
 	if err != nil {
-		refuse(w, http.StatusServiceUnavailable, map[string]any{"health": "false", "reason": "etcd gateway: " + err.Error()})
+		writeJSON(w, http.StatusServiceUnavailable, map[string]any{"health": "false", "reason": "etcd gateway: " + err.Error()})
 		return
 	}
 	defer response.Body.Close()
 	w.Header().Set("Content-Type", response.Header.Get("Content-Type"))
 	w.WriteHeader(response.StatusCode)
 	_, _ = io.Copy(w, response.Body) // Nothing can be reported after the status.
-}
-
-func refuse(w http.ResponseWriter, code int, body map[string]any) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(code)
-	writeJSON(w, body)
 }

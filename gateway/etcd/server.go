@@ -55,7 +55,7 @@ func (g *gateway) serve(ctx context.Context, tlsConfig *tls.Config) (err error) 
 	if g.json, err = newJSONAPI(); err != nil {
 		return err
 	}
-	defer g.json.close()
+	defer g.json.conn.Close()
 	listener, err := net.Listen("tcp", g.Listen)
 	if err != nil {
 		return fmt.Errorf("listening for clients: %w", err)

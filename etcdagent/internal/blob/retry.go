@@ -50,7 +50,7 @@ func (b *retryingBucket) retry(ctx context.Context, request func() error) error 
 		if b.responded.Load() {
 			timeout = outageTimeout
 		}
-		if err = b.classifyError(err); !isUnreachable(err) || time.Since(start) > timeout {
+		if err = b.classifyError(err); !IsUnreachable(err) || time.Since(start) > timeout {
 			return err
 		}
 		if sleep.For(ctx, delay/2+rand.N(delay)) != nil { //nolint:gosec // The jitter only spreads the requests of a fleet.
@@ -59,7 +59,8 @@ func (b *retryingBucket) retry(ctx context.Context, request func() error) error 
 	}
 }
 
-func isUnreachable(err error) bool {
+// IsUnreachable reports whether an error has the reason StorageUnreachable.
+func IsUnreachable(err error) bool {
 	refusal, ok := errors.AsType[*agentapi.Refusal](err)
 	return ok && refusal.Reason == agentapi.ReasonStorageUnreachable
 }

@@ -105,7 +105,7 @@ func compactRevision(tx *bolt.Tx) int64 {
 // ClusterVersion returns the version that all members supported, such as 3.6.0, or "" if the file does not record it.
 func ClusterVersion(path string) (version string, err error) {
 	err = transact(path, false, func(tx *bolt.Tx) error {
-		if cluster := tx.Bucket([]byte("cluster")); cluster != nil {
+		if cluster := tx.Bucket(clusterBucket); cluster != nil {
 			version = string(cluster.Get([]byte("clusterVersion")))
 		}
 		return nil

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"strings"
 
@@ -17,12 +18,7 @@ const maxFolders, maxLooseKeys = 64, 4
 type Pair struct{ From, To *mvccpb.KeyValue }
 
 // Key returns the key.
-func (p Pair) Key() []byte {
-	if p.From == nil {
-		return p.To.Key
-	}
-	return p.From.Key
-}
+func (p Pair) Key() []byte { return cmp.Or(p.From, p.To).Key }
 
 // Difference describes how the target's content differs, or is "". It ignores revisions.
 func (p Pair) Difference() string {
