@@ -135,7 +135,7 @@ func (s *session) compareDigest(ctx context.Context, digest hash.Hash) (historyR
 	if compacted, readErr := s.member.Compacted(ctx, s.head.Revision-1); compacted || readErr != nil {
 		return historyUnknown, errRestart
 	}
-	if !errors.Is(err, errComplete) && !errors.Is(err, replica.ErrCompacted) { // Or etcd never had it.
+	if !errors.Is(err, errComplete) && !errors.Is(err, replica.ErrCompacted) { // Here, ErrCompacted means etcd never had it.
 		return historyUnknown, err
 	}
 	return historyDiffers, nil

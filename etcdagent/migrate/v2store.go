@@ -194,7 +194,7 @@ func (s *v2Store) walk(ctx context.Context, keys replica.Scope, visit func(v2Nod
 		}
 		return d.Decode(new(json.RawMessage))
 	})
-	if _, named := errors.AsType[*agentapi.Refusal](err); err != nil && !named {
+	if _, classified := errors.AsType[*agentapi.Refusal](err); err != nil && !classified {
 		err = s.failed(err)
 	}
 	return index, err

@@ -19,8 +19,8 @@ const (
 	shortestWait = 50 * time.Millisecond
 	// An observed client timeout is remembered for clientTimeoutTTL, and is assumed to be at least minClientTimeout.
 	clientTimeoutTTL, minClientTimeout = time.Minute, time.Second
-	// A user may queue maxWaiting lists per resource, or only one once maxWaitingInAll lists are queued in total.
-	maxWaiting, maxWaitingInAll = 512, 2048
+	// A user may queue maxWaiting lists per resource, or only one once maxWaitingTotal lists are queued in total.
+	maxWaiting, maxWaitingTotal = 512, 2048
 )
 
 // budgets bound the memory that lists in flight take from etcd and the API server. A burst of large lists exhausts it
@@ -133,7 +133,7 @@ func (b *budgets) enqueue(c *reservation) time.Duration {
 	if c.continues { // Later pages of a paginated list go before new lists.
 		at = sort.Search(len(q.waiting), func(i int) bool { return !q.waiting[i].continues })
 	}
-	if at >= maxWaiting || at > 0 && b.waiters >= maxWaitingInAll {
+	if at >= maxWaiting || at > 0 && b.waiters >= maxWaitingTotal {
 		c.result <- errOverBudget
 		return budgetTimeout
 	}

@@ -49,7 +49,7 @@ func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		closeConnection(w, r)
 	}
 	if strings.HasPrefix(r.URL.Path, gatewayapi.PathPrefix) {
-		g.serveOwnPathTo(id, w, r)
+		g.authorizeAndServeOwnPath(id, w, r)
 		return
 	}
 	kind, target := classify(r)

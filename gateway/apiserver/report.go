@@ -12,8 +12,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 )
 
-// serveOwnPathTo serves the gateway's own paths. It authorizes by certificate, so it works with the API server down.
-func (g *Gateway) serveOwnPathTo(id *identity, w http.ResponseWriter, r *http.Request) {
+// authorizeAndServeOwnPath authorizes by certificate, so it works with the API server down.
+func (g *Gateway) authorizeAndServeOwnPath(id *identity, w http.ResponseWriter, r *http.Request) {
 	isReader := func(group string) bool { return group == "system:monitoring" || group == "system:masters" }
 	if r.URL.Path != gatewayapi.HealthPath && (id == nil || !slices.ContainsFunc(id.groups, isReader)) {
 		writeStatus(w, http.StatusForbidden, metav1.StatusReasonForbidden,

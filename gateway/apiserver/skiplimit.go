@@ -38,17 +38,17 @@ type fitKey struct {
 	rule    *rules.Rule
 }
 
-func remember(verdicts *lru.Cache, key any) { verdicts.Add(key, time.Now().Add(sizeCheckTTL)) }
+func recordSizeCheck(cache *lru.Cache, key any) { cache.Add(key, time.Now().Add(sizeCheckTTL)) }
 
-func remembers(verdicts *lru.Cache, key any) bool {
-	until, found := verdicts.Get(key)
+func hasSizeCheck(cache *lru.Cache, key any) bool {
+	until, found := cache.Get(key)
 	return found && time.Now().Before(until.(time.Time))
 }
 
 // skipLimit serves a paginated list whole from the watch cache, unless it exceeds the rule's bound.
 func (l *list) skipLimit(t http.RoundTripper, r *http.Request, rule *rules.Rule) (*http.Response, error) {
 	g := l.gateway
-	if key := (oversizeKey{l.shape(r).family, l.principal, rule}); !remembers(g.oversized, key) {
+	if key := (oversizeKey{l.shape(r).family, l.principal, rule}); !hasSizeCheck(g.oversized, key) {
 		response, err := l.fetchWhole(t, r, rule)
 		if err == nil {
 			g.metrics.resetLimit.Inc()
@@ -56,7 +56,7 @@ func (l *list) skipLimit(t http.RoundTripper, r *http.Request, rule *rules.Rule)
 			return response, nil
 		}
 		if errors.Is(err, errTooLarge) {
-			remember(g.oversized, key)
+			recordSizeCheck(g.oversized, key)
 		}
 		g.logRarely("SkipLimit fell back to pagination", "rule", rule.ID(), "resource", l.usage.Resource, "error", err)
 	}
@@ -71,7 +71,7 @@ func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, rule *rules.Rule
 	whole := l.fromCache(r)
 	whole.Header.Del("Accept-Encoding") // the bound is on the uncompressed size
 	key := fitKey{sha256.Sum256([]byte(whole.URL.RequestURI() + " " + whole.Header.Get("Accept"))), rule}
-	if !remembers(g.fitting, key) {
+	if !hasSizeCheck(g.fitting, key) {
 		if !l.hasSelector() && l.estimateSize(t, r) > bound {
 			return nil, errTooLarge
 		}
@@ -80,7 +80,7 @@ func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, rule *rules.Rule
 			return small, err
 		}
 		if size <= bound/2 { // It could double before it hits the bound.
-			remember(g.fitting, key)
+			recordSizeCheck(g.fitting, key)
 		}
 	}
 	response, err := t.RoundTrip(whole)
@@ -89,7 +89,7 @@ func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, rule *rules.Rule
 	}
 	response.Body = &boundedBody{ReadCloser: response.Body, left: bound, exceeded: func() {
 		g.fitting.Remove(key)
-		remember(g.oversized, oversizeKey{l.shape(r).family, l.principal, rule})
+		recordSizeCheck(g.oversized, oversizeKey{l.shape(r).family, l.principal, rule})
 		g.logRarely("SkipLimit aborted a list that has outgrown its bound", "rule", rule.ID(), "resource", l.usage.Resource)
 	}}
 	return response, nil
