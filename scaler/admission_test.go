@@ -94,7 +94,7 @@ func (w *world) carriesOutInVain(t *testing.T, tc *tenant, pod *corev1.Pod) {
 	t.Helper()
 	w.get(t, pod)
 	component := pod.Labels[v1alpha1.ComponentLabel]
-	_, err := podresize.Resize(t.Context(), w, pod, component, actuator.Requirements(actuator.Resources(tc.TenantCluster, component)), w.clock.Now())
+	_, _, err := podresize.Resize(t.Context(), w, pod, component, actuator.Requirements(actuator.Resources(tc.TenantCluster, component)), w.clock.Now())
 	must(t, err)
 }
 

@@ -59,7 +59,7 @@ func rescuesAuxiliaryComponents(t *testing.T, w *world) {
 	// Only the tunnel server needs a restart for its GOMEMLIMIT, and it gets that with kube-apiserver's pods.
 	for _, c := range []auxiliary.Component{gateway, tunnel} {
 		w.get(t, server)
-		_, err := podresize.Resize(t.Context(), w, server, c.Container, size("10m", "256Mi", "384Mi"), w.clock.Now())
+		_, _, err := podresize.Resize(t.Context(), w, server, c.Container, size("10m", "256Mi", "384Mi"), w.clock.Now())
 		must(t, err)
 	}
 	w.awaitDebt(t, tunnel.Name, "GOMEMLIMIT 200Mi")
@@ -112,7 +112,7 @@ func (w *world) serverWithSidecars(t *testing.T, tc *tenant, gateway, tunnel aux
 func (w *world) carriesOutFor(t *testing.T, tc *tenant, c auxiliary.Component, pod *corev1.Pod) {
 	t.Helper()
 	w.get(t, pod)
-	_, err := podresize.Resize(t.Context(), w, pod, c.Container, c.Size(tc.TenantCluster, c.InitialSize(nil)), w.clock.Now())
+	_, _, err := podresize.Resize(t.Context(), w, pod, c.Container, c.Size(tc.TenantCluster, c.InitialSize(nil)), w.clock.Now())
 	must(t, err)
 	w.runs(t, pod)
 }

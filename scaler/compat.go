@@ -54,7 +54,7 @@ func TenantOf(cs *v1alpha1.ClusterScaler) string { return target.TenantOf(cs) }
 
 // PartOf returns the static properties of one component of a ClusterScaler.
 func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
-	return Part(target.PartOf(cs, component))
+	return Part(target.PropertiesOf(cs, component))
 }
 
 // Older reports whether a was created before b, with the name as tie-breaker. Of two ClusterScalers with the same

@@ -580,7 +580,7 @@ func (w *world) carriesOut(t *testing.T, tc *tenant, pod *corev1.Pod) {
 	w.get(t, tc.TenantCluster)
 	w.get(t, pod)
 	component := pod.Labels[v1alpha1.ComponentLabel]
-	if _, err := podresize.Resize(t.Context(), w, pod, component, actuator.Requirements(actuator.Resources(tc.TenantCluster, component)), time.Now()); err != nil {
+	if _, _, err := podresize.Resize(t.Context(), w, pod, component, actuator.Requirements(actuator.Resources(tc.TenantCluster, component)), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	w.runs(t, pod)

@@ -112,11 +112,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		if err != nil {
 			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
 		}
-		return func(ctx context.Context) (reconcile.Result, error) { return r.finish(ctx, s) }
+		return func(ctx context.Context) (reconcile.Result, error) { return r.decideAndApply(ctx, s) }
 	})
 }
 
-func (r *Reconciler) finish(ctx context.Context, s *state) (reconcile.Result, error) {
+func (r *Reconciler) decideAndApply(ctx context.Context, s *state) (reconcile.Result, error) {
 	p := plan.Decide(s.Observed)
 	key, applied := client.ObjectKeyFromObject(s.Backup), agentrun.Digest(p.Agent, s.desired)
 	actErr := r.act(ctx, s, p)
@@ -124,11 +124,11 @@ func (r *Reconciler) finish(ctx context.Context, s *state) (reconcile.Result, er
 	if actErr != nil || reportErr != nil || p.Recheck < checkPeriod {
 		return agentrun.Result(p.Recheck, actErr, reportErr)
 	}
-	return prober.Rest(ctx, checkPeriod, func(ctx context.Context) bool { return r.isAtRest(ctx, key, applied) }), nil
+	return prober.PollWhileUnchanged(ctx, checkPeriod, func(ctx context.Context) bool { return r.pollAndReport(ctx, key, applied) }), nil
 }
 
-// isAtRest is the periodic check: it polls the agent and writes the status. It returns false to request a reconcile.
-func (r *Reconciler) isAtRest(ctx context.Context, key client.ObjectKey, applied string) bool {
+// pollAndReport is the periodic check: it polls the agent and writes the status. It returns false to request a reconcile.
+func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, applied string) bool {
 	backup, _ := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Client, key)
 	if backup == nil {
 		return false
@@ -150,7 +150,7 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p 
 		p.Conditions = agentrun.WriteFailed(actErr)
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
-	measure(after, p.Latest)
+	recordMetrics(after, p.Latest)
 	err := status.Report(ctx, r.Client, r.Recorder, before, after)
 	for _, warning := range []string{v1alpha1.DrillSucceededCondition, v1alpha1.HistoryIntactCondition} {
 		if err == nil && apimeta.IsStatusConditionFalse(after.Status.Conditions, warning) {
@@ -161,6 +161,6 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p 
 }
 
 func (r *Reconciler) forget(key client.ObjectKey) {
-	exported.Forget(key)
+	backupMetrics.Forget(key)
 	r.writes.Forget(key)
 }

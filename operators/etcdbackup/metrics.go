@@ -7,36 +7,36 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
-var exported gauges.Set
+var backupMetrics gauges.Set
 
 var (
-	backupReady = exported.Declare("metapilot_etcd_backup_ready",
+	backupReady = backupMetrics.Declare("metapilot_etcd_backup_ready",
 		"1 if the EtcdBackup is current, suspended or paused by hibernation, else 0.", "cluster")
-	backupSuspended = exported.Declare("metapilot_etcd_backup_suspended",
+	backupSuspended = backupMetrics.Declare("metapilot_etcd_backup_suspended",
 		"1 if the EtcdBackup is suspended, else 0.", "cluster")
-	backedUpUntil = exported.Declare("metapilot_etcd_backup_backed_up_until_timestamp_seconds",
+	backedUpUntil = backupMetrics.Declare("metapilot_etcd_backup_backed_up_until_timestamp_seconds",
 		"Time up to which all changes are stored, in Unix seconds. Refreshed every 30 seconds.", "cluster")
-	backupRevision = exported.Declare("metapilot_etcd_backup_revision",
+	backupRevision = backupMetrics.Declare("metapilot_etcd_backup_revision",
 		"Latest revision that can be restored.", "cluster")
-	historyLost = exported.Declare("metapilot_etcd_backup_history_lost",
+	historyLost = backupMetrics.Declare("metapilot_etcd_backup_history_lost",
 		"1 while the EtcdBackup's condition HistoryIntact is False; absent otherwise.", "cluster")
-	snapshotTime = exported.Declare("metapilot_etcd_backup_last_snapshot_timestamp_seconds",
+	snapshotTime = backupMetrics.Declare("metapilot_etcd_backup_last_snapshot_timestamp_seconds",
 		"Time of the latest full snapshot, in Unix seconds.", "cluster")
-	snapshotSize = exported.Declare("metapilot_etcd_backup_last_snapshot_bytes",
+	snapshotSize = backupMetrics.Declare("metapilot_etcd_backup_last_snapshot_bytes",
 		"Stored size of the latest full snapshot, in bytes.", "cluster")
-	drillSucceeded = exported.Declare("metapilot_etcd_backup_drill_succeeded",
+	drillSucceeded = backupMetrics.Declare("metapilot_etcd_backup_drill_succeeded",
 		"1 if the latest restore drill succeeded, else 0. Without the private key it verifies only checksums.", "cluster")
-	drillTime = exported.Declare("metapilot_etcd_backup_drill_timestamp_seconds",
+	drillTime = backupMetrics.Declare("metapilot_etcd_backup_drill_timestamp_seconds",
 		"Start of the latest restore drill, in Unix seconds.", "cluster")
-	drillDuration = exported.Declare("metapilot_etcd_backup_drill_duration_seconds",
+	drillDuration = backupMetrics.Declare("metapilot_etcd_backup_drill_duration_seconds",
 		"Duration of the latest restore drill, in seconds. Absent if it failed or verified only checksums.", "cluster")
-	drillRPO = exported.Declare("metapilot_etcd_backup_drill_rpo_seconds",
+	drillRPO = backupMetrics.Declare("metapilot_etcd_backup_drill_rpo_seconds",
 		"Age of the data that the latest restore drill restored, in seconds. Absent if it failed or verified only checksums.", "cluster")
 )
 
-// measure publishes the conditions of an EtcdBackup, and its latest progress, which the status may lack.
-func measure(b *v1alpha1.EtcdBackup, latest v1alpha1.EtcdBackupStatus) {
-	series := exported.For(b, b.Spec.ClusterRef.Name)
+// recordMetrics publishes the conditions of an EtcdBackup, and its latest progress, which the status may lack.
+func recordMetrics(b *v1alpha1.EtcdBackup, latest v1alpha1.EtcdBackupStatus) {
+	series := backupMetrics.For(b, b.Spec.ClusterRef.Name)
 	defer series.Publish()
 	series.AddBool(backupReady, apimeta.IsStatusConditionTrue(b.Status.Conditions, v1alpha1.ReadyCondition))
 	series.AddBool(backupSuspended, b.Spec.Suspend)

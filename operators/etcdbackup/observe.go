@@ -63,17 +63,17 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 
 func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
 	b := s.Backup
-	if s.deployment, err = findOwn[appsv1.Deployment](ctx, r, s, agentName(b)); err != nil {
+	if s.deployment, err = getOwned[appsv1.Deployment](ctx, r, s, agentName(b)); err != nil {
 		return err
 	}
 	s.CreateProblem = agentrun.CreateProblem(s.deployment)
-	s.secret, err = findOwn[corev1.Secret](ctx, r, s, secretName(b))
+	s.secret, err = getOwned[corev1.Secret](ctx, r, s, secretName(b))
 	return err
 }
 
-// findOwn reads one of the agent's objects. The cache can lag and hides users' objects of the same name, so a miss is
+// getOwned reads one of the agent's objects. The cache can lag and hides users' objects of the same name, so a miss is
 // confirmed by the API server before anything is created.
-func findOwn[T any, P agentrun.Object[T]](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
+func getOwned[T any, P agentrun.Object[T]](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
 	object, err := agentrun.FindOwned[T, P](ctx, r.Cache, s.Backup, kind, name, &s.SetupProblem)
 	if object == nil && err == nil && s.active() {
 		return agentrun.FindOwned[T, P](ctx, r.Direct, s.Backup, kind, name, &s.SetupProblem)

@@ -83,7 +83,7 @@ func (s *session) finish(ctx context.Context, p plan.Plan) (reconcile.Result, er
 	if p.AtRest {
 		s.state.history.LastError = ""
 		r, key, known := s.Reconciler, client.ObjectKeyFromObject(s.cluster), s.state
-		return prober.Rest(ctx, interval, func(ctx context.Context) bool { return r.isAtRest(ctx, key, known) }), nil
+		return prober.PollWhileUnchanged(ctx, interval, func(ctx context.Context) bool { return r.isAtRest(ctx, key, known) }), nil
 	}
 	return reconcile.Result{RequeueAfter: min(interval, max(p.Recheck, s.act(ctx, p)))}, nil
 }

@@ -22,7 +22,7 @@ var backendCertificate = agentrun.ClientCertificate{Validity: certificateValidit
 
 // applyBackendCredentials maintains the Secret with the files of the backends that have their own credentials.
 func (r *Reconciler) applyBackendCredentials(ctx context.Context, g *gateway) (err error) {
-	stored := findOwn[corev1.Secret](ctx, r.Cache, g, backendsSuffix, &err)
+	stored := getOwned[corev1.Secret](ctx, r.Cache, g, backendsSuffix, &err)
 	if err != nil {
 		return err
 	}

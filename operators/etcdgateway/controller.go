@@ -122,7 +122,7 @@ func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*gateway, 
 		return nil, err
 	}
 	g, err := r.observe(ctx, ec, r.Cache)
-	if err != nil || !g.isRelevant() {
+	if err != nil || !g.isWantedOrExists() {
 		return nil, err
 	}
 	return g, nil

@@ -128,7 +128,7 @@ func (g *gateway) podSpec(c Config, size corev1.ResourceRequirements) corev1.Pod
 	podspec.RelaxProbes(container, podspec.GatewayReadiness)
 	if g.target.Tenant != nil { // Its load is that of its etcd, so GOMAXPROCS follows etcd's size, not the node's.
 		container.Env = append(container.Env, podspec.MaxProcsEnv(g.target.Name))
-		podspec.KeepSizingCached(&pod.PodSpec)
+		podspec.MountSizingConfigMap(&pod.PodSpec)
 	}
 	g.place(&pod.PodSpec)
 	return pod.PodSpec

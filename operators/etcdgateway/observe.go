@@ -44,7 +44,7 @@ type gateway struct {
 func (g *gateway) name() string  { return tenantplan.EtcdGatewayName(g.target.Cluster) }
 func (g *gateway) located() bool { return g.target.Namespace != "" }
 
-func (g *gateway) isRelevant() bool {
+func (g *gateway) isWantedOrExists() bool {
 	return g.Cluster.Spec.Gateway != nil || g.Cluster.Status.Gateway != nil || g.configMap != nil || g.deployment != nil
 }
 
@@ -54,8 +54,8 @@ func (g *gateway) lostSpec() bool {
 		g.configMap.Annotations[clusterUIDAnnotation] != string(g.Cluster.UID)
 }
 
-// findOwn reads one of the gateway's objects. It ignores another object that has the same name.
-func findOwn[T any, P agentrun.Object[T]](ctx context.Context, reader client.Reader, g *gateway, suffix string, errs *error) *T {
+// getOwned reads one of the gateway's objects. It ignores another object that has the same name.
+func getOwned[T any, P agentrun.Object[T]](ctx context.Context, reader client.Reader, g *gateway, suffix string, errs *error) *T {
 	found, err := agentrun.Find[T, P](ctx, reader, client.ObjectKey{Namespace: g.target.Namespace, Name: g.name() + suffix})
 	*errs = errors.Join(*errs, err)
 	if found == nil || !g.owns(P(found)) {
@@ -74,13 +74,13 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 	if g.target, err = etcdaccess.Resolve(ctx, r.Client, ec); err != nil {
 		return g, g.recordProblem(err)
 	}
-	g.configMap = findOwn[corev1.ConfigMap](ctx, reader, g, "", &err)
-	g.deployment = findOwn[appsv1.Deployment](ctx, reader, g, "", &err)
-	if err != nil || !g.isRelevant() {
+	g.configMap = getOwned[corev1.ConfigMap](ctx, reader, g, "", &err)
+	g.deployment = getOwned[appsv1.Deployment](ctx, reader, g, "", &err)
+	if err != nil || !g.isWantedOrExists() {
 		return g, err
 	}
-	g.admin = findOwn[corev1.Secret](ctx, reader, g, adminSuffix, &err)
-	g.credentials = findOwn[corev1.Secret](ctx, reader, g, credentialsSuffix, &err)
+	g.admin = getOwned[corev1.Secret](ctx, reader, g, adminSuffix, &err)
+	g.credentials = getOwned[corev1.Secret](ctx, reader, g, credentialsSuffix, &err)
 	g.Endpoint, g.Members = g.url(), g.target.Members
 	g.readConfigMap()
 	err = errors.Join(err, g.listPods(ctx, reader))

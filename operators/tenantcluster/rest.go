@@ -40,7 +40,7 @@ func (r *Reconciler) rest(ctx context.Context, o *observation, deadline time.Dur
 	if !o.Function.Asked { // The API was not probed, because no API server is ready.
 		period = hibernatedCheckPeriod
 	}
-	result := prober.Rest(ctx, period, r.checkAtRest(o.Tenant, o.polls))
+	result := prober.PollWhileUnchanged(ctx, period, r.checkAtRest(o.Tenant, o.polls))
 	result.RequeueAfter = podresize.Sooner(result.RequeueAfter, deadline)
 	return result
 }

@@ -81,7 +81,7 @@ func (r Reader) Histories(
 		c := &cs.Status.Components[i]
 		all = append(all, report.History{
 			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name,
-			Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(&cs, c.Name).Container,
+			Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PropertiesOf(&cs, c.Name).Container,
 			Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}

@@ -22,15 +22,15 @@ import (
 
 // Recommender runs the workload-recommender's algorithms. It must be safe for concurrent use.
 type Recommender interface {
-	// Remembered extracts the usage in each step of the snapshot from a container's checkpoint.
-	Remembered(h *Header, state []byte) (cpu, memory []int32, err error)
-	// Advise returns what would have been recommended at each advice interval.
+	// Remembered decodes a container's checkpoint, and returns its usage in each time step of the snapshot.
+	Remembered(h *Header, checkpoint []byte) (cpu, memory []int32, err error)
+	// Advise returns the recommendations that this usage would have produced, one for every h.AdviceSeconds.
 	Advise(h *Header, container string, spec *v1alpha1.WorkloadProfileSpec, algorithm string, cpu, memory []int32) Advice
 }
 
 // Usage is a source of containers' usage history. Used adds the usage of a period to the given histories.
 type Usage interface {
-	Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, all []report.History) error
+	Used(ctx context.Context, namespace string, from, to time.Time, step time.Duration, histories []report.History) error
 }
 
 // Gatherer reads a fleet and writes a snapshot of it. It reads page by page, and keeps only the fields that it needs.
@@ -94,15 +94,15 @@ func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup,
 	list := &v1alpha1.NodeGroupList{}
 	err := g.list(ctx, "NodeGroups", "", list, func() {
 		for i := range list.Items {
-			line := report.NodeGroupLine(&list.Items[i])
-			line.State = "" // Snapshots contain no free text.
-			all = append(all, line)
+			group := report.NodeGroupLine(&list.Items[i])
+			group.State = "" // Snapshots contain no free text.
+			all = append(all, group)
 		}
 	})
+	if apierrors.IsForbidden(err) {
+		return nil, nil
+	}
 	if len(all) == 0 || err != nil {
-		if apierrors.IsForbidden(err) {
-			err = nil
-		}
 		return nil, err
 	}
 	return &all, nil
@@ -117,11 +117,12 @@ func (g *Gatherer) writePolicies(ctx context.Context, w *Writer) error {
 	var all []Policy
 	list := &v1alpha1.ScalingPolicyList{}
 	for _, namespace := range namespaces {
-		if err := g.list(ctx, "ScalingPolicies", namespace, list, func() {
+		err := g.list(ctx, "ScalingPolicies", namespace, list, func() {
 			for i := range list.Items {
 				all = append(all, policyOf(&list.Items[i]))
 			}
-		}); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -171,10 +172,11 @@ func (s *Summary) count(scaler *Scaler) {
 	if scaler.Partial {
 		s.Partial++
 	}
-	for i := range scaler.Components {
+	for _, c := range scaler.Components {
 		s.Components++
-		if scaler.Components[i].Unknown != "" {
-			s.Unknown, s.Why = s.Unknown+1, fmt.Sprintf("%s of %s/%s: %s", scaler.Components[i].Name, scaler.Namespace, scaler.Name, scaler.Components[i].Unknown)
+		if noUsageReason := c.Unknown; noUsageReason != "" {
+			s.Unknown++
+			s.Why = fmt.Sprintf("%s of %s/%s: %s", c.Name, scaler.Namespace, scaler.Name, noUsageReason)
 		}
 	}
 }
@@ -182,24 +184,24 @@ func (s *Summary) count(scaler *Scaler) {
 // gatherScaler collects the data of one ClusterScaler. A failed usage query aborts the snapshot, because every other
 // query would wait for the same timeout.
 func (g *Gatherer) gatherScaler(
-	ctx context.Context, h *Header, scalerNS *scalerNamespace, pods *podNamespace, cs *v1alpha1.ClusterScaler,
+	ctx context.Context, h *Header, scalerNS *scalerNamespace, podNS *podNamespace, cs *v1alpha1.ClusterScaler,
 ) (*Scaler, error) {
 	s := scalerOf(cs)
 	owner := scalerNS.tenants[s.Tenant]
 	s.Created = owner.created
-	profiles, err := pods.profiles()
+	profiles, err := podNS.profiles()
 	if err != nil {
 		return nil, err
 	}
 	histories := make([]report.History, len(cs.Status.Components))
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PartOf(cs, c.Name).Container}
+		histories[i] = report.History{Component: c.Name, Workload: cs.Spec.WorkloadComponent(c.Name).Workload, Container: target.PropertiesOf(cs, c.Name).Container}
 		s.Components = append(s.Components, componentOf(h, cs, c, scalerNS.histories[historyKey{cs.Name, c.Name, c.TargetUID}]))
 		s.Components[i].Initial = ptr.Deref(c.Declared.DeepCopy(), owner.initial[c.Name])
 	}
-	if g.Usage != nil && pods.namespace != "" && len(histories) > 0 {
-		err := g.Usage.Used(ctx, pods.namespace, h.From, h.To, h.Step(), histories)
+	if g.Usage != nil && podNS.namespace != "" && len(histories) > 0 {
+		err := g.Usage.Used(ctx, podNS.namespace, h.From, h.To, h.Step(), histories)
 		s.Partial = errors.Is(err, fleetreport.ErrPartial)
 		if err != nil && !s.Partial && !errors.Is(err, fleetreport.ErrNoUsage) {
 			return nil, fmt.Errorf("reading the usage of %s/%s: %w", s.Namespace, s.Name, err)
@@ -211,8 +213,8 @@ func (g *Gatherer) gatherScaler(
 			continue
 		}
 		name := s.Components[i].Name
-		key := workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}
-		g.measure(h, s.Created, &s.Components[i], profiles[key], &histories[i])
+		key := workload{target.PropertiesOf(cs, name).Kind, target.WorkloadName(cs, name)}
+		g.fillUsage(h, s.Created, &s.Components[i], profiles[key], &histories[i])
 	}
 	return s, ctx.Err()
 }

@@ -13,7 +13,7 @@ import (
 
 // componentOf returns a component's sizes, resizes and OOM kills. Records may be nil.
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, records *recordHistory) Component {
-	part := target.PartOf(cs, c.Name)
+	part := target.PropertiesOf(cs, c.Name)
 	component := Component{
 		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, // Told: GOMEMLIMIT is set.
 		Packed: c.Packed, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
@@ -40,8 +40,8 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 	return component
 }
 
-// measure fills in a component's usage and recommendations, or sets Unknown.
-func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profile, history *report.History) {
+// fillUsage fills in a component's usage and recommendations, or sets Unknown.
+func (g *Gatherer) fillUsage(h *Header, created time.Time, c *Component, p *profile, history *report.History) {
 	container := history.Container
 	switch {
 	case g.Usage != nil:

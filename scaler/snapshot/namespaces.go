@@ -142,7 +142,7 @@ func (g *Gatherer) podNamespaces(
 		result[i] = named[namespace]
 		for j := range cs.Status.Components {
 			name := cs.Status.Components[j].Name
-			result[i].wanted[workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
+			result[i].wanted[workload{target.PropertiesOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
 		}
 	}
 	return result

@@ -67,10 +67,10 @@ func Observe(ctx context.Context, observe func(context.Context) Step) (reconcile
 	return reconcile.Result{}, nil
 }
 
-// Rest ends a reconcile that has nothing left to do. The prober then calls unchanged once per period, until it returns
+// PollWhileUnchanged ends a reconcile that has nothing left to do. The prober then calls unchanged once per period, until it returns
 // false or an event arrives; either starts a reconcile. unchanged must detect whatever no watch reports, and may update
 // metrics and figures in the status. In a controller that was not built by Complete, Rest requeues after the period.
-func Rest(ctx context.Context, period time.Duration, unchanged func(context.Context) bool) reconcile.Result {
+func PollWhileUnchanged(ctx context.Context, period time.Duration, unchanged func(context.Context) bool) reconcile.Result {
 	o := objectOf(ctx)
 	if o == nil {
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(period)}

@@ -29,7 +29,7 @@ func Poll(ctx context.Context, pass Pass) (reconcile.Result, error) {
 
 // Repeat is like Poll, for an object that is already in its desired state: the first pass runs after the period.
 func Repeat(ctx context.Context, period time.Duration, pass Pass) reconcile.Result {
-	return Rest(ctx, period, func(ctx context.Context) bool {
+	return PollWhileUnchanged(ctx, period, func(ctx context.Context) bool {
 		wait, converged, err := pass(ctx)
 		return err == nil && converged && wait == period
 	})

@@ -79,7 +79,7 @@ func TestOnlyAChangeEndsTheRest(t *testing.T) {
 	var changed atomic.Bool
 	event := start(t, func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
 		reconciles.Add(1)
-		return Rest(ctx, period, func(ctx context.Context) bool {
+		return PollWhileUnchanged(ctx, period, func(ctx context.Context) bool {
 			_, done, _ := Connect(ctx, "api", func() (int32, func(), error) { return opened.Add(1), func() { closed.Add(1) }, nil })
 			done()
 			checks.Add(1)
@@ -114,7 +114,7 @@ func TestTheLastEventIsNeverLostAndNothingOverlaps(t *testing.T) {
 			return func(ctx context.Context) (reconcile.Result, error) {
 				exclusive()
 				seen.Store(read)
-				return Rest(ctx, time.Millisecond, func(context.Context) bool { exclusive(); return true }), nil
+				return PollWhileUnchanged(ctx, time.Millisecond, func(context.Context) bool { exclusive(); return true }), nil
 			}
 		})
 	})

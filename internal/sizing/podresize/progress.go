@@ -99,8 +99,8 @@ func Advance(
 	var err error
 	switch p.Step {
 	case InPlace:
-		var r *refusal
-		p.Generation, r, err = resize(ctx, c, pod, container, want, now)
+		var r *Refusal
+		p.Generation, r, err = Resize(ctx, c, pod, container, want, now)
 		if err == nil {
 			p.Refusal = r.reported()
 		}

@@ -29,27 +29,27 @@ const (
 	notResizable refusalKind = "NotResizable"
 )
 
-// refusal records that admission rejected or changed a container's size. It is stored in an annotation of the pod.
-type refusal struct {
+// Refusal records that admission rejected or changed a container's size. It is stored in an annotation of the pod.
+type Refusal struct {
 	Kind    refusalKind `json:"kind"`
 	Size    string      `json:"size"` // sizeKey of the completed size
 	Message string      `json:"message"`
 	At      time.Time   `json:"at"`
 }
 
-func newRefusal(kind refusalKind, size corev1.ResourceRequirements, message string, now time.Time) *refusal {
-	return &refusal{Kind: kind, Size: sizeKey(size), Message: message, At: now.UTC()}
+func newRefusal(kind refusalKind, size corev1.ResourceRequirements, message string, now time.Time) *Refusal {
+	return &Refusal{Kind: kind, Size: sizeKey(size), Message: message, At: now.UTC()}
 }
 
 // blocks reports whether the refusal rules out a step. A pod that may not be resized may still be replaced.
-func (r *refusal) blocks(step Step) bool {
+func (r *Refusal) blocks(step Step) bool {
 	if r.Kind == replacementRefused {
 		return step == Recreate
 	}
 	return step == InPlace || step == Recreate && ExceedsNode(r.Message)
 }
 
-func (r *refusal) reason() string {
+func (r *Refusal) reason() string {
 	switch {
 	case r.Kind == notResizable:
 		return r.Message + "; the new size applies when the pod is replaced"
@@ -60,7 +60,7 @@ func (r *refusal) reason() string {
 }
 
 // reported returns the message for callers, or "" if r is nil or only rules out an in-place resize.
-func (r *refusal) reported() string {
+func (r *Refusal) reported() string {
 	if r == nil || r.Kind == notResizable {
 		return ""
 	}
@@ -68,7 +68,7 @@ func (r *refusal) reported() string {
 }
 
 // retryIn is the time until the next attempt; zero or less when it is due.
-func (r *refusal) retryIn(now time.Time) time.Duration {
+func (r *Refusal) retryIn(now time.Time) time.Duration {
 	return r.At.Add(RetryRefusedAfter).Sub(now)
 }
 
@@ -94,10 +94,10 @@ func RefuseReplacement(
 }
 
 // refusalOf returns the recorded refusal of this size; nil if there is none.
-func refusalOf(pod *corev1.Pod, container string, size corev1.ResourceRequirements) *refusal {
+func refusalOf(pod *corev1.Pod, container string, size corev1.ResourceRequirements) *Refusal {
 	r := recordedRefusal(pod, container)
 	if key, message, found := strings.Cut(pod.Annotations[refusedAnnotation], ";"); r == nil && found {
-		r = &refusal{Kind: resizeRefused, Size: key, Message: message}
+		r = &Refusal{Kind: resizeRefused, Size: key, Message: message}
 	}
 	if r == nil || r.Size != sizeKey(Complete(size, pod, container)) {
 		return nil
@@ -106,9 +106,9 @@ func refusalOf(pod *corev1.Pod, container string, size corev1.ResourceRequiremen
 }
 
 // recordedRefusal returns the container's last refusal, of whatever size.
-func recordedRefusal(pod *corev1.Pod, container string) *refusal {
+func recordedRefusal(pod *corev1.Pod, container string) *Refusal {
 	raw, found := pod.Annotations[refusalKey(container)]
-	var r refusal
+	var r Refusal
 	if !found || json.Unmarshal([]byte(raw), &r) != nil {
 		return nil
 	}
@@ -116,7 +116,7 @@ func recordedRefusal(pod *corev1.Pod, container string) *refusal {
 }
 
 // recordRefusal writes the container's refusal, or removes it if r is nil.
-func recordRefusal(ctx context.Context, c client.Client, pod *corev1.Pod, container string, r *refusal) error {
+func recordRefusal(ctx context.Context, c client.Client, pod *corev1.Pod, container string, r *Refusal) error {
 	if r == nil {
 		if recordedRefusal(pod, container) == nil {
 			return nil

@@ -16,12 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// resize resizes a container in place, records that in Annotation, and returns the pod's new generation. Amounts that
+// Resize resizes a container in place, records that in Annotation, and returns the pod's new generation. Amounts that
 // size leaves unset stay unchanged. If admission refuses or overrides the size, that is recorded on the pod (see
 // Refused) and returned as a refusal, not as an error.
-func resize(
+func Resize(
 	ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements, now time.Time,
-) (int64, *refusal, error) {
+) (int64, *Refusal, error) {
 	size = Complete(size, pod, container)
 	target, err := patchResize(ctx, c, pod, container, size)
 	if message := refusalMessage(err); message != "" {
@@ -46,7 +46,7 @@ func resize(
 
 // overridden returns a refusal if mutating admission changed a resize; nil if it did not. A resize that still changed
 // the memory limit as requested is not reported, so that a working rescue is not rolled back.
-func overridden(limitBefore int64, size, granted corev1.ResourceRequirements, now time.Time) *refusal {
+func overridden(limitBefore int64, size, granted corev1.ResourceRequirements, now time.Time) *Refusal {
 	if Matches(granted, size) {
 		return nil
 	}

@@ -75,7 +75,7 @@ func (a *api) take(to string, o client.Object, p client.Patch) error {
 // The record comes after the resize: the kubelet would look at the pod for the record, and not at once again for the resize.
 func TestResizeIsNotedAfterIt(t *testing.T) {
 	pod, a := running(state(started(), killed("a", noon))), &api{}
-	generation, _, err := resize(t.Context(), a, pod, "etcd", size("50m", "512Mi", "", "768Mi"), noon)
+	generation, _, err := Resize(t.Context(), a, pod, "etcd", size("50m", "512Mi", "", "768Mi"), noon)
 	if err != nil || generation != 1 {
 		t.Fatalf("it is said to be there from generation %d on, error %v", generation, err)
 	}
@@ -102,7 +102,7 @@ func sameJSON(t *testing.T, a, b string) bool {
 
 func TestResizeThatCannotBeNotedIsAnError(t *testing.T) {
 	a := &api{refuses: "pod"}
-	generation, _, err := resize(t.Context(), a, running(), "etcd", size("50m", "96Mi", "", "768Mi"), noon)
+	generation, _, err := Resize(t.Context(), a, running(), "etcd", size("50m", "96Mi", "", "768Mi"), noon)
 	if err == nil || !strings.Contains(err.Error(), "tc-one/etcd-0") {
 		t.Errorf("the error is %v, and does not name the pod", err)
 	}
@@ -115,7 +115,7 @@ func TestResizeThatCannotBeNotedIsAnError(t *testing.T) {
 func TestResizeThatChangesNothingIsNotNoted(t *testing.T) {
 	pod, a := running(), &api{}
 	pod.Generation = 1 // which the answer has, too
-	if _, _, err := resize(t.Context(), a, pod, "etcd", size("50.5m", "96Mi", "", "512Mi"), noon); err != nil || len(a.sent) != 1 {
+	if _, _, err := Resize(t.Context(), a, pod, "etcd", size("50.5m", "96Mi", "", "512Mi"), noon); err != nil || len(a.sent) != 1 {
 		t.Errorf("what was sent is %+v, error %v", a.sent, err)
 	}
 }
@@ -128,7 +128,7 @@ func TestNoteIsNotLost(t *testing.T) {
 		"the program ends after the resize": {then: end},
 		"pods have no generation":           {old: true},
 	} {
-		if _, _, err := resize(ctx, a, running(), "etcd", size("50m", "96Mi", "", "768Mi"), noon); err != nil || a.sent[len(a.sent)-1].to != "pod" {
+		if _, _, err := Resize(ctx, a, running(), "etcd", size("50m", "96Mi", "", "768Mi"), noon); err != nil || a.sent[len(a.sent)-1].to != "pod" {
 			t.Errorf("%s: what was sent is %+v, error %v", name, a.sent, err)
 		}
 	}
@@ -136,7 +136,7 @@ func TestNoteIsNotLost(t *testing.T) {
 
 func TestRefusedResizeIsAnError(t *testing.T) {
 	a := &api{refuses: "resize"}
-	if _, _, err := resize(t.Context(), a, running(), "etcd", size("50m", "96Mi", "", "768Mi"), noon); err == nil || !strings.Contains(err.Error(), "resizing pod tc-one/etcd-0") {
+	if _, _, err := Resize(t.Context(), a, running(), "etcd", size("50m", "96Mi", "", "768Mi"), noon); err == nil || !strings.Contains(err.Error(), "resizing pod tc-one/etcd-0") {
 		t.Errorf("the error is %v", err)
 	}
 	if len(a.sent) != 1 {
@@ -149,7 +149,7 @@ func TestSizeThatTheNodeCanNeverHaveIsRemembered(t *testing.T) {
 	pod, huge := running(), size("50m", "900Gi", "", "900Gi")
 	says := apierrors.NewForbidden(corev1.Resource("pods"), "etcd-0", errors.New("node didn't have enough allocatable resources: memory"))
 	a := &api{refuses: "resize", says: says}
-	if _, _, err := resize(t.Context(), a, pod, "etcd", huge, noon); err != nil {
+	if _, _, err := Resize(t.Context(), a, pod, "etcd", huge, noon); err != nil {
 		t.Fatalf("what can never be is an error, which is tried again: %v", err)
 	}
 	var note struct {

@@ -106,7 +106,7 @@ func NewPod(c Config, memoryLimit *resource.Quantity) *Pod {
 			SecurityContext: podspec.ContainerSecurity(),
 		}},
 	}}
-	podspec.LeaveLostNode(&pod.PodSpec, nodeLossSeconds)
+	podspec.SetNodeLossTolerations(&pod.PodSpec, nodeLossSeconds)
 	return pod
 }
 

@@ -68,10 +68,10 @@ func RefusedEmptyStart(message string) bool {
 		strings.Contains(message, "couldn't find local name")
 }
 
-// KeepEnvFromCached also mounts the ConfigMaps of EnvFrom, so that a member can restart while the meta cluster's API is
+// MountEnvFromConfigMaps also mounts the ConfigMaps of EnvFrom, so that a member can restart while the meta cluster's API is
 // down. A kubelet forgets a ConfigMap, and that it is absent, five minutes after it last read it, and rereads only those
 // of mounted volumes. It stops that while it cannot read the pod's claim, so this covers an outage's first minutes.
-func KeepEnvFromCached(pod *corev1.PodSpec) {
+func MountEnvFromConfigMaps(pod *corev1.PodSpec) {
 	for i, source := range pod.Containers[0].EnvFrom {
 		podspec.MountConfigMap(pod, "env-"+strconv.Itoa(i), source.ConfigMapRef.Name)
 	}

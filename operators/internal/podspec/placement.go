@@ -36,9 +36,9 @@ func Place(p *v1alpha1.Placement, pod *corev1.PodSpec) {
 	}
 }
 
-// LeaveLostNode shortens the five minutes for which a pod stays on a node that is down. Call it after Place: a user's
+// SetNodeLossTolerations shortens the five minutes for which a pod stays on a node that is down. Call it after Place: a user's
 // own toleration of such a taint stays.
-func LeaveLostNode(pod *corev1.PodSpec, seconds int64) {
+func SetNodeLossTolerations(pod *corev1.PodSpec, seconds int64) {
 	for _, taint := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
 		tolerated := slices.ContainsFunc(pod.Tolerations, func(t corev1.Toleration) bool {
 			return (t.Key == "" || t.Key == taint) && (t.Effect == "" || t.Effect == corev1.TaintEffectNoExecute)

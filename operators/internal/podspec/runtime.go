@@ -16,9 +16,9 @@ func MaxProcsEnv(component string) corev1.EnvVar {
 	}}}
 }
 
-// KeepSizingCached mounts the sizing ConfigMap into a pod that uses MaxProcsEnv. A kubelet drops a ConfigMap that only variables
+// MountSizingConfigMap mounts the sizing ConfigMap into a pod that uses MaxProcsEnv. A kubelet drops a ConfigMap that only variables
 // refer to from its cache, and could then not restart a container while the meta cluster's API is down.
-func KeepSizingCached(pod *corev1.PodSpec) { MountConfigMap(pod, SizingConfigMap, SizingConfigMap) }
+func MountSizingConfigMap(pod *corev1.PodSpec) { MountConfigMap(pod, SizingConfigMap, SizingConfigMap) }
 
 // MountConfigMap mounts an optional ConfigMap into a pod's first container, at /etc/metapilot/<volume>.
 func MountConfigMap(pod *corev1.PodSpec, volume, name string) {

@@ -62,8 +62,8 @@ func Older(a, b *v1alpha1.ClusterScaler) bool {
 	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name)) < 0
 }
 
-// Part holds the static properties of a component, for tools that evaluate decisions outside the controller.
-type Part struct {
+// Properties holds the static properties of a component, for tools that evaluate decisions outside the controller.
+type Properties struct {
 	Kind      string // kind of the workload
 	Container string // the scaled container; empty means the first one
 	Quorum    bool   // its pods form a quorum
@@ -71,20 +71,20 @@ type Part struct {
 	Told      bool   // its memory limit is passed to the process at startup (GOMEMLIMIT)
 }
 
-// PartOf returns the static properties of one component of a ClusterScaler.
-func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
+// PropertiesOf returns the static properties of one component of a ClusterScaler.
+func PropertiesOf(cs *v1alpha1.ClusterScaler, component string) Properties {
 	if aux, found := auxiliary.Parse(component); found && TenantOf(cs) != "" {
-		return Part{Kind: kindDeployment, Container: aux.Container, Told: aux.NeedsRestart()}
+		return Properties{Kind: kindDeployment, Container: aux.Container, Told: aux.NeedsRestart()}
 	}
 	if TenantOf(cs) != "" {
-		return Part{
+		return Properties{
 			Kind: WorkloadKind(component), Container: component, Quorum: isTenantEtcd(component),
 			Told: component == APIServer,
 		}
 	}
 	ref := cs.Spec.WorkloadComponent(component)
 	podsOnly := func(c v1alpha1.ScaledComponent) bool { return c.Name == component && c.Declared != nil }
-	return Part{
+	return Properties{
 		Kind: ref.Kind, Container: ref.Container, Replaced: !ref.PodsOnly && !slices.ContainsFunc(cs.Status.Components, podsOnly),
 		Quorum: ref.Kind == kindStatefulSet && isEtcd(component, ref.Container),
 	}

@@ -73,7 +73,7 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 	}
 	if r >= revisionIdle {
 		podspec.RelaxProbes(&t.Spec.Containers[0], podspec.ServerReadiness)
-		etcdset.KeepEnvFromCached(&t.Spec)
+		etcdset.MountEnvFromConfigMaps(&t.Spec)
 	}
 	podspec.Place(ec.Spec.Managed.Placement, &t.Spec)
 	podspec.Spread(ec.Spec.Managed.Placement, &t.Spec, selector(ec), true)

@@ -45,13 +45,13 @@ const (
 
 // podSettings is what differs between the components' pods.
 type podSettings struct {
-	component string
-	name      string   // of its workload and container; the component, except for a dedicated etcd
-	sizedAs   string   // whose size applies: a dedicated etcd's own, even when hashed under the main name
-	secrets   []string // mounted below tenant.PKIFolder
-	ports     map[string]int32
-	probe     probes
-	grace     int64 // seconds
+	component    string
+	name         string   // workload and container name; differs from component only for a dedicated etcd
+	sizingKey    string   // name for size lookups; unchanged when name is overridden for hashing
+	secrets      []string // mounted below tenant.PKIFolder
+	ports        map[string]int32
+	probe        probes
+	graceSeconds int64
 }
 
 type probes struct {
@@ -63,7 +63,7 @@ type probes struct {
 
 var podSettingsOf = map[string]podSettings{
 	tenant.Etcd: {
-		secrets: []string{credential.EtcdServer, credential.EtcdPeer}, ports: etcdset.Ports, grace: 30,
+		secrets: []string{credential.EtcdServer, credential.EtcdPeer}, ports: etcdset.Ports, graceSeconds: 30,
 		probe: probes{tenant.MetricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
 	},
 	tenant.APIServer: {
@@ -71,17 +71,17 @@ var podSettingsOf = map[string]podSettings{
 			credential.APIServerServing, credential.APIServerKubelet, credential.APIServerEtcd, credential.FrontProxyClient,
 			credential.ServiceAccount,
 		},
-		ports: map[string]int32{"api": tenant.APIPort}, grace: gracePeriod(nil),
+		ports: map[string]int32{"api": tenant.APIPort}, graceSeconds: gracePeriod(nil),
 		// The liveness probe excludes etcd, so that a brief etcd outage does not restart API servers.
 		probe: probes{tenant.APIPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300, 60},
 	},
 	tenant.ControllerManager: {
 		secrets: []string{credential.ControllerIdentity, credential.CA, credential.ServiceAccount},
-		ports:   map[string]int32{"metrics": tenant.ControllerPort}, grace: 30,
+		ports:   map[string]int32{"metrics": tenant.ControllerPort}, graceSeconds: 30,
 		probe: probes{tenant.ControllerPort, corev1.URISchemeHTTPS, "/healthz", "/healthz", 300, 60},
 	},
 	tenant.Scheduler: {
-		secrets: []string{credential.SchedulerIdentity}, ports: map[string]int32{"metrics": tenant.SchedulerPort}, grace: 30,
+		secrets: []string{credential.SchedulerIdentity}, ports: map[string]int32{"metrics": tenant.SchedulerPort}, graceSeconds: 30,
 		probe: probes{tenant.SchedulerPort, corev1.URISchemeHTTPS, "/livez", "/readyz", 300, 60},
 	},
 }
@@ -110,10 +110,10 @@ func (in Input) unhashedTemplate(p podSettings, r Revision) (corev1.PodTemplateS
 	if s := tenant.DecidedSizing(in.Tenant, p.component); s != nil && s.RestartedAt != nil {
 		t.Annotations[v1alpha1.RestartedAnnotation] = s.RestartedAt.UTC().Format(time.RFC3339)
 	}
-	t.Spec.TerminationGracePeriodSeconds = &p.grace
+	t.Spec.TerminationGracePeriodSeconds = &p.graceSeconds
 	t.Spec.Containers = []corev1.Container{in.container(p, r, image, &t.Spec)}
 	if r >= RevisionPlatforms {
-		adaptToPlatforms(&t.Spec.Containers[0])
+		applyRevisionPlatforms(&t.Spec.Containers[0])
 	}
 	if p.component == tenant.Etcd && r >= RevisionEtcdFleet {
 		zones := podspec.SpreadOver(corev1.LabelTopologyZone, "", tenant.Selector(p.name), false)
@@ -144,7 +144,7 @@ func forbidEmptyStart(t *v1alpha1.TenantCluster, name string, pods *corev1.PodTe
 func (in Input) container(p podSettings, r Revision, image string, pod *corev1.PodSpec) corev1.Container {
 	size := sizing.InitialSize(in.Tenant, p.component)
 	if in.Config.SizeInTemplate {
-		size = sizing.TemplateSize(in.Sizing, in.Tenant, p.sizedAs)
+		size = sizing.TemplateSize(in.Sizing, in.Tenant, p.sizingKey)
 	}
 	c := corev1.Container{
 		Name: p.name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
@@ -165,7 +165,7 @@ func (in Input) container(p podSettings, r Revision, image string, pod *corev1.P
 	case tenant.Etcd:
 		c.Env = podspec.PodNameEnv()
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: etcdnames.DataVolume, MountPath: etcdnames.MountPath})
-	case tenant.APIServer: // The soft limit follows the size, which the admission policy gives to new pods.
+	case tenant.APIServer: // GOMEMLIMIT is derived from the size, which the admission policy sets on new pods.
 		c.Env = []corev1.EnvVar{{Name: sizing.GoMemLimit, Value: sizing.SoftLimit(size)}}
 	default:
 		mount(pod, &c, configMapVolume("conf", kubeconfigMap(p.component)), tenant.ConfFolder)
@@ -185,8 +185,8 @@ func configMapVolume(name, configMap string) corev1.Volume {
 	}}}
 }
 
-// adaptToPlatforms adds what RevisionPlatforms changes in a container: a capability, error logs and probe timeouts.
-func adaptToPlatforms(c *corev1.Container) {
+// applyRevisionPlatforms adds what RevisionPlatforms changes in a container: a capability, error logs and probe timeouts.
+func applyRevisionPlatforms(c *corev1.Container) {
 	if c.Name == tenant.APIServer {
 		// The official binary has this file capability, and Linux refuses to execute it outside the bounding set.
 		c.SecurityContext.Capabilities.Add = []corev1.Capability{"NET_BIND_SERVICE"}
@@ -285,11 +285,11 @@ var connectionHealthCheck = []corev1.EnvVar{
 	{Name: "HTTP2_READ_IDLE_TIMEOUT_SECONDS", Value: "10"}, {Name: "HTTP2_PING_TIMEOUT_SECONDS", Value: "5"},
 }
 
-// tuneForIdle lowers the cost of an idle pod and speeds up failover. It makes all changes of RevisionIdle but flags.
+// tuneForIdle applies RevisionIdle, except for its flags: a lower idle cost and a faster failover.
 func tuneForIdle(t *v1alpha1.TenantCluster, p podSettings, pod *corev1.PodSpec) {
 	own := &pod.Containers[0]
 	own.Env = append(own.Env, sizing.RuntimeEnv(t.Spec.Preset, p.name)...)
-	podspec.KeepSizingCached(pod)
+	podspec.MountSizingConfigMap(pod)
 	if p.component == tenant.Etcd || p.component == tenant.APIServer {
 		podspec.RelaxProbes(own, podspec.ServerReadiness)
 	} else {
@@ -298,9 +298,9 @@ func tuneForIdle(t *v1alpha1.TenantCluster, p podSettings, pod *corev1.PodSpec) 
 		own.Env = append(own.Env, connectionHealthCheck...)
 	}
 	if p.component == tenant.Etcd {
-		etcdset.KeepEnvFromCached(pod)
+		etcdset.MountEnvFromConfigMaps(pod)
 	} else {
-		podspec.LeaveLostNode(pod, nodeLossSeconds)
+		podspec.SetNodeLossTolerations(pod, nodeLossSeconds)
 	}
 	if gateway := podspec.FindContainer(pod.Containers, v1alpha1.APIGatewayComponent); gateway != nil {
 		podspec.RelaxProbes(gateway, podspec.GatewayReadiness)

@@ -176,7 +176,7 @@ func (in Input) TemplateAt(component string, r Revision) (corev1.PodTemplateSpec
 		in.Config.PullSecrets, in.Config.OmitUserIDs, in.Config.Images.sharedOnly = nil, false, true
 	}
 	p := podSettingsOf[tenant.KindOf(component)]
-	p.component, p.name, p.sizedAs = tenant.KindOf(component), component, component
+	p.component, p.name, p.sizingKey = tenant.KindOf(component), component, component
 	t, err := in.unhashedTemplate(p, r)
 	hashed := t
 	if err == nil && p.name != p.component {

@@ -76,7 +76,7 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 		LivenessProbe:  health.httpGet("/api-gateway/healthz", 10, 60),
 		ReadinessProbe: health.httpGet("/api-gateway/healthz", 2, 6),
 	}
-	adaptToPlatforms(&container)
+	applyRevisionPlatforms(&container)
 	return container
 }
 
@@ -169,7 +169,7 @@ func (in Input) ExtraTemplate(spec v1alpha1.ExtraComponent) corev1.PodTemplateSp
 	t.Spec.Containers = []corev1.Container{in.extraContainer(spec, &t.Spec)}
 	podspec.Place(placement, &t.Spec)
 	podspec.Spread(placement, &t.Spec, tenant.Selector(name), false)
-	podspec.LeaveLostNode(&t.Spec, nodeLossSeconds)
+	podspec.SetNodeLossTolerations(&t.Spec, nodeLossSeconds)
 	rotation.AddToPod(in.Keys, name, true, &t)
 	metadata.AddToPod(in.Tenant, name, &t.ObjectMeta)
 	allowEviction(&t)

@@ -23,6 +23,7 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 
 	"github.com/metapilot/metapilot/internal/promclient"
+	"github.com/metapilot/metapilot/internal/testing/require"
 )
 
 // Server answers range queries. Its fields must not be changed while a query runs.
@@ -49,9 +50,7 @@ func Start(t *testing.T) *Server {
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	client, err := promclient.New(promclient.Options{URL: server.URL, Timeout: time.Hour})
-	if err != nil {
-		t.Fatal(err)
-	}
+	require.NoError(t, err)
 	s.Polling = promclient.Polling{Client: client, Period: 10 * time.Second, BatchSize: 500}
 	return s
 }
@@ -66,9 +65,8 @@ func (s *Server) Add(t *testing.T, at time.Time, text string, target ...string) 
 		entry, err := parser.Next()
 		if errors.Is(err, io.EOF) {
 			return
-		} else if err != nil {
-			t.Fatal(err)
 		}
+		require.NoError(t, err)
 		if entry != textparse.EntrySeries {
 			continue
 		}
