@@ -73,7 +73,7 @@ func componentEffect(d *scalerreport.ComponentDifference, pods int, blocked stri
 // underProvisioned reports whether the new revision causes more OOM kills, rollbacks (Regrets) or CPU shortage.
 func underProvisioned(d *scalerreport.ComponentDifference) bool {
 	return d.New.Kills > d.Old.Kills || d.New.Regrets > d.Old.Regrets ||
-		d.New.ShortCPUSeconds-d.Old.ShortCPUSeconds > toleratedCPUShortage
+		!d.Packed && d.New.ShortCPUSeconds-d.Old.ShortCPUSeconds > toleratedCPUShortage
 }
 
 // newlyBlocked describes a change that a guard blocks at the end of the replay, but only under the new revision.

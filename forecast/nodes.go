@@ -33,7 +33,7 @@ func (f *forecast) addNodeGroups(files []snapshotFile) {
 		for i := range groups {
 			g := &groups[i]
 			if g.Packed {
-				f.report.Unknown = append(f.report.Unknown, "CPU sizes are forecast without packing, so lower ones free no node of NodeGroup "+g.Name)
+				f.report.Unknown = append(f.report.Unknown, "lower CPU requests are assumed to free no node of the packed NodeGroup "+g.Name)
 			}
 			if estimate, known := estimateNodes(g, shareOf(g, groups), addedRequests); known {
 				estimate.Snapshot = file.name
@@ -71,7 +71,7 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, added report.Amou
 	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
 		return estimate, false
 	}
-	if g.Packed { // Existing CPU requests are already near the mean and cannot fall, but new tenants add theirs.
+	if g.Packed { // Lower requests do not lower the CPU usage that fills packed nodes, but new tenants add to it.
 		added.MilliCPU = max(added.MilliCPU, 0)
 	}
 	estimate = report.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}

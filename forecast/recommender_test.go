@@ -132,7 +132,11 @@ func TestForecastLowersCPUFurtherOnPackedNodes(t *testing.T) {
 	c.Advice = Recommender{}.Advise(h, c.Name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
 	finalCPU := func(packed bool) int64 {
 		c.Packed = packed
-		return 2000 + forecastScaleDown(t, &snapshot.Scaler{Components: []snapshot.Component{c}}).Adds().MilliCPU
+		r := forecastScaleDown(t, &snapshot.Scaler{Components: []snapshot.Component{c}})
+		if r.Risky() {
+			t.Errorf("packed=%t is reported as a risk: %+v", packed, r.Effects)
+		}
+		return 2000 + r.Adds().MilliCPU
 	}
 	if unpacked, packed := finalCPU(false), finalCPU(true); unpacked < 1000 || packed >= 1000 {
 		t.Errorf("with peaks of 1000m, the request ends at %dm on packed nodes and at %dm on others", packed, unpacked)

@@ -92,6 +92,7 @@ type ComponentDifference struct {
 	Namespace string   `json:"namespace"`
 	Scaler    string   `json:"clusterScaler"`
 	Component string   `json:"component"`
+	Packed    bool     `json:"packed,omitempty"` // it is meant to use more CPU than it requests
 	Risks     []string `json:"risks,omitempty"`
 	Old       Outcome  `json:"old"`
 	New       Outcome  `json:"new"`
@@ -111,7 +112,7 @@ func (d *ComponentDifference) Describe() {
 			d.Risks = append(d.Risks, render.Count(regression.more, "more "+regression.noun))
 		}
 	}
-	if more := d.New.ShortCPUSeconds - d.Old.ShortCPUSeconds; more > 0 {
+	if more := d.New.ShortCPUSeconds - d.Old.ShortCPUSeconds; more > 0 && !d.Packed {
 		d.Risks = append(d.Risks, formatSeconds(more)+" longer above the CPU request")
 	}
 }

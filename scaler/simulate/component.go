@@ -151,6 +151,16 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, demand []rep
 	return result
 }
 
+// differenceOf describes the replays of a component under the old and the new rules.
+func differenceOf(scaler *snapshot.Scaler, c *snapshot.Component, old, next *replayResult) report.ComponentDifference {
+	d := report.ComponentDifference{
+		Namespace: scaler.Namespace, Scaler: scaler.Name, Component: c.Name,
+		Packed: c.Packed && c.Size.Limits.CPU == nil, Old: old.toReport(), New: next.toReport(),
+	}
+	d.Describe()
+	return d
+}
+
 func minNonZero(a, b int64) int64 {
 	return min(cmp.Or(a, b), cmp.Or(b, a))
 }

@@ -77,11 +77,8 @@ func (s *Simulation) compareScaler(
 		case component.Unknown != "":
 			diff.Unknown = append(diff.Unknown, component.Name+": "+component.Unknown)
 		default:
-			a, b := s.compare(h, component, oldRules, newRules)
-			d := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name}
-			d.Old, d.New = a.toReport(), b.toReport()
-			d.Describe()
-			diff.Ruled = append(diff.Ruled, d)
+			oldRun, newRun := s.compare(h, component, oldRules, newRules)
+			diff.Ruled = append(diff.Ruled, differenceOf(scaler, component, &oldRun, &newRun))
 		}
 		if !diff.Abandoned {
 			diff.notes.caveats.add(componentCaveats(component.Name, oldLayers, newLayers)...)

@@ -117,7 +117,6 @@ func (s *Simulation) simulateScaler(
 			continue
 		}
 		oldRules, newRules := rulesOf(oldLayers, component.Name), rulesOf(newLayers, component.Name)
-		diff := report.ComponentDifference{Namespace: scaler.Namespace, Scaler: scaler.Name, Component: component.Name}
 		oldRun, newRun := s.compare(h, component, oldRules, newRules)
 		o.components++
 		o.old.Add(&oldRun.totals)
@@ -132,9 +131,7 @@ func (s *Simulation) simulateScaler(
 		for _, at := range newRun.scaleDowns {
 			o.scaleDowns[at]++
 		}
-		diff.Old, diff.New = oldRun.toReport(), newRun.toReport()
-		if diff.Old.Differs(&diff.New) {
-			diff.Describe()
+		if diff := differenceOf(scaler, component, &oldRun, &newRun); diff.Old.Differs(&diff.New) {
 			o.differences = append(o.differences, diff)
 		}
 	}
