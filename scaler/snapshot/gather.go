@@ -1,16 +1,15 @@
 package snapshot
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -147,12 +146,17 @@ func (g *Gatherer) writePage(
 	ctx context.Context, w *Writer, h *Header, byNamespace map[string]*scalerNamespace,
 	all []v1alpha1.ClusterScaler, s *Summary,
 ) error {
-	found, errs, namespaces := make([]*Scaler, len(all)), make([]error, len(all)), g.podNamespaces(ctx, byNamespace, all)
-	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(all), func(i int) {
-		found[i], errs[i] = g.gatherScaler(ctx, h, byNamespace[all[i].Namespace], namespaces[i], &all[i])
-		namespaces[i] = nil // Release the checkpoints after the namespace's last ClusterScaler.
-	})
-	if err := cmp.Or(errs...); err != nil {
+	queries, ctx := errgroup.WithContext(ctx)
+	queries.SetLimit(max(g.Workers, 1))
+	found, namespaces := make([]*Scaler, len(all)), g.podNamespaces(ctx, byNamespace, all)
+	for i := range all {
+		queries.Go(func() (err error) {
+			found[i], err = g.gatherScaler(ctx, h, byNamespace[all[i].Namespace], namespaces[i], &all[i])
+			namespaces[i] = nil // Release the checkpoints after the namespace's last ClusterScaler.
+			return err
+		})
+	}
+	if err := queries.Wait(); err != nil {
 		return err
 	}
 	for _, scaler := range found {

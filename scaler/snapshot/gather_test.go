@@ -62,3 +62,32 @@ func TestSnapshotsAndReportsReadOnlyTheTenantsOwnNamespace(t *testing.T) {
 		}
 	}
 }
+
+type failingUsage struct{ queries int }
+
+func (u *failingUsage) Used(ctx context.Context, _ string, _, _ time.Time, _ time.Duration, _ []report.History) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	u.queries++
+	return io.ErrUnexpectedEOF
+}
+
+func TestAFailedQueryEndsTheSnapshot(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	objects := fake.NewClientBuilder().WithScheme(scheme)
+	for _, name := range []string{"a", "b", "c"} {
+		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: name}}
+		cs.Spec.Workloads = []v1alpha1.WorkloadRef{{Name: name}}
+		cs.Status.Components = []v1alpha1.ScaledComponent{{Name: name}}
+		objects.WithObjects(cs)
+	}
+	var usage failingUsage
+	g := Gatherer{Reader: fleetreport.Reader{Client: objects.Build()}, Usage: &usage}
+	if _, err := g.Write(t.Context(), io.Discard, Header{StepSeconds: 300}); !errors.Is(err, io.ErrUnexpectedEOF) || usage.queries != 1 {
+		t.Errorf("got %v after %d queries, want the error of the first", err, usage.queries)
+	}
+}
