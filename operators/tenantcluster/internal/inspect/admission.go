@@ -58,6 +58,9 @@ func (t Tenant) podsBlocked(ctx context.Context) string {
 	}
 	_, err = t.API.AppsV1().ReplicaSets(namespace).Create(ctx,
 		&appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Selector: selector, Template: template}}, options)
+	if _, answered := errors.AsType[*apierrors.StatusError](err); err != nil && !answered {
+		return t.Previous.PodsBlocked
+	}
 	return describeFailedWebhook("ReplicaSets", err)
 }
 

@@ -24,7 +24,10 @@ func (t Tenant) unreachableIssuers(ctx context.Context) []string {
 	return slices.DeleteFunc(slices.Clone(t.Issuers), func(issuer string) bool {
 		review := &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: expiredToken(issuer)}}
 		review, err := t.API.AuthenticationV1().TokenReviews().Create(ctx, review, metav1.CreateOptions{})
-		return err != nil || !strings.Contains(review.Status.Error, "authenticator not initialized")
+		if err != nil {
+			return !slices.Contains(t.Previous.UnreachableIssuers, issuer)
+		}
+		return !strings.Contains(review.Status.Error, "authenticator not initialized")
 	})
 }
 

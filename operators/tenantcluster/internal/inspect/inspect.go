@@ -24,6 +24,8 @@ type Tenant struct {
 	Metadata metadata.Interface
 	// Reviews is the history of earlier inspections, which Run updates. If it is nil, all permissions are reviewed.
 	Reviews *ReviewHistory
+	// Previous is the last result. Its findings about issuers and pods stand while the API server does not answer.
+	Previous finding.Inspection
 	// Own are the permissions that Metapilot's own bindings grant, and RepairOwn restores those bindings.
 	Own       []Permission
 	RepairOwn func(context.Context) error

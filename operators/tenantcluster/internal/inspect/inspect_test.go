@@ -51,6 +51,16 @@ func TestInspection(t *testing.T) {
 	await(t, tenant, "only the issuer is wrong with a new tenant", func(f finding.Inspection) bool {
 		return len(f.Denied) == 0 && f.PodsBlocked == "" && f.TrustCurrent && slices.Equal(f.UnreachableIssuers, []string{address})
 	})
+	t.Run("an unanswered check clears nothing", func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		failing := tenant
+		failing.Previous = finding.Inspection{UnreachableIssuers: []string{address}, PodsBlocked: "a webhook fails"}
+		if f := Run(ctx, failing); f.PodsBlocked == "" || !slices.Equal(f.UnreachableIssuers, []string{address}) {
+			t.Errorf("found %+v", f)
+		}
+		await(t, failing, "an answer clears the finding", func(f finding.Inspection) bool { return f.PodsBlocked == "" })
+	})
 	t.Run("webhooks", func(t *testing.T) { testWebhooks(t, tenant, address) })
 	t.Run("retired CAs", func(t *testing.T) { testRetiredCAs(t, tenant) })
 	t.Run("own bindings", func(t *testing.T) { testOwnBindings(t, tenant) })

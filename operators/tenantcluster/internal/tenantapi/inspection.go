@@ -135,7 +135,7 @@ func (c Client) startInspection(ctx context.Context, in InspectionInput, i *insp
 	}
 	target := inspect.Tenant{
 		API: root, Own: ownPermissions, RepairOwn: func(ctx context.Context) error { return bootstrap(ctx, root) },
-		Metadata: root.Metadata, Reviews: &i.reviews, Issuers: oidcIssuers(c.Tenant, in.Sources),
+		Metadata: root.Metadata, Reviews: &i.reviews, Previous: i.previous, Issuers: oidcIssuers(c.Tenant, in.Sources),
 		// These are the bundles that pods get with their certificates.
 		ClientCAs:     c.Vault.Data(plan.APIServer)[corev1.ServiceAccountRootCAKey],
 		FrontProxyCAs: c.Vault.Data("front-proxy-client")[corev1.ServiceAccountRootCAKey],
