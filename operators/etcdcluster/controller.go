@@ -83,13 +83,13 @@ func (s *session) finish(ctx context.Context, p plan.Plan) (reconcile.Result, er
 	if p.AtRest {
 		s.state.history.LastError = ""
 		r, key, known := s.Reconciler, client.ObjectKeyFromObject(s.cluster), s.state
-		return prober.PollWhileUnchanged(ctx, interval, func(ctx context.Context) bool { return r.isAtRest(ctx, key, known) }), nil
+		return prober.PollWhileUnchanged(ctx, interval, func(ctx context.Context) bool { return r.pollAndReport(ctx, key, known) }), nil
 	}
 	return reconcile.Result{RequeueAfter: min(interval, max(p.Recheck, s.act(ctx, p)))}, nil
 }
 
-// isAtRest is the periodic check of a healthy cluster. It updates status and metrics; false requests a full reconcile.
-func (r *Reconciler) isAtRest(ctx context.Context, key client.ObjectKey, known *state) bool {
+// pollAndReport is the periodic check of a healthy cluster. It updates status and metrics; false requests a full reconcile.
+func (r *Reconciler) pollAndReport(ctx context.Context, key client.ObjectKey, known *state) bool {
 	s := &session{Reconciler: r, cluster: &v1alpha1.EtcdCluster{}, state: known}
 	if err := r.Client.Get(ctx, key, s.cluster); err != nil || s.cluster.UID != known.uid {
 		return false

@@ -28,7 +28,7 @@ type Options struct {
 	Forget func(client.ObjectKey)
 }
 
-// Complete builds a controller whose reconciles may call Observe and Rest.
+// Complete builds a controller whose reconciles may call Observe and PollWhileUnchanged.
 func Complete(b *builder.Builder, r reconcile.Reconciler, o Options) error {
 	s := newScheduler(r, o)
 	return b.WatchesRawSource(o.Gate).

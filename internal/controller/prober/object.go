@@ -24,7 +24,7 @@ func Done(result reconcile.Result, err error) Step {
 }
 
 // object is the scheduling state of one API object in one controller. A probe is the part of its work that waits for the
-// network outside the workers: an observation (Observe) or a periodic check (Rest). It never overlaps a reconcile.
+// network outside the workers: an observation (Observe) or a periodic check (PollWhileUnchanged). It never overlaps a reconcile.
 type object struct {
 	scheduler *scheduler
 	request   reconcile.Request
@@ -41,7 +41,7 @@ type object struct {
 	step     Step                       // the result of observe, until a worker runs it
 	observed time.Time                  // when observe returned
 
-	check       func(context.Context) bool // set by Rest; false starts a reconcile
+	check       func(context.Context) bool // set by PollWhileUnchanged; false starts a reconcile
 	period      time.Duration              // between checks
 	connections connections                // kept open between checks
 }
@@ -69,7 +69,7 @@ func Observe(ctx context.Context, observe func(context.Context) Step) (reconcile
 
 // PollWhileUnchanged ends a reconcile that has nothing left to do. The prober then calls unchanged once per period, until it returns
 // false or an event arrives; either starts a reconcile. unchanged must detect whatever no watch reports, and may update
-// metrics and figures in the status. In a controller that was not built by Complete, Rest requeues after the period.
+// metrics and figures in the status. In a controller that was not built by Complete, PollWhileUnchanged requeues after the period.
 func PollWhileUnchanged(ctx context.Context, period time.Duration, unchanged func(context.Context) bool) reconcile.Result {
 	o := objectOf(ctx)
 	if o == nil {

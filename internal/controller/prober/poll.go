@@ -13,7 +13,7 @@ import (
 type Pass func(context.Context) (wait time.Duration, converged bool, _ error)
 
 // Poll is for a controller in which every step calls the tenant. It runs pass outside the workers (see Observe), and
-// then repeats it without a reconcile for as long as the object stays converged (see Rest).
+// then repeats it without a reconcile for as long as the object stays converged (see PollWhileUnchanged).
 func Poll(ctx context.Context, pass Pass) (reconcile.Result, error) {
 	return Observe(ctx, func(ctx context.Context) Step {
 		wait, converged, err := pass(ctx)

@@ -2,7 +2,7 @@
 // workers. Register a controller with Complete, and use two functions in its reconciles:
 //
 //   - Observe runs the part of a reconcile that may wait for the network, and then hands the rest back to a worker.
-//   - Rest replaces periodic reconciles by a check, which starts one only if something has changed.
+//   - PollWhileUnchanged replaces periodic reconciles by a check, which starts one only if something has changed.
 //
 // Poll combines the two.
 //
