@@ -50,7 +50,7 @@ func (s *session) readWorkload(ctx context.Context) (plan.Workload, error) {
 
 func (s *session) isJoinable(spec corev1.PodSpec) bool {
 	return slices.ContainsFunc(spec.Containers, func(c corev1.Container) bool {
-		return etcdnames.IsContainer(c.Name) && slices.ContainsFunc(c.EnvFrom, func(from corev1.EnvFromSource) bool {
+		return etcdnames.IsEtcd(c.Name) && slices.ContainsFunc(c.EnvFrom, func(from corev1.EnvFromSource) bool {
 			return from.ConfigMapRef != nil && from.ConfigMapRef.Name == s.target.JoinConfigMap()
 		})
 	})
@@ -113,7 +113,7 @@ func (s *session) podOf(pod *corev1.Pod) *plan.Pod {
 		p.State = c.Reason + ": " + c.Message
 	}
 	for _, status := range pod.Status.ContainerStatuses {
-		if etcdnames.IsContainer(status.Name) {
+		if etcdnames.IsEtcd(status.Name) {
 			readContainer(p, status)
 		}
 	}

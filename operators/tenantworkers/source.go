@@ -37,8 +37,7 @@ func (r *Reconciler) readSource(ctx context.Context, namespace string, ref v1alp
 func decodeFiles(files map[string][]byte, secret bool) (all []plan.Object, err error) {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		objects, err := manifest.Decode(name, files[name])
-		var located *manifest.Error
-		if secret && errors.As(err, &located) {
+		if located, ok := errors.AsType[*manifest.Error](err); ok && secret {
 			return nil, &manifest.Error{File: name, Line: located.Line, Message: "not a valid Kubernetes manifest"}
 		}
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -28,7 +29,7 @@ import (
 // measurePlan times "metapilot nodes plan", including its lists of all objects. It has to run while this process is
 // still small, because the peak memory of a child process starts at that of its parent.
 func (p *simulatedCluster) measurePlan(ctx context.Context, nodes int) ([]bench.Row, error) {
-	progress("planning")
+	log.Print("planning")
 	var seconds []float64
 	var peak float64
 	for range 3 {
@@ -99,7 +100,7 @@ func (p *simulatedCluster) startOperator(ctx context.Context) (*atomic.Int64, er
 	}
 	go func() {
 		if err := m.Start(ctx); err != nil {
-			progress("the controllers stopped: " + err.Error())
+			log.Print("the controllers stopped: " + err.Error())
 		}
 	}()
 	return violations, p.await(ctx, func(context.Context) (bool, error) { return handler.HasSynced(), nil })
@@ -129,7 +130,7 @@ func countViolations(violations *atomic.Int64) toolscache.ResourceEventHandler {
 // drainZone drains a zone with a NodeOperation. The time counts from the end of a dry run, which fills the operator's
 // cache as it would when a user reviews the plan first.
 func (p *simulatedCluster) drainZone(ctx context.Context, zone int) (seconds float64, _ error) {
-	progress("draining a zone with a NodeOperation")
+	log.Print("draining a zone with a NodeOperation")
 	wide := v1alpha1.MoveLimit{Concurrent: 200, PerMinute: 3000}
 	op := &v1alpha1.NodeOperation{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "zone"}, Spec: v1alpha1.NodeOperationSpec{
 		Nodes: v1alpha1.NodeSelection{
@@ -162,7 +163,7 @@ func (p *simulatedCluster) drainZone(ctx context.Context, zone int) (seconds flo
 // drainSerially runs kubectl drain on one node after the other. It cordons the whole zone first, so that no pod moves
 // twice. The zone has about 5% more pods than the first, because it took its share of the pods that were moved earlier.
 func (p *simulatedCluster) drainSerially(ctx context.Context, zone, nodes int) (seconds float64, _ error) {
-	progress("draining a zone with kubectl")
+	log.Print("draining a zone with kubectl")
 	commands := [][]string{{"cordon", "--selector", corev1.LabelTopologyZone + "=" + zoneName(zone)}}
 	for i := zone; i < nodes; i += zones {
 		commands = append(commands, []string{"drain", nodeName(i)})

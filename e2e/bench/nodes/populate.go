@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -45,7 +46,7 @@ func parallel(ctx context.Context, count int, do func(int) error) error {
 // populate creates the nodes and workloads. It binds ten random pods to each node itself, because their initial
 // scheduling is not measured.
 func (p *simulatedCluster) populate(ctx context.Context, nodes int) error {
-	progress("creating nodes and pods")
+	log.Print("creating nodes and pods")
 	if err := parallel(ctx, nodes, func(i int) error { return p.Create(ctx, newNode(i)) }); err != nil {
 		return err
 	}
@@ -58,7 +59,7 @@ func (p *simulatedCluster) populate(ctx context.Context, nodes int) error {
 	}); err != nil {
 		return err
 	}
-	progress("waiting for pods")
+	log.Print("waiting for pods")
 	if err := p.await(ctx, func(ctx context.Context) (bool, error) {
 		var pending corev1.PodList
 		err := p.List(ctx, &pending, client.MatchingFields{"status.phase": "Pending"}, client.Limit(1))
@@ -75,7 +76,7 @@ func (p *simulatedCluster) await(ctx context.Context, done wait.ConditionWithCon
 
 // awaitBudgets waits until every PodDisruptionBudget allows a disruption, which means that all replicas are ready.
 func (p *simulatedCluster) awaitBudgets(ctx context.Context) error {
-	progress("waiting for budgets")
+	log.Print("waiting for budgets")
 	return p.await(ctx, func(ctx context.Context) (bool, error) {
 		var budgets policyv1.PodDisruptionBudgetList
 		err := p.List(ctx, &budgets)

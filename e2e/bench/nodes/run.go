@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/internal/controlplane"
@@ -37,5 +36,3 @@ func run(ctx context.Context, out string, nodes int) (err error) {
 	}
 	return bench.Write(os.Stdout, out, "nodes", append(planRows, drainRows...))
 }
-
-func progress(what string) { fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), what) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"slices"
 	"sync"
 	"time"
@@ -133,7 +134,7 @@ func injectEvenly(ctx context.Context, tenants []int, over time.Duration, cause 
 // measurePressure makes API servers thrash, and measures the time until spec.sizing has a higher memory limit.
 func (r *benchRun) measurePressure(ctx context.Context) (latencies, error) {
 	tenants := pickTenants(r.tenants, pressureGroup, maxIncidents)
-	progress("putting %d API servers under memory pressure", len(tenants))
+	log.Printf("putting %d API servers under memory pressure", len(tenants))
 	timer, err := r.newReactionTimer(ctx, &v1alpha1.TenantCluster{})
 	if err != nil {
 		return latencies{}, err
@@ -164,7 +165,7 @@ func (r *benchRun) measureOutageAndOOM(ctx context.Context) (outage, oom latenci
 	// Order the kills so that consecutive ones hit different nodes. The scaler would treat several kills on one node
 	// within seconds as a problem of the node.
 	slices.SortStableFunc(killed, func(a, b int) int { return a%tenantsPerNode - b%tenantsPerNode })
-	progress("making %d tenants unreachable, and OOM-killing containers of %d others", len(unreachable), len(killed))
+	log.Printf("making %d tenants unreachable, and OOM-killing containers of %d others", len(unreachable), len(killed))
 	outageTimer, outageErr := r.newReactionTimer(ctx, &v1alpha1.TenantCluster{})
 	oomTimer, oomErr := r.newReactionTimer(ctx, &corev1.Pod{})
 	if err := errors.Join(outageErr, oomErr); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -42,7 +43,7 @@ func runIsolated(ctx context.Context, o options) (err error) {
 // providePrograms links the programs into workDir, or builds them there if binaries is empty.
 func providePrograms(ctx context.Context, binaries, workDir string) error {
 	if binaries == "" {
-		progress("building the programs")
+		log.Printf("building the programs")
 		return process.Build(ctx, workDir, programNames...)
 	}
 	for _, name := range programNames {

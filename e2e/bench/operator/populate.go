@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"path/filepath"
 	"slices"
@@ -53,12 +54,12 @@ func (r *benchRun) createFleet(ctx context.Context) error {
 			return err
 		}
 	}
-	progress("creating %d simulated tenants", r.tenants)
+	log.Printf("creating %d simulated tenants", r.tenants)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxStartingTenants)
 	for i := 0; i < r.tenants && ctx.Err() == nil; i++ {
 		if i > 0 && i%100 == 0 {
-			progress("created %d", i)
+			log.Printf("created %d", i)
 		}
 		group.Go(func() error { return r.createTenant(ctx, i) })
 	}
@@ -102,7 +103,7 @@ func (r *benchRun) awaitFleet(ctx context.Context) error {
 		}
 		if time.Since(lastReport) > time.Minute {
 			lastReport = time.Now()
-			progress("%s", state)
+			log.Printf("%s", state)
 		}
 		return false, nil
 	})

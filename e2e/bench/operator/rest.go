@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -30,7 +31,7 @@ type footprint struct {
 
 // measureIdle measures the programs while all tenants are Ready and nothing changes.
 func (r *benchRun) measureIdle(ctx context.Context) (idleResult, error) {
-	progress("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.rest)
+	log.Printf("all tenants are Ready; settling for %s, then measuring at rest for %s", r.settle, r.rest)
 	measured := idleResult{programs: map[string]footprint{}}
 	if err := sleep.For(ctx, r.settle); err != nil {
 		return measured, err
@@ -50,11 +51,11 @@ func (r *benchRun) measureIdle(ctx context.Context) (idleResult, error) {
 	for i, p := range r.programs {
 		measured.programs[p.name] = footprints[i]
 	}
-	progress("at rest: %s", summarize(measured))
+	log.Printf("at rest: %s", summarize(measured))
 	if r.profiles == "" {
 		return measured, nil
 	}
-	progress("writing profiles")
+	log.Printf("writing profiles")
 	return measured, r.eachProgram(func(_ int, p *program) error { return p.writeProfiles(ctx, r.profiles, r.tenants) })
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"os"
 	"path/filepath"
 	"slices"
@@ -90,7 +91,7 @@ func (r *benchRun) measure(ctx context.Context) (_ result, err error) {
 			cleanup()
 		}
 		if stopErr := r.metaCluster.Stop(); stopErr != nil {
-			progress("warning: stopping the meta cluster: %v", stopErr)
+			log.Printf("warning: stopping the meta cluster: %v", stopErr)
 		}
 	}()
 	for _, step := range []func(context.Context) error{r.metaCluster.install, r.startSimulation, r.startKwok, r.populate, r.saveSnapshot} {
@@ -186,8 +187,4 @@ func (r *benchRun) start(p *program, kubeconfig []byte, args ...string) error {
 	}
 	r.cleanups = append(r.cleanups, p.stop)
 	return nil
-}
-
-func progress(format string, args ...any) {
-	fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
 }

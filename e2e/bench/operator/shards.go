@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"net/http"
 	"time"
 
@@ -52,7 +53,7 @@ func liveHeaps(ctx context.Context, programs []*program) (heaps, error) {
 // measureShards restarts the controllers as two of four shards, the default one and shard 1, and returns their live
 // heaps. Shards 2 and 3 are not run, because they would use the same as shard 1.
 func (r *benchRun) measureShards(ctx context.Context) (defaultShard, labeledShard heaps, _ error) {
-	progress("dividing the tenants among %d shards", shardCount)
+	log.Printf("dividing the tenants among %d shards", shardCount)
 	for _, p := range r.programs {
 		p.stop()
 	}

@@ -200,7 +200,7 @@ func (s *simulator) serveAgentStatus(w http.ResponseWriter, r *http.Request) {
 func (s *simulator) serveUnhandled(w http.ResponseWriter, r *http.Request) {
 	request := r.Method + " " + r.URL.Path
 	if _, reported := s.unhandled.LoadOrStore(request, true); !reported {
-		progress("warning: the simulated tenants do not implement %s", request)
+		log.Printf("warning: the simulated tenants do not implement %s", request)
 	}
 	http.NotFound(w, r)
 }

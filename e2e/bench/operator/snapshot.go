@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log"
 	"os"
 	"path/filepath"
 
@@ -23,7 +24,7 @@ func (r *benchRun) restoreSnapshot(dataDir string) (restored bool, _ error) {
 	if _, err := os.Stat(r.snapshotFile()); r.snapshots == "" || errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	progress("restoring %s", r.snapshotFile())
+	log.Printf("restoring %s", r.snapshotFile())
 	const peerURL = "http://localhost:2380"
 	return true, snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
 		SnapshotPath: r.snapshotFile(), OutputDataDir: dataDir,
@@ -35,7 +36,7 @@ func (r *benchRun) saveSnapshot(ctx context.Context) error {
 	if r.snapshots == "" || r.restored {
 		return nil
 	}
-	progress("saving %s", r.snapshotFile())
+	log.Printf("saving %s", r.snapshotFile())
 	config := clientv3.Config{Endpoints: []string{r.metaCluster.Env.ControlPlane.Etcd.URL.String()}, Logger: zap.NewNop()}
 	_, err := clientsnapshot.SaveWithVersion(ctx, zap.NewNop(), config, r.snapshotFile())
 	return err

@@ -64,8 +64,8 @@ func ForTenantPod(namespace, podName string) Cluster {
 	return ForTenantComponent(namespace, podName[:max(0, strings.LastIndex(podName, "-"))])
 }
 
-// IsContainer reports whether a container name is that of etcd: "etcd", or a dedicated etcd's such as "etcd-events".
-func IsContainer(name string) bool {
+// IsEtcd reports whether a component or container name is "etcd", or a dedicated etcd's such as "etcd-events".
+func IsEtcd(name string) bool {
 	_, isEtcd := v1alpha1.EtcdComponent(name)
 	return isEtcd
 }

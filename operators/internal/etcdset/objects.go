@@ -138,7 +138,7 @@ func KeepScaledResources(set, deployed *appsv1.StatefulSet, specified v1alpha1.R
 }
 
 func etcdContainer(pod *corev1.PodSpec) *corev1.Container {
-	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return etcdnames.IsContainer(c.Name) }); i >= 0 {
+	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return etcdnames.IsEtcd(c.Name) }); i >= 0 {
 		return &pod.Containers[i]
 	}
 	return nil

@@ -73,7 +73,7 @@ func ReadPod(p *corev1.Pod) Pod {
 		}
 	}
 	for _, status := range p.Status.ContainerStatuses {
-		if etcdnames.IsContainer(status.Name) {
+		if etcdnames.IsEtcd(status.Name) {
 			pod.readContainer(status)
 		}
 	}

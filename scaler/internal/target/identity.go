@@ -7,6 +7,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // Names of the tenant components that get special treatment.
@@ -38,11 +39,6 @@ func ComponentsOf(tc *v1alpha1.TenantCluster) []string {
 		}
 	}
 	return all
-}
-
-func isTenantEtcd(component string) bool {
-	_, isEtcd := v1alpha1.EtcdComponent(component)
-	return isEtcd
 }
 
 // TenantOf returns the name of the TenantCluster that a ClusterScaler manages, or "" if it manages plain workloads.
@@ -78,7 +74,7 @@ func PropertiesOf(cs *v1alpha1.ClusterScaler, component string) Properties {
 	}
 	if TenantOf(cs) != "" {
 		return Properties{
-			Kind: WorkloadKind(component), Container: component, Quorum: isTenantEtcd(component),
+			Kind: WorkloadKind(component), Container: component, Quorum: etcdnames.IsEtcd(component),
 			Told: component == APIServer,
 		}
 	}
@@ -100,7 +96,7 @@ func WorkloadName(cs *v1alpha1.ClusterScaler, component string) string {
 
 // WorkloadKind returns the kind of workload that the master-operator creates for a tenant component.
 func WorkloadKind(component string) string {
-	if isTenantEtcd(component) {
+	if etcdnames.IsEtcd(component) {
 		return kindStatefulSet
 	}
 	return kindDeployment

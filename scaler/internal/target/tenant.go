@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/credentials/tenanttrust"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/sizing/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
@@ -100,7 +101,7 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 		selector := labels.SelectorFromValidatedSet(labels.Set{v1alpha1.ComponentLabel: name})
 		c := Component{
 			Name: name, WorkloadName: name, Namespace: namespace, Kind: WorkloadKind(name), Container: name,
-			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: isTenantEtcd(name),
+			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: etcdnames.IsEtcd(name),
 			// The status may lag behind spec.sizing, so the spec takes precedence.
 			Size:           overlay(convert.SizeFromAPI(reported.Size), convert.ResourcesFromAPI(actuator.Resources(tc, name))),
 			Initial:        convert.SizeFromAPI(reported.Initial),

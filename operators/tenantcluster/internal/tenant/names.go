@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // Finalizer blocks the deletion of a TenantCluster until its tenant has been cleaned up.
@@ -36,10 +37,7 @@ func KeyFile(secret string) string { return path.Join(PKIFolder, secret, "tls.ke
 func CAFile(secret string) string { return path.Join(PKIFolder, secret, "ca.crt") }
 
 // IsEtcd reports whether a component is the main etcd or a dedicated one.
-func IsEtcd(component string) bool {
-	_, isEtcd := v1alpha1.EtcdComponent(component)
-	return isEtcd
-}
+func IsEtcd(component string) bool { return etcdnames.IsEtcd(component) }
 
 // KindOf returns Etcd for a dedicated etcd, which shares the main etcd's settings and initial size. It returns any
 // other component unchanged.
