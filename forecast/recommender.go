@@ -85,7 +85,7 @@ func (Recommender) Advise(
 		if (i+1)%(h.AdviceSeconds/h.StepSeconds) != 0 {
 			continue
 		}
-		advice := estimator.Recommend(history, algorithm, spec, container, now, published)
+		advice := estimator.Advise(history, algorithm, spec, container, now, published)
 		for r := range model.Resources {
 			published[r].Target = advice[r].Target
 			appendAdvice(&series[r], r, &advice[r], history.Summary(r, now))

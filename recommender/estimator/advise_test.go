@@ -24,7 +24,7 @@ func TestAdviseAppliesBoundsAndMemoryPerCore(t *testing.T) {
 	c.Add(now, model.Memory, model.Sample{Replica: "a", At: now, Amount: 100 << 20})
 	algorithm, _ := estimator.Named("auto")
 	for name, want := range map[string][2]float64{"capped": {2000, 3 << 30}, "other": {1000, 2 << 30}} {
-		advice := estimator.Recommend(c, algorithm, &spec, name, now, [model.Resources]estimator.Published{})
+		advice := estimator.Advise(c, algorithm, &spec, name, now, [model.Resources]estimator.Published{})
 		if got := [2]float64{advice[model.CPU].Target, advice[model.Memory].Target}; got != want {
 			t.Errorf("%s: got CPU and memory %v, want %v", name, got, want)
 		}

@@ -33,7 +33,7 @@ func (h *history) recommend(now time.Time, p *v1alpha1.WorkloadProfile, c algori
 		for r := range model.Resources {
 			previous[r] = estimator.Published{Target: h.published[name][r], Doubt: c.unknownAlgorithm}
 		}
-		all = append(all, containerRecommendation{name, estimator.Recommend(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
+		all = append(all, containerRecommendation{name, estimator.Advise(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
 	}
 	return all
 }

@@ -39,7 +39,7 @@ func (h *history) recommendForVPA(
 			model.CPU:    {Target: h.published[name][model.CPU], Doubt: choice.unknownAlgorithm},
 			model.Memory: {Target: publishedMemory(vpa, name), Doubt: choice.unknownAlgorithm},
 		}
-		recs[i].byResource = policy.Recommend(h.containers[name], choice.algorithm, &profile.Spec, name, now, previous)
+		recs[i].byResource = policy.Advise(h.containers[name], choice.algorithm, &profile.Spec, name, now, previous)
 	}
 	return recs
 }

@@ -74,7 +74,7 @@ func (p *profile) Profile(now time.Time, used *model.Sample, kills []model.Kill)
 		p.container.OOM(now, history.Kill{Replica: replica, At: k.At, Limit: k.Limit})
 	}
 	p.settings.Learn(p.container)
-	advice := estimator.Recommend(p.container, p.algorithm, &p.spec, "", now, p.published)
+	advice := estimator.Advise(p.container, p.algorithm, &p.spec, "", now, p.published)
 	previous := p.published
 	for r := range advice {
 		p.published[r].Target = advice[r].Target

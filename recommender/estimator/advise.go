@@ -9,18 +9,18 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// Recommend returns the CPU and memory recommendation for the named container, indexed by model.Resource. It runs the
+// Advise returns the CPU and memory recommendation for the named container, indexed by model.Resource. It runs the
 // algorithm, applies Limit with the bounds in spec, and then enforces memoryPerCore. previous is the last published
 // recommendation. The controller and forecasts both call it, so that they cannot disagree.
-func Recommend(
+func Advise(
 	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
 	previous [model.Resources]Published,
 ) (advice [model.Resources]BoundedRecommendation) {
-	return MemoryPolicy{}.Recommend(c, a, spec, name, now, previous)
+	return MemoryPolicy{}.Advise(c, a, spec, name, now, previous)
 }
 
-// Recommend is like the package's Recommend function, but applies the MemoryPolicy to memory.
-func (p MemoryPolicy) Recommend(
+// Advise is like the package's Advise function, but applies the MemoryPolicy to memory.
+func (p MemoryPolicy) Advise(
 	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
 	previous [model.Resources]Published,
 ) (advice [model.Resources]BoundedRecommendation) {
