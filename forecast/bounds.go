@@ -14,9 +14,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
-// BlockingBounds returns, by gitops.Cell name, the policy bounds that keep components from their desired sizes. skipped
-// explains the blocking bounds that a policy for the whole cell cannot change. If some snapshots are unusable, it
-// returns the results of the others together with the error.
+// BlockingBounds returns the ScalingPolicy bounds that keep components from their desired sizes, by cell (one region's
+// objects in one namespace). skipped explains the blocking bounds that a policy for the whole cell cannot change. If
+// some usage snapshots are unusable, it returns the results of the others together with the error.
 func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds map[string][]proposal.Bound, skipped []string, err error) {
 	files, err := c.listSnapshots(regionNames(cells))
 	if err != nil {
@@ -62,7 +62,7 @@ type boundSearch struct {
 }
 
 // boundKey identifies one bound, such as the maximum memory of etcd, across the tenants of a cell.
-type boundKey struct{ cell, component, which, resource string } // which is min or max.
+type boundKey struct{ cell, component, which, resource string }
 
 func newBoundSearch(c *Config, revision *simulate.Revision, cells []gitops.Cell) *boundSearch {
 	s := &boundSearch{

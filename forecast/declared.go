@@ -50,7 +50,7 @@ func either(condition func(change) bool, then, otherwise rule) rule {
 	}
 }
 
-// specHas returns a condition that is true if the spec's field at path equals value.
+// specEquals returns a condition that is true if the spec's field at path equals value.
 func specHas(value any, path ...string) func(change) bool {
 	return func(c change) bool {
 		actual, _, _ := unstructured.NestedFieldNoCopy(c.spec, path...)
@@ -78,22 +78,22 @@ func addsItems(c change) bool {
 	})
 }
 
-// each returns a map that gives rule r to each of the space-separated fields, merged with the maps in more.
-func each(r rule, fields string, more ...map[string]rule) map[string]rule {
+// forFields assigns rule r to each of the space-separated spec fields, and merges in the rules of otherFields.
+func each(r rule, fields string, otherFields ...map[string]rule) map[string]rule {
 	rules := map[string]rule{}
 	for field := range strings.FieldsSeq(fields) {
 		rules[field] = r
 	}
-	for _, m := range more {
+	for _, m := range otherFields {
 		maps.Copy(rules, m)
 	}
 	return rules
 }
 
 var (
-	// planned marks effects that the master-operator's plan reports: the pods that it replaces, adds or removes.
+	// reportedByTenantPlan has no message, because addTenantUpdate lists the pods that are replaced, added or removed.
 	planned = always(report.Changed, "")
-	// replayed marks effects that the replay of snapshots reports.
+	// reportedByReplay is for scaling settings, whose effects are found by simulating them on recorded usage.
 	replayed          = harmless("the cluster-scaler applies it over time")
 	immutable         = always(report.NotAssessed, "the field is not meant to change")
 	controllerWritten = harmless("Metapilot writes this kind; it does not belong in Git")
@@ -114,10 +114,8 @@ var (
 	addon              = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
 )
 
-// effectsByKind has what the report says when a Git change touches one of Metapilot's kinds. Each entry has the rule
-// for creating an object, the rule for deleting it, and the rules for changing the fields of its spec.
-// Read each(r, "a b") as "r applies to spec.a and spec.b"; a nested each only adds the rules of further fields.
-// Read either(c, x, y) as "if c then x, else y".
+// effectsByKind declares what the forecast reports when a Git change touches one of Metapilot's kinds. Each entry is
+// {rule for creating the object, rule for deleting it, rules for changing the fields of its spec}.
 var effectsByKind = map[string]kindEffects{
 	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
 		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler standbyControllers version

@@ -14,13 +14,13 @@ import (
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
-// transientGuards only delay a change, so a report does not list them as blocking.
+// transientGuards are the cluster-scaler's safety checks that only delay a resize, so they are not reported.
 var transientGuards = []string{"tolerance", "cooldown", "step", "under-way", "watch", "missing-data"}
 
 // toleratedCPUShortage is the extra time above the CPU request that is not reported, in seconds: 1% of a week.
 const toleratedCPUShortage = 6000
 
-// scalerEffects converts the replay of one ClusterScaler to effects on its components.
+// scalerEffects returns the effects on a ClusterScaler's components, from simulations of both Git revisions.
 func scalerEffects(replayed *simulate.ScalerDifference, sizes map[string]componentSize) (effects []report.Effect) {
 	for i := range replayed.Ruled { // the components whose settings change
 		d := &replayed.Ruled[i]
@@ -43,7 +43,7 @@ func scalerEffects(replayed *simulate.ScalerDifference, sizes map[string]compone
 
 // componentEffect returns the riskiest effect on a component. blocked describes its newly blocked change, if any.
 func componentEffect(d *scalerreport.ComponentDifference, pods int, blocked string) (e report.Effect, affected bool) {
-	old, next := plan.SizeOf(d.Old.To), plan.SizeOf(d.New.To)
+	old, next := plan.SizeOf(d.Old.To), plan.SizeOf(d.New.To) // the sizes at the end of each simulation
 	perPod := report.Amounts{MilliCPU: next.Requests.CPU - old.Requests.CPU, Bytes: next.Requests.Memory - old.Requests.Memory}
 	reasons := slices.Clone(d.Risks)
 	if blocked != "" {
@@ -78,7 +78,7 @@ func underProvisioned(d *scalerreport.ComponentDifference) bool {
 
 // newlyBlocked describes a change that a guard blocks at the end of the replay, but only under the new revision.
 func newlyBlocked(d *scalerreport.ComponentDifference) string {
-	blocked := d.New.Held
+	blocked := d.New.Held // the blocked resize: Wants is the desired size, and Says the guard's message
 	if blocked == nil || slices.Contains(transientGuards, blocked.Guard) || d.Old.Held != nil && d.Old.Held.Guard == blocked.Guard {
 		return ""
 	}

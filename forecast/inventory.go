@@ -94,8 +94,8 @@ func forcedRecreation(old, next []*rendered.Object) string {
 	return ""
 }
 
-// resolve returns the object as the cluster holds it before and after the change, and updates the transition to match.
-// If the new revision lacks the object or has an invalid one, it stays as it was, unless it is deleted.
+// resolveTransition returns the object as the cluster holds it before and after the change, and updates t to match. If
+// the new revision lacks the object or has an invalid one, it stays as it was, unless it is deleted.
 func (f *comparison) resolve(t *transition, old, next *rendered.Object) (before, after *unstructured.Unstructured) {
 	if next != nil && next.Invalid {
 		t.next = nil
@@ -261,8 +261,8 @@ func namespacesWithPolicyChanges(before, after *inventory) map[string]bool {
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// addCounterparts completes one revision (to) with the objects of the other (from) that it has in the same cluster but
-// in a cell of another group. That happens when the copies of a cell in several clusters start or stop differing.
+// addCounterparts adds to one revision (to) its missing versions of the objects in the other (from). They are missing if
+// they fall into another group of regions, as when manifests that several clusters share start or stop differing.
 func addCounterparts(from, to map[string][]*rendered.Object, counterpart func(*rendered.Object) *rendered.Object) {
 	for key, definitions := range from {
 		if other := counterpart(definitions[0]); to[key] == nil && other != nil {

@@ -48,7 +48,7 @@ func (r *renderer) deployRoot(k root) *appliedRoot {
 	return d.applyRecursively(r.buildRoot(k))
 }
 
-// deployCluster renders a folder that Flux is bootstrapped with, and everything that the folder applies.
+// renderFluxCluster renders a folder that Flux is bootstrapped with, and everything that the folder applies.
 func (r *renderer) deployCluster(folder string) *appliedRoot {
 	d := r.newAppliedRoot(folder)
 	d.cluster(regionName(folder)).Bootstrapped = true
@@ -57,12 +57,12 @@ func (r *renderer) deployCluster(folder string) *appliedRoot {
 
 // applyRecursively renders the Kustomizations and Applications among a root's objects, and those that they apply.
 func (d *appliedRoot) applyRecursively(built build.Result) *appliedRoot {
-	home := d.cluster(regionName(d.folder))
+	rootCluster := d.cluster(regionName(d.folder))
 	if d.repo.assumed.sharesCluster[d.folder] {
-		home.Placement = build.AnyCluster
+		rootCluster.Placement = build.AnyCluster
 	}
-	home.Index(built.Objects)
-	d.add(home, d.selfManaged(home, built), []string{d.folder}, "")
+	rootCluster.Index(built.Objects)
+	d.add(rootCluster, d.selfManaged(rootCluster, built), []string{d.folder}, "")
 	for configsComplete := false; len(d.pending) > 0; {
 		configsComplete = !d.applyPending(configsComplete)
 	}
@@ -86,15 +86,15 @@ func (d *appliedRoot) applyPending(configsComplete bool) (progress bool) {
 }
 
 // selfManaged rebuilds the root folder through the Flux Kustomization that points at that folder, if there is one.
-func (d *appliedRoot) selfManaged(home *build.Cluster, built build.Result) build.Result {
+func (d *appliedRoot) selfManaged(rootCluster *build.Cluster, built build.Result) build.Result {
 	for _, o := range built.Objects {
 		if !build.IsFluxKustomization(&o) || d.repo.FromRoot(build.StringAt(&o, "spec", "path")) != d.folder {
 			continue
 		}
-		home.ConfigsComplete = true
-		if own, err := flux.Apply(d.repo.Repository, home, &o); err == nil {
-			d.seen[deployerKey(home, &o)], d.local = true, true
-			home.SetOwner(&o, own.Objects)
+		rootCluster.ConfigsComplete = true
+		if own, err := flux.Apply(d.repo.Repository, rootCluster, &o); err == nil {
+			d.seen[deployerKey(rootCluster, &o)], d.local = true, true
+			rootCluster.SetOwner(&o, own.Objects)
 			return own
 		}
 	}
@@ -136,8 +136,8 @@ func (d *appliedRoot) add(c *build.Cluster, built build.Result, applierIDs []str
 		}
 	}
 	// If a deployer applies the root folder's own manifests, keep only the deployer's copy.
-	home := d.cluster(regionName(d.folder))
-	home.Objects = slices.DeleteFunc(home.Objects, func(o build.Object) bool { return len(o.ApplierIDs) == 1 && applied[o.Place] })
+	rootCluster := d.cluster(regionName(d.folder))
+	rootCluster.Objects = slices.DeleteFunc(rootCluster.Objects, func(o build.Object) bool { return len(o.ApplierIDs) == 1 && applied[o.Place] })
 	c.AddResult(built)
 }
 

@@ -121,8 +121,8 @@ func (c *Comparison) alignRoots() {
 	}
 }
 
-// rulesOutRoot reports whether this revision refers to entry, a file or folder of the other revision's root, or has
-// considered it as a possible root, and yet does not render folder as a root.
+// rulesOutRoot reports whether this revision shows that folder, a root of the other revision, is not applied by itself:
+// it knows entry (the folder or one of its files) as a reference or a possible root, but folder is not a root here.
 func (r *renderer) rulesOutRoot(folder, entry string) bool {
 	_, isRoot := r.roots[folder]
 	return !isRoot && (r.IsReferenced(entry) || r.candidates[entry])

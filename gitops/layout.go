@@ -60,7 +60,7 @@ func layoutPathOf(o *build.Object) (folder, subfolder string) {
 	return splitLayoutPath(o.File)
 }
 
-// deployFleet renders each folder in clusters/. If none applies other files, it builds base and regions as Flux would.
+// renderFleetLayout renders each folder in clusters/. If none applies other files, it also builds base and regions.
 func (r *renderer) deployFleet() (appliedRoots []*appliedRoot) {
 	s := r.WithSourceIgnore("")
 	folders, _ := r.List(clusterFolder) // The folder is optional.

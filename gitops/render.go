@@ -94,7 +94,7 @@ func renderSource(s source.Files, builds *sync.Map, assumed assumptions) (*Fleet
 	return f, nil
 }
 
-// finish groups the clusters' objects into cells, renders their HelmReleases and validates the result.
+// buildFleet groups the clusters' objects into cells, renders their HelmReleases and validates the result.
 func (r *renderer) finish(clusters []*build.Cluster) *Fleet {
 	var builders [][]*cellBuilder
 	clusters = r.withReleaseTargets(clusters)

@@ -18,8 +18,8 @@ import (
 	"github.com/metapilot/metapilot/internal/format/units"
 )
 
-// root is a folder that no kustomization refers to, so it may be applied by itself. To "deploy" a root means to render
-// it with all that its Flux and Argo CD objects (deployers) apply; no cluster is contacted.
+// root is a folder that no kustomization refers to, so it may be applied by itself. It is rendered together with
+// everything that its deployers, the Flux Kustomizations and Argo CD Applications in it, apply.
 type root struct {
 	folder     string
 	files      []string // Its manifests, or the resources of its kustomization.
@@ -134,7 +134,7 @@ func (r *renderer) bootstrapFolder(k root) string {
 	return ""
 }
 
-// deployRoots renders the roots with Flux Kustomizations or Applications, and drops those that another root applies.
+// renderDeployerRoots renders the roots that contain deployers, and drops those that another root applies.
 func (r *renderer) deployRoots(roots []root) (appliedRoots []*appliedRoot) {
 	// r.Referenced is swapped while each root renders, to learn which files that root alone refers to.
 	all, referencedBy := r.Referenced, map[*appliedRoot]*sync.Map{}
@@ -189,8 +189,8 @@ func outermost(appliedRoots []*appliedRoot, referencedBy map[*appliedRoot]*sync.
 	return kept
 }
 
-// deployAll renders a repository without the fleet layout. If Flux or Argo CD apply any of its folders, only what they
-// apply is rendered. Otherwise every root is rendered.
+// renderAllRoots renders a repository without the fleet layout (layout.go). If Flux or Argo CD apply any of its folders,
+// only what they apply is rendered. Otherwise every root is rendered.
 func (r *renderer) deployAll(roots []root) []*appliedRoot {
 	var deployers, others []root
 	for _, k := range roots {
@@ -215,7 +215,7 @@ func (r *renderer) deployAll(roots []root) []*appliedRoot {
 	return r.deployEach(r.withoutOmitted(r.chartRoots(func(string) bool { return true }))) // Only charts are left.
 }
 
-// deployEach renders roots that no Flux or Argo CD object is known to apply.
+// renderStandaloneRoots renders roots that no Flux or Argo CD object is known to apply.
 func (r *renderer) deployEach(roots []root) (appliedRoots []*appliedRoot) {
 	shared := build.NewCluster("") // Separate folders may well be applied to the same cluster.
 	for _, k := range roots {

@@ -15,13 +15,13 @@ import (
 // remote, or else a remote's repository name, which covers forks and mirrors. Without remotes it takes the URL of
 // Flux's bootstrap source, or else the URLs for which the most paths exist here.
 func (r *renderer) findOwnURLs() {
-	existing, bootstrap := r.countPaths()
-	urls := slices.Sorted(maps.Keys(existing))
+	pathCounts, bootstrapURL := r.countPaths()
+	urls := slices.Sorted(maps.Keys(pathCounts))
 	switch {
 	case len(r.Remotes) > 0:
-		for _, key := range []func(string) string{path.Clean, path.Base} {
+		for _, normalize := range []func(string) string{path.Clean, path.Base} {
 			r.OwnURLs = slices.DeleteFunc(slices.Clone(urls), func(url string) bool {
-				return !slices.ContainsFunc(r.Remotes, func(remote string) bool { return key(source.NormalURL(remote)) == key(url) })
+				return !slices.ContainsFunc(r.Remotes, func(remote string) bool { return normalize(source.NormalURL(remote)) == normalize(url) })
 			})
 			if len(r.OwnURLs) > 0 {
 				break
@@ -30,18 +30,18 @@ func (r *renderer) findOwnURLs() {
 		for _, remote := range r.Remotes {
 			r.OwnURLs = append(r.OwnURLs, source.NormalURL(remote))
 		}
-	case bootstrap == "" && len(urls) > 0:
-		most := max(1, slices.Max(slices.Collect(maps.Values(existing))))
-		r.OwnURLs = slices.DeleteFunc(urls, func(url string) bool { return existing[url] < most })
+	case bootstrapURL == "" && len(urls) > 0:
+		most := max(1, slices.Max(slices.Collect(maps.Values(pathCounts))))
+		r.OwnURLs = slices.DeleteFunc(urls, func(url string) bool { return pathCounts[url] < most })
 	}
-	if bootstrap != "" {
-		r.OwnURLs = append(r.OwnURLs, bootstrap)
+	if bootstrapURL != "" {
+		r.OwnURLs = append(r.OwnURLs, bootstrapURL)
 	}
 }
 
 // countPaths returns, for each repository URL in the manifests, how many of its paths exist here.
-func (r *renderer) countPaths() (existing map[string]int, bootstrap string) {
-	existing = map[string]int{}
+func (r *renderer) countPaths() (pathCounts map[string]int, bootstrapURL string) {
+	pathCounts = map[string]int{}
 	urls := map[string]string{} // By GitRepository.
 	var all []build.Object
 	for _, name := range r.Manifests {
@@ -55,15 +55,15 @@ func (r *renderer) countPaths() (existing map[string]int, bootstrap string) {
 	}
 	for _, o := range all {
 		for _, p := range sourcePaths(&o, urls) {
-			count := existing[p.url]
+			count := pathCounts[p.url]
 			if r.Exists(r.FromRoot(p.path)) {
 				count++
 			}
-			existing[p.url] = count
+			pathCounts[p.url] = count
 		}
 	}
-	delete(existing, "")
-	return existing, urls[flux.BootstrapSource]
+	delete(pathCounts, "")
+	return pathCounts, urls[flux.BootstrapSource]
 }
 
 type sourcePath struct{ url, path string }

@@ -120,7 +120,7 @@ func (a *agent) currentStatus() agentapi.MigrateStatus {
 	return status
 }
 
-// enter sets the phase in the status. The last error stays in the status while the agent copies and verifies.
+// setPhase sets the phase in the status. The last error stays in the status while the agent copies and verifies.
 func (a *agent) enter(phase agentapi.MigratePhase) {
 	a.update(func(s *agentapi.MigrateStatus) {
 		if s.Phase != phase {

@@ -65,34 +65,34 @@ func discard(ctx context.Context, t *target) (result agentapi.Result, err error)
 }
 
 func cleanSource(ctx context.Context, o agentapi.CleanupOptions, t *target, log *slog.Logger) (result agentapi.Result, err error) {
-	c, err := connect(ctx, "source", o.Source)
+	conn, err := connect(ctx, "source", o.Source)
 	if err != nil {
 		return result, err
 	}
-	defer c.Close()
-	if err := t.checkSource(c.Initial.ClusterID); err != nil {
+	defer conn.Close()
+	if err := t.checkSource(conn.Initial.ClusterID); err != nil {
 		return result, err
 	}
-	if err := checkNoRollback(ctx, c, t.state); err != nil {
+	if err := checkNoRollback(ctx, conn, t.state); err != nil {
 		return result, err
 	}
-	if result.Keys, err = deleteUnchanged(ctx, c, scope(o.Prefix), t.state.SourceRevision, sourceWritten); err != nil {
+	if result.Keys, err = deleteUnchanged(ctx, conn, scope(o.Prefix), t.state.SourceRevision, sourceWritten); err != nil {
 		return result, err
 	}
 	log.Info("deleted the keys", "prefix", o.Prefix, "keys", result.Keys)
 	if o.Defragment {
-		if err := defragment(ctx, c, o.Source); err != nil {
+		if err := defragment(ctx, conn, o.Source); err != nil {
 			return result, err
 		}
 	}
-	status, err := c.Status(ctx)
+	status, err := conn.Status(ctx)
 	result.SizeBytes = status.GetDbSize()
 	return result, err
 }
 
 // checkNoRollback returns an error if a later migration has moved the keys back into the source.
-func checkNoRollback(ctx context.Context, c *replica.Member, sealed state) error {
-	id, err := findMigration(ctx, c, func(later state, revision int64) bool {
+func checkNoRollback(ctx context.Context, conn *replica.Member, sealed state) error {
+	id, err := findMigration(ctx, conn, func(later state, revision int64) bool {
 		return revision > sealed.SourceRevision && !later.Discarded &&
 			(strings.HasPrefix(later.Prefix, sealed.Prefix) || strings.HasPrefix(sealed.Prefix, later.Prefix))
 	})
@@ -100,14 +100,14 @@ func checkNoRollback(ctx context.Context, c *replica.Member, sealed state) error
 		return err
 	}
 	return agentapi.Refuse(agentapi.ReasonSourceWritten, "the migration %s moves the keys back to %s, so nothing is deleted",
-		id, c.Name)
+		id, conn.Name)
 }
 
 type refuseFunc func(*mvccpb.KeyValue) error
 
 // checkUnchanged returns the error of refuse for the first key in the scope that was modified after the revision.
-func checkUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, revision int64, refuse refuseFunc) error {
-	return c.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error {
+func checkUnchanged(ctx context.Context, conn *replica.Member, s replica.Scope, revision int64, refuse refuseFunc) error {
+	return conn.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error {
 		if kv.ModRevision > revision {
 			return refuse(kv)
 		}
@@ -116,9 +116,9 @@ func checkUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, rev
 }
 
 // deleteUnchanged deletes the keys of a scope in small transactions. It deletes none if one is newer than the revision.
-func deleteUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, revision int64, refuse refuseFunc,
+func deleteUnchanged(ctx context.Context, conn *replica.Member, s replica.Scope, revision int64, refuse refuseFunc,
 ) (deleted int64, err error) {
-	if err := checkUnchanged(ctx, c, s, revision, refuse); err != nil {
+	if err := checkUnchanged(ctx, conn, s, revision, refuse); err != nil {
 		return 0, err
 	}
 	deletions := replica.Batch{Write: func(ctx context.Context, ops []*pb.RequestOp) error {
@@ -129,16 +129,16 @@ func deleteUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, re
 				TargetUnion: &pb.Compare_ModRevision{ModRevision: revision + 1},
 			})
 		}
-		response, err := replica.Call(ctx, c, c.KV.Txn, txn)
+		response, err := replica.Call(ctx, conn, conn.KV.Txn, txn)
 		if err == nil && !response.Succeeded {
-			err = agentapi.Refuse(agentapi.ReasonConflict, "a client writes to the keys that are being deleted from %s", c.Name)
+			err = agentapi.Refuse(agentapi.ReasonConflict, "a client writes to the keys that are being deleted from %s", conn.Name)
 		}
 		if err == nil {
 			deleted += int64(len(ops))
 		}
 		return err
 	}}
-	err = c.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error { return deletions.Add(ctx, replica.DeleteOp(kv.Key)) })
+	err = conn.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error { return deletions.Add(ctx, replica.DeleteOp(kv.Key)) })
 	if err == nil {
 		err = deletions.Flush(ctx)
 	}
@@ -146,7 +146,7 @@ func deleteUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, re
 }
 
 // defragment compacts the source and defragments its members, the leader last.
-func defragment(ctx context.Context, c *replica.Member, e agentapi.Etcd) error {
+func defragment(ctx context.Context, conn *replica.Member, e agentapi.Etcd) error {
 	var followers, leaders []*replica.Member
 	for _, endpoint := range e.Endpoints {
 		member, err := (&replica.Cluster{Etcd: e, Name: "the source"}).ConnectTo(ctx, endpoint)
@@ -166,7 +166,7 @@ func defragment(ctx context.Context, c *replica.Member, e agentapi.Etcd) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maintenanceTimeout)
 	defer cancel()
-	if err := compactFully(ctx, c); err != nil {
+	if err := compactFully(ctx, conn); err != nil {
 		return err
 	}
 	return defragmentEach(ctx, append(followers, leaders...))
@@ -189,13 +189,13 @@ func defragmentEach(ctx context.Context, members []*replica.Member) error {
 }
 
 // compactFully returns when the history has been removed from the database.
-func compactFully(ctx context.Context, c *replica.Member) error {
-	revision, err := c.Revision(ctx)
+func compactFully(ctx context.Context, conn *replica.Member) error {
+	revision, err := conn.Revision(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = c.KV.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
-	if err = c.Explain("compacting", err); errors.Is(err, replica.ErrCompacted) {
+	_, err = conn.KV.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
+	if err = conn.Explain("compacting", err); errors.Is(err, replica.ErrCompacted) {
 		return nil
 	}
 	return err

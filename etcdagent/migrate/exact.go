@@ -14,22 +14,22 @@ import (
 )
 
 const (
-	// minWindow and maxWindow bound the transactions that are sent without waiting for a response.
+	// A window is a group of transactions that are sent without waiting for responses. These bound its size.
 	minWindow, maxWindow = 4, 64
-	// nestedOps is the number of operations in a nested transaction. etcd limits the sum over all levels, so three fit.
+	// opsPerNestedTxn allows three levels of nesting: etcd adds up the operations of all levels, and allows 128.
 	nestedOps = 32
 )
 
-// applyExactly writes each revision as one transaction, which has the same revision in the target. Sending one at a
-// time would be slower than a source with many clients, so several are sent at once. Each requires its predecessor to
-// be applied. If etcd reorders them, the one that comes too early and all later ones fail, and are sent again.
+// applyWithSameRevisions writes each source revision to the target as one transaction, so that both clusters keep the
+// same revision numbers. To keep up with a busy source, it sends a window of transactions at once. Each succeeds only
+// directly after its predecessor, so if etcd reorders them, the rest of the window fails and is sent again.
 func (s *session) applyExactly(ctx context.Context, revisions []replica.Revision) error {
-	for window := 4 * minWindow; len(revisions) > 0; {
+	for windowSize := 4 * minWindow; len(revisions) > 0; {
 		if s.target.UsesPassword() {
-			window = 1
+			windowSize = 1 // Pipelining opens a gRPC stream per transaction, and each stream would log in again.
 		}
-		applied, err := s.sendWindow(ctx, revisions[:min(window, len(revisions))])
-		revisions, window = revisions[applied:], min(max(2*applied, minWindow), maxWindow)
+		applied, err := s.sendWindow(ctx, revisions[:min(windowSize, len(revisions))])
+		revisions, windowSize = revisions[applied:], min(max(2*applied, minWindow), maxWindow)
 		switch {
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			err = s.leases.CopyFor(ctx, revisions[0].Ops())
@@ -43,23 +43,25 @@ func (s *session) applyExactly(ctx context.Context, revisions []replica.Revision
 	return nil
 }
 
-// sendWindow returns how many of the revisions were applied, and the error of the next one.
+// sendWindow sends one transaction per revision. It returns how many were applied, and any error of the first failure.
 func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) (applied int, err error) {
 	ctx, cancel := replica.WithTimeout(ctx, replica.RequestTimeout)
 	defer cancel()
-	t := s.target
-	var responses []func() (*pb.TxnResponse, error)
+	t, pipelined := s.target, len(revisions) > 1
+	var pending []func() (*pb.TxnResponse, error)
 	for _, r := range revisions {
-		responses = append(responses, t.send(ctx, t.txn(r.Number-1, t.value, nest(r.Ops())), len(revisions) > 1))
+		// Every transaction rewrites the migration's state key, and requires that the previous revision wrote it last.
+		request := t.txn(r.Number-1, t.value, nest(r.Ops()))
+		pending = append(pending, t.send(ctx, request, pipelined))
 	}
 	// All responses are awaited, so that no transaction of this window competes with the next.
-	for i, await := range responses {
-		response, sendErr := await()
+	for i, awaitResponse := range pending {
+		response, sendErr := awaitResponse()
 		switch {
 		case i > applied: // An earlier transaction failed, so this one is sent again.
 		case sendErr != nil:
 			err = t.Explain("writing to", sendErr)
-		case !response.Succeeded && i == 0:
+		case !response.Succeeded && i == 0: // The first cannot have arrived too early, so the state key was changed.
 			err = errStateChanged
 		case !response.Succeeded: // etcd reordered it, which is no error: it is sent again.
 		case response.Header.Revision != revisions[i].Number:
@@ -73,7 +75,7 @@ func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) 
 	return applied, err
 }
 
-// send starts a transaction, and returns a function that waits for the response. If pipelined is true, the request is
+// startTxn starts a transaction, and returns a function that waits for the response. If pipelined is true, the request is
 // sent before send returns; otherwise it is sent when the function is called.
 func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined bool) func() (*pb.TxnResponse, error) {
 	if !pipelined {
@@ -92,8 +94,8 @@ func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined boo
 	}
 }
 
-// nest groups operations into nested transactions, so that a large revision, such as the expiry of a lease with 1,000
-// keys, fits etcd's limit of 128 operations.
+// nestInTxns groups operations into nested transactions, so that a large revision, such as the expiry of a lease with
+// 1,000 keys, fits etcd's limit of 128 operations.
 func nest(ops []*pb.RequestOp) []*pb.RequestOp {
 	if len(ops) <= replica.MaxBatchOps {
 		return ops

@@ -11,23 +11,23 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
-// leaseInterval is a quarter of etcd's shortest TTL.
+// leaseInterval is how often leases are renewed in the target: four times within etcd's minimum TTL of 2 seconds.
 const leaseInterval = 500 * time.Millisecond
 
-// leaseKeeper copies the source's leases to the target with the same IDs and TTLs, and keeps them alive, so that only
-// the replay deletes keys. It never revokes a lease, because a revocation cannot be made conditional on the state key.
-// Instead, the replay deletes the keys of a lease that has ended in the source, and the lease then expires.
+// leaseKeeper copies the source cluster's leases to the target and renews them there, so that a key is deleted only when
+// its deletion is replayed from the source. It lets ended leases expire instead of revoking them: etcd cannot make a
+// revocation conditional, so a delayed one could delete keys after clients have switched to the target.
 type leaseKeeper struct {
 	replica.LeaseCopier
 	source *replica.Member
-	// copyAll also grants the leases without keys, which a client may be about to use.
+	// copyAllLeases makes sync copy every lease. Otherwise a lease is copied only when a copied key needs it.
 	copyAll bool
-	// keepEnded keeps renewing leases that have ended in the source, until the replay (applied) has passed their end.
+	// renewUntilReplayed keeps renewing a lease that has ended in the source, until its keys' deletion is replayed.
 	keepEnded bool
-	applied   *atomic.Int64
+	applied   *atomic.Int64 // the last source revision that was written to the target
 
 	mu sync.Mutex
-	// ended maps each of those leases to a source revision by which it had ended.
+	// endRevisions maps the ID of each ended lease to the source revision at which it was first found missing.
 	ended map[int64]int64
 }
 
@@ -35,33 +35,34 @@ func newLeaseKeeper(source, target *replica.Member) *leaseKeeper {
 	return &leaseKeeper{LeaseCopier: replica.LeaseCopier{Target: target, TTL: source.LeaseTTL}, source: source}
 }
 
+// sync renews the target's leases and, with copyAllLeases, grants those that only the source has.
 func (k *leaseKeeper) sync(ctx context.Context) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	have, targetErr := k.Target.LeaseIDs(ctx)
-	want, sourceErr := k.source.LeaseIDs(ctx)
-	revision, revisionErr := k.source.Revision(ctx)
+	inTarget, targetErr := k.Target.LeaseIDs(ctx)
+	inSource, sourceErr := k.source.LeaseIDs(ctx)
+	sourceRevision, revisionErr := k.source.Revision(ctx)
 	if err := cmp.Or(targetErr, sourceErr, revisionErr); err != nil {
 		return err
 	}
-	if err := k.Target.Renew(ctx, k.selectRenewals(have, want, revision)); err != nil || !k.copyAll {
+	if err := k.Target.Renew(ctx, k.selectRenewals(inTarget, inSource, sourceRevision)); err != nil || !k.copyAll {
 		return err
 	}
-	maps.DeleteFunc(want, func(id int64, _ bool) bool { return have[id] })
-	return replica.EachLease(ctx, maps.Keys(want), k.Copy)
+	maps.DeleteFunc(inSource, func(id int64, _ bool) bool { return inTarget[id] })
+	return replica.EachLease(ctx, maps.Keys(inSource), k.Copy)
 }
 
-// selectRenewals returns the target's leases (have) that the source still has (want), or that keepEnded retains.
-func (k *leaseKeeper) selectRenewals(have, want map[int64]bool, revision int64) (ids []int64) {
-	ended := map[int64]int64{}
-	for id := range have {
-		if !want[id] && k.keepEnded {
-			ended[id] = cmp.Or(k.ended[id], revision)
+// trackLeasesToRenew updates endRevisions, and returns the IDs of the leases to renew in the target.
+func (k *leaseKeeper) selectRenewals(inTarget, inSource map[int64]bool, sourceRevision int64) (ids []int64) {
+	endRevisions := map[int64]int64{}
+	for id := range inTarget {
+		if !inSource[id] && k.keepEnded {
+			endRevisions[id] = cmp.Or(k.ended[id], sourceRevision)
 		}
-		if want[id] || k.keepEnded && k.applied.Load() < ended[id] {
+		if inSource[id] || k.keepEnded && k.applied.Load() < endRevisions[id] {
 			ids = append(ids, id)
 		}
 	}
-	k.ended = ended
+	k.ended = endRevisions
 	return ids
 }

@@ -46,11 +46,11 @@ func preflight(ctx context.Context, o Options) (agentapi.Result, error) {
 	if err != nil {
 		return agentapi.Result{}, err
 	}
-	var occupied error
+	var notEmptyErr error
 	if !o.Overwrite && !t.claimed() { // A target that this migration has already written to need not be empty.
-		occupied = t.CheckEmpty(ctx, scope(""))
+		notEmptyErr = t.CheckEmpty(ctx, scope(""))
 	}
-	return s.Result, cmp.Or(checkDistinct(s.id, t), checkVersions(o, s.EtcdVersion, status.Version), occupied,
+	return s.Result, cmp.Or(checkDistinct(s.id, t), checkVersions(o, s.EtcdVersion, status.Version), notEmptyErr,
 		checkAuth(ctx, o, s, t), checkRevisionGap(o, s, t), checkQuota(o, s, t, status))
 }
 
@@ -142,12 +142,12 @@ func checkRevisionGap(o Options, s sourceInfo, t *target) error {
 }
 
 func checkQuota(o Options, s sourceInfo, t *target, status *pb.StatusResponse) error {
-	var other int64
+	var otherBytes int64
 	if !o.Seed {
 		if replica.HasAlarm(status, pb.AlarmType_NOSPACE) {
 			return agentapi.Refuse(agentapi.ReasonInsufficientQuota, "%s has a NOSPACE alarm; free space and clear it", t.Name)
 		}
-		other = status.DbSizeInUse + max(0, s.Revision-t.lastRevision)*(entryOverhead+int64(len(t.key)))
+		otherBytes = status.DbSizeInUse + max(0, s.Revision-t.lastRevision)*(entryOverhead+int64(len(t.key)))
 	}
-	return t.CheckQuota(cmp.Or(status.DbSizeQuota, o.TargetQuotaBytes), s.storedBytes, other)
+	return t.CheckQuota(cmp.Or(status.DbSizeQuota, o.TargetQuotaBytes), s.storedBytes, otherBytes)
 }

@@ -7,10 +7,9 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// routes returns the HTTP API through which the operator drives a migration. The seed is a database file, built from
-// the source, from which the target cluster starts. Sealing is the last step before clients switch over: the agent
-// copies the remaining changes and stops writing to the target. The fence is the ID of the operator's cutover attempt,
-// so that a request can be repeated, and cannot undo the seal of another attempt.
+// routes returns the operator's HTTP API for a migration. The seed is a database file from which the target starts.
+// Sealing copies the last changes and stops all writes to the target, before clients switch over. The fence is the ID of
+// a cutover attempt, so that a request can be repeated, and cannot undo the seal of another attempt.
 func (a *agent) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+agentapi.StatusPath, func(w http.ResponseWriter, _ *http.Request) {

@@ -67,20 +67,20 @@ func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error
 	if err := s.leases.sync(ctx); err != nil {
 		return nil, err
 	}
-	cut, err := s.source.Revision(ctx)
+	sourceRevision, err := s.source.Revision(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if !waitUntilAtLeast(ctx, &s.applied, cut) {
-		return nil, notReady("the target is %d revisions behind the source", cut-s.applied.Load())
+	if !waitUntilAtLeast(ctx, &s.applied, sourceRevision) {
+		return nil, notReady("the target is %d revisions behind the source", sourceRevision-s.applied.Load())
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	current, err := s.target.Revision(ctx)
+	targetRevision, err := s.target.Revision(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if !waitUntilAtLeast(ctx, &s.audited, current) {
+	if !waitUntilAtLeast(ctx, &s.audited, targetRevision) {
 		return nil, notReady("the last changes of the target could not be checked")
 	}
 	s.sealed = true

@@ -24,7 +24,7 @@ const (
 )
 
 // state is the value of the migration's key in the target. Every write of an agent is conditional on this key and also
-// rewrites it. Writes therefore apply once and in order, and never after the seal, however many agents run.
+// rewrites it. Writes therefore apply once and in order, and never once the copy is final, however many agents run.
 type state struct {
 	// Source is the source's cluster ID.
 	Source string `json:"source"`
@@ -50,7 +50,7 @@ type target struct {
 	*replica.Member
 	key   []byte
 	state state
-	// value is the stored form of state, and stateRevision its revision, or 0 if the key does not exist yet.
+	// stateValue is the stored form of state, and stateRevision its revision, or 0 if the key does not exist yet.
 	value         []byte
 	stateRevision int64
 	// lastRevision is the highest revision that the target is known to have.
@@ -113,7 +113,7 @@ func (t *target) checkSource(id string) error {
 	return nil
 }
 
-// seal returns the revisions at which the copy was made final, or nil if the target is not sealed.
+// storedSeal returns the revisions at which the copy was made final, or nil if the target is not sealed.
 func (t *target) seal() *agentapi.Seal {
 	if t.state.Fence == "" {
 		return nil
@@ -125,8 +125,8 @@ func (t *target) seal() *agentapi.Seal {
 	return seal
 }
 
-// txn builds a transaction that applies ops only if the state key is unchanged and has the given ModRevision. It first
-// writes value to the state key, so that audit sees that event first in the revision.
+// guardedTxn builds a transaction that applies ops only if the state key is unchanged and has the given ModRevision. It
+// writes value to the state key first, which is how session.audit recognizes an agent's writes.
 func (t *target) txn(stateRevision int64, value []byte, ops []*pb.RequestOp) *pb.TxnRequest {
 	compares := []*pb.Compare{replica.ModifiedAt(string(t.key), stateRevision)}
 	if t.claimed() {

@@ -49,7 +49,7 @@ func (n v2Node) keyValue() *mvccpb.KeyValue {
 }
 
 func connectV2(ctx context.Context, e agentapi.Etcd) (*v2Store, error) {
-	trust, tlsErr := mounted.TLS(e.CredentialsDir)
+	tlsConfig, tlsErr := mounted.TLS(e.CredentialsDir)
 	username, usernameErr := mounted.Text(e.CredentialsDir, agentapi.UsernameFile)
 	password, passwordErr := mounted.Text(e.CredentialsDir, agentapi.PasswordFile)
 	err := errors.Join(tlsErr, usernameErr, passwordErr)
@@ -57,7 +57,7 @@ func connectV2(ctx context.Context, e agentapi.Etcd) (*v2Store, error) {
 		return nil, err
 	}
 	s := &v2Store{username: username, password: password, client: &http.Client{
-		Transport:     &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true},
+		Transport:     &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 	for _, endpoint := range e.Endpoints {
@@ -206,14 +206,14 @@ type v2Decoder struct {
 	visit func(v2Node) error
 }
 
-// within reads a JSON array or object, and calls the function each once per member.
-func (d v2Decoder) within(opening json.Delim, each func() error) error {
+// within reads a JSON array or object, and calls readMember once per member.
+func (d v2Decoder) within(opening json.Delim, readMember func() error) error {
 	token, err := d.Token()
 	if err == nil && token != opening {
 		err = fmt.Errorf("the response has %.50v instead of %v", token, opening)
 	}
 	for err == nil && d.More() {
-		err = each()
+		err = readMember()
 	}
 	if err == nil {
 		_, err = d.Token()

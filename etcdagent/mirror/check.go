@@ -57,7 +57,7 @@ func (t *term) checkCurrent(ctx context.Context, s state, request string) error 
 		return err
 	}
 	result.Request = request
-	if result.Error != "" && last.Differences > result.Differences { // Only a check that succeeds can show that they are gone.
+	if result.Error != "" && last.Differences > result.Differences { // A failed check keeps the known differences.
 		result.Revision, result.Keys, result.Differences, result.Examples = last.Revision, last.Keys, last.Differences, last.Examples
 	}
 	t.check.Store(result)
@@ -76,26 +76,26 @@ func (t *term) checkCurrent(ctx context.Context, s state, request string) error 
 
 func (t *term) isDue(last *agentapi.MirrorCheck) bool {
 	interval := t.agent.options.CheckInterval
-	// A check fails only if its revision is compacted, and the next one reads a newer revision. It also confirms a repair.
+	// Check again soon after a failure, which means that the revision was compacted, and to confirm a repair.
 	if last.Error != "" || last.Differences > 0 && t.agent.options.Repair {
 		interval = min(cmp.Or(interval, recheckAfter), recheckAfter)
 	}
 	return interval > 0 && time.Since(last.Time) >= interval
 }
 
-// locate finds the first checkpoint of a prefix that includes a source revision, by bisecting the target's history.
-func (t *term) locate(ctx context.Context, s state, prefix int, revision int64) (position, error) {
-	found, low, lowIsCompacted := position{s.checkpoints[prefix].Revision, s.targetRevision}, s.owner.BaseRevision, false
+// locate bisects the target's history for the first position at which a prefix was mirrored up to the source revision.
+func (t *term) locate(ctx context.Context, s state, prefixIndex int, revision int64) (position, error) {
+	found, low, lowIsCompacted := position{s.checkpoints[prefixIndex].Revision, s.targetRevision}, s.owner.BaseRevision, false
 	for found.target-low > 1 {
 		middle := low + (found.target-low)/2
-		then, err := load(ctx, t.target, middle)
+		pastState, err := load(ctx, t.target, middle)
 		switch {
 		case err != nil && !errors.Is(err, replica.ErrCompacted):
 			return position{}, err
-		case prefix >= len(then.checkpoints) || then.checkpoints[prefix].Revision < revision:
+		case prefixIndex >= len(pastState.checkpoints) || pastState.checkpoints[prefixIndex].Revision < revision:
 			low, lowIsCompacted = middle, err != nil
 		default:
-			found = position{then.checkpoints[prefix].Revision, middle}
+			found = position{pastState.checkpoints[prefixIndex].Revision, middle}
 		}
 	}
 	if lowIsCompacted {

@@ -33,7 +33,7 @@ func (t *term) write(ctx context.Context, ops []*pb.RequestOp) error {
 	return leases.Wrap(func(ctx context.Context, ops []*pb.RequestOp) error { return t.commit(ctx, ops...) })(ctx, ops)
 }
 
-// collectLeases revokes the leases that have ended in the source and have no keys left.
+// revokeEndedLeases revokes the leases that have ended in the source and have no keys left.
 func (t *term) collectLeases(ctx context.Context) error {
 	ids, targetErr := t.target.LeaseIDs(ctx)
 	alive, sourceErr := t.source.LeaseIDs(ctx)
@@ -66,9 +66,9 @@ func (w writer) activateLeases(ctx context.Context) error {
 	}
 }
 
-// moveLeases replaces each lease whose TTL is from plus a real TTL with one whose TTL is to plus the same real TTL,
-// switching between the original and the parked ID. It returns the number of leases moved.
-func (w writer) moveLeases(ctx context.Context, from, to int64) (int64, error) {
+// moveLeases replaces each lease whose TTL is fromOffset plus a real TTL with one whose TTL is toOffset plus that real
+// TTL, switching between the original and the parked ID. It returns the number of leases moved.
+func (w writer) moveLeases(ctx context.Context, fromOffset, toOffset int64) (int64, error) {
 	ids, err := w.target.LeaseIDs(ctx)
 	if err != nil {
 		return 0, err
@@ -76,11 +76,11 @@ func (w writer) moveLeases(ctx context.Context, from, to int64) (int64, error) {
 	var moved atomic.Int64
 	err = replica.EachLease(ctx, maps.Keys(ids), func(ctx context.Context, id int64) error {
 		lease, err := w.target.Lease(ctx, id)
-		if err != nil || lease.GrantedTTL <= from || lease.GrantedTTL > from+maxRealTTL {
+		if err != nil || lease.GrantedTTL <= fromOffset || lease.GrantedTTL > fromOffset+maxRealTTL {
 			return err
 		}
 		moved.Add(1)
-		return w.moveLease(ctx, lease, lease.GrantedTTL-from+to)
+		return w.moveLease(ctx, lease, lease.GrantedTTL-fromOffset+toOffset)
 	})
 	return moved.Load(), err
 }

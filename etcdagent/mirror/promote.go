@@ -56,8 +56,8 @@ func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 	return a.finishPromotion(ctx, w, s)
 }
 
-// withdrawPromotion cancels an unforced promotion if the leader was fenced in the middle of a copy or of a large
-// revision, and reports whether it did. Mirroring then resumes.
+// cancelPromotionIfIncomplete cancels an unforced promotion if the leader was fenced in the middle of a copy or of a
+// large revision, and reports whether it did. Mirroring then resumes.
 func (a *Agent) withdrawPromotion(s state) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -46,7 +46,7 @@ func (a *Agent) session(ctx context.Context) error {
 	return a.mirror(ctx, target, s)
 }
 
-// read loads and publishes the target's state. It fails if the target belongs to another mirror.
+// refreshState loads and publishes the target's state. It fails if the target belongs to another mirror.
 func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error) {
 	s, err := load(ctx, target, 0)
 	switch {
@@ -66,18 +66,18 @@ func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error)
 
 // mirror becomes the leader and then mirrors. A replica competes for leadership only while it can reach the source.
 func (a *Agent) mirror(ctx context.Context, target *replica.Member, s state) error {
-	probe, err := a.source.Connect(ctx)
+	source, err := a.source.Connect(ctx)
 	if err != nil {
 		return err
 	}
-	defer probe.Close()
+	defer source.Close()
 	if s.epoch == 0 {
-		if s.owner, err = a.admit(ctx, probe, target); err != nil {
+		if s.owner, err = a.admit(ctx, source, target); err != nil {
 			return err
 		}
 	}
 	s, err = a.awaitLeadership(ctx, target, s, func(s state) error {
-		_, err := a.checkSource(ctx, probe, writer{target, s.epoch}, s)
+		_, err := a.checkSource(ctx, source, writer{target, s.epoch}, s)
 		return err
 	})
 	if err != nil {
@@ -87,7 +87,7 @@ func (a *Agent) mirror(ctx context.Context, target *replica.Member, s state) err
 	if err != nil {
 		return err
 	}
-	return a.lead(ctx, probe, w)
+	return a.lead(ctx, source, w)
 }
 
 // admit runs the preflight checks for a new mirror, and returns the initial value of the owner key.
@@ -113,11 +113,11 @@ func (a *Agent) admit(ctx context.Context, from, target *replica.Member) (owner,
 }
 
 // awaitLeadership waits until this replica may lead: it is the recorded leader, there is none, or the leader's
-// heartbeat has stopped. It returns the latest state, and gives up if healthy fails.
-func (a *Agent) awaitLeadership(ctx context.Context, target *replica.Member, s state, healthy func(state) error) (state, error) {
+// heartbeat has stopped. It returns the latest state, and gives up if checkHealth fails.
+func (a *Agent) awaitLeadership(ctx context.Context, target *replica.Member, s state, checkHealth func(state) error) (state, error) {
 	since, polls := time.Now(), 0
 	for {
-		if err := healthy(s); err != nil {
+		if err := checkHealth(s); err != nil {
 			return s, err
 		}
 		heartbeatStopped := polls >= takeoverPolls && time.Since(since) >= takeoverAfter
@@ -153,12 +153,12 @@ func (a *Agent) takeOver(ctx context.Context, target *replica.Member, s state) (
 
 // checkSource returns the source's current revision. It fails if the source has another cluster ID, or a revision below
 // a checkpoint in s. The caller must have read s before the call.
-func (a *Agent) checkSource(ctx context.Context, probe *replica.Member, w writer, s state) (replica.Mark, error) {
+func (a *Agent) checkSource(ctx context.Context, source *replica.Member, w writer, s state) (replica.Mark, error) {
 	const remedy = "; the standby is kept as it is. Promote it, or start a new mirror with an empty target"
 	if s.owner.Diverged != "" {
 		return replica.Mark{}, agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s%s", s.owner.Diverged, remedy)
 	}
-	mark, err := probe.Mark(ctx)
+	mark, err := source.Mark(ctx)
 	_, highest := s.revisions()
 	switch {
 	case err != nil:

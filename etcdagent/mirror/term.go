@@ -21,13 +21,13 @@ type term struct {
 	check, revisionCheck atomic.Pointer[agentapi.MirrorCheck]
 }
 
-func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error {
+func (a *Agent) lead(ctx context.Context, heartbeatConn *replica.Member, w writer) error {
 	s, err := a.read(ctx, w.target) // Read again: the previous leader could write until the takeover.
 	if err != nil {
 		return err
 	}
 	t := &term{writer: w, agent: a}
-	if t.source, err = a.source.ConnectTo(ctx, probe.Endpoint()); err != nil {
+	if t.source, err = a.source.ConnectTo(ctx, heartbeatConn.Endpoint()); err != nil {
 		return err
 	}
 	defer t.source.Close()
@@ -42,10 +42,10 @@ func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error
 	a.copiedKeys.Store(0)
 	group, ctx := errgroup.WithContext(ctx)
 	for i, prefix := range a.options.Prefixes {
-		one := &stream{term: t, key: checkpointKey(i), prefix: prefix, checkpoint: s.checkpoints[i]}
-		group.Go(func() error { return one.run(ctx) })
+		prefixStream := &stream{term: t, key: checkpointKey(i), prefix: prefix, checkpoint: s.checkpoints[i]}
+		group.Go(func() error { return prefixStream.run(ctx) })
 	}
-	group.Go(func() error { return t.runHeartbeat(ctx, probe, s) })
+	group.Go(func() error { return t.runHeartbeat(ctx, heartbeatConn, s) })
 	group.Go(func() error { return t.maintain(ctx) })
 	return group.Wait()
 }
@@ -62,10 +62,10 @@ func (t *term) requireCopy(ctx context.Context, checkpoints []checkpoint) error 
 }
 
 // runHeartbeat periodically measures the lag and writes it to the progress key, which shows that the leader is alive.
-func (t *term) runHeartbeat(ctx context.Context, probe *replica.Member, s state) error {
+func (t *term) runHeartbeat(ctx context.Context, heartbeatConn *replica.Member, s state) error {
 	lag := lagTracker{syncedUntil: s.progress.SyncedUntil}
 	return replica.Every(ctx, heartbeatInterval, func(ctx context.Context) error {
-		mark, err := t.agent.checkSource(ctx, probe, t.writer, s)
+		mark, err := t.agent.checkSource(ctx, heartbeatConn, t.writer, s)
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ type lagTracker struct {
 	pendingPosition int64
 }
 
-// observe records that the source had the position source at the given time, and that the standby now has standby.
+// observe records the positions (revisions or raft indexes) of the source at the given time, and of the standby now.
 func (l *lagTracker) observe(at time.Time, source, standby int64) {
 	switch {
 	case standby >= source:

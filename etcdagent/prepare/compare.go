@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// compareSnapshots compares each snapshot with the chain before it, where the backup agent could not: after a restart,
-// an agent without the private key has nothing to compare with. It overwrites the restored database.
+// compareSnapshots checks that each snapshot equals the previous one plus its deltas (the previous chain). It covers the
+// snapshots that the backup agent could not check without the private key. It overwrites the restored database.
 func (p *preparer) compareSnapshots(ctx context.Context) error {
 	s, err := store.Open(p.options.Storage)
 	if err != nil {

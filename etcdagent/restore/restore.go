@@ -61,7 +61,7 @@ func (r Request) report(format string, args ...any) {
 	}
 }
 
-// describe checks that the backup belongs to the requested cluster, and returns a Result with the backup's origin.
+// checkOrigin checks that the backup belongs to the requested cluster, and returns a Result with the backup's origin.
 func (r Request) describe(origin format.Origin) (Result, error) {
 	result := Result{Owner: origin.Owner, Cluster: origin.Cluster}
 	got, want := origin.Owner, r.Owner
@@ -130,7 +130,7 @@ func (b *Backup) build(ctx context.Context, request Request, plan *plan, path st
 	return finish(ctx, request, path, summary, result)
 }
 
-// finish fills in the result, and compacts the database if it is more than 20% larger than its current keys.
+// compactAndFillResult fills in the result, and compacts the database if it is over 20% larger than its current keys.
 func finish(ctx context.Context, request Request, path string, summary database.Summary, result *Result) (err error) {
 	result.Revision, result.HighestRevision = summary.Revision, max(result.HighestRevision, summary.Revision)
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision

@@ -57,7 +57,7 @@ func (a *requestInfo) flushUsage() {
 	}
 }
 
-// served counts a request that the API server has responded to.
+// recordResponse counts a request that the API server has responded to.
 func (a *requestInfo) served(status int, since time.Time) {
 	if status == http.StatusTooManyRequests {
 		a.usage.Rejected, a.usage.Rewritable, a.usage.Rewritten = 1, 0, 0

@@ -26,8 +26,8 @@ const (
 // budgets bound the memory that lists in flight take from etcd and the API server. A burst of large lists exhausts it
 // in about a second, which is too fast for any rule.
 //
-// A list starts when its expected cost (cost.go) fits both its user's budget for the resource and its lane, which all
-// users share. One list always fits either. Users take turns.
+// A list starts when its expected cost (cost.go) fits both its user's budget for the resource and its lane, a budget
+// that all users share. An unused budget admits a list of any size. Users take turns.
 type budgets struct {
 	mu      sync.Mutex
 	queues  *lru.Cache // *listQueue by queueKey
@@ -87,112 +87,112 @@ type reservation struct {
 	cost                int64
 	lane                lane
 	unmeasured, running bool
-	// scan is the cost that a slow reader's list also holds in scanLane, until its response begins.
+	// scanCost is the cost that a slow reader's list also holds in scanLane, until its response begins.
 	scan int64
 }
 
-// scanLane returns the normal lane that a slow reader's uncached list also needs, as it loads etcd like any other.
-func (c *reservation) scanLane() (_ lane, needed bool) {
-	return lane{large: c.lane.large}, c.lane.slow && !c.cached
+// scanLane returns the regular lane that a slow reader's list also occupies while etcd is scanned for it, if it does.
+func (res *reservation) scanLane() (_ lane, needed bool) {
+	return lane{large: res.lane.large}, res.lane.slow && !res.cached
 }
 
 var errOverBudget = &rejection{"budget", "too many expensive lists are waiting in the API gateway", time.Second}
 
-// acquire blocks until the list may start or is rejected. If it returns nil, the caller must call finish.
-func (b *budgets) acquire(ctx context.Context, c *reservation) *rejection {
-	timer := time.NewTimer(b.enqueue(c))
+// acquire blocks until the list may start or is rejected. If it returns nil, the caller must call release.
+func (b *budgets) acquire(ctx context.Context, res *reservation) *rejection {
+	timer := time.NewTimer(b.enqueue(res))
 	defer timer.Stop()
 	select {
-	case result := <-c.result:
+	case result := <-res.result:
 		return result
 	case <-ctx.Done():
 	case <-timer.C:
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if slices.Contains(c.queue.waiting, c) { // Otherwise dispatch has just dequeued it.
-		b.shed(c, ctx.Err() != nil)
+	if slices.Contains(res.queue.waiting, res) { // Otherwise dispatch has just dequeued it.
+		b.shed(res, ctx.Err() != nil)
 		b.dispatch()
 	}
-	return <-c.result
+	return <-res.result
 }
 
 // enqueue queues a list, or rejects it if the queue is full. It returns how long the list may wait.
-func (b *budgets) enqueue(c *reservation) time.Duration {
+func (b *budgets) enqueue(res *reservation) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	key := queueKey{c.principal, c.group, c.resource}
+	key := queueKey{res.principal, res.group, res.resource}
 	cached, found := b.queues.Get(key)
 	if !found {
 		cached = &listQueue{}
 		b.queues.Add(key, cached)
 	}
 	q := cached.(*listQueue)
-	c.queue, c.arrived, c.result = q, time.Now(), make(chan *rejection, 1)
+	res.queue, res.arrived, res.result = q, time.Now(), make(chan *rejection, 1)
 	at := len(q.waiting)
-	if c.continues { // Later pages of a paginated list go before new lists.
+	if res.continues { // Later pages of a paginated list go before new lists.
 		at = sort.Search(len(q.waiting), func(i int) bool { return !q.waiting[i].continues })
 	}
 	if at >= maxWaiting || at > 0 && b.waiters >= maxWaitingTotal {
-		c.result <- errOverBudget
+		res.result <- errOverBudget
 		return budgetTimeout
 	}
-	q.waiting, b.waiting[q] = slices.Insert(q.waiting, at, c), struct{}{}
+	q.waiting, b.waiting[q] = slices.Insert(q.waiting, at, res), struct{}{}
 	b.waiters++
 	b.dispatch()
-	return b.longestWait(c)
+	return b.longestWait(res)
 }
 
 // longestWait returns half of the time that remains of the client's timeout after the list's expected duration. A list
 // that starts too late to finish costs just as much, and only causes a retry.
-func (b *budgets) longestWait(c *reservation) time.Duration {
-	clientTimeout := c.timeout
-	if q := c.queue; time.Since(q.timeoutSeenAt) < clientTimeoutTTL {
+func (b *budgets) longestWait(res *reservation) time.Duration {
+	clientTimeout := res.timeout
+	if q := res.queue; time.Since(q.timeoutSeenAt) < clientTimeoutTTL {
 		clientTimeout = min(q.clientTimeout, cmp.Or(clientTimeout, q.clientTimeout))
 	}
-	if clientTimeout == 0 || c.continues {
+	if clientTimeout == 0 || res.continues {
 		return budgetTimeout
 	}
-	return min(budgetTimeout, max(shortestWait, (clientTimeout-b.costs.duration(&c.listShape))/2))
+	return min(budgetTimeout, max(shortestWait, (clientTimeout-b.costs.duration(&res.listShape))/2))
 }
 
 // shed rejects a queued list whose client has disconnected or is about to time out.
-func (b *budgets) shed(c *reservation, disconnected bool) {
-	switch q := c.queue; {
+func (b *budgets) shed(res *reservation, disconnected bool) {
+	switch q := res.queue; {
 	case disconnected:
-		q.recordClientTimeout(time.Since(c.arrived))
+		q.recordClientTimeout(time.Since(res.arrived))
 	case time.Since(q.timeoutSeenAt) < clientTimeoutTTL:
 		q.timeoutSeenAt = time.Now()
 	}
-	b.dequeue(c, errOverBudget)
+	b.dequeue(res, errOverBudget)
 }
 
-func (b *budgets) dequeue(c *reservation, result *rejection) {
-	q := c.queue
-	q.waiting = slices.DeleteFunc(q.waiting, func(w *reservation) bool { return w == c })
+func (b *budgets) dequeue(res *reservation, result *rejection) {
+	q := res.queue
+	q.waiting = slices.DeleteFunc(q.waiting, func(w *reservation) bool { return w == res })
 	if len(q.waiting) == 0 {
 		delete(b.waiting, q)
 	}
 	b.waiters--
-	c.result <- result
+	res.result <- result
 }
 
 // dispatch starts queued lists until none fits the budgets. The caller holds b.mu.
 func (b *budgets) dispatch() {
 	b.moveSlowReaders()
-	c, contended := b.next()
-	for ; c != nil; c, contended = b.next() {
-		c.started, c.running = time.Now(), true
-		c.queue.inFlight, c.queue.lastServed = c.queue.inFlight+c.cost, c.started
-		b.lanes[c.lane] += c.cost
-		if c.unmeasured {
-			b.measuring[c.family] = c
+	res, contended := b.next()
+	for ; res != nil; res, contended = b.next() {
+		res.started, res.running = time.Now(), true
+		res.queue.inFlight, res.queue.lastServed = res.queue.inFlight+res.cost, res.started
+		b.lanes[res.lane] += res.cost
+		if res.unmeasured {
+			b.measuring[res.family] = res
 		}
-		if scanLane, needed := c.scanLane(); needed {
-			c.scan = c.cost
-			b.lanes[scanLane] += c.scan
+		if scanLane, needed := res.scanLane(); needed {
+			res.scan = res.cost
+			b.lanes[scanLane] += res.scan
 		}
-		b.dequeue(c, nil)
+		b.dequeue(res, nil)
 	}
 	b.abortSlowReaders(contended)
 }
@@ -201,100 +201,100 @@ func (b *budgets) dispatch() {
 // lanes that lists are waiting for. No list overtakes one that waits for the same lane.
 func (b *budgets) next() (_ *reservation, contended map[lane]bool) {
 	full, contended := map[lane]bool{}, map[lane]bool{}
-	fitsLane := func(c *reservation, in lane) bool {
-		if full[in] || !c.fits(b.lanes[in]) {
+	fitsLane := func(res *reservation, in lane) bool {
+		if full[in] || !res.fits(b.lanes[in]) {
 			full[in], contended[in] = true, true
 		}
 		return !full[in]
 	}
 	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), leastRecentlyServed) {
-		c := b.head(q)
-		if c == nil {
+		res := b.head(q)
+		if res == nil {
 			continue
 		}
-		c.cost, c.unmeasured = b.costs.estimate(&c.listShape, c.budget)
-		c.cost, c.lane = c.costAndLane(time.Since(q.lastSlowRead) < slowReaderTTL)
-		c.unmeasured = c.unmeasured && !c.lane.slow
-		scanLane, scans := c.scanLane()
-		switch measured := b.measuring[c.family]; {
-		case !c.fits(q.inFlight): // The user's own budget is used up.
-		case c.unmeasured && measured != nil:
-			contended[measured.lane] = true
-		case !fitsLane(c, c.lane):
-		case scans && !fitsLane(c, scanLane):
+		res.cost, res.unmeasured = b.costs.estimate(&res.listShape, res.budget)
+		res.cost, res.lane = res.costAndLane(time.Since(q.lastSlowRead) < slowReaderTTL)
+		res.unmeasured = res.unmeasured && !res.lane.slow
+		scanLane, scans := res.scanLane()
+		switch measuring := b.measuring[res.family]; {
+		case !res.fits(q.inFlight): // The user's own budget is used up.
+		case res.unmeasured && measuring != nil: // Wait until a running list of the same objects has shown their size.
+			contended[measuring.lane] = true
+		case !fitsLane(res, res.lane):
+		case scans && !fitsLane(res, scanLane):
 		default:
-			return c, nil
+			return res, nil
 		}
 	}
 	return nil, contended
 }
 
 // costAndLane returns a list's cost and lane. A slow reader's unmeasured list is charged the whole budget.
-func (c *reservation) costAndLane(slow bool) (int64, lane) {
-	cost := c.cost
-	if slow && c.unmeasured {
-		cost = max(cost, c.budget)
+func (res *reservation) costAndLane(slow bool) (int64, lane) {
+	cost := res.cost
+	if slow && res.unmeasured {
+		cost = max(cost, res.budget)
 	}
-	return cost, lane{large: cost > c.budget/4, cached: c.cached, slow: slow}
+	return cost, lane{large: cost > res.budget/4, cached: res.cached, slow: slow}
 }
 
 func leastRecentlyServed(a, b *listQueue) int {
 	return cmp.Or(a.lastServed.Compare(b.lastServed), a.waiting[0].arrived.Compare(b.waiting[0].arrived))
 }
 
-func (c *reservation) fits(inFlight int64) bool { return inFlight == 0 || inFlight+c.cost <= c.budget }
+func (res *reservation) fits(used int64) bool { return used == 0 || used+res.cost <= res.budget }
 
-// head returns the first list of a queue, or nil, after rejecting those that have waited too long.
+// shedExpiredAndPeek returns the first list of a queue, or nil, after rejecting those that have waited too long.
 func (b *budgets) head(q *listQueue) *reservation {
 	for len(q.waiting) > 0 {
-		c := q.waiting[0]
-		if time.Since(c.arrived) <= b.longestWait(c) {
-			return c
+		res := q.waiting[0]
+		if time.Since(res.arrived) <= b.longestWait(res) {
+			return res
 		}
-		b.shed(c, false)
+		b.shed(res, false)
 	}
 	return nil
 }
 
-func (b *budgets) endMeasuring(c *reservation) {
-	if b.measuring[c.family] == c {
-		delete(b.measuring, c.family)
+func (b *budgets) endMeasuring(res *reservation) {
+	if b.measuring[res.family] == res {
+		delete(b.measuring, res.family)
 	}
 }
 
-// scanned releases a list's share of scanLane. It is called when the response begins, since etcd is done by then.
-func (b *budgets) scanned(c *reservation) {
+// releaseScanCost frees a list's share of scanLane when the response begins, since etcd is done by then.
+func (b *budgets) scanned(res *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if c.scan > 0 {
-		b.endScan(c)
+	if res.scan > 0 {
+		b.endScan(res)
 		b.dispatch()
 	}
 }
 
-func (b *budgets) endScan(c *reservation) {
-	scanLane, _ := c.scanLane()
-	b.lanes[scanLane], c.scan = b.lanes[scanLane]-c.scan, 0
+func (b *budgets) endScan(res *reservation) {
+	scanLane, _ := res.scanLane()
+	b.lanes[scanLane], res.scan = b.lanes[scanLane]-res.scan, 0
 }
 
-// finish releases a list's budget. cost is the measured cost, or zero. disconnectedAt is zero if the client stayed.
-func (b *budgets) finish(c *reservation, cost int64, disconnectedAt time.Time) {
+// release frees a list's budget. cost is the measured cost, or zero. disconnectedAt is zero if the client stayed.
+func (b *budgets) finish(res *reservation, cost int64, disconnectedAt time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case !c.slowSince.IsZero(): // A partly read response understates the cost.
-		expected, _ := c.costAndLane(true)
-		c.queue.lastSlowRead, cost = time.Now(), max(cost, expected)
+	case !res.slowSince.IsZero(): // A partly read response understates the cost.
+		expected, _ := res.costAndLane(true)
+		res.queue.lastSlowRead, cost = time.Now(), max(cost, expected)
 	case !disconnectedAt.IsZero():
-		c.queue.recordClientTimeout(disconnectedAt.Sub(c.arrived))
+		res.queue.recordClientTimeout(disconnectedAt.Sub(res.arrived))
 	}
 	if cost > 0 {
-		b.costs.record(&c.listShape, cost, cmp.Or(c.slowSince, time.Now()).Sub(c.started))
+		b.costs.record(&res.listShape, cost, cmp.Or(res.slowSince, time.Now()).Sub(res.started))
 	}
-	c.running, b.stalled = false, slices.DeleteFunc(b.stalled, func(s *reservation) bool { return s == c })
-	c.queue.inFlight -= c.cost
-	b.lanes[c.lane] -= c.cost
-	b.endScan(c)
-	b.endMeasuring(c)
+	res.running, b.stalled = false, slices.DeleteFunc(b.stalled, func(s *reservation) bool { return s == res })
+	res.queue.inFlight -= res.cost
+	b.lanes[res.lane] -= res.cost
+	b.endScan(res)
+	b.endMeasuring(res)
 	b.dispatch()
 }

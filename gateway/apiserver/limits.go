@@ -32,8 +32,8 @@ type limiter struct {
 }
 
 // acquire admits a request if every enforced rule does. A rejected request uses up nothing.
-func (s *limiters) acquire(a *requestInfo) (release func(), _ *rejection) {
-	matching := a.rules.Limits(&a.match)
+func (s *limiters) acquire(info *requestInfo) (release func(), _ *rejection) {
+	matching := info.rules.Limits(&info.match)
 	if len(matching) == 0 {
 		return func() {}, nil
 	}
@@ -41,8 +41,8 @@ func (s *limiters) acquire(a *requestInfo) (release func(), _ *rejection) {
 	defer s.mu.Unlock()
 	var admitting []*limiter
 	for _, rule := range matching {
-		lim := s.limiter(rule, cmp.Or(rule.MatchingUser(a.match.User), a.principal))
-		r := lim.check(rule, a)
+		lim := s.limiter(rule, cmp.Or(rule.MatchingUser(info.match.User), info.principal))
+		r := lim.check(rule, info)
 		if r == nil {
 			admitting = append(admitting, lim)
 			continue
@@ -54,8 +54,8 @@ func (s *limiters) acquire(a *requestInfo) (release func(), _ *rejection) {
 	}
 	for _, lim := range admitting {
 		lim.inFlight++
-		if lim.rate != nil && !a.continues() {
-			lim.rate.ReserveN(a.match.Now, 1)
+		if lim.rate != nil && !info.continues() {
+			lim.rate.ReserveN(info.match.Now, 1)
 		}
 	}
 	return func() { s.release(admitting) }, nil
@@ -83,16 +83,16 @@ func (s *limiters) limiter(rule *rules.Rule, principal string) *limiter {
 }
 
 // check returns a rejection if the limit is reached. Later pages always pass, or their continue token might expire.
-func (lim *limiter) check(rule *rules.Rule, a *requestInfo) *rejection {
-	if a.continues() {
+func (lim *limiter) check(rule *rules.Rule, info *requestInfo) *rejection {
+	if info.continues() {
 		return nil
 	}
 	noun := "requests"
-	if a.match.Verb == rules.List {
+	if info.match.Verb == rules.List {
 		noun = "lists"
 	}
 	if lim.rate != nil {
-		if missing := 1 - lim.rate.TokensAt(a.match.Now); missing > 0 {
+		if missing := 1 - lim.rate.TokensAt(info.match.Now); missing > 0 {
 			message := fmt.Sprintf("API gateway rule %s allows %d %s per minute", rule.ID(), rule.RequestsPerMinute, noun)
 			wait := time.Duration(missing / float64(lim.rate.Limit()) * float64(time.Second))
 			return &rejection{"rate", message, max(wait, time.Second)}

@@ -52,13 +52,13 @@ func (x *exchange) admitList(l *list) bool {
 	start, disconnected := time.Now(), make(chan time.Time, 1)
 	stop := context.AfterFunc(x.request.Context(), func() { disconnected <- time.Now() })
 	x.list, l.end = l, sync.OnceFunc(func() {
-		var gaveUp time.Time // when the client disconnected, if the list was incomplete then
-		// Closing a watch is no sign of a timeout if the end of its initial events is unmarked: they may be complete.
+		var disconnectedAt time.Time // when the client disconnected, if the list was incomplete then
+		// Ignore the disconnect of a watch without sendInitialEvents: it may have received all its initial events.
 		if !stop() && (l.body == nil || !l.body.complete && (!l.streams || l.marksInitialEvents())) {
-			gaveUp = <-disconnected
+			disconnectedAt = <-disconnected
 		}
 		if l.reservation != nil {
-			g.budgets.finish(l.reservation, l.measuredCost(), gaveUp)
+			g.budgets.finish(l.reservation, l.measuredCost(), disconnectedAt)
 		}
 		release()
 		l.count(start)

@@ -123,12 +123,12 @@ func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	if x.identity != nil {
 		t = c.withProxyCert
 	}
-	switch shares := !isUpgrade(r) && (x.identity != nil || hasToken(r)); {
+	switch canShareConn := !isUpgrade(r) && (x.identity != nil || hasToken(r)); {
 	case x.kind == listRequest:
 		return x.list.roundTrip(t.requests, r)
-	case x.kind == watchRequest && shares:
+	case x.kind == watchRequest && canShareConn:
 		return t.watches.RoundTrip(r)
-	case x.kind == writeRequest && shares:
+	case x.kind == writeRequest && canShareConn:
 		return sendWrite(t, r)
 	}
 	return t.requests.RoundTrip(r)

@@ -17,40 +17,40 @@ const (
 // share a memory budget, and the API server holds a list in memory until it is read. If the slow lane is full, the list
 // is stalled: it stays in its lane, and is aborted once another list needs that lane. A list in a slow lane, such as
 // the client's retry, is never aborted.
-func (b *budgets) markSlowReader(c *reservation) {
+func (b *budgets) markSlowReader(res *reservation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !c.running {
+	if !res.running {
 		return
 	}
-	c.slowSince = time.Now()
-	if !c.lane.slow {
-		b.stalled = append(b.stalled, c)
+	res.slowSince = time.Now()
+	if !res.lane.slow {
+		b.stalled = append(b.stalled, res)
 	}
 	b.dispatch()
 }
 
 func (b *budgets) moveSlowReaders() {
-	b.stalled = slices.DeleteFunc(b.stalled, func(c *reservation) bool {
-		cost, to := c.costAndLane(true)
-		if used := b.lanes[to]; used > 0 && used+cost > c.budget {
+	b.stalled = slices.DeleteFunc(b.stalled, func(res *reservation) bool {
+		cost, to := res.costAndLane(true)
+		if used := b.lanes[to]; used > 0 && used+cost > res.budget {
 			return false
 		}
-		b.lanes[c.lane] -= c.cost
+		b.lanes[res.lane] -= res.cost
 		b.lanes[to] += cost
-		c.queue.inFlight += cost - c.cost
-		c.cost, c.lane = cost, to
-		b.endMeasuring(c)
+		res.queue.inFlight += cost - res.cost
+		res.cost, res.lane = cost, to
+		b.endMeasuring(res)
 		return true
 	})
 }
 
 func (b *budgets) abortSlowReaders(contended map[lane]bool) {
-	b.stalled = slices.DeleteFunc(b.stalled, func(c *reservation) bool {
-		if contended[c.lane] {
-			c.abort()
+	b.stalled = slices.DeleteFunc(b.stalled, func(res *reservation) bool {
+		if contended[res.lane] {
+			res.abort()
 		}
-		return contended[c.lane]
+		return contended[res.lane]
 	})
 }
 

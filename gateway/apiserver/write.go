@@ -25,23 +25,23 @@ const (
 
 // serveWrite applies the Limit rules and the event budget.
 func (x *exchange) serveWrite(target collection) {
-	a := x.newRequestInfo(target, target.writeVerb)
-	defer a.flushUsage()
-	if !a.writesLease() {
-		release, rejection := x.gateway.limiters.acquire(&a)
+	info := x.newRequestInfo(target, target.writeVerb)
+	defer info.flushUsage()
+	if !info.writesLease() {
+		release, rejection := x.gateway.limiters.acquire(&info)
 		if rejection == nil {
 			defer release()
-			rejection = x.gateway.events.acquire(x.request.Context(), &a, x.request.ContentLength)
+			rejection = x.gateway.events.acquire(x.request.Context(), &info, x.request.ContentLength)
 		}
 		if rejection != nil {
-			x.reject(&a, rejection)
+			x.reject(&info, rejection)
 			return
 		}
 	}
 	defer func(start time.Time) {
-		a.served(x.status, start)
-		if a.usage.Requests > 0 {
-			a.usage.Bytes = max(0, x.request.ContentLength)
+		info.served(x.status, start)
+		if info.usage.Requests > 0 {
+			info.usage.Bytes = max(0, x.request.ContentLength)
 		}
 	}(time.Now())
 	x.forward()
@@ -78,16 +78,16 @@ type eventKey struct {
 	budget int64
 }
 
-func (e *eventBudgets) acquire(ctx context.Context, a *requestInfo, size int64) *rejection {
-	if a.resource != "events" || a.match.Verb == rules.Delete || !a.budgeted() {
+func (e *eventBudgets) acquire(ctx context.Context, info *requestInfo, size int64) *rejection {
+	if info.resource != "events" || info.match.Verb == rules.Delete || !info.budgeted() {
 		return nil
 	}
 	if size < 0 {
 		size = unknownEventCost
 	}
-	delay := e.reserve(a.usage.User, a.rules.ListBudget, max(size, minEventCost))
+	delay := e.reserve(info.usage.User, info.rules.ListBudget, max(size, minEventCost))
 	if delay <= eventWait {
-		a.usage.WaitSeconds = delay.Seconds()
+		info.usage.WaitSeconds = delay.Seconds()
 		if sleep.For(ctx, delay) == nil {
 			return nil
 		}

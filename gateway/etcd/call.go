@@ -97,7 +97,7 @@ func isCanonical(method string) bool {
 	return strings.HasPrefix(method, "/") && !strings.ContainsAny(method, "%?#")
 }
 
-// finish sends the trailers. All other goroutines of the call must have ended.
+// writeTrailers sends the trailers. All other goroutines of the call must have ended.
 func (c *call) finish(trailers http.Header) {
 	switch {
 	case c.partial: // Trailers cannot follow half a message.

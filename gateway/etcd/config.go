@@ -101,14 +101,14 @@ func (g *gateway) readConfigFile() ([]byte, error) {
 
 // followConfigFile polls the file. It applies a change after two identical reads, so as to skip a half-written file.
 func (g *gateway) followConfigFile() {
-	var previous, offered []byte
+	var previous, lastTried []byte
 	for first := true; g.ConfigFile != ""; {
 		if sleep.For(g.draining, reloadInterval) != nil {
 			return
 		}
 		data, err := g.readConfigFile()
-		if bytes.Equal(data, previous) && (first || !bytes.Equal(data, offered)) {
-			offered, first = data, false
+		if bytes.Equal(data, previous) && (first || !bytes.Equal(data, lastTried)) {
+			lastTried, first = data, false
 			_ = g.tryApply(data, err) // tryApply logs the error and keeps it for the status.
 		}
 		previous = data
@@ -181,13 +181,13 @@ func (g *gateway) backendsOf(c etcdgatewayapi.Config) ([]etcdgatewayapi.Backend,
 	if len(home.Endpoints) == 0 {
 		home.Endpoints = g.Endpoints
 	}
-	own := slices.ContainsFunc(c.Routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.OwnCredentials })
+	needsCredentials := slices.ContainsFunc(c.Routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.OwnCredentials })
 	switch {
 	case len(home.Endpoints) == 0:
 		return nil, errors.New("etcd's endpoints are unknown; set --endpoints")
 	case len(c.Routing.Fences) > 0 && g.StateDir == "":
 		return nil, errors.New("a fence would not survive a restart; set --state-dir")
-	case own && g.BackendCredentialsDir == "":
+	case needsCredentials && g.BackendCredentialsDir == "":
 		return nil, errors.New("a backend has its own credentials; set --backend-credentials-dir")
 	}
 	return append([]etcdgatewayapi.Backend{home}, c.Routing.Backends...), nil

@@ -18,8 +18,8 @@ import (
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
 
-// A lease has no key, so it is granted in the home cluster. A cluster that gets a key with that lease gets a copy of
-// the lease with the same ID and TTL, to which keep-alives and revocations are passed on.
+// A lease has no key to route by, so it is granted in the default route's (home) cluster. Another cluster that stores a
+// key with that lease gets a copy with the same ID and TTL, to which keep-alives and revocations are passed on.
 
 const (
 	leaseService = "/etcdserverpb.Lease/"

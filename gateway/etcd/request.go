@@ -51,7 +51,7 @@ type exchange struct {
 	writes bool
 }
 
-// request handles every method but the two whose clients stream.
+// serveSingleRequest handles every method except Watch and LeaseKeepAlive, whose clients send a stream of requests.
 func (c *call) request() (trailers http.Header, err error) {
 	ctx, e := c.client.Context(), &exchange{call: c}
 	if err := e.read(ctx); err != nil {
@@ -59,7 +59,7 @@ func (c *call) request() (trailers http.Header, err error) {
 	}
 	defer e.parsed.Memory.Release()
 	e.writes = e.parsed.Kinds&wire.Writes != 0
-	// A request that waits at a fence must not occupy a slot of its class.
+	// Wait out any pause for a migration (a fence) first, so that a paused request holds no QoS concurrency slot.
 	if err := c.router.AwaitFences(ctx, e.parsed); err != nil {
 		return nil, err
 	}

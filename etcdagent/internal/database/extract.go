@@ -53,7 +53,7 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 	return db.Update(func(tx *bolt.Tx) error { return e.finish(tx, compactions) })
 }
 
-// finish writes e.Key, with a sub revision above that of any real change, and records the compacted revisions.
+// writeKeyAndCompactions writes e.Key as the last change of e.Revision, and records the compacted revisions.
 func (e Extraction) finish(tx *bolt.Tx, compactions map[string]int64) error {
 	last := mvccpb.KeyValue{Key: e.Key, Value: e.Value, CreateRevision: e.Revision, ModRevision: e.Revision, Version: 1}
 	value, err := last.Marshal()

@@ -128,22 +128,22 @@ func (d Diff) start(ctx context.Context, group *errgroup.Group, from *cursor, vi
 // pages, it calls handOver as soon as it no longer needs the cursor, so that another worker can continue.
 func (d Diff) comparePage(ctx context.Context, from *cursor, visit visitFunc, handOver func()) error {
 	key := from.request.Key
-	wanted, err := from.next(ctx)
+	sourceKVs, err := from.next(ctx)
 	if err != nil {
 		return err
 	}
 	to := d.Target.newCursor(d.Scope, d.TargetRevision).within(key, from.request.Key)
-	to.request.Limit = max(1, int64(len(wanted)))
+	to.request.Limit = max(1, int64(len(sourceKVs)))
 	if !from.done {
 		handOver()
 	}
 	for !to.done {
-		present, err := to.next(ctx)
+		targetKVs, err := to.next(ctx)
 		if err != nil {
 			return err
 		}
 		var pairs []Pair
-		pairs, wanted = merge(wanted, present, to.done)
+		pairs, sourceKVs = merge(sourceKVs, targetKVs, to.done)
 		if err := visit(ctx, pairs); err != nil {
 			return err
 		}
@@ -151,18 +151,18 @@ func (d Diff) comparePage(ctx context.Context, from *cursor, visit visitFunc, ha
 	return nil
 }
 
-// merge pairs the sorted keys of the source (wanted) with a page of the target (present). Unless that is the target's
+// merge pairs the sorted keys of the source with a page of the target. Unless that is the target's
 // last page, the source keys that sort after it are returned as rest.
-func merge(wanted, present []*mvccpb.KeyValue, last bool) (pairs []Pair, rest []*mvccpb.KeyValue) {
-	for len(present) > 0 || last && len(wanted) > 0 {
+func merge(sourceKVs, targetKVs []*mvccpb.KeyValue, last bool) (pairs []Pair, rest []*mvccpb.KeyValue) {
+	for len(targetKVs) > 0 || last && len(sourceKVs) > 0 {
 		switch {
-		case len(present) == 0 || len(wanted) > 0 && bytes.Compare(wanted[0].Key, present[0].Key) < 0:
-			pairs, wanted = append(pairs, Pair{From: wanted[0]}), wanted[1:]
-		case len(wanted) > 0 && bytes.Equal(wanted[0].Key, present[0].Key):
-			pairs, wanted, present = append(pairs, Pair{wanted[0], present[0]}), wanted[1:], present[1:]
+		case len(targetKVs) == 0 || len(sourceKVs) > 0 && bytes.Compare(sourceKVs[0].Key, targetKVs[0].Key) < 0:
+			pairs, sourceKVs = append(pairs, Pair{From: sourceKVs[0]}), sourceKVs[1:]
+		case len(sourceKVs) > 0 && bytes.Equal(sourceKVs[0].Key, targetKVs[0].Key):
+			pairs, sourceKVs, targetKVs = append(pairs, Pair{sourceKVs[0], targetKVs[0]}), sourceKVs[1:], targetKVs[1:]
 		default:
-			pairs, present = append(pairs, Pair{To: present[0]}), present[1:]
+			pairs, targetKVs = append(pairs, Pair{To: targetKVs[0]}), targetKVs[1:]
 		}
 	}
-	return pairs, wanted
+	return pairs, sourceKVs
 }

@@ -7,8 +7,8 @@ import (
 
 const day = 24 * time.Hour
 
-// archive returns the IDs of the snapshots to keep without their deltas: the first of each recent day and week. Days
-// start at midnight UTC, and weeks on Monday. snapshots must be ordered from oldest to newest.
+// archiveIDs selects the snapshots to keep without their deltas: the first of each recent day and week. Days start at
+// midnight UTC, and weeks on Monday. snapshots must be ordered from oldest to newest.
 func (r Retention) archive(snapshots []Snapshot, now time.Time) (ids []string) {
 	for period, count := range map[time.Duration]int{day: r.Daily, 7 * day: r.Weekly} {
 		var last time.Time

@@ -57,13 +57,13 @@ type member struct {
 	authChecked, loggedIn time.Time
 }
 
-func (m *member) run(ctx context.Context, changed func()) {
+func (m *member) run(ctx context.Context, onProbed func()) {
 	for ctx.Err() == nil {
-		v := m.probe(ctx)
-		m.probeResult.Store(v)
-		changed()
+		result := m.probe(ctx)
+		m.probeResult.Store(result)
+		onProbed()
 		wait, lost := redialInterval, (<-chan struct{})(nil)
-		if v.err == nil {
+		if result.err == nil {
 			wait, lost = probeInterval, m.lost
 		}
 		select {
@@ -80,18 +80,18 @@ func (m *member) probe(ctx context.Context) *probeResult {
 	if err := m.loadCredentials(); err != nil {
 		return &probeResult{err: err}
 	}
-	v := &probeResult{transport: m.transport}
-	v.status, v.err = m.status(ctx)
-	if errors.Is(v.err, ErrNotSent) {
-		return &probeResult{err: v.err}
+	result := &probeResult{transport: m.transport}
+	result.status, result.err = m.status(ctx)
+	if errors.Is(result.err, ErrNotSent) {
+		return &probeResult{err: result.err}
 	}
-	if v.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {
+	if result.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {
 		request := &pb.RangeRequest{Key: []byte("health"), Serializable: true}
 		err := m.call(ctx, m.transport, "/etcdserverpb.KV/Range", http.Header{anonymousHeader: {"*/*"}}, request, &pb.RangeResponse{})
 		m.authOff.Store(err == nil)
 		m.authChecked = time.Now()
 	}
-	return v
+	return result
 }
 
 // loadCredentials replaces the transport when the files have changed. The old connections close once they are idle.

@@ -65,9 +65,9 @@ func newClass(spec v1alpha1.EtcdQoSClass) *class {
 	return c
 }
 
-// reserve takes a token and returns how long to wait for it. It fails, taking nothing, if the wait would exceed longest
+// reserve takes a token and returns how long to wait for it. It fails, taking nothing, if the wait would exceed waitLimit
 // or the queue's memory pool cannot hold the request.
-func (c *class) reserve(longest time.Duration, memory *wire.Memory) (delay time.Duration, ok bool) {
+func (c *class) reserve(waitLimit time.Duration, memory *wire.Memory) (delay time.Duration, ok bool) {
 	if c.bucket == nil {
 		return 0, true
 	}
@@ -75,7 +75,7 @@ func (c *class) reserve(longest time.Duration, memory *wire.Memory) (delay time.
 	defer c.mu.Unlock()
 	now := time.Now()
 	missing := 1 - c.bucket.TokensAt(now)
-	if missing > longest.Seconds()*float64(c.spec.QPS) || missing > 0 && !memory.MoveTo(c.queue) {
+	if missing > waitLimit.Seconds()*float64(c.spec.QPS) || missing > 0 && !memory.MoveTo(c.queue) {
 		return 0, false
 	}
 	return c.bucket.ReserveN(now, 1).DelayFrom(now), true
@@ -84,11 +84,11 @@ func (c *class) reserve(longest time.Duration, memory *wire.Memory) (delay time.
 // observe is a dry run of enter, and never waits. Unless request.Blocks is set, the caller must call leave(false) when
 // the request has ended.
 func (c *class) observe(request *wire.Request) result {
-	longest := c.longestWait(request)
-	delay, ok := c.reserve(longest, nil)
+	waitLimit := c.longestWait(request)
+	delay, ok := c.reserve(waitLimit, nil)
 	full := !request.Blocks && c.inFlight.Add(1) > c.spec.MaxInFlight && c.slots != nil
 	switch {
-	case !ok && request.Kinds != wire.Watch, full && longest == 0:
+	case !ok && request.Kinds != wire.Watch, full && waitLimit == 0:
 		return wouldReject
 	case !ok, delay > 0, full:
 		return wouldQueue
@@ -98,34 +98,34 @@ func (c *class) observe(request *wire.Request) result {
 
 // longestWait returns how long a request may be queued: maxWait, more for later pages, and never past its deadline.
 func (c *class) longestWait(request *wire.Request) time.Duration {
-	longest := c.maxWait
+	waitLimit := c.maxWait
 	if request.ContinuesList() {
-		longest += laterPageWait
+		waitLimit += laterPageWait
 	}
 	if !request.Deadline.IsZero() {
-		longest = max(0, min(longest, time.Until(request.Deadline)))
+		waitLimit = max(0, min(waitLimit, time.Until(request.Deadline)))
 	}
-	return longest
+	return waitLimit
 }
 
 // enter waits for a token and a concurrency slot. A blocking request, such as Lock, takes no slot, because the request
 // that unblocks it may need one. For any other admitted request, the caller must call leave(true) when it has ended.
 func (c *class) enter(ctx context.Context, request *wire.Request) result {
-	longest := c.longestWait(request)
+	waitLimit := c.longestWait(request)
 	if c.waiting.Add(1) > maxQueued {
-		longest = 0
+		waitLimit = 0
 	}
 	defer c.waiting.Add(-1)
 	if request.Kinds == wire.Watch {
 		return c.pace(ctx)
 	}
-	delay, ok := c.reserve(longest, request.Memory)
+	delay, ok := c.reserve(waitLimit, request.Memory)
 	if !ok || !waitOut(ctx, delay) {
 		return rejected
 	}
 	outcome := passed
 	if !request.Blocks {
-		outcome = c.takeSlot(ctx, longest-delay, request.Memory)
+		outcome = c.takeSlot(ctx, waitLimit-delay, request.Memory)
 		if outcome == rejected {
 			return rejected
 		}
@@ -137,7 +137,7 @@ func (c *class) enter(ctx context.Context, request *wire.Request) result {
 	return outcome
 }
 
-// pace waits for a watch's token without a time limit, since a rejection would end even a resuming watch for good.
+// waitForWatchToken waits without a time limit, because clients do not retry a rejected watch.
 func (c *class) pace(ctx context.Context) result {
 	for outcome := passed; ; outcome = queued {
 		delay, ok := c.reserve(watchRetry, nil)
@@ -155,7 +155,7 @@ func (c *class) pace(ctx context.Context) result {
 	}
 }
 
-func (c *class) takeSlot(ctx context.Context, longest time.Duration, memory *wire.Memory) result {
+func (c *class) takeSlot(ctx context.Context, waitLimit time.Duration, memory *wire.Memory) result {
 	if c.slots == nil {
 		return passed
 	}
@@ -170,15 +170,15 @@ func (c *class) takeSlot(ctx context.Context, longest time.Duration, memory *wir
 	select {
 	case c.slots <- struct{}{}:
 		return queued
-	case <-time.After(longest):
+	case <-time.After(waitLimit):
 	case <-ctx.Done():
 	}
 	return rejected
 }
 
-func (c *class) leave(entered bool) {
+func (c *class) leave(releaseSlot bool) {
 	c.inFlight.Add(-1)
-	if entered && c.slots != nil {
+	if releaseSlot && c.slots != nil {
 		<-c.slots
 	}
 }

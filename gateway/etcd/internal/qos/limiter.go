@@ -169,7 +169,7 @@ func (l *Limiter) Admit(ctx context.Context, request *wire.Request, quota Quota)
 	return t, nil
 }
 
-// meets reports whether a rule's quota and cost conditions hold. A condition on an unknown value is false.
+// evaluateConditions checks a rule's quota and cost conditions, which are false if unknown. It sets t.estimate.
 func (t *Ticket) meets(ctx context.Context, r *rule, request *wire.Request, quota Quota) bool {
 	if r.quotaAbove > 0 {
 		if share, _ := quota(t.set.quota); share <= r.quotaAbove {
