@@ -100,7 +100,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	})
 }
 
-// find returns nil for a tenant that needs nothing now.
+// getOrForget reads a tenant. If it needs no sync now, its schedule is dropped and the result is nil.
 func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*v1alpha1.TenantCluster, error) {
 	tc := &v1alpha1.TenantCluster{}
 	err := r.Client.Get(ctx, key, tc)
@@ -111,7 +111,7 @@ func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*v1alpha1.
 	return tc, nil
 }
 
-func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, atRest bool, _ error) {
+func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, steady bool, _ error) {
 	tc, err := r.find(ctx, key)
 	if tc == nil {
 		return 0, false, err

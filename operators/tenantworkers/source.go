@@ -58,19 +58,19 @@ func decodeFiles(files map[string][]byte, secret bool) (all []plan.Object, err e
 
 // checkMetadata rejects metadata of the wrong type, which unstructured.Unstructured would silently drop.
 func checkMetadata(object manifest.Object) error {
-	problem := func(message string) error {
+	invalid := func(message string) error {
 		return &manifest.Error{File: object.File, Line: object.Line, Message: message}
 	}
 	if object.GetName() == "" {
-		return problem("metadata.name is required, and must be a string")
+		return invalid("metadata.name is required, and must be a string")
 	}
 	metadata, _ := object.Object["metadata"].(map[string]any)
 	if namespace := metadata["namespace"]; namespace != nil && namespace != object.GetNamespace() {
-		return problem("metadata.namespace must be a string")
+		return invalid("metadata.namespace must be a string")
 	}
 	for field, parsed := range map[string]map[string]string{"labels": object.GetLabels(), "annotations": object.GetAnnotations()} {
 		if metadata[field] != nil && parsed == nil {
-			return problem("the values of metadata." + field + " must be strings; quote numbers and booleans")
+			return invalid("the values of metadata." + field + " must be strings; quote numbers and booleans")
 		}
 	}
 	return nil

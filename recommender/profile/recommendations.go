@@ -29,7 +29,7 @@ func (h *history) recommend(now time.Time, p *v1alpha1.WorkloadProfile, c algori
 		h.published = targetsFromStatus(&p.Status)
 	}
 	for _, name := range h.names() {
-		var previous [model.Resources]estimator.Published
+		var previous [model.Resources]estimator.Published // A target does not decrease while its Doubt is set.
 		for r := range model.Resources {
 			previous[r] = estimator.Published{Target: h.published[name][r], Doubt: c.unknownAlgorithm}
 		}

@@ -33,7 +33,7 @@ func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t
 		after.Status.ObservedGeneration != p.Status.ObservedGeneration ||
 		after.Status.LastHandledReconcileAt != p.Status.LastHandledReconcileAt || h.targetsChanged(recs) ||
 		h.statisticsChanged(&p.Status, now, recs)
-	if !changed && now.Sub(h.statusWritten) < jitter(p.UID, r.writeInterval(r.Options.Tell)) {
+	if !changed && now.Sub(h.statusWritten) < jitter(p.UID, r.writeInterval(r.Options.Tell)) { // Tell is the status interval.
 		return nil
 	}
 	after.Status.Sources = r.sourceStatuses(h)

@@ -25,12 +25,12 @@ func (h *history) fillStatus(s *v1alpha1.WorkloadProfileStatus, now time.Time, t
 	if !h.lastSample.IsZero() {
 		s.LastSample = timeOf(h.lastSample)
 	}
-	for _, a := range recs {
-		usage := h.containers[a.container]
+	for _, rec := range recs {
+		usage := h.containers[rec.container]
 		s.Replicas = max(s.Replicas, int32(usage.Replicas()))
 		container := v1alpha1.ContainerProfile{
-			Name: a.container, Recommended: recommendedSize(currentResources(t, a.container), a),
-			CPU: resourceProfile(usage, model.CPU, now, a), Memory: resourceProfile(usage, model.Memory, now, a),
+			Name: rec.container, Recommended: recommendedSize(currentResources(t, rec.container), rec),
+			CPU: resourceProfile(usage, model.CPU, now, rec), Memory: resourceProfile(usage, model.Memory, now, rec),
 			OOMFloor: floorOf(usage.Floor()), BadSamples: badSamples(usage),
 		}
 		if s.TargetExceedance != "" {
@@ -41,12 +41,12 @@ func (h *history) fillStatus(s *v1alpha1.WorkloadProfileStatus, now time.Time, t
 	}
 }
 
-func resourceProfile(c *model.Container, r model.Resource, now time.Time, a containerRecommendation) v1alpha1.ResourceProfile {
-	u, l, summary := c.Usage(r), a.byResource[r], c.Summary(r, now)
-	p := v1alpha1.ResourceProfile{Reason: reasonFor(l), Samples: int64(u.Samples()), GapsPercent: summary.GapsPercent}
-	if l.Target > 0 {
-		p.Target, p.Lower, p.Upper = toQuantity(r, l.Target), toQuantity(r, l.Lower), toQuantity(r, l.Upper)
-		p.Uncapped = toQuantity(r, l.Uncapped)
+func resourceProfile(c *model.Container, r model.Resource, now time.Time, rec containerRecommendation) v1alpha1.ResourceProfile {
+	u, bounded, summary := c.Usage(r), rec.byResource[r], c.Summary(r, now)
+	p := v1alpha1.ResourceProfile{Reason: reasonFor(bounded), Samples: int64(u.Samples()), GapsPercent: summary.GapsPercent}
+	if bounded.Target > 0 {
+		p.Target, p.Lower, p.Upper = toQuantity(r, bounded.Target), toQuantity(r, bounded.Lower), toQuantity(r, bounded.Upper)
+		p.Uncapped = toQuantity(r, bounded.Uncapped)
 	}
 	if u.Samples() == 0 {
 		return p
@@ -126,7 +126,7 @@ func algorithmProfiles(c *model.Container, r model.Resource) (all []v1alpha1.Alg
 		if rec.Target > 0 {
 			entry.Target, entry.Lower, entry.Upper = toQuantity(r, rec.Target), toQuantity(r, rec.Lower), toQuantity(r, rec.Upper)
 		}
-		if s := learned.Scores[i]; s.Held > 0 && c.Usage(r).Span() > 24*time.Hour {
+		if s := learned.Scores[i]; s.Held > 0 && c.Usage(r).Span() > 24*time.Hour { // Held is the simulated request.
 			idle := int32(math.Round(float64(s.Over) * 100))
 			entry.Score, entry.Exceeded = milliQuantity(estimator.Loss(r, s)), milliQuantity(float64(s.Under))
 			entry.IdlePercent, entry.ChangesPerDay = &idle, milliQuantity(float64(s.Changes)*model.Day)

@@ -140,17 +140,17 @@ func (r *Recommender) updateVPA(ctx context.Context, v *vpav1.VerticalPodAutosca
 // vpaRecommendation applies the autoscaler's resource policy to the recommendations. It returns nil if nothing remains.
 func vpaRecommendation(v *vpav1.VerticalPodAutoscaler, recs []containerRecommendation) *vpav1.RecommendedPodResources {
 	all := &vpav1.RecommendedPodResources{}
-	for _, a := range recs {
-		policy := policyFor(v.Spec.ResourcePolicy, a.container)
+	for _, rec := range recs {
+		policy := policyFor(v.Spec.ResourcePolicy, rec.container)
 		if policy.Mode != nil && *policy.Mode == vpav1.ContainerScalingModeOff {
 			continue
 		}
 		entry := vpav1.RecommendedContainerResources{
-			ContainerName: a.container, Target: corev1.ResourceList{}, LowerBound: corev1.ResourceList{},
+			ContainerName: rec.container, Target: corev1.ResourceList{}, LowerBound: corev1.ResourceList{},
 			UpperBound: corev1.ResourceList{}, UncappedTarget: corev1.ResourceList{},
 		}
-		for r, l := range a.byResource {
-			setVPAResource(&entry, policy, model.Resource(r), l)
+		for r, bounded := range rec.byResource {
+			setVPAResource(&entry, policy, model.Resource(r), bounded)
 		}
 		if len(entry.Target) > 0 {
 			all.ContainerRecommendations = append(all.ContainerRecommendations, entry)
@@ -163,10 +163,10 @@ func vpaRecommendation(v *vpav1.VerticalPodAutoscaler, recs []containerRecommend
 }
 
 func setVPAResource(
-	entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, l estimator.BoundedRecommendation,
+	entry *vpav1.RecommendedContainerResources, policy vpav1.ContainerResourcePolicy, r model.Resource, bounded estimator.BoundedRecommendation,
 ) {
 	name := corev1.ResourceName(r.String())
-	if l.Target == 0 || policy.ControlledResources != nil && !slices.Contains(*policy.ControlledResources, name) {
+	if bounded.Target == 0 || policy.ControlledResources != nil && !slices.Contains(*policy.ControlledResources, name) {
 		return
 	}
 	minAllowed, maxAllowed := policy.MinAllowed[name], policy.MaxAllowed[name]
@@ -177,8 +177,8 @@ func setVPAResource(
 		}
 		return n
 	}
-	entry.Target[name], entry.LowerBound[name] = *toQuantity(r, clamp(l.Target)), *toQuantity(r, clamp(l.Lower))
-	entry.UpperBound[name], entry.UncappedTarget[name] = *toQuantity(r, clamp(l.Upper)), *toQuantity(r, l.Uncapped)
+	entry.Target[name], entry.LowerBound[name] = *toQuantity(r, clamp(bounded.Target)), *toQuantity(r, clamp(bounded.Lower))
+	entry.UpperBound[name], entry.UncappedTarget[name] = *toQuantity(r, clamp(bounded.Upper)), *toQuantity(r, bounded.Uncapped)
 }
 
 // policyFor returns the container's own policy, or else the one named "*".
@@ -206,11 +206,11 @@ func vpaConditions(t target, rec *vpav1.RecommendedPodResources) []vpav1.Vertica
 	if t.fault.reason != "" {
 		unsupported.Status, unsupported.Reason, unsupported.Message = corev1.ConditionTrue, t.fault.reason, t.fault.message
 	}
-	matched := vpav1.VerticalPodAutoscalerCondition{Type: vpav1.NoPodsMatched, Status: corev1.ConditionFalse}
+	noPods := vpav1.VerticalPodAutoscalerCondition{Type: vpav1.NoPodsMatched, Status: corev1.ConditionFalse}
 	if t.fault.reason == "" && len(t.pods) == 0 {
-		matched.Status, matched.Reason, matched.Message = corev1.ConditionTrue, "NoPodsMatched", "the target has no pods"
+		noPods.Status, noPods.Reason, noPods.Message = corev1.ConditionTrue, "NoPodsMatched", "the target has no pods"
 	}
-	return []vpav1.VerticalPodAutoscalerCondition{provided, unsupported, matched}
+	return []vpav1.VerticalPodAutoscalerCondition{provided, unsupported, noPods}
 }
 
 func setCondition(s *vpav1.VerticalPodAutoscalerStatus, c vpav1.VerticalPodAutoscalerCondition, now time.Time) {

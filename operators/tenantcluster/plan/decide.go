@@ -54,13 +54,13 @@ func DecideTenant(o Observed, c Config) Plan {
 	p.Workers, badRoutes = expose.PlanRoutes(in.Exposure)
 	p.APIGateway, badRules = gatewayrules.Deliver(t, o.APIGateway.Pods)
 	upgradeBlocked, failedSplit := planOperations(o, c, &p)
-	inTenant := health.Fault()
+	findingFault := health.Fault()
 	// The first fault is reported, so causes come before their effects.
 	p.Status = status(o, p, cmp.Or(
 		finalbackup.Fault(t, o.Backups, o.Now), credential.Fault(keys), dataLost, namespaceConflict(t, o.OtherNamespaces),
 		invalidSpec, datastore.DroppedFault(t), failedSplit, in.FirstFault(o.requested.Spec.Version), badRoutes, badRules,
 		upgradeBlocked, etcdSpecRejected, etcdStalled, extras.KMSFault(), extras.ContainerFault(true /* sidecars */),
-		blockedLeasesFirst(in.FirstStartFault(), inTenant), sizing.Fault(o.Sizing), inTenant,
+		blockedLeasesFirst(in.FirstStartFault(), findingFault), sizing.Fault(o.Sizing), findingFault,
 		extras.FirstSpecFault(), extras.ContainerFault(false), o.schedule.Fault))
 	renewal := credential.NextRenewal(keys)
 	p.Recheck = in.Hibernation.Recheck(p.Status, renewal, recheck(o, p, renewal))
@@ -95,7 +95,7 @@ func SurgePodFinding(refusal string) v1alpha1.UpgradeBlocker {
 	}
 }
 
-// effective returns the observation with a copy of the tenant as it is to run now, which may differ from its spec.
+// withEffectiveSpec returns o with a copy of the tenant, adjusted for hibernation, splits and the upgrade phase.
 func effective(o Observed, c Config) Observed {
 	o.Tenant, o.schedule = hibernation.ApplySchedule(*o.Tenant, o.Now)
 	o = WithDedicatedEtcds(withEtcdVersion(o, c))
@@ -165,20 +165,20 @@ func supportingObjects(o Observed, in render.Input) (wanted, unwanted []metav1.O
 // starts now counts as running, so one change of the spec never starts two operations that exclude each other.
 func planOperations(o Observed, c Config, p *Plan) (upgradeBlocked, failedSplit tenant.Fault) {
 	p.Rotation = rotation.Advance(rotationsOf(o))
-	r := withRotations(running(o), p.Rotation.Keyring)
-	u := upgradeOf(o, c).Decide(r, p.pending)
+	operations := withRotations(running(o), p.Rotation.Keyring)
+	u := upgradeOf(o, c).Decide(operations, p.pending)
 	p.Upgrade = UpgradeSteps{CheckPods: u.CheckPods, RequestSnapshot: u.Backups, SnapshotRequest: u.Request, decided: &u}
 	p.Unwanted = append(p.Unwanted, u.Unwanted...)
 	if u.Status.InProgress() {
-		r = r.With(disruption.Upgrade, "the tenant's upgrade")
+		operations = operations.With(disruption.Upgrade, "the tenant's upgrade")
 	}
 	for _, record := range o.removing {
 		planRemoval(o, record, p)
 	}
-	s := splitsOf(o).Plan(r, o.removing)
-	p.Split.Create, p.Split.Update, p.Split.wait = s.Create, s.Update, s.Wait
-	p.Split.records = append(p.Split.records, s.Added...)
-	return u.Stall, s.Fault
+	splits := splitsOf(o).Plan(operations, o.removing)
+	p.Split.Create, p.Split.Update, p.Split.wait = splits.Create, splits.Update, splits.Wait
+	p.Split.records = append(p.Split.records, splits.Added...)
+	return u.Stall, splits.Fault
 }
 
 // planRemoval deletes a dedicated etcd, members and volumes first. Its status entry stays while anything is left.
@@ -228,7 +228,7 @@ func blockedLeasesFirst(start, found tenant.Fault) tenant.Fault {
 }
 
 // recheck returns the time until the next reconcile, which polls what no watch reports: the tenant's API, events, pull
-// secrets and grace periods. In steady state (atRest) it is the next certificate renewal, and ../rest.go polls.
+// secrets and grace periods. In steady state it is the next certificate renewal, and ../rest.go polls.
 func recheck(o Observed, p Plan, renewal time.Duration) time.Duration {
 	health := healthOf(o)
 	waits := []time.Duration{
@@ -259,12 +259,12 @@ func nextProbe(s v1alpha1.TenantClusterStatus) time.Duration {
 	return tenant.ProbePeriod
 }
 
-// atRest reports whether a serving tenant needs no decision until one of its inputs changes, a certificate is due, or
-// its schedule says so. Every other rule that depends on the time belongs to a state that is excluded here.
+// inSteadyState reports whether a serving tenant needs no reconcile until an input changes, a certificate is due, or its
+// hibernation schedule changes state. No other timeout or grace period can be running in that state.
 func atRest(o Observed, p Plan) bool {
-	is := func(condition string) bool { return tenant.IsTrue(p.Status.Conditions, condition) }
-	healthy := is(v1alpha1.ReadyCondition) && is(v1alpha1.SizeAppliedCondition) &&
-		!slices.ContainsFunc([]string{v1alpha1.ReconcilingCondition, v1alpha1.StalledCondition, v1alpha1.RollingOutCondition}, is)
+	isTrue := func(condition string) bool { return tenant.IsTrue(p.Status.Conditions, condition) }
+	healthy := isTrue(v1alpha1.ReadyCondition) && isTrue(v1alpha1.SizeAppliedCondition) &&
+		!slices.ContainsFunc([]string{v1alpha1.ReconcilingCondition, v1alpha1.StalledCondition, v1alpha1.RollingOutCondition}, isTrue)
 	// The periodic checks in steady state do not probe etcd, so the EtcdCluster's controller must be doing that.
 	membersWatched := tenant.IsTrue(mainEtcd(o).Status().Conditions, v1alpha1.ReadyCondition)
 	podsSettled := len(o.Preflights)+len(o.Upgrade.CheckPods) == 0 && controlPlaneOf(o).Settled()

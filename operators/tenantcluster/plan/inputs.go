@@ -38,10 +38,10 @@ func controlPlaneOf(o Observed) controlplane.State {
 }
 
 func healthOf(o Observed) finding.Input {
-	f := o.Function
+	probe := o.Function
 	return finding.Input{
-		State: controlPlaneOf(o), Findings: f.Findings, Probed: f.Asked, NoDefaultRoles: f.NoDefaultRoles,
-		CanaryFault: f.Fault, ControllerFault: f.Controller, SchedulerFault: f.Scheduler, ProberFault: f.Prober,
+		State: controlPlaneOf(o), Findings: probe.Findings, Probed: probe.Asked, NoDefaultRoles: probe.NoDefaultRoles,
+		CanaryFault: probe.Fault, ControllerFault: probe.Controller, SchedulerFault: probe.Scheduler, ProberFault: probe.Prober,
 	}
 }
 
@@ -174,7 +174,7 @@ func addEtcdHistory(o Observed, in *rotation.Input) {
 	}
 }
 
-// running returns the operations that are under way on a tenant and on any of its etcds.
+// runningOperations returns the operations that are under way on a tenant and on any of its etcds.
 func running(o Observed) disruption.Running {
 	clusters := slices.Collect(maps.Values(o.Split.Targets))
 	for _, e := range allEtcds(o) {

@@ -27,17 +27,17 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 	etcd := StatefulSet{Version: old.Version(Etcd)}
 	next := renderOf(withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: etcd}, c), c)
 	for _, component := range Components {
-		if wrong := next.SpecFault(component); wrong != "" {
-			err = errors.Join(err, errors.New(wrong))
+		if message := next.SpecFault(component); message != "" {
+			err = errors.Join(err, errors.New(message))
 			continue
 		}
-		was, oldErr := old.Template(component)
-		is, nextErr := next.Template(component)
-		if problem := errors.Join(oldErr, nextErr); problem != nil {
-			err = errors.Join(err, problem)
+		oldPods, oldErr := old.Template(component)
+		newPods, nextErr := next.Template(component)
+		if renderErr := errors.Join(oldErr, nextErr); renderErr != nil {
+			err = errors.Join(err, renderErr)
 			continue
 		}
-		if was.Annotations[HashAnnotation] != is.Annotations[HashAnnotation] {
+		if oldPods.Annotations[HashAnnotation] != newPods.Annotations[HashAnnotation] {
 			all = append(all, Replacement{component, PodCount(after, component), describeChange(old, next, component)})
 		}
 	}
@@ -46,19 +46,19 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 
 func describeChange(old, next render.Input, component string) string {
 	var parts []string
-	if was, is := old.Version(component), next.Version(component); was != is {
-		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))
+	if from, to := old.Version(component), next.Version(component); from != to {
+		parts = append(parts, fmt.Sprintf("%s -> %s", from, to))
 	}
 	parts = append(parts, specChanges(old.Tenant, next.Tenant, component)...)
-	had, has := old.Args(component), next.Args(component)
-	for _, arg := range has {
-		if !slices.Contains(had, arg) {
+	oldArgs, newArgs := old.Args(component), next.Args(component)
+	for _, arg := range newArgs {
+		if !slices.Contains(oldArgs, arg) {
 			parts = append(parts, arg)
 		}
 	}
-	for _, arg := range had {
+	for _, arg := range oldArgs {
 		name, _, _ := strings.Cut(arg, "=")
-		if !slices.ContainsFunc(has, func(other string) bool { return strings.HasPrefix(other, name+"=") }) {
+		if !slices.ContainsFunc(newArgs, func(other string) bool { return strings.HasPrefix(other, name+"=") }) {
 			parts = append(parts, "without "+name)
 		}
 	}
@@ -67,21 +67,21 @@ func describeChange(old, next render.Input, component string) string {
 
 // specChanges names the parts of the spec that have changed for a component, other than its version and flags.
 func specChanges(before, after *v1alpha1.TenantCluster, component string) (parts []string) {
-	add := func(what string, same bool) {
+	addUnless := func(what string, same bool) {
 		if !same {
 			parts = append(parts, what+" changed")
 		}
 	}
-	was, is := &before.Spec, &after.Spec
+	oldSpec, newSpec := &before.Spec, &after.Spec
 	sameImage := tenant.ComponentSpec(before, component).Image == tenant.ComponentSpec(after, component).Image
-	add("image", sameImage && was.ImageRepository == is.ImageRepository)
-	add("image pull secrets", slices.Equal(was.ImagePullSecrets, is.ImagePullSecrets))
-	add("files", slices.Equal(config.MountedFiles(before, component), config.MountedFiles(after, component)))
-	add("placement", reflect.DeepEqual(was.Placement, is.Placement))
-	add("pod metadata", reflect.DeepEqual(was.PodMetadata, is.PodMetadata))
+	addUnless("image", sameImage && oldSpec.ImageRepository == newSpec.ImageRepository)
+	addUnless("image pull secrets", slices.Equal(oldSpec.ImagePullSecrets, newSpec.ImagePullSecrets))
+	addUnless("files", slices.Equal(config.MountedFiles(before, component), config.MountedFiles(after, component)))
+	addUnless("placement", reflect.DeepEqual(oldSpec.Placement, newSpec.Placement))
+	addUnless("pod metadata", reflect.DeepEqual(oldSpec.PodMetadata, newSpec.PodMetadata))
 	if component == APIServer {
-		add("readiness gates", reflect.DeepEqual(was.Expose.Rollout, is.Expose.Rollout))
-		add("sidecars", reflect.DeepEqual(render.Sidecars(before), render.Sidecars(after)))
+		addUnless("readiness gates", reflect.DeepEqual(oldSpec.Expose.Rollout, newSpec.Expose.Rollout))
+		addUnless("sidecars", reflect.DeepEqual(render.Sidecars(before), render.Sidecars(after)))
 	}
 	return parts
 }

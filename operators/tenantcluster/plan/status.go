@@ -21,7 +21,7 @@ import (
 )
 
 // status computes the tenant's status. A condition keeps its transition time while its status is unchanged.
-func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus {
+func status(o Observed, p Plan, fault tenant.Fault) v1alpha1.TenantClusterStatus {
 	t, in := o.Tenant, upgradeOf(o, Config{})
 	s := v1alpha1.TenantClusterStatus{
 		ObservedGeneration: t.Generation, Namespace: p.Namespace, Version: t.Status.Version,
@@ -43,12 +43,12 @@ func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus
 		kubeconfig = tenant.ConditionTrue(kubeconfig.Type, "Written", "the admin kubeconfig is in Secret "+KubeconfigSecret(t.Name))
 	}
 	etcds := p.plannedEtcds(in.Etcds)
-	healthy, usable := in.Health.EtcdConditions(etcds)
+	healthy, available := in.Health.EtcdConditions(etcds)
 	desired := slices.Concat([]metav1.Condition{
-		credential.Condition(in.Keys, p.Issue), healthy, usable, in.Health.ComponentsHealthy(), kubeconfig,
+		credential.Condition(in.Keys, p.Issue), healthy, available, in.Health.ComponentsHealthy(), kubeconfig,
 		in.SizeApplied(), in.RollingOut(etcds, p.pending),
 	}, in.Health.OptionalConditions(), extra.Input{Input: in.Input, Seen: o.Extra}.Conditions())
-	desired = withOptionalParts(o, in, p, &s, append(desired, tenant.Summarize(t, desired, wrong)...))
+	desired = withOptionalParts(o, in, p, &s, append(desired, tenant.Summarize(t, desired, fault)...))
 	s.Conditions = slices.DeleteFunc(s.Conditions, func(c metav1.Condition) bool {
 		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !tenant.IsTrue(desired, c.Type)
 	})

@@ -15,8 +15,8 @@ import (
 // busyRecheck is the polling interval during upgrades, to detect timeouts. Any other change triggers a watch.
 const busyRecheck = 30 * time.Second
 
-// Observed is the state of one namespace. The policies must be current. A tenant may be out of date, unless it is older
-// than an attempt that a policy has admitted.
+// Observed is the state of one namespace. The policies must be current. A tenant may come from a stale cache, but must not
+// predate an upgrade attempt that a policy has admitted.
 type Observed struct {
 	Now      time.Time
 	Policies []v1alpha1.UpgradePolicy
@@ -30,7 +30,7 @@ type Plan struct {
 	Recheck time.Duration
 }
 
-// budget holds one policy's counters and obstacles during a decision.
+// budget tracks one policy during a decision: its used upgrade slots (spec.maxConcurrent), failures and canaries.
 type budget struct {
 	policy *v1alpha1.UpgradePolicy
 	selectors
@@ -40,7 +40,7 @@ type budget struct {
 	// canaryFailed stops upgrades whatever maxFailures is.
 	canaryFailed bool
 	gate         canaryGate
-	// refusal is why the first queued tenant was not admitted.
+	// firstObstacle is why the first queued tenant was not admitted.
 	refusal obstacle
 }
 
@@ -100,7 +100,7 @@ func newCandidate(t *v1alpha1.TenantCluster, all []*budget) candidate {
 	return c
 }
 
-// count adds the tenant to its policies' counters, and reports whether it waits for admission. An upgrade that began
+// addToCounters counts the tenant in its policies, and reports whether it waits for admission. An upgrade that began
 // before a policy existed counts too. A tenant that only some of its policies have admitted counts as waiting.
 func (c candidate) count(now time.Time) (queued bool) {
 	t, u := c.tenant, c.tenant.Status.Upgrade
@@ -125,21 +125,21 @@ func (c candidate) count(now time.Time) (queued bool) {
 }
 
 func (c candidate) admitIfPossible(now time.Time) {
-	refuser := ""
+	blockingPolicy := ""
 	for _, b := range c.budgets {
 		if found := b.obstacleFor(c.tenant, now); found.reason != "" {
-			refuser = b.policy.Name
+			blockingPolicy = b.policy.Name
 			if b.refusal.reason == "" || b.refusal.reason == reasonOtherPolicy {
 				b.refusal = found
 			}
 		}
 	}
 	for _, b := range c.budgets {
-		if refuser == "" {
+		if blockingPolicy == "" {
 			b.status.Waiting--
 			b.takeSlot(c.tenant)
 		} else if b.refusal.reason == "" {
-			b.refusal = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + refuser}
+			b.refusal = obstacle{reason: reasonOtherPolicy, message: c.tenant.Name + " waits for UpgradePolicy " + blockingPolicy}
 		}
 	}
 }
@@ -165,7 +165,7 @@ func (b *budget) observe(t *v1alpha1.TenantCluster, now time.Time) {
 	}
 }
 
-// halt returns the obstacle that keeps the policy from admitting any tenant, or the zero value.
+// policyObstacle returns the obstacle that keeps the policy from admitting any tenant, or the zero value.
 func (b *budget) halt() obstacle {
 	switch {
 	case b.err != nil:

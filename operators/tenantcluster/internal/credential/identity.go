@@ -26,7 +26,7 @@ const (
 	SourceKeyring = "keyring"
 )
 
-// Copy describes copies of CAs and signing keys.
+// Copy is one source from which lost CAs and signing keys can be restored.
 type Copy struct {
 	Source string
 	// Namespace is the namespace that the copies were taken from; "" if that was a tenant with another name or fleet.
@@ -182,7 +182,7 @@ func RestoredCopy(in Input) (Copy, bool) {
 	return tenant.Find(in.Copies, func(c Copy) bool { return c.Source == SourceRestored })
 }
 
-// RestoredIsSpent reports whether restored credentials exist, and nothing will need them after this plan.
+// CanDiscardRestored reports whether an EtcdRestore has handed over credentials that this plan leaves no need for.
 func RestoredIsSpent(in Input) bool {
 	_, exists := RestoredCopy(in)
 	return exists && Fault(in) == tenant.Fault{}

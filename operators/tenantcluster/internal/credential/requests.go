@@ -201,7 +201,7 @@ func ToIssue(in Input) []Request {
 		if r.Why == "" && generated[r.Signer] {
 			r.Why = "its CA " + r.Signer + " is new"
 		}
-		r.Renewal = r.Renewal || r.Beside
+		r.Renewal = r.Renewal || r.Beside // Beside marks an optional credential, which must not block readiness.
 		possible := false
 		switch {
 		case r.Why == "": // The credential is up to date.
@@ -248,7 +248,7 @@ func whyIssue(in Input, r Request) (why string, renewal bool) {
 	return "", false
 }
 
-// Trusted reports whether the CAs and signing keys behind the given Secrets are known.
+// SignersKnown reports whether the CAs and signing keys behind the given Secrets all have a digest.
 func Trusted(in Input, secrets []string) bool {
 	return !slices.ContainsFunc(signersOf(in, secrets), func(name string) bool {
 		return slices.Contains(AuthorityNames(), name) && in.Credentials[name].Digest == ""

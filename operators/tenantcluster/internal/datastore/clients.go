@@ -133,16 +133,16 @@ func (e Etcd) wantsGateway() bool { return e.Own() != nil && e.Cluster.Spec.Gate
 // UsesGateway reports whether API servers should connect to the gateway. They switch to it once it is ready, and switch
 // back only when it is being removed or is gone. A failing gateway or a lost EtcdCluster changes nothing.
 func (e Etcd) UsesGateway() bool {
-	seen, status := e.Gateway, e.GatewayStatus()
+	gateway, status := e.Gateway, e.GatewayStatus()
 	switch {
 	case slices.ContainsFunc(status.Routes, func(r v1alpha1.EtcdGatewayRoute) bool { return r.Cluster != e.ClusterName() }):
 		return true // Some keys are in another cluster, so no client may go around the gateway.
 	case !e.wantsGateway():
-		return seen.InTemplate && seen.Deployed && status.Phase != v1alpha1.EtcdGatewayRemoving
+		return gateway.InTemplate && gateway.Deployed && status.Phase != v1alpha1.EtcdGatewayRemoving
 	case e.Clients.Deployed:
-		return seen.InTemplate || status.Phase == v1alpha1.EtcdGatewayReady
+		return gateway.InTemplate || status.Phase == v1alpha1.EtcdGatewayReady
 	}
-	return len(seen.Pods) > 0 || status.Phase == v1alpha1.EtcdGatewayReady || status.Phase == v1alpha1.EtcdGatewayDegraded
+	return len(gateway.Pods) > 0 || status.Phase == v1alpha1.EtcdGatewayReady || status.Phase == v1alpha1.EtcdGatewayDegraded
 }
 
 // GatewayConditions reports the first gateway that is not ready, or that an API server bypasses. A tenant that has never

@@ -1,5 +1,5 @@
-// Package datastore is a tenant's side of its etcds: which ones it has, what it asks of their EtcdClusters, and what
-// their status means for its API servers. It does no I/O.
+// Package datastore works out which etcds a tenant has, the workload that each EtcdCluster should run, and what the
+// EtcdClusters' status means for the tenant's API servers. It does no I/O.
 package datastore
 
 import (
@@ -21,7 +21,7 @@ type Etcd struct {
 	Resource v1alpha1.DedicatedResource
 	// Cluster is the EtcdCluster with this etcd's name, whoever it belongs to, or nil.
 	Cluster *v1alpha1.EtcdCluster
-	// Target is the EtcdCluster that MovedTo names, if it exists.
+	// Target is the EtcdCluster to which all of this etcd's data was migrated (see MovedTo), or nil.
 	Target *v1alpha1.EtcdCluster
 	// Deployed and Version describe the pod template that the EtcdCluster's controller has applied.
 	Deployed etcdset.Deployed

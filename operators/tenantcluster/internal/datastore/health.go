@@ -25,7 +25,7 @@ const (
 // decides the health of the tenant's data. The empty key prefix selects the gateway's route for all keys.
 func (e Etcd) MovedTo() string { return e.Own().RoutedTo("") }
 
-// ServedBy is MovedTo, but keeps the stored value while a recreated EtcdCluster has not reported its gateway's routes.
+// ServedBy returns MovedTo, or the value in the tenant's status while a recreated EtcdCluster reports no gateway.
 func (e Etcd) ServedBy() string {
 	if e.Status().Gateway == nil && e.Gateway.Deployed {
 		return e.Recorded().ServedBy
@@ -33,7 +33,7 @@ func (e Etcd) ServedBy() string {
 	return e.MovedTo()
 }
 
-// Serving is the status of the EtcdCluster that has the data.
+// ServingStatus returns the status of the EtcdCluster that has the data: the migration target, if there is one.
 func (e Etcd) Serving() v1alpha1.EtcdClusterStatus {
 	if e.MovedTo() == "" {
 		return e.Status()
@@ -44,16 +44,16 @@ func (e Etcd) Serving() v1alpha1.EtcdClusterStatus {
 // AdmitsClients reports whether API servers may start. No client may write while an empty member could still bootstrap,
 // or before the data is verified: new revisions would hide a loss.
 func (e Etcd) AdmitsClients() bool {
-	servedUnmanaged := e.Cluster != nil && e.Own() == nil && e.Clients.Deployed // Another cluster has its name.
+	servedUnmanaged := e.Cluster != nil && e.Own() == nil && e.Clients.Deployed // An unrelated EtcdCluster has this name.
 	return (e.Status().Bootstrapped || servedUnmanaged) && e.hasQuorum() && !e.AwaitsVerification() && e.DataLoss() == tenant.Fault{}
 }
 
 // hasQuorum reports whether a majority serves. It also trusts the EtcdCluster's probe, which is ahead of the kubelet's.
 func (e Etcd) hasQuorum() bool {
 	if e.MovedTo() != "" {
-		s := e.Serving()
-		healthy := slices.DeleteFunc(slices.Clone(s.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })
-		return !s.Hibernated && len(healthy) > len(s.Members)/2
+		target := e.Serving()
+		healthy := slices.DeleteFunc(slices.Clone(target.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })
+		return !target.Hibernated && len(healthy) > len(target.Members)/2
 	}
 	serving := slices.DeleteFunc(slices.Clone(e.Pods), func(p podstate.Pod) bool { return !p.Ready && !e.isHealthy(p.Name) })
 	return int32(len(serving)) >= e.Quorum()
@@ -66,7 +66,7 @@ func (e Etcd) AwaitsVerification() bool {
 		!tenant.IsTrue(e.Status().Conditions, v1alpha1.AvailableCondition)
 }
 
-// Space returns the largest database of the cluster that has the data, and one of its alarms.
+// DBSizeAndAlarm returns the largest database size in the cluster that has the data, and one of its alarms.
 func (e Etcd) Space() (size int64, alarm string) {
 	for _, m := range e.Serving().Members {
 		size, alarm = max(size, m.DBSizeBytes), cmp.Or(alarm, strings.Join(m.Alarms, ", "))
@@ -184,15 +184,15 @@ const RevisionCopyStep = 10000
 
 // identityCopy returns the etcd identity for the tenant's status, where it survives the loss of the EtcdCluster.
 func (e Etcd) identityCopy() *v1alpha1.EtcdIdentity {
-	known, copied := e.KnownIdentity(), e.Recorded().Identity
+	latest, stored := e.KnownIdentity(), e.Recorded().Identity
 	if !e.Initialized() {
 		return nil
 	}
-	if copied != nil && copied.ClusterID == known.ClusterID && known.Revision >= copied.Revision &&
-		known.Revision-copied.Revision < min(copied.Revision, RevisionCopyStep) {
-		return copied
+	if stored != nil && stored.ClusterID == latest.ClusterID && latest.Revision >= stored.Revision &&
+		latest.Revision-stored.Revision < min(stored.Revision, RevisionCopyStep) {
+		return stored
 	}
-	return known
+	return latest
 }
 
 // IdentityInSpec returns the value of spec.identity.etcd, which is needed only if a pod would bootstrap on an empty

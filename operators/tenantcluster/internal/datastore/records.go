@@ -11,8 +11,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Evidence is the input for finding out which dedicated etcds a tenant has: those that store a single resource, such as
-// events. A record describes one, and is Routed if API servers use it. All fields but Tenant are optional.
+// Evidence is what shows which dedicated etcds (those for a single resource, such as events) a tenant has. Each gets a
+// record, a v1alpha1.DedicatedEtcd, which is Routed if API servers use that etcd. Only Tenant is required.
 type Evidence struct {
 	Tenant           *v1alpha1.TenantCluster
 	Copies           []credential.Copy
@@ -117,16 +117,16 @@ func MayBootstrap(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource
 
 // DroppedFault rejects a spec.etcd.dedicated that omits a resource which already has its own etcd. A preset may do so.
 func DroppedFault(t *v1alpha1.TenantCluster) tenant.Fault {
-	var names []string
-	lacks := false
+	var routed []string
+	anyDropped := false
 	for _, record := range (Evidence{Tenant: t}).Records() {
 		if record.Routed {
-			names, lacks = append(names, string(record.Resource)), lacks || IsDropped(t, record.Resource)
+			routed, anyDropped = append(routed, string(record.Resource)), anyDropped || IsDropped(t, record.Resource)
 		}
 	}
-	if !lacks {
+	if !anyDropped {
 		return tenant.Fault{}
 	}
 	return tenant.Stall(v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
-		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(names, ", ")))
+		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(routed, ", ")))
 }

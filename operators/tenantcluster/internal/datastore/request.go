@@ -16,13 +16,13 @@ import (
 // Spec returns the workload settings for this etcd's EtcdCluster. The caller adds the pod template.
 func (e Etcd) Spec() etcdset.Spec {
 	t, name := e.Tenant, e.Name()
-	// A single member grows to GrownMembers while it is moved. spread is true once all API servers use all members.
-	spread := e.Clients.Settled && e.membersInTemplate() >= drainapi.GrownMembers
+	// To drain its node, a single-member etcd is temporarily scaled up to GrownMembers.
+	usesAllMembers := e.Clients.Settled && e.membersInTemplate() >= drainapi.GrownMembers
 	s := etcdset.Spec{
 		Meta: tenant.Meta(t, name, name), Selector: tenant.Selector(name), Ports: []string{"client", "peer"},
 		Members: t.Spec.Etcd.Members, Storage: t.Spec.Etcd.Storage, Field: "spec.etcd",
 		RetryToken: t.Annotations[tenant.RequestedAtAnnotation], AwaitsRestore: tenant.AwaitsFirstRestore(t),
-		SingleEndpoint: t.Spec.Etcd.Members == 1 && e.Routed() && !spread,
+		SingleEndpoint: t.Spec.Etcd.Members == 1 && e.Routed() && !usesAllMembers,
 	}
 	if e.Resource == "" { // A dedicated etcd gets a new image or new flags only after the main one.
 		s.Preflight = new(tenant.Meta(t, e.Names().PreflightPod(), ""))
@@ -31,8 +31,8 @@ func (e Etcd) Spec() etcdset.Spec {
 	return s
 }
 
-// Request returns the EtcdCluster to create or update so that spec.tenant.workloadDigest is digest; nil if no write is
-// needed. A new EtcdCluster has no owner reference, or it would be garbage-collected after a restore with new UIDs.
+// ClusterToWrite returns the EtcdCluster with spec.tenant.workloadDigest set to digest; nil if no write is needed. A new
+// EtcdCluster has no owner reference, or it would be garbage-collected after a restore with new UIDs.
 func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
 	c := e.Own().DeepCopy()
 	switch {
@@ -48,12 +48,12 @@ func (e Etcd) Request(digest string) *v1alpha1.EtcdCluster {
 	return c
 }
 
-// Workload is the EtcdCluster's condition WorkloadReady, or empty.
+// WorkloadCondition returns the EtcdCluster's condition WorkloadReady, or the zero value.
 func (e Etcd) Workload() metav1.Condition {
 	return *cmp.Or(tenant.FindCondition(e.Status().Conditions, v1alpha1.WorkloadReadyCondition), &metav1.Condition{})
 }
 
-// Outcome returns the condition WorkloadReady if it refers to the given Spec, and the zero value if it is outdated.
+// WorkloadConditionFor returns WorkloadReady if it refers to the given Spec, and the zero value if it is outdated.
 func (e Etcd) Outcome(s etcdset.Spec) metav1.Condition {
 	_, digest := s.ConfigMap()
 	if own, c := e.Own(), e.Workload(); own != nil && own.Spec.Tenant.WorkloadDigest == digest && c.ObservedGeneration == own.Generation {

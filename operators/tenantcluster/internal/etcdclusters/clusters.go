@@ -36,19 +36,19 @@ func (r Client) Read(ctx context.Context, resource v1alpha1.DedicatedResource) (
 	names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
 	c, clusterErr := related.EtcdCluster(ctx, r.Client, r.Tenant, resource)
 	set, setErr := agentrun.Find[appsv1.StatefulSet](ctx, r.Client, client.ObjectKey{Namespace: names.Namespace, Name: names.Name})
-	seen := plan.ObservedEtcd{
+	observed := plan.ObservedEtcd{
 		Cluster: c, Found: set != nil || c != nil && c.Status.Identity != nil && c.Status.Identity.ID == names.ClusterToken(),
 	}
 	if d := etcdset.ReadDeployed(set); set != nil {
-		seen.Hash, seen.StatefulSet = d.Hash, plan.StatefulSet{
+		observed.Hash, observed.StatefulSet = d.Hash, plan.StatefulSet{
 			Version: set.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: d.StartDigest, Spec: d.Spec, History: d.History,
 		}
 	}
-	if !seen.Found && r.Tenant.DedicatedEtcdStatus(resource).Removing { // Its volumes may be left.
+	if !observed.Found && r.Tenant.DedicatedEtcdStatus(resource).Removing { // Its volumes may be left.
 		err := r.Client.Get(ctx, client.ObjectKey{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}, &corev1.ConfigMap{})
-		seen.Found, setErr = err == nil, errors.Join(setErr, client.IgnoreNotFound(err))
+		observed.Found, setErr = err == nil, errors.Join(setErr, client.IgnoreNotFound(err))
 	}
-	return seen, errors.Join(clusterErr, setErr)
+	return observed, errors.Join(clusterErr, setErr)
 }
 
 // ReadDedicated calls Read for each possible dedicated etcd, unless an initialized tenant has none. In an adopted
@@ -63,11 +63,11 @@ func (r Client) ReadDedicated(ctx context.Context, hasAPIServers bool) (all map[
 	}
 	all = map[v1alpha1.DedicatedResource]plan.ObservedEtcd{}
 	for _, resource := range v1alpha1.DedicatedResources() {
-		seen, readErr := r.Read(ctx, resource)
-		seen.Found = seen.Found || slices.ContainsFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool {
+		observed, readErr := r.Read(ctx, resource)
+		observed.Found = observed.Found || slices.ContainsFunc(claims.Items, func(c corev1.PersistentVolumeClaim) bool {
 			return etcdnames.ForTenantPod("", strings.TrimPrefix(c.Name, etcdnames.DataVolume+"-")).Name == resource.Component()
 		})
-		all[resource], err = seen, errors.Join(err, readErr)
+		all[resource], err = observed, errors.Join(err, readErr)
 	}
 	return all, err
 }
@@ -75,7 +75,7 @@ func (r Client) ReadDedicated(ctx context.Context, hasAPIServers bool) (all map[
 var errOldCRD = errors.New("the API server has dropped spec.tenant.workloadDigest; upgrade the chart metapilot-crds")
 
 // Write creates EtcdClusters. Of an existing one it changes only the workload digest; the rest is the user's.
-func (r Client) Write(ctx context.Context, clusters ...*v1alpha1.EtcdCluster) (problem error) {
+func (r Client) Write(ctx context.Context, clusters ...*v1alpha1.EtcdCluster) (errs error) {
 	for _, c := range clusters {
 		if c == nil {
 			continue
@@ -92,38 +92,38 @@ func (r Client) Write(ctx context.Context, clusters ...*v1alpha1.EtcdCluster) (p
 			err = errOldCRD
 		}
 		if err != nil {
-			problem = errors.Join(problem, fmt.Errorf("writing EtcdCluster %s: %w", c.Name, err))
+			errs = errors.Join(errs, fmt.Errorf("writing EtcdCluster %s: %w", c.Name, err))
 		}
 	}
-	return problem
+	return errs
 }
 
 // DeleteAll deletes the tenant's EtcdClusters, and names one that is still there.
-func (r Client) DeleteAll(ctx context.Context) (left string, problem error) {
+func (r Client) DeleteAll(ctx context.Context) (remaining string, errs error) {
 	for _, resource := range related.EtcdResources() {
 		cluster, err := related.EtcdCluster(ctx, r.Direct, r.Tenant, resource)
 		if cluster != nil && cluster.TenantName() == r.Tenant.Name {
 			if len(cluster.Finalizers) > 0 {
-				left = "EtcdCluster " + cluster.Name
+				remaining = "EtcdCluster " + cluster.Name
 			}
 			err = agentrun.Delete(ctx, r.Client, cluster)
 		}
-		problem = errors.Join(problem, err)
+		errs = errors.Join(errs, err)
 	}
-	return left, problem
+	return remaining, errs
 }
 
 // removeDedicatedEtcd deletes what is left once the EtcdCluster has deleted its members and volumes.
 func (r Client) removeDedicatedEtcd(ctx context.Context, resource v1alpha1.DedicatedResource) error {
 	names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
 	cluster, clusterErr := related.EtcdCluster(ctx, r.Direct, r.Tenant, resource)
-	m, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, r.Direct, r.key(resource.ClusterName(r.Tenant.Name)))
+	migration, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, r.Direct, r.key(resource.ClusterName(r.Tenant.Name)))
 	stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: names.Namespace, Name: names.WorkloadConfigMap()}}
 	if err = errors.Join(err, clusterErr, agentrun.Delete(ctx, r.Client, stored)); err != nil {
 		return err
 	}
-	if m != nil && m.Spec.Resource == string(resource) {
-		err = agentrun.Delete(ctx, r.Client, m)
+	if migration != nil && migration.Spec.Resource == string(resource) {
+		err = agentrun.Delete(ctx, r.Client, migration)
 	}
 	if cluster != nil && cluster.TenantName() == r.Tenant.Name {
 		err = errors.Join(err, agentrun.Delete(ctx, r.Client, cluster))

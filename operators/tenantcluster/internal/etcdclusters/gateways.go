@@ -24,15 +24,15 @@ func (r Client) Gateways(ctx context.Context, objects workload.Objects, hasKeyri
 	all = map[string]plan.ObservedEtcdGateway{}
 	for _, resource := range related.EtcdResources() {
 		names := etcdnames.ForTenantComponent(plan.Namespace(r.Tenant), resource.Component())
-		seen := etcdGatewayUse(plan.EtcdGatewayURL(names), objects.Template(plan.APIServer).Spec, objects.Pods)
-		seen.Deployed = len(objects.Template(plan.EtcdGatewayName(names)).Spec.Containers) > 0
-		if !seen.Deployed && !seen.InTemplate && len(seen.Pods) == 0 {
+		gateway := etcdGatewayUse(plan.EtcdGatewayURL(names), objects.Template(plan.APIServer).Spec, objects.Pods)
+		gateway.Deployed = len(objects.Template(plan.EtcdGatewayName(names)).Spec.Containers) > 0
+		if !gateway.Deployed && !gateway.InTemplate && len(gateway.Pods) == 0 {
 			continue
 		}
 		if hasKeyring && err == nil {
-			seen.CADigest, err = r.etcdCADigest(ctx)
+			gateway.CADigest, err = r.etcdCADigest(ctx)
 		}
-		all[names.Name] = seen
+		all[names.Name] = gateway
 	}
 	return all, err
 }
@@ -41,18 +41,18 @@ func etcdGatewayUse(url string, template corev1.PodSpec, pods []corev1.Pod) plan
 	uses := func(pod corev1.PodSpec) bool {
 		return slices.ContainsFunc(workload.Container(&pod, plan.APIServer).Args, func(arg string) bool { return strings.Contains(arg, url) })
 	}
-	seen := plan.ObservedEtcdGateway{InTemplate: uses(template)}
+	gateway := plan.ObservedEtcdGateway{InTemplate: uses(template)}
 	for i := range pods {
 		switch pod := &pods[i]; {
 		// Only API server pods that have not finished are counted.
 		case pod.Labels[v1alpha1.ComponentLabel] != plan.APIServer, nodefit.IsFinished(pod):
 		case uses(pod.Spec):
-			seen.Pods = append(seen.Pods, pod.Name)
+			gateway.Pods = append(gateway.Pods, pod.Name)
 		default:
-			seen.DirectPods++
+			gateway.DirectPods++
 		}
 	}
-	return seen
+	return gateway
 }
 
 // etcdCADigest identifies the CAs that all of the tenant's gateways should have.

@@ -63,17 +63,17 @@ func (r Client) Targets(
 }
 
 // ActOnSplits writes EtcdMigrations and removes unwanted etcds. It reports whether it has updated a migration.
-func (r Client) ActOnSplits(ctx context.Context, steps plan.SplitSteps) (changed bool, problem error) {
+func (r Client) ActOnSplits(ctx context.Context, steps plan.SplitSteps) (changed bool, errs error) {
 	if m := steps.Create; m != nil {
 		if err := r.Client.Create(ctx, m, client.FieldOwner(metacluster.Owner)); err != nil {
-			problem = fmt.Errorf("creating EtcdMigration %s: %w", m.Name, err)
+			errs = fmt.Errorf("creating EtcdMigration %s: %w", m.Name, err)
 		}
 	}
 	for _, m := range steps.Update {
-		problem = errors.Join(problem, status.IgnoreConflict(r.Client.Update(ctx, m, client.FieldOwner(metacluster.Owner))))
+		errs = errors.Join(errs, status.IgnoreConflict(r.Client.Update(ctx, m, client.FieldOwner(metacluster.Owner))))
 	}
 	for _, resource := range steps.Remove {
-		problem = errors.Join(problem, r.removeDedicatedEtcd(ctx, resource))
+		errs = errors.Join(errs, r.removeDedicatedEtcd(ctx, resource))
 	}
-	return len(steps.Update) > 0, problem
+	return len(steps.Update) > 0, errs
 }

@@ -21,7 +21,7 @@ import (
 const (
 	// webhookGrace is how long a webhook may fail before the tenant is Stalled. Its pods may only be restarting.
 	webhookGrace = 90 * time.Second
-	// rolesRetry is when the API servers restart again for permissions that their last restart did not restore.
+	// rolesRetry is the wait before API servers are restarted again, if a restart did not restore the default RBAC.
 	rolesRetry = time.Hour
 
 	etcdNotReadyReason = "EtcdNotReady"
@@ -47,22 +47,22 @@ func (in Input) Recheck(conditions []metav1.Condition) time.Duration {
 }
 
 // EtcdConditions returns EtcdClusterHealthy and Available for the first etcd that makes them false.
-func (in Input) EtcdConditions(all []datastore.Etcd) (healthy, usable metav1.Condition) {
+func (in Input) EtcdConditions(all []datastore.Etcd) (healthy, available metav1.Condition) {
 	blamesEtcd := func(c metav1.Condition) bool {
 		return slices.Contains([]string{
 			v1alpha1.EtcdRestoringReason, v1alpha1.DataLostReason, v1alpha1.WaitingForRestoreReason, etcdNotReadyReason,
 		}, c.Reason)
 	}
-	healthy, usable = in.EtcdHealthy(all[0]), in.Available(all[0])
+	healthy, available = in.EtcdHealthy(all[0]), in.Available(all[0])
 	for _, e := range all[1:] {
 		if c := in.EtcdHealthy(e); c.Status != metav1.ConditionTrue && healthy.Status == metav1.ConditionTrue {
 			healthy = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
 		}
-		if c := in.Available(e); e.Routed() && blamesEtcd(c) && !blamesEtcd(usable) {
-			usable = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
+		if c := in.Available(e); e.Routed() && blamesEtcd(c) && !blamesEtcd(available) {
+			available = tenant.ConditionFalse(c.Type, c.Reason, e.Named(c.Message))
 		}
 	}
-	return healthy, usable
+	return healthy, available
 }
 
 // Available is the condition Available, as far as it depends on the API servers and on one etcd.
@@ -218,7 +218,7 @@ func (in Input) describeBlockedLeases() string {
 		"; in the tenant, exclude the Leases of kube-system from that webhook or policy, or repair or delete it"
 }
 
-// RestartForRoles returns the zero value unless the API servers are to be replaced now.
+// RestartForRoles returns the API server restart that restores missing default RBAC; the zero value if none is due.
 func (in Input) RestartForRoles() Restart {
 	etcdServes := tenant.IsTrue(in.MainEtcd().Serving().Conditions, v1alpha1.ReadyCondition) && in.MainEtcd().DataLoss().Reason == ""
 	// Restart only once the condition is stored: restartDidNotHelp compares its transition time with the restart's.
@@ -249,7 +249,7 @@ func (in Input) restartDidNotHelp() bool {
 // Fault returns the first finding that only a user can resolve.
 func (in Input) Fault() tenant.Fault {
 	found := in.Findings
-	lasts := func(conditionType string) bool {
+	falsePastGrace := func(conditionType string) bool {
 		c := tenant.FindCondition(in.Tenant.Status.Conditions, conditionType)
 		return c != nil && c.Status == metav1.ConditionFalse && in.Now.Sub(c.LastTransitionTime.Time) >= webhookGrace
 	}
@@ -261,9 +261,9 @@ func (in Input) Fault() tenant.Fault {
 			"rbac.authorization.kubernetes.io/autoupdate=false from their roles and bindings, and exempt those from admission "+
 			"policies; then set the TenantCluster's annotation "+tenant.RequestedAtAnnotation+" to retry")
 	case found.LeasesBlocked != "" && cmp.Or(in.ControllerFault, in.SchedulerFault) != "" &&
-		lasts(v1alpha1.ControlPlaneComponentsHealthyCondition):
+		falsePastGrace(v1alpha1.ControlPlaneComponentsHealthyCondition):
 		return tenant.Stall(v1alpha1.LeasesBlockedReason, in.describeBlockedLeases())
-	case lasts(v1alpha1.PodsAdmittedCondition) && tenant.IsFalse(in.inspectedConditions(), v1alpha1.PodsAdmittedCondition):
+	case falsePastGrace(v1alpha1.PodsAdmittedCondition) && tenant.IsFalse(in.inspectedConditions(), v1alpha1.PodsAdmittedCondition):
 		return tenant.Stall(v1alpha1.WebhookFailingReason,
 			tenant.FindCondition(in.inspectedConditions(), v1alpha1.PodsAdmittedCondition).Message)
 	}

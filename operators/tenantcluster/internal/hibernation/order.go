@@ -20,7 +20,7 @@ const (
 	hibernatedPeriod = 5 * time.Minute
 )
 
-// Input is what decides the next step of a hibernation, or of its end.
+// Input is the state from which the next step of hibernating or waking a tenant is decided.
 type Input struct {
 	controlplane.State
 	Schedule Schedule
@@ -44,8 +44,8 @@ type Steps struct {
 	Scale map[string]int32
 }
 
-// Holds reports whether a component keeps its deployed template until the tenant has woken, so that changes roll out as
-// usual: with a preflight, and with old pods to fall back on. A waking component that cannot start is not held.
+// KeepsTemplate reports whether template changes wait until the tenant has woken, so that they roll out with a preflight
+// and with old pods to fall back on. A waking component that cannot start gets its new template at once.
 func (in Input) Holds(component string) bool {
 	deployed := in.HasDeployment(component)
 	if e, isEtcd := in.Etcd(component); isEtcd {
@@ -63,12 +63,12 @@ func (in Input) KeepsStopped(component string) bool {
 
 // Stop scales Deployments to zero, API servers last, so that the controller manager never sees nodes as unreachable.
 func (in Input) Stop(steps *Steps) {
-	stopped := true
+	clientsStopped := true
 	for _, component := range in.APIClients() {
 		steps.Scale = in.Scale(steps.Scale, component, 0)
-		stopped = stopped && in.IsStopped(component)
+		clientsStopped = clientsStopped && in.IsStopped(component)
 	}
-	if api := in.Deployments[tenant.APIServer]; stopped {
+	if api := in.Deployments[tenant.APIServer]; clientsStopped {
 		steps.Scale = in.Scale(steps.Scale, tenant.APIServer, 0)
 		steps.ReleaseLeases = api.Replicas > 0 && api.Ready > 0
 	}
@@ -193,8 +193,8 @@ func (in Input) wakeStatus(s *v1alpha1.TenantClusterStatus, desired []metav1.Con
 	waking := in.inPhase(v1alpha1.PhaseWaking)
 	started := !slices.ContainsFunc(tenant.Stateless, func(component string) bool { return in.Deployments[component].Replicas == 0 })
 	if started && (tenant.Serving(desired) || in.Now.Sub(waking.Since.Time) >= wakeTimeout) {
-		held := slices.ContainsFunc(tenant.Components, in.Holds) // A held template may differ from the spec.
-		if tenant.Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && held {
+		kept := slices.ContainsFunc(tenant.Components, in.Holds) // A kept template may differ from the spec.
+		if tenant.Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && kept {
 			*tenant.FindCondition(desired, v1alpha1.RollingOutCondition) = tenant.ConditionTrue(v1alpha1.RollingOutCondition,
 				"RollingOut", "checking for changes that were made during the hibernation")
 			if !tenant.IsTrue(desired, v1alpha1.StalledCondition) {

@@ -29,8 +29,8 @@ func Evaluate(spec *v1alpha1.HibernationSchedule, now time.Time) (*v1alpha1.Hibe
 	windows := make([]*cronspec.Window, len(spec.Windows))
 	for i := range windows {
 		windows[i] = cronspec.NewWindow(spec.Windows[i])
-		if wrong := windows[i].At(from).Wrong; wrong != "" {
-			return nil, invalid(fmt.Sprintf("windows[%d]: %s", i, wrong))
+		if windowErr := windows[i].At(from).Wrong; windowErr != "" {
+			return nil, invalid(fmt.Sprintf("windows[%d]: %s", i, windowErr))
 		}
 	}
 	start := nextStart(windows, from)
@@ -87,7 +87,7 @@ type Schedule struct {
 	Fault  tenant.Fault
 	// changed is true if a window has opened or closed since the status was stored.
 	changed bool
-	// onlyCause is true if the tenant hibernates because of the schedule, and not because of spec.hibernate.
+	// byScheduleOnly is true if the tenant hibernates because of the schedule, and not because of spec.hibernate.
 	onlyCause bool
 	// idle is true if the tenant was found idle, and has not been woken since.
 	idle bool
@@ -102,10 +102,10 @@ func ApplySchedule(t v1alpha1.TenantCluster, now time.Time) (_ *v1alpha1.TenantC
 		s.status = cmp.Or(s.status, &v1alpha1.HibernationScheduleStatus{})
 		s.status.Active = true
 	}
-	stored := t.Status.HibernationSchedule.IsActive()
-	s.changed = stored != s.status.IsActive()
-	missed := s.changed && t.Status.Hibernation == nil // The window closed before the hibernation could begin.
-	s.onlyCause = stored && !missed && !t.Spec.Hibernate
+	wasActive := t.Status.HibernationSchedule.IsActive()
+	s.changed = wasActive != s.status.IsActive()
+	missedWindow := s.changed && t.Status.Hibernation == nil // The window closed before the hibernation could begin.
+	s.onlyCause = wasActive && !missedWindow && !t.Spec.Hibernate
 	t.Spec.Hibernate, t.Status.HibernationSchedule = t.Spec.Hibernate || s.onlyCause, nil
 	return &t, s
 }

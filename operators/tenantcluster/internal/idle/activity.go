@@ -83,7 +83,7 @@ func Read(ctx context.Context, servers []kubernetes.Interface) (Activity, error)
 	return Activity{Digest: fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(all, "\n"))))}, nil
 }
 
-// Forget removes what Read has created in the tenant.
+// DeleteFlowSchema removes the FlowSchema that Read has created in the tenant.
 func Forget(ctx context.Context, server kubernetes.Interface) error {
 	return client.IgnoreNotFound(server.FlowcontrolV1().FlowSchemas().Delete(ctx, flowSchema, metav1.DeleteOptions{}))
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/metadata"
 )
 
-// cleanReviewsNeeded is two, because an authorizer may not have seen a change yet when the first review runs.
+// cleanReviewsNeeded is how many permission reviews must pass after an RBAC change. The first may hit a stale cache.
 const cleanReviewsNeeded = 2
 
 // ReviewHistory lets an inspection skip the review of default permissions while the default roles and bindings stay as
@@ -24,7 +24,7 @@ type ReviewHistory struct {
 // Expire makes the next inspection review all permissions.
 func (h *ReviewHistory) Expire() { h.cleanReviews = min(h.cleanReviews, cleanReviewsNeeded-1) }
 
-// reviewDue compares the default roles and bindings with those of the earlier reviews.
+// refreshAndCheckDue resets the history if a default role or binding has changed, and reports whether a review is due.
 func (h *ReviewHistory) reviewDue(ctx context.Context, api metadata.Interface) bool {
 	if digest, err := rbacDigest(ctx, api); err != nil || digest != h.digest {
 		*h = ReviewHistory{digest: digest}
@@ -32,7 +32,7 @@ func (h *ReviewHistory) reviewDue(ctx context.Context, api metadata.Interface) b
 	return h.cleanReviews < cleanReviewsNeeded
 }
 
-// rbacDigest reads only metadata, from the watch cache.
+// rbacDigest hashes the UIDs and resource versions of the default roles and bindings, read from the watch cache.
 func rbacDigest(ctx context.Context, api metadata.Interface) (digest [sha256.Size]byte, _ error) {
 	var versions []string
 	for _, resource := range []string{"clusterroles", "clusterrolebindings", "roles", "rolebindings"} {

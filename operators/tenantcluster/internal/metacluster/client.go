@@ -27,7 +27,7 @@ import (
 // Owner is the controller's name: in field management, events and metrics.
 const Owner = "master-operator"
 
-// Client reads from the cache, unless Direct is used.
+// Client reads from the cache. Its field Direct reads from the API server.
 type Client struct {
 	client.Client
 	Direct client.Reader
@@ -62,8 +62,8 @@ func (c Client) PatchLocked(ctx context.Context, before, after client.Object) er
 	return c.Patch(ctx, after, patch, client.FieldOwner(Owner))
 }
 
-// WriteConditions stores the conditions of the types that a controller owns, and removes those of the types that it
-// has none of. It emits a warning for each that has become False.
+// WriteConditions sets the conditions whose types are listed in owned, and removes owned types that are not given. It
+// emits a warning event for each condition that has become False.
 func (c Client) WriteConditions(
 	ctx context.Context, recorder events.EventRecorder, tc *v1alpha1.TenantCluster, owned []string, all ...metav1.Condition,
 ) error {
@@ -105,7 +105,7 @@ func (c Client) RequestSnapshot(ctx context.Context, namespace, name, request st
 }
 
 // ApplyAll applies objects in order, despite errors. A failed NetworkPolicy skips later ones, such as the default deny.
-func (c Client) ApplyAll(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
+func (c Client) ApplyAll(ctx context.Context, objects []metav1.Object) (changed bool, errs error) {
 	applier := apply.Applier{Client: c.Client, Owner: Owner, History: c.History}
 	policyFailed := false
 	for _, o := range objects {
@@ -113,35 +113,35 @@ func (c Client) ApplyAll(ctx context.Context, objects []metav1.Object) (changed 
 		if isPolicy && policyFailed {
 			continue
 		}
-		did, err := applier.Apply(ctx, o.(client.Object))
+		wrote, err := applier.Apply(ctx, o.(client.Object))
 		policyFailed = policyFailed || isPolicy && err != nil
-		if did {
+		if wrote {
 			ctrl.LoggerFrom(ctx).Info("Applied object", "object", client.ObjectKeyFromObject(o.(client.Object)), "type", fmt.Sprintf("%T", o))
 		}
-		changed, problem = changed || did, errors.Join(problem, err)
+		changed, errs = changed || wrote, errors.Join(errs, err)
 	}
-	return changed, problem
+	return changed, errs
 }
 
 // Prune deletes those of the objects that exist.
-func (c Client) Prune(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
+func (c Client) Prune(ctx context.Context, objects []metav1.Object) (changed bool, errs error) {
 	for _, o := range objects {
-		did, err := apply.Applier{Client: c.Client}.Remove(ctx, o.(client.Object))
-		changed, problem = changed || did, errors.Join(problem, err)
+		wrote, err := apply.Applier{Client: c.Client}.Remove(ctx, o.(client.Object))
+		changed, errs = changed || wrote, errors.Join(errs, err)
 	}
-	return changed, problem
+	return changed, errs
 }
 
 // Scale sets the replicas of Deployments, and leaves their pod templates as they are.
-func (c Client) Scale(ctx context.Context, namespace string, deployments map[string]int32) (changed bool, problem error) {
+func (c Client) Scale(ctx context.Context, namespace string, deployments map[string]int32) (changed bool, errs error) {
 	for name, replicas := range deployments {
 		ctrl.LoggerFrom(ctx).Info("Scaling Deployment", "deployment", name, "replicas", replicas)
 		d := &appsv1.Deployment{}
 		d.Namespace, d.Name = namespace, name
 		patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
 		if err := c.Patch(ctx, d, patch, client.FieldOwner(Owner)); client.IgnoreNotFound(err) != nil {
-			problem = errors.Join(problem, fmt.Errorf("scaling Deployment %s to %d: %w", name, replicas, err))
+			errs = errors.Join(errs, fmt.Errorf("scaling Deployment %s to %d: %w", name, replicas, err))
 		}
 	}
-	return len(deployments) > 0, problem
+	return len(deployments) > 0, errs
 }

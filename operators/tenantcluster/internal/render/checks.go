@@ -30,38 +30,38 @@ func (in Input) TemplateFault(component string) tenant.Fault {
 
 // ConfigurationFault is what is wrong with a component's version, flags, files, placement or sidecars.
 func (in Input) ConfigurationFault(component string) tenant.Fault {
-	if wrong := in.versionFault(component); wrong != (tenant.Fault{}) {
-		return wrong
+	if fault := in.versionFault(component); fault != (tenant.Fault{}) {
+		return fault
 	}
-	if wrong := in.CheckArgs(component); wrong != "" {
-		return tenant.Stall(v1alpha1.InvalidExtraArgsReason, wrong)
+	if message := in.CheckArgs(component); message != "" {
+		return tenant.Stall(v1alpha1.InvalidExtraArgsReason, message)
 	}
 	c := in.Configuration(component)
-	wrong := cmp.Or(PlacementFault(in.Tenant), metadata.Check(in.Tenant), config.FilesFault(c), config.FileFlagsFault(c))
+	fault := cmp.Or(PlacementFault(in.Tenant), metadata.Check(in.Tenant), config.FilesFault(c), config.FileFlagsFault(c))
 	switch component {
 	case tenant.Etcd:
-		return cmp.Or(wrong, in.quotaFault())
+		return cmp.Or(fault, in.quotaFault())
 	case tenant.APIServer:
-		return cmp.Or(wrong, config.IssuerFault(c), in.sidecarsFault())
+		return cmp.Or(fault, config.IssuerFault(c), in.sidecarsFault())
 	}
-	return wrong
+	return fault
 }
 
 // FirstFault checks the requested Kubernetes version, and the configuration of components that have no Deployment.
 func (in Input) FirstFault(version string) tenant.Fault {
-	wrong := kubernetesFault(in.Tenant, version)
+	fault := kubernetesFault(in.Tenant, version)
 	for _, component := range tenant.Components {
-		if wrong == (tenant.Fault{}) && !in.HasDeployment(component) {
-			wrong = in.ConfigurationFault(component)
+		if fault == (tenant.Fault{}) && !in.HasDeployment(component) {
+			fault = in.ConfigurationFault(component)
 		}
 	}
-	return wrong
+	return fault
 }
 
 // SpecFault is the part of ConfigurationFault that needs nothing but the spec, as a message.
 func (in Input) SpecFault(component string) string {
-	if wrong := in.CheckArgs(component); wrong != "" || component != tenant.Etcd {
-		return wrong
+	if message := in.CheckArgs(component); message != "" || component != tenant.Etcd {
+		return message
 	}
 	return cmp.Or(PlacementFault(in.Tenant), metadata.Check(in.Tenant), in.quotaFault()).Message
 }
@@ -72,8 +72,8 @@ func (in Input) versionFault(component string) tenant.Fault {
 	if component != tenant.Etcd {
 		return kubernetesFault(in.Tenant, version)
 	}
-	if wrong := etcdset.CheckVersionChange(in.MainEtcd().Version, version); wrong != "" {
-		return tenant.Stall(v1alpha1.UnsupportedVersionReason, "spec.etcd.version: "+wrong)
+	if message := etcdset.CheckVersionChange(in.MainEtcd().Version, version); message != "" {
+		return tenant.Stall(v1alpha1.UnsupportedVersionReason, "spec.etcd.version: "+message)
 	}
 	return tenant.Fault{}
 }

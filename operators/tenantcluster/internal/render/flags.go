@@ -49,8 +49,8 @@ func (in Input) CheckArgs(component string) string {
 	if _, err := config.KnownFlags(tenant.Etcd, in.Tenant.Spec.Etcd.Version); err != nil {
 		return err.Error()
 	}
-	if wrong := in.etcdFlags(tenant.Etcd, LatestRevision).Check(); wrong != "" {
-		return "spec.etcd.extraArgs: " + wrong
+	if message := in.etcdFlags(tenant.Etcd, LatestRevision).Check(); message != "" {
+		return "spec.etcd.extraArgs: " + message
 	}
 	return ""
 }

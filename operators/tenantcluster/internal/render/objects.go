@@ -145,7 +145,7 @@ func (in Input) pullSecretRefs() (refs []corev1.LocalObjectReference) {
 
 // SharedObjects returns the controllers' kubeconfigs, and the copies of the pull secrets in sources. Only registry
 // credentials are copied; the copy of a missing source is kept.
-func (in Input) SharedObjects(sources map[string]*corev1.Secret) (all []metav1.Object, wrong tenant.Fault) {
+func (in Input) SharedObjects(sources map[string]*corev1.Secret) (all []metav1.Object, fault tenant.Fault) {
 	all = []metav1.Object{
 		Kubeconfig(in.Tenant, tenant.ControllerManager, credential.ControllerIdentity, tenant.APIURL(in.Tenant)),
 		Kubeconfig(in.Tenant, tenant.Scheduler, credential.SchedulerIdentity, tenant.APIURL(in.Tenant)),
@@ -153,10 +153,10 @@ func (in Input) SharedObjects(sources map[string]*corev1.Secret) (all []metav1.O
 	for _, s := range PullSecrets(in.Tenant, in.Config) {
 		switch source := sources[s.Name]; {
 		case source == nil:
-			wrong = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
+			fault = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
 				"image pull secret %s does not exist; create it, or remove the reference to it", s.Source))
 		case source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg:
-			wrong = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
+			fault = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
 				"image pull secret %s has type %s; recreate it with kubectl create secret docker-registry", s.Source, source.Type))
 		default:
 			secret := pullSecretCopy(in.Tenant, s.Name)
@@ -164,7 +164,7 @@ func (in Input) SharedObjects(sources map[string]*corev1.Secret) (all []metav1.O
 			all = append(all, secret)
 		}
 	}
-	return all, wrong
+	return all, fault
 }
 
 func pullSecretCopy(t *v1alpha1.TenantCluster, name string) *corev1.Secret {

@@ -196,7 +196,7 @@ func (in Input) hashTemplate(t corev1.PodTemplateSpec, secrets []string) string 
 	return hex.EncodeToString(sum[:8])
 }
 
-// IsTrusted reports whether all CAs and keys of a component are known. The hash of its template depends on them.
+// SignersKnown reports whether all CAs and keys of a component are known. Its template's hash depends on them.
 func (in Input) IsTrusted(component string) bool {
 	return credential.Trusted(in.Keys, podSettingsOf[tenant.KindOf(component)].secrets)
 }

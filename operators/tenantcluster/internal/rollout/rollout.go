@@ -23,7 +23,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Input is the input for rendering pod templates, and the conditions under which a deployed template is held unchanged.
+// Input is what pod templates are rendered from, plus the reasons to hold a deployed template (leave it unchanged).
 type Input struct {
 	render.Input
 	Hibernation hibernation.Input
@@ -76,8 +76,8 @@ func (in Input) awaitsCertificates(component string) bool {
 // awaitsAPIServers reports whether a component with a fixed image must not be updated yet: its image may already be
 // of the new version, and it must never be newer than an API server.
 func (in Input) awaitsAPIServers(component string) bool {
-	follower := component == tenant.ControllerManager || component == tenant.Scheduler
-	return follower && in.HasDeployment(component) && tenant.ComponentSpec(in.Tenant, component).Image != "" &&
+	isController := component == tenant.ControllerManager || component == tenant.Scheduler
+	return isController && in.HasDeployment(component) && tenant.ComponentSpec(in.Tenant, component).Image != "" &&
 		in.Version(component) != in.Tenant.Spec.Version
 }
 
@@ -117,7 +117,7 @@ func (in Input) planDeployment(steps *Steps, component string) tenant.Fault {
 	return invalid
 }
 
-// planBudget gives a single pod no PodDisruptionBudget unless it is guarded, or its node could never be drained.
+// planBudget plans the PodDisruptionBudget. A single pod gets one only on request (guarded), as it blocks node drains.
 func (in Input) planBudget(steps *Steps, component string) {
 	guarded := slices.ContainsFunc(in.ActivePods(component), func(p podstate.Pod) bool { return p.Guarded })
 	switch n := tenant.Replicas(in.Tenant, component); {
@@ -137,7 +137,7 @@ func (in Input) isSingleAPIServer(component string) bool {
 
 func (in Input) isAwake() bool { return !in.ShouldSleep() && !in.IsWaking() }
 
-// deployment renders a Deployment, which retries at once while its pods are refused.
+// deployment renders a Deployment. If its pods cannot be created, it is marked so that its controller retries at once.
 func (in Input) deployment(component string, pods corev1.PodTemplateSpec, replicas int32) *appsv1.Deployment {
 	d := render.Deployment(in.Tenant, pods, component, replicas)
 	if in.CreateFailure(component).Message != "" {

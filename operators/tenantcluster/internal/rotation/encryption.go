@@ -87,12 +87,12 @@ func withAcceptedLosses(in Input, e keyring.Encryption) (_ keyring.Encryption, a
 
 func (s *Steps) advanceEncryption(in Input) {
 	const name = v1alpha1.CredentialEncryptionKey
-	e, added := withCopiedKeys(in.Keys, in.State.Copies)
+	e, keysAdded := withCopiedKeys(in.Keys, in.State.Copies)
 	e, restored := withClusterIDs(in, e)
-	e, accepted := withAcceptedLosses(in, e)
+	e, lossAccepted := withAcceptedLosses(in, e)
 	s.Keyring.Encryption = e
 	switch r := s.Keyring.Rotation(name); {
-	case added || restored || accepted: // The API servers need every key, until all objects have been rewritten.
+	case keysAdded || restored || lossAccepted: // The API servers need every key, until all objects have been rewritten.
 		s.Keyring.Encryption.Restored = true
 		if r.Phase != v1alpha1.RotationPreparing {
 			s.Keyring.Rotations[name] = r.Enter(v1alpha1.RotationSwitching, in.Now)
@@ -157,7 +157,7 @@ func (s *Steps) startEncryption(in Input, r keyring.Rotation) {
 		s.Generate = append(s.Generate, name)
 	}
 	phase := v1alpha1.RotationPreparing
-	if !in.HasAPIServer { // Nothing has to learn the key first, so not even the first write is in clear.
+	if !in.HasAPIServer { // No API server has to load the key first, so even the first write is encrypted.
 		phase = v1alpha1.RotationSwitching
 	}
 	s.Keyring.Encryption, s.Keyring.Rotations[name] = e, r.Enter(phase, in.Now)

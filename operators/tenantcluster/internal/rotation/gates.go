@@ -29,7 +29,7 @@ func cannotStartRotation(in Input) string {
 	return in.Wait
 }
 
-// waitsFor returns what keeps a running rotation in its phase; "" if it may go on.
+// phaseBlocker returns why a running rotation cannot enter its next phase; "" if it can.
 func waitsFor(in Input, name v1alpha1.Credential) string {
 	r := credential.KeyringOf(in.Keys).Rotation(name)
 	phaseWait := ""
@@ -44,7 +44,7 @@ func waitsFor(in Input, name v1alpha1.Credential) string {
 	if isAsleep(in.Tenant) {
 		return "waiting for the tenant to wake from hibernation"
 	}
-	// All rotations share these gates, so that those that started together restart pods together.
+	// These checks cover all rotations, so that rotations that started together advance together and share pod restarts.
 	return cmp.Or(phaseWait, awaitedCredentials(in), AwaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))
 }
 

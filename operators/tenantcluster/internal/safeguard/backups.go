@@ -17,7 +17,7 @@ func clusterOfBackup(o client.Object) []string {
 	return []string{o.(*v1alpha1.EtcdBackup).Spec.ClusterRef.Name}
 }
 
-// backupDependent names a field of the spec that cannot work without a backup, if there is one.
+// fieldNeedingBackup names a field of the spec that cannot work without a backup, if there is one.
 func backupDependent(tc *v1alpha1.TenantCluster) string {
 	switch {
 	case tc.Spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete:

@@ -1,5 +1,5 @@
 // Package safeguard checks what a tenant relies on outside its own pods: the nodes that they run on, its endpoint, the
-// enforcement of its NetworkPolicies, and its backups. At rest that costs one TLS handshake in 30 seconds for an
+// enforcement of its NetworkPolicies, and its backups. In steady state that costs one TLS handshake in 30 seconds for an
 // exposed tenant, and nothing for a tenant that uses none of these features.
 package safeguard
 
@@ -35,8 +35,8 @@ import (
 
 const (
 	restPeriod = 30 * time.Second
-	// A probe must fail confirmations times in a row, confirmPeriod apart. Behind a load balancer, one lost API server
-	// fails every other connection.
+	// A failure is reported after failureThreshold probes in a row, confirmPeriod apart. One is not enough: behind a load
+	// balancer, a single lost API server fails every other connection.
 	confirmPeriod = 2 * time.Second
 	confirmations = 6
 )
@@ -52,12 +52,12 @@ type Reconciler struct {
 	states sync.Map // key of a TenantCluster -> *probeState
 }
 
-// probeState is kept in memory between the passes over one tenant, which never overlap. Losing it is harmless.
+// probeState is kept in memory between the checks of one tenant, which never overlap. Losing it is harmless.
 type probeState struct {
 	uid                              types.UID
 	endpointFailures, policyFailures int
 	policyDue                        time.Time
-	// cleanSweeps counts the passes during an endpoint outage in which untaintNodes found no tainted node.
+	// cleanSweeps counts the checks during an endpoint outage in which untaintNodes found no tainted node.
 	cleanSweeps int
 }
 
@@ -99,7 +99,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	})
 }
 
-// check is one pass over one tenant.
+// check holds the state of one call of checkTenant.
 type check struct {
 	*Reconciler
 	*probeState
@@ -110,7 +110,7 @@ type check struct {
 	conditions []metav1.Condition
 }
 
-// pass runs all checks of a tenant, and returns the time until the next pass; 0 if only a change needs one.
+// checkTenant runs all checks of a tenant, and returns the requeue interval; 0 if no polling is needed.
 func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := r.Client.Get(ctx, key, tc, client.UnsafeDisableDeepCopy); err != nil || !isRunning(tc) {

@@ -57,7 +57,7 @@ func (c *check) checkEndpoint(ctx context.Context) error {
 	return nil
 }
 
-// reportAnswer records a successful handshake: as True if it took an outside client's path, and otherwise as Unknown.
+// setReachable sets EndpointReachable to True, or to Unknown if the handshake bypassed an outside client's path.
 func (c *check) reportAnswer(ctx context.Context) error {
 	service, key := &corev1.Service{}, client.ObjectKey{Namespace: c.tenant.Status.Namespace, Name: tenant.APIServer}
 	if err := c.Client.Get(ctx, key, service); client.IgnoreNotFound(err) != nil {

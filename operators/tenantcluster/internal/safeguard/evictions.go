@@ -120,7 +120,7 @@ func untaintNodes(ctx context.Context, api kubernetes.Interface, since time.Time
 		patch := fmt.Appendf(nil, `[{"op":"replace","path":"/metadata/resourceVersion","value":%q},{"op":"remove","path":"/spec/taints/%d"}]`,
 			node.ResourceVersion, i)
 		_, err := api.CoreV1().Nodes().Patch(ctx, node.Name, types.JSONPatchType, patch, metav1.PatchOptions{})
-		return client.IgnoreNotFound(status.IgnoreConflict(err)) // The next pass tries again.
+		return client.IgnoreNotFound(status.IgnoreConflict(err)) // The next check tries again.
 	})
 	return found, err
 }

@@ -29,25 +29,25 @@ import (
 )
 
 // Issue generates and stores credentials. A failure blocks only the credentials that depend on it.
-func (v *Vault) Issue(ctx context.Context, requests []plan.Request, at *v1alpha1.Endpoint) (problem error) {
+func (v *Vault) Issue(ctx context.Context, requests []plan.Request, endpoint *v1alpha1.Endpoint) (errs error) {
 	for _, request := range requests {
-		data, err := v.generate(request, at)
+		data, err := v.generate(request, endpoint)
 		if err == nil {
 			err = v.write(ctx, request, data)
 		}
 		if request.From == plan.SourceKeyring && apierrors.IsConflict(err) { // The cache has not seen the replacement yet.
 			continue
 		}
-		problem = errors.Join(problem, err)
+		errs = errors.Join(errs, err)
 		if err != nil && request.Kind != plan.Leaf {
-			return problem
+			return errs
 		}
 	}
-	return problem
+	return errs
 }
 
 // generate returns the data of a credential's Secret: from the keyring or a copy if the request names one, else new.
-func (v *Vault) generate(request plan.Request, at *v1alpha1.Endpoint) (map[string][]byte, error) {
+func (v *Vault) generate(request plan.Request, endpoint *v1alpha1.Endpoint) (map[string][]byte, error) {
 	if request.From == plan.SourceKeyring {
 		signer := v.rotation(request.Name).Signer()
 		public, private := pairKeys(request.Name)
@@ -70,7 +70,7 @@ func (v *Vault) generate(request plan.Request, at *v1alpha1.Endpoint) (map[strin
 		v.authorities[request.Name] = a
 		return map[string][]byte{certKey: a.Cert, keyKey: a.Key}, nil
 	default:
-		return v.sign(request, at)
+		return v.sign(request, endpoint)
 	}
 }
 
@@ -84,7 +84,7 @@ func (v *Vault) newSigningKey() (pki.Pair, error) {
 }
 
 // sign issues a certificate, and wraps the admin's in a kubeconfig.
-func (v *Vault) sign(request plan.Request, at *v1alpha1.Endpoint) (map[string][]byte, error) {
+func (v *Vault) sign(request plan.Request, endpoint *v1alpha1.Endpoint) (map[string][]byte, error) {
 	authority, err := v.authority(request.Signer)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (v *Vault) sign(request plan.Request, at *v1alpha1.Endpoint) (map[string][]
 	if err != nil || request.Name != plan.Admin {
 		return map[string][]byte{certKey: pair.Cert, keyKey: pair.Key, caKey: trust}, err
 	}
-	raw, err := userconfig.Admin{Server: serverURL(at), CA: trust, Cert: pair.Cert, Key: pair.Key}.Encode()
+	raw, err := userconfig.Admin{Server: serverURL(endpoint), CA: trust, Cert: pair.Cert, Key: pair.Key}.Encode()
 	return map[string][]byte{kubeconfigKey: raw}, err
 }
 

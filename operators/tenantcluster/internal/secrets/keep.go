@@ -137,9 +137,9 @@ func Unprotect(ctx context.Context, c metacluster.Client, namespace string) erro
 }
 
 // OwnKubeconfig reads the admin kubeconfig Secret; nil if there is none that the operator has written.
-func OwnKubeconfig(ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCluster) (*corev1.Secret, error) {
+func OwnKubeconfig(ctx context.Context, apiReader client.Reader, tc *v1alpha1.TenantCluster) (*corev1.Secret, error) {
 	s := &corev1.Secret{}
-	err := direct.Get(ctx, AdminSecret(tc), s)
+	err := apiReader.Get(ctx, AdminSecret(tc), s)
 	if _, issued := s.Annotations[requestAnnotation]; !issued && s.Labels[v1alpha1.TenantLabel] != tc.Name {
 		return nil, client.IgnoreNotFound(err)
 	}

@@ -34,10 +34,10 @@ func (s *Sources) cache() *utilcache.Expiring {
 }
 
 // PullSecrets returns image pull secrets by the names of their copies; nil for a missing one.
-func (s *Sources) PullSecrets(ctx context.Context, direct client.Reader, wanted []plan.PullSecret) (map[string]*corev1.Secret, error) {
+func (s *Sources) PullSecrets(ctx context.Context, apiReader client.Reader, wanted []plan.PullSecret) (map[string]*corev1.Secret, error) {
 	all := map[string]*corev1.Secret{}
 	for _, w := range wanted {
-		source, err := s.pullSecret(ctx, direct, w.Source)
+		source, err := s.pullSecret(ctx, apiReader, w.Source)
 		if client.IgnoreNotFound(err) != nil {
 			return nil, fmt.Errorf("reading image pull secret %s: %w", w.Source, err)
 		}
@@ -46,12 +46,12 @@ func (s *Sources) PullSecrets(ctx context.Context, direct client.Reader, wanted 
 	return all, nil
 }
 
-func (s *Sources) pullSecret(ctx context.Context, direct client.Reader, key client.ObjectKey) (*corev1.Secret, error) {
+func (s *Sources) pullSecret(ctx context.Context, apiReader client.Reader, key client.ObjectKey) (*corev1.Secret, error) {
 	if cached, ok := s.cache().Get(key); ok {
 		return cached.(*corev1.Secret), nil
 	}
 	secret := &corev1.Secret{}
-	if err := direct.Get(ctx, key, secret); err != nil {
+	if err := apiReader.Get(ctx, key, secret); err != nil {
 		return nil, err
 	}
 	s.cache().Set(key, secret, sourceTTL)
@@ -68,7 +68,7 @@ type fileSourceKey struct {
 
 // Files returns the sources of the files in a tenant's spec. With requireLabel, Secrets need v1alpha1.TenantReadableLabel.
 func (s *Sources) Files(
-	ctx context.Context, direct client.Reader, tc *v1alpha1.TenantCluster, requireLabel bool,
+	ctx context.Context, apiReader client.Reader, tc *v1alpha1.TenantCluster, requireLabel bool,
 ) (map[string]plan.FileData, error) {
 	all := map[string]plan.FileData{}
 	for _, object := range plan.FileObjects(tc) {
@@ -77,7 +77,7 @@ func (s *Sources) Files(
 			all[object.String()] = cached.(plan.FileData)
 			continue
 		}
-		data, err := tenantfiles.Read(ctx, prober.Shared(direct), tc.Namespace, object, requireLabel)
+		data, err := tenantfiles.Read(ctx, prober.Shared(apiReader), tc.Namespace, object, requireLabel)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", object, err)
 		}

@@ -188,8 +188,8 @@ func issuerMismatch(chain, ca []byte, authority *pki.Authority, rotation keyring
 // leafOf reads a certificate and its CA from a TLS Secret or a kubeconfig. Only a kubeconfig's inline data is read: users
 // can edit it, and could point it at the operator's files.
 func leafOf(s *corev1.Secret) (pair pki.Pair, ca []byte, err error) {
-	raw, is := s.Data[kubeconfigKey]
-	if !is {
+	raw, isKubeconfig := s.Data[kubeconfigKey]
+	if !isKubeconfig {
 		return pki.Pair{Cert: s.Data[certKey], Key: s.Data[keyKey]}, s.Data[caKey], nil
 	}
 	admin, err := userconfig.ReadAdmin(raw)

@@ -20,15 +20,15 @@ import (
 // still counts a pod briefly after it is gone. It is also the interval of dry runs while a pod is missing.
 const quotaLag = 5 * time.Second
 
-// admit updates c.stored, the size for new pods: to c.decided, the size that spec.sizing asks for, if a dry run passes
-// admission, or else to an earlier size. If the dry run returns an error, the stored size stays.
+// updateStoredSize sets c.stored, the size for new pods, to c.desired (from spec.sizing) if a dry run passes admission, or
+// else to an earlier size. If the dry run returns an error, the stored size stays.
 func (s *Sizer) admit(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent) error {
 	now := s.Clock.Now()
 	if !c.stored.RefusedSize.Equal(c.decided) {
 		c.stored = c.stored.WithoutRefusal()
 	}
-	_, hasDecision := tc.Spec.Sizing.Auxiliary.Lookup(c.name)
-	if c.owner == nil || c.ownTemplate && !hasDecision { // no template yet, or it has the initial size in any case
+	_, sizeInSpec := tc.Spec.Sizing.Auxiliary.Lookup(c.name)
+	if c.owner == nil || c.ownTemplate && !sizeInSpec { // No dry run: there is no workload, or the size is the default.
 		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
 		return nil
 	}
@@ -55,7 +55,7 @@ func (s *Sizer) admit(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedC
 	return s.fallBack(ctx, c, now)
 }
 
-// needsNewPods reports whether the component has no pod, or one that cannot get the decided size in place.
+// needsNewPods reports whether the component has no pod, or one that cannot get the desired size in place.
 func (c *sizedComponent) needsNewPods() bool {
 	for _, p := range c.progress {
 		if p.Step == podresize.Recreate {
@@ -65,7 +65,7 @@ func (c *sizedComponent) needsNewPods() bool {
 	return c.active() == 0
 }
 
-// needsCheck reports whether a dry run is due: after a rejection, for a new size, or while a pod is missing.
+// needsDryRun reports whether a dry run is due: after a rejection, for a new size, or while a pod is missing.
 func (c *sizedComponent) needsCheck(now time.Time) bool {
 	if refusal := c.stored.Refusal; refusal != nil {
 		return !now.Before(refusal.Checked.Add(c.checkPeriod(now)))
@@ -73,13 +73,13 @@ func (c *sizedComponent) needsCheck(now time.Time) bool {
 	return !c.stored.Size.Equal(c.decided) || c.active() < c.replicas || len(c.podRefusals()) > 0
 }
 
-// checkPeriod returns the time until the next dry run; 0 if none is needed.
+// dryRunInterval returns the time until the next dry run; 0 if none is needed.
 func (c *sizedComponent) checkPeriod(now time.Time) time.Duration {
-	// RefusedItself is the time since which admission has rejected the stored size, and not only the decided one.
-	switch since := c.stored.RefusedItself; {
-	case !since.IsZero() && now.Sub(since) > podresize.RetryRefusedAfter: // even the stored size stays rejected
+	// RefusedItself is the time since which admission has rejected the stored size, and not only the desired one.
+	switch rejectedAt := c.stored.RefusedItself; {
+	case !rejectedAt.IsZero() && now.Sub(rejectedAt) > podresize.RetryRefusedAfter: // even the stored size stays rejected
 		return podresize.RetryRefusedAfter
-	case c.active() < c.replicas, !since.IsZero():
+	case c.active() < c.replicas, !rejectedAt.IsZero():
 		return quotaLag
 	case c.stored.Refusal != nil:
 		return podresize.RetryRefusedAfter
@@ -87,7 +87,7 @@ func (c *sizedComponent) checkPeriod(now time.Time) time.Duration {
 	return 0
 }
 
-// podRefusals lists the rejections that resizing the component's pods to the decided size has met.
+// podRefusals lists the rejections that resizing the component's pods to the desired size has met.
 func (c *sizedComponent) podRefusals() (all []string) {
 	for _, p := range c.progress {
 		if p.Refusal != "" {
@@ -147,7 +147,7 @@ func (c *sizedComponent) earlierSizes() (all []plan.Size) {
 	})
 }
 
-// check returns why admission would refuse the component's pods at a size; "" if it would not.
+// dryRunSize returns why admission would refuse the component's pods at a size; "" if it would not.
 func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (string, error) {
 	if refusal := c.exceedsNode(); refusal != "" && size.Equal(c.decided) {
 		return refusal, nil
@@ -158,7 +158,7 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 	}
 	replicas := c.replicas
 	if !plan.IsEtcd(c.name) {
-		replicas = max(1, min(replicas, c.active())) // a replica without room is no reason to shrink the others
+		replicas = max(1, min(replicas, c.active())) // Ignore missing pods, so that they do not shrink the others.
 		if s.StoreOnly && len(pods) > 0 && size.Equal(c.decided) && !size.Equal(c.stored.Size) {
 			pods = pods[1:] // a rolling update keeps one old pod until all new ones run
 		}
@@ -167,7 +167,7 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 	return podresize.CheckSize(ctx, s.Client, pods, replicas, r)
 }
 
-// exceedsNode returns the refusal if the decided size is larger than a pod's node. Only a resize reveals that, so it
+// exceedsNode returns the refusal if the desired size is larger than a pod's node. Only a resize reveals that, so it
 // is remembered until a pod has the size.
 func (c *sizedComponent) exceedsNode() string {
 	known := c.podRefusals()
@@ -186,11 +186,11 @@ func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
 	return container == nil || podresize.Matches(container.Resources, podresize.Complete(size.Requirements(), pod, component))
 }
 
-// candidateOwner returns a copy of the workload for trying a size: the admission policy leaves its dry runs alone.
+// candidateOwner returns a copy of the workload whose dry-run pods the sizing admission policy does not modify.
 func (c *sizedComponent) candidateOwner() client.Object {
 	owner := podresize.Candidate(c.owner)
 	if container := podresize.TemplateContainer(owner, c.container); container != nil && !c.ownTemplate {
-		delete(container.Resources.Limits, corev1.ResourceCPU) // the only amount that a size may leave unset
+		delete(container.Resources.Limits, corev1.ResourceCPU) // A size without a CPU limit must not inherit one.
 	}
 	return owner
 }

@@ -33,12 +33,12 @@ type sizedComponent struct {
 	decided   plan.Size // the size that spec.sizing asks for
 	// auxiliary is true for all but etcd and the Kubernetes components.
 	auxiliary, backupAgent bool
-	// ownTemplate is set for etcd gateways and backup agents. Their controllers put the stored size into the template.
+	// sizedByTemplate is set for etcd gateways and backup agents, whose controllers put the stored size in the template.
 	ownTemplate bool
 
 	stored plan.StoredSize // the size that new pods get
 	boosts []v1alpha1.Boost
-	owner  client.Object // nil before the workload exists
+	owner  client.Object // the Deployment or StatefulSet; nil before it exists
 	pods   []corev1.Pod  // shared with the cache; without finished pods
 	// etcdCluster is set for etcd, if the tenant has one.
 	etcdCluster *v1alpha1.EtcdCluster
@@ -95,7 +95,7 @@ func (c *sizedComponent) requeue(after time.Duration) {
 	c.requeueAfter = podresize.Sooner(c.requeueAfter, after)
 }
 
-// active counts the pods that are not terminating.
+// activePods counts the pods that are not terminating.
 func (c *sizedComponent) active() (n int) {
 	for i := range c.pods {
 		if c.pods[i].DeletionTimestamp.IsZero() {
@@ -152,7 +152,7 @@ func addSiblingSizes(all []*sizedComponent) {
 }
 
 // initialSize returns the size for a component that has none in the namespace's annotations: the size in the sizing
-// ConfigMap, which an earlier release may have written, or else the decided size.
+// ConfigMap, which an earlier release may have written, or else the desired size.
 func (s *Sizer) initialSize(ctx context.Context, namespace string, c *sizedComponent) (plan.StoredSize, error) {
 	var old corev1.ConfigMap
 	err := s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.SizingConfigMap}, &old)

@@ -23,32 +23,32 @@ import (
 // crashLoopGracePeriod is the grace period of a pod in a crash loop, which has no requests to finish.
 const crashLoopGracePeriod = client.GracePeriodSeconds(1)
 
-// replace deletes the pods that cannot be resized in place, once new pods are known to get the desired size. Sidecars
-// share their pods, so disrupted lets only the first component of a workload delete a pod that still runs.
+// replace deletes the pods that cannot be resized in place, once new pods are known to get the desired size. disrupted has
+// the workloads that already lose a pod in this reconcile, so that a sidecar does not delete a second running one.
 func (s *Sizer) replace(
 	ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent, disrupted map[types.UID]bool,
-) (problem error) {
+) (errs error) {
 	if c.owner == nil {
 		return nil
 	}
 	r, now := c.replacement(), s.Clock.Now()
 	for i := range c.pods {
-		problem = errors.Join(problem, podresize.Expedite(ctx, s.Client, &c.pods[i], r, now))
+		errs = errors.Join(errs, podresize.Expedite(ctx, s.Client, &c.pods[i], r, now))
 	}
 	if s.StoreOnly || c.ownTemplate || !c.stored.Size.Equal(c.decided) {
-		return errors.Join(problem, s.reportRefusal(ctx, c))
+		return errors.Join(errs, s.reportRefusal(ctx, c))
 	}
-	wait := disrupted[c.owner.GetUID()]
+	alreadyDisrupted := disrupted[c.owner.GetUID()]
 	for _, pod := range c.toReplace(tc) {
 		disrupted[c.owner.GetUID()] = true
-		if wait && isRunning(pod, c.container) {
+		if alreadyDisrupted && isRunning(pod, c.container) {
 			continue
 		}
 		var options []client.DeleteOption
 		if !nodefit.IsPodReady(pod) {
 			options = append(options, crashLoopGracePeriod)
 		}
-		problem = errors.Join(problem, s.restart(ctx, c, pod, func() error {
+		errs = errors.Join(errs, s.restart(ctx, c, pod, func() error {
 			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, options...)
 			if deleted {
 				ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
@@ -56,7 +56,7 @@ func (s *Sizer) replace(
 			return err
 		}))
 	}
-	return problem
+	return errs
 }
 
 // restart deletes a pod. An etcd member that serves hands over its leadership first, if it can.
@@ -78,9 +78,9 @@ func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod,
 	return access.Restart(ctx, s.Client, cmp.Or[client.Reader](s.direct, s.Client), restart)
 }
 
-// reportRefusal records a refusal of the decided size on the pods that could get it only by being replaced. The
+// reportRefusal records a refusal of the desired size on the pods that could get it only by being replaced. The
 // cluster-scaler reads it there and reverts.
-func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem error) {
+func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (errs error) {
 	refusal := c.stored.RefusalOf(c.decided)
 	if refusal == "" {
 		return nil
@@ -89,17 +89,17 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem e
 	for i := range c.pods {
 		pod := &c.pods[i]
 		if c.progress[pod.Name].Step == podresize.Recreate || s.StoreOnly && !hasSize(pod, c.container, c.decided) {
-			problem = errors.Join(problem, podresize.RefuseReplacement(ctx, s.Client, pod, r, refusal, s.Clock.Now()))
+			errs = errors.Join(errs, podresize.RefuseReplacement(ctx, s.Client, pod, r, refusal, s.Clock.Now()))
 		}
 	}
-	return problem
+	return errs
 }
 
 // toReplace returns the pods that need a replacement and may be deleted now: all that serve no clients, or else one.
 func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.Pod) {
-	var running disruption.Running
+	var operations disruption.Running
 	if c.etcdCluster != nil && c.etcdCluster.Spec.Tenant != nil {
-		running = disruption.Of(tc, c.etcdCluster)
+		operations = disruption.Of(tc, c.etcdCluster)
 	}
 	var members []disruption.Member
 	for i := range c.pods {
@@ -108,9 +108,9 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (pods []*corev1.P
 	for len(members) < c.replicas {
 		members = append(members, disruption.Member{Ending: true}) // A missing pod counts as being replaced.
 	}
-	names := running.Rescues(members, plan.IsEtcd(c.name))
+	names := operations.Rescues(members, plan.IsEtcd(c.name)) // pods that serve no clients and can go at once
 	if len(names) == 0 {
-		names = []string{running.Next(disruption.Resize, members).Restart}
+		names = []string{operations.Next(disruption.Resize, members).Restart}
 	}
 	for i := range c.pods {
 		if slices.Contains(names, c.pods[i].Name) {

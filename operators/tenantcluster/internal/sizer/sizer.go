@@ -1,4 +1,4 @@
-// Package sizer is the controller that gives a tenant's pods their decided sizes: the resources in spec.sizing.
+// Package sizer is the controller that gives a tenant's pods their desired sizes: the resources in spec.sizing.
 package sizer
 
 import (
@@ -48,7 +48,7 @@ type Sizer struct {
 	watchesBoosts bool
 	agentIndex    AgentIndex
 	direct        client.Reader // for claims, which are not cached; Client is used if it is nil
-	resized       sync.Map      // UID of a pod -> its generation since it was resized last
+	resized       sync.Map      // UID of a pod -> its generation after the last resize
 }
 
 // maxSizerBackoff keeps the backoff after an error with one component from delaying an urgent resize of another.
@@ -120,30 +120,30 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	var problem error
+	var errs error
 	for _, c := range components {
-		problem = errors.Join(problem, s.resize(ctx, c))
+		errs = errors.Join(errs, s.resize(ctx, c))
 	}
 	for _, c := range components {
-		problem = errors.Join(problem, s.admit(ctx, tc, c), s.checkOverride(ctx, c))
+		errs = errors.Join(errs, s.admit(ctx, tc, c), s.checkOverride(ctx, c))
 	}
 	if err := s.store(ctx, tc, &ns, components); err != nil {
-		return reconcile.Result{}, errors.Join(problem, status.IgnoreConflict(err)) // After a conflict, the namespace watch requeues.
+		return reconcile.Result{}, errors.Join(errs, status.IgnoreConflict(err)) // After a conflict, the namespace watch requeues.
 	}
 	var result reconcile.Result
 	disrupted := map[types.UID]bool{} // workloads of which a pod is being replaced
 	for _, c := range components {
-		problem = errors.Join(problem, s.replace(ctx, tc, c, disrupted))
+		errs = errors.Join(errs, s.replace(ctx, tc, c, disrupted))
 		result.RequeueAfter = podresize.Sooner(result.RequeueAfter, c.requeueAfter)
 	}
-	if problem != nil {
-		return reconcile.Result{}, problem
+	if errs != nil {
+		return reconcile.Result{}, errs
 	}
 	return result, nil
 }
 
 // resize resizes the component's pods in place, and applies their temporary CPU boosts. It deletes no pod.
-func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (problem error) {
+func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (errs error) {
 	want := c.decided.Requirements()
 	if s.StoreOnly {
 		if c.stored.Refusal != nil {
@@ -153,7 +153,7 @@ func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (problem error) {
 	}
 	for i := range c.pods {
 		pod := &c.pods[i]
-		if since, found := s.resized.Load(pod.UID); found && pod.Generation < since.(int64) {
+		if resizedGeneration, found := s.resized.Load(pod.UID); found && pod.Generation < resizedGeneration.(int64) {
 			continue // the cache has not seen the last resize yet
 		}
 		s.resized.Delete(pod.UID)
@@ -167,8 +167,8 @@ func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (problem error) {
 				"requests", want.Requests, "limits", want.Limits, "refusal", p.Refusal)
 		}
 		expiresIn, boostErr := podresize.Boost(ctx, s.Client, pod, c.container, want, c.boosts, s.Clock.Now())
-		c.progress[pod.Name], problem = p, errors.Join(problem, err, boostErr)
+		c.progress[pod.Name], errs = p, errors.Join(errs, err, boostErr)
 		c.requeue(podresize.Sooner(p.RequeueAfter, expiresIn))
 	}
-	return problem
+	return errs
 }

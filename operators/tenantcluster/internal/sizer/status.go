@@ -79,7 +79,7 @@ func describeRefusal(refusal string) string {
 	return "admission rejected the new size: " + refusal
 }
 
-// Unsized is why a pod has not got its size; empty if it has.
+// WhyNotResized returns why a container does not have the given size yet; "" if it has.
 func Unsized(p *corev1.Pod, container string, size corev1.ResourceRequirements) string {
 	switch step, why := podresize.Next(p, container, size); step {
 	case podresize.Done, podresize.Settle:

@@ -1,8 +1,8 @@
-// Package split gives a resource of a running tenant its own etcd. The record of that etcd passes through these states:
+// Package split gives a resource of a running tenant its own etcd. Its entry in status.dedicatedEtcds (its record) is:
 //
 //	added     the etcd is created, and an EtcdMigration with its name copies the resource
 //	Moved     the main etcd's gateway routes the resource to it
-//	Routed    the soak has ended, and the API servers connect to it themselves
+//	Routed    the rollback period (soak) has ended, and the API servers connect to it themselves
 //	Removing  instead of Routed, if the spec has dropped the resource and the data is in the main etcd
 package split
 
@@ -40,7 +40,7 @@ type Result struct {
 	Fault  tenant.Fault
 }
 
-// Advance returns the next records, apart from those that were already stored as Removing.
+// Advance returns the next entries of status.dedicatedEtcds, and separately those already stored as Removing.
 func (in Input) Advance() (next, removing []v1alpha1.DedicatedEtcdStatus) {
 	for _, s := range in.Tenant.Status.DedicatedEtcds {
 		switch {
@@ -55,21 +55,21 @@ func (in Input) Advance() (next, removing []v1alpha1.DedicatedEtcdStatus) {
 	return next, removing
 }
 
-// advanced moves the status entry of an etcd that API servers do not use yet to its next state (see the package doc).
-func (in Input) advanced(s v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
-	m := in.Migrations[s.Resource]
+// nextRecord moves the status entry of an etcd that API servers do not use yet to its next state (see the package doc).
+func (in Input) advanced(record v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
+	m := in.Migrations[record.Resource]
 	// A rollback leaves a route too, to the cluster that has the main etcd's data.
-	hasRoute := in.Main.Cluster.RoutedTo(s.Resource.KeyPrefix()) == s.Resource.ClusterName(in.Tenant.Name)
+	hasRoute := in.Main.Cluster.RoutedTo(record.Resource.KeyPrefix()) == record.Resource.ClusterName(in.Tenant.Name)
 	switch {
 	case m != nil && m.Status.RollbackCutover != nil:
-		s.Moved = s.Moved && hasRoute
+		record.Moved = record.Moved && hasRoute
 	case hasRoute:
-		s.Moved, s.Routed = true, m == nil || m.Finished() || m.Status.Phase == v1alpha1.MigrationCleaningUp
+		record.Moved, record.Routed = true, m == nil || m.Finished() || m.Status.Phase == v1alpha1.MigrationCleaningUp
 	}
 	// API servers that start without the gateway, as in a rebuilt tenant, must not look in the main etcd.
-	s.Routed = s.Routed || s.Moved && !in.Main.UsesGateway()
-	s.Removing = !s.Routed && !s.Moved && in.mayRemove(s.Resource)
-	return s
+	record.Routed = record.Routed || record.Moved && !in.Main.UsesGateway()
+	record.Removing = !record.Routed && !record.Moved && in.mayRemove(record.Resource)
+	return record
 }
 
 // mayRemove reports whether a dropped etcd may be deleted, which needs the gateway to report no connection to it. A
@@ -83,7 +83,7 @@ func (in Input) mayRemove(resource v1alpha1.DedicatedResource) bool {
 	return datastore.IsDropped(in.Tenant, resource) && isSettled(in.Migrations[resource]) && !unreported && !connected
 }
 
-// isSettled reports whether a migration, which may be nil, has left the data in its source for good.
+// dataStaysInSource reports whether there is no migration, or it has ended without moving the data.
 func isSettled(m *v1alpha1.EtcdMigration) bool {
 	return m == nil || !IsActive(m) && m.Status.Phase != v1alpha1.MigrationSucceeded
 }
@@ -93,7 +93,7 @@ func IsActive(m *v1alpha1.EtcdMigration) bool {
 	return m != nil && (!m.Finished() || len(m.Finalizers) > 0)
 }
 
-// Plan follows the migrations, and starts at most one. A resource gets no new etcd while its last one is being removed.
+// Plan updates the migrations, and starts at most one. A resource gets no new etcd while its last one is being removed.
 func (in Input) Plan(running disruption.Running, removing []v1alpha1.DedicatedEtcdStatus) (r Result) {
 	for _, e := range in.Dedicated {
 		if m := in.Migrations[e.Resource]; m != nil {
@@ -151,7 +151,7 @@ func (in Input) Migration(resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMig
 	}
 }
 
-// follow passes the tenant's spec on to a migration, and reports one that has ended without the move.
+// syncMigration updates a migration's rollback and soak from the spec. It returns a fault if it ended without success.
 func (r *Result) follow(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration) tenant.Fault {
 	resource := v1alpha1.DedicatedResource(m.Spec.Resource)
 	if t.DedicatedEtcdStatus(resource).Routed {

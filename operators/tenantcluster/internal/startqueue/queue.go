@@ -54,7 +54,7 @@ type Input struct {
 }
 
 // Update returns a tenant's place in the queue, or frees its slot. A nil queue has no limit.
-func Update(ctx context.Context, q *Queue, direct client.Reader, in Input) plan.StartQueueState {
+func Update(ctx context.Context, q *Queue, apiReader client.Reader, in Input) plan.StartQueueState {
 	tc := in.Tenant
 	waking := !tc.HibernationRequested() && tc.Status.Hibernation != nil
 	switch {
@@ -63,7 +63,7 @@ func Update(ctx context.Context, q *Queue, direct client.Reader, in Input) plan.
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
 		q.release(tc.UID)
 	case waking && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated, in.Empty && !plan.HasHadData(tc):
-		return q.acquire(tc.UID, q.capacity(ctx, direct, in.Now), in.Now)
+		return q.acquire(tc.UID, q.capacity(ctx, apiReader, in.Now), in.Now)
 	}
 	return plan.StartQueueState{}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// exported has the gauges that every reconcile sets, and probed those that are set only if the API was probed.
+// statusGauges are set by every reconcile, and probeGauges only if the API was probed.
 var exported, probed gauges.Set
 
 var (
@@ -44,8 +44,8 @@ var (
 
 func init() { metrics.Registry.MustRegister(canarySeconds) }
 
-// Measure publishes the state of a tenant. Its EtcdCluster may be nil.
-func Measure(tc *v1alpha1.TenantCluster, f plan.Function, etcd *v1alpha1.EtcdCluster) {
+// RecordMetrics publishes the state of a tenant. Its EtcdCluster may be nil.
+func Measure(tc *v1alpha1.TenantCluster, probe plan.Function, etcd *v1alpha1.EtcdCluster) {
 	series := exported.For(tc)
 	defer series.Publish()
 	if tc.Asleep() {
@@ -61,18 +61,18 @@ func Measure(tc *v1alpha1.TenantCluster, f plan.Function, etcd *v1alpha1.EtcdClu
 	if !tc.HibernationRequested() {
 		measureFeatures(series, &tc.Status)
 	}
-	if !f.Asked { // The API was not probed.
+	if !probe.Asked { // The API was not probed.
 		return
 	}
-	if f.Fault == "" {
-		canarySeconds.Observe(f.Took.Seconds())
+	if probe.Fault == "" {
+		canarySeconds.Observe(probe.Took.Seconds())
 	}
-	probe := probed.For(tc)
-	probe.Add(tenantDatabase, float64(agentrun.LargestDatabase(etcd)))
-	probe.Publish()
+	probeSeries := probed.For(tc)
+	probeSeries.Add(tenantDatabase, float64(agentrun.LargestDatabase(etcd)))
+	probeSeries.Publish()
 }
 
-// measureFeatures adds series only while they are 1, so that a healthy fleet has none.
+// addFeatureSeries adds series only while they are 1, so that a healthy fleet has none.
 func measureFeatures(series *gauges.Batch, status *v1alpha1.TenantClusterStatus) {
 	for _, condition := range []string{v1alpha1.AddonsReadyCondition, v1alpha1.ExposedCondition, v1alpha1.EtcdGatewayReadyCondition} {
 		c := apimeta.FindStatusCondition(status.Conditions, condition)

@@ -80,17 +80,17 @@ type InspectionInput struct {
 // Inspect adds the latest inspection to the probe's findings. If another is due, it starts that and waits for it at
 // most for the given time.
 func (c Client) Inspect(ctx context.Context, in InspectionInput, wait time.Duration) finding.Set {
-	f, key := &in.Probe, client.ObjectKeyFromObject(c.Tenant)
-	if !f.Asked || f.Fault != "" && !c.Tenant.Status.Initialization.ControlPlaneInitialized {
+	probe, key := &in.Probe, client.ObjectKeyFromObject(c.Tenant)
+	if !probe.Asked || probe.Fault != "" && !c.Tenant.Status.Initialization.ControlPlaneInitialized { // not probed, or still starting
 		c.History.inspections.Delete(key)
-		return f.Findings
+		return probe.Findings
 	}
 	current := &inspection{}
 	if stored, found := c.History.inspections.Load(key); found {
 		current = stored.(*inspection)
-		f.Findings.Inspection, f.Findings.Pending = current.latest()
+		probe.Findings.Inspection, probe.Findings.Pending = current.latest()
 	}
-	if inputs := inspectionInputs(c.Tenant, in); !f.Findings.Pending && (inputs != current.inputs || inspectionDue(c.Tenant, in, current.started)) {
+	if inputs := inspectionInputs(c.Tenant, in); !probe.Findings.Pending && (inputs != current.inputs || inspectionDue(c.Tenant, in, current.started)) {
 		current = current.next(inputs, in.Now)
 		if c.startInspection(ctx, in, current) {
 			c.History.inspections.Store(key, current)
@@ -98,11 +98,11 @@ func (c Client) Inspect(ctx context.Context, in InspectionInput, wait time.Durat
 			case <-current.done:
 			case <-time.After(wait):
 			}
-			f.Findings.Inspection, f.Findings.Pending = current.latest()
+			probe.Findings.Inspection, probe.Findings.Pending = current.latest()
 		}
 	}
-	f.Findings.LastRestart = finding.ParseRestart(in.LastRestart)
-	return f.Findings
+	probe.Findings.LastRestart = finding.ParseRestart(in.LastRestart)
+	return probe.Findings
 }
 
 func inspectionInputs(tc *v1alpha1.TenantCluster, in InspectionInput) string {

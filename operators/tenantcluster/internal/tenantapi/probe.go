@@ -46,37 +46,37 @@ var (
 func (c Client) Probe(parent context.Context) plan.Function {
 	ctx, cancel := context.WithTimeout(parent, ProbeTimeout)
 	defer cancel()
-	f := plan.Function{Asked: true}
+	result := plan.Function{Asked: true} // Asked records that the probe ran.
 	api, done, err := prober.Connect(parent, "api", func() (*connection, func(), error) {
 		api, err := c.dial(probeIdentity)
 		return api, func() { api.Close() }, err
 	})
 	if err != nil {
-		f.Fault = err.Error()
-		return f
+		result.Fault = err.Error()
+		return result
 	}
 	defer done()
 	start := c.Clock.Now()
 	err = c.runCanary(ctx, api)
-	f.Took = c.Clock.Since(start)
+	result.Took = c.Clock.Since(start)
 	if errors.Is(err, errCanaryWrite) { // A webhook may have used up the time.
 		ctx, cancel = context.WithTimeout(parent, ProbeTimeout)
 		defer cancel()
 	}
-	renewed := c.checkLeases(ctx, api, &f)
+	renewed := c.checkLeases(ctx, api, &result)
 	// The API works if admission rejected the write, or if a leader renewed its Lease while the write was waiting.
-	othersWrite := errors.Is(err, errCanaryWrite) &&
+	leaseWritesWork := errors.Is(err, errCanaryWrite) &&
 		(renewed.After(start) || errors.Is(err, context.DeadlineExceeded) && c.awaitRenewal(ctx, api, start))
 	switch {
-	case inspect.IsRefusal(err), errors.Is(err, errCanaryChanged), othersWrite:
-		f.Findings.CanaryRefused = agentpod.Truncate(err.Error())
+	case inspect.IsRefusal(err), errors.Is(err, errCanaryChanged), leaseWritesWork:
+		result.Findings.CanaryRefused = agentpod.Truncate(err.Error())
 	case err != nil:
-		f.Fault, f.NoDefaultRoles = agentpod.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
+		result.Fault, result.NoDefaultRoles = agentpod.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
 	}
-	if f.Fault == "" {
-		f.Prober = c.ensureProberAccess(parent, api)
+	if result.Fault == "" {
+		result.Prober = c.ensureProberAccess(parent, api)
 	}
-	return f
+	return result
 }
 
 // runCanary runs the end-to-end test of the API (the canary), and creates its RBAC and Secret if they are missing.
@@ -123,10 +123,10 @@ func (c Client) createCanarySecret(ctx context.Context) {
 
 // canary writes a ConfigMap, waits for the write to arrive on a watch, and checks the admin user's permissions.
 func canary(ctx context.Context, api *connection, now time.Time) error {
-	maps := api.CoreV1().ConfigMaps(system)
-	have, err := maps.Get(ctx, canaryName, metav1.GetOptions{})
+	configMaps := api.CoreV1().ConfigMaps(system)
+	have, err := configMaps.Get(ctx, canaryName, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		have, err = maps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}, metav1.CreateOptions{})
+		have, err = configMaps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}, metav1.CreateOptions{})
 		if err != nil {
 			return fmt.Errorf("%w: %w", errCanaryWrite, err)
 		}
@@ -134,7 +134,7 @@ func canary(ctx context.Context, api *connection, now time.Time) error {
 	if err != nil {
 		return canaryError("reading", err)
 	}
-	watcher, err := maps.Watch(ctx, metav1.ListOptions{
+	watcher, err := configMaps.Watch(ctx, metav1.ListOptions{
 		FieldSelector: fields.OneTermEqualSelector("metadata.name", canaryName).String(), ResourceVersion: have.ResourceVersion,
 	})
 	if err != nil {
@@ -143,7 +143,7 @@ func canary(ctx context.Context, api *connection, now time.Time) error {
 	defer watcher.Stop()
 	have.ResourceVersion = "" // A concurrent write, such as the late one of an earlier probe, is no failure.
 	have.Data = map[string]string{canaryKey: strconv.FormatInt(now.UnixNano(), 36)}
-	stored, err := maps.Update(ctx, have, metav1.UpdateOptions{FieldManager: metacluster.Owner})
+	stored, err := configMaps.Update(ctx, have, metav1.UpdateOptions{FieldManager: metacluster.Owner})
 	if err == nil && stored.Data[canaryKey] != have.Data[canaryKey] {
 		err = errCanaryChanged
 	}
@@ -194,8 +194,8 @@ func checkAdminAccess(ctx context.Context, api *connection) error {
 }
 
 // Serves reports whether a probe has found the API, the controller manager and the scheduler working.
-func Serves(f plan.Function) bool {
-	return f.Asked && f.Fault == "" && f.Controller == "" && f.Scheduler == ""
+func Serves(result plan.Function) bool {
+	return result.Asked && result.Fault == "" && result.Controller == "" && result.Scheduler == ""
 }
 
 const (
@@ -209,7 +209,7 @@ const (
 )
 
 // checkLeases records why the controller manager or the scheduler does not work, and returns their latest renewal.
-func (c Client) checkLeases(ctx context.Context, api *connection, f *plan.Function) (renewed time.Time) {
+func (c Client) checkLeases(ctx context.Context, api *connection, result *plan.Function) (renewed time.Time) {
 	check := func(component string) string {
 		lease, err := api.CoordinationV1().Leases(system).Get(ctx, component, metav1.GetOptions{})
 		switch {
@@ -224,7 +224,7 @@ func (c Client) checkLeases(ctx context.Context, api *connection, f *plan.Functi
 		}
 		return problem
 	}
-	f.Controller, f.Scheduler = check(plan.ControllerManager), check(plan.Scheduler)
+	result.Controller, result.Scheduler = check(plan.ControllerManager), check(plan.Scheduler)
 	return renewed
 }
 

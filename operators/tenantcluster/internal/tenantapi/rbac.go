@@ -138,8 +138,8 @@ const (
 	proberPolicy = "cluster-scaler-probes.metapilot.io"
 )
 
-// admitProber applies the prober's RBAC. RBAC cannot allow only dry runs, so an admission policy, which is applied first,
-// denies real writes.
+// applyProberRBAC applies the prober's RBAC. RBAC cannot allow only dry runs, so an admission policy, which is applied
+// first, denies real writes.
 func admitProber(ctx context.Context, root kubernetes.Interface) error {
 	policyBinding := admission.ValidatingAdmissionPolicyBinding(proberPolicy).WithSpec(admission.ValidatingAdmissionPolicyBindingSpec().
 		WithPolicyName(proberPolicy).WithValidationActions(admissionregistrationv1.Deny))

@@ -186,8 +186,8 @@ func checkTemplates(target render.Input) (failed []FailedCheck) {
 		if _, err := target.Image(component); err != nil {
 			failed = append(failed, FailedCheck{Name: v1alpha1.CheckImages, Message: err.Error(), Reason: "ImageUnknown"})
 		}
-		if wrong := target.TemplateFault(component); wrong.Reason != "" {
-			failed = append(failed, FailedCheck{Name: v1alpha1.CheckFlags, Message: wrong.Message, Reason: wrong.Reason})
+		if fault := target.TemplateFault(component); fault.Reason != "" {
+			failed = append(failed, FailedCheck{Name: v1alpha1.CheckFlags, Message: fault.Message, Reason: fault.Reason})
 		}
 	}
 	return failed
@@ -214,9 +214,9 @@ func (in Planner) inspectionFindings() (failed []FailedCheck) {
 
 // healthyFor reports whether the control plane has passed its check for at least the duration.
 func (in Planner) healthyFor(d time.Duration) bool {
-	return !slices.ContainsFunc(in.controlPlaneHealth(), func(now metav1.Condition) bool {
-		stored := tenant.FindCondition(in.Tenant.Status.Conditions, now.Type)
-		return now.Status != metav1.ConditionTrue || stored == nil || stored.Status != now.Status ||
+	return !slices.ContainsFunc(in.controlPlaneHealth(), func(current metav1.Condition) bool {
+		stored := tenant.FindCondition(in.Tenant.Status.Conditions, current.Type)
+		return current.Status != metav1.ConditionTrue || stored == nil || stored.Status != current.Status ||
 			in.Now.Sub(stored.LastTransitionTime.Time) < d
 	})
 }

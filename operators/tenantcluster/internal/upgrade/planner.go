@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// holdLimit is how long one phase may defer other changes of the components that come later.
+	// holdLimit is how long a phase may delay spec changes of the components that later phases upgrade; see Defers.
 	holdLimit = 5 * time.Minute
 	// stepDelay is the wait after a phase has been stored. A change of the status starts no reconcile.
 	stepDelay = 200 * time.Millisecond
@@ -51,7 +51,7 @@ type State struct {
 // Planner connects the phases of an upgrade with the tenant's pod templates and health.
 type Planner struct {
 	render.Input
-	// Requested is the tenant before its versions were held back.
+	// Requested has the versions that the user asked for, whereas Tenant has those that may be deployed now.
 	Requested *v1alpha1.TenantCluster
 	Seen      State
 	Health    finding.Input
@@ -129,13 +129,13 @@ func withoutNewerFlags(args []v1alpha1.Arg, component, version, wanted string) [
 	if len(args) == 0 {
 		return args
 	}
-	now, errNow := config.KnownFlags(component, version)
-	later, errLater := config.KnownFlags(component, wanted)
-	if errNow != nil || errLater != nil {
+	currentFlags, currentErr := config.KnownFlags(component, version)
+	wantedFlags, wantedErr := config.KnownFlags(component, wanted)
+	if currentErr != nil || wantedErr != nil {
 		return args
 	}
 	return slices.DeleteFunc(slices.Clone(args), func(a v1alpha1.Arg) bool {
-		return !slices.Contains(now, a.Name) && (slices.Contains(later, a.Name) || config.IsNewerThanKnown(wanted))
+		return !slices.Contains(currentFlags, a.Name) && (slices.Contains(wantedFlags, a.Name) || config.IsNewerThanKnown(wanted))
 	})
 }
 

@@ -35,7 +35,7 @@ var checkPodSize = sizing.Size{
 type Requirements struct {
 	// Backups asks for State.Backups.
 	Backups bool
-	// CheckPods do not exist yet. A dry run tells which belong in State.RefusedCheckPods.
+	// CheckPods are yet to be created. The caller dry-runs them, and lists rejected ones in State.RefusedCheckPods.
 	CheckPods []*corev1.Pod
 	// Inspect asks for the findings in the tenant, and for a dry run of SurgePod, which may be nil.
 	Inspect  bool

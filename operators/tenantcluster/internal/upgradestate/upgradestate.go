@@ -131,14 +131,14 @@ func (c Checker) inspect(ctx context.Context, from, to string) (blockers []v1alp
 }
 
 // Act creates the check pods, and requests snapshots from EtcdBackups in the given namespace.
-func Act(ctx context.Context, c metacluster.Client, namespace string, steps plan.UpgradeSteps) (problem error) {
+func Act(ctx context.Context, c metacluster.Client, namespace string, steps plan.UpgradeSteps) (errs error) {
 	for _, pod := range steps.CheckPods {
 		if err := c.Create(ctx, pod, client.FieldOwner(metacluster.Owner)); client.IgnoreAlreadyExists(err) != nil {
-			problem = errors.Join(problem, fmt.Errorf("creating pod %s: %w", client.ObjectKeyFromObject(pod), err))
+			errs = errors.Join(errs, fmt.Errorf("creating pod %s: %w", client.ObjectKeyFromObject(pod), err))
 		}
 	}
 	for _, name := range steps.RequestSnapshot {
-		problem = errors.Join(problem, c.RequestSnapshot(ctx, namespace, name, steps.SnapshotRequest))
+		errs = errors.Join(errs, c.RequestSnapshot(ctx, namespace, name, steps.SnapshotRequest))
 	}
-	return problem
+	return errs
 }

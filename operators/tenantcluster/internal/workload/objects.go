@@ -121,7 +121,7 @@ func deploymentCreateFailure(d appsv1.Deployment) plan.CreateFailure {
 }
 
 // AddLastReady sets LastReady for each Deployment whose ready pods all have an older template.
-func (o *Objects) AddLastReady(ctx context.Context, direct client.Reader, deployments map[string]plan.Deployment, pods []plan.Pod) error {
+func (o *Objects) AddLastReady(ctx context.Context, apiReader client.Reader, deployments map[string]plan.Deployment, pods []plan.Pod) error {
 	for component, d := range deployments {
 		ready := slices.DeleteFunc(slices.Clone(pods), func(p plan.Pod) bool {
 			return p.Component != component || !p.Ready || p.Terminating
@@ -130,7 +130,7 @@ func (o *Objects) AddLastReady(ctx context.Context, direct client.Reader, deploy
 			continue
 		}
 		var err error
-		d.LastReady, err = templateOf(ctx, direct, named(o.Pods, ready[0].Name))
+		d.LastReady, err = templateOf(ctx, apiReader, named(o.Pods, ready[0].Name))
 		if err != nil {
 			return fmt.Errorf("reading the ReplicaSet of pod %s: %w", ready[0].Name, err)
 		}
@@ -140,13 +140,13 @@ func (o *Objects) AddLastReady(ctx context.Context, direct client.Reader, deploy
 }
 
 // templateOf returns nil if the pod has no ReplicaSet.
-func templateOf(ctx context.Context, direct client.Reader, pod *corev1.Pod) (*corev1.PodTemplateSpec, error) {
+func templateOf(ctx context.Context, apiReader client.Reader, pod *corev1.Pod) (*corev1.PodTemplateSpec, error) {
 	owner := metav1.GetControllerOf(pod)
 	if owner == nil {
 		return nil, nil
 	}
 	var set appsv1.ReplicaSet
-	if err := direct.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: owner.Name}, &set); err != nil {
+	if err := apiReader.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: owner.Name}, &set); err != nil {
 		return nil, client.IgnoreNotFound(err)
 	}
 	delete(set.Spec.Template.Labels, appsv1.DefaultDeploymentUniqueLabelKey)
